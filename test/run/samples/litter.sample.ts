@@ -24,4 +24,5 @@ beforeAll(async () => {
   process.stdout.write(`${JSON.stringify({ folders: [tmpdir(), root], pids })}\n`);
 }, 120_000);
 
+// oxlint-disable-next-line vitest/expect-expect -- this sample exists to be interrupted
 test('hangs', () => new Promise(() => {}));

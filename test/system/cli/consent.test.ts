@@ -18,7 +18,7 @@ describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeou
   const asks = ([, verb]: readonly string[]) => (verb === 'destroy' ? 'Type orders to confirm: ' : 'Do it? [yes/no] ');
   const run = (...args: string[]) => commands.run(...args);
 
-  async function end(terminal: AtTerminal, code: number): Promise<void> {
+  async function expectExit(terminal: AtTerminal, code: number): Promise<void> {
     const ended = await terminal.ended;
     expect(ended.code, ended.shown).toBe(code);
   }
@@ -49,7 +49,7 @@ describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeou
     ]) {
       const asking = at(...words);
       await asking.answer(asks(words), typed);
-      await end(asking, code);
+      await expectExit(asking, code);
     }
     expect(await run('kv', 'get', 'motd')).toMatchObject({ code: 0 });
   });
@@ -66,10 +66,10 @@ describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeou
     const typed = ['sh', '-c', 'set -m; "$@" 2>/dev/null', 'sh', ...program];
     const asking = synodAtTerminal(stop, environment, typed);
     await asking.answer('Writes stop. Do it? [yes/no] ', 'no\r');
-    await end(asking, 2);
+    await expectExit(asking, 2);
     const log = join(place, 'log');
     const script = ['sh', '-c', `"$@" 2>'${log}'`, 'sh', ...program];
-    await end(synodAtTerminal(stop, environment, script), 0);
+    await expectExit(synodAtTerminal(stop, environment, script), 0);
     expect(readFileSync(log, 'utf8')).toContain('warning: Writes stop.');
     await run('node', 'start', 'node-1');
   }, 120_000);
@@ -84,7 +84,7 @@ describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeou
     for (const words of [applying, creating]) {
       const asking = at(...words);
       await asking.answer('Do it? [yes/no] ', 'no\r');
-      await end(asking, 2);
+      await expectExit(asking, 2);
     }
     const warned = { code: 0, said: expect.stringContaining('warning: Writes stop while nodes restart') as string };
     expect(await run(...applying)).toMatchObject(warned);
@@ -105,7 +105,7 @@ describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeou
     ] as const) {
       const asking = at(...words);
       await asking.answer(asks(words), typed);
-      await end(asking, 0);
+      await expectExit(asking, 0);
     }
   });
 });

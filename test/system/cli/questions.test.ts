@@ -65,7 +65,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
   const add = (...more: string[]) =>
     synod('host', 'add', 'db1', '--address', '127.0.0.1', '--port', String(host?.port), '--user', 'ops', ...more);
 
-  async function end(terminal: AtTerminal, code: number): Promise<Ended> {
+  async function expectExit(terminal: AtTerminal, code: number): Promise<Ended> {
     const ended = await terminal.ended;
     expect(ended.code, ended.shown).toBe(code);
     expect(ended.settingsAfter).toBe(ended.settingsBefore);
@@ -80,7 +80,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     it('yes: the host is added, and known from then on', async () => {
       const adding = add();
       await adding.answer('[yes/no] ', 'yes\r');
-      const { shown } = await end(adding, 0);
+      const { shown } = await expectExit(adding, 0);
       expect(shown).toContain(host?.fingerprint);
       expect(shown).toContain('key of db1 is not known yet');
       expect(shown).toContain('db1: reachable');
@@ -92,7 +92,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       await adding.answer('[yes/no] ', '\r');
       await adding.answer('Type yes or no: ', 'perhaps\r');
       await adding.answer('Type yes or no: ', 'YEX\x7fS\r');
-      await end(adding, 0);
+      await expectExit(adding, 0);
     });
 
     it.each([
@@ -103,7 +103,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     ])('%s: nothing is kept of the host', async (_name, typed, code) => {
       const adding = add();
       await adding.answer('[yes/no] ', typed);
-      await end(adding, code);
+      await expectExit(adding, code);
       expect(await hostNames()).toEqual([]);
     });
 
@@ -112,7 +112,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       const words = ['host', 'add', 'db1', '--address', '127.0.0.1', '--port', String(host?.port), '--user', 'ops'];
       const adding = synodAtTerminal(words, environment(), launcher);
       await adding.answer('[yes/no] ', CTRL_C);
-      await end(adding, 130);
+      await expectExit(adding, 130);
     });
 
     it('is not asked when Ctrl-C came before: nothing is kept of the host then, too', async () => {
@@ -124,7 +124,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       const adding = synod('host', 'add', 'db1', '--address', '127.0.0.1', '--port', String(port), '--user', 'ops');
       const [connection] = (await called) as [Socket];
       await adding.answer('', CTRL_C);
-      await end(adding, 130);
+      await expectExit(adding, 130);
       connection.destroy();
       silent.close();
       expect(await hostNames()).toEqual([]);
@@ -152,7 +152,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       await adding.answer(question, `${WRONG}\r`);
       await adding.answer('The answer was not accepted.', '');
       await adding.answer(question, `${SECRET}\r`);
-      expect((await end(adding, 0)).shown).toContain('db1: reachable');
+      expect((await expectExit(adding, 0)).shown).toContain('db1: reachable');
     });
 
     it.each([
@@ -162,7 +162,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     ])('%s: it is not asked for again, and nothing is kept of the host', async (_name, typed, code) => {
       const adding = login();
       await adding.answer(question, typed);
-      const { shown } = await end(adding, code);
+      const { shown } = await expectExit(adding, code);
       expect(shown.split(question)).toHaveLength(2);
       expect(await hostNames()).toEqual([]);
     });
@@ -180,7 +180,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
         await console.client.prompts.answer({ promptId: open.promptId, answers: [SECRET], keep: false });
         break;
       }
-      expect((await end(adding, 0)).shown).toContain('db1: reachable');
+      expect((await expectExit(adding, 0)).shown).toContain('db1: reachable');
       console.close();
       serving.process.kill('SIGINT');
       await serving.exited;
@@ -189,7 +189,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     it('is asked for, and not shown, also where --password-stdin meets a terminal', async () => {
       const adding = add('--fingerprint', host?.fingerprint ?? '', '--password-stdin');
       await adding.answer('Password for db1: ', `${SECRET}\r`);
-      expect((await end(adding, 0)).shown).toContain('db1: reachable');
+      expect((await expectExit(adding, 0)).shown).toContain('db1: reachable');
     });
 
     it('that was refused is what the advice is about', async () => {
@@ -197,7 +197,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       await adding.answer('Password for db1: ', `${WRONG}\r`);
       await adding.answer('The answer was not accepted.', '');
       await adding.answer(question, CTRL_D);
-      expect((await end(adding, 1)).shown).toContain('Check the user name and the password');
+      expect((await expectExit(adding, 1)).shown).toContain('Check the user name and the password');
     });
 
     it.each([
@@ -218,7 +218,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       });
       await adding.answer(question, `${SECRET}\r`);
       await adding.answer("Save it in this computer's keyring? [y/N] ", typed);
-      await end(adding, 0);
+      await expectExit(adding, 0);
       expect(existsSync(join(folder, 'kept')) && readFileSync(join(folder, 'kept'), 'utf8')).toBe(isKept && SECRET);
     });
   });
@@ -237,7 +237,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     const adding = add('--fingerprint', host?.fingerprint ?? '');
     await adding.answer('db1: Word: ', `${SECRET}\r`);
     await adding.answer('db1: Code: ', '123456\r');
-    const { shown } = await end(adding, 0);
+    const { shown } = await expectExit(adding, 0);
     expect(shown).toContain('Look at your token');
     expect(shown).toContain('123456');
   });
@@ -259,7 +259,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       const adding = add('--key', keyPath(), '--fingerprint', host?.fingerprint ?? '');
       await adding.answer(`Passphrase of ${keyPath()}: `, `${WRONG}\r`);
       await adding.answer(`Passphrase of ${keyPath()}: `, `${SECRET}\r`);
-      await end(adding, 0);
+      await expectExit(adding, 0);
     });
 
     it.each([
@@ -269,7 +269,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     ])('%s: the login fails', async (_name, typed, code) => {
       const adding = add('--key', keyPath(), '--fingerprint', host?.fingerprint ?? '');
       await adding.answer('Passphrase of ', typed);
-      await end(adding, code);
+      await expectExit(adding, code);
       expect(await hostNames()).toEqual([]);
     });
   });
@@ -302,7 +302,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     ])('%s: nothing is run', async (_name, typed, code) => {
       const checking = check();
       await checking.answer('Run these commands? [yes/no] ', typed);
-      await end(checking, code);
+      await expectExit(checking, code);
       expect(isDone()).toBe(false);
     });
 
@@ -314,7 +314,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       const checking = check();
       await checking.answer('Run these commands? [yes/no] ', 'y\r');
       await checking.answer('for sudo: ', typed);
-      await end(checking, code);
+      await expectExit(checking, code);
       expect(isDone()).toBe(false);
     });
   });
@@ -341,13 +341,13 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       const sealing = exporting(file);
       await sealing.answer('Passphrase for the file: ', `${SECRET}\r`);
       await sealing.answer('Repeat the passphrase: ', `${SECRET}\r`);
-      await end(sealing, 0);
+      await expectExit(sealing, 0);
       expect(existsSync(file)).toBe(true);
       const listed = await startSynod([...state(), 'cluster', 'list']).firstObject;
       expect(listed).toMatchObject({ clusters: [{ keys: { authorityKey: 'copied' } }] });
       const opening = at('import-keys', file);
       await opening.answer('Passphrase: ', `${SECRET}\r`);
-      expect((await end(opening, 0)).shown).toContain('"name":"orders"');
+      expect((await expectExit(opening, 0)).shown).toContain('"name":"orders"');
       for (const [typed, code] of [
         [`${WRONG}\r`, 1],
         ['\r', 1],
@@ -356,7 +356,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       ] as const) {
         const failing = at('import-keys', file);
         await failing.answer('Passphrase: ', typed);
-        await end(failing, code);
+        await expectExit(failing, code);
       }
     });
 
@@ -365,7 +365,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       const sealing = exporting(file);
       for (const question of ['Passphrase for the file: ', 'Repeat the passphrase: '])
         await sealing.answer(question, `\ufeff${SECRET}\r`);
-      await end(sealing, 0);
+      await expectExit(sealing, 0);
       const words = [join(root, 'dist/cli/synod.js'), ...state(), 'cluster', 'import-keys', file, '--passphrase-stdin'];
       const exitCodeWith = (input: string) => spawnSync(process.execPath, words, { input }).status;
       expect([exitCodeWith(`\ufeff${SECRET}\r\n`), exitCodeWith(`${SECRET}\n`)]).toEqual([0, 1]);
@@ -382,7 +382,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       const sealing = exporting(out);
       await sealing.answer('Passphrase for the file: ', typed[0] ?? '');
       if (typed[1] !== undefined) await sealing.answer('Repeat the passphrase: ', typed[1]);
-      await end(sealing, code);
+      await expectExit(sealing, code);
       expect(existsSync(out)).toBe(false);
     });
   });

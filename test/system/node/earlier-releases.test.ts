@@ -6,5 +6,5 @@ import { leadInTurn } from './lead-in-turn.ts';
 it.runIf(hasReleased()).for(['0.3.0', '0.4.0'] as const)(
   'each node leads while those of %s are replaced',
   { timeout: 180_000 },
-  leadInTurn,
+  (release) => leadInTurn(release),
 );

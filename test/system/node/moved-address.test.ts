@@ -22,7 +22,7 @@ function tell(node: TestNode, addresses: readonly (string | null)[]): void {
   node.editConfig((config) => Object.assign(config, { contacts }));
 }
 
-const isReachedByAll = () =>
+const expectReachedByAll = () =>
   until('every node connected with every other', async () => {
     const samples = await Promise.all(cluster.nodes.map((node) => node.sample()));
     return samples.every(({ peers }) => peers.every(({ connected }) => connected));
@@ -35,7 +35,7 @@ test('one that has moved is found by the others, which go on running', async () 
   tell(third, [null, null, '127.0.0.3']);
   third.start();
   await third.ready();
-  await isReachedByAll();
+  await expectReachedByAll();
   await cluster.level();
   expect(cluster.nodes.slice(0, 2).map(({ pid }) => pid)).toEqual(pids);
   const client = cluster.client(cluster.node(1));
@@ -49,7 +49,7 @@ test('one that is told too early of a move finds the others where they still are
   tell(first, ['127.0.0.5', '127.0.0.5', '127.0.0.3']);
   first.start();
   await first.ready();
-  await isReachedByAll();
+  await expectReachedByAll();
   await cluster.level();
 });
 
@@ -58,7 +58,7 @@ test('when all have moved at once they find each other by their files', async ()
   for (const node of cluster.nodes) tell(node, ['127.0.0.4', '127.0.0.4', '127.0.0.4']);
   cluster.start();
   await Promise.all(cluster.nodes.map((node) => node.ready()));
-  await isReachedByAll();
+  await expectReachedByAll();
   const [sample] = await cluster.level();
   expect(sample?.configuration.configId).toBe(1);
 });

@@ -162,7 +162,7 @@ describe('host keys', () => {
     const knownHostsPath = join(place.folder, 'ecdsa-only');
     await writeFile(knownHostsPath, `[127.0.0.1]:${place.target.port} ${key}`);
     const pool = new SshPool({ knownHostsPaths: [] });
-    await pool.connection({ ...place.target, knownHostsPath });
+    await expect(pool.connection({ ...place.target, knownHostsPath })).resolves.toBeDefined();
     pool.close();
     await place.stop();
   });

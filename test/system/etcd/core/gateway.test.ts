@@ -197,6 +197,7 @@ test('ends a request of HTTP/1.1 whose body does not come', async () => {
   closing.push(() => socket.destroy());
   socket.resume().write('POST /v3/kv/put HTTP/1.1\r\nhost: x\r\ncontent-length: 100\r\n\r\n{');
   await new Promise((resolve) => socket.on('close', resolve));
+  expect((await ask(port, '/health')).status).toBe(200);
 });
 
 test('answers paths that are names of JavaScript as any other that is unknown', async () => {

@@ -116,4 +116,5 @@ test('closes a connection that never ends its request', async () => {
   socket.on('error', () => {});
   socket.write('GET /metrics HTTP/1.1\r\n');
   await new Promise((resolve) => socket.on('close', resolve));
+  expect((await fetch(`http://127.0.0.1:${port}/metrics`)).status).toBe(200);
 });

@@ -96,7 +96,9 @@ it.runIf(hasReleased())(
 );
 
 // The releases between these two are in ../earlier-releases.test.ts.
-it.runIf(hasReleased()).for(['0.2.0', '0.5.0'] as const)('each node leads while those of %s are replaced', leadInTurn);
+it.runIf(hasReleased()).for(['0.2.0', '0.5.0'] as const)('each node leads while those of %s are replaced', (release) =>
+  leadInTurn(release),
+);
 
 it.runIf(hasReleased())('the previous release is upgraded and downgraded again under load', async () => {
   const snapshotRule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
