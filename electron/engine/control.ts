@@ -3,20 +3,16 @@
  * wiring runs over SSH in `engine.ts` and on the simulated fleet in `test/simulation/fleet`.
  */
 import pLimit from 'p-limit';
-import { actionHandlers } from './changes/actions/action-calls.ts';
 import type { ActionContext } from './changes/actions/actions.ts';
 import { holdLeaders } from './changes/actions/leader-holds.ts';
 import { natureOf } from './changes/actions/registry.ts';
 import { Follower } from './changes/adoption/follower.ts';
 import { alertHandlers } from './changes/alerts/alert-calls.ts';
-import { backupHandlers } from './changes/backup/backup-calls.ts';
 import { Fetched } from './changes/backup/fetched.ts';
-import { backupSettings } from './changes/clusters/backup-settings.ts';
-import { beginRestoreAsNew, clusterHandlers } from './changes/clusters/cluster-calls.ts';
+import { clusterHandlers } from './changes/clusters/cluster-calls.ts';
 import { abandonChanges, provisioningParts, recallReturningHosts } from './changes/clusters/clusters.ts';
 import { previewAbandonment } from './changes/generations/abandon.ts';
 import type { HostChangeParts } from './changes/host-address/host-change.ts';
-import { hostChangeHandlers } from './changes/host-address/host-change-calls.ts';
 import { storedDuties } from './changes/install/cluster/duties.ts';
 import { destroy, forgetCluster, previewDestruction } from './changes/install/cluster/removal.ts';
 import type { ProvisioningParts } from './changes/install/cluster/rollout.ts';
@@ -28,23 +24,27 @@ import { Archives, archiveParts } from './changes/kv/archive/archives.ts';
 import { disarmAlarms } from './changes/kv/disarm.ts';
 import { nodesOfClusters } from './changes/kv/nodes-to-ask.ts';
 import { previewRemoval } from './changes/maintenance/host-removal.ts';
-import { maintenanceHandlers } from './changes/maintenance/maintenance-calls.ts';
 import { forgetNodesOn } from './changes/members/gone-host.ts';
 import { closedPathsTo } from './changes/preflight/new-address.ts';
-import { FormerWatch } from './changes/recover/former-watch.ts';
-import { recoveryHandlers } from './changes/recover/recovery-calls.ts';
 import { AuditCopies } from './changes/record/audit-copies.ts';
+import { FormerWatch } from './changes/recover/former-watch.ts';
 import { Moments } from './changes/restore/moment/moments.ts';
 import { restoreHandlers } from './changes/restore/restore-calls.ts';
-import { saveSetAside } from './changes/restore/save-set-aside.ts';
+import {
+  actionHandlers,
+  backupHandlers,
+  hostChangeHandlers,
+  maintenanceHandlers,
+  planHandlers,
+  recoveryHandlers,
+} from './changes/routes.ts';
 import { conflictOf } from './changes/runner/conflicts.ts';
 import { markInterrupted } from './changes/runner/progress.ts';
 import { beginChange } from './changes/runner/runner.ts';
-import { fleetHandlers } from './fleet-calls.ts';
 import { followingCalls } from './following-calls.ts';
 import { ClientWays } from './hosts/registry/client-ways.ts';
-import { hostHandlers } from './hosts/registry/host-calls.ts';
 import type { Prompts } from './hosts/registry/prompts.ts';
+import { hostHandlers } from './hosts/routes.ts';
 import { LiveFleet } from './live-fleet.ts';
 import { CommandFaults } from './monitoring/faults/command-faults.ts';
 import { FaultLedger } from './monitoring/faults/ledger.ts';
@@ -57,14 +57,13 @@ import { LeaderChanges } from './monitoring/telemetry/leader-changes.ts';
 import { Marks } from './monitoring/telemetry/marks.ts';
 import { Observations } from './monitoring/telemetry/observations.ts';
 import { Timeline } from './monitoring/telemetry/timeline.ts';
-import { planHandlers } from './plan-calls.ts';
+import { fleetHandlers } from './routes.ts';
 import { Audit } from './state/audit/audit.ts';
-import { auditHandlers } from './state/audit/audit-calls.ts';
 import { CertificateDates } from './state/certificates/certificate-dates.ts';
 import { ClusterKeys } from './state/certificates/cluster-keys.ts';
 import { KeptCas } from './state/certificates/kept-cas.ts';
-import { operationHandlers } from './state/operations/operation-calls.ts';
 import { Operations } from './state/operations/operations.ts';
+import { auditHandlers, operationHandlers } from './state/routes.ts';
 import type { StateFolder } from './state/store/state-folder.ts';
 
 type Given = 'store' | 'hosts' | 'privileges' | 'port' | 'agents' | 'history' | 'resources' | 'log' | 'clock';
@@ -162,13 +161,7 @@ export function composeControl(outside: Outside) {
       maintenance: maintenanceHandlers(shared),
       clusters: clusterHandlers(shared, follower),
       plans: planHandlers(shared),
-      backups: backupHandlers({
-        ...scheduled,
-        fetched,
-        fromDisks: (request, at) => saveSetAside(shared, request, at),
-        restore: (request) => beginRestoreAsNew(shared, request),
-        configure: ({ why, ...order }) => beginChange(shared, backupSettings, { order, why }),
-      }),
+      backups: backupHandlers(scheduled, fetched),
       restores: restoreHandlers(shared, new Moments({ ...scheduled, fetched })),
       recoveries: recoveryHandlers(shared),
       actions: actionHandlers(actions),

@@ -10,29 +10,23 @@ import type { Logger } from 'pino';
 import { Callers } from './callers.ts';
 import { accessHandlers } from './changes/access/access-calls.ts';
 import { caHandlers } from './changes/access/ca-calls.ts';
-import { clusterFileHandlers } from './changes/cluster-file/cluster-file-calls.ts';
 import { kvHandlers, leaseHandlers } from './changes/kv/kv-calls.ts';
-import { preflightHandlers } from './changes/preflight/preflight-calls.ts';
 import { LOCK_SECONDS } from './changes/record/lock-file.ts';
-import { labHandlers } from './changes/trial/lab-calls.ts';
-import { consoleHandlers } from './console-calls.ts';
+import { clusterFileHandlers, labHandlers, preflightHandlers } from './changes/routes.ts';
 import { composeControl, type Outside } from './control.ts';
-import { drillHandlers } from './drills/library/drill-calls.ts';
 import { Drills } from './drills/library/drills.ts';
-import { whatIfHandlers } from './drills/what-if/what-if-calls.ts';
+import { drillHandlers, whatIfHandlers } from './drills/routes.ts';
 import { Agents } from './hosts/agents/agents.ts';
-import { inventoryHandlers } from './hosts/inventory/inventory-calls.ts';
 import { labRootFor } from './hosts/lab/lab-place.ts';
 import { labLayout } from './hosts/lab/lab-state.ts';
 import { hostPort } from './hosts/port/host-port.ts';
 import { sshTransport } from './hosts/port/ssh-transport.ts';
 import { Hosts } from './hosts/registry/hosts.ts';
 import { Privileges } from './hosts/registry/privileges.ts';
-import { promptHandlers } from './hosts/registry/prompt-calls.ts';
 import { Prompts } from './hosts/registry/prompts.ts';
 import { keepingOnlyAnswers, memorySecretStore, type SecretStore } from './hosts/registry/secrets.ts';
+import { inventoryHandlers, promptHandlers, terminalHandlers } from './hosts/routes.ts';
 import { type ConfigWorld, realWorld } from './hosts/ssh/config/world.ts';
-import { terminalHandlers } from './hosts/terminals/terminal-calls.ts';
 import { Terminals } from './hosts/terminals/terminals.ts';
 import { bundleHandlers } from './incidents/bundles/bundle-calls.ts';
 import { causeHandlers } from './incidents/causes/cause-calls.ts';
@@ -42,19 +36,22 @@ import { incidentHandlers } from './incidents/tracking/incident-calls.ts';
 import { IncidentWatch } from './incidents/tracking/incident-watch.ts';
 import { KeptIncidents } from './incidents/tracking/kept-incidents.ts';
 import { PostMortems } from './incidents/tracking/post-mortems.ts';
-import { slotHandlers } from './monitoring/acceptors/slot-calls.ts';
-import { clientHandlers } from './monitoring/clients/client-calls.ts';
-import { healthHandlers } from './monitoring/health/health-calls.ts';
 import { PortProbes } from './monitoring/health/port-probes.ts';
 import { probeHandlers } from './monitoring/health/probe-calls.ts';
-import { journalHandlers, nodeHandlers } from './monitoring/journal/journal-calls.ts';
 import { GapFiller } from './monitoring/recordings/gap-filler.ts';
+import {
+  clientHandlers,
+  healthHandlers,
+  historyHandlers,
+  journalHandlers,
+  nodeHandlers,
+  slotHandlers,
+} from './monitoring/routes.ts';
 import { History } from './monitoring/telemetry/history.ts';
-import { historyHandlers } from './monitoring/telemetry/history-calls.ts';
 import { openHistory } from './monitoring/telemetry/open-history.ts';
-import { createRouter, type EngineRouter } from './router.ts';
+import { consoleHandlers, createRouter, type EngineRouter } from './routes.ts';
 import type { EngineResources } from './state/computer/resources.ts';
-import { eventHandlers } from './state/store/event-calls.ts';
+import { eventHandlers } from './state/routes.ts';
 import { openStateFolder, type StateFolder } from './state/store/state-folder.ts';
 import { FleetStore } from './state/store/store.ts';
 

@@ -1,13 +1,27 @@
-import { implement } from '@orpc/server';
+/** Joins the handlers of all parts into the whole contract, and routes the calls that belong to no single part. */
+import { implement, type Router } from '@orpc/server';
+import { type ConsoleAbout, consoleCalls } from '../contract/about.ts';
 import { changesOf } from '../contract/changes.ts';
+import { type Contract, contract } from '../contract/contract.ts';
 import { fleetCalls } from '../contract/fleet.ts';
 import type { Follower } from './changes/adoption/follower.ts';
 import type { LiveFleet } from './live-fleet.ts';
+import { answerFailures } from './state/failures/failed-calls.ts';
 import type { FleetStore } from './state/store/store.ts';
 
-const os = implement(fleetCalls);
+export type EngineRouter = ReturnType<typeof createRouter>;
+
+export function createRouter(handlers: Router<Contract, object>) {
+  return implement(contract).use(answerFailures).router(handlers);
+}
+
+export function consoleHandlers(about: ConsoleAbout) {
+  const os = implement(consoleCalls);
+  return os.router({ about: os.about.handler(() => about) });
+}
 
 export function fleetHandlers({ fleet, store, follower }: { fleet: LiveFleet; store: FleetStore; follower: Follower }) {
+  const os = implement(fleetCalls);
   return os.router({
     changes: os.changes.handler(({ input, signal }) => changesOf(fleet.watch(signal, input?.intervalMs))),
     get: os.get.handler(async ({ input }) => {

@@ -1,10 +1,16 @@
+/** Routes the calls about hosts, inventories, prompts and terminals. */
 import { implement } from '@orpc/server';
-import { hostCalls } from '../../../contract/hosts.ts';
-import { addHost, type HostActsParts, labelHost, removeHost, setHostWay, trustKey } from './host-acts.ts';
-
-const os = implement(hostCalls);
+import { hostCalls } from '../../contract/hosts.ts';
+import { inventoryCalls } from '../../contract/inventory.ts';
+import { promptCalls } from '../../contract/prompts.ts';
+import { terminalCalls } from '../../contract/terminal.ts';
+import { type InventoryParts, inventoryView } from './inventory/inventory-view.ts';
+import { addHost, type HostActsParts, labelHost, removeHost, setHostWay, trustKey } from './registry/host-acts.ts';
+import type { Prompts } from './registry/prompts.ts';
+import type { Terminals } from './terminals/terminals.ts';
 
 export function hostHandlers(parts: HostActsParts) {
+  const os = implement(hostCalls);
   const { hosts, privileges, hostView } = parts;
   return os.router({
     add: os.add.handler(async ({ input }) => hostView(await addHost(parts, input))),
@@ -36,5 +42,30 @@ export function hostHandlers(parts: HostActsParts) {
       await removeHost(parts, input.hostId, input);
       return { removed: true };
     }),
+  });
+}
+
+export function inventoryHandlers(parts: InventoryParts) {
+  const os = implement(inventoryCalls);
+  return os.router({ readInventory: os.readInventory.handler(({ input }) => inventoryView(input, parts)) });
+}
+
+export function promptHandlers(prompts: Prompts) {
+  const os = implement(promptCalls);
+  return os.router({
+    watch: os.watch.handler(({ signal }) => prompts.watch(signal)),
+    answer: os.answer.handler(({ input: { promptId, answers, keep } }) => ({
+      wasOpen: prompts.answer(promptId, answers === null ? null : { answers, keep }),
+    })),
+  });
+}
+
+export function terminalHandlers(terminals: Terminals) {
+  const os = implement(terminalCalls);
+  return os.router({
+    open: os.open.handler(({ input, signal }) => terminals.open(input, signal)),
+    write: os.write.handler(({ input }) => terminals.write(input)),
+    resize: os.resize.handler(({ input }) => terminals.resize(input)),
+    taken: os.taken.handler(({ input }) => terminals.taken(input)),
   });
 }

@@ -1,7 +1,7 @@
 import { createRouterClient } from '@orpc/server';
 import { expect, it, vi } from 'vitest';
-import { History } from './history.ts';
-import { type HistoryCallParts, historyHandlers } from './history-calls.ts';
+import { type HistoryCallParts, historyHandlers } from './routes.ts';
+import { History } from './telemetry/history.ts';
 
 const member = { clusterId: 'c-00000001', nodeId: 'n-00000001', hostId: 'h-00000001', name: 'node-1' };
 const period = { fromUnixMs: 1_000_000, toUnixMs: 1_060_000 };

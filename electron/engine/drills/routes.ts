@@ -1,0 +1,51 @@
+/** Routes the calls about drills and their simulation. */
+import { implement } from '@orpc/server';
+import { drillCalls } from '../../contract/drills.ts';
+import { whatIfCalls } from '../../contract/what-if.ts';
+import type { HostContext } from '../hosts/registry/context.ts';
+import { type CausesParts, gatherFacts } from '../incidents/causes/causes.ts';
+import { drillGrammar } from './file/grammar.ts';
+import { deleteDrill, listDrills, saveDrill } from './library/drill-library.ts';
+import type { Drills } from './library/drills.ts';
+import { modelOf } from './library/simulator.ts';
+import { reportPage } from './report/report-page.ts';
+import { getReport, listReports } from './report/reports.ts';
+import { compare } from './what-if/compare.ts';
+import { imitate } from './what-if/imitate.ts';
+
+export function drillHandlers({ store }: HostContext, drills: Drills) {
+  const os = implement(drillCalls);
+  return os.router({
+    list: os.list.handler(() => listDrills(store)),
+    save: os.save.handler(({ input }) => saveDrill(store, input)),
+    delete: os.delete.handler(({ input }) => deleteDrill(store, input.name)),
+    findCommands: os.findCommands.handler(() => drills.findCommands().then(() => null)),
+    grammar: os.grammar.handler(() => drillGrammar),
+    check: os.check.handler(({ input }) => drills.preview(input)),
+    run: os.run.handler(({ input }) => drills.run(input)),
+    simulate: os.simulate.handler(({ input, signal }) => drills.simulate(input, signal)),
+    live: os.live.handler(({ input }) => drills.live(input.operationId)),
+    reports: os.reports.handler(({ input }) => listReports(store, input.clusterId)),
+    page: os.page.handler(({ input }) => reportPage(getReport(store, input.operationId))),
+    report: os.report.handler(({ input }) => getReport(store, input.operationId)),
+  });
+}
+
+export function whatIfHandlers(parts: CausesParts, drills: Pick<Drills, 'predictAll'>) {
+  const os = implement(whatIfCalls);
+  const { store, nodes } = parts;
+  return os.router({
+    imitate: os.imitate.handler(async ({ input: { period, incidentId } }) =>
+      imitate(await gatherFacts(parts, period), {
+        name: incidentId === null ? 'incident' : `incident-${incidentId}`,
+        place: store.cluster(period.clusterId).place,
+        timeZone: period.timeZone,
+      }),
+    ),
+    whatIf: os.whatIf.handler(({ input, signal }) =>
+      compare(input, modelOf(nodes.status(input.clusterId), store.listHosts()), (requests) =>
+        drills.predictAll(requests, signal),
+      ),
+    ),
+  });
+}

@@ -1,0 +1,41 @@
+/** Routes the calls about operations, events and the audit log. */
+import { implement } from '@orpc/server';
+import { auditCalls } from '../../contract/audit.ts';
+import { eventCalls } from '../../contract/events.ts';
+import { operationCalls } from '../../contract/operations.ts';
+import type { Audit } from './audit/audit.ts';
+import type { Operations } from './operations/operations.ts';
+import type { FleetStore } from './store/store.ts';
+import { watchTimeline } from './store/timeline.ts';
+
+export function operationHandlers(operations: Operations) {
+  const os = implement(operationCalls);
+  return os.router({
+    get: os.get.handler(({ input }) => operations.get(input.operationId)),
+    watch: os.watch.handler(({ input, signal }) => {
+      // Throws now for an unknown operation, not only when the first value is read.
+      operations.get(input.operationId);
+      return operations.watch(input.operationId, signal);
+    }),
+    stop: os.stop.handler(({ input }) => operations.stop(input.operationId)),
+  });
+}
+
+export function eventHandlers(store: FleetStore) {
+  const os = implement(eventCalls);
+  return os.router({
+    list: os.list.handler(({ input }) => store.listEvents(input)),
+    watch: os.watch.handler(({ input, signal }) => watchTimeline(store, { ...input, signal })),
+  });
+}
+
+/** `readHosts` takes the entries of other consoles. */
+export function auditHandlers(audit: Audit, readHosts: () => Promise<unknown>) {
+  const os = implement(auditCalls);
+  return os.router({
+    list: os.list.handler(async ({ input }) => {
+      if (!input.isFromCopy) await readHosts();
+      return audit.list(input);
+    }),
+  });
+}
