@@ -23,12 +23,21 @@ import { clusterFileJsonSchema } from '../contract/cluster-file-format.ts';
 import { replaceFileSync } from '../engine/state/computer/private-files.ts';
 import { NOTICES_FILE, NOTICES_MODULE } from '../shared/notices.ts';
 import { lazyConstants } from './lazy-constants.ts';
-import { withLoader } from './node-program.ts';
 import { bundledByEsbuild, bundledByVite } from './notices/bundled-files.ts';
 import { collectNotices, formatNotices } from './notices/notices.ts';
 import { plainFields } from './plain-fields.ts';
 import { refuseTestCode } from './refuse-test-code.ts';
 import { freshnessFile, sourcesDigest } from './sources.js';
+
+/** Stands for the end of a comment within the program. test/fixtures/warm-start.cjs undoes the wrapping too. */
+const ESCAPED_END = '*@/';
+
+const LOADER = `
+import { compileProgram } from './cluster-node/server/process/compiled-code.ts';
+const text = String(program).slice('() => {/*'.length, -'*/}'.length).replaceAll('${ESCAPED_END}', '*/');
+const source = '(function (exports, require, module, __filename, __dirname) {' + text + '})';
+compileProgram(source, process.argv.slice(2), __filename).runInThisContext()(...moduleScope);
+`;
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const dist = join(root, 'dist');
@@ -194,3 +203,19 @@ writeNotices();
 recordBuild();
 // Otherwise an earlier renderer could be packed with notices that leave it out.
 if (hasRenderer) writeFileSync(freshnessFile(root), sources);
+
+/**
+ * Wraps the node's program for the loader that keeps its compiled code (server/process/compiled-code.ts).
+ * The program begins in the first line, so a stack's line numbers are those of the file.
+ */
+async function withLoader(program: string, options: BuildOptions): Promise<string> {
+  if (program.includes(ESCAPED_END)) throw new Error(`the node's program contains ${ESCAPED_END}`);
+  const stdin = { contents: LOADER, resolveDir: options.absWorkingDir ?? '.' };
+  const { outputFiles } = await build({ ...options, stdin, format: 'cjs', write: false });
+  return [
+    `const program = () => {/*${program.replaceAll('*/', ESCAPED_END)}*/};`,
+    'const moduleScope = [exports, require, module, __filename, __dirname];',
+    outputFiles[0]?.text,
+    '// end of the loader\n',
+  ].join('\n');
+}

@@ -1,5 +1,7 @@
 /** Changes and tests of the alerts that nodes send. Their state is in a cluster's view, under `alerts`. */
 import * as z from 'zod';
+import { authoritiesSchema } from '../../cluster-node/shared/contract/cluster/authorities.ts';
+import { hostAddressSchema, within } from '../../cluster-node/shared/contract/cluster/node-config.ts';
 import {
   type MailReceiver,
   mailAddressSchema,
@@ -7,12 +9,13 @@ import {
   webhookFormats,
 } from '../../cluster-node/shared/contract/services/alert-settings.ts';
 import { alertAfterBounds, alertTestSchema } from '../../cluster-node/shared/contract/services/alerts.ts';
-import { authoritiesSchema } from '../../cluster-node/shared/contract/cluster/authorities.ts';
-import { hostAddressSchema, within } from '../../cluster-node/shared/contract/cluster/node-config.ts';
 import { call } from './call.ts';
-import { mailAddressesIn } from './mail-addresses.ts';
 import { clusterIdSchema, hostIdSchema } from './model.ts';
 import { newProxySchema } from './proxy.ts';
+
+const QUOTED = /"(?:[^"\\]|\\.)*"\s*(?=<)/g;
+/** Outlook writes "Doe, Jane <jane@example.org>" without quotes. */
+const SURNAME = /(?<=^|[,;\n])\s*\p{Lu}[^,;<>@.\n]*,(?=[^,;<>@]+<)/gu;
 
 export const silenceBounds = { min: 1000, max: 30 * 86_400_000 };
 
@@ -178,3 +181,20 @@ export const alertCalls = {
     .input(z.object({ clusterId: clusterIdSchema, receiver: z.string().nullable() }))
     .output(z.object({ results: z.array(testedSchema) })),
 };
+
+/**
+ * Reads mail addresses as mail programs copy them.
+ * Without names and repetitions. A part that is no address stays as it is, for the caller to refuse.
+ */
+function mailAddressesIn(text: string): string[] {
+  const parts = text
+    .replaceAll(QUOTED, '')
+    .replaceAll(SURNAME, '')
+    .split(/[,;\n]/);
+  const addresses = parts.map((part) => {
+    const [, name = '', address = part] = /^([^<>]*)<([^<>]+)>\s*$/.exec(part) ?? [];
+    const lacksSeparator = name.replace(address, '').includes('@');
+    return (lacksSeparator ? part : address).trim().replace(/^mailto:/i, '');
+  });
+  return [...new Set(addresses.filter((address) => address !== ''))];
+}

@@ -2,13 +2,17 @@
  * The desktop application's engine, in Electron's utility process. It opens an engine for the state folder, or joins
  * the one that already uses it (a command, `synod serve`). Each page load gets a MessagePort to it.
  */
+import { RPCHandler } from '@orpc/server/message-port';
 import type { MessagePortMain } from 'electron';
+import type { WebSocket } from 'ws';
+import { engineLog } from '../cli/log.ts';
 import { loadResources } from '../cli/resources.ts';
+import { createEngine, type EngineResources } from '../engine/engine.ts';
+import type { SecretStore } from '../engine/hosts/registry/secrets.ts';
 import { adoptLoginPath } from '../engine/state/computer/programs.ts';
+import { dialEngine, holdEngine } from '../serve/engine-socket.ts';
 import { joinOrOpen } from '../serve/join-or-open.ts';
-import { joinEngine } from './joined-engine.ts';
-import { openOwnEngine } from './own-engine.ts';
-import type { ServedEngine } from './served-engine.ts';
+import { openEngineSocket } from '../serve/socket-server.ts';
 import { type ToEngine, type ToShell, toEngineSchema } from './shell-messages.ts';
 import { shellSecrets } from './shell-secrets.ts';
 
@@ -53,3 +57,82 @@ for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => {})
 main().catch((error: Error & { failure?: { nextStep: string } }) => {
   tell({ kind: 'failed', message: error.message, nextStep: error.failure?.nextStep ?? '' });
 });
+
+/** Opens an engine in this process. It serves windows through ports and the command line through the unix socket. */
+async function openOwnEngine(options: {
+  readonly stateDir: string;
+  readonly resources: EngineResources;
+  readonly secrets: SecretStore;
+}): Promise<ServedEngine> {
+  const { stateDir, resources, secrets } = options;
+  const startedAs = 'the desktop application';
+  const engine = await createEngine({ stateDir, resources, log: engineLog(), secrets, startedAs });
+  const socket = await openEngineSocket(engine, stateDir);
+  const rpc = new RPCHandler(engine.router);
+  return {
+    isJoined: false,
+    connect: (port) => {
+      rpc.upgrade(port, { context: {} });
+      port.start();
+    },
+    close: async () => {
+      await socket.close();
+      await engine.close();
+    },
+  };
+}
+
+interface Joining {
+  readonly stateDir: string;
+  /** Version of this window. */
+  readonly version: string;
+  /** Called when the engine or a window's connection to it is lost. */
+  readonly onEnd: () => void;
+}
+
+/**
+ * Connects windows to another program's engine over its unix socket, and relays messages without parsing them.
+ * Returns null when no engine uses this state folder. Throws FailureError when the engine does not answer or has
+ * another version.
+ */
+async function joinEngine({ stateDir, version, onEnd }: Joining): Promise<ServedEngine | null> {
+  const life = await holdEngine(stateDir, version);
+  if (life === null) return null;
+  life.on('close', onEnd);
+  return {
+    isJoined: true,
+    connect: (port) => void connect(port, { stateDir, onEnd }).catch(onEnd),
+    close: async () => {
+      life.off('close', onEnd);
+      life.close();
+    },
+  };
+}
+
+async function connect(port: MessagePortMain, { stateDir, onEnd }: Pick<Joining, 'stateDir' | 'onEnd'>): Promise<void> {
+  const socket = await dialEngine(stateDir);
+  if (socket === null) onEnd();
+  else relay(port, socket, onEnd);
+}
+
+function relay(port: MessagePortMain, socket: WebSocket, onEnd: () => void): void {
+  port.on('message', ({ data }) => socket.send(data as string | Uint8Array));
+  socket.on('message', (data: Buffer, isBinary) => port.postMessage(isBinary ? new Uint8Array(data) : data.toString()));
+  socket.on('error', () => socket.terminate());
+  socket.on('close', onEnd);
+  // After a reload the window has another port.
+  port.on('close', () => {
+    socket.off('close', onEnd);
+    socket.close();
+  });
+  port.start();
+}
+
+/** An engine that windows can be connected to. */
+interface ServedEngine {
+  /** The engine belongs to another program and keeps running when this one ends. */
+  readonly isJoined: boolean;
+  /** Serves the contract on this port. */
+  connect(port: MessagePortMain): void;
+  close(): Promise<void>;
+}

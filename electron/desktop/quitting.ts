@@ -1,13 +1,14 @@
 /** Quitting: asks first while something is running, and stops the engine in order. */
 import { spawn } from 'node:child_process';
-import { app, type BrowserWindow, dialog } from 'electron';
+import { app, type BrowserWindow, dialog, type MessageBoxOptions } from 'electron';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { reportToCommand } from './command.ts';
 import type { EngineProcess } from './engine-link.ts';
-import { type Parting, partingQuestion, whatGoesOn } from './parting.ts';
 
 /** Signals quit without a question. */
 const SIGNALS = ['SIGTERM', 'SIGHUP', 'SIGINT'] as const;
+/** Quit without a question if the engine has not answered after this time. */
+const ANSWER_WITHIN_MS = 5000;
 
 /** There is nothing to stop until the engine and the window exist. */
 let stop = async (): Promise<void> => {};
@@ -75,4 +76,69 @@ async function labDown(client: EngineClient): Promise<string | null> {
     if (state !== 'running') return outcome ?? 'The result is unknown.';
   }
   return "The console's engine exited before the removal was finished.";
+}
+
+interface GoingOn {
+  /** Titles of running operations, which stop with the engine. */
+  readonly operations: readonly string[];
+  /** Number of running hosts of the trial cluster on this computer. */
+  readonly trialHosts: number;
+}
+
+type Parting = 'stay' | 'leave' | 'removeTrial';
+
+/**
+ * Finds the operations and the trial cluster that still run.
+ * Returns null when the engine does not answer.
+ */
+async function whatGoesOn(client: EngineClient): Promise<GoingOn | null> {
+  const silence = new Promise<null>((resolve) => setTimeout(() => resolve(null), ANSWER_WITHIN_MS));
+  return await Promise.race([read(client).catch(() => null), silence]);
+}
+
+async function read(client: EngineClient): Promise<GoingOn> {
+  const { operations, hosts } = await client.fleet.get();
+  return {
+    operations: operations.filter((operation) => operation.state === 'running').map((operation) => operation.title),
+    trialHosts: hosts.filter((host) => host.origin === 'lab' && host.reachability.state === 'reachable').length,
+  };
+}
+
+interface Question {
+  readonly box: MessageBoxOptions;
+  /** The choice behind each button. */
+  readonly meanings: readonly Parting[];
+}
+
+/** Returns null when there is nothing to ask. */
+function partingQuestion({ operations, trialHosts }: GoingOn): Question | null {
+  const [first, ...others] = operations;
+  const trial = trialHosts === 0 ? '' : 'The trial cluster on this computer keeps running.';
+  if (first !== undefined) {
+    const count = others.length === 0 ? '' : ` and ${others.length} more`;
+    return {
+      box: box({
+        message: `"${first}"${count} is still running.`,
+        detail: `If you quit now, the operation is interrupted and its result will be unknown. ${trial || 'Your clusters keep running.'}`,
+        buttons: ['Stay', 'Quit anyway'],
+      }),
+      meanings: ['stay', 'leave'],
+    };
+  }
+  if (trialHosts === 0) return null;
+  return {
+    box: box({
+      message: trial,
+      detail:
+        'If you keep the cluster, it will be available when you open Synod again. Removing it deletes its hosts and all their data.',
+      buttons: ['Cancel', 'Remove it and quit', 'Keep it and quit'],
+    }),
+    meanings: ['stay', 'removeTrial', 'leave'],
+  };
+}
+
+/** The first button cancels. With three buttons the last one is the default. */
+function box(said: { message: string; detail: string; buttons: string[] }): MessageBoxOptions {
+  const defaultId = said.buttons.length === 2 ? 0 : said.buttons.length - 1;
+  return { ...said, type: 'question', title: 'Quit Synod', defaultId, cancelId: 0, noLink: true };
 }

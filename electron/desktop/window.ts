@@ -1,6 +1,15 @@
-import { app, BrowserWindow, nativeTheme, screen, type WebContents } from 'electron';
+import {
+  app,
+  BrowserWindow,
+  type ContextMenuParams,
+  clipboard,
+  Menu,
+  type MenuItemConstructorOptions,
+  nativeTheme,
+  screen,
+  type WebContents,
+} from 'electron';
 import { desktop } from '../engine/state/computer/system.ts';
-import { offerContextMenu } from './context-menu.ts';
 import { APP_ORIGIN } from './origin.ts';
 import { firstPlace, readPlace, stillThere, writePlace } from './window-place.ts';
 
@@ -95,4 +104,28 @@ export function raise(window: BrowserWindow): void {
   if (window.isMinimized()) window.restore();
   window.show();
   window.focus();
+}
+
+/** The context menu: copy and paste for text, copy for links. */
+function offerContextMenu(contents: WebContents): void {
+  contents.on('context-menu', (_event, params) => {
+    const items = contextItems(params);
+    if (items.length > 0) Menu.buildFromTemplate(items).popup();
+  });
+}
+
+type What = Pick<ContextMenuParams, 'isEditable' | 'selectionText' | 'linkURL' | 'editFlags'>;
+
+function contextItems({ isEditable, selectionText, linkURL, editFlags }: What): MenuItemConstructorOptions[] {
+  const link = { label: 'Copy Link', click: () => clipboard.writeText(linkURL) };
+  const copy: MenuItemConstructorOptions = { role: 'copy', enabled: editFlags.canCopy };
+  if (isEditable)
+    return [
+      { role: 'cut', enabled: editFlags.canCut },
+      copy,
+      { role: 'paste', enabled: editFlags.canPaste },
+      { type: 'separator' },
+      { role: 'selectAll', enabled: editFlags.canSelectAll },
+    ];
+  return [...(selectionText.trim() === '' ? [] : [copy]), ...(linkURL === '' ? [] : [link])];
 }

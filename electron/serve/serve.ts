@@ -6,8 +6,11 @@
  *   GET /bundle     the incident bundle, if the server shows one instead of an engine
  *   WebSocket /rpc  the contract; Origin and Host must be this server's (against cross-site calls and DNS rebinding)
  */
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
+import { extname, join, normalize, sep } from 'node:path';
 import { RPCHandler } from '@orpc/server/ws';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { BUNDLE_PAGE, BUNDLE_PATH } from '../contract/bundle.ts';
@@ -15,7 +18,15 @@ import type { Engine } from '../engine/engine.ts';
 import { contentSecurityPolicy } from '../shared/content-policy.ts';
 import { admitClient, MAX_MESSAGE_BYTES } from './rpc-client.ts';
 import { Sessions } from './session.ts';
-import { sendFile } from './static-files.ts';
+
+const contentTypes: Record<string, string> = {
+  '.html': 'text/html; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+  '.woff2': 'font/woff2',
+  '.svg': 'image/svg+xml',
+  '.png': 'image/png',
+};
 
 export interface ConsoleServer {
   /** Returns a new `http://127.0.0.1:PORT/?token=…` that works once. */
@@ -145,4 +156,37 @@ function setSecurityHeaders(response: ServerResponse): void {
 
 function refuseUpgrade(socket: Socket): void {
   socket.end('HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: 0\r\n\r\n');
+}
+
+/**
+ * Serves the files of the built renderer.
+ * `path` is still percent-encoded. Answers 404 for everything that is not a file below `root`.
+ */
+async function sendFile(response: ServerResponse, root: string, path: string): Promise<void> {
+  const file = resolveBelow(root, path);
+  const found = file === null ? null : await stat(file).catch(() => null);
+  if (file === null || found === null || !found.isFile()) {
+    response.writeHead(404, { 'content-type': 'text/plain' }).end('not found\n');
+    return;
+  }
+  response.writeHead(200, {
+    'content-type': contentTypes[extname(file)] ?? 'application/octet-stream',
+    'content-length': found.size,
+    'cache-control': path.startsWith('/assets/') ? 'private, max-age=31536000, immutable' : 'no-store',
+  });
+  createReadStream(file)
+    .on('error', () => response.destroy())
+    .pipe(response);
+}
+
+function resolveBelow(root: string, path: string): string | null {
+  let decoded: string;
+  try {
+    decoded = decodeURIComponent(path);
+  } catch {
+    return null;
+  }
+  if (decoded.includes('\0')) return null;
+  const file = normalize(join(root, decoded === '/' ? 'index.html' : decoded));
+  return file.startsWith(root + sep) ? file : null;
 }

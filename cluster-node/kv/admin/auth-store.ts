@@ -3,7 +3,6 @@ import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import { authErrors, type EtcdError } from '../errors.ts';
 import type { AuthChange, AuthContent, Permission, Role, User } from './admin-change.ts';
 import { byKey, endOf } from './key-set.ts';
-import { byBytes, NamedTable } from './named-table.ts';
 
 /** The name of both a user and a role. The role needs no entry. */
 export const ROOT = 'root';
@@ -183,4 +182,46 @@ function withoutRole(user: User, role: string): User {
 
 function otherPermissions({ permissions }: Role, { key, rangeEnd }: Omit<Permission, 'type'>): Permission[] {
   return permissions.filter((one) => one.key !== key || one.rangeEnd !== rangeEnd);
+}
+
+/** Users or roles by name, with the space that they take in a snapshot. Entries are replaced, never changed. */
+class NamedTable<Entry extends { readonly name: string }> {
+  readonly #entries = new Map<string, Entry>();
+  #bytes = 0;
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get(name: string): Entry | undefined {
+    return this.#entries.get(name);
+  }
+
+  /** In the order in which they were added. */
+  all(): Entry[] {
+    return [...this.#entries.values()];
+  }
+
+  sortedNames(): string[] {
+    return [...this.#entries.keys()].sort(byBytes);
+  }
+
+  set(entry: Entry): void {
+    this.#bytes += bytesOf(entry) - bytesOf(this.get(entry.name));
+    this.#entries.set(entry.name, entry);
+  }
+
+  delete(name: string): void {
+    this.#bytes -= bytesOf(this.get(name));
+    this.#entries.delete(name);
+  }
+}
+
+function bytesOf(entry: object | undefined): number {
+  return entry === undefined ? 0 : Buffer.byteLength(JSON.stringify(entry));
+}
+
+/** etcd's order of names. */
+function byBytes(left: string, right: string): number {
+  return Buffer.compare(Buffer.from(left), Buffer.from(right));
 }

@@ -12,16 +12,15 @@ import {
   type RecorderEventKind,
 } from '../../shared/contract/calls/recording.ts';
 import { mergeTraffic, RECORDED_ROWS, type Traffic } from '../../shared/contract/clients/traffic.ts';
+import type { SystemError } from '../../shared/contract/common/system-error.ts';
 import { AnomalyDetector, hasTransition } from './anomalies.ts';
-import { DetailKeeper } from './detail-keeper.ts';
-import { detailTracks, lineOf, recorderFolder, type Stamp, stampNow, type Track } from './format.ts';
+import { DetailKeeper, MINUTES_BEFORE } from './detail-keeper.ts';
+import { detailTracks, lineOf, recorderFolder, STEP_MS, type Stamp, stampNow, type Track } from './format.ts';
 import { HostFigures, oomKillsNow } from './host-figures.ts';
 import { exitInWords, readLastRun } from './last-run.ts';
-import { RecordFiles, sampleIn } from './record-files.ts';
+import { type Line, RecordFiles, sampleIn } from './record-files.ts';
 import { Rollups } from './rollups.ts';
 import { TrackWriter } from './track-writer.ts';
-import { uncombinedSamples, unsavedMinutes } from './unfinished.ts';
-import type { SystemError } from '../../shared/contract/common/system-error.ts';
 
 /** Ten samples, with room for ticks that come early. */
 const SYNC_MS = 9500;
@@ -182,4 +181,33 @@ export class Recorder {
       this.#add('events', { kind: 'recordLost', text } satisfies NewEvent);
     }
   }
+}
+
+/**
+ * Finds the samples that the previous run had not yet combined into coarser tiers.
+ * Oldest first. Throws the system's error.
+ */
+async function uncombinedSamples(files: RecordFiles) {
+  // Earlier releases have no minutes and hours. Reading days of their samples would delay the node's start.
+  const previousHour = Math.floor((await files.endOf('seconds')) / STEP_MS.hours) - 1;
+  let afterUnixMs = Math.max(await files.endOf('hours'), previousHour * STEP_MS.hours);
+  const found: { tier: 'minutes' | 'tens' | 'seconds'; line: Line }[] = [];
+  for (const tier of ['minutes', 'tens', 'seconds'] as const)
+    for (const line of await files.linesAfter(tier, afterUnixMs + STEP_MS.seconds / 2)) {
+      found.push({ tier, line });
+      afterUnixMs = line.atUnixMs;
+    }
+  return found;
+}
+
+/** The last minutes of the previous run, oldest first. Throws the system's error. */
+async function unsavedMinutes(files: RecordFiles): Promise<Line[][]> {
+  const minuteOf = (atUnixMs: number) => Math.floor((atUnixMs - STEP_MS.seconds) / STEP_MS.minutes);
+  let afterUnixMs = (minuteOf(await files.endOf('seconds')) - MINUTES_BEFORE) * STEP_MS.minutes + STEP_MS.seconds - 1;
+  for (const track of detailTracks) afterUnixMs = Math.max(afterUnixMs, await files.endOf(track));
+  let lines: Line[] = [];
+  for (const track of ['seconds', 'traffic', 'events'] as const)
+    lines = lines.concat(await files.linesAfter(track, afterUnixMs));
+  lines.sort((a, b) => a.atUnixMs - b.atUnixMs);
+  return [...Map.groupBy(lines, ({ atUnixMs }) => minuteOf(atUnixMs)).values()];
 }

@@ -1,21 +1,26 @@
 /** Handlers for the calls on the admin socket. Their parameters have been parsed already. */
+import type { HostWatch } from '../../monitoring/hardware/host-watch.ts';
+import { prefixSizes } from '../../monitoring/metrics/clients/prefix-sizes.ts';
+import type { CoreStatus } from '../../paxos/interface.ts';
+import type { NodeGlance } from '../../shared/contract/calls/sample.ts';
+import { type AcceptorFrontiers, type HeldValue, kindOfValue } from '../../shared/contract/cluster/held-slots.ts';
+import { faultName, type NodeFault } from '../../shared/contract/faults/fault.ts';
+import type { AlertTest } from '../../shared/contract/services/alerts.ts';
+import type { TurnResult, TurnWish } from '../../shared/contract/services/maintenance.ts';
+import type { HeldReader } from '../../storage/held-reader.ts';
+import type { Storage } from '../../storage/storage.ts';
 import { AdminCallError, type AdminHandlers } from '../api/admin.ts';
 import type { NodePort } from '../api/port.ts';
-import type { AlertTest } from '../../shared/contract/services/alerts.ts';
-import { faultName, type NodeFault } from '../../shared/contract/faults/fault.ts';
-import type { TurnResult, TurnWish } from '../../shared/contract/services/maintenance.ts';
-import { prefixSizes } from '../../monitoring/metrics/clients/prefix-sizes.ts';
-import type { NodeFaults } from './node-faults.ts';
-import type { NodeGlance } from '../../shared/contract/calls/sample.ts';
-import { type AcceptorSources, frontiersOf, heldValueOf } from './acceptor-view.ts';
+import type { LoadedConfig } from '../birth/load-config.ts';
 import type { ServingWatch } from '../clients/serving-watch.ts';
+import type { EventLog } from '../events/event-log.ts';
 import type { Handover } from '../members/handover.ts';
 import type { LeaderPlacement } from '../members/leader-placement.ts';
-import type { EventLog } from '../events/event-log.ts';
-import type { LoadedConfig } from '../birth/load-config.ts';
+import type { Membership } from '../members/membership.ts';
 import type { Reconfiguring } from '../members/reconfiguring.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
-import type { HostWatch } from '../../monitoring/hardware/host-watch.ts';
+import type { NodeFaults } from './node-faults.ts';
+import { shownValue } from './shown-value.ts';
 
 export interface AdminParts extends AcceptorSources {
   readonly loaded: Pick<LoadedConfig, 'config'>;
@@ -95,4 +100,32 @@ function describeFault(fault: NodeFault, nameOf: (member: number) => string): st
   if (!('links' in fault)) return faultName(fault.kind);
   const links = fault.links.map(({ from, to }) => `${nameOf(from)}→${nameOf(to)}`).join(' ');
   return `${fault.kind === 'partition' ? 'messages are dropped on' : faultName(fault.kind)} ${links}`;
+}
+
+interface AcceptorSources {
+  readonly membership: Membership;
+  readonly status: () => CoreStatus;
+  readonly storage: Pick<Storage, 'held' | 'firstSlot'>;
+}
+
+/** How far this acceptor's log is, as the console shows it. */
+function frontiersOf({ membership, status, storage }: AcceptorSources): AcceptorFrontiers {
+  const { promised, acceptedUpTo, decidedUpTo, appliedUpTo } = status();
+  const { configId, quorumSizes } = membership.configuration;
+  return {
+    promised,
+    acceptedUpTo,
+    decidedUpTo,
+    appliedUpTo,
+    firstSlot: storage.firstSlot,
+    firstHole: storage.held.firstHole(acceptedUpTo),
+    configuration: { configId, fromSlot: membership.fromSlot, voters: [...membership.voters], quorumSizes },
+  };
+}
+
+function heldValueOf(found: Awaited<ReturnType<HeldReader['entry']>>): HeldValue {
+  if (found === null || 'state' in found) return { held: found, value: null };
+  const { slot, ballot, digest, value } = found;
+  const held = { slot, state: 'value', ballot, digest, kind: kindOfValue(value), valueBytes: value.length } as const;
+  return { held, value: shownValue(value) };
 }

@@ -4,10 +4,12 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FaultOf, NodeFault, NodeLease } from '../../shared/contract/faults/fault.ts';
+import { type DiskGate, InjectedDiskError } from '../../storage/disk-gate.ts';
 import type { ClientFilter } from '../net/client-filter.ts';
 import type { LinkFilter } from '../peer/link-filter.ts';
-import { type DiskGate, InjectedDiskError } from '../../storage/disk-gate.ts';
-import { starveCpu } from './starve-cpu.ts';
+
+/** The default period of Linux's `cpu.max`. */
+const PERIOD_MS = 100;
 
 /** Holds the faults that outlast this process. */
 export interface DowntimePort {
@@ -95,4 +97,20 @@ function endingWith(signal: 'SIGTERM' | 'SIGKILL'): Effect<NodeFault> {
     downtime.endProcess(signal);
     return null;
   };
+}
+
+/**
+ * Throttles the main thread as a cgroup's CPU quota does: it runs for a share of each period and stands still for the
+ * rest. It sleeps instead of spinning, so other programs on the host lose nothing.
+ * Returns the function that ends it.
+ */
+function starveCpu(cpuRatio: number, bites: () => boolean): () => void {
+  const neverNotified = new Int32Array(new SharedArrayBuffer(4));
+  const timer = setTimeout(() => {
+    if (!bites()) return;
+    Atomics.wait(neverNotified, 0, 0, PERIOD_MS * (1 - cpuRatio));
+    // Sockets get their turn first, even if other timers use up the share.
+    setImmediate(() => timer.refresh());
+  }, PERIOD_MS * cpuRatio);
+  return () => clearTimeout(timer);
 }

@@ -5,6 +5,7 @@
  */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { etcdErrors } from '../../kv/errors.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
 import { sumHoldings } from '../../shared/contract/clients/holdings.ts';
 import { REPORT_PROTOCOL } from '../../shared/contract/clients/probes.ts';
@@ -15,7 +16,6 @@ import {
   DEFAULT_TXN_OPS,
   DEFAULT_WATCH_PROGRESS_MS,
 } from '../../shared/contract/cluster/cluster-settings.ts';
-import { etcdErrors } from '../../kv/errors.ts';
 import { addressOf } from '../net/address.ts';
 import { ClientFilter } from '../net/client-filter.ts';
 import { createTlsServer, type TlsTexts } from '../net/current-tls.ts';
@@ -25,15 +25,15 @@ import { Newcomers } from '../net/newcomers.ts';
 import { admission } from './admission.ts';
 import { alarmMethods } from './alarm-service.ts';
 import { authMethods } from './auth-service.ts';
-import { ConversationCall } from './grpc-conversation.ts';
 import { countCalls } from './call-counting.ts';
 import { callersOn, needsLeader } from './caller.ts';
 import { watchExpiry } from './certificate-expiry.ts';
 import { ClientAccounts } from './client-accounts.ts';
-import { LASTING_SHARE } from './client-connection.ts';
+import { ClientConnection, LASTING_SHARE } from './client-connection.ts';
 import { clusterMethods } from './cluster-service.ts';
 import { downgradeMethods } from './downgrade-service.ts';
 import { FairSharing } from './fair-sharing.ts';
+import { ConversationCall } from './grpc-conversation.ts';
 import { serveGrpc } from './grpc-server.ts';
 import { guarded } from './guard.ts';
 import { healthCheckMethod, healthWatchMethod, isInService } from './health-service.ts';
@@ -41,23 +41,25 @@ import { Http2Connection } from './http2/connection.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 import { readPreface } from './http2/preface.ts';
 import { inspectionMethods } from './inspection/inspection-service.ts';
-import { revokeGrantedMethod } from './revoke-granted.ts';
-import { revokeUnchangedMethod } from './revoke-unchanged.ts';
-import { writeUnchangedMethod } from './write-unchanged.ts';
 import { kvMethods, type RequestLimits } from './kv-service.ts';
 import { keepAliveMethods, leaseMethods } from './lease-service.ts';
 import { listenLocally } from './local-socket.ts';
 import { lockMethods } from './lock-service.ts';
 import { maintenanceMethods } from './maintenance-service.ts';
 import { memberMethods } from './member-service.ts';
-import { OpenConnections } from './open-connections.ts';
 import { OpenConversations } from './open-conversations.ts';
 import { PlainEndpoint } from './plain/endpoint.ts';
 import type { NodePort } from './port.ts';
 import { type OnRefused, watchHandshakes } from './refused-handshakes.ts';
+import { revokeGrantedMethod } from './revoke-granted.ts';
+import { revokeUnchangedMethod } from './revoke-unchanged.ts';
 import { snapshotMethods } from './snapshot-service.ts';
 import { Tokens } from './tokens.ts';
 import { watchMethods } from './watch-service.ts';
+import { writeUnchangedMethod } from './write-unchanged.ts';
+
+/** A blocked client keeps these, because it would otherwise reconnect without end and never see the refusal. */
+const BLOCKED_CONNECTIONS = 8;
 
 export type ClientTls = TlsTexts;
 
@@ -346,4 +348,32 @@ function createSocketServer(
     // A client that negotiates no protocol speaks HTTP/1.1.
     onSocket(socket, socket.alpnProtocol === 'h2' ? 'h2' : 'http/1.1');
   });
+}
+
+/** The connections of the client port whose client is known. */
+class OpenConnections {
+  readonly #accounts: ClientAccounts;
+  readonly #maxBytes: number;
+  /** Oldest first. */
+  readonly #sockets = new Map<ClientConnection, Socket>();
+
+  /** `maxBytes` is the budget of one connection. */
+  constructor(accounts: ClientAccounts, maxBytes: number) {
+    this.#accounts = accounts;
+    this.#maxBytes = maxBytes;
+  }
+
+  add(socket: Socket): ClientConnection {
+    const connection = new ClientConnection(socket, this.#accounts, this.#maxBytes);
+    this.#sockets.set(connection, socket);
+    socket.once('close', () => this.#sockets.delete(connection));
+    return connection;
+  }
+
+  /** Spares the newest connections of each client, and those that renew leases. */
+  closeSurplus(isBlocked: (client: Client) => boolean): void {
+    const blocked = [...this.#sockets].filter(([one]) => !one.renewsLeases && isBlocked(one.current.account.client));
+    for (const same of Map.groupBy(blocked, ([{ current }]) => current.account).values())
+      for (const [, socket] of same.slice(0, -BLOCKED_CONNECTIONS)) socket.destroy();
+  }
 }

@@ -1,16 +1,16 @@
 /** Events of this node: each is written to its log, kept for the admin socket, and passed to listeners. */
 import type { Logger } from 'pino';
+import type { CoreEvent } from '../../paxos/interface.ts';
 import type { NodeEvent } from '../../shared/contract/calls/admin.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import { LineLimit } from '../net/line-limit.ts';
-import type { CoreEvent } from '../../paxos/interface.ts';
 import { type Damage, damageAlarms } from '../../storage/log/damage.ts';
+import { LineLimit } from '../net/line-limit.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
-import { EventRing } from './event-ring.ts';
 import { alarmEvent, logMessageOf, nodeEventOf } from './event-text.ts';
 
 /** Limit for events that other nodes can cause with every message. */
 const COMPLAINTS = { atMost: 20, perMs: 10_000 };
+const KEPT_EVENTS = 500;
 
 export class EventLog {
   readonly #events = new EventRing();
@@ -82,5 +82,23 @@ export class EventLog {
   /** Oldest first, at most 500. */
   after(sequence: number): NodeEvent[] {
     return this.#events.after(sequence);
+  }
+}
+
+/** The latest events of this run, for the admin socket. */
+class EventRing {
+  #events: NodeEvent[] = [];
+  #nextSequence = 1;
+
+  add(event: Omit<NodeEvent, 'sequence' | 'atUnixMs'>): NodeEvent {
+    const full: NodeEvent = { sequence: this.#nextSequence++, atUnixMs: Date.now(), ...event };
+    this.#events.push(full);
+    if (this.#events.length > KEPT_EVENTS * 2) this.#events = this.#events.slice(-KEPT_EVENTS);
+    return full;
+  }
+
+  /** Oldest first, at most 500. */
+  after(sequence: number): NodeEvent[] {
+    return this.#events.slice(-KEPT_EVENTS).filter((event) => event.sequence > sequence);
   }
 }

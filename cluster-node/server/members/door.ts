@@ -1,15 +1,17 @@
 /** Decides which messages of other nodes are admitted. Paxos tolerates the loss of the others, and their senders repeat them. */
+import { decodeCommand, isLeaseRenewal } from '../../kv/command.ts';
 import type { Ballot, MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
-import { isLeaseRenewal } from '../../kv/command.ts';
+import { MOST_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';
+import type { Forward, PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import type { Alarms } from '../events/alarms.ts';
+import type { EventLog } from '../events/event-log.ts';
 import { alarmEvent } from '../events/event-text.ts';
 import { BallotGuard } from './ballot-guard.ts';
-import { flawOf } from './forwarded.ts';
-import type { EventLog } from '../events/event-log.ts';
 
 /** A node with an absurd ballot sends it with every heartbeat. */
 const QUIET_MS = 10_000;
+/** Largest value in the peer protocol, whatever this node's own clients may send. */
+export const MAX_VALUE_BYTES = MOST_REQUEST_BYTES + 512 * 1024;
 
 export interface DoorParts {
   /** The highest ballot that the node had promised when it started. */
@@ -48,5 +50,25 @@ export class Door {
     }
     const makesRecords = kind === 'accept' || kind === 'catchUpEntries' || kind === 'promise' || kind === 'forward';
     return !makesRecords || !isBacklogged() || (kind === 'forward' && isLeaseRenewal(message.value));
+  }
+}
+
+/**
+ * Checks client requests that another node forwards. A decided value that no node can decode would crash every node of
+ * the cluster when it is applied, and again at each start. So forwarded requests are decoded before they are proposed.
+ * A node's own requests need no check, because it has just encoded them; proposals from a leader were checked there.
+ * Why a forwarded request must not be proposed; null when it may be.
+ */
+export function flawOf({ request, value }: Forward): string | null {
+  if (value.length > MAX_VALUE_BYTES)
+    return `its value has ${value.length} bytes; at most ${MAX_VALUE_BYTES} are allowed`;
+  try {
+    const { request: inside, acknowledgedBelow } = decodeCommand(value);
+    if (acknowledgedBelow > inside.sequence) return 'it marks later requests as finished';
+    const isSame =
+      inside.origin === request.origin && inside.boot === request.boot && inside.sequence === request.sequence;
+    return isSame ? null : 'the request that it names is not the one in its value';
+  } catch (error) {
+    return (error as Error).message;
   }
 }

@@ -1,12 +1,28 @@
 /** Notifications to the systemd that started this node (sd_notify(3), systemd.service(5)). Without systemd they do nothing. */
+import { type ChildProcess, spawn } from 'node:child_process';
 import type { Logger } from 'pino';
-import { NotifyChannel } from './notify-channel.ts';
 
 /** Interval at which a starting node asks for more time. A start may take any time as long as the event loop turns. */
 const STARTING_BEAT_MS = 5_000;
 const EXTENSION_USEC = 30_000_000;
 /** Notifications in each watchdog interval, so two may be lost or late. */
 const BEATS_PER_WATCHDOG = 3;
+/**
+ * systemd drops a message whose sender has ended, and before 246, which brought --no-block, systemd-notify does not wait.
+ * Debian's SELinux policy keeps it from sending at all, which is logged once. In both cases logger(1) sends a copy and
+ * stays. The line breaks in its tag set the assignments apart from syslog's header.
+ */
+const PASS_ON = `case $(systemd-notify --help) in *--no-block*) is_old= ;; *) is_old=yes ;; esac
+while IFS='\t' read -r first second; do
+  systemd-notify "$first" \${second:+"$second"} && needs_copy=$is_old || { needs_copy=yes; exec 2>/dev/null; }
+  case $needs_copy$first in yesWATCHDOG=* | yesREADY=* | yesEXTEND*)
+    { echo; sleep 8; } | logger --udp --socket "$NOTIFY_SOCKET" --tag "\n$first\nX_SYNOD=" & ;;
+  esac
+done`;
+/**
+ * Limit on the bytes queued for a hanging service manager. Dropping the rest is fine, because later messages repeat it.
+ */
+const WAITING_BYTES_AT_MOST = 4096;
 
 export interface ServiceManager {
   /** Until `ready`, keeps asking for more time and reports what the node is doing. */
@@ -71,4 +87,39 @@ export function systemd(send: (...assignments: [string, string?]) => void, beatM
       send('STOPPING=1');
     },
   };
+}
+
+/**
+ * Sends messages to systemd's notification socket. Node cannot open unix datagram sockets, so a small shell runs
+ * beside the node and passes each line that it reads to systemd-notify(1). It ends with the node. docs/internals/adr/0009.
+ */
+class NotifyChannel {
+  readonly #onTrouble: (error: Error) => void;
+  #child: ChildProcess | null = null;
+
+  constructor(onTrouble: (error: Error) => void) {
+    this.#onTrouble = onTrouble;
+  }
+
+  /** An assignment of sd_notify(3), such as READY=1, or two at once. Never throws and never waits. */
+  send(...assignments: [string, string?]): void {
+    const stdin = (this.#child ??= this.#start()).stdin;
+    if (stdin && stdin.writableLength < WAITING_BYTES_AT_MOST)
+      stdin.write(`${assignments.map((one = '') => one.replace(/[\t\n]/g, ' ')).join('\t')}\n`);
+  }
+
+  /** When this process has ended, the next message starts another. */
+  #start(): ChildProcess {
+    const child = spawn('/bin/sh', ['-c', PASS_ON], { stdio: ['pipe', 'ignore', 'inherit'] });
+    const forget = (error?: Error) => {
+      if (this.#child !== child) return;
+      this.#child = null;
+      if (error) this.#onTrouble(error);
+    };
+    child.on('error', forget);
+    child.on('exit', (code, signal) => forget(new Error(`the shell ended with ${signal ?? `exit code ${code}`}`)));
+    child.stdin.on('error', () => undefined);
+    child.unref();
+    return child;
+  }
 }

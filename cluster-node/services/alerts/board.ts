@@ -5,8 +5,9 @@ import { conditionNames, conditions } from '../../shared/judgement/judge.ts';
 import { LONGEST_LOOK_MS, type Recurrence, Recurrences, ripeAfterMs } from '../../shared/judgement/recurrence.ts';
 import { type Alert, byUrgency, conditionOf, isSilenced, merged, owed, toldTo } from './alert.ts';
 import type { Findings, PlacedTrouble } from './findings.ts';
-import { PrevailingOutage } from './prevailing-outage.ts';
 import { LONGEST_TEXT } from './report.ts';
+
+const LOOKS = 10;
 
 /** `nowMs` is monotonic, and leaves out time in which the node stood still. */
 export interface Moment {
@@ -251,4 +252,28 @@ function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice }
     ...short,
     nodeIds: [...nodeIds],
   };
+}
+
+/** An outage may change its condition and its nodes from look to look. Its alert names the one that prevails, not a flicker. */
+class PrevailingOutage {
+  /** The newest first. undefined: that look found no outage. */
+  #seen: readonly (PlacedTrouble | undefined)[] = [];
+
+  /** This node has seen the outage for long enough to know what prevails. */
+  get isSettled(): boolean {
+    return this.#seen.filter(Boolean).length > LOOKS / 2;
+  }
+
+  /** Returns what a look has found, with its outage replaced by the prevailing one. */
+  take(found: readonly PlacedTrouble[]): PlacedTrouble[] {
+    const outage = found.find(isOutage);
+    this.#seen = [outage, ...this.#seen].slice(0, LOOKS);
+    const outages = this.#seen.filter((one) => one !== undefined);
+    const [prevailing] = mostFrequent(mostFrequent(outages, 'condition'), 'where');
+    return found.map((trouble) => (trouble === outage ? (prevailing ?? trouble) : trouble));
+  }
+}
+
+function mostFrequent(troubles: readonly PlacedTrouble[], field: keyof PlacedTrouble): PlacedTrouble[] {
+  return [...Map.groupBy(troubles, (one) => one[field]).values()].sort((a, b) => b.length - a.length)[0] ?? [];
 }

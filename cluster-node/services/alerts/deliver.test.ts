@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Receiver } from '../../shared/contract/services/alert-settings.ts';
 import type { SendFailure } from './courier.ts';
 import { deliver } from './deliver.ts';
-import { greetingName } from './greeting-name.ts';
+import { greetingName } from './mail.ts';
 import { testItem } from './message.ts';
 
 const sender = { clusterId: 'c-1', cluster: 'orders', node: 'node-1', consoleUrl: undefined };

@@ -1,13 +1,17 @@
 /** Sends one mail in plain text. */
+import { lookup, lookupService } from 'node:dns/promises';
 import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
+import { connect, isIP, type Socket } from 'node:net';
+import { hostname } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import SMTPConnection from 'nodemailer/lib/smtp-connection';
+import { OutboundError, outboundErrorOf } from '../../server/net/outbound-error.ts';
+import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { MailReceiver } from '../../shared/contract/services/alert-settings.ts';
 import { type DeliveryCause, SEND_WITHIN_MS } from '../../shared/contract/services/alerts.ts';
-import { formatDuration } from '../../shared/contract/common/wording.ts';
-import { OutboundError, outboundErrorOf } from '../../server/net/outbound-error.ts';
 import { type SendFailure, undelivered } from './courier.ts';
-import { fullHostName, greetingName } from './greeting-name.ts';
+
+const LOOKUP_MS = 1000;
 
 interface Mail {
   readonly id: string;
@@ -149,4 +153,21 @@ function composed({ from, to }: MailReceiver, { id, thread, subject, text }: Mai
     ...(body.match(/.{1,76}/g) ?? []),
     '',
   ].join('\r\n');
+}
+
+/** The host's name, with its domain if the resolver tells that soon. */
+async function fullHostName(): Promise<string> {
+  const name = hostname();
+  if (name.includes('.')) return name;
+  const resolved = lookup(name).then(({ address }) => lookupService(address, 0));
+  const found = await Promise.race([resolved.catch(() => null), sleep(LOOKUP_MS, null, { ref: false })]);
+  return found?.hostname.startsWith(`${name}.`) ? found.hostname : name;
+}
+
+/** Strict relays refuse a name without a domain. RFC 5321, 4.1.4 has the connection's own address for that case. */
+export function greetingName(name: string, ownAddress: string): string {
+  const isUsable = /^(?!localhost\b)[a-z0-9.-]+$/i.test(name) && !isIP(name);
+  const isLoopback = /^(127\.|::1$)/.test(ownAddress);
+  if (isUsable && (name.includes('.') || isLoopback)) return name;
+  return isIP(ownAddress) === 6 ? `[IPv6:${ownAddress}]` : `[${ownAddress}]`;
 }

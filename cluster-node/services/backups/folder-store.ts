@@ -1,11 +1,10 @@
 /** A folder of backups. Writing is slow on purpose and synced as it goes, so that the log's syncs never queue behind it. */
 import { randomBytes } from 'node:crypto';
-import { access, constants, lstat, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
+import { access, constants, type FileHandle, lstat, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type NamedBackup, NOTE_ENDING, readBackupName } from '../../shared/contract/services/backups.ts';
 import { makeFolder, renameDurably, syncFolder } from '../../storage/files.ts';
-import { sharedGroupOf, shareWithGroup } from './group-access.ts';
 import { type Bytes, isInRange, type NameRange, type Store } from './store.ts';
 
 const BYTES_PER_MS = 32 * 1024;
@@ -13,6 +12,8 @@ const SYNC_EVERY_BYTES = 2 ** 20;
 /** Others may write to the folder, and root may be the reader: no link is followed, and no pipe is waited for. */
 const READ_ONLY = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 const UNFINISHED = /(\.json)?\.[0-9a-f]{8}\.part$/;
+const SETGID = 0o2000;
+const PERMISSIONS = 0o777;
 
 /** The name that an unfinished file would have got, without the ending of a note. */
 export function finishedNameOf(name: string): string {
@@ -150,5 +151,28 @@ export class FolderStore implements Store {
     } finally {
       await file.close();
     }
+  }
+}
+
+/**
+ * The nodes' user may have another uid on each host, so a shared directory grants access through its group. What a node
+ * creates there gets that group. Other users never get access.
+ * The gid, if the directory is group-writable or setgid. Otherwise null: its files are for their owner only.
+ */
+async function sharedGroupOf(directory: string): Promise<number | null> {
+  const { mode, gid } = await stat(directory);
+  return mode & (constants.S_IWGRP | SETGID) ? gid : null;
+}
+
+/** Leaves the file as it is where that is not permitted. If another host then cannot read it, its verification says so. */
+async function shareWithGroup(file: FileHandle, gid: number, mode: number): Promise<void> {
+  const present = await file.stat();
+  try {
+    if (present.gid !== gid) await file.chown(-1, gid);
+    // Without the setgid bit, which the sender's systemd unit may not set.
+    if ((present.mode & mode) !== mode) await file.chmod((present.mode & PERMISSIONS) | mode);
+  } catch (error) {
+    if (!['EPERM', 'EACCES', 'EINVAL', 'ENOTSUP', 'ENOSYS'].includes((error as NodeJS.ErrnoException).code ?? ''))
+      throw error;
   }
 }

@@ -7,14 +7,18 @@ import {
   SHOWN_PLACES,
 } from '../../../cluster-node/shared/contract/clients/inspection.ts';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { runRevocation } from '../../contract/client-leases.ts';
 import { grantorText, MOST_LEASE_ROWS } from '../../contract/leases.ts';
 import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
+import { again } from '../again.ts';
 import { command, group } from '../command.ts';
-import { agreeToPreview } from '../consent.ts';
-import { CommandFailure, note, printResult, UsageError } from '../context.ts';
+import { agreeToPreview, type Consent } from '../consent.ts';
+import { CommandFailure, Interrupted, note, printResult, UsageError } from '../context.ts';
+import { keepTelling } from '../follow.ts';
 import { type Lines, paragraphs } from '../lines.ts';
 import { wholeNumber } from '../options.ts';
+import { onFirstInterrupt } from '../signals.ts';
 import { grid } from '../table.ts';
 import {
   type Asking,
@@ -26,7 +30,6 @@ import {
   type Where,
   whereOf,
 } from './data.ts';
-import { revokeBy } from './lease-revoke-by.ts';
 
 const listOptions = {
   ...readNowOptions,
@@ -171,4 +174,42 @@ function lockTable(locks: readonly ListedLock[]): Lines {
     ...(waiting > queue.length ? [['', '', `${waiting - queue.length} more waiting`, '', '', '', '', '']] : []),
   ]);
   return grid(['name', 'kind', 'position', 'lease', 'time left', 'requested at revision', 'value', 'client'], rows);
+}
+
+/** `lease revoke --by`: revokes all leases of one client. */
+async function revokeBy(
+  given: Consent,
+  client: EngineClient,
+  { clusterId, by, why }: { clusterId: string; by: string; why: string | null },
+): Promise<void> {
+  const preview = await answered(client, clusterId, () => client.leases.previewRevokeBy({ clusterId, by }));
+  const { plan, grantors, keys, warnings } = preview;
+  if (plan.total === 0)
+    throw new CommandFailure({
+      kind: 'notFound',
+      message: [
+        `No lease granted by "${by}" was found. Its leases may have expired or been revoked. Nothing was changed.`,
+        ...warnings,
+      ].join(' '),
+      nextStep:
+        'If you expected leases, check the user, certificate name or address. To see who granted each lease: synod lease list',
+    });
+  await agreeToPreview(given, preview, { more: keys.map((key) => `     deletes: ${key}`) });
+  const state = { lines: [] as string[], isStopped: false };
+  const stopListening = onFirstInterrupt(() => (state.isStopped = true));
+  const stopTelling = keepTelling(() => state.lines);
+  const { isComplete, outcome, revoked, isLowerBound, remaining } = await runRevocation(
+    (step) => answered(client, clusterId, () => client.leases.revokeBy(step)),
+    { clusterId, plan, why },
+    (progress) => {
+      state.lines = [`  ${progress.outcome}`];
+      return !state.isStopped;
+    },
+  ).finally(() => {
+    stopListening();
+    stopTelling();
+  });
+  if (!isComplete)
+    throw new Interrupted({ kind: 'interrupted', message: outcome, nextStep: `To continue: ${again({})}` });
+  printResult(given, { revoked, isLowerBound, remaining, grantors }, () => outcome);
 }

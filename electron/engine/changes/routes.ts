@@ -1,5 +1,4 @@
 /** Routes calls to the changes that they preview or begin. Handlers with more logic are in the `*-calls.ts` of their feature. */
-
 import { setTimeout as sleep } from 'node:timers/promises';
 import { implement } from '@orpc/server';
 import { actionCalls } from '../../contract/actions.ts';
@@ -17,8 +16,7 @@ import { ownIdentity } from '../state/computer/identity.ts';
 import { FailureError } from '../state/failures/failure.ts';
 import { remediesOf, textOf } from '../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../state/store/records.ts';
-import { type ActionContext, beginAction, previewAction } from './actions/actions.ts';
-import { offersOf } from './actions/offers.ts';
+import { type ActionContext, beginAction, offersOf, previewAction } from './actions/actions.ts';
 import { alertSettings } from './alerts/changes.ts';
 import { readBackup } from './backup/backup-file.ts';
 import { type BackupParts, beginBackup, listTakenBackups } from './backup/backups.ts';

@@ -14,10 +14,11 @@ import { clientParts, clientTraffic, prefixSizes } from './clients/client-lists.
 import type { HostHealths } from './health/host-health.ts';
 import { journalPage, watchJournal } from './journal/journal.ts';
 import type { LiveContext } from './live/context.ts';
-import { type FillingParts, filledAnswer } from './telemetry/filled-answer.ts';
 import {
   answerHistory,
   exportHistory,
+  type FillingParts,
+  filledAnswer,
   historyCatalogue,
   historyStatus,
   setPrometheus,

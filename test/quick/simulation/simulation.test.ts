@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { EventHeap } from '../../../cluster-node/programs/simulator/event-heap.ts';
+import { EventHeap } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { CONTROLS } from '../../simulation/controls.ts';
 import { SeedRunner } from '../../simulation/seeds.ts';
 import { simulate } from '../../simulation/simulation.ts';

@@ -1,7 +1,7 @@
 /** Entries of a real journal that are longer than 4096 bytes, or have a field twice. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
-import { pageOfHostJournal } from '../../../electron/engine/monitoring/journal/host-journal.ts';
+import { pageOfHostJournal } from '../../../electron/engine/monitoring/journal/source.ts';
 import { type Lab, startLab } from '../../lab/lab.ts';
 import { labObstacle } from '../../lab/obstacle.ts';
 

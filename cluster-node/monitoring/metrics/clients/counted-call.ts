@@ -1,15 +1,40 @@
 /** One call, from its headers to its end. The transport and the method say what happens, and the meter counts it. */
-import type { ClientEventKind } from '../../../shared/contract/clients/client-events.ts';
+import { authErrors, type EtcdError, etcdErrors, grpcCode } from '../../../kv/errors.ts';
 import type { CallOutcome, Client } from '../../../shared/contract/clients/client-calls.ts';
-import { type EtcdError, etcdErrors, grpcCode } from '../../../kv/errors.ts';
+import type { ClientEventKind } from '../../../shared/contract/clients/client-events.ts';
 import { WRITES } from './failure-series.ts';
 import type { MethodMeter } from './method-meter.ts';
-import { outcomeOf } from './outcome.ts';
 
 /** A client that leaves after this long has given up waiting, whatever deadline it named. */
 const GIVEN_UP_MS = 1000;
 /** The client's clock started earlier than the node's. */
 const DEADLINE_SHARE = 0.8;
+/** etcd gives these the code of another outcome. Its clients tell them apart as this table does. */
+const byError = new Map<string, CallOutcome>([
+  [etcdErrors.requestTooLarge.message, 'tooLarge'],
+  [etcdErrors.noSpace.message, 'noSpace'],
+  [etcdErrors.tooManyRequests.message, 'overloaded'],
+  [etcdErrors.noRoom.message, 'overloaded'],
+  [etcdErrors.timeout.message, 'timedOut'],
+  [etcdErrors.timeoutLeaderLost.message, 'timedOut'],
+  [etcdErrors.timeoutConnectionLost.message, 'timedOut'],
+  [authErrors.userEmpty.message, 'unauthenticated'],
+  [authErrors.failed.message, 'unauthenticated'],
+  [authErrors.noPasswordUser.message, 'unauthenticated'],
+  [authErrors.permissionDenied.message, 'denied'],
+  [authErrors.full.message, 'rejected'],
+]);
+
+const byCode = new Map<number, CallOutcome>([
+  [grpcCode.cancelled, 'cancelled'],
+  [grpcCode.deadlineExceeded, 'timedOut'],
+  [grpcCode.permissionDenied, 'denied'],
+  [grpcCode.resourceExhausted, 'tooLarge'],
+  [grpcCode.internal, 'internal'],
+  [grpcCode.unavailable, 'unavailable'],
+  [grpcCode.dataLoss, 'internal'],
+  [grpcCode.unauthenticated, 'unauthenticated'],
+]);
 
 /** A client with its `clientKey`. */
 export interface KeyedClient {
@@ -142,4 +167,10 @@ export class CountedCall {
     this.#sink?.count(this, outcome !== null && this.isLimited ? 'limited' : outcome, this.#sink.nowMs());
     this.receivedBytes = this.sentBytes = 0;
   }
+}
+
+/** Sorts the statuses that calls end with into outcomes. */
+function outcomeOf(error: EtcdError): CallOutcome {
+  if (error.isMalformed) return 'rejected';
+  return byError.get(error.message) ?? byCode.get(error.code) ?? 'rejected';
 }

@@ -6,21 +6,24 @@
 import { existsSync } from 'node:fs';
 import { realpath, statfs } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
-import { type Devices, DEVICES_EVERY_MS } from '../../../shared/contract/host/devices.ts';
-import type { Drives, Hardware } from '../../../shared/contract/host/hardware.ts';
-import type { DiskSample, HostSample } from '../../../shared/contract/calls/sample.ts';
-import { inTurn } from '../../../monitoring/metrics/kernel-files.ts';
-import { countersOfMount, devicesOfMount } from '../../../monitoring/metrics/mount-devices.ts';
-import { singleFlight, within } from '../../../server/process/bounded.ts';
+import { readDevices, readKeptDevices } from '../../../monitoring/hardware/devices/read-devices.ts';
+import { storageTools } from '../../../monitoring/hardware/devices/storage-tools.ts';
+import { withMemory } from '../../../monitoring/hardware/devices/with-memory.ts';
 import { readHardware } from '../../../monitoring/hardware/hardware.ts';
+import { readDrives } from '../../../monitoring/hardware/smart-reader.ts';
+import { inTurn, KERNEL } from '../../../monitoring/metrics/kernel-files.ts';
+import { countersOfMount, devicesOfMount } from '../../../monitoring/metrics/mount-devices.ts';
 import * as proc from '../../../monitoring/metrics/proc.ts';
 import * as rates from '../../../monitoring/metrics/rates.ts';
 import { readMemory, readProc } from '../../../monitoring/metrics/read-proc.ts';
-import { limitMs } from '../limits.ts';
-import { type DataFolder, nodeDevicesReader } from './node-devices.ts';
-import { SlowReader } from './slow-reader.ts';
-import { readDrives } from '../../../monitoring/hardware/smart-reader.ts';
+import { singleFlight, within } from '../../../server/process/bounded.ts';
+import type { DiskSample, HostSample } from '../../../shared/contract/calls/sample.ts';
+import { DEVICES_EVERY_MS, type Devices } from '../../../shared/contract/host/devices.ts';
+import type { Drives, Hardware } from '../../../shared/contract/host/hardware.ts';
 import { DRIVES_EVERY_MS } from '../../../shared/contract/host/host-report.ts';
+import { limitMs } from '../limits.ts';
+import type { NodeFolder } from '../node-folders.ts';
+import { SlowReader } from './slow-reader.ts';
 
 const HARDWARE_EVERY_MS = 10_000;
 const MOST_DISKS = 12;
@@ -203,3 +206,23 @@ function otherDevices(mounts: readonly proc.Mount[], named: ReadonlySet<proc.Mou
 }
 
 const IMAGES: ReadonlySet<string> = new Set(['squashfs', 'iso9660', 'erofs', 'cramfs', 'devtmpfs']);
+
+type DataFolder = Pick<NodeFolder, 'dataDir' | 'devicesPath'>;
+
+/** Reads the devices of each node as the node does, with its memory of them. So they show also while it is down. */
+function nodeDevicesReader(): (folders: readonly DataFolder[]) => Promise<Devices[]> {
+  const sources = { ...KERNEL, ask: storageTools() };
+  const readNotes = singleFlight((folders: readonly DataFolder[]) =>
+    inTurn(folders, async ({ dataDir, devicesPath }) => ({
+      dataDir: await realpath(dataDir).catch(() => dataDir),
+      kept: await readKeptDevices(devicesPath),
+    })),
+  );
+  return async (folders) => {
+    const readAtUnixMs = Date.now();
+    const ifHanging = folders.map(({ dataDir }) => ({ dataDir, kept: null }));
+    return inTurn(await within(readNotes(folders), limitMs.answer, ifHanging), async ({ dataDir, kept }) =>
+      withMemory({ ...(await readDevices(dataDir, sources)), readAtUnixMs }, kept, readAtUnixMs),
+    );
+  };
+}

@@ -3,25 +3,35 @@
  *
  * Invariant: a table has a note. The note is written first and removed last, so a host without notes never runs nft.
  */
+import { execFile } from 'node:child_process';
 import { mkdir, readdir, readFile, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import * as z from 'zod';
+import { KeyedQueue } from '../../../server/process/bounded.ts';
+import { isWildcard, listenAddressesOf, type NodeAddresses } from '../../../shared/contract/cluster/node-addresses.ts';
+import { namedIn } from '../../../shared/contract/cluster/node-config.ts';
+import { formatDuration } from '../../../shared/contract/common/wording.ts';
 import {
   type ActiveFault,
   type FaultLease,
   faultSchema,
   type KernelFault,
 } from '../../../shared/contract/faults/fault.ts';
-import type { PacketAim } from '../../../shared/contract/faults/fault-traffic.ts';
+import { EVERYWHERE, type PacketAim } from '../../../shared/contract/faults/fault-traffic.ts';
 import { nodeLayout, packetFaultsOf } from '../../../shared/contract/host/host-layout.ts';
-import { namedIn } from '../../../shared/contract/cluster/node-config.ts';
 import { hostClockMs } from '../../supervisor/downtime-note.ts';
 import { CallFailedError, failCall } from '../../supervisor/socket-call.ts';
-import { KeyedQueue } from '../../../server/process/bounded.ts';
 import { type NodeFolder, readConfig } from '../node-folders.ts';
-import { countedPackets, deleteTable, loadRules, NFT_TIMEOUT_MS } from './nft.ts';
-import { type OwnPorts, pathsOf } from './paths.ts';
-import { tableText } from './rules.ts';
+import { resolved } from './addresses.ts';
+import { type Flow, tableText } from './rules.ts';
+
+const NFT_TIMEOUT_MS = 5000;
+const STDERR_CHARACTERS = 400;
+const INSTEAD = 'or choose a fault that acts inside the node';
+
+const countersSchema = z.object({
+  nftables: z.array(z.object({ counter: z.object({ table: z.string(), packets: z.number() }).optional() })),
+});
 
 /** `untilMs` is by `hostClockMs`. */
 const noteSchema = z.object({ fault: faultSchema, untilMs: z.number() });
@@ -135,4 +145,73 @@ async function portsOf({ nodeDir, nodeId }: NodeFolder): Promise<OwnPorts> {
   const self = namedIn(config).find((member) => member.nodeId === nodeId);
   if (!self) throw new Error(`the configuration does not name ${nodeId}`);
   return { ...self, listenPeer: config.listenPeer, listenClient: config.listenClient };
+}
+
+export type OwnPorts = NodeAddresses & { readonly peerPort: number; readonly clientPort: number };
+
+/**
+ * Which packets a fault means on this host. Another cluster here has other ports, or listens on other addresses.
+ * A link's packets are matched where they arrive: TCP notices at once what its own kernel drops.
+ */
+export async function pathsOf(fault: KernelFault, self: OwnPorts, senders: PacketAim['senders']): Promise<Flow[][]> {
+  const listens = listenAddressesOf(self);
+  if ('networks' in fault) {
+    const [own, port] = [await boundTo(listens.client), self.clientPort];
+    return [
+      [{ hook: 'input', from: fault.networks, to: own, end: 'dport', port }],
+      [{ hook: 'output', from: own, to: fault.networks, end: 'sport', port }],
+    ];
+  }
+  const own = await boundTo(listens.peer);
+  return Promise.all(
+    senders.map(
+      async ({ address, peerPort, sources }): Promise<Flow[]> => [
+        { hook: 'input', from: await resolved([address, ...sources]), to: own, end: 'dport', port: self.peerPort },
+        { hook: 'input', from: await resolved([address]), to: EVERYWHERE, end: 'sport', port: peerPort },
+      ],
+    ),
+  );
+}
+
+async function boundTo(address: string): Promise<string[]> {
+  if (address === '0.0.0.0') return ['0.0.0.0/0'];
+  return isWildcard(address) ? EVERYWHERE : resolved([address]);
+}
+
+/**
+ * Loads rules with the host's nft. Throws CallFailedError.
+ * The kernel takes all of the text, or nothing.
+ */
+async function loadRules(text: string): Promise<void> {
+  await runNft([text]);
+}
+
+/** Adding it first makes this succeed if another agent was faster. */
+async function deleteTable(name: string): Promise<void> {
+  await runNft([`add table inet ${name}; delete table inet ${name}`]);
+}
+
+/** The packets counted, by the name of the table. */
+async function countedPackets(): Promise<Map<string, number>> {
+  const { nftables } = countersSchema.parse(JSON.parse(await runNft(['-j', 'list', 'counters', 'inet'])));
+  return new Map(nftables.flatMap(({ counter }) => (counter ? [[counter.table, counter.packets] as const] : [])));
+}
+
+function runNft(words: readonly string[]): Promise<string> {
+  const command = `'nft ${words.join(' ').replace(/\n.*/s, ' …')}'`;
+  const env = { LC_ALL: 'C', PATH: `${process.env['PATH'] ?? '/usr/bin'}:/usr/sbin:/sbin` };
+  const options = { timeout: NFT_TIMEOUT_MS, killSignal: 'SIGKILL', maxBuffer: 16 << 20, env } as const;
+  return new Promise((resolve, reject) => {
+    execFile('nft', words, options, (error, stdout, stderr) => {
+      if (error === null) return resolve(stdout);
+      if (error.killed)
+        return reject(failCall('timeout', `${command} did not finish within ${formatDuration(NFT_TIMEOUT_MS)}`));
+      if (error.code === 'ENOENT')
+        return reject(
+          failCall('failed', 'this host has no nft', `install the nftables package on the host, ${INSTEAD}`),
+        );
+      const message = `${command} failed: ${stderr.trim().slice(0, STDERR_CHARACTERS)}`;
+      reject(failCall('failed', message, `check that 'nft list tables' works for root on the host, ${INSTEAD}`));
+    });
+  });
 }

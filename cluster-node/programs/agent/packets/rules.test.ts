@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { KernelFault } from '../../../shared/contract/faults/fault.ts';
 import { resolved } from './addresses.ts';
-import { type OwnPorts, pathsOf } from './paths.ts';
+import { type OwnPorts, pathsOf } from './packet-faults.ts';
 import { tableText } from './rules.ts';
 
 const self = { address: '192.0.2.1', peerPort: 2380, clientPort: 2379 };

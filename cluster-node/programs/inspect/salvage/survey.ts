@@ -1,24 +1,27 @@
 /** Says what a data folder can contribute to a recovery. Only reads, so the node may be running. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Ballot, Slot } from '../../../shared/contract/cluster/ballot.ts';
-import { decodeBarrier } from '../../../shared/contract/cluster/barrier.ts';
-import { decodeConfiguration, isConfigurationValue } from '../../../shared/contract/cluster/configuration.ts';
-import { addSlot, type DiskSurvey, type SalvageSource } from '../../../shared/contract/cluster/salvage.ts';
-import { parseGenerationId } from '../../../shared/contract/cluster/generation.ts';
-import { barrierInSnapshot } from '../../../shared/formats/snapshot-format.ts';
+import { stampNow } from '../../../monitoring/recorder/format.ts';
+import { type Line, RecordFiles, sampleIn } from '../../../monitoring/recorder/record-files.ts';
 import { shownValue } from '../../../server/admin/shown-value.ts';
 import { LogNotes } from '../../../server/state/log-notes.ts';
 import { readQuarantine } from '../../../server/state/quarantine.ts';
-import { DataDamagedError } from '../../../storage/errors.ts';
+import type { Ballot, Slot } from '../../../shared/contract/cluster/ballot.ts';
+import { decodeBarrier } from '../../../shared/contract/cluster/barrier.ts';
+import { decodeConfiguration, isConfigurationValue } from '../../../shared/contract/cluster/configuration.ts';
+import { parseGenerationId } from '../../../shared/contract/cluster/generation.ts';
+import { addSlot, type DiskSurvey, type SalvageSource } from '../../../shared/contract/cluster/salvage.ts';
 import { KNOWN_DISKS_FILE } from '../../../shared/contract/host/host-layout.ts';
+import { barrierInSnapshot } from '../../../shared/formats/snapshot-format.ts';
+import { DataDamagedError } from '../../../storage/errors.ts';
 import { LATEST_DISKS_FILE, parseKnownDisks, withLatestDisks } from '../../../storage/notes.ts';
 import { readSnapshotFile, type SnapshotInfo, verifySnapshotFile } from '../../../storage/snapshot-file.ts';
 import { snapshotSlotOf } from '../../../storage/snapshot-store.ts';
-import { caughtUpTimes } from './caught-up-times.ts';
 import { isLoss, namesIn, openSalvagedLog, type SalvagedLog } from './salvaged-log.ts';
 
 const SHOWN_AT_MOST = 50;
+/** The limit for each track. Older times date a log that ends early. */
+const TIMES_AT_MOST = 600;
 
 export async function surveyDisk(source: SalvageSource): Promise<DiskSurvey> {
   const salvaged = openSalvagedLog(source);
@@ -116,4 +119,32 @@ async function newestSnapshot(
 async function barrierOf(snapshotPath: string, generationId: string): Promise<Ballot | null> {
   for await (const firstChunk of readSnapshotFile(snapshotPath)) return barrierInSnapshot(firstChunk, generationId);
   return null;
+}
+
+type Times = DiskSurvey['caughtUp'];
+
+/**
+ * Reads from a flight record when its node had every acknowledged write (server/clients/caught-up.ts).
+ * Empty for the records of earlier releases, which only say that the node followed a leader.
+ */
+export async function caughtUpTimes(dataDir: string, generation: number, now = stampNow()): Promise<Times> {
+  const tracks = ['seconds', 'tens'] as const;
+  const lines = await Promise.all(
+    tracks.map((track) => new RecordFiles(dataDir, { now }).linesAfter(track, 0).catch(() => [])),
+  );
+  return lines.flatMap((track) => newestIn(track, generation)).sort((a, b) => b.atUnixMs - a.atUnixMs);
+}
+
+function newestIn(lines: readonly Line[], generation: number): Times {
+  const found: Times = [];
+  for (const line of lines.toReversed()) {
+    const sample = sampleIn(line);
+    if (sample?.generation !== generation || sample.caughtUpAtUnixMs === null) continue;
+    const { caughtUpAtUnixMs, decidedUpTo } = sample;
+    if (decidedUpTo === null || decidedUpTo === found.at(-1)?.decidedUpTo) continue;
+    // Either the clock or the uptime may have been wrong. A time that is too early is still true.
+    const aheadMs = Math.max(0, line.stamp.unixMs - line.atUnixMs);
+    if (found.push({ atUnixMs: caughtUpAtUnixMs - aheadMs, decidedUpTo }) === TIMES_AT_MOST) break;
+  }
+  return found;
 }

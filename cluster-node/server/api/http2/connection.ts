@@ -15,7 +15,6 @@ import { noTable } from './header-block.ts';
 import { HeaderDecoder, type RequestHeaders } from './header-decoder.ts';
 import { Output } from './output.ts';
 import { Pings } from './pings.ts';
-import { ResetAllowance } from './reset-allowance.ts';
 import { encodeSettings, readSettings, SETTING_BYTES } from './settings.ts';
 import { Http2Stream, STREAM_WINDOW, type StreamHost } from './stream.ts';
 import {
@@ -54,6 +53,8 @@ const BLAMELESS = new Set<number>([
   errorCode.enhanceYourCalm,
 ]);
 const NOTHING = Buffer.alloc(0);
+const BURST = 1000;
+const PER_SECOND = 33;
 
 export interface ConnectionOptions {
   /** HTTP/2 has begun: the client's settings have arrived. */
@@ -375,5 +376,22 @@ export class Http2Connection implements StreamHost {
     this.#waiting.clear();
     for (const stream of this.#streams.values()) stream.closed();
     this.#streams.clear();
+  }
+}
+
+/**
+ * How many streams a client may make us reset by breaking the protocol (CVE-2025-8671). As in nghttp2, it allows a
+ * burst and then a steady rate.
+ */
+class ResetAllowance {
+  #left = BURST;
+  #sinceMs = performance.now();
+
+  /** Throws ConnectionError when it is used up. */
+  take(): void {
+    const nowMs = performance.now();
+    this.#left = Math.min(BURST, this.#left + ((nowMs - this.#sinceMs) / 1000) * PER_SECOND) - 1;
+    this.#sinceMs = nowMs;
+    if (this.#left < 0) throw new ConnectionError(errorCode.enhanceYourCalm, 'too many streams were reset');
   }
 }

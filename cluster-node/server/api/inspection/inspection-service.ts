@@ -1,13 +1,18 @@
 /** Answers the questions of contract/clients/inspection.ts. Long ones run in steps, so that clients hardly wait. */
+import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type * as z from 'zod';
+import type { Steps } from '../../../kv/steps.ts';
+import type { VersionRef } from '../../../kv/versions.ts';
 import {
   type Inspection,
   type InspectionAnswer,
+  type InspectionRequest,
   inspectionPath,
   inspections,
+  leaseText,
+  type TailChange,
 } from '../../../shared/contract/clients/inspection.ts';
-import type { Steps } from '../../../kv/steps.ts';
 import { decodeRequest, explain } from '../calls.ts';
 import { tooManyRequests } from '../grpc-frame.ts';
 import type { UnaryMethod } from '../grpc-server.ts';
@@ -18,10 +23,14 @@ import { membersBefore } from '../upgrading.ts';
 import { activityOf, listChanges } from './changes.ts';
 import { listFolder } from './folders.ts';
 import { grantedLeases } from './grantors.ts';
-import { findKeys, sizesOf, versionsOf } from './keys.ts';
+import { findKeys, keysAt, leaseOf, type Port, ROW_BYTES, sizesOf, versionsOf } from './keys.ts';
 import { listLeases, listLocks } from './leases.ts';
-import { tailOf } from './tail.ts';
 import { planUndo } from './undo.ts';
+
+const ANSWER_BYTES = 256 * 1024;
+
+/** A machine that was loaded from a snapshot may have the changes of a revision in another order. */
+const orderIds = new WeakMap<Port['machine'], string>();
 
 export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
   function method<Name extends Inspection, Request extends { serializable: boolean }>(
@@ -82,4 +91,30 @@ function accessOf({ machine }: NodePort): InspectionAnswer<'Access'> {
   const { isEnabled, users, roles } = machine.admin.auth.content();
   const shown = users.map((user) => ({ name: user.name, hasPassword: user.passwordHash !== null, roles: user.roles }));
   return { isEnabled, users: shown, roles };
+}
+
+/** The latest changes with their values. A console appends them to the archived history, which ends a little earlier. */
+function tailOf(port: Port, request: InspectionRequest<'Tail'>): InspectionAnswer<'Tail'> {
+  const { machine } = port;
+  const { versions } = keysAt(port, request.after);
+  const upTo = Math.min(request.upTo ?? Infinity, machine.revision);
+  const changes: TailChange[] = [];
+  let [bytes, completeUpTo] = [0, upTo];
+  const add = (ref: VersionRef, revision: number) => {
+    if (bytes > ANSWER_BYTES) {
+      completeUpTo = revision - 1;
+      return false;
+    }
+    const key = versions.changedKey(ref);
+    const value = versions.isDeletion(ref) ? null : Buffer.from(versions.value(ref)).toString('base64');
+    const stamp = changes.at(-1)?.revision === revision ? null : machine.stamps.of(revision);
+    changes.push({ revision, key, value, lease: leaseOf(versions, ref), stamp });
+    bytes += ROW_BYTES + key.length + (value?.length ?? 0) + (stamp?.author.length ?? 0);
+    return true;
+  };
+  machine.history.byRevision.forEach(request.after + 1, upTo, add, request.skip);
+  const orderId = orderIds.get(machine) ?? randomUUID();
+  orderIds.set(machine, orderId);
+  const leases = completeUpTo < upTo ? null : Array.from(machine.leases.all(), ({ id }) => leaseText(id));
+  return { upTo, changes, completeUpTo, orderId, leases };
 }

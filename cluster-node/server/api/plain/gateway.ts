@@ -7,16 +7,15 @@ import type { CountedCall } from '../../../monitoring/metrics/clients/counted-ca
 import { ByteAccount } from '../byte-budget.ts';
 import type { BeginCall } from '../call-counting.ts';
 import type { Caller, CallerOf } from '../caller.ts';
-import type { ConversationMethod, Speaker } from '../grpc-conversation.ts';
-import { noRoom } from '../grpc-conversation.ts';
+import { type ConversationMethod, noRoom, type Speaker } from '../grpc-conversation.ts';
 import { GrpcError, parseGrpcTimeout, statusOf, tooManyRequests } from '../grpc-frame.ts';
 import { type Answer, type GrpcService, longestMsOf, type UnaryMethod } from '../grpc-server.ts';
+import type { AnswerSource, StreamingMethod } from '../grpc-stream.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
 import { LongAnswer } from '../long-answer.ts';
 import { JSON_TYPE, type PlainAnswer, type PlainRequest, TOO_LARGE } from './exchange.ts';
 import { type GatewayCall, gatewayCalls } from './gateway-calls.ts';
 import { parseJson, splitObjects } from './gateway-json.ts';
-import { asConversation } from './gateway-stream.ts';
 
 /** An answer exists as protobuf, as an object and as text. */
 const COPIES = 4;
@@ -276,4 +275,34 @@ function httpStatusOf(code: number): number {
     [grpcCode.unavailable]: 503,
   };
   return statuses[code] ?? 500;
+}
+
+/** Lets the gateway serve a call with a stream of answers, such as a snapshot, as fast as the client reads. */
+function asConversation(method: StreamingMethod): ConversationMethod {
+  return (speaker) => {
+    let source: AnswerSource | null = null;
+    const sendNext = (): void => {
+      if (source === null || !speaker.isOpen || speaker.unsentBytes > 0) return;
+      try {
+        const answer = source.next();
+        if (answer === null) speaker.end();
+        else if (answer.length === 0) setImmediate(sendNext);
+        else speaker.say(answer);
+      } catch (error) {
+        speaker.fail(error);
+      }
+    };
+    const begin = (opened: AnswerSource): void => {
+      if (!speaker.isOpen) return opened.close();
+      source = opened;
+      sendNext();
+    };
+    return {
+      onMessage: (request) =>
+        void method(request, speaker.caller, speaker.counted).then(begin, (error: unknown) => speaker.fail(error)),
+      onDrained: () => void setImmediate(sendNext),
+      onEnd: () => undefined,
+      onClose: () => source?.close(),
+    };
+  };
 }

@@ -4,16 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Action } from '../../../contract/actions.ts';
+import { type Action, offerSchema } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { between } from '../../../shared/partitions.ts';
-import { NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { type Example, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { type OperationSpec, Operations } from '../../state/operations/operations.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { restart } from '../install/cluster/restart.ts';
 import { nodePart } from '../runner/conflicts.ts';
 import { storedExample } from '../runner/fleet-under-test.ts';
-import { type ActionContext, previewAction } from './actions.ts';
+import { type ActionContext, offersOf, previewAction } from './actions.ts';
 
 const clusterId = 'c-00000001';
 const nodeId = nodeIdOf(2);
@@ -115,5 +116,34 @@ describe('while an operation is under way', () => {
   it('another cluster’s work is in nobody’s way', async () => {
     begin('clusterDestroy', { clusterId: 'c-00000009' });
     expect(await refused(...others)).toEqual(others.map(() => false));
+  });
+});
+
+describe('offersOf', () => {
+  const stopped = { service: { state: 'stopped', pid: null }, sample: false } as const;
+  const titles = (example: Example) =>
+    offersOf(clusterStatusOf(observedExample(example))).map((offer) => offerSchema.parse(offer).title);
+
+  it('offers what is of use for each node as it is', () => {
+    expect(titles({ voters: 3, change: { 2: stopped } })).toEqual([
+      'Restart node-1',
+      'Stop node-1',
+      'Kill node-1 with SIGKILL',
+      'Isolate node-1 for 60 s',
+      'Pause node-1 for 10 s',
+      'Start node-2',
+      'Make node-3 the leader',
+      'Restart node-3',
+      'Stop node-3',
+      'Kill node-3 with SIGKILL',
+      'Isolate node-3 for 60 s',
+      'Pause node-3 for 10 s',
+      'Destroy orders and its data',
+    ]);
+  });
+
+  it('offers first what is about the whole cluster', () => {
+    const offered = titles({ voters: 3, partition: [[1], [2, 3]], change: { 2: stopped, 3: stopped } });
+    expect(offered.slice(0, 2)).toEqual(['Heal everything on orders', 'Start node-2 and node-3']);
   });
 });

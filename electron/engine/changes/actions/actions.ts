@@ -1,6 +1,8 @@
 /** Every action is one change. Its kind (`registry.ts`) gives the consequence and the steps. */
-import type { Action, Consequence } from '../../../contract/actions.ts';
+import type { Action, Consequence, Offer } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
+import { changingCalls } from '../../hosts/agents/agent-link.ts';
+import type { Agents } from '../../hosts/agents/agents.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
 import { advice, objections } from '../../state/failures/pure/advice.ts';
@@ -21,10 +23,9 @@ import { refuseOutdated } from '../runner/consent.ts';
 import { joinOutcomes, midway, resultOf } from '../runner/outcomes.ts';
 import { beginChange } from '../runner/runner.ts';
 import type { ActionPort, OtherChanges } from './action-kind.ts';
-import { auditedPort } from './audited.ts';
-import { alreadyThere, consentToCheck, consequenceOf } from './consequence.ts';
+import { alreadyThere, consentToCheck, consequenceOf, wordsOf } from './consequence.ts';
 import type { FaultPort } from './fault-port.ts';
-import { kindOf } from './registry.ts';
+import { actionKinds, kindOf } from './registry.ts';
 import { stepsOf } from './steps.ts';
 
 export type ActionContext = ActionPort & OtherChanges & RunnerContext;
@@ -125,4 +126,29 @@ export async function beginAction(parts: ActionContext, request: Request<Action>
   const operation = await kind.begin(parts, request.order);
   parts.audit.explain(operation.operationId, request.why ?? null);
   return operation;
+}
+
+/** Puts what an action asks of the hosts' agents into its entry in the audit log. */
+function auditedPort({ parts, log }: Work<ActionPort & RunnerContext>): ActionPort {
+  const { nodes, faults, store } = parts;
+  const call: Agents['call'] = (hostId, name, params) => {
+    const send = () => nodes.agents.call(hostId, name, params);
+    if (!changingCalls.has(name) || !('nodeId' in params)) return send();
+    return log.record(store.getHost(hostId)?.name ?? hostId, `agent: ${name} ${params.nodeId}`, send);
+  };
+  const agents = { call, stateOf: (hostId: string) => faults.agents.stateOf(hostId) };
+  return { ...parts, nodes: { ...nodes, agents }, faults: { ...faults, agents } };
+}
+
+/**
+ * Lists the actions that make sense on a cluster now, with their names and search words, for menus and the palette.
+ * Order: actions on the whole cluster, then those on each node, then those that delete data.
+ */
+export function offersOf(status: ClusterStatus): Offer[] {
+  const placeOf = ({ tone, targetId }: Offer) =>
+    tone === 'danger' ? Number.POSITIVE_INFINITY : status.members.findIndex(({ nodeId }) => nodeId === targetId);
+  return Object.values(actionKinds)
+    .flatMap((kind): readonly Action[] => kind.offers(status))
+    .map((action) => ({ action, ...wordsOf(status, action), alias: kindOf(action).alias }))
+    .sort((one, other) => placeOf(one) - placeOf(other));
 }

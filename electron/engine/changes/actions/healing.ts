@@ -3,13 +3,12 @@
  * unreachable node stays `unknown` until its deadline has certainly passed. Finally the operation waits for the cut
  * links to carry messages again, and names the nodes for which they do not.
  */
-
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ActiveFault, Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import { isolate } from '../../../shared/partitions.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
-import { isOpenCommand } from '../../monitoring/faults/command-view.ts';
+import { type CommandView, isOpenCommand } from '../../monitoring/faults/command-view.ts';
 import { clusterStatusOf, hostOf } from '../../monitoring/status/cluster-status.ts';
 import { CutLinks } from '../../monitoring/status/links.ts';
 import { holdingFaults, type MemberDesired, type ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
@@ -18,9 +17,9 @@ import { limitMs } from '../../state/failures/limits.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { Outcome } from '../runner/change.ts';
-import { type FaultPort } from './fault-port.ts';
+import { joinOutcomes } from '../runner/outcomes.ts';
+import type { FaultPort } from './fault-port.ts';
 import { whyIdle } from './holders.ts';
-import { together, undoCommand, undoCommands } from './undoing.ts';
 
 const HEAL = 'Remove the fault and verify';
 const HEAR = 'Wait for peers to reconnect';
@@ -259,4 +258,56 @@ function deafNodes(
       );
     })
     .map((member) => member.name);
+}
+
+/**
+ * Heals an operator's command: the host runs the undo, and only its success counts.
+ * Throws FailureError `stillHeld` if the undo fails.
+ */
+async function undoCommand(port: FaultPort, run: OperationRun, fault: CommandView): Promise<Outcome> {
+  const { hostId, host, undo } = fault.command;
+  const { state, detail } = await run.step({ hostId, host, step: `Undo ${fault.faultId}` }, async () => {
+    const after = await port.commands.heal(fault, run.signal);
+    if (after?.endedAtUnixMs) return { state: 'succeeded', detail: `${fault.title} is undone.` } as const;
+    const failure = after?.command?.failure;
+    if (failure?.kind === 'stillHeld') {
+      const { message, nextStep } = failure;
+      throw new FailureError({ kind: 'stillHeld', host, command: undo, message, nextStep });
+    }
+    const why = failure ? ` ${failure.message} ${failure.nextStep}` : '';
+    return { state: 'unknown', detail: `The undo of ${fault.title} is not confirmed.${why}` } as const;
+  });
+  return state === 'succeeded' ? detail : { state, outcome: detail };
+}
+
+/**
+ * On each host the newest is undone first, because a command may build on an earlier one. A failure stops no other undo.
+ * `search`: afterwards, also undo what other consoles have begun.
+ */
+async function undoCommands(
+  port: FaultPort,
+  run: OperationRun,
+  { clusterId, search }: { clusterId: string; search?: boolean },
+): Promise<PromiseSettledResult<Outcome>[]> {
+  const results = new Map<string, PromiseSettledResult<Outcome>>();
+  const inTurn = async (faults: readonly CommandView[]) => {
+    for (const fault of faults.filter(({ faultId }) => !results.has(faultId)))
+      results.set(fault.faultId, ...(await Promise.allSettled([undoCommand(port, run, fault)])));
+  };
+  const undoKnown = () => {
+    const byHost = Map.groupBy(port.ledger.list(clusterId).filter(isOpenCommand), ({ command }) => command.hostId);
+    return Promise.all([...byHost.values()].map(inTurn));
+  };
+  await undoKnown();
+  if (search) await port.commands.search().then(undoKnown);
+  return [...results.values()];
+}
+
+/** One outcome for several parts of a healing. Throws the first failure. */
+function together(results: readonly PromiseSettledResult<Outcome>[]): Outcome {
+  const outcomes = results.map((result) => {
+    if (result.status === 'rejected') throw result.reason;
+    return result.value;
+  });
+  return joinOutcomes(outcomes);
 }

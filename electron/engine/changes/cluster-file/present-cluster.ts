@@ -1,9 +1,11 @@
 /** The steps that bring an existing cluster to its file: changes of members, and an apply for everything else. */
-
-import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
+import { type ClusterFile, settingEntriesOf } from '../../../contract/cluster-file-format.ts';
+import type { FileStep } from '../../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
+import { describeDowngrade } from '../../../contract/downgrade.ts';
 import { labelOf } from '../../../contract/labels.ts';
 import { hasRestarts } from '../../../contract/plan.ts';
+import { settingsChangeTo } from '../../../contract/settings.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { lacksItsData } from '../../monitoring/status/lost-quorum.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
@@ -14,16 +16,16 @@ import { limitMs } from '../../state/failures/limits.ts';
 import { type Advice, advice, failureAsAdvice, objections } from '../../state/failures/pure/advice.ts';
 import { reconfigured } from '../../state/store/pure/pending-settings.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { observeStored, planApply, previewApply } from '../clusters/provisioning.ts';
+import { configure } from '../clusters/cluster-acts.ts';
+import { apply, observeStored, planApply, previewApply } from '../clusters/provisioning.ts';
 import { settingLosses, settingRefusals } from '../install/cluster/new-settings.ts';
 import { runsOf } from '../runner/admission.ts';
 import { conflictRefusals } from '../runner/conflicts.ts';
 import { follow, isHeardSince } from '../runner/follow.ts';
-import { applyStep, settingDifferences } from './apply-step.ts';
 import { type FileHost, isSettled } from './file-hosts.ts';
 import { hasOtherLabels } from './host-steps.ts';
 import { memberSteps, wantedNode } from './member-steps.ts';
-import type { FileReader, Objections, Steps } from './parts.ts';
+import { beginPart, type FileReader, type Objections, type Step, type Steps } from './parts.ts';
 
 /** An engine that has just started needs this long for the first samples of a slow host. */
 const HEARD_WITHIN_MS = 15_000;
@@ -186,4 +188,41 @@ function whyAway({ hosts }: FileReader, { hostId }: Placed): Advice[] {
 function startOver({ name }: StoredCluster): Objections {
   const text = `If ${name} has never served clients, destroy it and apply the file again.`;
   return objections([advice(text, { kind: 'destroyCluster', cluster: name })], []);
+}
+
+/** Such as "quota from auto to 2GiB". */
+function settingDifferences(cluster: StoredCluster, file: ClusterFile): string[] {
+  const now = settingEntriesOf(cluster);
+  return [...settingEntriesOf(file.settings)].flatMap(([name, value]) =>
+    now.get(name) === value ? [] : [`${name} from ${now.get(name)} to ${value}`],
+  );
+}
+
+/** The step that stores a file's settings and applies the cluster's plan to its hosts. */
+function applyStep(
+  { file, cluster }: { file: ClusterFile; cluster: StoredCluster },
+  { title, runs, stopsWrites, downgrade }: Omit<FileStep, 'quorums'> & Pick<Step, 'downgrade'>,
+): Step {
+  const { clusterId, name } = cluster;
+  return {
+    title,
+    runs,
+    stopsWrites,
+    downgrade,
+    warnings: [
+      ...(downgrade ? [describeDowngrade(downgrade)] : []),
+      ...(stopsWrites ? [`Writes stop while nodes restart, because ${name} has no node to spare for its quorum.`] : []),
+    ],
+    async begin(work) {
+      const { parts, run, acceptDowngrade } = work;
+      const settings = settingsChangeTo(file.settings.settings);
+      if (settingDifferences(parts.store.cluster(clusterId), file).length > 0)
+        await configure(parts, { clusterId, ...file.settings, settings }, run.operationId);
+      return beginPart(work, apply, {
+        order: { clusterId },
+        acceptDowngrade,
+        ...(stopsWrites && { acceptOutage: true }),
+      });
+    },
+  };
 }

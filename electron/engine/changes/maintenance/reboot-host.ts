@@ -1,17 +1,43 @@
 /** What a reboot does on a host. */
-
 import type { Agents } from '../../hosts/agents/agents.ts';
 import type { HostPort } from '../../hosts/port/host-port.ts';
+import { noOutput, type Script } from '../../hosts/port/script.ts';
 import type { Hosts } from '../../hosts/registry/hosts.ts';
+import { sh } from '../../hosts/ssh/basics/shell-command.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import { type Identity, isSameInstallation } from '../../state/computer/identity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { follow, memberOf } from '../runner/follow.ts';
 import { adoptionOf, type HostNodes, nodesOnHost, sayHostNodes, type UnlistedNode } from './host-nodes.ts';
-import { MaintenanceLocks, type LockParts } from './maintenance-locks.ts';
+import { type LockParts, MaintenanceLocks } from './maintenance-locks.ts';
 import type { RebootHost } from './reboot.ts';
-import { rebootOnce, runCommand } from './reboot-scripts.ts';
 import { isUnlistedDown, startUnlisted } from './unlisted-node.ts';
+
+/**
+ * Runs the operator's command. The output goes to a file without a name, so that a lost connection does not break an
+ * upgrade with SIGPIPE.
+ */
+export const runCommand: Script<string> = {
+  name: 'runCommand',
+  effect: 'changes',
+  shell: (command) => sh`output=$(mktemp) && exec 3>"$output" 4<"$output" && rm "$output" || exit
+(eval ${command}) </dev/null >&3 2>&3 3>&- 4<&-
+status=$?
+tail -c 4000 <&4 >&2
+exit $status
+`,
+  read: noOutput,
+};
+
+/** Reboots the host if it still has this boot id, so it can be repeated. */
+export const rebootOnce: Script<string> = {
+  name: 'reboot',
+  effect: 'changes',
+  shell: (bootId) => ({
+    command: sh`[ "$(cat /proc/sys/kernel/random/boot_id)" != ${bootId} ] || PATH=$PATH:/usr/sbin:/sbin reboot`,
+  }),
+  read: noOutput,
+};
 
 export interface RebootHostParts extends LockParts {
   readonly hosts: Hosts;

@@ -1,16 +1,23 @@
 /** Checks whether a new node can run in place of an old one, while the old one is still there. */
 import { dataDirOn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
+import type { Script } from '../../hosts/port/script.ts';
+import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { beforeChanges, FailureError } from '../../state/failures/failure.ts';
 import { portsOf, type StoredMember } from '../../state/store/records.ts';
 import type { ClusterStep, ClusterWork } from '../install/cluster/rollout.ts';
 import { stepName } from '../install/host/host-apply.ts';
 import { lookAtHost, placeOf } from '../install/host/look.ts';
-import { probeDisks } from './disk-probe.ts';
 import { desiredNewcomer } from './newcomer.ts';
 import type { NamedHost } from './work.ts';
 
 const DISK_ANSWERS_WITHIN_SECONDS = 15;
+export const probeDisks: Script<ProbeRequest, Probed> = {
+  name: 'probeDisks',
+  effect: 'changes',
+  shell: probeScript,
+  read: parseProbed,
+};
 
 export function checkInPlace(host: NamedHost, leaving: StoredMember, coming: () => StoredMember): ClusterStep {
   const row = stepName(host, 'Check for the new node');
@@ -69,4 +76,55 @@ async function refuseUnfit(work: ClusterWork, leaving: StoredMember, coming: Sto
 function mayListen({ parts, cluster }: ClusterWork, { nodeId }: StoredMember): boolean {
   const service = parts.nodes.status(cluster.clusterId).members.find((one) => one.nodeId === nodeId)?.service;
   return !service || service.state === 'running' || service.state === 'unknown';
+}
+
+interface ProbeRequest {
+  /** Folders on the disks of the old and the new node. Missing ones are not tested. */
+  readonly folders: { readonly old: string; readonly new: string };
+  readonly oldDataDir: string;
+  readonly withinSeconds: number;
+}
+
+interface Probed {
+  /** The disk that did not answer in time. null: both did. */
+  readonly hanging: 'old' | 'new' | null;
+  readonly isNewWritable: boolean;
+  /** Size of the old data, if they are on the new node's file system. */
+  readonly freedBytes: number;
+}
+
+/**
+ * Tests whether the disks that a replacement needs take a write. Each test runs in the background, because a process
+ * that waits for a hanging disk cannot be ended. It deletes its empty file as soon as the disk answers.
+ * Returns a script for `sh -s`.
+ */
+export function probeScript({ folders, oldDataDir, withinSeconds }: ProbeRequest): string {
+  const [old, next, data] = [folders.old, folders.new, oldDataDir].map(shellQuote);
+  return `write() {
+  [ -d "$1" ] || exit 0
+  file=$(mktemp "$1/.synod-check-XXXXXXXX") || exit 1
+  sync "$file"; code=$?
+  rm -f -- "$file"; exit $code
+}
+probe() { # name, folder
+  (exec </dev/null >/dev/null 2>&1; write "$2") & # without exec, the shell would keep the connection open
+  tenths=0
+  while kill -0 $! 2>/dev/null; do
+    [ $tenths -lt ${Math.ceil(withinSeconds * 10)} ] || { printf 'hangs\\t%s\\n' "$1"; exit 0; }
+    sleep 0.1; tenths=$((tenths + 1))
+  done
+  wait $! || printf 'fails\\t%s\\n' "$1"
+}
+probe old ${old}
+probe new ${next}
+if [ -d ${data} ] && [ "$(stat -c %d ${data})" = "$(stat -c %d ${next} 2>/dev/null)" ]; then
+  printf 'frees\\t%s\\n' "$(du -sk ${data} 2>/dev/null | cut -f 1)"
+fi
+`;
+}
+
+export function parseProbed(stdout: string): Probed {
+  const hanging = (['old', 'new'] as const).find((one) => stdout.includes(`hangs\t${one}\n`)) ?? null;
+  const kibibytes = Number(/^frees\t(\d+)$/m.exec(stdout)?.[1] ?? 0);
+  return { hanging, isNewWritable: !stdout.includes('fails\tnew\n'), freedBytes: kibibytes * 1024 };
 }

@@ -2,7 +2,9 @@
  * Adds a node to a running cluster: installs it, adds it as a learner, which does not vote, and makes it a voter when
  * it has caught up. A failure on the way does not affect the cluster.
  */
-
+import { posix } from 'node:path';
+import { dataDirOn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { loginFor } from '../../hosts/port/host-port.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { loggedOf, type StoredMember } from '../../state/store/records.ts';
 import { capture } from '../install/cluster/phases.ts';
@@ -11,8 +13,8 @@ import { HostApply, hostStepsOf, stepName } from '../install/host/host-apply.ts'
 import { requireCatchUp } from '../runner/catch-up.ts';
 import { handedOn } from '../runner/change.ts';
 import { headNow } from '../runner/follow.ts';
-import { enlist } from './enlist.ts';
 import { comingIn, type MembersFacts } from './facts.ts';
+import { removeEmptyFolders } from './move-scripts.ts';
 import { desiredNewcomer, newcomerOf } from './newcomer.ts';
 import { memberIn, reconfigure } from './reconfigure.ts';
 import { putMember } from './work.ts';
@@ -133,4 +135,32 @@ function promote(work: ClusterWork, { memberSlot, nodeId, name }: StoredMember):
     change: { kind: 'promote', memberSlot },
     failed: `${name} could not be promoted to a voter`,
   });
+}
+
+/**
+ * The first change when a node is added: it is stored, and the cluster is locked.
+ * Stores the node first, so that its host is locked too. Throws FailureError; then the node is stored as before.
+ */
+async function enlist(work: ClusterWork, member: StoredMember): Promise<void> {
+  const { store } = work.parts;
+  const before = store.getMember(member.nodeId);
+  putMember(work, member);
+  try {
+    await work.claim.takeWith(member);
+  } catch (error) {
+    if (before === null) store.removeMember(member.nodeId);
+    else store.putMember(before);
+    throw error;
+  }
+  if (before?.dataFolder && before.dataFolder !== member.dataFolder) await tidy(work, member, before.dataFolder);
+}
+
+/** Removes the empty folders that an earlier attempt made in another data folder, if that disk allows it. */
+async function tidy({ parts, cluster, run, log }: ClusterWork, member: StoredMember, folder: string): Promise<void> {
+  const { signal } = run;
+  const data = dataDirOn(folder, member.nodeId);
+  const paths = [data, posix.dirname(data), posix.dirname(posix.dirname(data))];
+  await parts.port
+    .run(removeEmptyFolders, paths, { login: loginFor(cluster, member), signal, log, what: `clean up ${folder}` })
+    .catch(() => signal.throwIfAborted());
 }

@@ -8,10 +8,12 @@ import * as z from 'zod';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
 import { MAX_LOG_BYTES } from '../../state/audit/pure/cluster-log.ts';
+import { type KeptEntry, type SharedEntry, sharedEntrySchema } from '../../state/audit/pure/shared-entry.ts';
+import { attempt, jsonAs } from '../../state/basics/attempt.ts';
+import type { KeyPair } from '../../state/certificates/certificates.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { ApplyContext } from '../install/host/context.ts';
 import { placeOf } from '../install/host/look.ts';
-import { lineOpener, sealEntry } from './audit-lines.ts';
 import {
   changeAuditLog,
   type LogAnswer,
@@ -21,9 +23,13 @@ import {
   stateOfLog,
 } from './audit-script.ts';
 import { digestOf } from './cluster-record.ts';
+import { signatureOf, verifierOf } from './signature.ts';
 
 /** A document for each cluster: what this console last saw on the hosts. */
 const COPIES = 'auditCopies';
+const MAX_LINE_BYTES = 32 * 1024;
+const objectSchema = z.record(z.string(), z.unknown());
+
 const copySchema = z.object({
   state: logStateSchema,
   /** The `idOf` each of its lines. */
@@ -286,3 +292,35 @@ export class AuditCopies {
 }
 
 const idOf = (line: string) => digestOf(line).slice(0, 16);
+
+type Sealed = NonNullable<KeptEntry['sealed']>;
+interface OpenedLine {
+  readonly entry: SharedEntry;
+  readonly sealed: Sealed;
+}
+
+/**
+ * A line of a cluster's audit log on a host: one JSON object for each version of an entry, signed like the record.
+ * `authority` null: this console does not have the CA key.
+ */
+function sealEntry(entry: SharedEntry, authority: KeyPair | null): Sealed {
+  if (authority === null) return { line: JSON.stringify(entry), signature: 'unsigned' };
+  return { line: JSON.stringify({ ...entry, signature: signatureOf(entry, authority) }), signature: 'signed' };
+}
+
+/**
+ * `authorities`: the trusted certificates as PEM. The function returns null for a line that is damaged, belongs to
+ * another cluster, or names a trusted CA that has not signed it.
+ */
+function lineOpener(clusterId: string, authorities: readonly string[]): (line: string) => OpenedLine | null {
+  const verify = verifierOf(authorities);
+  return (line) => {
+    const fields = Buffer.byteLength(line) > MAX_LINE_BYTES ? null : jsonAs(objectSchema, line);
+    const entry = sharedEntrySchema.safeParse(fields).data;
+    if (fields === null || entry?.clusterId !== clusterId) return null;
+    const verdict = attempt(() => verify(fields).kind) ?? 'mismatch';
+    if (verdict === 'mismatch') return null;
+    const signature = ({ valid: 'signed', none: 'unsigned', otherAuthority: 'unverified' } as const)[verdict];
+    return { entry, sealed: { line, signature } };
+  };
+}

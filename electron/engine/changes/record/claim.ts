@@ -6,29 +6,34 @@ import { isMajority } from '../../../../cluster-node/shared/contract/cluster/con
 import type { HostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import { consoleIdOf, holderOf, loginHere } from '../../state/audit/this-console.ts';
+import { dutiesOf } from '../../state/certificates/duty-secrets.ts';
+import { readNotes } from '../../state/certificates/key-notes.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
+import { keepKnownRecord, knownRecord } from '../../state/store/known-records.ts';
 import { withSharedSettings } from '../../state/store/pure/pending-settings.ts';
-import { generationOf } from '../../state/store/records.ts';
-import type { ApplyContext } from '../install/host/context.ts';
+import { generationOf, type StoredCluster } from '../../state/store/records.ts';
+import { unfinishedChangesOf } from '../../state/store/unfinished-change.ts';
+import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
 import type { LockFence } from '../install/host/lock-fence.ts';
 import type { ClaimPlace, ClaimRequest, Lock } from '../runner/change.ts';
+import { isSameChange } from '../runner/progress.ts';
 import { askHost, type MemberHost } from './ask-host.ts';
 import {
   claimedSequence,
   claimsStamps,
   digestOf,
+  digestOfDuties,
   nodesOf,
   type RecordedOperation,
+  type RecordedProgress,
   recordOf,
   signRecord,
 } from './cluster-record.ts';
 import { type Judging, refuseOthersRecords, type SeenOn } from './judge.ts';
-import { keepKnownRecord, knownRecord } from '../../state/store/known-records.ts';
 import { askedHostsOf, hostsOf, judgingOf, lookAtRecord, seenIn } from './look-at-record.ts';
 import { OperationLock } from './operation-lock.ts';
-import { progressOf } from './progress.ts';
 
 /** A console that reaches only former members may go on writing records there. They must never count as the newer ones. */
 const RECORDS_PER_GENERATION = 1_000_000;
@@ -308,4 +313,34 @@ function notLocked(unreached: readonly string[]): FailureError {
 function sayTakenOver({ host, kept }: SeenOn): string {
   const by = kept.owner === null ? 'another console' : `${kept.owner.who} ("${kept.owner.title}")`;
   return `taken over on ${host} from ${by}, whose lock had expired`;
+}
+
+/**
+ * What a record tells other consoles about the changes that have not finished.
+ * The runner stores a change after the lock is taken, and forgets it after its success is recorded. So at the
+ * `beginning` and the `success`, the record is one step ahead of the store.
+ */
+async function progressOf(
+  { store, keysOf, clock }: ClusterContext,
+  cluster: StoredCluster,
+  { change, endsOrder, at }: Pick<ClaimRequest, 'change' | 'endsOrder'> & { at: 'beginning' | 'work' | 'success' },
+): Promise<RecordedProgress> {
+  const { lifecycle, wasProvisioned, clusterId } = cluster;
+  // Damaged secrets must not keep an unrelated change from being recorded.
+  const duties = await dutiesOf(keysOf(clusterId).dir, cluster).catch(() => null);
+  const stored = unfinishedChangesOf(store, clusterId, clock());
+  const others = stored.filter((one) => change === undefined || !isSameChange(one, change));
+  const unfinished = {
+    beginning: change ? [{ ...change, atUnixMs: clock() }, ...others] : stored,
+    work: stored,
+    success: endsOrder ? [] : others.filter(({ skipsDone }) => !skipsDone),
+  }[at];
+  const { leftOut } = readNotes(keysOf(clusterId).dir);
+  return {
+    lifecycle,
+    ...(wasProvisioned && { wasProvisioned }),
+    unfinished,
+    leftOut,
+    ...(duties && { duties: digestOfDuties(duties) }),
+  };
 }

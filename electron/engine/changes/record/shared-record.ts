@@ -1,12 +1,14 @@
 /** Reads the record and lock on a cluster's hosts for this console. */
+import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { SharedRecord } from '../../../contract/adoption.ts';
+import { holderOf } from '../../state/audit/this-console.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { type Advice, failureAsAdvice } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { heldByOther } from './held-by-other.ts';
-import { lockedByOther } from './judge.ts';
-import { type Asking, judgingOf, lookAtRecord, seeRecords } from './look-at-record.ts';
+import { readHost } from './ask-host.ts';
+import { lockedByOther, type SeenOn } from './judge.ts';
+import { type Asking, askedHostsOf, judgingOf, lookAtRecord, seenIn, seeRecords } from './look-at-record.ts';
 import { recordView } from './record-view.ts';
 
 const HELD_WITHIN_MS = 3000;
@@ -41,4 +43,27 @@ export async function whyBehind(
     // The status knows why the record was not taken.
     return failureAsAdvice(parts.nodes.status(cluster.clusterId).behind ?? failureOf(error));
   }
+}
+
+/**
+ * Finds out whether another console is changing a cluster. Returns as soon as that is certain, because it holds the
+ * lock on a majority of the members' hosts.
+ * null: no lock was found on the hosts that answer. Waits for the others until the signal aborts.
+ */
+async function heldByOther(parts: ClusterContext, cluster: StoredCluster, signal: AbortSignal): Promise<SeenOn | null> {
+  const hosts = askedHostsOf(parts, cluster);
+  const members = hosts.filter(({ member }) => !member.isLeaving);
+  const ask = { holder: holderOf(parts.store), signal, log: null };
+  const { promise, resolve } = Promise.withResolvers<SeenOn | null>();
+  let answers = 0;
+  const asked = hosts.map(async (at) => {
+    const seen = seenIn(at, await readHost(parts, at, ask));
+    const held = seen.find(({ kept }) => kept.lock === 'held');
+    if (held) resolve(held);
+    if (members.includes(at)) answers += 1;
+    if (answers >= majorityOf(members.length)) resolve(null);
+  });
+  void Promise.allSettled(asked).then(() => resolve(null));
+  signal.addEventListener('abort', () => resolve(null), { once: true });
+  return promise;
 }

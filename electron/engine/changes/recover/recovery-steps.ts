@@ -7,6 +7,9 @@ import type { Salvaged } from '../../../../cluster-node/shared/contract/cluster/
 import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { USUAL_REVISION_BUMP } from '../../../contract/backup.ts';
 import { sayRival } from '../../monitoring/status/generations.ts';
+import { certificatesIn } from '../../state/certificates/certificates.ts';
+import type { NodeKeys } from '../../state/certificates/node-keys.ts';
+import { isSignedBy } from '../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import type { StepReport, StepResult } from '../../state/operations/operations.ts';
@@ -42,7 +45,6 @@ import { accountOf, inShort } from './account.ts';
 import { consentOf } from './consent.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { FoundNode } from './find-disks.ts';
-import { sayKeptAccess } from './kept-access.ts';
 import { findRemains, type Remains, rescuePath } from './remains.ts';
 
 const READ_AGAIN = { ...WHOLE, step: 'Read the disks again' };
@@ -265,4 +267,25 @@ function outcomeOf(rollout: Rollout, kept: string): string {
   const margin = isSmall ? ' It tolerates no failure until you add nodes.' : '';
   const nodes = listed(hosts.map(({ desired }) => desired.member.name));
   return `${name} is serving again on ${nodes}, ${sayKeptAccess(hosts.map(({ desired }) => desired))}${kept}${margin}${former}${sayHostsLeftOut(rollout)}`;
+}
+
+interface Recovered {
+  readonly member: { readonly name: string };
+  readonly keys: Pick<NodeKeys, 'authority' | 'client'> | null;
+}
+
+/**
+ * Says whether clients can go on with their files after a recovery. Pure.
+ * Ends a sentence. If the authority's key is lost, a node on an emptied host gets certificates of the new authority.
+ */
+export function sayKeptAccess(nodes: readonly Recovered[]): string {
+  const names = nodes.filter(isUnderNewAuthority).map(({ member }) => member.name);
+  if (names.length === 0) return 'with the same endpoints and certificates.';
+  return `with the same endpoints. The certificates of ${listed(names)} are from the new CA: clients need their new files to connect there.`;
+}
+
+function isUnderNewAuthority({ keys }: Recovered): boolean {
+  if (keys === null) return false;
+  const [, ...later] = certificatesIn(keys.authority);
+  return later.some((authority) => isSignedBy(keys.client.certificate, authority));
 }

@@ -1,5 +1,4 @@
 /** Recovers a cluster from a lost majority, with the nodes and disks that are left. */
-
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { asRecoveryConsent } from '../../../contract/consent.ts';
 import { downgradeTo } from '../../../contract/downgrade.ts';
@@ -7,9 +6,13 @@ import type { RecoveryChoice, RecoveryOrder, RecoveryPreview } from '../../../co
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { asNextStep } from '../../state/failures/pure/advice.ts';
-import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
+import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
+import { installRuntime } from '../data-folders/install-runtime.ts';
+import { reachNode } from '../data-folders/read-folder.ts';
+import { listDataFolders } from '../data-folders/salvage-scripts.ts';
 import { abandonWithin, keepsOrder } from '../generations/stored-order.ts';
-import type { ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
+import { allHosts } from '../install/cluster/all-hosts.ts';
+import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
 import { whyBehind } from '../record/shared-record.ts';
 import { previewOfPlan } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
@@ -17,9 +20,9 @@ import { lookAgain } from '../runner/data-consent.ts';
 import { accountOf } from './account.ts';
 import { consentOf } from './consent.ts';
 import { findFacts, type RecoveryFacts, refuseWithoutKey } from './facts.ts';
-import { installMissingRuntimes } from './missing-runtimes.ts';
 import { refuseReturned } from './majority-lost.ts';
 import { beginningSteps, continuingSteps } from './recovery-steps.ts';
+import { candidatesOf } from './remains.ts';
 import { sayOvertaken } from './unfinished.ts';
 import { type Verdict, verdictOf } from './verdict.ts';
 
@@ -167,4 +170,40 @@ async function abandonIfReturned(work: ClusterWork, cause: unknown): Promise<unk
   if (outcome === null) return cause;
   const message = `${failure.message} ${outcome}`;
   return new FailureError({ ...failure, message, ...asNextStep(lookAgain(cluster.name)) }, { cause });
+}
+
+/**
+ * A preview changes no host, so it cannot read the data on a reinstalled one. The recovery itself begins with that.
+ * `survivors`: their ids, as in the preview.
+ */
+const installMissingRuntimes = (survivors: readonly string[]): ClusterStep => ({
+  title: 'Install the runtime where it is needed to read data',
+  // It takes the lock itself, because most recoveries change nothing here.
+  risk: 'none',
+  async run(work) {
+    const { parts, cluster, claim } = work;
+    const { members } = parts.nodes.status(cluster.clusterId);
+    const reporting = new Set(members.flatMap(({ fresh, nodeId }) => (fresh ? nodeId : [])));
+    const reached = candidatesOf(parts, cluster).filter(
+      ({ nodeId, hostId }) => !reporting.has(nodeId) && (survivors.includes(nodeId) || parts.hosts.isReachable(hostId)),
+    );
+    const needs = await Promise.all(reached.map((member) => needsRuntime(work, member)));
+    const waiting = reached.filter((_, at) => needs[at]);
+    if (waiting.length === 0) return;
+    await claim.take();
+    await allHosts(waiting, async (member) => void (await installRuntime(work, member)));
+  },
+});
+
+/** A failure is reported when the disks are read. */
+async function needsRuntime({ parts, cluster, run: { signal } }: ClusterWork, member: StoredMember): Promise<boolean> {
+  try {
+    const { place, dataDir, login } = await reachNode(parts, { cluster, member }, signal);
+    const input = { place, dataDir, generation: generationOf(cluster), withSetAside: true };
+    const { paths, withoutRuntime } = await parts.port.read(listDataFolders, input, { login, signal });
+    return paths.length > 0 && withoutRuntime !== null;
+  } catch {
+    signal.throwIfAborted();
+    return false;
+  }
 }

@@ -7,7 +7,9 @@ import { asRestoreConsent, consentToData, type DataConsent } from '../../../cont
 import { downgradeTo } from '../../../contract/downgrade.ts';
 import type { KeyChanges, RestorePreview } from '../../../contract/restore.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
-import { generationOf } from '../../state/store/records.ts';
+import { generationOf, type StoredMember } from '../../state/store/records.ts';
+import { reachNode } from '../data-folders/read-folder.ts';
+import { snapshotRevisions } from '../data-folders/salvage-scripts.ts';
 import { sayHostsLeftOut } from '../generations/left-out.ts';
 import {
   continueGeneration,
@@ -33,12 +35,14 @@ import { type Change, handedOn } from '../runner/change.ts';
 import { dataChangedSince, outdated } from '../runner/data-consent.ts';
 import { judgeCommand, whoKeepsOldData } from './consent.ts';
 import { observeRestore, type RestoreFacts, type RestoreOrder } from './facts.ts';
-import { highestRevision } from './highest-revision.ts';
 import { refusalsOf, warningsOf } from './objections.ts';
+import { answeringNodes } from './present-data.ts';
 import type { Source } from './source.ts';
 
 const READ = { ...WHOLE, step: 'Read the data to restore' };
 const FIND_HIGHEST = { ...WHOLE, step: 'Find the highest revision' };
+/** A damaged header may say anything. */
+const MOST_BELIEVED = 2 ** 51;
 
 export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
   name: 'restore',
@@ -200,4 +204,41 @@ function outcomeOf(rollout: Rollout, source: Source): string {
   rollout.run.recommend([{ kind: 'undoRestore', cluster: name }]);
   const nodes = counted(rollout.hosts.length, 'node');
   return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and certificates. The previous data is set aside on the hosts.${sayHostsLeftOut(rollout)}`;
+}
+
+interface Found {
+  readonly revision: number;
+  /** Where it is known from. */
+  readonly from: string;
+}
+
+/**
+ * The highest revision that a cluster's clients can have seen, as far as anything tells. The bump covers what is missed
+ * here: the writes until the nodes stop, or those in a log since its last snapshot.
+ * Asks the running nodes, and the disks of the others.
+ */
+async function highestRevision(rollout: Rollout): Promise<Found> {
+  const { parts, cluster } = rollout;
+  const answering = await answeringNodes(parts, cluster);
+  const silent = parts.store
+    .listMembers(cluster.clusterId)
+    .filter(({ nodeId }) => !answering.some(({ way }) => way.member.nodeId === nodeId));
+  const disks = await Promise.all(silent.map((member) => onDisk(rollout, member).catch(() => [])));
+  const observed = parts.nodes.status(cluster.clusterId).members.map((one) => one.observation?.sample?.revision ?? 0);
+  const first = cluster.beginnings?.at(-1)?.revision ?? parts.seeds.of(cluster)?.revisionBump ?? 0;
+  const all = [
+    ...answering.map(({ way, revision }) => ({ revision, from: `reported by ${way.member.name}` })),
+    ...disks.flat(),
+    { revision: Math.max(first, ...observed), from: 'as far as this console knows' },
+  ];
+  return all.reduce((highest, one) => (one.revision > highest.revision ? one : highest));
+}
+
+async function onDisk({ parts, cluster, run }: Rollout, member: StoredMember): Promise<Found[]> {
+  const { signal } = run;
+  const { login, dataDir } = await reachNode(parts, { cluster, member }, signal);
+  const revisions = await parts.port.read(snapshotRevisions, dataDir, { login, signal });
+  return revisions
+    .filter((revision) => revision <= MOST_BELIEVED)
+    .map((revision) => ({ revision, from: `in a snapshot of ${member.name}` }));
 }

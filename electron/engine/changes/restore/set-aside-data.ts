@@ -1,16 +1,65 @@
 /** Finds and deletes the data of earlier generations in the nodes' data folders. All that former members have is such data. */
-import { SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import {
+  type PlaceName,
+  SET_ASIDE_PREFIX,
+  setAsideIn,
+} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { SetAside } from '../../../contract/restore.ts';
+import { asNodeUser } from '../../hosts/port/as-node-user.ts';
+import { noOutput, type ReadingScript, type Script } from '../../hosts/port/script.ts';
+import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
+import { limitMs } from '../../state/failures/limits.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { reachNode } from '../data-folders/read-folder.ts';
+import { configuredGeneration } from '../generations/fence.ts';
 import type { ClusterWork } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { stepName } from '../install/host/host-apply.ts';
+import { fenceLines, type LockFence } from '../install/host/lock-fence.ts';
+import { parentOf } from '../install/plan/observed-host.ts';
 import { candidatesOf } from '../recover/remains.ts';
-import { listSetAside, removeSetAside } from './set-aside-scripts.ts';
 
 /** The host of a former member is often gone for good. */
 const FORMER_WITHIN_MS = 8000;
+/** Marks the line for the data folder itself. */
+const OWN = 'own-';
+const LISTED = new RegExp(`^(\\d+)\\t(${SET_ASIDE_PREFIX}|${OWN})([1-9]\\d{0,5})$`, 'gm');
+
+/**
+ * A host that was empty has set only its fence aside, which is no copy. `config`: also lists the data folder itself, with
+ * the generation of this configuration file.
+ */
+export const listSetAside: ReadingScript<{ dataDir: string; config: string | null }, ListedCopy[]> = {
+  name: 'listSetAside',
+  effect: 'reads',
+  limits: { patienceMs: limitMs.doubtfulDisk },
+  shell: ({ dataDir, config }) => `cd ${shellQuote(dataDir)} 2>/dev/null || exit 0
+for aside in ${SET_ASIDE_PREFIX}*; do
+  [ "$(ls -A -- "$aside" 2>/dev/null)" = ${SUPERSEDED_FILE} ] || du -sk -- "$aside" 2>/dev/null || true
+done
+${config === null ? '' : listOwn(config)}
+`,
+  read: (stdout) =>
+    [...stdout.matchAll(LISTED)].map(([, kibibytes, prefix, number]) => ({
+      generation: Number(number),
+      isOwn: prefix === OWN,
+      bytes: Number(kibibytes) * 1024,
+    })),
+};
+
+/** Deletes the data of earlier generations in a data folder. */
+export const removeSetAside: Script<{ place: PlaceName; dataDir: string; fence: LockFence }> = {
+  name: 'deleteSetAside',
+  effect: 'changes',
+  // Some file systems free large files slowly, and without the script's CPU.
+  limits: { patienceMs: 600_000 },
+  shell: ({ place, dataDir, fence }) => {
+    const remove = `rm -rf -- ${shellQuote(`${dataDir}/${SET_ASIDE_PREFIX}`)}[1-9]*`;
+    return `set -eu\n${fenceLines(fence)}\n${asNodeUser(place, [parentOf(dataDir)], remove)}\n`;
+  },
+  read: noOutput,
+};
 
 export async function findSetAside(parts: ClusterContext, cluster: StoredCluster): Promise<SetAside> {
   const { beginnings = [] } = cluster;
@@ -57,4 +106,16 @@ export async function deleteCopies(
     await parts.port.run(removeSetAside, { place: place.name, dataDir, fence: claim.fence(place) }, call);
     return { state: 'succeeded', detail: `in ${dataDir}` };
   });
+}
+
+interface ListedCopy {
+  readonly generation: number;
+  /** The data folder itself, not a folder in it. */
+  readonly isOwn: boolean;
+  readonly bytes: number;
+}
+
+function listOwn(config: string): string {
+  return `own=$(${configuredGeneration(config)})
+[ ! -d log ] && [ ! -d snapshots ] || printf '%s\\t${OWN}%s\\n' "$(du -skc log snapshots 2>/dev/null | tail -n 1 | cut -f 1)" "\${own:-1}"`;
 }

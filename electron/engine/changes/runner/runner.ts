@@ -2,27 +2,20 @@
  * Runs every change: admits it, starts its operation, takes the lock before the first step that changes a host, checks
  * the consent again before each risky step, and records the result in the audit log and on the hosts.
  */
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Operation } from '../../../contract/model.ts';
-import { failureOf, isAbort } from '../../state/failures/failure.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
+import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
+import { asNextStep } from '../../state/failures/pure/advice.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { watchKnownRecords } from '../../state/store/known-records.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { admit, type Job, jobOf, observeAndPlan, type Request, withConflicts } from './admission.ts';
-import {
-  type AnyOutline,
-  type AnyPlan,
-  type AnyWork,
-  type Change,
-  type Lock,
-  type Outcome,
-  type OuterLock,
-  type RunnerContext,
-  type Work,
-} from './change.ts';
+import type { AnyOutline, AnyPlan, AnyWork, Change, Lock, Outcome, OuterLock, RunnerContext, Work } from './change.ts';
 import { resultOf } from './outcomes.ts';
 import { finish, markInterrupted, withoutDoneSteps } from './progress.ts';
 import { runSteps, takesLock } from './run-steps.ts';
-import { watchPuts } from './stopped-puts.ts';
 
 /** Returns without waiting for the operation. Throws the errors of `observe` and `admit`. */
 export async function beginChange<Order, Facts, Context extends RunnerContext, Cluster extends StoredCluster | null>(
@@ -144,4 +137,31 @@ async function fail(
   { error, done }: { error: unknown; done?: string | undefined },
 ): Promise<never> {
   throw plan.onFailure ? await plan.onFailure(work, error, done) : error;
+}
+
+const isFull = ({ observation }: MemberStatus) =>
+  observation?.sample?.activeAlarms.some(({ kind }) => kind === 'memoryShort');
+
+/**
+ * Fails a change after which the quota refuses puts. A change's test write accepts that, since it may be a repair.
+ * Call it before the change, and the returned function after it. null: the change has not stopped puts.
+ */
+function watchPuts({ store, nodes }: RunnerContext, { kind, cluster, touches }: AnyOutline) {
+  const stored = cluster && store.getCluster(cluster.clusterId);
+  if (!stored || touches?.changes?.includes('members') === false) return () => null;
+  const { clusterId, name } = stored;
+  const before = new Set(nodes.status(clusterId).members.map(isFull));
+  // Nodes that were not heard count as fit only if the change brings them other data or settings.
+  const mayFill = touches?.changes?.includes('data') || stored.lifecycle !== 'provisioned' || stored.lastApplied;
+  // A restore brings its own data, so an earlier alarm does not excuse it.
+  const hadRoom = kind === 'clusterRestore' || (!before.has(true) && (before.has(false) || mayFill));
+  return (done: string): FailureError | null => {
+    const full = hadRoom && store.getCluster(clusterId) ? nodes.status(clusterId).members.filter(isFull) : [];
+    if (full.length === 0) return null;
+    return new FailureError({
+      kind: 'notServing',
+      message: `${done} However, puts are refused on ${listed(full.map((one) => one.name))}: the keys and history of ${name} exceed the quota.`,
+      ...asNextStep(...nextStepsOf(nodes.status(clusterId))),
+    });
+  };
 }

@@ -14,7 +14,6 @@
  */
 import type { Model, Operation } from './history.ts';
 import { Search } from './search.ts';
-import { lineOf, unexplainable } from './unexplainable.ts';
 
 export type Verdict =
   | { readonly kind: 'ok'; readonly steps: number }
@@ -49,4 +48,75 @@ export function checkLinearizable<State extends object, Input, Output>(
   const fewest = unexplainable(model, history, 2 * steps + 1_000_000);
   const calls = fewest.map((op) => Object.assign({ text: model.describe(op.input, op.returned?.output) }, op));
   return { kind: 'violation', window: fewest.map((op) => lineOf(model, op)), calls, steps };
+}
+
+/**
+ * Reduces a violation until people can read it. If an operation's result is taken as unknown, more orders are
+ * possible. So if there is still a violation with all other results unknown, these few operations alone prove it.
+ * Returns the operations that no order explains, sorted by call. `maxSteps` limits the effort of
+ * each attempt to omit something; the total is ten times that. Operations that would take longer are kept.
+ */
+function unexplainable<State extends object, Input, Output>(
+  model: Model<State, Input, Output>,
+  history: readonly Operation<Input, Output>[],
+  maxSteps: number,
+): Operation<Input, Output>[] {
+  type Op = Operation<Input, Output>;
+  let left = 10 * maxSteps;
+  const isViolation = (operations: readonly Op[]) => {
+    const { verdict, steps } = new Search(model, operations, Math.min(maxSteps, left)).run();
+    left = Math.max(0, left - steps);
+    return verdict === 'violation';
+  };
+  const byReturn = history.filter(({ returned }) => returned !== null).toSorted((a, b) => returnOf(a) - returnOf(b));
+  const upTo = (count: number) => withOnly(history, byReturn.slice(0, count));
+  // The first wrong answer. Everything before it can be explained.
+  const count = firstThat(byReturn.length, (tried) => isViolation(upTo(tried)));
+  const answered = byReturn.slice(0, count);
+  const kept = fewest(answered, (fewer) => isViolation(withOnly(history, fewer)));
+  return kept.toSorted((a, b) => a.calledAt - b.calledAt);
+}
+
+/** The history in which the results of all other operations are unknown. */
+function withOnly<Input, Output>(
+  history: readonly Operation<Input, Output>[],
+  kept: readonly Operation<Input, Output>[],
+): Operation<Input, Output>[] {
+  const known = new Set(kept);
+  return history.map((op) => (known.has(op) ? op : { ...op, returned: null }));
+}
+
+/** The smallest number from 1 to `last` for which `holds` is true. It must be true for all higher ones. */
+function firstThat(last: number, holds: (tried: number) => boolean): number {
+  let from = 1;
+  let to = last;
+  while (from < to) {
+    const middle = Math.floor((from + to) / 2);
+    if (holds(middle)) to = middle;
+    else from = middle + 1;
+  }
+  return to;
+}
+
+/** Omits smaller and smaller parts of `items`, as long as `holds` is true for the rest. */
+function fewest<T>(items: readonly T[], holds: (rest: readonly T[]) => boolean): readonly T[] {
+  let rest = items;
+  for (let size = Math.ceil(rest.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2))
+    for (let at = 0; at < rest.length; ) {
+      const fewer = [...rest.slice(0, at), ...rest.slice(at + size)];
+      if (holds(fewer)) rest = fewer;
+      else at += size;
+    }
+  return rest;
+}
+
+function lineOf<State extends object, Input, Output>(
+  model: Model<State, Input, Output>,
+  { client, calledAt, returned, input }: Operation<Input, Output>,
+): string {
+  return `client ${client}, ${calledAt} to ${returned?.at ?? 'the end'}: ${model.describe(input, returned?.output)}`;
+}
+
+function returnOf<Input, Output>({ returned }: Operation<Input, Output>): number {
+  return returned?.at ?? Number.POSITIVE_INFINITY;
 }

@@ -1,13 +1,19 @@
 /** A drill's report as one HTML page that needs nothing else: no script, no network. */
-import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type DrillPage, type DrillReport, holdsWord, verdictWords } from '../../../contract/drills.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  type DrillPage,
+  type DrillPicture,
+  type DrillReport,
+  holdsWord,
+  LATE_WRITES,
+  type ShownCall,
+  verdictWords,
+} from '../../../contract/drills.ts';
 import { longest } from '../application/answer-log.ts';
 import { chartsOf, writesChart } from './charts.ts';
-import { comparisonOf, moment } from './comparison.ts';
-import { counterexamplePicture } from './counterexample.ts';
 import { disksTable } from './disks.ts';
 import { junitOf } from './junit.ts';
-import { COLOURS, safe, WIDTH } from './markup.ts';
+import { COLOURS, caption, element, picture, safe, WIDTH } from './markup.ts';
 
 /** For each probe. */
 const LISTED_OUTAGES = 5;
@@ -17,6 +23,22 @@ body { font: 15px/1.5 system-ui, sans-serif; color: var(--text); background: var
 h1 { font-size: 1.5rem; margin: 0 } h2 { font-size: 1.05rem; margin: 2rem 0 .5rem } figure { margin: 1rem 0 } figcaption { margin-bottom: .3rem; font-size: .9rem }
 table { border-collapse: collapse; width: 100% } th, td { text-align: left; padding: .3rem .8rem .3rem 0; border-bottom: 1px solid var(--line); vertical-align: top } th { color: var(--soft); font-weight: 500 } td:first-child { white-space: nowrap }
 pre { border: 1px solid var(--line); padding: .8rem; white-space: pre-wrap } .soft { color: var(--soft); font-size: .9rem } .pass { color: var(--good) } .fail { color: var(--bad) } svg { width: 100%; height: auto }`;
+const LEFT = 140;
+const RIGHT = WIDTH - 40;
+const ROW_HEIGHT = 44;
+const MAX_LABELS = 10;
+
+const rows: Record<string, (run: Compared) => string> = {
+  verdict: ({ verdict }) => verdictWords[verdict],
+  'write downtime': ({ figures }) => time(figures.writeGapMs),
+  'leader changes': ({ figures }) => String(figures.leaderChanges),
+  'failed requests': ({ figures }) => `${figures.errors} of ${figures.operations}`,
+  'lost writes': ({ figures }) => `${figures.lostWrites ?? 'unknown'} of ${figures.writes}`,
+  'late writes': ({ figures: { lateWrites } }) =>
+    lateWrites === undefined ? 'not recorded' : String(lateWrites ?? 'unknown'),
+  'median latency': ({ figures }) => time(figures.p50Ms),
+  'p99 latency': ({ figures }) => time(figures.p99Ms),
+};
 
 export function reportPage(report: DrillReport): DrillPage {
   const { figures, prediction } = report;
@@ -93,4 +115,74 @@ ${table(['at', 'step', 'result'], steps)}
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const row = (tag: string, cells: readonly string[]) => `<tr>${cells.map((cell) => `<${tag}>${safe(cell)}`).join('')}`;
   return `<table>${row('th', head)}${rows.map((cells) => row('td', cells)).join('')}</table>`;
+}
+
+type Compared = Pick<NonNullable<DrillReport['previous']>, 'verdict' | 'figures'>;
+
+const time = (ms: number | null) => (ms === null ? 'unknown' : formatDuration(ms));
+
+/** Compares a run's figures with the simulator's prediction and with the last run of the same drill. */
+function comparisonOf(report: DrillReport): DrillPage['comparison'] {
+  const { prediction, previous } = report;
+  const columns = new Map<string, Compared>([['this run', report]]);
+  if (typeof prediction !== 'string') columns.set('simulated', prediction);
+  if (previous !== null) columns.set('last run', previous);
+  const cells = { ...rows };
+  for (const { name } of report.figures.probes ?? [])
+    cells[`probe ${name}, bad for`] = ({ figures }) =>
+      time(figures.probes?.find((one) => one.name === name)?.longestBadMs ?? null);
+  return {
+    head: ['metric', ...columns.keys()],
+    rows: Object.entries(cells).map(([name, cellOf]) => [name].concat([...columns.values()].map(cellOf))),
+    notes: [
+      ...([...columns.values()].some(({ figures }) => figures.lateWrites) ? [LATE_WRITES] : []),
+      ...sayWays(report),
+      previous === null
+        ? 'There is no earlier report of this drill on this cluster.'
+        : `The last run was ${previous.operationId} at ${moment(previous.startedAtUnixMs)}, with seed ${previous.seed}${previous.isSameFile ? '' : ' and another version of the file'}.`,
+      ...(typeof prediction === 'string' ? [`There is no prediction. ${prediction}`] : prediction.limits),
+    ],
+  };
+}
+
+function sayWays({ clientWays = [] }: DrillReport): string[] {
+  const by = (wanted: 'direct' | 'ssh') => clientWays.filter(({ way }) => way === wanted).map(({ node }) => node);
+  const [direct, relayed] = [by('direct'), by('ssh')];
+  if (relayed.length === 0) return direct.length === 0 ? [] : ['The clients connected directly to the client ports.'];
+  const others = direct.length === 0 ? '' : `, and directly to ${listed(direct)}`;
+  return [
+    `The clients connected through SSH to ${listed(relayed)}${others}. Their latencies include SSH, and their requests did not cross the network that your own clients use.`,
+  ];
+}
+
+function moment(unixMs: number): string {
+  return `${new Date(unixMs).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
+}
+
+/**
+ * Draws the calls of a violation, each as a bar from its request to its answer. Only their order matters, so the moments are
+ * evenly spaced: a call of 2 ms stays visible beside one of 10 s.
+ */
+function counterexamplePicture(calls: readonly ShownCall[]): DrillPicture {
+  const moments = [...new Set(calls.flatMap((call) => [call.calledAtMs, call.returnedAtMs]))].sort((a, b) => a - b);
+  const x = (ms: number) => LEFT + (moments.indexOf(ms) / Math.max(1, moments.length - 1)) * (RIGHT - LEFT);
+  const bottom = calls.length * ROW_HEIGHT + 4;
+  const axis = moments
+    .filter((_, at) => at % Math.ceil(moments.length / MAX_LABELS) === 0)
+    .flatMap((ms) => [
+      element('line', { x1: x(ms), x2: x(ms), y1: 0, y2: bottom }),
+      element('text', { x: x(ms), y: bottom + 15, 'text-anchor': 'middle' }, `${(ms / 1000).toFixed(3)} s`),
+    ]);
+  const rows = calls.flatMap(({ client, calledAtMs, returnedAtMs, text }, row) => {
+    const [left, right, y] = [x(calledAtMs), x(returnedAtMs), row * ROW_HEIGHT + 22];
+    const tone = returnedAtMs === moments.at(-1) ? { class: 'bad' } : {};
+    return [
+      element('text', { x: 0, y: y + 11 }, client),
+      caption(text, { left: left + 4, right: right - 4, y: y - 6 }),
+      element('rect', { ...tone, x: left, y, width: Math.max(3, right - left), height: 14, rx: 3 }),
+    ];
+  });
+  const title =
+    'Counterexample: the last response contradicts the requests before it. Each bar spans from request to response.';
+  return picture(title, bottom + 22, [...axis, ...rows]);
 }

@@ -2,7 +2,6 @@
  * Runs a drill: executes the steps in order while clients work, always heals everything afterwards, and judges the
  * clients' calls. The nodes hold the faults, and end them at their deadlines even if this console is gone.
  */
-
 import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DrillOutcome, DrillReport } from '../../../contract/drills.ts';
 import type { Operation } from '../../../contract/model.ts';
@@ -15,7 +14,6 @@ import { disksGuarantee } from '../report/disks.ts';
 import { checkApplication, healAndCheck, proof } from './healing.ts';
 import { runStep } from './run-step.ts';
 import { type Running, waitUntil } from './running.ts';
-import { watchForStandstill } from './standstill.ts';
 
 const GUARD_EVERY_MS = 250;
 const TELL_EVERY_MS = 1000;
@@ -26,6 +24,8 @@ const BEGIN = 'Start the clients';
 const HEAL = 'Heal, and check the recovery';
 const RECHECK = 'Check the application';
 const JUDGE = 'Evaluate the client results';
+/** Well above the pauses of a busy computer. */
+const STANDSTILL_MS = 10_000;
 
 /** A stopped operation is still healed and judged. Only `closed` cuts that short. */
 export async function runDrill(
@@ -228,4 +228,21 @@ function startGuard({
     unsubscribe();
   };
   return { signal: abort.signal, check, stop };
+}
+
+/**
+ * Notices that the console did not run, as in a closed laptop. Its clients and probes saw nothing of that time.
+ * Returns a check to call several times a second. It uses the wall clock, because the monotonic one may stop during sleep.
+ */
+export function watchForStandstill(clock: () => number = Date.now): () => Ended | null {
+  let lastUnixMs = clock();
+  return () => {
+    const pauseMs = clock() - lastUnixMs;
+    lastUnixMs += pauseMs;
+    if (pauseMs < STANDSTILL_MS) return null;
+    return new Ended(
+      'aborted',
+      `the console was stalled for ${formatDuration(pauseMs)}, so it measured nothing during that time. Keep its computer awake, and run the drill again`,
+    );
+  };
 }

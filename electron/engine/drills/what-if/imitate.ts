@@ -1,7 +1,7 @@
 /** Writes the drill that imitates a period from its causes, and says where the two differ. */
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Facts } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { type Imitation, speedSchema } from '../../../contract/what-if.ts';
@@ -13,7 +13,6 @@ import { lengthOf, overlap, widened } from '../../incidents/causes/periods.ts';
 import { clauseOf, NEAR_MS } from '../../incidents/causes/sentence.ts';
 import { median, usual } from '../../incidents/causes/statistics.ts';
 import { missingRecords } from '../../incidents/causes/unknowns.ts';
-import { drillText } from './drill-text.ts';
 import { LONGEST_PERIOD_MS, type Schedule, scheduleOf } from './schedule.ts';
 import { type StandIn, standInsFor } from './stand-ins.ts';
 
@@ -21,6 +20,13 @@ import { type StandIn, standInsFor } from './stand-ins.ts';
 const ACCOMPANYING = new Set(['majorityGone', 'catchUp', 'faultInjected']);
 /** An incident is noticed after its cause, and may end before it. */
 const AROUND_MS = 10_000;
+/** The clients find the leader before the first fault. */
+const LEAD_MS = 2000;
+const SPARE_MS = 30_000;
+const SPARE_ELECTIONS = 5;
+const SPARE_BUDGET_MS = 120_000;
+const LARGE_VALUES = ['# These values need large packets.', 'load:', '  rate: 10', '  value size: 2 KiB'];
+const COMMENT_LINE = /\S.{0,96}(?=\s|$)|\S+/g;
 
 interface ImitationOptions {
   readonly name: string;
@@ -111,4 +117,51 @@ function notesOn({ faults, savedMs }: Schedule, { nowUnixMs }: IndexedFacts, lea
     ...(isOngoing ? ['A cause may still be active. Its fault lasts as long as the cause has lasted so far.'] : []),
     ...(savedMs > 0 ? [shorter] : []),
   ];
+}
+
+const tenths = (ms: number) => Math.round(ms / 100);
+const seconds = (ms: number) => `${tenths(ms) / 10} s`;
+const waiting = (ms: number) => (tenths(ms) > 0 ? [`  - wait: ${seconds(ms)}`] : []);
+
+/** Hosts and operators have written parts of these texts. No character of theirs may end the comment. */
+function comment(text: string, indent = ''): string[] {
+  return (text.replace(/[\p{C}\s]+/gu, ' ').match(COMMENT_LINE) ?? []).map((line) => `${indent}# ${line}`);
+}
+
+/** The file of a drill that imitates an incident. Its comments say what each step stands for. */
+function drillText(
+  { name, sentence, imitated, notImitated, notes }: Omit<Imitation, 'text'>,
+  { faults, lastsMs, leader, electionTimeoutMs }: Schedule & { leader: string | null; electionTimeoutMs: number },
+): string {
+  const steps = faults.flatMap(({ verb, target, settings, differences, atMs, forMs }, at) =>
+    [
+      comment([`${imitated[at]?.text}.`, ...differences].join(' '), '  '),
+      `  - ${verb}: ${target}`,
+      Object.entries(settings ?? {}).map(([key, value]) => `    ${key}: ${value}`),
+      verb === 'failover' ? [] : `    for: ${seconds(forMs)}`,
+      waiting((faults[at + 1]?.atMs ?? lastsMs) - atMs),
+    ].flat(),
+  );
+  const patienceMs = 1000 * Math.ceil((lastsMs + SPARE_MS + SPARE_ELECTIONS * electionTimeoutMs) / 1000);
+  const titles = new Set(faults.map(({ found }) => found.cause.title));
+  return [
+    ...[sentence, ...notImitated.map(({ text, why }) => `Not simulated: ${text}. ${why}`), ...notes].flatMap((text) =>
+      comment(text),
+    ),
+    `name: ${name}`,
+    `about: Imitates an incident. ${[...titles].join('. ')}.`,
+    'steps:',
+    ...(leader === null ? [] : [`  # ${leader} was the leader when the incident started.`, `  - failover: ${leader}`]),
+    ...waiting(LEAD_MS),
+    ...steps,
+    '  - until: writes',
+    ...(faults.some(({ settings }) => settings?.size) ? LARGE_VALUES : []),
+    'expect:',
+    '  # The drill fails for as long as these faults stop writes.',
+    '  write gap: 2 failovers',
+    'abort:',
+    `  write gap: ${seconds(patienceMs)}`,
+    `budget: ${seconds(patienceMs + SPARE_BUDGET_MS)}`,
+    '',
+  ].join('\n');
 }

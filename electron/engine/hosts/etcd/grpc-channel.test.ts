@@ -1,9 +1,10 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http2';
 import { type AddressInfo, connect } from 'node:net';
+import { Readable } from 'node:stream';
 import { Worker } from 'node:worker_threads';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { GrpcChannel } from './grpc-channel.ts';
+import { GrpcChannel, messagesIn } from './grpc-channel.ts';
 import { openSession, type Route } from './open-session.ts';
 
 const NEVER_ACCEPTS = `
@@ -96,5 +97,29 @@ describe.skipIf(process.platform !== 'linux')('an endpoint with a tunnel', () =>
       message: expect.stringMatching(/was refused; .* through SSH to db1: cannot connect: the host is unreachable$/),
       cause: { code: 'ECONNREFUSED' },
     });
+  });
+});
+
+describe('messagesIn', () => {
+  const texts = ['first', '', 'a longer third', ''];
+  const whole = Buffer.concat(texts.flatMap((text) => [Buffer.of(0, 0, 0, 0, text.length), Buffer.from(text)]));
+
+  function split(bytes: Buffer, size: number): Promise<string[]> {
+    const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
+      bytes.subarray(at * size, (at + 1) * size),
+    );
+    return Readable.from(messagesIn(Readable.from(chunks)))
+      .map(String)
+      .toArray();
+  }
+
+  it('finds the same messages in chunks of any size', async () => {
+    for (let size = 1; size <= whole.length; size++) expect(await split(whole, size)).toEqual(texts);
+  });
+
+  it('refuses a message that is cut off, compressed or too long', async () => {
+    await expect(split(whole.subarray(0, 7), 3)).rejects.toThrow('cut off');
+    for (const header of [Buffer.of(1, 0, 0, 0, 0), Buffer.of(0, 1, 0, 0, 0)])
+      await expect(split(header, 2)).rejects.toThrow('not a valid message');
   });
 });

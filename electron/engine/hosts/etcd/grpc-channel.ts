@@ -11,9 +11,11 @@ import { formatBytes } from '../../../../cluster-node/shared/contract/common/wor
 import { spareFullCollections } from '../../state/computer/garbage.ts';
 import { FIRST_WINDOW_BYTES, sendPaced } from '../ssh/basics/paced-send.ts';
 import { type EtcdCallError, errorOfStatus } from './call-error.ts';
-import { messagesIn } from './message-splitter.ts';
 import { type EtcdEndpoint, errorOn, type Opened, openSession, type Route } from './open-session.ts';
 import { growingWindow } from './receive-window.ts';
+
+/** Maximum size of a message. */
+const MAX_MESSAGE_BYTES = 4 << 20;
 
 export interface EtcdTimeouts {
   /** How long a call may go without progress. The node waits as long for a majority. */
@@ -243,4 +245,36 @@ function framed(message: Uint8Array): Buffer {
 function unframed(chunks: readonly Buffer[]): Uint8Array {
   const body = chunks.length === 1 && chunks[0] ? chunks[0] : Buffer.concat(chunks);
   return body.subarray(PREFIX_BYTES);
+}
+
+/**
+ * Splits a stream into messages. Throws RangeError if a message is too long, compressed or incomplete, and any error of
+ * the stream.
+ */
+export async function* messagesIn(chunks: AsyncIterable<Buffer>): AsyncGenerator<Uint8Array, void, void> {
+  // Joined only when a header or a message is complete, so that a long message is copied once.
+  let parts: Buffer[] = [];
+  let [heldBytes, neededBytes] = [0, PREFIX_BYTES];
+  for await (const chunk of chunks) {
+    parts.push(chunk);
+    heldBytes += chunk.length;
+    if (heldBytes < neededBytes) continue;
+    let rest = parts.length === 1 ? chunk : Buffer.concat(parts);
+    for (neededBytes = frameBytes(rest); rest.length >= neededBytes; neededBytes = frameBytes(rest)) {
+      yield rest.subarray(PREFIX_BYTES, neededBytes);
+      rest = rest.subarray(neededBytes);
+    }
+    parts = rest.length === 0 ? [] : [rest];
+    heldBytes = rest.length;
+  }
+  if (heldBytes > 0) throw new RangeError('the last message is cut off');
+}
+
+/** The size of the first message with its header, or that of a header while it is incomplete. */
+function frameBytes(bytes: Buffer): number {
+  if (bytes.length < PREFIX_BYTES) return PREFIX_BYTES;
+  const length = bytes.readUInt32BE(1);
+  if (bytes[0] !== 0 || length > MAX_MESSAGE_BYTES)
+    throw new RangeError('the data received is not a valid message for this request');
+  return PREFIX_BYTES + length;
 }

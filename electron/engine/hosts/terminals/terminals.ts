@@ -14,7 +14,12 @@ import { newId } from '../../state/store/ids.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { HostContext } from '../registry/context.ts';
 import type { HostShell } from '../ssh/host-channel.ts';
-import { OutputAllowance } from './output-allowance.ts';
+
+/**
+ * Limits how much output a terminal may send before the console has shown it. Endless output then waits on the host,
+ * and Ctrl-C does not have to wait behind megabytes of it.
+ */
+const CHARACTERS_AHEAD = 128 * 1024;
 
 interface OpenTerminal {
   readonly shell: HostShell;
@@ -94,5 +99,28 @@ async function* textOf(shell: HostShell): AsyncGenerator<string, void, void> {
     for await (const text of shell.stdout.setEncoding('utf8')) yield text as string;
   } catch {
     // The connection was lost. `exited` says so.
+  }
+}
+
+class OutputAllowance {
+  #left = CHARACTERS_AHEAD;
+  #granted = Promise.withResolvers<void>();
+  readonly #given: Promise<void>;
+
+  /** `signal` aborts when the terminal is closed. */
+  constructor(signal: AbortSignal) {
+    this.#given = new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
+  }
+
+  /** Waits until `characters` more may be sent. */
+  async spend(characters: number): Promise<void> {
+    this.#left -= characters;
+    while (this.#left <= 0) if (await Promise.race([this.#granted.promise, this.#given.then(() => true)])) return;
+  }
+
+  grant(characters: number): void {
+    this.#left += characters;
+    this.#granted.resolve();
+    this.#granted = Promise.withResolvers<void>();
   }
 }

@@ -2,16 +2,17 @@
  * Asks all members of a cluster what their disks hold for some slots. They are asked in parallel, each with a timeout,
  * so one slow node does not delay the others. A member that does not answer is listed with the reason.
  */
-
 import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
 import type { SlotWindow } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { HistoryBatch, HistoryQuestion } from '../../../contract/history.ts';
+import type { Period } from '../../../contract/period.ts';
+import { seriesKey } from '../../../contract/series.ts';
 import type { AcceptorView, SlotDetail, SlotQuestion, SlotRow, SlotRows } from '../../../contract/slots.ts';
 import type { Agents } from '../../hosts/agents/agents.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { Observations } from '../telemetry/observations.ts';
-import { decidedWhen, type HistorySource } from './decided-when.ts';
 import { type AcceptorAnswer, slotRows } from './pure/slot-rows.ts';
 
 /** Timeout for a node. A healthy one answers within milliseconds. */
@@ -22,6 +23,10 @@ const PATIENCE_MS = 3000;
  */
 const SILENT_AFTER_MS = 3000;
 const PATIENCE_WITH_SILENT_MS = 500;
+/** Most requested slots are recent, and the last hour is stored second by second. */
+const LOOKED_BACK_MS = [3600 * 1000, 14 * 24 * 3600 * 1000];
+const POINTS = 600;
+const SAMPLE_MS = 1000;
 
 export interface AcceptorsParts {
   readonly agents: Pick<Agents, 'call'>;
@@ -126,5 +131,62 @@ async function ask<C extends AgentCall>(
     return { answer: null, reason: error instanceof Error ? error.message : String(error) };
   } finally {
     clearTimeout(timer);
+  }
+}
+
+interface HistorySource {
+  readonly query: (question: HistoryQuestion) => Promise<HistoryBatch>;
+}
+
+type DecidedBetween = NonNullable<SlotDetail['decidedBetween']>;
+
+/** The highest decided slot of all nodes at each point in time. -1: no sample. */
+type HowFar = (period: Period) => Promise<readonly { readonly atUnixMs: number; readonly decidedUpTo: number }[]>;
+
+/**
+ * Finds out when a slot was decided. The log contains no times, but the history of samples says how far each node was.
+ * The slot was decided between the last sample in which no node had it and the first in which one had. The search
+ * begins with few points over the whole history and narrows down.
+ * For a slot that is already decided. null: there are no samples of these nodes.
+ */
+export async function decidedWhen(
+  history: HistorySource,
+  about: { readonly slot: number; readonly nodeIds: readonly string[]; readonly nowUnixMs: number },
+): Promise<DecidedBetween | null> {
+  const { slot, nodeIds, nowUnixMs } = about;
+  const keys = nodeIds.map((nodeId) => seriesKey(nodeId, 'decidedUpTo'));
+  const howFar: HowFar = async (period) => {
+    const question = { keys, ...period, maxPoints: POINTS, mean: false, source: 'own' } as const;
+    const { atUnixMs, series } = await history.query(question);
+    return atUnixMs.map((each, at) => ({
+      atUnixMs: each,
+      decidedUpTo: Math.max(...keys.map((key) => series[key]?.[at] ?? -1)),
+    }));
+  };
+  let found: DecidedBetween | null = null;
+  for (const backMs of LOOKED_BACK_MS) {
+    found = await closeIn(howFar, slot, { fromUnixMs: nowUnixMs - backMs, toUnixMs: nowUnixMs });
+    if (found === null || found.afterUnixMs !== null) return found;
+  }
+  return found;
+}
+
+async function closeIn(howFar: HowFar, slot: number, whole: Period): Promise<DecidedBetween | null> {
+  let found: DecidedBetween | null = null;
+  for (let period = whole; ; ) {
+    const rows = await howFar(period);
+    const at = rows.findIndex(({ decidedUpTo }) => decidedUpTo >= slot);
+    const reached = rows[at];
+    const before = rows.findLast(({ decidedUpTo }, index) => (at < 0 || index < at) && decidedUpTo >= 0);
+    if (reached === undefined && before === undefined) return found;
+    const next = (reached && rows[at + 1]?.atUnixMs) ?? period.toUnixMs;
+    // A row that combines several samples has their highest value, which may be from any time before the next row. If
+    // no row has the slot, it was decided after the last one.
+    const byUnixMs = reached === undefined || next - reached.atUnixMs > SAMPLE_MS ? next : reached.atUnixMs;
+    found = { afterUnixMs: before?.atUnixMs ?? null, byUnixMs };
+    const closer = { fromUnixMs: (before ?? rows[at - 1])?.atUnixMs ?? period.fromUnixMs, toUnixMs: byUnixMs };
+    const lengthMs = closer.toUnixMs - closer.fromUnixMs;
+    if (lengthMs <= SAMPLE_MS || lengthMs >= period.toUnixMs - period.fromUnixMs) return found;
+    period = closer;
   }
 }

@@ -2,13 +2,21 @@
  * One source of a merged log: a node's log or a host's journal. It is read in pages, and its times are converted to the
  * engine's clock.
  */
-import type { LogPageRequest } from '../../../../cluster-node/shared/contract/calls/log-page.ts';
+import type { LogEntry, LogPage, LogPageRequest } from '../../../../cluster-node/shared/contract/calls/log-page.ts';
+import { journalctlArguments, journalRecord } from '../../../../cluster-node/shared/formats/journalctl.ts';
 import type { JournalCursor, JournalEntry, JournalOf, JournalSource } from '../../../contract/journal.ts';
 import type { Agents } from '../../hosts/agents/agents.ts';
 import type { Hosts } from '../../hosts/registry/hosts.ts';
+import { ShellFragment, sh } from '../../hosts/ssh/basics/shell-command.ts';
+import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
+import type { HostConnection } from '../../hosts/ssh/connection.ts';
 import { failureOf } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { pageOfHostJournal, type ReadPage } from './host-journal.ts';
+
+/** awk program that prints the last lines, after the number of omitted ones. */
+const KEEP_NEWEST =
+  '{ kept[NR % n] = $0 } END { from = NR > n ? NR - n : 0; print from; for (i = from + 1; i <= NR; i++) print kept[i % n] }';
 
 export interface JournalParts {
   readonly store: Pick<FleetStore, 'listMembers'>;
@@ -89,4 +97,43 @@ function onEngineClock(
     if (entry.atUnixMs !== null) lastUnixMs = Math.round(entry.atUnixMs - parts.clockOffsetMs);
     return { ...entry, sourceId: parts.sourceId, atUnixMs: lastUnixMs, identifier };
   });
+}
+
+interface ReadPage extends Omit<LogPage, 'entries'> {
+  readonly entries: readonly (LogEntry & { readonly identifier?: string | null })[];
+  readonly note?: string | null;
+}
+
+/**
+ * Reads pages of a host's system journal over SSH. Needs no agent, and shows only what the login may read.
+ * Throws SshError.
+ */
+export async function pageOfHostJournal(connection: HostConnection, request: LogPageRequest): Promise<ReadPage> {
+  const { take, lines, from } = request;
+  // The output may also contain the entry at which the page begins.
+  const wanted = lines + 1;
+  const cut = take === 'newest' ? sh`awk -v ${`n=${wanted}`} ${KEEP_NEWEST}` : sh`{ echo 0; head -n ${wanted}; }`;
+  const ask = async (words: readonly string[]) =>
+    await connection.exec(sh`LC_ALL=C journalctl ${words} | ${new ShellFragment(cut)}`, {
+      patienceMs: limitMs.doubtfulDisk,
+      maxOutputBytes: 16 << 20,
+    });
+  const words = journalctlArguments(request);
+  const { stdout, stderr } = await ask(words).catch((error: unknown) => {
+    if (!(error instanceof SshError) || error.kind !== 'outputTooLarge') throw error;
+    // The output is too long. Without `--all`, long lines are left out instead of everything.
+    return ask(words.filter((word) => word !== '--all'));
+  });
+  const [skipped, ...texts] = stdout.split('\n');
+  const records = texts
+    // journalctl also prints a text if there are no entries. It reports missing rights on stderr.
+    .filter((text) => text.startsWith('{'))
+    .map(journalRecord)
+    .filter(({ position }) => from.kind !== 'entry' || position !== from.position);
+  const entries = take === 'newest' ? records.slice(-lines) : records.slice(0, lines);
+  return {
+    entries: take === 'before' ? entries.toReversed() : entries,
+    skippedLines: Number(skipped ?? 0) + (take === 'newest' ? records.length - entries.length : 0),
+    note: stderr.trim() === '' ? null : stderr.trim().replaceAll(/\s*\n\s*/g, ' '),
+  };
 }

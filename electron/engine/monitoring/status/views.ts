@@ -3,8 +3,8 @@
  * separately as last known values.
  */
 import type { HostSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { networkOf, nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { HostFacts } from '../../../contract/host-facts.ts';
+import { networkOf, nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { ClusterView, Failure, HostAddress, HostView, NodeView } from '../../../contract/model.ts';
 import { sayDamagedKeys, underLaterAuthority } from '../../state/certificates/pure/keys-state.ts';
 import { remediesOf, textOf } from '../../state/failures/pure/advice.ts';
@@ -23,7 +23,6 @@ import {
 } from './cluster-status.ts';
 import { diagnosesOf } from './diagnoses.ts';
 import { leaderSiteOf } from './leader-site.ts';
-import { heardBy, positionOf } from './log-position.ts';
 import { hasLostMajority } from './lost-quorum.ts';
 import { maintenanceCautions, maintenanceOf } from './maintenance.ts';
 import type { MemberStatus } from './member-status.ts';
@@ -35,6 +34,11 @@ import { unfinishedOf } from './unfinished.ts';
 import { hasUnrecordedMembers, sayUnmanaged } from './unmanaged.ts';
 import { verdictOf } from './verdict.ts';
 import { wayOutOf } from './way-out.ts';
+
+/** A node is in sync if it lacks only the slots that were written within this time. */
+const ON_THE_WAY_SECONDS = 0.5;
+/** A connection can stay open while all messages are dropped, so the time of the last message decides. */
+const HEARD_WITHIN_MS = 500;
 
 export interface HostObservation {
   readonly sample: HostSample;
@@ -274,4 +278,35 @@ function largest(figures: readonly (number | null)[]): number | null {
 /** Without the recovery, which `hasLostMajority` offers. */
 function repairsOf(status: ClusterStatus) {
   return remediesOf(nextStepsOf(status)).remedies?.filter(({ kind }) => kind !== 'recoverCluster');
+}
+
+/**
+ * The peers that a node hears.
+ * Member slots, by its last sample.
+ */
+function heardBy({ observation }: MemberStatus, { cluster }: ClusterStatus): number[] {
+  const limitMs = Math.max(HEARD_WITHIN_MS, cluster.electionTimeoutMs);
+  const peers = observation?.sample?.peers ?? [];
+  return peers.flatMap(({ memberSlot, heardMsAgo }) =>
+    heardMsAgo !== null && heardMsAgo <= limitMs ? memberSlot : [],
+  );
+}
+
+/**
+ * Where a node stands in the log, by the leader's sample: hosts are sampled at different times, so their own slots cannot
+ * be compared. Only a new leader that still catches up is behind a follower.
+ */
+function positionOf({ sample, memberSlot }: MemberStatus, status: ClusterStatus): NodeView['position'] {
+  if (sample === null) return undefined;
+  const leader = status.members.find((one) => one.memberSlot === status.leader?.memberSlot);
+  const heard = leader ? heardBy(leader, status) : [];
+  const atOnce = leader?.sample
+    ? [leader.sample, ...leader.sample.peers.filter((peer) => heard.includes(peer.memberSlot))]
+    : [];
+  const head =
+    atOnce.length > 0 ? Math.max(...atOnce.map(({ decidedUpTo }) => decidedUpTo)) : (headOf(status.members) ?? 0);
+  const told = atOnce.find((one) => one.memberSlot === memberSlot)?.decidedUpTo ?? 0;
+  const slot = Math.min(head, Math.max(sample.decidedUpTo, told));
+  const onTheWay = Math.ceil((writesPerSecondOf(status) ?? 0) * ON_THE_WAY_SECONDS);
+  return { slot, lagSlots: head - slot > onTheWay ? head - slot : 0 };
 }

@@ -1,6 +1,6 @@
 /** Answers the contract's calls about history. */
-
 import * as z from 'zod';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type {
   HistoryBatch,
   HistoryCatalogue,
@@ -123,4 +123,27 @@ function describe({ store }: HistoryParts, subject: string, members: readonly Me
   return former.nodeId === id
     ? { ...named(former.name), joinedAtUnixMs, leftAtUnixMs }
     : { ...named(former.hostName), leftAtUnixMs };
+}
+
+export interface FillingParts extends HistoryParts, Pick<HostContext, 'agents'> {
+  readonly gaps: { fill(clusterId: string, period: Period): Promise<string[]>; loading(clusterId: string): Period[] };
+}
+
+/** Answers a query after the flight records have filled its gaps. Without a console, nothing else would fill them. */
+export async function filledAnswer(parts: FillingParts, question: HistoryQuestion): Promise<HistoryBatch> {
+  const { store, agents, gaps } = parts;
+  const isAsked = (id: string) => question.keys.some((key) => key.startsWith(`${id}/`));
+  const members = store
+    .listClusters()
+    .flatMap(({ clusterId }) => store.listMembers(clusterId))
+    .filter(({ clusterId, nodeId, hostId }) => [clusterId, nodeId, hostId].some(isAsked));
+  const failed: string[] = [];
+  for (const clusterId of new Set(members.map((one) => one.clusterId)))
+    failed.push(...(await gaps.fill(clusterId, question)));
+  const batch = await answerHistory(parts, question);
+  const unread = members
+    .filter(({ nodeId, hostId }) => failed.includes(nodeId) || agents.stateOf(hostId)?.kind !== 'ready')
+    .map(({ name }) => name);
+  if (unread.length === 0 || batch.notice !== null) return batch;
+  return { ...batch, notice: `There may be gaps, because the flight record of ${listed(unread)} cannot be read now.` };
 }

@@ -1,11 +1,11 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import {
   type NodeSample,
   nodeGlanceSchema,
   type Sample,
 } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { observedExample } from '../status/observed-under-test.ts';
-import { Observations } from './observations.ts';
+import { type DiskWait, diskWaitOf, Observations } from './observations.ts';
 
 const [example] = observedExample({ voters: 3 }).observations.values();
 if (!example?.sample) throw new Error('the example has a sample');
@@ -46,4 +46,43 @@ it('never goes back to something older, and takes no glance of another process',
   observations.takeGlance(glance, 1200);
   take(observations, 1150, sample);
   expect(decided()).toBe(20);
+});
+
+describe('diskWaitOf', () => {
+  const [example] = [...observedExample({ voters: 1 }).observations.values()].map(({ sample }) => sample as NodeSample);
+
+  type Second = Partial<NodeSample> & { readonly waiting: number; readonly syncedInMs?: number };
+
+  /** One character for each second: `#` while the disk counts as hanging. */
+  function connectivity(seconds: readonly Second[]): string {
+    let wait: DiskWait | null = null;
+    const marks = seconds.map(({ waiting, syncedInMs = null, ...rest }, second) => {
+      const fsyncLatency = { p50Ms: syncedInMs, p99Ms: syncedInMs, count: syncedInMs === null ? 0 : 1 };
+      const queues = { undecidedSlots: 0, pendingRequests: 0, unsyncedRecords: waiting };
+      wait = diskWaitOf(wait, { ...(example as NodeSample), fsyncLatency, queues, ...rest }, second * 1000);
+      return wait.isHanging ? '#' : '.';
+    });
+    return marks.join('');
+  }
+
+  const times = (length: number, second: (at: number) => Second) => Array.from({ length }, (_, at) => second(at));
+  const stuck = times(7, () => ({ waiting: 2 }));
+
+  it.each<[string, Second[], string]>([
+    ['a node that reports a long wait, at once', [{ waiting: 1, writePendingMs: 60_000 }], '#'],
+    ['a node that reports short waits', times(7, () => ({ waiting: 1, writePendingMs: 900 })), '.......'],
+    ['an earlier release, until its records are synced', [...stuck, { waiting: 0, syncedInMs: 7000 }], '.....##.'],
+    ['an earlier release that goes on accepting', times(7, (at) => ({ waiting: 1 + at, acceptedUpTo: at })), '.....##'],
+    ['an idle disk', times(7, () => ({ waiting: 0 })), '.......'],
+    ['a slow disk', times(9, (at) => ({ waiting: 5, ...(at % 3 === 0 && { syncedInMs: 3000 }) })), '.........'],
+    ['a busy disk whose syncs another console counts', times(7, (at) => ({ waiting: 1, acceptedUpTo: at })), '.......'],
+    ['a new process', [...stuck, { waiting: 2, startedAtUnixMs: 1 }], '.....##.'],
+    [
+      'one very long write after another, until a quick one',
+      [...stuck, { waiting: 2, syncedInMs: 7000 }, { waiting: 2 }, { waiting: 2, syncedInMs: 3 }],
+      '.....####.',
+    ],
+  ])('judges %s', (_, seconds, expected) => {
+    expect(connectivity(seconds)).toBe(expected);
+  });
 });

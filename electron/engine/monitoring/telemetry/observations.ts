@@ -1,6 +1,7 @@
 /** The last observation of each host and node, and a way to wait for a certain one. */
 import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
 import type { NodeGlance, NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { cpuReasons } from '../../../../cluster-node/shared/judgement/host-troubles.ts';
 import { orAborted } from '../../../shared/or-aborted.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
@@ -8,8 +9,6 @@ import { Listeners } from '../../state/basics/listeners.ts';
 import { FRESH_MS, type NodeObservation } from '../status/observed-cluster.ts';
 import type { HostObservation } from '../status/views.ts';
 import { clientRatesOf } from './client-rates.ts';
-import { type DiskWait, diskWaitOf } from './disk-wait.ts';
-import { type CounterReading, ratePerSecond } from './rates.ts';
 import { type SlowSyncs, slowSyncIn, slowSyncsOf } from './slow-syncs.ts';
 
 export interface Wait {
@@ -177,4 +176,54 @@ export class Observations {
     this.#slowSyncs.delete(nodeId);
     this.#answeredAtUnixMs.delete(nodeId);
   }
+}
+
+export interface DiskWait {
+  readonly sample: NodeSample;
+  /** On the engine's clock: since when records have been waiting and none was synced. null: none are waiting. */
+  readonly sinceUnixMs: number | null;
+  readonly isHanging: boolean;
+}
+
+/**
+ * Tells from a node's successive samples whether its disk hangs. Pure.
+ * `before`: the result for the node's previous sample.
+ */
+export function diskWaitOf(before: DiskWait | null, sample: NodeSample, atUnixMs: number): DiskWait {
+  const last = before?.sample.startedAtUnixMs === sample.startedAtUnixMs ? before : null;
+  const isWaiting = sample.queues.unsyncedRecords > 0;
+  const goesOn = isWaiting && last !== null && last.sinceUnixMs !== null && !hasSynced(last.sample, sample);
+  const sinceUnixMs = goesOn ? last.sinceUnixMs : isWaiting ? atUnixMs : null;
+  // Nodes of earlier releases do not report how long a write has been pending.
+  const pendingMs = sample.writePendingMs ?? atUnixMs - (sinceUnixMs ?? atUnixMs);
+  // If each write takes that long, the end of one is no recovery.
+  const isNoBetter = goesOn || (isWaiting && (sample.fsyncLatency.p50Ms ?? 0) >= DISK_HANGS_AFTER_MS);
+  const isHanging = pendingMs >= DISK_HANGS_AFTER_MS || (last?.isHanging === true && isNoBetter);
+  return { sample, sinceUnixMs, isHanging };
+}
+
+/** The count alone is not enough: the samples of another console reset it. */
+function hasSynced(before: NodeSample, now: NodeSample): boolean {
+  const added = now.queues.unsyncedRecords - before.queues.unsyncedRecords;
+  return now.fsyncLatency.count > 0 || added < 0 || (added === 0 && now.acceptedUpTo > before.acceptedUpTo);
+}
+
+/** Computes rates from counters that restart at zero with their process. */
+interface CounterReading {
+  /** Identifies the process. Readings of different processes are not compared. */
+  readonly life: string;
+  readonly total: number;
+  /** Milliseconds on any clock, but the same for both readings. */
+  readonly atUnixMs: number;
+}
+
+/**
+ * Rate per second between two readings. null if it cannot be computed: first reading, another process, or no time in
+ * between.
+ */
+export function ratePerSecond(before: CounterReading | null, now: CounterReading): number | null {
+  if (before === null || before.life !== now.life) return null;
+  const seconds = (now.atUnixMs - before.atUnixMs) / 1000;
+  const counted = now.total - before.total;
+  return seconds <= 0 || counted < 0 ? null : counted / seconds;
 }

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, write
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { withLabLock } from '../../hosts/lab/lab-lock.ts';
+import { withLabLock } from '../../hosts/lab/lab.ts';
 import { openStateFolder } from '../store/state-folder.ts';
 import { FleetStore } from '../store/store.ts';
 import { makePrivateFolder } from './private-files.ts';

@@ -1,7 +1,7 @@
-/** The simulated scripts of restores and recoveries, as `generations/fence.ts` and `set-aside-scripts.ts` have them. */
+/** The simulated scripts of restores and recoveries, as `generations/fence.ts` and `set-aside-data.ts` have them. */
 import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { birthOf, SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { birthOf, SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   fenceData,
   lostBirth,
@@ -10,7 +10,7 @@ import {
 } from '../../../../electron/engine/changes/generations/fence.ts';
 import { seedPath } from '../../../../electron/engine/changes/install/plan/desired.ts';
 import { generationIn } from '../../../../electron/engine/changes/install/plan/set-aside.ts';
-import { listSetAside, removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-scripts.ts';
+import { listSetAside, removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-data.ts';
 import type { HostFiles } from './files.ts';
 import { checkFence, exclusive, type ScriptRun, simulated } from './script-run.ts';
 import { doSteps, outlastsGenerations } from './steps.ts';

@@ -1,8 +1,8 @@
 /** Each script of the engine on a simulated host. A new script does not compile until it is listed here. */
-import { NOTE_ENDING, noteIn } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import { SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { pieceFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
 import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { NOTE_ENDING, noteIn } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { pieceFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
 import { FILE_END, partStart } from '../../../../cluster-node/shared/formats/file-stream.ts';
 import {
   backupJob,
@@ -21,8 +21,8 @@ import {
 } from '../../../../electron/engine/changes/data-folders/salvage-scripts.ts';
 import { closedFolder } from '../../../../electron/engine/changes/install/host/closed-folder.ts';
 import { applySteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
-import { rebootOnce, runCommand } from '../../../../electron/engine/changes/maintenance/reboot-scripts.ts';
-import { probeDisks } from '../../../../electron/engine/changes/members/disk-probe.ts';
+import { rebootOnce, runCommand } from '../../../../electron/engine/changes/maintenance/reboot-host.ts';
+import { probeDisks } from '../../../../electron/engine/changes/members/check-in-place.ts';
 import { configuredDataDir, removeEmptyFolders } from '../../../../electron/engine/changes/members/move-scripts.ts';
 import { answer, hasFolder } from '../../../../electron/engine/hosts/port/probes.ts';
 import type { ScriptName } from '../../../../electron/engine/hosts/port/script.ts';

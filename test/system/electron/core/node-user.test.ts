@@ -1,7 +1,7 @@
 /** Root's scripts run in a real shell, on folders that belong to the node's user. */
 import { describe, expect, it } from 'vitest';
-import { dataDirOn, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { FORMER_SUPERBLOCK } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { dataDirOn, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { fenceData, stopGeneration, takeBackData } from '../../../../electron/engine/changes/generations/fence.ts';
 import { sha256 } from '../../../../electron/engine/changes/install/host/look.ts';
 import { applySteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
@@ -9,7 +9,7 @@ import { seedPath } from '../../../../electron/engine/changes/install/plan/desir
 import type { Resource } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { type MoveAction, moveFolder } from '../../../../electron/engine/changes/members/move-scripts.ts';
 import { diskSyncScript } from '../../../../electron/engine/changes/preflight/probes/disk-sync.ts';
-import { removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-scripts.ts';
+import { removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-data.ts';
 import { canMakeHost, nodeId, type SystemHost, systemHost } from '../system-host.ts';
 
 function stepsOn({ top, place, paths, dataDir, fence, session, shell }: SystemHost) {

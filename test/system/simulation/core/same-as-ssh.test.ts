@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { birthOf, dataDirOn, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { birthOf, dataDirOn, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
 import { listBackups, readBackupFile } from '../../../../electron/engine/changes/backup/place-scripts.ts';
 import {
@@ -22,8 +22,8 @@ import { observeHost } from '../../../../electron/engine/changes/install/host/ob
 import { applySteps, NOT_OURS } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import type { HostStep } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
 import type { Resource } from '../../../../electron/engine/changes/install/plan/resources.ts';
-import { runCommand } from '../../../../electron/engine/changes/maintenance/reboot-scripts.ts';
-import { probeDisks } from '../../../../electron/engine/changes/members/disk-probe.ts';
+import { runCommand } from '../../../../electron/engine/changes/maintenance/reboot-host.ts';
+import { probeDisks } from '../../../../electron/engine/changes/members/check-in-place.ts';
 import {
   checkRoom,
   configuredDataDir,
@@ -39,7 +39,7 @@ import {
   stateOfLog,
 } from '../../../../electron/engine/changes/record/audit-script.ts';
 import { lockLines } from '../../../../electron/engine/changes/record/lock-file.ts';
-import { listSetAside, removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-scripts.ts';
+import { listSetAside, removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-data.ts';
 import { answer, hasFolder } from '../../../../electron/engine/hosts/port/probes.ts';
 import { sshSession } from '../../../../electron/engine/hosts/port/ssh-transport.ts';
 import type { HostSession } from '../../../../electron/engine/hosts/port/transport.ts';

@@ -1,16 +1,17 @@
 /** The steps that changes of a whole cluster are made of. See `clusters/provisioning.ts` for their order. */
-
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
+import { hasUnrecordedMembers } from '../../../monitoring/status/unmanaged.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { limitMs } from '../../../state/failures/limits.ts';
-import { dataFoldersOf, type StoredMember } from '../../../state/store/records.ts';
+import { addressOf, dataFoldersOf, type StoredMember } from '../../../state/store/records.ts';
+import type { Claim } from '../../record/claim.ts';
 import type { Step } from '../../runner/change.ts';
 import { memberOf } from '../../runner/follow.ts';
 import { stoppedOnPurpose } from '../../runner/stopped-nodes.ts';
 import { followWork } from '../../runner/work-watch.ts';
 import { takeCapture } from '../host/capture.ts';
-import type { ClusterContext } from '../host/context.ts';
+import type { ApplyContext, ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
 import type { HostApply } from '../host/host-apply.ts';
 import { awaitStarts, verifyServing, waitForQuorum } from '../host/serving.ts';
@@ -20,7 +21,6 @@ import { loadedDigestOf } from './certificate-hosts.ts';
 import { hostsLeft } from './hosts-away.ts';
 import { type NodeRestart, restartOneByOne } from './rolling.ts';
 import { type ClusterWork, type Rollout, type RolloutStep, WHOLE } from './rollout.ts';
-import { recordUnmanaged } from './unmanaged-members.ts';
 
 export const QUORUM = { ...WHOLE, step: 'Quorum' };
 export const WRITE_AND_READ = { ...WHOLE, step: 'Write and read' };
@@ -251,4 +251,20 @@ export async function capture(parts: ClusterContext, work: readonly HostApply[])
 
 export function captureOf({ host, member }: DesiredHost, { place, gathered }: HostApply['looked']) {
   return { hostId: host.hostId, place, home: gathered.facts.home, dataFolders: dataFoldersOf(member) };
+}
+
+/**
+ * Learns of members that an etcd client has added. Nodes cannot put them into the cluster's record, because only a console can sign it.
+ * If it finds changes, takes the claim so that the operation writes the record at its end. Returns whether it found
+ * any.
+ */
+async function recordUnmanaged({ store, nodes }: ApplyContext, clusterId: string, claim: Claim): Promise<boolean> {
+  const status = nodes.status(clusterId);
+  const witness = status.members.find(({ sample }) => sample?.configuration.configId === status.configId);
+  if (witness === undefined || !hasUnrecordedMembers(status)) return false;
+  await claim.take();
+  const { configuration } = await nodes.agents.call(witness.hostId, 'configuration', { nodeId: witness.nodeId });
+  const unmanaged = configuration.members.filter(({ nodeId }) => store.getMember(nodeId) === null).map(addressOf);
+  store.putCluster({ ...store.cluster(clusterId), unmanaged });
+  return true;
 }

@@ -3,32 +3,41 @@
  * Plans are stored by hash, so that an operator can approve exactly one, and later differences can be named.
  */
 import type * as z from 'zod';
-import { dutiesText } from '../../../../../cluster-node/shared/contract/services/duties.ts';
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { NodeAddresses } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import {
   DEFAULT_ELECTION_TIMEOUT_MS,
   DEFAULT_HEARTBEAT_MS,
 } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { type ClusterPlan, type clusterRequestSchema } from '../../../../contract/clusters.ts';
+import { dutiesText } from '../../../../../cluster-node/shared/contract/services/duties.ts';
+import type { ClusterPlan, clusterRequestSchema } from '../../../../contract/clusters.ts';
 import { describeDowngrade, downgradeTo } from '../../../../contract/downgrade.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { HostAddress } from '../../../../contract/model.ts';
 import { changedSettings, newClusterSettings } from '../../../../contract/settings.ts';
+import { wayWithout } from '../../../hosts/registry/host-in-use.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { emptySite } from '../../../monitoring/status/leader-site.ts';
 import { plannedSurvival, risksIn } from '../../../monitoring/status/survival.ts';
 import { unfinishedGeneration } from '../../../monitoring/status/unfinished-order.ts';
 import { certificateWarnings } from '../../../state/certificates/certificate-dates.ts';
 import { dutiesOf } from '../../../state/certificates/duty-secrets.ts';
-import { saySettingsConflict } from '../../../state/store/pure/pending-settings.ts';
-import { FailureError } from '../../../state/failures/failure.ts';
-import { type Advice, joined, objections, remediesOf, textOf } from '../../../state/failures/pure/advice.ts';
+import { FailureError, type FailureFacts, failureOf } from '../../../state/failures/failure.ts';
+import {
+  type Advice,
+  failureAsAdvice,
+  joined,
+  objections,
+  remediesOf,
+  textOf,
+} from '../../../state/failures/pure/advice.ts';
 import { newId } from '../../../state/store/ids.ts';
+import { saySettingsConflict } from '../../../state/store/pure/pending-settings.ts';
 import { addressOf, asFounder, hasMoved, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import { awaitReports } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
-import { sha256 } from '../host/look.ts';
+import { type LookedHost, lookAtHost, sha256 } from '../host/look.ts';
 import { plannedHost } from '../host/planned-host.ts';
 import { canonicalJson } from '../plan/canonical-json.ts';
 import { type JudgedPlan, planCluster } from '../plan/cluster-plan.ts';
@@ -44,9 +53,9 @@ import {
   planRecordSchema,
 } from '../plan/plan-record.ts';
 import { allHosts } from './all-hosts.ts';
-import { leftForLater, lookOrRefuse, wayWithoutHost } from './examine-hosts.ts';
 import { observeSettings, settingLosses } from './new-settings.ts';
 import { plannedCas, unsignable } from './planned-cas.ts';
+import { hasStoppedWriting } from './some-hosts.ts';
 
 /** With its defaults. */
 export type ClusterRequest = z.output<typeof clusterRequestSchema>;
@@ -352,4 +361,47 @@ export function planRecordOf(name: string, draft: ClusterDraft | null, hosts: re
 export function refusedPlan(plan: JudgedPlan, more: readonly Advice[]): ClusterPlan {
   const refusals = [...plan.refusals, ...more.map(textOf)];
   return { ...plan, refusals, ...remediesOf([plan, ...more]), hash: null, hosts: [], changes: 0 };
+}
+
+/** Advice for a host that does not answer and may never return, if the cluster works without it. */
+function wayWithoutHost({ hosts, nodes }: ClusterContext, { cluster, member, host }: DesiredHost): Advice[] {
+  if (hosts.isReachable(host.hostId) || isServing(nodes.status(cluster.clusterId)) !== true) return [];
+  return [wayWithout({ cluster: cluster.name, node: member.name, host: host.name })];
+}
+
+/**
+ * Hosts that do not answer, if the cluster has lost its quorum and the others can restore it. Same rule as in
+ * `checkHosts`.
+ */
+async function leftForLater(
+  { hosts, nodes }: ClusterContext,
+  looked: readonly { desired: DesiredHost; found: LookedHost | null }[],
+): Promise<DesiredHost[]> {
+  const away = looked.flatMap(({ desired, found }) =>
+    found === null && !hosts.isReachable(desired.host.hostId) ? [desired] : [],
+  );
+  const [first] = away;
+  if (first === undefined || !isMajority(looked.length - away.length, looked.length)) return [];
+  return (await hasStoppedWriting(nodes, first.cluster.clusterId, new AbortController().signal)) ? away : [];
+}
+
+/** `isStale`: the host's facts are not recent. */
+async function lookOrRefuse(
+  parts: ClusterContext,
+  desired: DesiredHost,
+  isStale: boolean,
+): Promise<{ desired: DesiredHost; found: LookedHost | null; refusal: Advice | null }> {
+  const { hosts } = parts;
+  try {
+    const gathered = (isStale ? null : hosts.gathered(desired.host.hostId)) ?? undefined;
+    const found = await lookAtHost(parts, desired, { gathered });
+    return { desired, found, refusal: found.obstacle && sayRefusal(desired.host.name, found.obstacle) };
+  } catch (error) {
+    return { desired, found: null, refusal: sayRefusal(desired.host.name, failureOf(error)) };
+  }
+}
+
+function sayRefusal(host: string, failure: FailureFacts): Advice {
+  const { message } = failure;
+  return failureAsAdvice({ ...failure, message: message.includes(host) ? message : `${host}: ${message}` });
 }

@@ -2,10 +2,9 @@
  * Applies the plan for one node on one host: looks, plans, executes the steps phase by phase, and looks again. Used
  * both to install and to remove a node. If the connection breaks, reconnects and plans the remaining steps again.
  */
-
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { HostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { agentTarget } from '../../../hosts/agents/agents.ts';
 import { type HostCall, loginFor } from '../../../hosts/port/host-port.ts';
 import { isConnectionBroken } from '../../../hosts/ssh/basics/ssh-error.ts';
@@ -27,7 +26,6 @@ import type { ApplyContext } from './context.ts';
 import type { DesiredHost } from './desired-host.ts';
 import type { LockFence } from './lock-fence.ts';
 import { type LookedHost, lookAtHost, planAgain, rememberDigest } from './look.ts';
-import { notAsWanted } from './not-as-wanted.ts';
 import { scriptFailure } from './script-failure.ts';
 import { applySteps, isScripted } from './step-script.ts';
 
@@ -368,4 +366,20 @@ export class HostApply {
   #failure(facts: FailureFacts): FailureError {
     return new FailureError({ ...facts, host: this.#desired.host.name });
   }
+}
+
+/** `shown`: what still differs after all steps. */
+function notAsWanted(intent: DesiredHost['intent'], shown: readonly string[]): FailureFacts {
+  if (intent === 'gone')
+    return {
+      kind: 'residue',
+      message: `Some items were not removed: ${shown.slice(0, 20).join(', ')}.`,
+      nextStep: 'Check these items, and remove them if nothing else needs them.',
+    };
+  return {
+    kind: 'notAsWanted',
+    message: `All steps succeeded, but these items still differ from the plan: ${shown.join(', ')}.`,
+    nextStep:
+      'Check whether something else changes them, such as a configuration management tool, then run this again.',
+  };
 }

@@ -1,10 +1,16 @@
 /** A host with its last facts, and the ports that a node would get there. */
+import { randomInt } from 'node:crypto';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
+import { canBind } from '../../../hosts/lab/ports.ts';
 import type { Hosts } from '../../../hosts/registry/hosts.ts';
 import { portsOf, type StoredHost } from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
 import { DEFAULT_CLIENT_PORT, DEFAULT_PEER_PORT, type PlannedHost } from '../plan/cluster-plan.ts';
-import { freeLabPorts } from './free-ports.ts';
+
+/** Below the port range for outgoing connections (ip_local_port_range), so these ports stay free. */
+const LOWEST = 10_240;
+const HIGHEST = 32_000;
+const TRIES = 50;
 
 /** null: choose the ports here. */
 export interface WantedPorts {
@@ -47,4 +53,22 @@ export function memberPortsAt(store: FleetStore, address: string): { port: numbe
       .filter((member) => member.address === address)
       .flatMap((member) => portsOf(member, cluster).map((port) => ({ port, cluster: cluster.name }))),
   );
+}
+
+/**
+ * Finds free ports on this computer for nodes on lab hosts.
+ * Two successive ports. They are random, so that other engines on this computer choose different ones at the same
+ * time. `taken`: ports to avoid. Throws Error if there are none.
+ */
+async function freeLabPorts(
+  address: string,
+  taken: ReadonlySet<number>,
+): Promise<{ peerPort: number; clientPort: number }> {
+  for (let tried = 0; tried < TRIES; tried++) {
+    const clientPort = randomInt(LOWEST, HIGHEST);
+    const peerPort = clientPort + 1;
+    if (taken.has(peerPort) || taken.has(clientPort)) continue;
+    if ((await canBind(address, peerPort)) && (await canBind(address, clientPort))) return { peerPort, clientPort };
+  }
+  throw new Error(`no free ports at ${address}`);
 }

@@ -1,15 +1,4 @@
 /** Lists everything that a host needs for one node, from the first folder to the running service. */
-
-import {
-  birthOf,
-  dataDirOn,
-  type HostPlace,
-  lingerFileOf,
-  lingerNoteIn,
-  nodeLayout,
-  SYSTEM_USER,
-  wantsOf,
-} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { NodeAddresses } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import {
   type MemberAddress,
@@ -17,13 +6,22 @@ import {
   nodeConfigSchema,
 } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { TRUST_FILE } from '../../../../../cluster-node/shared/contract/cluster/trust.ts';
+import {
+  birthOf,
+  dataDirOn,
+  type HostPlace,
+  lingerFileOf,
+  lingerNoteIn,
+  needrestartOverrideOf,
+  nodeLayout,
+  SYSTEM_USER,
+  wantsOf,
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Labelled, labelOf } from '../../../../contract/labels.ts';
 import type { NodeKeys } from '../../../state/certificates/node-keys.ts';
 import type { Beginning, StoredCluster } from '../../../state/store/records.ts';
 import { backupSender } from './backup-sender.ts';
 import { drivesTimer } from './drives-timer.ts';
-import { equivalentContacts } from './former-contacts.ts';
-import { needrestartOverride } from './needrestart.ts';
 import { parentOf } from './observed-host.ts';
 import type { Access, FileResource, Phase, Resource } from './resources.ts';
 import { storageReader } from './storage-reader.ts';
@@ -334,4 +332,52 @@ function service({ member: { nodeId, name }, staysStopped }: DesiredInput): Reso
 
 function json(value: unknown): string {
   return `${JSON.stringify(value, null, 2)}\n`;
+}
+
+/**
+ * A node's configuration file may name the address of a member that has been removed since. That does no harm, and
+ * rewriting the file would restart the node. So the entry stays until the file changes for another reason.
+ * The contacts in the file `text`, if they differ from the wanted ones only in former members. Otherwise null.
+ */
+function equivalentContacts(
+  text: string,
+  { wanted, nodeIds }: { wanted: NodeConfig['contacts']; nodeIds: readonly string[] },
+): NodeConfig['contacts'] | null {
+  const found = contactsIn(text);
+  const ofMembers = (contacts: readonly MemberAddress[]) =>
+    JSON.stringify(contacts.filter(({ nodeId }) => nodeIds.includes(nodeId)));
+  return found !== null && ofMembers(found) === ofMembers(wanted) ? found : null;
+}
+
+function contactsIn(text: string): NodeConfig['contacts'] | null {
+  try {
+    return nodeConfigSchema.parse(JSON.parse(text)).contacts;
+  } catch {
+    // The file is damaged, so it is rewritten anyway.
+    return null;
+  }
+}
+
+/**
+ * After a library is upgraded, needrestart restarts the services that use it. Ubuntu lets it do so after unattended
+ * upgrades, on all hosts at about the same time and without the maintenance lock. It leaves users' own services alone.
+ * needrestart still lists the node's units as outdated.
+ */
+function needrestartOverride(nodeId: string, digest: (text: string) => string): FileResource {
+  const path = needrestartOverrideOf(nodeId);
+  const content = `# Written by Synod; changes are overwritten.
+# Restarting several nodes at once can stop their cluster, so restart them with Synod.
+$nrconf{override_rc}{qr(^synod\\w*-${nodeId}\\b)} = 0;
+`;
+  return {
+    phase: 'Configuration',
+    kind: 'file',
+    path,
+    onlyWith: parentOf(path),
+    access: { owner: 'root', group: 'root', mode: 0o644 },
+    content,
+    digest: digest(content),
+    secret: false,
+    needsNoRestart: true,
+  };
 }

@@ -3,11 +3,14 @@
  * no steps if everything is as wanted. Steps never change foreign files. Those are obstacles (`obstacles.ts`), and a
  * plan with an obstacle is not applied.
  */
+import { structuredPatch } from 'diff';
 import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { lineDiff } from './line-diff.ts';
 import { childrenOf, type ObservedEntry, type ObservedHost, type ObservedService } from './observed-host.ts';
 import { type Access, type FileResource, type Resource, type ServiceResource, targetOf } from './resources.ts';
 import { setAsideTo } from './set-aside.ts';
+
+/** Only compares this many lines. Configurations have some dozens. */
+const MOST_LINES = 400;
 
 export type Change = 'create' | 'update' | 'remove' | 'start' | 'restart' | 'stop';
 
@@ -214,4 +217,11 @@ function emptiesWith(folder: string, seen: ObservedHost, before: readonly HostSt
   if (seen.entries.get(folder)?.type !== 'folder') return false;
   const gone = new Set(before.filter((step) => step.change === 'remove').map(targetOfStep));
   return childrenOf(folder, seen).every((path) => gone.has(path));
+}
+
+/** `- ` marks removed lines, `+ ` new ones, and two spaces one unchanged line before and after. */
+function lineDiff(before: string, after: string): string {
+  const head = (text: string) => text && `${text.replace(/\n$/, '').split('\n', MOST_LINES).join('\n')}\n`;
+  const { hunks } = structuredPatch('', '', head(before), head(after), '', '', { context: 1 });
+  return hunks.flatMap(({ lines }) => lines.map((line) => `${line[0]} ${line.slice(1)}`)).join('\n');
 }

@@ -1,4 +1,5 @@
 /** Determines from the SSH configuration how Synod logs in to a host and its jump hosts. */
+import { join } from 'node:path';
 import { usualSshAgent } from '../../../state/computer/programs.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import {
@@ -13,10 +14,11 @@ import {
 } from '../basics/target.ts';
 import { ConfigError } from './config-error.ts';
 import { formatJumps } from './jumps.ts';
-import { onlyForOpenSsh } from './only-openssh.ts';
 import { resolveSettings, type SshOverrides, type SshSettings } from './settings.ts';
 import { expandTilde } from './tokens.ts';
 import type { ConfigWorld } from './world.ts';
+
+const USUAL_SECURITY_KEYS = ['id_ecdsa_sk', 'id_ed25519_sk'];
 
 export interface TargetWish {
   /** The host's name for ssh: an alias in the configuration, or an address. */
@@ -140,4 +142,32 @@ function authOf(choice: AuthChoice, settings: SshSettings, { secrets, world }: P
       ];
     }
   }
+}
+
+/**
+ * Finds configured login methods that Synod's own SSH does not support.
+ * Describes them with their files. null: there are none.
+ */
+async function onlyForOpenSsh(choice: AuthChoice, settings: SshSettings, world: ConfigWorld): Promise<string | null> {
+  if (choice.kind === 'password') return null;
+  const found: string[] = settings.pkcs11Provider === null ? [] : [`the smart card (${settings.pkcs11Provider})`];
+  for (const file of settings.certificateFiles)
+    if ((await textOf(file, world)) !== '') found.push(`the certificate ${file}`);
+  for (const file of keyFiles(choice, settings, world)) {
+    const certificate = `${file}-cert.pub`;
+    if ((await textOf(certificate, world)) !== '') found.push(`the certificate ${certificate}`);
+    const publicKey = await textOf(file.endsWith('.pub') ? file : `${file}.pub`, world);
+    if (publicKey.startsWith('sk-')) found.push(`the hardware key ${file}`);
+  }
+  return found.length === 0 ? null : [...new Set(found)].join(', ');
+}
+
+function keyFiles(choice: AuthChoice, settings: SshSettings, world: ConfigWorld): readonly string[] {
+  if (choice.kind === 'key') return [choice.path];
+  const usual = ['id_rsa', 'id_ecdsa', 'id_ed25519', ...USUAL_SECURITY_KEYS];
+  return settings.identityFiles ?? usual.map((name) => join(world.home, '.ssh', name));
+}
+
+async function textOf(path: string, world: ConfigWorld): Promise<string> {
+  return (await world.read(path).catch(() => null)) ?? '';
 }

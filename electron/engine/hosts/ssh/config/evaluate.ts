@@ -5,14 +5,31 @@
  * Less strict than ssh in one point: only warns of unknown keywords, and does not check lines in blocks that do not
  * apply. So it accepts configurations for newer versions of OpenSSH.
  */
-
+import { BlockList, isIP } from 'node:net';
 import { encodingProblem } from '../../../../contract/text-file.ts';
 import { matchesPattern, matchesPatternList } from '../basics/patterns.ts';
 import { ConfigError, located } from './config-error.ts';
 import { type ConfigSnapshot, type FileLine, readIncluded, wordsOf } from './config-files.ts';
-import { isOnNetwork } from './networks.ts';
-import { otherKeywords } from './other-keywords.ts';
 import { expandHostName, expandTokens } from './tokens.ts';
+
+/** Keywords that Synod does not use: those of ssh_config(5), older ones that ssh still accepts, and those of vendors. */
+const otherKeywords: ReadonlySet<string> = new Set(
+  `addkeystoagent afstokenpassing applemultipath batchmode bindinterface canonicalizepermittedcnames
+  casignaturealgorithms channeltimeout checkhostip cipher ciphers clearallforwardings compression compressionlevel
+  connectionattempts controlmaster controlpath controlpersist dynamicforward enableescapecommandline enablesshkeysign
+  escapechar exitonforwardfailure fallbacktorsh fingerprinthash forkafterauthentication forwardagent forwardx11
+  forwardx11timeout forwardx11trusted gatewayports globalknownhostsfile2 gssapiauthentication gssapiclientidentity
+  gssapidelegatecredentials gssapikexalgorithms gssapikeyexchange gssapirenewalforcesrekey gssapiserveridentity
+  gssapitrustdns hashknownhosts hostbasedacceptedalgorithms hostbasedauthentication hostbasedkeytypes identityfile2
+  ipqos kbdinteractivedevices keepalive kerberosauthentication kerberostgtpassing kexalgorithms knownhostscommand
+  localcommand localforward loglevel logverbose macs nohostauthenticationforlocalhost numberofpasswordprompts
+  obscurekeystroketiming permitlocalcommand permitremoteopen preferredauthentications protocol protocolkeepalives
+  proxyusefdpass pubkeyacceptedalgorithms pubkeyacceptedkeytypes rekeylimit remotecommand remoteforward requesttty
+  requiredrsasize rhostsauthentication rhostsrsaauthentication rsaauthentication securitykeyprovider sendenv
+  sessiontype setenv setuptimeout stdinnull streamlocalbindmask streamlocalbindunlink syslogfacility tcpkeepalive
+  tunnel tunneldevice updatehostkeys useblacklistedkeys usekeychain useprivilegedport userknownhostsfile2 useroaming
+  usersh verifyhostkeydns versionaddendum visualhostkey warnweakcrypto xauthlocation`.split(/\s+/),
+);
 
 /**
  * `word`: one word. `words`: several words on one line. `each`: one word on each of several lines. `rest`: the whole
@@ -242,4 +259,27 @@ function matchesOrEmpty(pattern: string, text: string): boolean {
 function assertDecoded(words: readonly string[]): void {
   const problem = encodingProblem(words.join(''));
   if (problem !== null) throw new ConfigError(problem);
+}
+
+/**
+ * `Match localnetwork`: tests whether this computer has an address in one of the networks. Pure.
+ * `list`: comma-separated networks such as 10.0.0.0/8. `!` excludes a network. Throws ConfigError.
+ */
+function isOnNetwork(list: string, addresses: readonly string[]): boolean {
+  const networks = list.split(',').map((text) => ({ isNegated: text.startsWith('!'), has: membersOf(text) }));
+  const has = (network: { has: (address: string) => boolean }) => addresses.some(network.has);
+  if (networks.some((network) => network.isNegated && has(network))) return false;
+  return networks.some((network) => !network.isNegated && has(network));
+}
+
+function membersOf(text: string): (address: string) => boolean {
+  const [address = '', bits] = text.replace(/^!/, '').split('/');
+  const family = isIP(address);
+  const prefix = bits === undefined ? (family === 6 ? 128 : 32) : Number(bits);
+  if (family === 0 || !Number.isInteger(prefix) || prefix < 0 || prefix > (family === 6 ? 128 : 32))
+    throw new ConfigError(`"${text}" is not a network`);
+  const type = family === 6 ? 'ipv6' : 'ipv4';
+  const network = new BlockList();
+  network.addSubnet(address, prefix, type);
+  return (one) => isIP(one) === family && network.check(one, type);
 }

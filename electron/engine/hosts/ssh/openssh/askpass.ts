@@ -10,7 +10,6 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { shellQuote } from '../basics/shell-command.ts';
 import { type OpenSshLogin, type SecretCallback, type SshTarget, targetLabel } from '../basics/target.ts';
-import { type AskpassQuestion, readQuestion } from './askpass-question.ts';
 import { chainOf } from './client-config.ts';
 
 /** Node program that ssh starts. Must not contain single quotes, because the script has it between two. */
@@ -164,4 +163,29 @@ async function firstLine(socket: Socket): Promise<string | null> {
     if (end !== -1) return text.slice(0, end);
   }
   return null;
+}
+
+type AskpassQuestion =
+  | { kind: 'passphrase'; keyPath: string }
+  /** `login`: "user@host". null: the question does not contain it. */
+  | { kind: 'password'; login: string }
+  | { kind: 'question'; login: string | null; text: string }
+  /** Needs no answer: a hardware key waits for a touch. */
+  | { kind: 'notice'; text: string }
+  /** A yes/no question. It is always declined, because the operator has not asked for what it would allow. */
+  | { kind: 'confirmation' };
+
+/**
+ * Recognises the questions of OpenSSH's client by their text (readpass.c, sshconnect2.c, ssh-sk-client.c). Pure.
+ * `hint`: value of $SSH_ASKPASS_PROMPT.
+ */
+export function readQuestion(text: string, hint: string): AskpassQuestion {
+  if (hint === 'none') return { kind: 'notice', text };
+  if (hint === 'confirm' || /\(yes\/no/.test(text)) return { kind: 'confirmation' };
+  const keyPath = /^Enter passphrase for (?:key )?'?(.+?)'?: ?$/.exec(text)?.[1];
+  if (keyPath !== undefined) return { kind: 'passphrase', keyPath };
+  const login = /^(\S+@\S+)'s password: ?$/.exec(text)?.[1];
+  if (login !== undefined) return { kind: 'password', login };
+  const [, asker, rest] = /^\((\S+@\S+)\) ([^]*)$/.exec(text) ?? [];
+  return { kind: 'question', login: asker ?? null, text: rest ?? text };
 }

@@ -1,8 +1,7 @@
 /** One channel of the SSH connection protocol (RFC 4254, 5), with flow control, as Node streams. */
-import { Duplex, Writable } from 'node:stream';
+import { Duplex, Readable, Writable } from 'node:stream';
 import type { CommandExit, RunningShell, TerminalSize } from '../basics/link.ts';
 import { type OneByte, type WireReader, wireOf } from '../basics/wire.ts';
-import { HostOutput } from './host-output.ts';
 import { Message } from './message.ts';
 
 /** How much the host may send before it was read, in bytes. Same as OpenSSH's sessions. */
@@ -181,4 +180,29 @@ export function duplexOf(channel: Channel): Duplex {
   const stream = Duplex.from({ readable: channel.stdout, writable: channel.stdin });
   stream.on('close', () => channel.close());
   return stream.on('error', () => {});
+}
+
+/** A command's output as a stream. The host may only send more after the data was read. */
+class HostOutput extends Readable {
+  readonly #taken: (bytes: number) => void;
+  /** Received bytes that were not read yet. */
+  #untakenBytes = 0;
+
+  /** `taken` is called with the number of further bytes that the host may send. */
+  constructor(taken: (bytes: number) => void) {
+    super();
+    this.#taken = taken;
+  }
+
+  deliver(bytes: Buffer): void {
+    const hasRoom = this.destroyed || this.readableEnded || this.push(bytes);
+    if (hasRoom) this.#taken(bytes.length);
+    else this.#untakenBytes += bytes.length;
+  }
+
+  override _read(): void {
+    const bytes = this.#untakenBytes;
+    this.#untakenBytes = 0;
+    if (bytes > 0) this.#taken(bytes);
+  }
 }

@@ -7,13 +7,14 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { WireReader, wireOf } from '../basics/wire.ts';
 import { Channels } from './channels.ts';
-import { onFrames, sendFrame } from './frames.ts';
 
 const HELLO = 1;
 const VERSION = 4;
 const REQUEST_PROXY = 0x1000_000f;
 const PROXY = 0x8000_000f;
 const REQUEST_ID = 1;
+/** OpenSSH's maximum packet size, in bytes (PACKET_MAX_SIZE). */
+const LONGEST_FRAME_BYTES = 256 << 10;
 
 export interface ControlConnection {
   channels: Channels;
@@ -54,4 +55,40 @@ export async function connectControlSocket(path: string): Promise<ControlConnect
     socket.destroy();
     throw error;
   }
+}
+
+/** Sends a packet with a length prefix (uint32), as on the control socket of OpenSSH's client. */
+function sendFrame(socket: Socket, payload: Buffer): void {
+  const length = Buffer.allocUnsafe(4);
+  length.writeUInt32BE(payload.length);
+  socket.cork();
+  socket.write(length);
+  socket.write(payload);
+  socket.uncork();
+}
+
+/** Calls `take` for each packet. Closes the socket with an error if a packet is too long or `take` cannot read it. */
+function onFrames(socket: Socket, take: (payload: Buffer) => void): void {
+  let pending: Buffer = Buffer.alloc(0);
+  socket.on('data', (chunk: Buffer) => {
+    pending = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);
+    try {
+      pending = takeWhole(pending, take);
+    } catch (error) {
+      socket.destroy(error as Error);
+    }
+  });
+}
+
+/** Returns the remaining bytes after the last complete packet. */
+function takeWhole(bytes: Buffer, take: (payload: Buffer) => void): Buffer {
+  let rest = bytes;
+  while (rest.length >= 4) {
+    const length = rest.readUInt32BE();
+    if (length > LONGEST_FRAME_BYTES) throw new RangeError(`a packet of ${length} bytes`);
+    if (rest.length < 4 + length) break;
+    take(rest.subarray(4, 4 + length));
+    rest = rest.subarray(4 + length);
+  }
+  return rest;
 }

@@ -1,8 +1,7 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { expressionOf } from './expressions.ts';
-import { prometheusHistory } from './prometheus-history.ts';
+import { expressionOf, prometheusHistory } from './prometheus-history.ts';
 import { PrometheusServer } from './server.ts';
 
 /** Tests wrong answers. test/system/node/metrics.test.ts asks a real Prometheus server. */

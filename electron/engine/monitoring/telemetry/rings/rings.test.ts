@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../../../cluster-node/shared/basics/random.ts';
 import { downsample, type RawColumns } from '../../../../contract/downsample.ts';
-import { ratePerSecond } from '../rates.ts';
+import { ratePerSecond } from '../observations.ts';
 import { Frame } from './frame.ts';
 import { Rings } from './rings.ts';
 

@@ -1,0 +1,43 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { filePath, lineOf, recorderFolder } from '../../../monitoring/recorder/format.ts';
+import { type Measurement, pack, recordedSampleSchema } from '../../../shared/contract/calls/recording.ts';
+import { caughtUpTimes } from './survey.ts';
+
+const START = 1_700_000_000_000;
+const stampAt = (ms: number) => ({ unixMs: START + ms, bootId: 'b', uptimeMs: ms });
+
+/** One sample a second of a node that follows a leader. They are read a minute after the first. */
+function timesOf(samples: readonly Partial<Measurement>[], { generation = 1, clockStepMs = 0 } = {}) {
+  const dataDir = mkdtempSync(join(tmpdir(), 'synod-caught-up-'));
+  onTestFinished(() => rmSync(dataDir, { recursive: true }));
+  const following = recordedSampleSchema.parse({
+    atUnixMs: 0,
+    spanMs: 1000,
+    hasQuorum: 1,
+    believedLeader: 2,
+    peers: [],
+  });
+  const lines = samples.map((sample, at) => lineOf(stampAt(at * 1000), pack({ ...following, ...sample })));
+  mkdirSync(recorderFolder(dataDir));
+  writeFileSync(filePath(recorderFolder(dataDir), 'seconds', 1), lines.join(''));
+  return caughtUpTimes(dataDir, generation, { ...stampAt(60_000), unixMs: START + 60_000 + clockStepMs });
+}
+
+const proved = { generation: 1, decidedUpTo: 5, caughtUpAtUnixMs: START };
+
+test('following a leader does not count, whether the node catches up or is of an earlier release', async () => {
+  expect(await timesOf([proved, { generation: 1, decidedUpTo: 9 }])).toEqual([{ atUnixMs: START, decidedUpTo: 5 }]);
+  expect(await timesOf([{ decidedUpTo: 5 }, { decidedUpTo: 9 }])).toEqual([]);
+});
+
+test('the slots of another generation do not count', async () => {
+  expect(await timesOf([proved], { generation: 2 })).toEqual([]);
+});
+
+test('a step of the clock never makes a time later', async () => {
+  expect(await timesOf([proved], { clockStepMs: 91_000 })).toMatchObject([{ atUnixMs: START }]);
+  expect(await timesOf([proved], { clockStepMs: -91_000 })).toMatchObject([{ atUnixMs: START - 91_000 }]);
+});

@@ -1,0 +1,12 @@
+import { expect, it } from 'vitest';
+import { watchForStandstill } from './run-drill.ts';
+
+it('aborts after one long pause, and not after short ones or a clock that is set back', () => {
+  let nowMs = 1_000_000;
+  const check = watchForStandstill(() => nowMs);
+  const verdicts = [250, 6000, 6000, -60_000, 40_000].map((ms) => {
+    nowMs += ms;
+    return check()?.verdict ?? null;
+  });
+  expect(verdicts).toEqual([null, null, null, null, 'aborted']);
+});

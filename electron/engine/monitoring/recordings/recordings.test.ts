@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { type RunEnd, recordedSampleSchema } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { NodeRecording } from '../../../contract/causes.ts';
+import { withTrueEnds } from './recordings.ts';
+
+const names = { nodeId: 'n-00000001', name: 'node', hostId: 'h-00000001', hostName: 'db' };
+const empty = { ...names, samples: [], events: [], readAtUnixMs: 60_000, lastRun: null, problem: null };
+
+/** The record of member 1 ends at second 10, and it starts again at second 40. Its peer hears it up to 18.3. */
+function endSecond(way: RunEnd['way'], peerRecordsUpTo: number, events: NodeRecording['events'] = []) {
+  const began = { atUnixMs: 40_000, kind: 'runBegan', text: '', lastRun: { way, text: '', agoMs: 30_000 } };
+  const samples = Array.from({ length: peerRecordsUpTo + 1 }, (_, second) => {
+    const isHeard = second <= 19 || second > 40;
+    const silentMs = second <= 18 || second > 41 ? 50 : second * 1000 - 18_300;
+    const peers = [{ memberSlot: 1, heartbeats: isHeard ? 20 : 0, silentMs }];
+    return recordedSampleSchema.parse({ atUnixMs: second * 1000, spanMs: 1000, peers });
+  });
+  const nodes = [
+    { ...empty, memberSlot: 1, events: [...events, began] },
+    { ...empty, memberSlot: 2, samples },
+  ];
+  return 40 - (withTrueEnds(nodes, 0)[0]?.events.at(-1)?.lastRun?.agoMs ?? 0) / 1000;
+}
+
+test('a run ends when a peer last heard it, not where its record breaks off', () => {
+  expect(endSecond('hostRestarted', 60)).toBe(18.3);
+  expect(endSecond('failed', 60)).toBe(18.3);
+});
+
+test('if the peers lost power too, the seconds that were not synced are no outage', () => {
+  expect(endSecond('hostRestarted', 12)).toBe(20);
+  expect(endSecond('killed', 5)).toBe(10);
+});
+
+test('a recorded exit is exact', () => {
+  expect(endSecond('hostRestarted', 5, [{ atUnixMs: 10_000, kind: 'runEnded', text: '' }])).toBe(10);
+});
