@@ -15,7 +15,7 @@ export const BUNDLE_FORMAT = { format: 'synod-incident', version: 1 } as const;
 export const MAX_PACKED_BYTES = 32 << 20;
 export const MAX_UNPACKED_BYTES = 128 << 20;
 /** The console recurses into attachments to show them. */
-export const MAX_BUNDLE_NESTING = 64;
+const MAX_BUNDLE_NESTING = 64;
 export const LONGEST_BUNDLE_MS = 24 * 3_600_000;
 export const MOST_EXPLANATIONS = 21;
 

@@ -48,7 +48,7 @@ export function memberMethods(port: NodePort, clientScheme: 'http' | 'https'): [
   return Object.entries(methods).map(([name, method]) => [`/etcdserverpb.Cluster/${name}`, method]);
 }
 
-/** The request has only a peer URL, so the rest follows rules by which the node can be configured (docs/operating/members.md). */
+/** The request has only a peer URL, so the rest follows rules by which the node can be configured (docs/reference/files.md). */
 function add(port: NodePort, { peerURLs }: pb.MemberAddRequest, call: Call) {
   const place = placeIn(peerURLs);
   if (port.members.some((member) => isAt(member, place))) fail(memberErrors.urlExists);

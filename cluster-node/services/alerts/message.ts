@@ -1,7 +1,7 @@
 /** The words of alerts, and the bodies that carry them. Each says what, where, since when and what to do. */
 import { createHash } from 'node:crypto';
 import { printable } from '../../shared/basics/printable.ts';
-import { isOutage } from '../../shared/contract/common/conditions.ts';
+import { type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
 import { formatDuration, roughly } from '../../shared/contract/common/wording.ts';
 import { adviceOnFinding, type ConditionName, conditions } from '../../shared/judgement/judge.ts';
 import { conditionOf } from './alert.ts';
@@ -72,7 +72,7 @@ export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): I
     isFiring: endedAtUnixMs === null,
     isMissed: of === 'missed',
     labels: {
-      alertname: `Synod${kind.charAt(0).toUpperCase()}${kind.slice(1)}`,
+      alertname: alertNameOf(kind),
       severity: isOutage({ kind }) ? 'critical' : 'warning',
       cluster,
       cluster_id: clusterId,
@@ -188,3 +188,5 @@ function linkOf({ consoleUrl = DESKTOP, clusterId }: Sender): string {
 function timeOf(unixMs: number): string {
   return `${new Date(unixMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }
+
+export const alertNameOf = (kind: IncidentKind) => `Synod${kind.charAt(0).toUpperCase()}${kind.slice(1)}`;

@@ -3,7 +3,7 @@
 /** The requests of one body are handled in one turn of the event loop. */
 export const MAX_OBJECTS = 1024;
 /** Lists and objects within each other. Each of etcd's 128 nested transactions takes three. */
-export const MAX_JSON_NESTING = 400;
+const MAX_JSON_NESTING = 400;
 
 /** Keeps all digits of 64-bit numbers, such as a lease's id. Its error does not quote the text, which may hold a password. */
 export function parseJson(text: string): unknown {

@@ -1,4 +1,4 @@
-/** A cluster has one turn for maintenance. The host that holds it may go down: docs/operating/maintenance.md. */
+/** A cluster has one turn for maintenance. The host that holds it may go down: docs/operating/members.md. */
 import * as z from 'zod';
 
 export const DEFAULT_TURN_MS = 3_600_000;

@@ -17,16 +17,16 @@ const OF_CONSOLE: ReadonlySet<ConditionName> = new Set([
 
 export const isAlerted = (name: ConditionName) => conditions[name].incident !== undefined && !OF_CONSOLE.has(name);
 
+export function describeCondition(name: ConditionName): string {
+  const { incident, says } = conditions[name];
+  return `${incident?.[0] === 'host' ? 'A host' : name in nodeConditions ? 'A node' : 'The cluster'} ${says[0]}`;
+}
+
 /** The rows of the judge's table that send an alert, outages first. */
 export function alertRules(): AlertRule[] {
   const rules = conditionNames.filter(isAlerted).map((name): AlertRule => {
     const { kind } = incidentOf(name);
-    const subject = kind === 'host' ? 'A host' : name in nodeConditions ? 'A node' : 'The cluster';
-    return {
-      kind,
-      severity: isOutage({ kind }) ? 'critical' : 'warning',
-      text: `${subject} ${conditions[name].says[0]}`,
-    };
+    return { kind, severity: isOutage({ kind }) ? 'critical' : 'warning', text: describeCondition(name) };
   });
   return [...new Map(rules.map((rule) => [rule.text, rule])).values()].sort((a, b) =>
     a.severity.localeCompare(b.severity),

@@ -9,8 +9,8 @@ import { refuse } from './problems.ts';
 
 export const MAX_INVENTORY_BYTES = 4 * 2 ** 20;
 /** Files and folders. With MAX_FOLDER_DEPTH, this also ends links that lead in a circle. */
-export const MAX_FILES = 50_000;
-export const MAX_FOLDER_DEPTH = 16;
+const MAX_FILES = 50_000;
+const MAX_FOLDER_DEPTH = 16;
 
 const NEXT_STEP = 'Check the path and its permissions, and import again.';
 

@@ -9,7 +9,7 @@ import type { ListedHost, Variable } from './inventory.ts';
 import { located, refuse } from './problems.ts';
 import { type Setting, sshArguments } from './ssh-arguments.ts';
 
-export const MAX_VALUE_CHARACTERS = 2000;
+const MAX_VALUE_CHARACTERS = 2000;
 
 /** undefined: the inventory does not say, so the SSH configuration does. */
 export interface InventoryLogin {

@@ -88,7 +88,7 @@ function systemUnit(node: UnitInput): string {
       ['BindReadOnlyPaths', place.configDir],
       ['RestrictAddressFamilies', 'AF_UNIX AF_INET AF_INET6'],
       ['Restart', 'always'],
-      ['RestartSec', '1'],
+      ['RestartSec', '1'], // The delay is fixed, because systemd would never reset a growing delay.
       ['RestartPreventExitStatus', [...restartIsFutile].join(' ')],
       // The node extends this time while it reads a long log.
       ['TimeoutStartSec', '60'],

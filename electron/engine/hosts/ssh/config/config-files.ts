@@ -10,7 +10,7 @@ import { argumentsOf, type ConfigLine, configLines } from './words.ts';
 import type { ConfigWorld } from './world.ts';
 
 /** Like ssh. Also ends files that include themselves. */
-export const MAX_INCLUDE_DEPTH = 16;
+const MAX_INCLUDE_DEPTH = 16;
 
 /** An Include with such a token names other files for each host. */
 const TOKEN_OF_HOST = /%[Chjknpr]/;

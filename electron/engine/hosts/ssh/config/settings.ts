@@ -1,5 +1,5 @@
 /**
- * Evaluates ssh_config(5) for one host, with the same result as the newest `ssh -G`. docs/operating/hosts.md, "SSH
+ * Evaluates ssh_config(5) for one host, with the same result as the newest `ssh -G`. docs/reference/files.md, "SSH
  * configuration", says why Synod does not call that. If ssh is installed, the tests compare both for many
  * configurations.
  */
