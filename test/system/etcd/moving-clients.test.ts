@@ -91,7 +91,7 @@ describe.skipIf(!hasEtcd || !hasEtcdctl)("etcd's clients (needs etcd and etcdctl
 
   /** Fills in only the hosts, their endpoints and the client's files. */
   async function follow(heading: string, etcd = ''): Promise<void> {
-    const sections = sectionsIn(readFileSync(join(root, 'docs/operating/etcd-migration.md'), 'utf8'));
+    const sections = sectionsIn(readFileSync(join(root, 'docs/start/coming-from-etcd.md'), 'utf8'));
     for (const { line } of sections.find((one) => one.heading === heading)!.commands) {
       const node = line.includes('https://db1:2379') ? await nodeEndpoint() : '';
       const placed = line

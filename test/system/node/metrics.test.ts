@@ -16,7 +16,7 @@ vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 const manual = join(import.meta.dirname, '../../../docs/operating');
 const rulesPath = join(manual, 'prometheus-rules.yml');
-const job = /job_name: (\S+)/.exec(readFileSync(join(manual, 'telemetry.md'), 'utf8'))?.[1];
+const job = /job_name: (\S+)/.exec(readFileSync(join(manual, 'health.md'), 'utf8'))?.[1];
 
 /** What etcd's alerts and dashboard read, with the labels that they select by. */
 const usedByEtcd = [

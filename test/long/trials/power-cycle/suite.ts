@@ -1,5 +1,5 @@
 /**
- * `npm run test:long -- power-cycle`: the drill of docs/operating/faults.md, on hosts of the lab (which takes root). A fourth
+ * `npm run test:long -- power-cycle`: the drill of docs/operating/drills.md, on hosts of the lab (which takes root). A fourth
  * host, without a node, runs ipmitool against ipmi_sim (Debian's openipmi), which is wired to the lab's power cut. It runs
  * with honest disks, with a console that is killed while the power is off, and with disks that ignore flushes.
  *
@@ -21,7 +21,7 @@ import { installPackages } from '../../../lab/packages.ts';
 import { Testbed } from '../incidents/testbed.ts';
 import { Bmc } from './bmc.ts';
 
-const MANUAL = new URL('../../../../docs/operating/faults.md', import.meta.url);
+const MANUAL = new URL('../../../../docs/operating/drills.md', import.meta.url);
 const DEADLINE_MS = 180_000;
 const say = (line: string) => process.stdout.write(`${line}\n`);
 
@@ -61,7 +61,7 @@ async function begin({ testbed, bmcs, reports }: Bench, name: string) {
   say(`\n== ${name}`);
   for (const { switched } of bmcs) switched.length = 0;
   const file = join(testbed.stateDir, 'power-cycle.yaml');
-  writeFileSync(file, /```yaml\n(.*?)```/s.exec(readFileSync(MANUAL, 'utf8'))?.[1] ?? '');
+  writeFileSync(file, /```yaml\n(name: power-cycle.*?)```/s.exec(readFileSync(MANUAL, 'utf8'))?.[1] ?? '');
   const words = ['drill', 'run', file, '--allow-commands', '--report', join(reports, `${name}.html`)];
   const child = spawn(process.execPath, [...synodArguments(), '--state', testbed.stateDir, ...words], {
     stdio: ['ignore', 1, 2],
