@@ -1,7 +1,11 @@
 /** Reading a cluster's keys, and changing them only if they are still as the operator saw them. */
 import * as z from 'zod';
 import { leaseIdSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
-import { MAX_PATTERNS, patternProblem } from '../../cluster-node/shared/contract/clients/key-selection.ts';
+import {
+  MAX_PATTERNS,
+  patternProblem,
+  TOO_MANY_PATTERNS,
+} from '../../cluster-node/shared/contract/clients/key-selection.ts';
 import { call } from './call.ts';
 import { keyBytes } from './key-text.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
@@ -20,7 +24,7 @@ export const keySchema = prefixSchema.min(1, 'specify a key of at least one char
 
 export const patternsSchema = z
   .array(prefixSchema.refine((pattern) => patternProblem(pattern) === null, 'specify a valid glob'))
-  .max(MAX_PATTERNS);
+  .max(MAX_PATTERNS, TOO_MANY_PATTERNS);
 
 /** Lets a call read compacted history from the archived log. `identity`: the text of age's file of secret keys. */
 export const archiveAccessSchema = z.object({ identity: z.string().max(65_536).optional() });

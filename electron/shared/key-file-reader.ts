@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { leaseIdSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { MOST_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatBytesApart } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Pair } from '../contract/key-file.ts';
 import { keyBytes, keyText } from '../contract/key-text.ts';
 import { decodeBlocks, encodingProblem, type FileSource } from '../contract/text-file.ts';
@@ -36,10 +36,10 @@ export interface ValidatedFile {
 
 /** Reads the whole file, and keeps eight bytes per key to find duplicates. Throws KeyFileError. */
 export async function validateKeyFile(source: FileSource): Promise<ValidatedFile> {
-  if (source.size > MAX_KEY_FILE_BYTES)
-    throw new KeyFileError(
-      `The file is ${formatBytes(source.size)}, and the limit is ${formatBytes(MAX_KEY_FILE_BYTES)}. Export smaller prefixes.`,
-    );
+  if (source.size > MAX_KEY_FILE_BYTES) {
+    const [size, limit] = formatBytesApart(source.size, MAX_KEY_FILE_BYTES);
+    throw new KeyFileError(`The file is ${size}, and the limit is ${limit}. Export smaller prefixes.`);
+  }
   const fingerprints = new Float64Array(Math.ceil(source.size / MIN_ENTRY_BYTES));
   let [count, leased] = [0, 0];
   for await (const { key, lease } of pairsIn(source)) {

@@ -1,7 +1,11 @@
 /** Who changed which keys and when, and taking that back. */
 import { ORPCError } from '@orpc/client';
 import type { ListedChange } from '../../../cluster-node/shared/contract/clients/key-changes.ts';
-import { patternProblem } from '../../../cluster-node/shared/contract/clients/key-selection.ts';
+import {
+  patternProblem,
+  MAX_PATTERNS,
+  TOO_MANY_PATTERNS,
+} from '../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { type Spans, spansIn, spansText } from '../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { byText, changedKeysText, changeText, keyCount, NONE_IN_THE_REST } from '../../contract/change-list.ts';
 import {
@@ -165,6 +169,8 @@ It is safe to run the command again.`,
 const exactly = (unixMs: number) => new Date(unixMs).toISOString();
 
 function parsePatterns(patterns: string[] = []): string[] {
+  if (patterns.length > MAX_PATTERNS)
+    throw new UsageError(`--match is specified ${patterns.length} times: ${TOO_MANY_PATTERNS}`);
   for (const pattern of patterns) {
     const problem = patternProblem(parseKey(pattern));
     if (problem !== null) throw new UsageError(`--match "${pattern}" is not valid: ${problem}`);

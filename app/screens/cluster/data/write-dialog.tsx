@@ -1,7 +1,7 @@
 /** Creates or changes a key. It overwrites only the revision that the operator has seen. */
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type KeyValue, MAX_STORED_BYTES, MAX_VALUE_BYTES } from '../../../../electron/contract/kv.ts';
 import { type ChangedCluster, ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
@@ -98,7 +98,8 @@ function problemOf(draft: Draft): string | null {
   const bytes = bytesOfDraft(draft);
   if (bytes === null) return 'This is not valid base64.';
   if (bytes.length <= MAX_VALUE_BYTES) return null;
-  return `The value is ${formatBytes(bytes.length)}. The limit is ${formatBytes(MAX_VALUE_BYTES)}.`;
+  const [size, limit] = formatBytesApart(bytes.length, MAX_VALUE_BYTES);
+  return `The value is ${size}. The limit is ${limit}.`;
 }
 
 /** The editor for a value. `seen`: the previous value. */

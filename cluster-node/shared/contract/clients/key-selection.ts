@@ -7,6 +7,7 @@ export const TRIAL_PREFIX = 'synod-trial/';
 /** What these prefixes start with. */
 export const TEST_KEY_START = 'synod';
 export const MAX_PATTERNS = 100;
+export const TOO_MANY_PATTERNS = `use at most ${MAX_PATTERNS} patterns, and combine similar ones with *`;
 
 /** Nodes before 0.5.0 ignore everything but the prefix. */
 export const keySelectionSchema = z.object({

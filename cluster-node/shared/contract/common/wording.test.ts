@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { formatBytes, formatDuration, listed, roughly } from './wording.ts';
+import { formatBytes, formatDuration, listed, roughly, formatBytesApart } from './wording.ts';
 
 it('lists items', () => {
   expect([[], ['a'], ['a', 'b'], ['a', 'b', 3]].map((items) => listed(items))).toEqual([
@@ -41,4 +41,10 @@ it.each([
 it('rounds to the largest unit', () => {
   const texts = [12_400, 89_000, 200_000, 7_500_000, 273_600_000].map((ms) => formatDuration(roughly(ms)));
   expect(texts).toEqual(['12 s', '89 s', '3 min', '2 h', '3 d']);
+});
+
+it('shows the difference between a size and its limit', () => {
+  const limit = 256 * 1024 ** 2;
+  expect(formatBytesApart(limit + 1, limit)).toEqual(['268,435,457 bytes', '268,435,456 bytes']);
+  expect(formatBytesApart(2 * limit, limit)).toEqual(['512 MiB', '256 MiB']);
 });

@@ -13,6 +13,13 @@ export function formatBytes(bytes: number): string {
   return `${power === 0 || count >= 100 ? Math.floor(count) : Number(count.toFixed(1))} ${units[power]}`;
 }
 
+/** Formats two sizes that a message compares. If rounding would hide their difference, both are exact. */
+export function formatBytesApart(first: number, second: number): [string, string] {
+  const exactly = (bytes: number) => `${Math.ceil(bytes).toLocaleString('en-US')} bytes`;
+  const format = first !== second && formatBytes(first) === formatBytes(second) ? exactly : formatBytes;
+  return [format(first), format(second)];
+}
+
 export function formatPercent(ratio: number): string {
   return `${Math.round(ratio * 100)} %`;
 }

@@ -1,7 +1,7 @@
 /** Determines a new node of a cluster, and what prevents it from running on its host. */
 import { memberAddressSchema } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { storeBytesOn } from '../../../../cluster-node/shared/contract/cluster/store-memory.ts';
-import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { MembersChange } from '../../../contract/members.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -140,7 +140,8 @@ export async function unfitFor(parts: ClusterContext, cluster: StoredCluster, ch
     ...parts.nodes.status(cluster.clusterId).members.map(({ sample }) => sample?.store?.bytes ?? 0),
   );
   const spare = storeBytesOn(planned.gathered?.facts.memoryBytes ?? Infinity);
-  const tooSmall = `Keys and history use ${formatBytes(held)}, but ${host.name} has memory for only ${formatBytes(spare)}: its node would refuse every put. Choose a host with more memory.`;
+  const [used, available] = formatBytesApart(held, spare);
+  const tooSmall = `Keys and history use ${used}, but ${host.name} has memory for only ${available}: its node would refuse every put. Choose a host with more memory.`;
   return [
     ...(held > spare ? [tooSmall] : []),
     ...refusals.map((text) => ({ text, remedies })),

@@ -1,6 +1,6 @@
 /** What speaks against a restore in place. Pure. */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { listed, formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import { type Advice, advice, asLoss } from '../../state/failures/pure/advice.ts';
 import { settingLosses } from '../install/cluster/new-settings.ts';
@@ -64,7 +64,8 @@ export function warningsOf({
 }: RestoreFacts): Advice[] {
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
   const [bytes, quota] = [source.backup?.snapshotBytes ?? 0, cluster.settings?.quotaBytes ?? Infinity];
-  const tooLarge = `The backup holds ${formatBytes(bytes)}, so every put would be refused until you raise the quota of ${formatBytes(quota)}.`;
+  const [size, limit] = formatBytesApart(bytes, quota);
+  const tooLarge = `The backup holds ${size}, so every put would be refused until you raise the quota of ${limit}.`;
   return [
     ...(bytes > quota ? [asLoss(tooLarge)] : []),
     ...settingLosses(cluster),

@@ -1,5 +1,5 @@
 /** The `load` of a drill's file: calls that are due by the clock. Every second one is a write. */
-import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { readSize } from '../../../contract/quantities.ts';
 import type { Entries } from './entries.ts';
 import { RECOVERY_MS } from './moves.ts';
@@ -44,5 +44,6 @@ export function lackOfRoom(
   const allowedBytes = (rooms.length === 0 ? ASSUMED_ROOM_BYTES : Math.min(...rooms)) / 2;
   const bytes = (rate / 2) * (valueBytes + VERSION_BYTES) * (lastsMs / 1000);
   if (bytes <= allowedBytes) return null;
-  return `The load could add ${formatBytes(bytes)} to the history, but a drill may use only ${formatBytes(allowedBytes)} on this cluster: lower "rate", "value size" or "budget".`;
+  const [added, allowed] = formatBytesApart(bytes, allowedBytes);
+  return `The load could add ${added} to the history, but a drill may use only ${allowed} on this cluster: lower "rate", "value size" or "budget".`;
 }

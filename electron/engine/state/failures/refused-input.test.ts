@@ -1,8 +1,11 @@
 import { createRouterClient, implement, os } from '@orpc/server';
 import { expect, it } from 'vitest';
 import * as z from 'zod';
+import { installInputRules } from '../../../../cluster-node/shared/contract/common/input-rules.ts';
 import { clusterCalls } from '../../../contract/clusters.ts';
 import { answerFailures } from './failed-calls.ts';
+
+installInputRules();
 
 const calls = { plan: clusterCalls.plan };
 const plan = implement(calls).plan.handler(() => {
@@ -17,7 +20,7 @@ it('names the field and its rule, and does not repeat what was given', async () 
     data: {
       kind: 'badInput',
       message:
-        'The input is not valid. name: use up to 32 lower-case letters, digits and hyphens; peerPort: Too big: expected number to be <=65535.',
+        'The input is not valid. name: use up to 32 lower-case letters, digits and hyphens; peerPort: it must be at most 65,535.',
       nextStep: 'Nothing was changed. Correct the input, then try again.',
     },
   });

@@ -3,7 +3,6 @@
  * secret.
  */
 import { type ORPCError, ValidationError } from '@orpc/server';
-import * as z from 'zod';
 import { FailureError } from './failure.ts';
 
 const MAX_TOLD = 5;
@@ -14,8 +13,7 @@ export function refusedInput(error: ORPCError<string, unknown>): FailureError | 
   if (error.code !== 'BAD_REQUEST' || !(cause instanceof ValidationError)) return null;
   const told = cause.issues.slice(0, MAX_TOLD).map((issue) => {
     const field = (issue.path ?? []).map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
-    const rule = ruleOf(issue as z.core.$ZodIssue);
-    return field === '' ? rule : `${field}: ${rule}`;
+    return field === '' ? issue.message : `${field}: ${issue.message}`;
   });
   const more = cause.issues.length - told.length;
   return new FailureError(
@@ -26,11 +24,4 @@ export function refusedInput(error: ORPCError<string, unknown>): FailureError | 
     },
     { cause },
   );
-}
-
-/** Replaces two default messages that do not help people. A schema's own message stays. */
-function ruleOf(issue: z.core.$ZodIssue): string {
-  if (issue.message !== z.config().localeError?.(issue as z.core.$ZodRawIssue)) return issue.message;
-  if (issue.code === 'invalid_format' && issue.format === 'regex') return 'it has the wrong format';
-  return issue.code === 'too_small' && issue.origin === 'string' && issue.minimum === 1 ? 'it is empty' : issue.message;
 }

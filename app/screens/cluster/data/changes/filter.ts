@@ -1,6 +1,10 @@
 /** Which changes are listed. It is kept in the address, with the period in the form that all charts use. */
 import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
-import { patternProblem } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
+import {
+  patternProblem,
+  MAX_PATTERNS,
+  TOO_MANY_PATTERNS,
+} from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { readTime } from '../../../../../electron/shared/times.ts';
 import { engineNow } from '../../../../state/clock.ts';
 import { timeZone } from '../../../../state/preferences.ts';
@@ -25,6 +29,7 @@ export function filterIn(query: string): ChangeFilter {
 export const patternsIn = (text: string): string[] => text.split(' ').filter((pattern) => pattern !== '');
 
 export function patternsProblem(patterns: readonly string[] = []): string | null {
+  if (patterns.length > MAX_PATTERNS) return TOO_MANY_PATTERNS;
   return patterns.map((one) => keyProblem(one) ?? patternProblem(one)).find((problem) => problem !== null) ?? null;
 }
 

@@ -1,5 +1,5 @@
 /** Judges the file system of a folder that a node needs. */
-import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatBytesApart } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Disk } from '../../../hosts/registry/disk.ts';
 import { type Finding, fail, pass, refusing, unknown, warn } from './check-item.ts';
 
@@ -60,7 +60,8 @@ function fileSystemFinding(path: string, { type, mountPoint, options }: Disk): F
 function spaceFinding({ path, neededBytes }: Omit<Folder, 'disk'>, { freeBytes, totalBytes }: Disk): Finding {
   const check = 'free space';
   if (freeBytes < neededBytes) {
-    const found = `${path} has ${formatBytes(freeBytes)} free; ${formatBytes(neededBytes)} are needed`;
+    const [free, needed] = formatBytesApart(freeBytes, neededBytes);
+    const found = `${path} has ${free} free; ${needed} are needed`;
     return refusing('noSpace', fail(check, found, 'Free space on that file system (`df -h` shows it).'));
   }
   const found = `${formatBytes(freeBytes)} (${Math.round((100 * freeBytes) / totalBytes)} %) in ${path}`;
