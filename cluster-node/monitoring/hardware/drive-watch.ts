@@ -1,10 +1,10 @@
 /** Follows the readings of a host's drives, and keeps what is known of them over restarts. */
-import { readFile } from 'node:fs/promises';
+import type * as z from 'zod';
 import type { DriveBaseline } from '../../shared/contract/host/hardware.ts';
 import { DRIVES_FRESH_MS, type DriveReading, type HostReport } from '../../shared/contract/host/host-report.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { HostReason } from '../../shared/judgement/host-troubles.ts';
-import { writeFileDurably } from '../../storage/files.ts';
+import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import type { DriveSource } from './drive-source.ts';
 import { afterAccepting, afterReading, driveReasons, type KnownDrive, keptDrivesSchema } from './known-drives.ts';
 
@@ -18,19 +18,18 @@ export interface DriveWatchParts {
 export class DriveWatch {
   reasons: readonly HostReason[] = [];
   readonly #parts: DriveWatchParts;
+  readonly #file: StateFile<z.infer<typeof keptDrivesSchema>>;
   readonly #loaded: Promise<void>;
   #known: readonly KnownDrive[] = [];
   #reading: DriveReading | null = null;
   #newsAtMs: number;
-  #writing: Promise<void> | null = null;
 
   constructor(parts: DriveWatchParts) {
     this.#parts = parts;
     this.#newsAtMs = parts.nowMs();
-    this.#loaded = readFile(parts.keptPath, 'utf8')
-      .then((text) => this.#know(keptDrivesSchema.parse(JSON.parse(text)).drives))
-      // Without a usable file, the next reading is the baseline.
-      .catch(() => undefined);
+    this.#file = new StateFile(parts.keptPath, jsonCodec(keptDrivesSchema));
+    // Without a usable file, the next reading is the baseline.
+    this.#loaded = this.#file.read().then((kept) => this.#know(kept?.drives ?? []));
   }
 
   /** Rejects if the source does. */
@@ -42,14 +41,13 @@ export class DriveWatch {
     this.#newsAtMs = this.#parts.nowMs();
     this.#know(afterReading(this.#known, reading));
     // Findings must not wait for a disk that may be the sick one. The next reading tries again.
-    if (this.#known.length > 0 && this.#writing === null) this.#keep().catch(() => undefined);
+    if (this.#known.length > 0) void this.#keep();
   }
 
   /** Rejects if the new baselines cannot be written. */
   async accept(seen: Readonly<Record<string, DriveBaseline>>): Promise<void> {
     await this.#loaded;
     this.#know(afterAccepting(this.#known, seen, Date.now()));
-    while (this.#writing !== null) await this.#writing.catch(() => undefined);
     await this.#keep();
   }
 
@@ -58,7 +56,7 @@ export class DriveWatch {
     const lost = this.#known.find(({ drive }) => drive.serial === serial);
     if (lost === undefined || lost.isLostByArray) return;
     this.#know(this.#known.map((one) => (one === lost ? { ...one, isLostByArray: true } : one)));
-    if (this.#writing === null) this.#keep().catch(() => undefined);
+    void this.#keep();
   }
 
   /** The drives that have answered lately. */
@@ -94,8 +92,6 @@ export class DriveWatch {
   }
 
   #keep(): Promise<void> {
-    const text = JSON.stringify({ formatVersion: 1, drives: this.#known });
-    this.#writing = writeFileDurably(this.#parts.keptPath, Buffer.from(text)).finally(() => (this.#writing = null));
-    return this.#writing;
+    return this.#file.write({ formatVersion: 1, drives: [...this.#known] });
   }
 }

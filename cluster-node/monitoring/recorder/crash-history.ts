@@ -1,12 +1,12 @@
 /** Counts a node's recent crashes across its runs, so that it can report a crash loop without a console. */
-import { readFile, unlink } from 'node:fs/promises';
+import { unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { isCrash, type RunEnd } from '../../shared/contract/calls/recording.ts';
 import type { RepeatedCrashes } from '../../shared/contract/calls/sample.ts';
 import { nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
-import { writeFileDurably } from '../../storage/files.ts';
+import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import { type LoggedExit, readExits } from './exit-log.ts';
 import { recorderFolder } from './format.ts';
 import { exitInWords } from './last-run.ts';
@@ -21,13 +21,13 @@ const crashesSchema = z.array(z.object({ atUnixMs: z.number(), text: z.string() 
 type Crashes = z.infer<typeof crashesSchema>;
 
 export class CrashHistory {
-  readonly #path: string;
+  readonly #file: StateFile<Crashes>;
   readonly #exitsPath: string;
   readonly #clock: () => number;
   #crashes: Crashes = [];
 
   constructor({ dataDir, birthPath }: { readonly dataDir: string; readonly birthPath: string }, clock = Date.now) {
-    this.#path = join(recorderFolder(dataDir), 'crashes.json');
+    this.#file = new StateFile(join(recorderFolder(dataDir), 'crashes.json'), jsonCodec(crashesSchema));
     this.#exitsPath = join(dirname(birthPath), nodeLayout.exits);
     this.#clock = clock;
   }
@@ -38,15 +38,13 @@ export class CrashHistory {
    */
   async noteStart(lastRun: RunEnd | undefined, { wasInjected }: { readonly wasInjected: boolean }): Promise<void> {
     const exits = await readExits(this.#exitsPath);
-    const stored = await readFile(this.#path, 'utf8')
-      .then((text) => crashesSchema.parse(JSON.parse(text)))
-      .catch(() => []);
+    const stored = (await this.#file.read()) ?? [];
     const now = this.#clock();
     const all = wasInjected ? stored : withNewCrashes(stored, { lastRun, exits, now });
     this.#crashes = all.filter(({ atUnixMs }) => atUnixMs <= now && now - atUnixMs <= WINDOW_MS);
     // A disk that takes no writes has an alarm of its own.
     if (all !== stored && stored.length + this.#crashes.length > 0)
-      await writeFileDurably(this.#path, Buffer.from(JSON.stringify(this.#crashes))).catch(() => undefined);
+      await this.#file.write(this.#crashes).catch(() => undefined);
     await unlink(this.#exitsPath).catch(() => undefined);
   }
 

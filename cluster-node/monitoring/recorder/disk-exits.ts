@@ -2,10 +2,9 @@
  * The runs that a failing disk ended, in a file beside the node's `born.json`. The flight record is on the disk that
  * failed, and the log may not survive the reset of the host that often follows.
  */
-import { readFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
+import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import { exitReasonSchema } from '../../shared/contract/common/exit-codes.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { systemErrorSchema } from '../../shared/contract/common/system-error.ts';
@@ -22,7 +21,7 @@ export const diskExitsPathOf = (birthPath: string) => join(dirname(birthPath), n
 /** Synchronous, because the node must do nothing more after a failed write. Never throws. */
 export function noteDiskExit(path: string, exit: Exits[number]): void {
   try {
-    const exits = [...notedIn(path), exit].slice(-KEPT_EXITS);
+    const exits = [...(fileAt(path).readSync() ?? []), exit].slice(-KEPT_EXITS);
     replaceFileSync(path, JSON.stringify(exits), { isDurable: true });
   } catch {
     // This folder may be on the same disk. Then only the log tells of the exit.
@@ -30,18 +29,8 @@ export function noteDiskExit(path: string, exit: Exits[number]): void {
 }
 
 /** Oldest first. Empty if the file is missing or damaged. */
-export function readDiskExits(path: string): Promise<Exits> {
-  return readFile(path, 'utf8')
-    .then(parsed)
-    .catch(() => []);
+export async function readDiskExits(path: string): Promise<Exits> {
+  return (await fileAt(path).read()) ?? [];
 }
 
-const parsed = (text: string) => exitsSchema.parse(JSON.parse(text));
-
-function notedIn(path: string): Exits {
-  try {
-    return parsed(readFileSync(path, 'utf8'));
-  } catch {
-    return [];
-  }
-}
+const fileAt = (path: string) => new StateFile(path, jsonCodec(exitsSchema));

@@ -1,5 +1,6 @@
 /** The line that a node logs when it ends with an error. Its exit code has no room for the system's error. */
 import * as z from 'zod';
+import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import { systemErrorSchema } from '../../shared/contract/common/system-error.ts';
 
 const fatalLineSchema = z.object({ exitCode: z.number(), systemError: systemErrorSchema });
@@ -7,9 +8,5 @@ export type FatalLine = z.infer<typeof fatalLineSchema>;
 
 /** null: it is another line. */
 export function readFatalLine(line: string): FatalLine | null {
-  try {
-    return fatalLineSchema.parse(JSON.parse(line));
-  } catch {
-    return null;
-  }
+  return tryParseJson(fatalLineSchema, line);
 }

@@ -8,6 +8,7 @@ import { readFile } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { hasExited, isStopped, processIdentitySchema, signalProcess } from './process-identity.ts';
 import { replaceJson } from './run-records.ts';
@@ -42,18 +43,10 @@ export function writePauseNote(nodeDir: string, pause: HeldPause): void {
 export function removePauseNote(nodeDir: string, { holder }: Pick<HeldPause, 'holder'>): void {
   const path = notePath(nodeDir);
   try {
-    const noted = parseNote(readFileSync(path, 'utf8'))?.holder;
+    const noted = tryParseJson(heldPauseSchema, readFileSync(path, 'utf8'))?.holder;
     if (noted?.pid === holder.pid && noted.startTime === holder.startTime) rmSync(path, { force: true });
   } catch {
     // There is no note, or the disk failed. A leftover note whose processes have ended is harmless.
-  }
-}
-
-function parseNote(text: string): HeldPause | null {
-  try {
-    return heldPauseSchema.parse(JSON.parse(text));
-  } catch {
-    return null;
   }
 }
 
@@ -62,7 +55,7 @@ function parseNote(text: string): HeldPause | null {
  * ended; null: there was none.
  */
 export async function endAbandonedPause(nodeDir: string): Promise<HeldPause | null> {
-  const pause = parseNote(await readFile(notePath(nodeDir), 'utf8').catch(() => ''));
+  const pause = tryParseJson(heldPauseSchema, await readFile(notePath(nodeDir), 'utf8').catch(() => ''));
   if (pause === null) return null;
   if (!hasExited(pause.holder) && uptimeMs() < pause.untilUptimeMs + LATE_MS) return null;
   const wasStopped = isStopped(pause.node) && signalProcess(pause.node, 'SIGCONT');

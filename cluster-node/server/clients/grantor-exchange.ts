@@ -56,6 +56,6 @@ export class GrantorExchange {
     return port.members
       .map(({ memberSlot }) => memberSlot)
       .filter((member) => member !== port.self.memberSlot && port.isConnected(member))
-      .filter((member) => isAtLeast(port.releaseOf(member) ?? 'first', 'checkedWrites'));
+      .filter((member) => isAtLeast(port.releaseOf(member), 'checkedWrites'));
   }
 }

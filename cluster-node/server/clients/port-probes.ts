@@ -1,5 +1,4 @@
 /** The probes that this node makes of its peers' client ports, and its note of those that it has reached. */
-import { readFileSync } from 'node:fs';
 import net from 'node:net';
 import { join } from 'node:path';
 import tls from 'node:tls';
@@ -7,35 +6,23 @@ import * as z from 'zod';
 import { Prober, type ProberParts, type ProbeTarget } from '../../shared/contract/clients/prober.ts';
 import { PROBE_SERVER_NAME, probeTimeoutMs } from '../../shared/contract/clients/probes.ts';
 import { PROBE_CURVE, probeOver } from '../../shared/formats/probe-call.ts';
-import { replaceFile } from '../../storage/files.ts';
+import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import { WATCHED_PORTS_FILE } from '../../storage/notes.ts';
 import type { LoadedConfig } from '../birth/load-config.ts';
 
 export type ProbingConfig = Pick<LoadedConfig, 'config' | 'dataDir' | 'peerTls' | 'clientTls'>;
 
 export function createProber(loaded: ProbingConfig, onChange: NonNullable<ProberParts['onChange']>): Prober {
-  const path = join(loaded.dataDir, WATCHED_PORTS_FILE);
+  const file = new StateFile(join(loaded.dataDir, WATCHED_PORTS_FILE), jsonCodec(z.array(z.string())));
   const connect = connector(loaded, 'h2');
   const options = { isTls: loaded.clientTls !== null, timeoutMs: probeTimeoutMs(loaded.config.electionTimeoutMs) };
-  let writing = Promise.resolve();
   return new Prober({
     call: (target) => probeOver(connect(target), options),
     nowMs: () => performance.now(),
-    watched: readNote(path),
-    onWatched: (watched) => {
-      // A note that is lost is learned again, so it needs no sync, and a failing disk has its own alarm.
-      writing = writing.then(() => replaceFile(path, JSON.stringify(watched))).catch(() => undefined);
-    },
+    watched: file.readSync() ?? [],
+    onWatched: (watched) => void file.write([...watched]),
     onChange,
   });
-}
-
-function readNote(path: string): string[] {
-  try {
-    return z.array(z.string()).parse(JSON.parse(readFileSync(path, 'utf8')));
-  } catch {
-    return [];
-  }
 }
 
 /** The node shows its peer certificate, which is of the clients' authority, and names no user. */

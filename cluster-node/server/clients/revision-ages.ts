@@ -1,8 +1,7 @@
 /** Stores how old a few revisions are, so that periodic compaction continues after a restart. */
-import { readFileSync } from 'node:fs';
 import type { Logger } from 'pino';
 import * as z from 'zod';
-import { writeFileDurably } from '../../storage/files.ts';
+import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 
 const agesSchema = z.array(z.object({ revision: z.number().int().min(0), ageMs: z.number().min(0) }));
 /** Oldest first. */
@@ -31,30 +30,17 @@ interface RevisionAgesOptions {
 }
 
 export function revisionAgesFile({ path, generationId, nowUnixMs, logger }: RevisionAgesOptions): RevisionAges {
-  const stored = read(path);
-  let isWriting = false;
+  const file = new StateFile(path, jsonCodec(fileSchema), logger);
+  const stored = file.readSync();
   return {
     load(maxElapsedMs) {
       if (stored?.generationId !== generationId) return [];
       const elapsedMs = Math.min(Math.max(0, nowUnixMs() - stored.savedAtUnixMs), maxElapsedMs);
       return stored.ages.map(({ revision, ageMs }) => ({ revision, ageMs: ageMs + elapsedMs }));
     },
-    async save(ages) {
-      if (isWriting) return;
-      isWriting = true;
-      const text = JSON.stringify({ formatVersion: 1, generationId, savedAtUnixMs: nowUnixMs(), ages });
-      await writeFileDurably(path, Buffer.from(text)).catch((err: unknown) =>
-        logger.warn({ err }, 'cannot store the compaction schedule; a restart would delay compaction'),
-      );
-      isWriting = false;
+    save(ages) {
+      void file.write({ formatVersion: 1, generationId, savedAtUnixMs: nowUnixMs(), ages });
+      return file.settled();
     },
   };
-}
-
-function read(path: string): z.infer<typeof fileSchema> | null {
-  try {
-    return fileSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
-  } catch {
-    return null;
-  }
 }

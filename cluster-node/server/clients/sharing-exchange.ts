@@ -4,6 +4,7 @@
  * a quorum nor room in the database.
  */
 import * as z from 'zod';
+import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import {
   type ActiveLimit,
   agedOrdersSchema,
@@ -46,7 +47,8 @@ export class SharingExchange {
 
   constructor(parts: ExchangeParts) {
     this.#parts = parts;
-    const file = parseFile(parts.stored);
+    // A node whose file is damaged learns the limits from its peers.
+    const file = tryParseJson(fileSchema, parts.stored);
     if (file === null) return;
     // The clock may have been set back since.
     const passedMs = Math.max(0, parts.unixMs() - file.atUnixMs);
@@ -114,14 +116,5 @@ export class SharingExchange {
         () => false,
       );
     return this.#written;
-  }
-}
-
-/** A node whose file is damaged learns the limits from its peers. */
-function parseFile(text: string | null) {
-  try {
-    return fileSchema.parse(JSON.parse(text ?? ''));
-  } catch {
-    return null;
   }
 }

@@ -97,7 +97,7 @@ export class Stamper {
   #tellOthers(nowMs: number): void {
     const port = this.#port;
     for (const { memberSlot } of port.members) {
-      const listens = port.isConnected(memberSlot) && isAtLeast(port.releaseOf(memberSlot) ?? 'first', 'stamps');
+      const listens = port.isConnected(memberSlot) && isAtLeast(port.releaseOf(memberSlot), 'stamps');
       if (!listens || memberSlot === port.self.memberSlot) this.#toldAtMs.delete(memberSlot);
       else if (nowMs - (this.#toldAtMs.get(memberSlot) ?? Number.NEGATIVE_INFINITY) >= TELL_EVERY_MS) {
         this.#toldAtMs.set(memberSlot, nowMs);

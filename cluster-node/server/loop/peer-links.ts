@@ -251,6 +251,6 @@ export class PeerLinks {
   }
 
   #compareWith(member: MemberSlot): void {
-    this.#parts.check.onConnected(member, { isEarlier: !isAtLeast(this.releaseOf(member) ?? 'first', 'logReports') });
+    this.#parts.check.onConnected(member, { isEarlier: !isAtLeast(this.releaseOf(member), 'logReports') });
   }
 }

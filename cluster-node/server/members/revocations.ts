@@ -2,13 +2,13 @@
  * Spreads revoked certificates between the members, so that a node whose host was away learns of them without a console.
  * The list only grows, so it needs no order and no quorum. It is not in the log, where a restore would take it back.
  */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import * as z from 'zod';
+import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
 import { type Revoked, revokedSchema } from '../../shared/contract/cluster/trust.ts';
-import { writeFileDurably } from '../../storage/files.ts';
+import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import { REVOKED_FILE } from '../../storage/notes.ts';
 
 /** Frames may be lost while a connection stays up. */
@@ -26,14 +26,13 @@ export interface RevocationsParts {
 
 export class Revocations {
   readonly #parts: RevocationsParts;
-  readonly #path: string;
-  #writing = Promise.resolve();
+  readonly #file: StateFile<z.infer<typeof listSchema>>;
   #told = { count: 0, atMs: 0 };
 
   constructor(parts: RevocationsParts) {
     this.#parts = parts;
-    this.#path = join(parts.dataDir, REVOKED_FILE);
-    parts.certificates.revoke(listIn(() => readFileSync(this.#path, 'utf8')));
+    this.#file = new StateFile(join(parts.dataDir, REVOKED_FILE), jsonCodec(listSchema), parts.logger);
+    parts.certificates.revoke(this.#file.readSync()?.revoked ?? []);
   }
 
   /** The first frame for a member that has connected. null: nothing is revoked. */
@@ -53,21 +52,9 @@ export class Revocations {
   /** Resolves once what was new in a member's frame is on the disk. It is in force before that. */
   hear({ json }: MemberCallFrame): Promise<void> {
     const { certificates, logger } = this.#parts;
-    if (!certificates.revoke(listIn(() => json))) return this.#writing;
+    if (!certificates.revoke(tryParseJson(listSchema, json)?.revoked ?? [])) return this.#file.settled();
     logger.info({ revoked: certificates.revoked.length }, 'learned of revoked certificates from a peer');
-    const text = JSON.stringify({ revoked: certificates.revoked });
-    this.#writing = this.#writing
-      .then(() => writeFileDurably(this.#path, Buffer.from(text)))
-      .catch((error: unknown) => logger.warn({ err: error }, 'could not save the revoked certificates'));
-    return this.#writing;
-  }
-}
-
-/** A note that is lost is learned again. */
-function listIn(read: () => string): Revoked[] {
-  try {
-    return listSchema.parse(JSON.parse(read())).revoked;
-  } catch {
-    return [];
+    void this.#file.write({ revoked: [...certificates.revoked] });
+    return this.#file.settled();
   }
 }

@@ -1,64 +1,64 @@
 /** What the comparison of logs keeps in the data folder. Earlier releases ignore these files. */
-import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import { writeFileDurably } from '../../storage/files.ts';
+import { rawCodec, type StateCodec, StateFile } from '../../storage/state-file.ts';
 import { CHECKSUMS_FILE, DIFFERING_FILE, ODD_FILE } from '../../storage/notes.ts';
+
+const slotCodec: StateCodec<Slot> = {
+  decode(bytes) {
+    const slot = Number.parseInt(String(bytes), 10);
+    return Number.isSafeInteger(slot) ? slot : null;
+  },
+  encode: (slot) => `${slot}\n`,
+};
+
+const differingCodec: StateCodec<ReadonlyMap<MemberSlot, Slot>> = {
+  decode: (bytes) =>
+    new Map([...String(bytes).matchAll(/^(\d+) (\d+)$/gm)].map(([, member, slot]) => [Number(member), Number(slot)])),
+  encode: (differing) => [...differing].map(([member, slot]) => `${member} ${slot}\n`).join(''),
+};
 
 /** A note that is missing or cannot be written only delays a finding until the nodes next meet. */
 export class LogNotes {
-  readonly #dataDir: string;
-  readonly #logger: Pick<Logger, 'warn'>;
-  #writing: Promise<void> = Promise.resolve();
+  readonly #oddAt: StateFile<Slot>;
+  readonly #differing: StateFile<ReadonlyMap<MemberSlot, Slot>>;
+  readonly #checksums: StateFile<Buffer>;
 
   constructor(dataDir: string, logger: Pick<Logger, 'warn'>) {
-    this.#dataDir = dataDir;
-    this.#logger = logger;
+    this.#oddAt = new StateFile(join(dataDir, ODD_FILE), slotCodec, logger);
+    this.#differing = new StateFile(join(dataDir, DIFFERING_FILE), differingCodec, logger);
+    this.#checksums = new StateFile(join(dataDir, CHECKSUMS_FILE), rawCodec, logger);
   }
 
   /** The slot at which this node was found to differ from the majority, or null. */
-  async readOddAt(): Promise<Slot | null> {
-    const slot = Number.parseInt(String(await this.#read(ODD_FILE)), 10);
-    return Number.isSafeInteger(slot) ? slot : null;
+  readOddAt(): Promise<Slot | null> {
+    return this.#oddAt.read();
+  }
+
+  saveOddAt(slot: Slot | null): void {
+    void this.#oddAt.write(slot);
   }
 
   /** The members whose logs differed from this node's, each with a slot by which they had parted. */
   async readDiffering(): Promise<Map<MemberSlot, Slot>> {
-    const lines = String((await this.#read(DIFFERING_FILE)) ?? '').matchAll(/^(\d+) (\d+)$/gm);
-    return new Map([...lines].map(([, member, slot]) => [Number(member), Number(slot)]));
+    return new Map(await this.#differing.read());
   }
 
   saveDiffering(differing: ReadonlyMap<MemberSlot, Slot>): void {
-    const text = [...differing].map(([member, slot]) => `${member} ${slot}\n`).join('');
-    this.#save(DIFFERING_FILE, text === '' ? null : Buffer.from(text));
+    void this.#differing.write(differing.size === 0 ? null : differing);
   }
 
   readChecksums(): Promise<Buffer | null> {
-    return this.#read(CHECKSUMS_FILE);
-  }
-
-  saveOddAt(slot: Slot | null): void {
-    this.#save(ODD_FILE, slot === null ? null : Buffer.from(`${slot}\n`));
+    return this.#checksums.read();
   }
 
   saveChecksums(bytes: Buffer): void {
-    this.#save(CHECKSUMS_FILE, bytes);
+    void this.#checksums.write(bytes);
   }
 
   /** Resolves when all is written. */
-  close(): Promise<void> {
-    return this.#writing;
-  }
-
-  #read(name: string): Promise<Buffer | null> {
-    return readFile(join(this.#dataDir, name)).catch(() => null);
-  }
-
-  #save(name: string, bytes: Buffer | null): void {
-    const path = join(this.#dataDir, name);
-    this.#writing = this.#writing
-      .then(() => (bytes === null ? rm(path, { force: true }) : writeFileDurably(path, bytes)))
-      .catch((err: unknown) => this.#logger.warn({ err, path }, 'could not write a metadata file'));
+  async close(): Promise<void> {
+    await Promise.all([this.#oddAt, this.#differing, this.#checksums].map((file) => file.settled()));
   }
 }

@@ -4,6 +4,7 @@
  * before it have not got through. None of this needs a leader or a quorum.
  */
 import * as z from 'zod';
+import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
 import { type AlertStatus, DEFAULT_ALERT_AFTER_MS } from '../../shared/contract/services/alerts.ts';
 import { type Alert, alertSchema, conditionOf, isSilenced } from './alert.ts';
@@ -59,7 +60,7 @@ export class Alerter {
 
   constructor(options: AlerterOptions) {
     this.#options = options;
-    this.#board = new Board(parsed(alertsSchema, options.kept ?? '[]') ?? []);
+    this.#board = new Board(tryParseJson(alertsSchema, options.kept ?? '[]') ?? []);
   }
 
   configure(settings: AlertSettings, revision: number): void {
@@ -74,7 +75,7 @@ export class Alerter {
 
   /** Takes what `look` has returned on another member. */
   hear(from: number, gossip: string, way: Way = 'peerLink'): void {
-    const { report, alerts } = parsed(gossipSchema, gossip) ?? {};
+    const { report, alerts } = tryParseJson(gossipSchema, gossip) ?? {};
     if (report === undefined || alerts === undefined || this.#lookedAtMs === null) return;
     this.#heard.set(from, { report, atMs: this.#now.nowMs, way });
     // Earlier releases say this whenever they have a leader, also one that commits nothing.
@@ -209,12 +210,4 @@ function gossipOf(report: Report, alerts: readonly Alert[]): string | null {
   const text = JSON.stringify({ report, alerts });
   if (Buffer.byteLength(text) <= GOSSIP_BYTES) return text;
   return alerts.length === 0 ? null : gossipOf(report, alerts.slice(0, Math.floor(alerts.length * 0.8)));
-}
-
-function parsed<T>(schema: z.ZodType<T>, text: string): T | null {
-  try {
-    return schema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
 }

@@ -3,6 +3,7 @@
  * frame is described in storage/snapshot-file.ts, its records in snapshot-format.ts. Checksums are the caller's matter.
  */
 import * as z from 'zod';
+import { ByteQueue } from './byte-queue.ts';
 import { SNAPSHOT_PREAMBLE_BYTES } from '../contract/cluster/snapshot-preamble.ts';
 import { PAIR_BYTES, RECORD_HEADER_BYTES, recordKind } from './snapshot-format.ts';
 
@@ -38,7 +39,8 @@ export class SnapshotKeys {
   }
 
   add(bytes: Uint8Array): void {
-    this.#file.add(bytes);
+    // The caller may reuse its buffer.
+    this.#file.add(new Uint8Array(bytes));
   }
 
   #record(kind: number, payload: Uint8Array): void {
@@ -74,7 +76,7 @@ function u32(bytes: Uint8Array, at: number): number {
 class Pieces {
   readonly #reader: Reader;
   #wanted: IteratorResult<number, void>;
-  #begun: { readonly bytes: Uint8Array; filled: number } | null = null;
+  readonly #queue = new ByteQueue();
 
   constructor(reader: Reader) {
     this.#reader = reader;
@@ -82,20 +84,8 @@ class Pieces {
   }
 
   add(bytes: Uint8Array): void {
-    for (let at = 0; !this.#wanted.done; ) {
-      const length = this.#wanted.value;
-      const part = bytes.subarray(at, at + length - (this.#begun?.filled ?? 0));
-      at += part.length;
-      let piece = part;
-      if (part.length < length) {
-        this.#begun ??= { bytes: new Uint8Array(length), filled: 0 };
-        this.#begun.bytes.set(part, this.#begun.filled);
-        this.#begun.filled += part.length;
-        if (this.#begun.filled < length) return;
-        piece = this.#begun.bytes;
-      }
-      this.#begun = null;
-      this.#wanted = this.#reader.next(piece);
-    }
+    if (!this.#wanted.done) this.#queue.push(bytes);
+    while (!this.#wanted.done && this.#queue.length >= this.#wanted.value)
+      this.#wanted = this.#reader.next(this.#queue.take(this.#wanted.value));
   }
 }

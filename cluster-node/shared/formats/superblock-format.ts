@@ -3,6 +3,7 @@
  * cannot make the node forget who it is; two must agree. Every release has written it in this form.
  */
 import * as z from 'zod';
+import { tryParseJson } from '../contract/common/parse-json.ts';
 import { digestOf } from '../basics/digest.ts';
 
 const COPIES = 4;
@@ -41,11 +42,7 @@ export function agreedCopy(file: Uint8Array): string | null {
 
 /** Takes the JSON of a superblock or of a node's configuration. null: it is missing or damaged. */
 export function ownerIn(json: string | null | undefined): DataOwner | null {
-  try {
-    return dataOwnerSchema.parse(JSON.parse(json ?? ''));
-  } catch {
-    return null;
-  }
+  return tryParseJson(dataOwnerSchema, json);
 }
 
 function readCopy(copy: Uint8Array): string | null {

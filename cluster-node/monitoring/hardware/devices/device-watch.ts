@@ -3,9 +3,8 @@ import { realpath } from 'node:fs/promises';
 import type { Devices } from '../../../shared/contract/host/devices.ts';
 import { networkReasons, storageReasons } from '../../../shared/judgement/device-troubles.ts';
 import type { HostReason } from '../../../shared/judgement/host-troubles.ts';
-import { writeFileDurably } from '../../../storage/files.ts';
 import type { Sources } from './chain.ts';
-import { readDevices, readKeptDevices } from './read-devices.ts';
+import { devicesFile, readDevices, readKeptDevices } from './read-devices.ts';
 import { accepted, withMemory } from './with-memory.ts';
 
 export interface DeviceWatchParts {
@@ -19,14 +18,15 @@ export class DeviceWatch {
   devices: Devices | null = null;
   reasons: Readonly<Record<'storage' | 'network', readonly HostReason[]>> = { storage: [], network: [] };
   readonly #parts: DeviceWatchParts;
+  readonly #file: ReturnType<typeof devicesFile>;
   #realDataDir: string | null = null;
   /** The last reading, without memory. */
   #reading: Devices | null = null;
   #keptText = '';
-  #writing: Promise<void> | null = null;
 
   constructor(parts: DeviceWatchParts) {
     this.#parts = parts;
+    this.#file = devicesFile(parts.keptPath);
   }
 
   async look(): Promise<void> {
@@ -39,13 +39,12 @@ export class DeviceWatch {
     this.#reading = await readDevices(this.#realDataDir, sources);
     this.#know(withMemory(this.#reading, this.devices, Date.now()));
     // Findings must not wait for a disk that may be the sick one. The next reading tries again.
-    if (this.#writing === null) this.#keep().catch(() => undefined);
+    this.#keep().catch(() => undefined);
   }
 
   /** Forgets the drives, paths, legs and speeds that are gone. Rejects if that cannot be written. */
   async accept(): Promise<void> {
     this.#know(this.#reading && accepted(this.#reading));
-    while (this.#writing !== null) await this.#writing.catch(() => undefined);
     await this.#keep();
   }
 
@@ -55,12 +54,11 @@ export class DeviceWatch {
   }
 
   async #keep(): Promise<void> {
-    const text = JSON.stringify({ formatVersion: 1, devices: this.devices });
     // Progress alone is not worth a sync.
-    const news = text.replaceAll(/(?<="progressRatio":)[^,}]+/g, '');
+    const news = JSON.stringify(this.devices).replaceAll(/(?<="progressRatio":)[^,}]+/g, '');
     if (news === this.#keptText) return;
-    this.#writing = writeFileDurably(this.#parts.keptPath, Buffer.from(text)).finally(() => (this.#writing = null));
-    await this.#writing;
+    this.#keptText = '';
+    await this.#file.write({ formatVersion: 1, devices: this.devices });
     this.#keptText = news;
   }
 }

@@ -1,8 +1,8 @@
 /** Reads what a data folder lies on, and the network cards. It never touches the folder, whose mount may hang. */
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import * as z from 'zod';
+import { jsonCodec, StateFile } from '../../../storage/state-file.ts';
 import { type Card, type Devices, devicesSchema } from '../../../shared/contract/host/devices.ts';
 import { inTurn, type KernelRoots, kernelNames, kernelText } from '../../metrics/kernel-files.ts';
 import { btrfsUuidOf, devicesOfMount, mountAt } from '../../metrics/mount-devices.ts';
@@ -18,7 +18,7 @@ const MOST_CARDS = 64;
 const LACP_SYNCHRONIZED = 0x08;
 const LACP_DEFAULTED = 0x40;
 
-const keptSchema = z.object({ formatVersion: z.literal(1), devices: devicesSchema });
+const keptSchema = z.object({ formatVersion: z.literal(1), devices: devicesSchema.nullable() });
 
 /** `dataDir` has no symbolic links. Never rejects. */
 export async function readDevices(dataDir: string, sources: Sources): Promise<Devices> {
@@ -33,11 +33,11 @@ export async function readDevices(dataDir: string, sources: Sources): Promise<De
   return { dataDir, layers: [...layers], cards: await readCards(sources) };
 }
 
+export const devicesFile = (path: string) => new StateFile(path, jsonCodec(keptSchema));
+
 /** The node's last reading. null: there is no usable one. */
-export function readKeptDevices(path: string): Promise<Devices | null> {
-  return readFile(path, 'utf8')
-    .then((text) => keptSchema.parse(JSON.parse(text)).devices)
-    .catch(() => null);
+export async function readKeptDevices(path: string): Promise<Devices | null> {
+  return (await devicesFile(path).read())?.devices ?? null;
 }
 
 async function fileSystemChain(mount: Mount, sources: Sources): Promise<Chain> {

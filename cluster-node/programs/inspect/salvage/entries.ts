@@ -1,6 +1,7 @@
 /** Values of a log as a stream, for another computer. Each is: slot u64, length u32, CRC-32 u32, value; little-endian. */
 import { createReadStream } from 'node:fs';
 import { crc32 } from 'node:zlib';
+import { ByteQueue } from '../../../shared/formats/byte-queue.ts';
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
 import type { SlotRange } from '../../../shared/contract/cluster/salvage.ts';
 import { readSafeInteger, writeSafeInteger } from '../../../storage/safe-integer.ts';
@@ -33,14 +34,14 @@ export function* encodeEntries(log: Pick<SalvagedLog, 'entry'>, ranges: readonly
 
 /** Throws if a value is damaged or cut off. */
 export async function* readEntries(path: string): AsyncGenerator<{ slot: Slot; value: Uint8Array }, void, void> {
-  let rest: Buffer = Buffer.alloc(0);
+  const rest = new ByteQueue();
   for await (const chunk of createReadStream(path, { highWaterMark: BLOCK_BYTES })) {
-    rest = Buffer.concat([rest, chunk as Buffer]);
-    while (rest.length >= HEADER_BYTES && rest.length >= HEADER_BYTES + rest.readUInt32LE(8)) {
-      const slot = readSafeInteger(rest, 0);
-      const value = rest.subarray(HEADER_BYTES, HEADER_BYTES + rest.readUInt32LE(8));
-      if (crc32(value) !== rest.readUInt32LE(12)) throw new Error(`${path}: the value of slot ${slot} is damaged`);
-      rest = rest.subarray(HEADER_BYTES + value.length);
+    rest.push(chunk as Buffer);
+    while (rest.length >= HEADER_BYTES && rest.length >= HEADER_BYTES + rest.uint32At(8)) {
+      const header = Buffer.from(rest.take(HEADER_BYTES));
+      const slot = readSafeInteger(header, 0);
+      const value = rest.take(header.readUInt32LE(8));
+      if (crc32(value) !== header.readUInt32LE(12)) throw new Error(`${path}: the value of slot ${slot} is damaged`);
       yield { slot, value };
     }
   }

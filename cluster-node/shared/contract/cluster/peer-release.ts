@@ -15,6 +15,7 @@ export type PeerRelease = (typeof peerReleases)[number];
 
 export const OWN_RELEASE: PeerRelease = 'certificateErrors';
 
-export function isAtLeast(release: PeerRelease, needed: PeerRelease): boolean {
-  return peerReleases.indexOf(release) >= peerReleases.indexOf(needed);
+/** A member whose release is not known yet (null) supports nothing. */
+export function isAtLeast(release: PeerRelease | null, feature: PeerRelease): boolean {
+  return release !== null && peerReleases.indexOf(release) >= peerReleases.indexOf(feature);
 }

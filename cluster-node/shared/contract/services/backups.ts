@@ -3,6 +3,7 @@
  * can read it and where it goes is one of its duties.
  */
 import * as z from 'zod';
+import { tryParseJson } from '../common/parse-json.ts';
 import { authoritiesSchema } from '../cluster/authorities.ts';
 import { generationIdSchema } from '../cluster/generation.ts';
 import { forkSchema } from './histories.ts';
@@ -159,11 +160,7 @@ export function flawOf(copy: Pick<BackupNote, 'fileBytes' | 'fileSha256'>, note:
 
 /** null: the text is no note. */
 export function noteIn(text: string): BackupNote | null {
-  try {
-    return backupNoteSchema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
+  return tryParseJson(backupNoteSchema, text);
 }
 
 const troubleSchema = z.object({
