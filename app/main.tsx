@@ -5,7 +5,7 @@
 import { QueryClientProvider } from '@tanstack/react-query';
 import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
-import { installInputRules } from '../cluster-node/shared/contract/common/input-rules.ts';
+import { installValidationMessages } from '../cluster-node/shared/contract/common/validation-messages.ts';
 import { BUNDLE_PAGE, BUNDLE_PATH } from '../electron/contract/bundle.ts';
 import { openBundle, takeDroppedBundles } from './live/bundle.ts';
 import { watchFleet } from './live/fleet.ts';
@@ -24,7 +24,7 @@ import { connect } from './state/connection.ts';
 import { desktop } from './state/desktop.ts';
 import './ui/theme.css';
 
-installInputRules();
+installValidationMessages();
 followTheme();
 watchAttention();
 takeDroppedBundles();

@@ -8,7 +8,7 @@
  */
 import { parseArgs } from 'node:util';
 import { nodeExitCodes } from '../shared/contract/common/exit-codes.ts';
-import { installInputRules } from '../shared/contract/common/input-rules.ts';
+import { installValidationMessages } from '../shared/contract/common/validation-messages.ts';
 import { VERSION } from '../shared/basics/version.ts';
 
 const USAGE = `usage: synod-node run --config FILE
@@ -22,7 +22,7 @@ const USAGE = `usage: synod-node run --config FILE
 
 async function main(argv: readonly string[]): Promise<number> {
   const [command, ...rest] = argv;
-  installInputRules();
+  installValidationMessages();
   switch (command) {
     case 'run':
       return run(rest);

@@ -1,6 +1,6 @@
 /** The `synod` command. It uses the same engine and contract as the console. */
 import { CommanderError } from 'commander';
-import { installInputRules } from '../../cluster-node/shared/contract/common/input-rules.ts';
+import { installValidationMessages } from '../../cluster-node/shared/contract/common/validation-messages.ts';
 import { asCalled } from './again.ts';
 import {
   CommandFailure,
@@ -34,7 +34,7 @@ let helpText = '';
 /** `cluster plan` and `cluster apply` have their own exit codes. */
 let isPlan = false;
 
-installInputRules();
+installValidationMessages();
 outliveOutput();
 connectToLauncher(launcherGotCtrlC);
 

@@ -7,7 +7,7 @@
  */
 import { createRouterClient } from '@orpc/server';
 import type { Logger } from 'pino';
-import { installInputRules } from '../../cluster-node/shared/contract/common/input-rules.ts';
+import { installValidationMessages } from '../../cluster-node/shared/contract/common/validation-messages.ts';
 import { Callers } from './callers.ts';
 import { accessHandlers } from './changes/access/access-calls.ts';
 import { caHandlers } from './changes/access/ca-calls.ts';
@@ -93,7 +93,7 @@ const STAND_DOWN_MS = 10_000;
 
 /** Throws FailureError: `stateFolderInUse`, `stateFolderUnusable`, `storeCorrupt`, `storeTooNew`. */
 export async function createEngine(options: EngineOptions): Promise<Engine> {
-  installInputRules();
+  installValidationMessages();
   const clock = options.clock ?? Date.now;
   const folder = openStateFolder(options.stateDir, clock());
   try {

@@ -1,11 +1,11 @@
 import { createRouterClient, implement, os } from '@orpc/server';
 import { expect, it } from 'vitest';
 import * as z from 'zod';
-import { installInputRules } from '../../../../cluster-node/shared/contract/common/input-rules.ts';
+import { installValidationMessages } from '../../../../cluster-node/shared/contract/common/validation-messages.ts';
 import { clusterCalls } from '../../../contract/clusters.ts';
 import { answerFailures } from './failed-calls.ts';
 
-installInputRules();
+installValidationMessages();
 
 const calls = { plan: clusterCalls.plan };
 const plan = implement(calls).plan.handler(() => {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import * as z from 'zod';
-import { installInputRules } from './input-rules.ts';
+import { installValidationMessages } from './validation-messages.ts';
 
-installInputRules();
+installValidationMessages();
 
 const kinds = z.discriminatedUnion('kind', [z.object({ kind: z.literal('a') }), z.object({ kind: z.literal('b') })]);
 

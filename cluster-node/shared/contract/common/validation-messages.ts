@@ -14,7 +14,7 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 
 /** Replaces the validator's default messages in this process. A schema's own message still takes precedence. */
-export function installInputRules(): void {
+export function installValidationMessages(): void {
   config({ customError: describeRule });
 }
 
