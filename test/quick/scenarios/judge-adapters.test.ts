@@ -323,5 +323,7 @@ it.each(conditionNames)('%s', (name) => {
     look({ ...plain, ...known?.(plain) }, example).findings.some(({ condition }) => condition === name) ? [] : observer,
   );
   expect(blind).toEqual(Object.keys(gaps));
-  expect(isAlerted(name)).toBe(conditions[name].incident !== undefined && !blind.includes('nodes'));
+  // A node can find that it sees too few peers, but `findingsOf` sends no alert for that.
+  const isReportedByNodes = !blind.includes('nodes') && name !== 'silence';
+  expect(isAlerted(name)).toBe(conditions[name].incident !== undefined && isReportedByNodes);
 });

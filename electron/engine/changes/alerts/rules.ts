@@ -4,8 +4,9 @@ import { nodeConditions } from '../../../../cluster-node/shared/judgement/node-c
 import { incidentOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
 import type { AlertRule } from '../../../contract/alerts.ts';
 
-/** Only a console can find these. To its peers, a node that is down in any way is silent. */
+/** Only a console reports these. To its peers, a node that is down in any way is silent. */
 const OF_CONSOLE: ReadonlySet<ConditionName> = new Set([
+  'silence',
   'slowCommits',
   'nodeDown',
   'nodeFrozen',
