@@ -43,13 +43,13 @@ export const clientLeaseCalls = {
   revokeBy: call.input(stepSchema).output(progressSchema),
 };
 
-/** Takes steps until the revocation is complete, or `onStep` returns false. */
-export async function runRevocation(
+/** Revokes batch after batch. A caller that stops iterating stops the revocation between two batches. */
+export async function* runRevocation(
   step: (order: RevocationStep) => Promise<RevocationProgress>,
   order: Omit<RevocationStep, 'before'>,
-  onStep: (progress: RevocationProgress) => boolean,
-): Promise<RevocationProgress> {
-  let progress = await step({ ...order, before: null });
-  while (!progress.isComplete && onStep(progress)) progress = await step({ ...order, before: progress });
-  return progress;
+): AsyncGenerator<RevocationProgress> {
+  for (let before: RevocationProgress | null = null; !before?.isComplete; ) {
+    before = await step({ ...order, before });
+    yield before;
+  }
 }

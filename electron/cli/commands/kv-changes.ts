@@ -21,13 +21,12 @@ import type { ArchiveAccess } from '../../contract/kv.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatZonedTime, isRelativeTime } from '../../shared/times.ts';
 import { again, commandLine, type OtherOptions } from '../again.ts';
+import { runBatches, withProgress } from '../batches.ts';
 import { command, type Values } from '../command.ts';
 import { agreeToPreview } from '../consent.ts';
 import { CommandFailure, failureIn, Interrupted, note, printResult, repeatWith, UsageError } from '../context.ts';
 import { storedCluster } from '../find.ts';
-import { keepTelling } from '../follow.ts';
 import { periodOf, repeated, timeOf, wholeNumber } from '../options.ts';
-import { onFirstInterrupt } from '../signals.ts';
 import { table } from '../table.ts';
 import {
   answered,
@@ -239,25 +238,20 @@ async function follow(
   order: UndoOrder,
   { goOn, wayBack }: { goOn: OtherOptions; wayBack: (spans: Spans) => string | null },
 ): Promise<UndoProgress> {
-  const state = { last: null as UndoProgress | null, isStopped: false };
+  const state = { last: null as UndoProgress | null };
   const ways = () => {
     const back = wayBack(state.last?.revisions ?? []);
     return [`To continue: ${again(goOn)}`, back && `To revert the partial undo: ${back}`].filter(Boolean);
   };
-  const stopListening = onFirstInterrupt(() => (state.isStopped = true));
-  const stopTelling = keepTelling(() => (state.last === null ? [] : [`  ${state.last.outcome}`]));
+  const steps = runUndo((step) => answered(client, order.clusterId, () => client.kv.undo(step)), order);
+  const batches = withProgress(steps, (progress) => progress?.outcome);
   try {
-    for await (state.last of runUndo((step) => answered(client, order.clusterId, () => client.kv.undo(step)), order)) {
-      if (state.last.next === null) return state.last;
-      if (state.isStopped) break;
-    }
+    const last = await runBatches(batches, (progress) => (state.last = progress));
+    if (last?.next === null) return last;
   } catch (error) {
     const failure = failureIn(error);
     const nextStep = [failure.nextStep, ...(failure.kind === 'noSuchRevision' ? [] : ways())].join('\n');
     throw new CommandFailure({ ...failure, nextStep });
-  } finally {
-    stopListening();
-    stopTelling();
   }
   throw new Interrupted({ kind: 'interrupted', message: state.last?.outcome ?? '', nextStep: ways().join('\n') });
 }

@@ -2,7 +2,6 @@
 import { existsSync } from 'node:fs';
 import { link, rename, rm } from 'node:fs/promises';
 import { basename } from 'node:path';
-import type { Imported } from '../../contract/key-file.ts';
 import { spareFullCollections } from '../../engine/state/computer/garbage.ts';
 import { createPrivateFile } from '../../engine/state/computer/private-files.ts';
 import { counted } from '../../engine/state/failures/pure/wording.ts';
@@ -18,6 +17,7 @@ import {
 } from '../../shared/key-transfer.ts';
 import { orAborted } from '../../shared/or-aborted.ts';
 import { again } from '../again.ts';
+import { runBatches, withProgress } from '../batches.ts';
 import { command, type Values } from '../command.ts';
 import { agreeToPreview } from '../consent.ts';
 import { Interrupted, printResult, UsageError } from '../context.ts';
@@ -50,11 +50,12 @@ export const keyFileCommands = [
       const order = { ...(await whereOf(client, given)), cluster, prefix: parseKey(given.prefix ?? '') };
       const parts = exportParts((page) => read(client, clusterId, () => client.kv.export(page)), order);
       if (path !== null) {
-        const { keys, revision } = await save(withProgress(parts), path);
+        const { keys, revision } = await save(withProgress(parts, exportProgress), path);
         const text = `Exported ${counted(keys, 'key')} at revision ${revision} to ${path}.`;
         return printResult(given, { path, keys, revision }, () => text);
       }
-      for await (const { text } of isTerminal('stdout') ? parts : withProgress(parts)) await printData(text);
+      for await (const { text } of isTerminal('stdout') ? parts : withProgress(parts, exportProgress))
+        await printData(text);
     },
   }),
   command('kv import <file>', {
@@ -88,7 +89,10 @@ export const keyFileCommands = [
       const preview = { title, ...wordsOf(plan, given), refusals: [], tallies, missing, different, leased };
       await agreeToPreview(given, preview, { more: different.map((key) => `     differs: ${key}`) });
       const batches = runImport((batch) => client.kv.import(batch), plan, { clusterId, overwrite, fileName, why });
-      const last = await follow(batches, plan.total);
+      const last = await runBatches(batches, ({ outcome }) => {
+        if (isTerminal('stderr')) showLive([outcome]);
+      }).finally(clearLive);
+      if (last !== null && keysIn(last.tallies) < plan.total) throw interrupted(last.outcome, 'To continue');
       printResult(
         given,
         { tallies: last?.tallies ?? noTallies },
@@ -120,38 +124,12 @@ function wordsOf({ tallies, leased }: ImportPlan, given: Values<typeof importOpt
   };
 }
 
-/** Ctrl-C stops after the running batch. */
-async function follow(batches: AsyncIterable<Imported>, total: number): Promise<Imported | null> {
-  const pressed = new AbortController();
-  const stopListening = onFirstInterrupt(() => pressed.abort());
-  let last: Imported | null = null;
-  try {
-    for await (last of batches) {
-      if (isTerminal('stderr')) showLive([last.outcome]);
-      if (pressed.signal.aborted && keysIn(last.tallies) < total) throw interrupted(last.outcome, 'To continue');
-    }
-    return last;
-  } finally {
-    stopListening();
-    clearLive();
-  }
-}
-
 function interrupted(message: string, purpose: string): Interrupted {
   return new Interrupted({ kind: 'interrupted', message, nextStep: `${purpose}: ${again({})}` });
 }
 
-async function* withProgress(parts: AsyncIterable<ExportPart>): AsyncGenerator<ExportPart> {
-  let progress = 'reading the first keys';
-  const stopTelling = keepTelling(() => (wasInterrupted() ? [] : [`  ${progress}`]));
-  try {
-    for await (const part of parts) {
-      progress = part.progress;
-      yield part;
-    }
-  } finally {
-    stopTelling();
-  }
+function exportProgress(last: ExportPart | null): string | undefined {
+  return wasInterrupted() ? undefined : (last?.progress ?? 'reading the first keys');
 }
 
 /** The file gets its name only when it is complete. Ctrl-C leaves no part of it behind: values may be secrets. */

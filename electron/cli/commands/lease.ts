@@ -12,13 +12,12 @@ import { grantorText, MOST_LEASE_ROWS } from '../../contract/leases.ts';
 import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
+import { runBatches, withProgress } from '../batches.ts';
 import { command, group } from '../command.ts';
 import { agreeToPreview, type Consent } from '../consent.ts';
 import { CommandFailure, Interrupted, note, printResult, UsageError } from '../context.ts';
-import { keepTelling } from '../follow.ts';
 import { type Lines, paragraphs } from '../lines.ts';
 import { wholeNumber } from '../options.ts';
-import { onFirstInterrupt } from '../signals.ts';
 import { grid } from '../table.ts';
 import {
   type Asking,
@@ -195,21 +194,11 @@ async function revokeBy(
         'If you expected leases, check the user, certificate name or address. To see who granted each lease: synod lease list',
     });
   await agreeToPreview(given, preview, { more: keys.map((key) => `     deletes: ${key}`) });
-  const state = { lines: [] as string[], isStopped: false };
-  const stopListening = onFirstInterrupt(() => (state.isStopped = true));
-  const stopTelling = keepTelling(() => state.lines);
-  const { isComplete, outcome, revoked, isLowerBound, remaining } = await runRevocation(
-    (step) => answered(client, clusterId, () => client.leases.revokeBy(step)),
-    { clusterId, plan, why },
-    (progress) => {
-      state.lines = [`  ${progress.outcome}`];
-      return !state.isStopped;
-    },
-  ).finally(() => {
-    stopListening();
-    stopTelling();
-  });
-  if (!isComplete)
-    throw new Interrupted({ kind: 'interrupted', message: outcome, nextStep: `To continue: ${again({})}` });
+  const order = { clusterId, plan, why };
+  const batches = runRevocation((step) => answered(client, clusterId, () => client.leases.revokeBy(step)), order);
+  const last = await runBatches(withProgress(batches, (progress) => progress?.outcome));
+  if (!last?.isComplete)
+    throw new Interrupted({ kind: 'interrupted', message: last?.outcome ?? '', nextStep: `To continue: ${again({})}` });
+  const { outcome, revoked, isLowerBound, remaining } = last;
   printResult(given, { revoked, isLowerBound, remaining, grantors }, () => outcome);
 }

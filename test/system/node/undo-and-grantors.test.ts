@@ -88,12 +88,8 @@ it.runIf(hasReleased()).for([{ recordChanges: true } as const, {}])(
       return new Set(known.map(({ unattributed }) => unattributed)).size === 1;
     });
     const { plan } = await console.leases.previewRevokeBy({ clusterId, by });
-    const { revoked } = await runRevocation(
-      (step) => console.leases.revokeBy(step),
-      { clusterId, plan, why: null },
-      () => true,
-    );
-    expect(revoked).toBeGreaterThan(1024);
+    const last = await lastOf(runRevocation((step) => console.leases.revokeBy(step), { clusterId, plan, why: null }));
+    expect(last?.revoked).toBeGreaterThan(1024);
 
     // The downgraded nodes execute those entries from their logs, and compare their next snapshot with that of node-1.
     await restart(cluster, cluster.nodes.slice(1), released);
@@ -136,11 +132,7 @@ it('keeps a lease that gained a key after the preview, even if the next leader l
   await grantUntilSnapshot(cluster, console);
   await restart(cluster, cluster.nodes);
   const order = { clusterId, plan, why: null };
-  const revocation = runRevocation(
-    (step) => console.leases.revokeBy(step),
-    order,
-    () => true,
-  );
+  const revocation = lastOf(runRevocation((step) => console.leases.revokeBy(step), order));
   await expect(revocation).rejects.toThrow('Revoked 1 of 2 leases. Kept 1 lease');
   expect(await console.leases.previewRevokeBy({ clusterId, by })).toMatchObject({
     plan: { total: 1025 },
@@ -195,3 +187,9 @@ it.runIf(hasReleased())('revokes one lease as previewed, with or without the lea
   await unchecked.revoke();
   expect(await client.get('shown')).toBeNull();
 });
+
+async function lastOf<T>(results: AsyncIterable<T>): Promise<T | null> {
+  let last: T | null = null;
+  for await (const result of results) last = result;
+  return last;
+}

@@ -15,8 +15,11 @@ async function leaking(count: number) {
   for (let id = 1; id <= count; id++) store.grant(BigInt(id));
   const leases = createRouterClient(leaseHandlers(store.parts));
   const preview = (by: string) => leases.previewRevokeBy({ clusterId, by });
-  const revoke = ({ plan }: RevocationPreview, onStep = () => true) =>
-    runRevocation((step) => leases.revokeBy(step), { clusterId, plan, why: 'leak' }, onStep);
+  const revoke = async ({ plan }: RevocationPreview, onStep = () => true) => {
+    for await (const progress of runRevocation((step) => leases.revokeBy(step), { clusterId, plan, why: 'leak' }))
+      if (progress.isComplete || !onStep()) return progress;
+    throw new Error('the revocation ended before it was complete');
+  };
   return { ...store, preview, revoke, left: () => Array.from(store.node.machine.leases.all(), ({ id }) => id) };
 }
 
@@ -167,11 +170,9 @@ it('reports a lower bound if the response to a batch was lost', async () => {
     await node.propose(...call);
     throw new NodeUnavailableError('timeout', true);
   });
-  const { outcome } = await runRevocation(
-    (step) => leases.revokeBy(step),
-    { clusterId, plan, why: null },
-    () => true,
-  );
+  let outcome = '';
+  for await (const progress of runRevocation((step) => leases.revokeBy(step), { clusterId, plan, why: null }))
+    outcome = progress.outcome;
   expect(outcome).toBe(
     'Revoked at least 904 leases of api. The preview showed 5,000 leases; the rest no longer exist.',
   );

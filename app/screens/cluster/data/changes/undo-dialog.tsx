@@ -1,5 +1,5 @@
 /** Takes back some revisions, or all changes of a prefix since a time. It says where it stands when it is stopped. */
-import { useEffect, useRef, useState } from 'react';
+import { useState } from 'react';
 import { type UndoTallies, writtenFates } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import {
   keysLeft,
@@ -10,7 +10,7 @@ import {
   type UndoProgress,
 } from '../../../../../electron/contract/key-undo.ts';
 import type { Failure } from '../../../../../electron/contract/model.ts';
-import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
+import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
@@ -18,14 +18,13 @@ import { Sentences } from '../../../../ui/sentences.tsx';
 import { plural } from '../../../../words/format.ts';
 import { ArchiveStatus, useArchive } from '../archive.tsx';
 import { KeyGroups } from '../key-groups.tsx';
-import { readAgain } from '../read-again.ts';
+import { useBatches } from '../use-batches.ts';
 import { Difference } from '../versions/difference.tsx';
 import { ChangeSentence } from './change-table.tsx';
 import { type Undoing, useQuestion } from './undo-form.tsx';
 
 interface Ended {
   readonly plan: UndoPlan;
-  readonly last: UndoProgress | null;
   readonly failure: Failure | null;
 }
 
@@ -41,24 +40,16 @@ export function UndoDialog(props: {
   const { question, form } = useQuestion(undoing);
   /** Set to go on with an undo that was stopped. */
   const [seen, setSeen] = useState<number | null>(null);
-  const [standing, setStanding] = useState<Ended | null>(null);
-  const isStopped = useRef(false);
-  useEffect(() => () => void (isStopped.current = true), []);
+  const { last, run, stop } = useBatches<UndoProgress>();
+  const [total, setTotal] = useState(0);
   /** Resolves also after a failure, because the keys before it are written. */
   const write = async (plan: UndoPlan, why: string | null): Promise<Ended> => {
-    isStopped.current = false;
-    setStanding(null);
-    let last: UndoProgress | null = null;
+    setTotal(plan.total);
     try {
-      for await (last of runUndo((step) => calls.kv.undo.call(step), { clusterId, plan, why, archive })) {
-        setStanding({ plan, last, failure: null });
-        if (isStopped.current) break;
-      }
-      return { plan, last, failure: null };
+      await run(runUndo((step) => calls.kv.undo.call(step), { clusterId, plan, why, archive }));
+      return { plan, failure: null };
     } catch (error) {
-      return { plan, last, failure: failureOf(error) };
-    } finally {
-      readAgain();
+      return { plan, failure: failureOf(error) };
     }
   };
   return (
@@ -88,10 +79,10 @@ export function UndoDialog(props: {
         render: (preview) => <Preview {...{ preview, clusterId }} />,
       }}
       run={(_, { shown, why }) => write(shown.plan, why)}
-      progress={<Standing ended={standing} />}
-      onStop={() => (isStopped.current = true)}
-      renderResult={(ended) => <Standing ended={ended} />}
-      resultButtons={({ plan, last }, { startOver }) => [
+      progress={<Standing total={total} last={last} failure={null} />}
+      onStop={stop}
+      renderResult={({ failure }) => <Standing total={total} last={last} failure={failure} />}
+      resultButtons={({ plan }, { startOver }) => [
         last !== null &&
           last.revisions.length > 0 && {
             label: 'Revert this undo…',
@@ -160,8 +151,7 @@ function Preview({ preview, clusterId }: { preview: UndoPreview; clusterId: stri
   );
 }
 
-function Standing({ ended }: { ended: Ended | null }) {
-  const { plan, last = null, failure = null } = ended ?? {};
+function Standing({ total, last, failure }: { total: number; last: UndoProgress | null; failure: Failure | null }) {
   const isComplete = last?.next === null;
   return (
     <>
@@ -169,7 +159,7 @@ function Standing({ ended }: { ended: Ended | null }) {
         <progress
           aria-label="Keys written"
           className="h-2 w-full accent-accent"
-          max={plan?.total}
+          max={total}
           value={last?.written ?? 0}
         />
       )}

@@ -1,5 +1,5 @@
 /** Imports a file of keys. It compares the file with the cluster first, and says where it stands when it is stopped. */
-import { useEffect, useRef, useState } from 'react';
+import { useState } from 'react';
 import type { Imported } from '../../../../../electron/contract/key-file.ts';
 import type { Failure } from '../../../../../electron/contract/model.ts';
 import { KeyFileError, validateKeyFile } from '../../../../../electron/shared/key-file-reader.ts';
@@ -13,7 +13,7 @@ import { TextField } from '../../../../ui/field.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
 import { plural } from '../../../../words/format.ts';
 import { KeyGroups } from '../key-groups.tsx';
-import { readAgain } from '../read-again.ts';
+import { useBatches } from '../use-batches.ts';
 import { sourceOfChosenFile } from './chosen-file.ts';
 
 export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster & { onClose: () => void }) {
@@ -21,34 +21,27 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
   const [{ file, round }, setFile] = useState<{ file: File | undefined; round: number }>({ file: undefined, round: 0 });
   const form = useForm({ withLeased: false, overwrite: false });
   const { withLeased, overwrite } = form.values;
-  const [standing, setStanding] = useState<(Imported & { total: number }) | null>(null);
-  const isStopped = useRef(false);
-  useEffect(() => () => void (isStopped.current = true), []);
+  const { last, run, stop } = useBatches<Imported>();
+  const [total, setTotal] = useState<number>();
   /** Resolves with the error that ended it, because the keys before that one are written. */
   const write = async (plan: ImportPlan, why: string | null) => {
-    isStopped.current = false;
-    setStanding(null);
+    setTotal(plan.total);
     const about = { clusterId, overwrite, fileName: file?.name ?? '', why };
     try {
-      for await (const done of runImport((batch) => calls.kv.import.call(batch), plan, about)) {
-        setStanding({ ...done, total: plan.total });
-        if (isStopped.current) break;
-      }
+      await run(runImport((batch) => calls.kv.import.call(batch), plan, about));
       return null;
     } catch (error) {
       return failureOf(withFailure(error));
-    } finally {
-      readAgain();
     }
   };
-  const through = standing === null ? 0 : keysIn(standing.tallies);
+  const through = last === null ? 0 : keysIn(last.tallies);
   const progress = (failure: Failure | null) => (
     <>
-      <progress aria-label="Keys imported" className="h-2 w-full accent-accent" max={standing?.total} value={through} />
+      <progress aria-label="Keys imported" className="h-2 w-full accent-accent" max={total} value={through} />
       {/* The engine's own failures say how far the import got. */}
-      {(failure === null || (failure.kind === 'engine' && standing !== null)) && (
+      {(failure === null || (failure.kind === 'engine' && last !== null)) && (
         <output data-testid="import-standing">
-          {standing?.outcome ?? 'Writing…'}
+          {last?.outcome ?? 'Writing…'}
           {failure && ' The request that failed may have written more keys.'}
         </output>
       )}
@@ -95,10 +88,10 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
       }}
       run={(_, { shown, why }) => write(shown, why)}
       progress={progress(null)}
-      onStop={() => (isStopped.current = true)}
+      onStop={stop}
       renderResult={progress}
       resultButtons={(_, { startOver }) => [
-        through !== standing?.total && { label: 'Show remaining keys', look: 'primary', onClick: startOver },
+        through !== total && { label: 'Show remaining keys', look: 'primary', onClick: startOver },
       ]}
     >
       <TextField

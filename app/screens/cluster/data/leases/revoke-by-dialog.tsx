@@ -1,23 +1,16 @@
-import { useEffect, useRef, useState } from 'react';
 import { type RevocationProgress, runRevocation } from '../../../../../electron/contract/client-leases.ts';
-import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
+import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
 import { InOrder } from '../../../../actions/in-order.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { Sentences } from '../../../../ui/sentences.tsx';
 import { plural } from '../../../../words/format.ts';
-import { readAgain } from '../read-again.ts';
+import { useBatches } from '../use-batches.ts';
 import { DeletedKeys } from './revoke-dialog.tsx';
 
 /** Previews and revokes all leases that one client has granted. */
 export function RevokeByDialog(props: ChangedCluster & { by: string; onClose: () => void }) {
   const { clusterId, clusterName, by, onClose } = props;
-  const [progress, setProgress] = useState<RevocationProgress | null>(null);
-  const isStopped = useRef(false);
-  useEffect(() => () => void (isStopped.current = true), []);
-  const onStep = (step: RevocationProgress) => {
-    setProgress(step);
-    return !isStopped.current;
-  };
+  const { last, run, stop } = useBatches<RevocationProgress>();
   return (
     <ChangeDialog
       cluster={props}
@@ -45,19 +38,18 @@ export function RevokeByDialog(props: ChangedCluster & { by: string; onClose: ()
           </>
         ),
       }}
-      run={(_, { shown: { plan }, why }) => {
-        isStopped.current = false;
-        setProgress(null);
-        const order = { clusterId, plan, why };
-        return runRevocation((step) => calls.leases.revokeBy.call(step), order, onStep).finally(readAgain);
-      }}
-      progress={<output>{progress?.outcome ?? 'Revoking…'}</output>}
-      onStop={() => (isStopped.current = true)}
-      renderResult={({ outcome, isComplete }) => (
-        <output data-testid="revoke-by-result">{isComplete ? outcome : `Stopped. ${outcome}`}</output>
-      )}
-      resultButtons={({ remaining }, { startOver }) => [
-        remaining > 0 && { label: 'Preview the remaining leases', needsEngine: true, onClick: startOver },
+      run={(_, { shown: { plan }, why }) =>
+        run(runRevocation((step) => calls.leases.revokeBy.call(step), { clusterId, plan, why }))
+      }
+      progress={<output>{last?.outcome ?? 'Revoking…'}</output>}
+      onStop={stop}
+      renderResult={() =>
+        last && (
+          <output data-testid="revoke-by-result">{last.isComplete ? last.outcome : `Stopped. ${last.outcome}`}</output>
+        )
+      }
+      resultButtons={(_, { startOver }) => [
+        last?.remaining !== 0 && { label: 'Preview the remaining leases', needsEngine: true, onClick: startOver },
       ]}
     />
   );
