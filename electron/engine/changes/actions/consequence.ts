@@ -3,12 +3,11 @@
  * long writes would stop. Pure. Impossible actions are refused. Dangerous ones only get a warning, because Synod is
  * also for breaking a cluster on purpose. An action whose goal is already reached is not refused; it does nothing.
  */
-
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Action, Consequence } from '../../../contract/actions.ts';
 import type { Consent } from '../../../contract/consent.ts';
 import type { Survival } from '../../../contract/survival.ts';
-import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, clusterStatusOf, memberBySlot } from '../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow, quorumFigures } from '../../monitoring/status/connectivity.ts';
 import { CutLinks } from '../../monitoring/status/links.ts';
 import { maintenanceCautions, maintenanceOf } from '../../monitoring/status/maintenance.ts';
@@ -61,7 +60,7 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' 
   const before = quorumFigures(connectivityNow(status), status);
   const after = quorumFigures(draft.after, status);
   const availability = availabilityAt(draft.after, status.quorumSize);
-  const predicted = status.members.find((member) => member.memberSlot === availability.leader);
+  const predicted = memberBySlot(status, availability.leader);
   const unheard = status.members.filter((member) => member.alive === null).map((member) => member.name);
   const warnings = [...draft.warnings];
   const serving = status.working.filter((slot) => draft.after.alive.includes(slot));

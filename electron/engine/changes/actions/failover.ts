@@ -1,8 +1,7 @@
 /** Hands leadership over to a chosen node. */
-
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { healthOf } from '../../monitoring/status/cluster-health.ts';
-import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, leaderMember } from '../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../../monitoring/status/connectivity.ts';
 import { isInLeaderSite } from '../../monitoring/status/leader-site.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
@@ -35,7 +34,7 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
   },
   consequence: (status, action) =>
     onNode(status, action.target, (target) => {
-      const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
+      const leader = leaderMember(status);
       return {
         refusals: refusals(status, target, leader),
         warnings: [...farBehind(status, target, leader), ...outsideSite(status, target)],

@@ -3,13 +3,12 @@
  * start a higher ballot. The operation succeeds when a majority follows the target. Otherwise it reports what happened
  * instead.
  */
-
 import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { healthOf } from '../../monitoring/status/cluster-health.ts';
-import { type ClusterStatus, hostOf, isServing } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, hostOf, isServing, leaderMember } from '../../monitoring/status/cluster-status.ts';
 import { isInLeaderSite } from '../../monitoring/status/leader-site.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
@@ -43,7 +42,7 @@ export async function runFailover(
     (await follow(port, settled, (now) => (now.leader !== null || staysWithoutQuorum(now) ? now : null))) ??
     port.status(at.clusterId);
   const target = memberOf(before, at.target);
-  const leader = before.members.find((member) => member.memberSlot === before.leader?.memberSlot);
+  const leader = leaderMember(before);
   if (!leader) throw noLeader(before);
   if (leader === target) return `${target.name} is the leader.`;
   const host = hostOf(before, leader);
@@ -209,7 +208,7 @@ async function confirm(
 }
 
 function elsewhere(status: ClusterStatus, wanted: string): FailureError {
-  const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
+  const leader = leaderMember(status);
   return new FailureError({
     kind: 'transferFailed',
     message: leader

@@ -1,6 +1,6 @@
 /** Finds out which node takes over after the leader has gone down. */
-
 import type { NodePort } from '../../monitoring/live/node-port.ts';
+import { leaderMember } from '../../monitoring/status/cluster-status.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { follow, leaderChangeAfter, sayLeaderChange } from '../runner/follow.ts';
@@ -22,7 +22,7 @@ export async function followLeader(
       now.leader !== null && now.leader.memberSlot !== began.member.memberSlot ? now : null,
     );
     if (status === null) return { state: 'unknown', detail: 'no other node has become the leader' };
-    const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
+    const leader = leaderMember(status);
     sentence = (await newLeader(port, run, began)) || ` ${leader?.name ?? 'Another node'} is the leader.`;
     return { state: 'succeeded', detail: sentence.trim() };
   });

@@ -6,6 +6,7 @@ import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-no
 import type { ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { AgentError, isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
 import type { NodePort, ServicePort } from '../../monitoring/live/node-port.ts';
+import { hostOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { adviceWhileDown } from '../../monitoring/status/next-steps.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
@@ -37,7 +38,7 @@ export function beginning(port: NodePort, { clusterId, nodeId }: { clusterId: st
     nodeId,
     member,
     cluster: before.cluster.name,
-    host: before.hosts.get(member.hostId)?.name ?? member.hostId,
+    host: hostOf(before, member),
     head: headNow(before),
     led: before.leader?.memberSlot === member.memberSlot,
     atUnixMs: port.clock(),

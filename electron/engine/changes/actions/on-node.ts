@@ -1,9 +1,8 @@
 /** Shared by the actions on one node: finds the node, checks that its host answers, and predicts the effect of its loss. */
-
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Consequence } from '../../../contract/actions.ts';
 import type { NodeView } from '../../../contract/model.ts';
-import { type ClusterStatus, conditionOf } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, conditionOf, hostOf, memberById } from '../../monitoring/status/cluster-status.ts';
 import { availabilityAt, type Connectivity, connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { type Advice, failureAsAdvice, joined } from '../../state/failures/pure/advice.ts';
@@ -14,7 +13,7 @@ const RESTART_MS = 1500;
 
 /** Builds the draft for a node of the cluster. Refuses if there is no such node. */
 export function onNode(status: ClusterStatus, nodeId: string, draft: (member: MemberStatus) => Draft): Draft {
-  const member = status.members.find((one) => one.nodeId === nodeId);
+  const member = memberById(status, nodeId);
   return member ? draft(member) : refused(status, noSuchNode(status, nodeId));
 }
 
@@ -98,5 +97,5 @@ export function unaskable(status: ClusterStatus, member: MemberStatus): Advice[]
 
 /** The line that says what is run on a member's host. */
 export function runsOn(status: ClusterStatus, member: MemberStatus, what: string): Consequence['runs'][number] {
-  return { host: status.hosts.get(member.hostId)?.name ?? member.hostId, what };
+  return { host: hostOf(status, member), what };
 }

@@ -1,12 +1,11 @@
 /** Cuts links between nodes for a limited time. */
-
 import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FaultOf, Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { isolate } from '../../../shared/partitions.ts';
 import { type FaultNature, mustBite } from '../../monitoring/faults/pure/fault-state.ts';
 import { partitionTitle } from '../../monitoring/faults/pure/fault-title.ts';
-import { type ClusterStatus, clusterStatusOf, namesIn } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, clusterStatusOf, leaderMember, namesIn } from '../../monitoring/status/cluster-status.ts';
 import { availabilityAt, type Connectivity, connectivityNow } from '../../monitoring/status/connectivity.ts';
 import { CutLinks, reachOf } from '../../monitoring/status/links.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
@@ -143,7 +142,7 @@ function leaderCutWarning(status: ClusterStatus, after: Connectivity): string[] 
   const availability = availabilityAt(after, status.quorumSize);
   const names = status.members.filter((one) => availability.candidates.includes(one.memberSlot)).map((one) => one.name);
   if (names.length === 0) return [];
-  const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
+  const leader = leaderMember(status);
   return [
     `${leader?.name ?? 'The leader'} loses its quorum. Writes stop for about ${electionMs(status)} ms, until ${listed(names, 'or')} becomes the leader.`,
   ];

@@ -1,7 +1,7 @@
 /** The steps that bring a cluster's nodes to the file's hosts, ports and folders, each with its usual preview. */
 import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
 import type { MembersChange } from '../../../contract/members.ts';
-import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import { advice, objections } from '../../state/failures/pure/advice.ts';
 import type { AssumedQuorum } from '../members/facts.ts';
 import { membersChanges, previewMembers } from '../members/members.ts';
@@ -56,7 +56,7 @@ function presentNodes({ store, hosts }: FileReader, { hosts: wanted, status, quo
     .map(({ hostId, former, ...member }) => ({
       ...member,
       host: wanted.find(({ stored }) => stored?.hostId === hostId)?.entry.name ?? hosts.get(hostId).name,
-      standing: former ? 'former' : (status.members.find((one) => one.nodeId === member.nodeId)?.standing ?? 'removed'),
+      standing: former ? 'former' : (memberById(status, member.nodeId)?.standing ?? 'removed'),
       works: quorum.working.includes(member.memberSlot),
       isReachable: hosts.isReachable(hostId),
     }));

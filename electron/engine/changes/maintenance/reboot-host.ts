@@ -4,6 +4,7 @@ import type { HostPort } from '../../hosts/port/host-port.ts';
 import { noOutput, type Script } from '../../hosts/port/script.ts';
 import type { Hosts } from '../../hosts/registry/hosts.ts';
 import { sh } from '../../hosts/ssh/basics/shell-command.ts';
+import { memberById } from '../../monitoring/status/cluster-status.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import { type Identity, isSameInstallation } from '../../state/computer/identity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
@@ -100,7 +101,7 @@ export class SshRebootHost implements RebootHost {
           nextStep: 'Move all but one of them to other machines.',
           remedies: [{ kind: 'moveNode', cluster, node }],
         });
-      if (status.members.find((one) => one.nodeId === nodeId)?.service?.state === 'stopped')
+      if (memberById(status, nodeId)?.service?.state === 'stopped')
         throw new FailureError({
           kind: 'nodeNotRunning',
           message: `${node} of ${cluster} is stopped, so Synod would be unable to verify that it works after a reboot of ${this.name}.`,

@@ -3,6 +3,7 @@ import { dataDirOn } from '../../../../cluster-node/shared/contract/host/host-la
 import { loginFor } from '../../hosts/port/host-port.ts';
 import type { Script } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
+import { memberById } from '../../monitoring/status/cluster-status.ts';
 import { beforeChanges, FailureError } from '../../state/failures/failure.ts';
 import { portsOf, type StoredMember } from '../../state/store/records.ts';
 import type { ClusterStep, ClusterWork } from '../install/cluster/rollout.ts';
@@ -74,7 +75,7 @@ async function refuseUnfit(work: ClusterWork, leaving: StoredMember, coming: Sto
 
 /** If the node is known not to run, a listener on its ports is another program. */
 function mayListen({ parts, cluster }: ClusterWork, { nodeId }: StoredMember): boolean {
-  const service = parts.nodes.status(cluster.clusterId).members.find((one) => one.nodeId === nodeId)?.service;
+  const service = memberById(parts.nodes.status(cluster.clusterId), nodeId)?.service;
   return !service || service.state === 'running' || service.state === 'unknown';
 }
 

@@ -4,7 +4,7 @@ import { clientEndpointOf } from '../../../../cluster-node/shared/contract/clust
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Labels } from '../../../contract/labels.ts';
 import type { MembersChange, QuorumAt } from '../../../contract/members.ts';
-import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, isServing, memberById } from '../../monitoring/status/cluster-status.ts';
 import { emptySite } from '../../monitoring/status/leader-site.ts';
 import { wayWithoutQuorum } from '../../monitoring/status/lost-quorum.ts';
 import { maintenanceCautions } from '../../monitoring/status/maintenance.ts';
@@ -173,7 +173,7 @@ function moveRefusals({ status, member, hosts }: Situation, to: string | null): 
     return [`The data of ${name} is partly moved to ${say(moving.to)}. Finish the move to that directory first.`];
   if (moving !== null) return [];
   if (dataFolder === to) return [`The data of ${name} is already in ${say(dataFolder)}.`];
-  const service = status.members.find((one) => one.nodeId === member.nodeId)?.service;
+  const service = memberById(status, member.nodeId)?.service;
   const names = { cluster: status.cluster.name, node: name, host: hosts.present };
   return service?.exitReason === 'dataRefused'
     ? [joined([`${name} refuses to use its data, and would also refuse a copy of it.`, wayOut(names)])]
@@ -213,7 +213,7 @@ function warningsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
     );
   else if (member?.former)
     warnings.push(`The data of ${member.name} may be the last copy of writes that the recovery lacks.`);
-  const servedMsAgo = status.members.find(({ nodeId }) => nodeId === member?.nodeId)?.sample?.serving?.servedMsAgo;
+  const servedMsAgo = memberById(status, member?.nodeId)?.sample?.serving?.servedMsAgo;
   if (
     member &&
     (servedMsAgo ?? Infinity) < IN_USE_WITHIN_MS &&

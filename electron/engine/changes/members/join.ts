@@ -5,6 +5,7 @@
 import { posix } from 'node:path';
 import { dataDirOn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
+import { memberById } from '../../monitoring/status/cluster-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { loggedOf, type StoredMember } from '../../state/store/records.ts';
 import { capture } from '../install/cluster/phases.ts';
@@ -35,7 +36,7 @@ export function joining(facts: MembersFacts): Joining {
   const [apply, setApply] = handedOn<HostApply>();
   const rows = rowsOn([host], ...hostStepsOf('present', facts.cluster.place));
   const catchUp = stepName(host, 'Catch up');
-  const begun = facts.status.members.find(({ nodeId }) => nodeId === facts.begun?.nodeId);
+  const begun = memberById(facts.status, facts.begun?.nodeId);
   const isTakenIn = begun !== undefined && begun.standing !== 'outside';
   const isRunning = begun?.alive === true;
   const votes = begun?.standing === 'voter';

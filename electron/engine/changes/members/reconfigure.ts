@@ -2,14 +2,13 @@
  * Changes a cluster's configuration by one step: asks the current leader until the change is active. Skips a step
  * that was already done, for example by an engine that was killed.
  */
-
 import type {
   Configuration,
   ConfigurationChange,
 } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
-import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, leaderMember } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { nextStepsOr } from '../../monitoring/status/next-steps.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -81,7 +80,7 @@ async function insist(
   let deadline = port.clock() + limitMs.agreement;
   let reason: string | null = null;
   for (let left = limitMs.agreement; left > 0; left = deadline - port.clock()) {
-    const leader = await followWork(port, { ...at, timeoutMs: left }, leaderOf);
+    const leader = await followWork(port, { ...at, timeoutMs: left }, leaderMember);
     if (leader === null) break;
     const heard = await asking(() => ask(leader));
     if ('configuration' in heard) return heard.configuration;
@@ -108,10 +107,6 @@ async function asking(ask: () => Promise<Heard>): Promise<Heard> {
     if (error instanceof AgentError) return { reason: error.message };
     throw error;
   }
-}
-
-function leaderOf(status: ClusterStatus): MemberStatus | null {
-  return status.members.find((member) => member.memberSlot === status.leader?.memberSlot) ?? null;
 }
 
 function isNews({ members }: ClusterStatus, sinceUnixMs: number): boolean {

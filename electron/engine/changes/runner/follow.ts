@@ -1,8 +1,7 @@
 /** Waits, sample by sample, until a cluster or a node reaches an expected state. */
-
 import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { NodeReader } from '../../monitoring/live/node-port.ts';
-import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, memberById, memberBySlot } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { LeaderChange } from '../../monitoring/telemetry/leader-changes.ts';
 import type { Wait } from '../../monitoring/telemetry/observations.ts';
@@ -39,7 +38,7 @@ function hasStartingAgent(port: Followed, clusterId: string): boolean {
 }
 
 export function memberOf(status: ClusterStatus, nodeId: string): MemberStatus {
-  const member = status.members.find((one) => one.nodeId === nodeId);
+  const member = memberById(status, nodeId);
   if (!member) throw new RangeError(`node ${nodeId} is not a member of ${status.cluster.name}`);
   return member;
 }
@@ -88,7 +87,7 @@ export async function leaderChangeAfter(
 
 /** "node-2 leads under ballot 4.2, after 212 ms without a leader."; "" when nothing changed. */
 export function sayLeaderChange(status: ClusterStatus, change: LeaderChange | null): string {
-  const leader = status.members.find((member) => member.memberSlot === change?.memberSlot);
+  const leader = memberBySlot(status, change?.memberSlot);
   if (!change || !leader) return '';
   const gap = change.gapMs === null ? '' : `, after ${change.gapMs} ms without a leader`;
   return ` ${leader.name} is the leader with ballot ${formatBallot(change.ballot)}${gap}.`;

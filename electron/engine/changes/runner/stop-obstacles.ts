@@ -1,7 +1,7 @@
 /** What the engine's own observations say against a planned stop of a node. Pure. */
 import type { Consent } from '../../../contract/consent.ts';
 import { wayWithout } from '../../hosts/registry/host-in-use.ts';
-import { type ClusterStatus, hostOf, isServing } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, hostOf, isServing, memberById } from '../../monitoring/status/cluster-status.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
@@ -80,7 +80,7 @@ export function besideMaintenance(
   status: ClusterStatus,
   holderId: string | undefined,
 ): FailureError | null {
-  const holder = status.members.find((one) => one.nodeId === holderId);
+  const holder = memberById(status, holderId);
   if (holder === undefined || holderId === consent.maintenance || !canSpare(status, nodeId)) return null;
   const member = memberOf(status, nodeId);
   const staying = status.working.filter((slot) => slot !== member.memberSlot && slot !== holder.memberSlot);

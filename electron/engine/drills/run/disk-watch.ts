@@ -1,7 +1,7 @@
 /** Keeps a witness on each running node from a drill's first command on, since any command may cut a host's power. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DiskAfterBoot } from '../../../contract/drills.ts';
-import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import { Ended } from '../file/verdict.ts';
 import { DiskWitness, type WitnessParts } from './disk-witness.ts';
 
@@ -47,7 +47,7 @@ export class DiskWatch {
 
   async #follow(witness: DiskWitness): Promise<void> {
     while (!this.#isClosed) {
-      const node = this.#status().members.find(({ nodeId }) => nodeId === witness.node.nodeId);
+      const node = memberById(this.#status(), witness.node.nodeId);
       await witness.look(node?.service?.exitReason === 'dataRefused');
       await delay(LOOK_EVERY_MS);
     }

@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FaultView } from '../../../contract/model.ts';
 import type { FaultPort } from '../../changes/actions/fault-port.ts';
-import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 
 /** A host that hangs must not hold up the next step. */
@@ -75,7 +75,7 @@ export class ForeignHeals {
     const now = await this.#port.agents
       .call(hostId, 'glance', { nodeId })
       // Nodes of earlier releases have only their samples.
-      .catch(() => this.#status().members.find((member) => member.nodeId === nodeId)?.sample);
+      .catch(() => memberById(this.#status(), nodeId)?.sample);
     return now ? now.pid === before?.pid : null;
   }
 }

@@ -1,10 +1,9 @@
 /** What will hurt later, although nothing is wrong with the nodes now. Pure. */
-
-import { drivesTimerOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { drivesTimerOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
 import { type Advice, advice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import { type ClusterStatus, hostOf } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 
 type End = 'logout' | 'reboot';
@@ -24,7 +23,7 @@ export function cautionsOf(status: ClusterStatus): Caution[] {
     const ending = status.members.filter(({ observation }) => observation?.service.endsAt === end);
     const groups = Map.groupBy(ending, (member) => textOf(wayFor(status, member, end)));
     return [...groups].map(([nextStep, members]): Caution => {
-      const hosts = listed([...new Set(members.map(({ hostId }) => status.hosts.get(hostId)?.name ?? hostId))]);
+      const hosts = listed([...new Set(members.map((member) => hostOf(status, member)))]);
       return {
         kind: end === 'logout' ? 'endsAtLogout' : 'downAfterReboot',
         nodeIds: members.map(({ nodeId }) => nodeId),

@@ -1,4 +1,5 @@
 /** The judge's verdict as a cluster's health: its level, a headline, and a list of what else there is to know. */
+import { limitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { headlineOf, mainCauseOf, predicateOf } from '../../../../cluster-node/shared/judgement/headline.ts';
 import { conditions, type Finding } from '../../../../cluster-node/shared/judgement/judge.ts';
@@ -8,11 +9,10 @@ import type { ClusterView } from '../../../contract/model.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import { remediesOf, textOf } from '../../state/failures/pure/advice.ts';
 import { clientsOf, remediesForClients } from './clients-view.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import { type ClusterStatus, hostOf } from './cluster-status.ts';
 import { adviceFor } from './diagnoses.ts';
 import { alarmsOf, describeQuorum } from './node-words.ts';
 import { verdictOf } from './verdict.ts';
-import { limitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 
 export function healthOf(status: ClusterStatus): ClusterView['health'] {
   const verdict = verdictOf(status);
@@ -65,7 +65,7 @@ function overloadIn(findings: readonly Finding[], status: ClusterStatus): Pick<C
   const members = status.members.filter(({ nodeId }) => nodeIds.has(nodeId));
   const hostIds = [...new Set(members.map(({ hostId }) => hostId))];
   if (hostIds.length === 0) return {};
-  const names = listed(hostIds.map((hostId) => status.hosts.get(hostId)?.name ?? hostId));
+  const names = listed(hostIds.map((hostId) => hostOf(status, { hostId })));
   const text = `${hostIds.length > 2 ? `${hostIds.length} hosts` : names} ${hostIds.length === 1 ? 'is' : 'are'} short of CPU.`;
   return { overload: { text, nextStep: textOf(adviceFor({ condition: 'hostBusy' }, members, status)), hostIds } };
 }

@@ -116,6 +116,21 @@ export function isServing({ leader, working, members, voters, quorumSize }: Clus
   return following + unheard >= quorumSize ? null : false;
 }
 
+type Members = Pick<ClusterStatus, 'members'>;
+
+export function memberById({ members }: Members, nodeId: string | null | undefined): MemberStatus | undefined {
+  return members.find((member) => member.nodeId === nodeId);
+}
+
+export function memberBySlot({ members }: Members, slot: number | null | undefined): MemberStatus | undefined {
+  return members.find((member) => member.memberSlot === slot);
+}
+
+/** null: no leader is known, or it is not one of the stored members. */
+export function leaderMember(status: Pick<ClusterStatus, 'members' | 'leader'>): MemberStatus | null {
+  return memberBySlot(status, status.leader?.memberSlot) ?? null;
+}
+
 export function namesIn({ members }: ClusterStatus): (memberSlot: number) => string {
   return (slot) => members.find(({ memberSlot }) => memberSlot === slot)?.name ?? `member ${slot}`;
 }
@@ -157,7 +172,7 @@ const HEARD_RECENTLY_MS = 500;
  */
 export function behindOf(member: MemberStatus, status: ClusterStatus): number | null {
   if (member.sample === null) return null;
-  const leading = status.members.find((one) => one.memberSlot === status.leader?.memberSlot)?.sample;
+  const leading = leaderMember(status)?.sample;
   const heard = leading?.peers.filter(({ heardMsAgo }) => heardMsAgo !== null && heardMsAgo <= HEARD_RECENTLY_MS) ?? [];
   const atOnce = leading && heard.length > 0 ? [leading, ...heard] : [];
   const seen = atOnce.find((one) => one.memberSlot === member.memberSlot);

@@ -14,7 +14,7 @@ import { wayToRenew } from '../../../contract/certificates.ts';
 import type { Diagnosis } from '../../../contract/diagnoses.ts';
 import { type Advice, advice, joined, remediesOf, seeLog, textOf } from '../../state/failures/pure/advice.ts';
 import { hasClientFault, isInjected } from './clients-view.ts';
-import { type ClusterStatus, hostOf } from './cluster-status.ts';
+import { type ClusterStatus, hostOf, memberById } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 import {
   adviceUnder,
@@ -80,7 +80,7 @@ export function adviceFor(
 /** null: it is not about a member, or a running change has caused it. */
 function atNode(finding: Finding, status: ClusterStatus): AtNode | null {
   const { condition, node, alarm } = finding;
-  const member = status.members.find(({ nodeId }) => nodeId === node?.nodeId);
+  const member = memberById(status, node?.nodeId);
   if (member === undefined || member.standing === 'outside' || isOfChange(finding, verdictOf(status).situation))
     return null;
   // A node cannot tell an injected fault from a real one, so its own words would mislead.

@@ -4,7 +4,7 @@ import { formatDuration, listed } from '../../../../cluster-node/shared/contract
 import { type Labelled, labelOf } from '../../../contract/labels.ts';
 import type { LeaderSiteView } from '../../../contract/survival.ts';
 import { type Advice, advice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import { type ClusterStatus, leaderMember } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 
 export function isInLeaderSite({ cluster, hosts }: ClusterStatus, { hostId }: MemberStatus): boolean {
@@ -23,8 +23,8 @@ export function leaderSiteOf(status: ClusterStatus): LeaderSiteView | undefined 
   const { cluster, members, hosts } = status;
   const site = cluster.settings?.leaderSite;
   if (site === undefined) return undefined;
-  const leader = members.find(({ memberSlot }) => memberSlot === status.leader?.memberSlot);
-  const isThere = leader === undefined ? null : isInLeaderSite(status, leader);
+  const leader = leaderMember(status);
+  const isThere = leader === null ? null : isInLeaderSite(status, leader);
   const where = leader
     ? `${leader.name} is the leader, ${isThere ? 'in' : 'outside'} the preferred site ${site}.`
     : `Site ${site} is preferred, and no leader is known.`;

@@ -2,7 +2,7 @@
 import { formatDuration, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
 import type { ClusterView } from '../../../contract/model.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import { type ClusterStatus, hostOf } from './cluster-status.ts';
 
 export function maintenanceOf({ members }: ClusterStatus): ClusterView['maintenance'] {
   for (const { sample, observation } of members) {
@@ -21,7 +21,7 @@ export function maintenanceOf({ members }: ClusterStatus): ClusterView['maintena
 export function maintenanceCautions(status: ClusterStatus): Caution[] {
   const held = maintenanceOf(status);
   if (held === undefined) return [];
-  const host = status.hosts.get(held.hostId)?.name ?? held.hostId;
+  const host = hostOf(status, held);
   const left = formatDuration(roughly(Math.max(1000, held.untilUnixMs - status.nowUnixMs)));
   return [
     {

@@ -4,12 +4,13 @@ import type { ExitReason } from '../../../../cluster-node/shared/contract/common
 import type { Runbook } from '../../../../cluster-node/shared/contract/common/runbooks.ts';
 import { type CauseName, causeOfAlarm, causeOfExit } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import { adviceOn } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import { signOfQuota } from '../../../../cluster-node/shared/judgement/client-conditions.ts';
 import { causeOfShortage } from '../../../../cluster-node/shared/judgement/signs.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import { type Advice, advice, textOf } from '../../state/failures/pure/advice.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import { type ClusterStatus, hostOf, memberBySlot } from './cluster-status.ts';
 import { hasLostMajority, isMissing } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
 import { isObstacle } from './observed-cluster.ts';
@@ -17,7 +18,6 @@ import { type Refusing, wayOut } from './refused-data.ts';
 import { adviceOnError } from './system-errors.ts';
 import { sayUnfinishedReseed, unfinishedGeneration, unfinishedReseed } from './unfinished-order.ts';
 import { waysBack } from './ways-back.ts';
-import { signOfQuota } from '../../../../cluster-node/shared/judgement/client-conditions.ts';
 
 /** These say nothing against the host's power or network. */
 const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
@@ -158,7 +158,7 @@ export function adviceWhileDown(
 }
 
 function namesOf(status: ClusterStatus, { name, hostId }: MemberStatus): Refusing {
-  return { cluster: status.cluster.name, node: name, host: status.hosts.get(hostId)?.name ?? hostId };
+  return { cluster: status.cluster.name, node: name, host: hostOf(status, { hostId }) };
 }
 
 /** In the order in which to try them. Empty: no cause is known. */
@@ -200,7 +200,7 @@ export function adviceUnder(
   member: MemberStatus,
   { kind, memberSlot = member.memberSlot, systemError }: Alarm,
 ): Advice | null {
-  const about = status.members.find((one) => one.memberSlot === memberSlot);
+  const about = memberBySlot(status, memberSlot);
   return (
     adviceOnError(namesOf(status, member), { systemError }) ??
     (about && underAlarm[kind]?.(namesOf(status, about), status)) ??

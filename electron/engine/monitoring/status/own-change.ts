@@ -1,7 +1,7 @@
 /** What Synod itself is doing to a cluster, or has left undone. The most pressing thing counts. */
 import type { OwnChange } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import { type ClusterStatus, hostOf } from './cluster-status.ts';
 import { maintenanceOf } from './maintenance.ts';
 import { unfinishedOf } from './unfinished.ts';
 
@@ -23,7 +23,7 @@ export function ownChangeOf(status: ClusterStatus): (OwnChange & { readonly advi
   const state = unfinished.some(({ blocks }) => blocks) ? 'blocking' : 'interrupted';
   if (first) return { state, clause: first.clause, advice: first.advice };
   if (held !== undefined) {
-    const host = status.hosts.get(held.hostId)?.name ?? held.hostId;
+    const host = hostOf(status, held);
     const end = advice(`End the maintenance of ${host} when the work is done.`, { kind: 'endMaintenance', host });
     return { ...away, state: 'maintenance', clause: `${host} is in maintenance`, advice: end };
   }

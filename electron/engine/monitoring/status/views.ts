@@ -19,6 +19,7 @@ import {
   clusterStatusOf,
   conditionOf,
   headOf,
+  leaderMember,
   writesPerSecondOf,
 } from './cluster-status.ts';
 import { diagnosesOf } from './diagnoses.ts';
@@ -298,7 +299,7 @@ function heardBy({ observation }: MemberStatus, { cluster }: ClusterStatus): num
  */
 function positionOf({ sample, memberSlot }: MemberStatus, status: ClusterStatus): NodeView['position'] {
   if (sample === null) return undefined;
-  const leader = status.members.find((one) => one.memberSlot === status.leader?.memberSlot);
+  const leader = leaderMember(status);
   const heard = leader ? heardBy(leader, status) : [];
   const atOnce = leader?.sample
     ? [leader.sample, ...leader.sample.peers.filter((peer) => heard.includes(peer.memberSlot))]

@@ -7,7 +7,7 @@ import { listed } from '../../../../../cluster-node/shared/contract/common/wordi
 import type { Consent } from '../../../../contract/consent.ts';
 import { inRestartOrder } from '../../../../shared/restart-order.ts';
 import type { NodePort } from '../../../monitoring/live/node-port.ts';
-import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, memberBySlot } from '../../../monitoring/status/cluster-status.ts';
 import { isCutByFault } from '../../../monitoring/status/node-words.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { limitMs } from '../../../state/failures/limits.ts';
@@ -122,8 +122,7 @@ async function handOver(port: NodePort, at: { stop: Stopping; isLast: boolean },
 
 /** True if the node has sent a new sample, or others follow another leader. */
 function isHeardAgain(now: ClusterStatus, before: ClusterStatus, memberSlot: number): boolean {
-  const heardAt = (status: ClusterStatus) =>
-    status.members.find((member) => member.memberSlot === memberSlot)?.observation?.observedAtUnixMs ?? 0;
+  const heardAt = (status: ClusterStatus) => memberBySlot(status, memberSlot)?.observation?.observedAtUnixMs ?? 0;
   return heardAt(now) > heardAt(before) || now.leader?.ballot !== before.leader?.ballot;
 }
 

@@ -2,8 +2,8 @@
  * Checks whether a cluster works: first, a majority must report the same leader. Then a write through one node must
  * be readable through all of them.
  */
-
 import { randomBytes } from 'node:crypto';
+import { VERIFY_PREFIX } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { formatDuration, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { wayToRenew } from '../../../../contract/certificates.ts';
 import type { Remedy } from '../../../../contract/remedies.ts';
@@ -11,19 +11,18 @@ import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
 import { DEFAULT_TIMEOUTS, EtcdClient } from '../../../hosts/etcd/client.ts';
 import type { KeptWay } from '../../../hosts/registry/client-ways.ts';
 import type { ServicePort } from '../../../monitoring/live/node-port.ts';
-import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, leaderMember } from '../../../monitoring/status/cluster-status.ts';
 import { isSilent, type MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { nextStepsOr } from '../../../monitoring/status/next-steps.ts';
 import type { Wait } from '../../../monitoring/telemetry/observations.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { limitMs } from '../../../state/failures/limits.ts';
 import { advice, asNextStep, joined } from '../../../state/failures/pure/advice.ts';
-import { type StepReport, type StepResult } from '../../../state/operations/operations.ts';
+import type { StepReport, StepResult } from '../../../state/operations/operations.ts';
 import type { StoredMember } from '../../../state/store/records.ts';
 import type { Followed } from '../../runner/follow.ts';
 import { followWork, isTooBusyToTell, sayWork, type Watched } from '../../runner/work-watch.ts';
 import { notServing } from './not-serving.ts';
-import { VERIFY_PREFIX } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 
 const RETRY_MS = 100;
 
@@ -62,7 +61,7 @@ function agreedLeader(
 ): MemberStatus | null {
   if (status.leader === null || status.working.length < status.quorumSize) return null;
   if (including && !status.working.includes(including.memberSlot)) return null;
-  return status.members.find((member) => member.memberSlot === status.leader?.memberSlot) ?? null;
+  return leaderMember(status);
 }
 
 function noQuorum(status: ClusterStatus): FailureError {
