@@ -10,6 +10,7 @@ import {
   changedSettings,
   newClusterSettings,
   readSetting,
+  type SettingFlag,
   type SettingName,
   type SettingsChange,
   settingNames,
@@ -22,7 +23,6 @@ import type { Values } from './command.ts';
 import { note, refuseEarlierEngine, UsageError } from './context.ts';
 import { findHost, parseName } from './find.ts';
 import { commaList, parsed, portNumber, repeated } from './options.ts';
-import { settingFlags } from './setting-flags.ts';
 import { readCertificateFiles } from './text-input.ts';
 
 /** Its value is the change that it asks for. */
@@ -38,12 +38,12 @@ function settingOption(name: SettingName) {
 }
 
 export const settingOptions = Object.fromEntries(
-  settingNames.map((name) => [settingFlags[name], settingOption(name)]),
-) as Record<(typeof settingFlags)[SettingName], ReturnType<typeof settingOption>>;
+  settingNames.map((name) => [settingTexts[name].flag, settingOption(name)]),
+) as Record<SettingFlag, ReturnType<typeof settingOption>>;
 type SettingOptions = Values<typeof settingOptions>;
 
 export function settingsChangeOf(given: SettingOptions): SettingsChange {
-  const keys = Object.values(settingFlags).map((flag) => new Option(flag).attributeName() as keyof SettingOptions);
+  const keys = Object.values(settingTexts).map(({ flag }) => new Option(flag).attributeName() as keyof SettingOptions);
   return Object.assign({}, ...keys.map((key) => given[key]));
 }
 
@@ -52,7 +52,7 @@ function otherSettings(settings: ClusterSettings = {}, given: SettingOptions): R
   const wanted = changedSettings(settings, settingsChangeOf(given));
   const names = settingNames.filter((one) => !isDeepStrictEqual(wanted[one], settings[one]));
   const words = (values: ClusterSettings) =>
-    names.flatMap((one) => [`--${new Option(settingFlags[one]).name()}`, settingTexts[one].show(values)]);
+    names.flatMap((one) => [`--${new Option(settingTexts[one].flag).name()}`, settingTexts[one].show(values)]);
   return { now: words(settings), wanted: words(wanted) };
 }
 

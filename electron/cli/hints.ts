@@ -1,12 +1,10 @@
 /** Commands that people can copy, for the remedies that the engine recommends and for some kinds of failures. */
-
 import { typableSelector } from '../../cluster-node/shared/contract/clients/client-limits.ts';
 import { USUAL_REVISION_BUMP } from '../contract/backup.ts';
 import type { Failure } from '../contract/model.ts';
 import type { Remedy } from '../contract/remedies.ts';
-import { settingTexts } from '../contract/settings.ts';
-import { settingFlags } from './setting-flags.ts';
 import type { ReseedCommand } from '../contract/reseed-command.ts';
+import { settingTexts } from '../contract/settings.ts';
 import { again, argumentWith, commandLine, type OtherOptions, option } from './again.ts';
 
 /** A short lead, then either the words of a command, or options that are added to the typed command. */
@@ -27,7 +25,7 @@ function wordsOf(command: ReseedCommand, cluster: string): string[] {
 }
 
 function toRaise({ cluster, setting = 'quotaBytes', value }: Names): string[] {
-  const [flag = '', placeholder = ''] = settingFlags[setting].split(' ');
+  const [flag = '', placeholder = ''] = settingTexts[setting].flag.split(' ');
   const shown = value ? settingTexts[setting].show({ [setting]: value }) : placeholder.slice(1, -1).toUpperCase();
   return ['cluster', 'configure', cluster, flag, shown];
 }

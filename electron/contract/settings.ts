@@ -1,6 +1,7 @@
 /** A cluster's settings as people read and type them, in the console and on the command line, and changes to them. */
 import * as z from 'zod';
 import {
+  type AutoCompaction,
   type ClusterSettings,
   clusterSettingsSchema,
   DEFAULT_CONNECTIONS,
@@ -26,19 +27,11 @@ export const configuredSchema = z.object({
 export type Configured = z.infer<typeof configuredSchema>;
 
 /** An absent setting stays as it is, and null removes it. */
-export const settingsChangeSchema = z.strictObject({
-  autoCompaction: shape.autoCompaction.nullish(),
-  quotaBytes: shape.quotaBytes.nullish(),
-  watchProgressMs: shape.watchProgressMs.nullish(),
-  listenMetrics: shape.listenMetrics.nullish(),
-  maxTxnOps: shape.maxTxnOps.nullish(),
-  maxRequestBytes: shape.maxRequestBytes.nullish(),
-  maxConnections: shape.maxConnections.nullish(),
-  backupEveryMs: shape.backupEveryMs.nullish(),
-  recordChanges: shape.recordChanges.nullish(),
-  leaderSite: shape.leaderSite.nullish(),
-  tlsSans: shape.tlsSans.nullish(),
-});
+export const settingsChangeSchema = z.strictObject(
+  Object.fromEntries(Object.entries(shape).map(([name, schema]) => [name, schema.nullish()])) as {
+    [Name in SettingName]: z.ZodOptional<z.ZodNullable<(typeof shape)[Name]>>;
+  },
+);
 export type SettingsChange = z.infer<typeof settingsChangeSchema>;
 
 export function changedSettings(before: ClusterSettings = {}, change: SettingsChange = {}): ClusterSettings {
@@ -57,7 +50,9 @@ const times: Units = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
 const sizes: Units = { GiB: 2 ** 30, MiB: 2 ** 20, GB: 1e9, MB: 1e6, '': 1 };
 const requestSizes: Units = { MiB: 2 ** 20, MB: 1e6, KiB: 2 ** 10, '': 1 };
 
-interface SettingText {
+interface Setting {
+  /** Its option on the command line. */
+  readonly flag: `--${string}`;
   readonly label: string;
   readonly meaning: string;
   /** What may be typed. */
@@ -69,11 +64,17 @@ interface SettingText {
   /** All values, if there are only a few. */
   readonly choices?: readonly string[];
   readonly show: (settings: ClusterSettings) => string;
+  /** What clients or data lose when the setting has changed. false: nothing. */
+  readonly lossOf: (now: ClusterSettings, before: ClusterSettings) => string | false;
+  /** The format version that a cluster record needs when this is set, so that releases without the setting refuse the record. */
+  readonly recordFormat: 1 | 2 | 3;
 }
 
 export type SettingName = keyof ClusterSettings;
-export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
+
+const rows = {
   autoCompaction: {
+    flag: '--auto-compaction <rule>',
     label: 'Automatic compaction',
     meaning: 'how much key history automatic compaction keeps',
     forms: 'a period from 1s to 365d (periodic:1h), a number of revisions (revision:10000), or off',
@@ -88,15 +89,22 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
       if (rule === undefined) return 'off';
       return `${rule.mode}:${rule.mode === 'periodic' ? showAmount(rule.retentionMs, times) : rule.revisions}`;
     },
+    lossOf: (now, before) =>
+      keepsLess(now.autoCompaction, before.autoCompaction) && 'older history is permanently deleted',
+    recordFormat: 1,
   },
   quotaBytes: {
+    flag: '--quota <size>',
     label: 'Quota',
     meaning: 'memory that keys and their history may use before puts are refused',
     forms: 'a size such as 2GiB (at least 8MiB), or auto to use the memory that the host can spare',
     read: (text) => (text === 'auto' ? null : readSize(text)),
     show: ({ quotaBytes }) => (quotaBytes === undefined ? 'auto' : showAmount(quotaBytes, sizes)),
+    lossOf: (now, before) => isLower(now.quotaBytes, before.quotaBytes, Infinity) && 'puts are refused above that size',
+    recordFormat: 1,
   },
   watchProgressMs: {
+    flag: '--watch-progress <time>',
     label: 'Watch progress',
     meaning: 'how often idle watchers are notified of the current revision',
     forms: 'a duration from 100ms to 1d, such as 5s for Kubernetes',
@@ -105,8 +113,13 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
       return typeof ms !== 'number' ? ms : ms === DEFAULT_WATCH_PROGRESS_MS ? null : Math.round(ms);
     },
     show: ({ watchProgressMs = DEFAULT_WATCH_PROGRESS_MS }) => showAmount(watchProgressMs, times),
+    lossOf: (now, before) =>
+      isLower(before.watchProgressMs, now.watchProgressMs, DEFAULT_WATCH_PROGRESS_MS) &&
+      'idle watchers receive progress notifications less often',
+    recordFormat: 1,
   },
   listenMetrics: {
+    flag: '--listen-metrics <port>',
     label: 'Metrics port',
     meaning: 'port that serves health checks and metrics without requiring a client certificate',
     forms:
@@ -120,29 +133,47 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
       if (at === undefined) return 'off';
       return at.address === undefined ? String(at.port) : `${bracketed(at.address)}:${at.port}`;
     },
+    lossOf: (_, before) =>
+      before.listenMetrics !== undefined && 'health checks and scrapers may no longer reach the metrics endpoint',
+    recordFormat: 1,
   },
   maxTxnOps: {
+    flag: '--max-txn-ops <number>',
     label: 'Largest transaction',
     meaning: 'maximum number of entries in each of the compare, success and failure lists of a transaction',
     forms: 'a number from 128 to 65536',
     read: (text) => unlessDefault(readCount(text), DEFAULT_TXN_OPS),
     show: ({ maxTxnOps = DEFAULT_TXN_OPS }) => String(maxTxnOps),
+    lossOf: (now, before) =>
+      isLower(now.maxTxnOps, before.maxTxnOps, DEFAULT_TXN_OPS) && 'larger transactions are refused',
+    recordFormat: 1,
   },
   maxRequestBytes: {
+    flag: '--max-request-bytes <size>',
     label: 'Largest request',
     meaning: 'maximum size of a write request',
     forms: 'a size from 64KiB to 10MiB',
     read: (text) => unlessDefault(readSize(text), DEFAULT_REQUEST_BYTES),
     show: ({ maxRequestBytes = DEFAULT_REQUEST_BYTES }) => showAmount(maxRequestBytes, requestSizes),
+    lossOf: (now, before) =>
+      isLower(now.maxRequestBytes, before.maxRequestBytes, DEFAULT_REQUEST_BYTES) &&
+      'larger values can no longer be written',
+    recordFormat: 1,
   },
   maxConnections: {
+    flag: '--max-connections <number>',
     label: 'Connections',
     meaning: 'maximum number of client connections per node',
     forms: 'a number from 64 to 60000',
     read: (text) => unlessDefault(readCount(text), DEFAULT_CONNECTIONS),
     show: ({ maxConnections = DEFAULT_CONNECTIONS }) => String(maxConnections),
+    lossOf: (now, before) =>
+      isLower(now.maxConnections, before.maxConnections, DEFAULT_CONNECTIONS) &&
+      'a node refuses clients beyond that limit',
+    recordFormat: 1,
   },
   backupEveryMs: {
+    flag: '--backup-every <time>',
     label: 'Backup every',
     meaning: 'how often the nodes take a backup automatically',
     forms: 'a duration from 1m to 7d, or off',
@@ -152,23 +183,36 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
       return typeof ms === 'number' ? Math.round(ms) : ms;
     },
     show: ({ backupEveryMs }) => (backupEveryMs === undefined ? 'off' : showAmount(backupEveryMs, times)),
+    lossOf: (now, before) =>
+      isLower(before.backupEveryMs, now.backupEveryMs, Infinity) && 'more writes are at risk if all disks are lost',
+    recordFormat: 2,
   },
   recordChanges: {
+    flag: '--record-changes <on|off>',
     label: 'Record changes',
     meaning: 'whether to record who changed each key and when, and to archive writes for point-in-time restore',
     forms: 'on or off',
     choices: ['on', 'off'],
     read: (text) => (['on', 'true', 'yes'].includes(text) ? true : ['off', 'false', 'no'].includes(text) ? null : text),
     show: ({ recordChanges }) => (recordChanges ? 'on' : 'off'),
+    lossOf: ({ recordChanges }) =>
+      recordChanges
+        ? 'the cluster and its later backups can never again be read by Synod 0.3.0 or earlier. If a backup destination is set, the nodes also archive their log there'
+        : 'later changes have no time and no author, and can be restored only from a backup',
+    recordFormat: 3,
   },
   leaderSite: {
+    flag: '--leader-site <site>',
     label: 'Leader site',
     meaning: 'site (such as a data center) to which Synod moves the leader whenever that is safe',
     forms: 'a site name, such as east for the hosts labelled site=east, or off',
     read: (text) => (text === 'off' ? null : text.toLowerCase().replace(/^site=/, '')),
     show: ({ leaderSite = 'off' }) => leaderSite,
+    lossOf: () => false,
+    recordFormat: 2,
   },
   tlsSans: {
+    flag: '--tls-san <names>',
     label: 'Additional names',
     meaning: 'names to add to the TLS certificates of the nodes, such as the name of a load balancer',
     forms: `up to ${MOST_TLS_SANS} host names or IP addresses without ports, separated by commas, or none`,
@@ -182,9 +226,15 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
       return [...new Set(names.map((name) => name.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '')))].toSorted();
     },
     show: ({ tlsSans = ['none'] }) => tlsSans.join(','),
+    lossOf: ({ tlsSans = [] }, before) =>
+      (before.tlsSans ?? []).some((name) => !tlsSans.includes(name)) &&
+      'clients that use a removed name can no longer connect',
+    recordFormat: 2,
   },
-};
+} satisfies Record<SettingName, Setting>;
 
+export type SettingFlag = (typeof rows)[SettingName]['flag'];
+export const settingTexts: Readonly<Record<SettingName, Setting>> = rows;
 export const settingNames = Object.keys(settingTexts) as SettingName[];
 
 /** The change that the text asks for, or what is wrong with the text. */
@@ -210,11 +260,7 @@ export function describeSettings(settings: ClusterSettings = {}): string {
 }
 
 export type ConfiguredName = 'heartbeatMs' | 'electionTimeoutMs' | SettingName;
-const configuredNames: readonly ConfiguredName[] = [
-  'heartbeatMs',
-  'electionTimeoutMs',
-  ...(Object.keys(settingTexts) as SettingName[]),
-];
+const configuredNames: readonly ConfiguredName[] = ['heartbeatMs', 'electionTimeoutMs', ...settingNames];
 
 export function valuesOf({ heartbeatMs, electionTimeoutMs, settings }: Configured) {
   return { ...settings, heartbeatMs, electionTimeoutMs };
@@ -255,4 +301,13 @@ function showAmount(amount: number, units: Units): string {
 
 function bracketed(address: string): string {
   return address.includes(':') ? `[${address}]` : address;
+}
+
+export function isLower(now: number | undefined, before: number | undefined, standard: number): boolean {
+  return (now ?? standard) < (before ?? standard);
+}
+
+function keepsLess(now?: AutoCompaction, before?: AutoCompaction): boolean {
+  const amountOf = (rule: AutoCompaction) => (rule.mode === 'periodic' ? rule.retentionMs : rule.revisions);
+  return now !== undefined && (now.mode !== before?.mode || amountOf(now) < amountOf(before));
 }

@@ -10,7 +10,13 @@ import * as z from 'zod';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { hasOwnNetwork } from '../../../contract/host-network.ts';
 import { hostAddressSchema } from '../../../contract/model.ts';
-import { newClusterSettings } from '../../../contract/settings.ts';
+import {
+  type ClusterSettings,
+  newClusterSettings,
+  type SettingName,
+  settingNames,
+  settingTexts,
+} from '../../../contract/settings.ts';
 import { jsonAs } from '../../state/basics/attempt.ts';
 import type { KeyPair } from '../../state/certificates/certificates.ts';
 import {
@@ -105,7 +111,9 @@ export interface RecordParts {
 export function recordOf({ cluster, members, issuer, hasStamps, ...rest }: RecordParts): ClusterRecord {
   // Removes fields that are not in the schema.
   return clusterRecordSchema.parse({
-    formatVersion: hasStamps || cluster.settings?.recordChanges ? 3 : hasLaterFields({ cluster, members }) ? 2 : 1,
+    formatVersion: hasStamps
+      ? 3
+      : Math.max(formatForSettings(cluster.settings), hasLaterFields({ cluster, members }) ? 2 : 1),
     cluster,
     members: members.map(({ member, host }) => ({ ...member, host })),
     ...(issuer && { issuer }),
@@ -113,16 +121,19 @@ export function recordOf({ cluster, members, issuer, hasStamps, ...rest }: Recor
   });
 }
 
+function formatForSettings(settings: ClusterSettings = {}): number {
+  // Every new cluster has the default backup interval. If that counted, earlier releases could adopt no new cluster.
+  const isDefaultInterval = (name: SettingName) =>
+    name === 'backupEveryMs' && settings[name] === newClusterSettings[name];
+  const chosen = settingNames.filter((name) => settings[name] !== undefined && !isDefaultInterval(name));
+  return Math.max(1, ...chosen.map((name) => settingTexts[name].recordFormat));
+}
+
 function hasLaterFields({ cluster, members }: Pick<RecordParts, 'cluster' | 'members'>): boolean {
-  const everyMs = cluster.settings?.backupEveryMs;
   const later = [
     cluster.trust,
     cluster.order,
     cluster.duties?.backups,
-    // Not the usual schedule, or earlier releases could take over no new cluster at all.
-    everyMs === newClusterSettings.backupEveryMs ? undefined : everyMs,
-    cluster.settings?.leaderSite,
-    cluster.settings?.tlsSans,
     ...members.flatMap(({ host, member }) => [host.labels, member.loggedClientAddress]),
   ];
   const addressed = [...cluster.founders, ...members.flatMap(({ host, member }) => [host, member])];

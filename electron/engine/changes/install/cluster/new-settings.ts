@@ -1,15 +1,8 @@
 /** Holds the settings that wait for an apply against what the nodes store and serve now. */
-import {
-  type AutoCompaction,
-  type ClusterSettings,
-  DEFAULT_CONNECTIONS,
-  DEFAULT_REQUEST_BYTES,
-  DEFAULT_TXN_OPS,
-  DEFAULT_WATCH_PROGRESS_MS,
-} from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
+import { DEFAULT_CONNECTIONS } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { formatBytes, formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { type SettingName, settingNames, settingTexts } from '../../../../contract/settings.ts';
+import { isLower, settingNames, settingTexts } from '../../../../contract/settings.ts';
 import { type ClusterStatus, isServing } from '../../../monitoring/status/cluster-status.ts';
 import { type Advice, advice, asLoss } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
@@ -22,49 +15,10 @@ type Configured = Pick<StoredCluster, 'electionTimeoutMs' | 'settings' | 'lastAp
 
 const BEFORE_RECORDING = /^0\.[0-3]\./;
 
-const isLower = (now: number | undefined, before: number | undefined, standard: number) =>
-  (now ?? standard) < (before ?? standard);
-
-function keepsLess(now?: AutoCompaction, before?: AutoCompaction): boolean {
-  const amountOf = (rule: AutoCompaction) => (rule.mode === 'periodic' ? rule.retentionMs : rule.revisions);
-  return now !== undefined && (now.mode !== before?.mode || amountOf(now) < amountOf(before));
-}
-
-/** What clients or data lose with a setting that has changed. false: nothing. */
-const lossBy: Record<SettingName, (now: ClusterSettings, before: ClusterSettings) => string | false> = {
-  autoCompaction: (now, before) =>
-    keepsLess(now.autoCompaction, before.autoCompaction) && 'older history is permanently deleted',
-  quotaBytes: (now, before) =>
-    isLower(now.quotaBytes, before.quotaBytes, Infinity) && 'puts are refused above that size',
-  watchProgressMs: (now, before) =>
-    isLower(before.watchProgressMs, now.watchProgressMs, DEFAULT_WATCH_PROGRESS_MS) &&
-    'idle watchers receive progress notifications less often',
-  listenMetrics: (_, before) =>
-    before.listenMetrics !== undefined && 'health checks and scrapers may no longer reach the metrics endpoint',
-  maxTxnOps: (now, before) =>
-    isLower(now.maxTxnOps, before.maxTxnOps, DEFAULT_TXN_OPS) && 'larger transactions are refused',
-  maxRequestBytes: (now, before) =>
-    isLower(now.maxRequestBytes, before.maxRequestBytes, DEFAULT_REQUEST_BYTES) &&
-    'larger values can no longer be written',
-  maxConnections: (now, before) =>
-    isLower(now.maxConnections, before.maxConnections, DEFAULT_CONNECTIONS) &&
-    'a node refuses clients beyond that limit',
-  backupEveryMs: (now, before) =>
-    isLower(before.backupEveryMs, now.backupEveryMs, Infinity) && 'more writes are at risk if all disks are lost',
-  recordChanges: ({ recordChanges }) =>
-    recordChanges
-      ? 'the cluster and its later backups can never again be read by Synod 0.3.0 or earlier. If a backup destination is set, the nodes also archive their log there'
-      : 'later changes have no time and no author, and can be restored only from a backup',
-  leaderSite: () => false,
-  tlsSans: ({ tlsSans = [] }, before) =>
-    (before.tlsSans ?? []).some((name) => !tlsSans.includes(name)) &&
-    'clients that use a removed name can no longer connect',
-};
-
 export function settingLosses({ settings: now = {}, lastApplied }: Configured): Advice[] {
   return settingNames.flatMap((name) => {
-    const [{ label, show }, before] = [settingTexts[name], lastApplied?.settings ?? now];
-    const loss = show(now) !== show(before) && lossBy[name](now, before);
+    const [{ label, show, lossOf }, before] = [settingTexts[name], lastApplied?.settings ?? now];
+    const loss = show(now) !== show(before) && lossOf(now, before);
     return loss ? asLoss(`“${label}” changes from ${show(before)} to ${show(now)}: ${loss}.`) : [];
   });
 }
