@@ -1,9 +1,8 @@
 import { timeTicks as localTicks, utcTicks } from 'd3-time';
-import type { Period } from '../../electron/contract/period.ts';
+import { MINUTE_MS, type Period } from '../../electron/contract/period.ts';
 import { timeZone } from '../state/preferences.ts';
 import { formatClock, formatDate, formatDateTime, formatDay } from '../words/format.ts';
 
-const MINUTE_MS = 60_000;
 const HALF_DAY_MS = 12 * 60 * MINUTE_MS;
 /** A longer axis names years. */
 const SEASON_MS = 180 * HALF_DAY_MS;

@@ -2,15 +2,11 @@
  * The period of a screen's charts: the latest minutes, hours or days, or a fixed period. It is kept in the screen's
  * address.
  */
-import { KEPT_DAYS, type Period, periodNotice } from '../../electron/contract/period.ts';
+import { DAY_MS, HOUR_MS, KEPT_DAYS, MINUTE_MS, type Period, periodNotice } from '../../electron/contract/period.ts';
 
 export type PeriodChoice =
   | { readonly kind: 'latest'; readonly lengthMs: number }
   | { readonly kind: 'fixed'; readonly fromUnixMs: number; readonly toUnixMs: number };
-
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
 
 /** The lengths that can be selected. `name` is used in the address. */
 export const latestLengths = [

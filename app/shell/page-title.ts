@@ -1,5 +1,6 @@
 /** Sets the window's title: number of unread incidents, then the current screen. */
 import { useEffect } from 'react';
+import { upperFirst } from '../../cluster-node/shared/contract/common/wording.ts';
 import { fleet } from '../live/fleet.ts';
 import { incidents, unreadIn } from '../live/incidents/incidents.ts';
 import type { Route } from '../route/route.ts';
@@ -12,7 +13,7 @@ export function usePageTitle(route: Route): void {
       : undefined,
   );
   const screen = route.screen === 'settings' ? 'preferences' : route.screen;
-  const place = cluster ?? screen.replace(/^./, (first) => first.toUpperCase());
+  const place = cluster ?? upperFirst(screen);
   useEffect(() => {
     // Without rendering, because the task bar also shows the title of a hidden window.
     const update = () => {

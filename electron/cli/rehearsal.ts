@@ -1,9 +1,9 @@
 /** `backup verify` of a cluster or a destination. */
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
+import { utcTime } from '../../cluster-node/shared/contract/common/wording.ts';
 import { readBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
 import { describeRehearsal, type LastRehearsals } from '../contract/rehearsal.ts';
-import { utcTime } from '../engine/state/failures/pure/wording.ts';
 import { isLocalPath } from '../shared/local-paths.ts';
 import { locationOf, secretsOf, type sourceOptions } from './backup-source.ts';
 import type { Given } from './command.ts';

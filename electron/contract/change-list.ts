@@ -8,6 +8,7 @@ import {
   listedChangeSchema,
 } from '../../cluster-node/shared/contract/clients/key-changes.ts';
 import { authorName, type Stamp } from '../../cluster-node/shared/contract/clients/stamp.ts';
+import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
 import { call } from './call.ts';
 import { patternsSchema, prefixSchema, readingSchema, readSchema, revisionSchema, unreadSchema } from './kv.ts';
 
@@ -62,7 +63,7 @@ export const NONE_IN_THE_REST = 'Nothing matches in the history that could be re
 export const NOT_RECORDED = 'not recorded';
 
 /** "1 key", "3,000 keys". */
-export const keyCount = (count: number): string => `${count.toLocaleString('en-US')} key${count === 1 ? '' : 's'}`;
+export const keyCount = (count: number): string => plural(count, 'key');
 
 /** "put", "deleted 3,000 keys", "put 2 keys, deleted 1 key". */
 export function changeText({ puts, deletes }: Pick<ListedChange, 'puts' | 'deletes'>): string {

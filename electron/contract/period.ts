@@ -4,9 +4,13 @@ export interface Period {
   readonly toUnixMs: number;
 }
 
+export const MINUTE_MS = 60_000;
+export const HOUR_MS = 3_600_000;
+export const DAY_MS = 86_400_000;
+
 /** The history keeps 13 months. */
 export const KEPT_DAYS = 400;
-const KEPT_MS = KEPT_DAYS * 24 * 3_600_000;
+const KEPT_MS = KEPT_DAYS * DAY_MS;
 /** Clocks differ, and time passes between asking and answering. */
 const DOUBT_MS = 10_000;
 

@@ -1,6 +1,6 @@
 /** A restore rehearsal: the latest recovery point is restored on the engine's computer, and then discarded. */
 import * as z from 'zod';
-import { formatDuration, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, plural, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
 
 export const rehearsalSchema = z.object({
   clusterId: z.string(),
@@ -40,8 +40,6 @@ export const lastRehearsalsSchema = z.object({
 });
 export type LastRehearsals = z.infer<typeof lastRehearsalsSchema>;
 
-const counted = (count: number, noun: string) => `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
-
 /** The verdict comes first. */
 export function describeRehearsal(rehearsal: Rehearsal, timeOf: (unixMs: number) => string): string[] {
   const { clusterName, revision, keys, durationMs, recoveryPointUnixMs, startedAtUnixMs, problems } = rehearsal;
@@ -49,8 +47,8 @@ export function describeRehearsal(rehearsal: Rehearsal, timeOf: (unixMs: number)
   const result = rehearsal.warning === undefined ? 'succeeded.' : `restored the data, but ${rehearsal.warning}`;
   return [
     `The restore rehearsal of ${clusterName} ${problems.length === 0 ? result : 'failed.'}`,
-    `Restored revision ${revision} with ${counted(keys, 'key')} in ${(durationMs / 1000).toFixed(1)} s. No host was changed.`,
+    `Restored revision ${revision} with ${plural(keys, 'key')} in ${(durationMs / 1000).toFixed(1)} s. No host was changed.`,
     `Recovery point: ${timeOf(recoveryPointUnixMs)} (${age} old).`,
-    `Checksums verified: ${rehearsal.backup} and ${counted(rehearsal.segments, 'segment')} in ${rehearsal.destination}.`,
+    `Checksums verified: ${rehearsal.backup} and ${plural(rehearsal.segments, 'segment')} in ${rehearsal.destination}.`,
   ];
 }

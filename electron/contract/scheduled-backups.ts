@@ -1,7 +1,7 @@
 /** Backups that the nodes take by themselves: their settings as people type them, and where they are. */
 import * as z from 'zod';
 import type { ClusterSettings } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { formatDuration, listed, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, listed, plural, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
 import {
   type BackupSettings,
   backupNoteSchema,
@@ -206,7 +206,7 @@ function describeCost({ sinceUnixMs, revisions }: Extract<Loss, { kind: 'since' 
   if (revisions === 0) return 'no key changes';
   const last = `the last ${timeSince(sinceUnixMs, nowUnixMs)}`;
   if (revisions === null) return `writes from ${last}`;
-  return `${revisions.toLocaleString('en-US')} ${revisions === 1 ? 'revision' : 'revisions'}, written in ${last}`;
+  return `${plural(revisions, 'revision')}, written in ${last}`;
 }
 
 export const WITHOUT_LOG =

@@ -1,7 +1,7 @@
 /** The drill that imitates an incident, and what the simulator predicts for a drill with other settings and layouts. */
 import * as z from 'zod';
 import { timeoutBounds } from '../../cluster-node/shared/contract/cluster/node-config.ts';
-import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
+import { counted, formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import { call } from './call.ts';
 import { explainQuestionSchema } from './causes.ts';
 import { givenDrillSchema, MAX_SIMULATED_NODES } from './drills.ts';
@@ -54,7 +54,7 @@ export function variantTitle(variant: Variant): string {
   const times = Object.values(variantTimes).map(
     ({ field, label }) => variant[field] && `${label.toLowerCase()} ${formatDuration(variant[field])}`,
   );
-  const parts = [nodes && `${nodes} ${nodes === 1 ? 'node' : 'nodes'}`, leader && `${leader} leads`, ...times];
+  const parts = [nodes && counted(nodes, 'node'), leader && `${leader} leads`, ...times];
   return parts.filter(Boolean).join(', ') || 'unchanged';
 }
 

@@ -1,8 +1,8 @@
 /** Reads the times that people type: on the command line and in the console. */
+import { DAY_MS } from '../contract/period.ts';
 import { readDuration, type Unreadable } from '../contract/quantities.ts';
 import { splitTime, TWO_ZONES, type WrittenTime } from './written-time.ts';
 
-const DAY_MS = 86_400_000;
 /** The longest wait for a 29 February. */
 const SEARCHED_DAYS = 8 * 366;
 /** Keyed by zone, because they are slow to make. */

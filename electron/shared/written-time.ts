@@ -1,4 +1,5 @@
 /** Splits a date and time into its parts, in whatever order logs, programs and people write them. */
+import { HOUR_MS } from '../contract/period.ts';
 import type { Unreadable } from '../contract/quantities.ts';
 
 /** Hours ahead of UTC. */
@@ -47,7 +48,6 @@ export interface WrittenTime {
 
 export const TWO_ZONES: Unreadable = { kind: 'ambiguous', message: 'two time zones are specified' };
 
-const HOUR_MS = 3_600_000;
 const months = 'january february march april may june july august september october november december'.split(' ');
 const weekdays = 'sunday monday tuesday wednesday thursday friday saturday'.split(' ');
 const CLOCK = /(?<!\d)(\d\d?):(\d\d?)(?::(\d\d?)(?:[.,](\d+))?)?(?!\d)(?:\s*([+-])\s*(\d\d?)(?::?(\d\d))?(?!\d))?/;

@@ -1,6 +1,5 @@
 /** Summarises a host's health in one sentence. */
-
-import { formatDuration, listed, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, listed, roughly, upperFirst } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { formatClock, plural } from '../../words/format.ts';
@@ -41,7 +40,7 @@ export function verdictOf({ host, health, engineReached, nowUnixMs }: Known): Ho
   return {
     level: health.level,
     answer: health.level === 'bad' ? 'Critical.' : 'Needs attention.',
-    why: `${capital(worst.subject)}: ${worst.text}${more}`,
+    why: `${upperFirst(worst.subject)}: ${worst.text}${more}`,
   };
 }
 
@@ -72,8 +71,4 @@ function unknown(why: string): HostVerdict {
 function untold({ unknowns }: HostHealthSummary): string {
   if (unknowns.length === 0) return 'No problems with disks, drives, memory, temperatures and clock.';
   return `Not checked: ${listed(unknowns.map(({ subject }) => subject))}.`;
-}
-
-function capital(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -1,11 +1,10 @@
 /** What the page's address selects: the period, a moment in it, and what is shown of it. */
 import { useEffect, useMemo } from 'react';
 import { isSeriesKey } from '../../../electron/contract/metrics.ts';
-import type { Period } from '../../../electron/contract/period.ts';
+import { HOUR_MS, type Period } from '../../../electron/contract/period.ts';
 import { choiceSettings, fixedChoice, momentIn, parseChoice } from '../../live/period-choice.ts';
 import { addressWith, useRoute, useRouteQuery } from '../../route/router.ts';
 
-const HOUR_MS = 3_600_000;
 export const comparisons = [
   { value: 'none', label: 'Nothing', earlierByMs: 0 },
   { value: '1h', label: 'Hour before', earlierByMs: HOUR_MS },

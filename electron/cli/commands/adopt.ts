@@ -1,6 +1,7 @@
 /** Shares a cluster with another console. */
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { counted } from '../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type Adoption,
   hasMajorityAnswered,
@@ -10,7 +11,6 @@ import {
 } from '../../contract/adoption.ts';
 import { adoptedColumns } from '../../contract/tables.ts';
 import { createPrivateFile, syncFolder } from '../../engine/state/computer/private-files.ts';
-import { counted } from '../../engine/state/failures/pure/wording.ts';
 import { command } from '../command.ts';
 import { agree } from '../consent.ts';
 import { failureIn, note, printResult, UsageError } from '../context.ts';

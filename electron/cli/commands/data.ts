@@ -1,5 +1,6 @@
 /** What the commands for keys, leases, users and roles have in common. */
 import type { Stamp } from '../../../cluster-node/shared/contract/clients/stamp.ts';
+import { upperFirst } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { byText, NOT_RECORDED, whyText } from '../../contract/change-list.ts';
 import { keyBytes } from '../../contract/key-text.ts';
 import type { ArchiveAccess, Unread } from '../../contract/kv.ts';
@@ -114,7 +115,7 @@ export async function answered<T>(client: EngineClient, clusterId: string, ask: 
     const failure = failureIn(error);
     if (failure.kind !== 'noAnswer' && failure.kind !== 'changeUnknown') throw error;
     const ways = waysOut(await observedCluster(client, clusterId));
-    const nextStep = [...ways.map((way) => way.charAt(0).toUpperCase() + way.slice(1)), failure.nextStep].join('\n');
+    const nextStep = [...ways.map(upperFirst), failure.nextStep].join('\n');
     throw new CommandFailure({ ...failure, nextStep });
   }
 }

@@ -1,4 +1,5 @@
 /** What went wrong, and why. */
+import { counted } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { sayAuthor } from '../../contract/authors.ts';
 import type { Explanation } from '../../contract/causes.ts';
 import { wayToRenew } from '../../contract/certificates.ts';
@@ -13,7 +14,6 @@ import {
 } from '../../contract/incidents.ts';
 import { readDuration } from '../../contract/quantities.ts';
 import type { Columns } from '../../contract/tables.ts';
-import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { durationInWords, markdownOf } from '../../shared/post-mortem.ts';
 import { formatZonedTime, readTime } from '../../shared/times.ts';

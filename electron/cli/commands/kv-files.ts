@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { link, rename, rm } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { counted } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { spareFullCollections } from '../../engine/state/computer/garbage.ts';
 import { createPrivateFile } from '../../engine/state/computer/private-files.ts';
-import { counted } from '../../engine/state/failures/pure/wording.ts';
 import { MAX_KEY_FILE_BYTES, validateKeyFile } from '../../shared/key-file-reader.ts';
 import {
   type ExportPart,

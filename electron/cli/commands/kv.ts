@@ -1,9 +1,9 @@
 /** Reads and changes keys. An existing key is changed or deleted only at the revision that the person has seen. */
 import { MOST_REQUEST_BYTES } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { counted } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { KeysFound } from '../../contract/key-search.ts';
 import { MAX_STORED_BYTES } from '../../contract/kv.ts';
 import { sizeColumns, sizeRows } from '../../contract/tables.ts';
-import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again, commandLine } from '../again.ts';
 import { command, group } from '../command.ts';

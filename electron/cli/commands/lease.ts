@@ -6,10 +6,9 @@ import {
   leaseText,
   SHOWN_PLACES,
 } from '../../../cluster-node/shared/contract/clients/inspection.ts';
-import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { counted, formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { runRevocation } from '../../contract/client-leases.ts';
 import { grantorText, MOST_LEASE_ROWS } from '../../contract/leases.ts';
-import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
 import { runBatches, withProgress } from '../batches.ts';

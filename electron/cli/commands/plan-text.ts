@@ -1,11 +1,10 @@
 /** Plans and previews as text. */
-import { listed } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { counted, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { describeSecretFiles, type FilePlan, hasNothingToDo } from '../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { QuorumAt } from '../../contract/members.ts';
 import type { HostPlan } from '../../contract/plan.ts';
 import { survived } from '../../contract/survival.ts';
-import { counted } from '../../engine/state/failures/pure/wording.ts';
 import { commandLine } from '../again.ts';
 import { checkRefusals, numbered } from '../consent.ts';
 import { note } from '../context.ts';

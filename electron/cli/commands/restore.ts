@@ -1,10 +1,9 @@
 /** Gives a cluster other data: from a backup, from what was set aside, or from the disks that are left. */
-import { formatBytes, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, listed, utcTime } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { revisionBumpSchema, USUAL_REVISION_BUMP } from '../../contract/backup.ts';
 import type { RecoveryPreview } from '../../contract/recovery.ts';
 import { describeMoment, type RestoreSource, type SetAside } from '../../contract/restore.ts';
 import { recoveredColumns } from '../../contract/tables.ts';
-import { utcTime } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again, commandLine, type OtherOptions } from '../again.ts';
 import { locationOf, openBackup, sourceOptions } from '../backup-source.ts';

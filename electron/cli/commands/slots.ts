@@ -2,8 +2,8 @@
 import { InvalidArgumentError } from 'commander';
 import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { ShownOperation, ShownValue } from '../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import { counted } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { SlotCell, SlotDetail, SlotRows } from '../../contract/slots.ts';
-import { counted } from '../../engine/state/failures/pure/wording.ts';
 import { command } from '../command.ts';
 import { printResult, UsageError } from '../context.ts';
 import type { Lines } from '../lines.ts';

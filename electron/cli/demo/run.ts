@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { counted } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { labScope } from '../../engine/changes/trial/lab-scope.ts';
 import { labDown } from '../../engine/hosts/lab/lab.ts';
 import { labRootFor } from '../../engine/hosts/lab/lab-place.ts';
@@ -12,7 +13,6 @@ import { type ResidueScope, settledResidue } from '../../engine/hosts/lab/residu
 import { shellQuote } from '../../engine/hosts/ssh/basics/shell-command.ts';
 import { hostObstacle } from '../../engine/state/computer/system.ts';
 import { FailureError } from '../../engine/state/failures/failure.ts';
-import { counted } from '../../engine/state/failures/pure/wording.ts';
 import { FleetStore } from '../../engine/state/store/store.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { etcdctlCall } from '../../shared/client-call.ts';

@@ -1,6 +1,7 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { describeCopies, describeBackupSettings } from '../../../../electron/contract/scheduled-backups.ts';
+import { DAY_MS } from '../../../../electron/contract/period.ts';
+import { describeBackupSettings, describeCopies } from '../../../../electron/contract/scheduled-backups.ts';
 import { isRunning, useOperations } from '../../../live/operations.ts';
 import { calls, perOccasion } from '../../../state/calls.ts';
 
@@ -10,7 +11,6 @@ const LOOK_AGAIN_MS = 60_000;
 const SCHEDULED_AGAIN_MS = 30_000;
 /** Each day of log has thousands of pieces to list. */
 const MORE_FOR_EACH_DAY_MS = 20_000;
-const DAY_MS = 86_400_000;
 
 /** The backups that the nodes have taken, and the periods that their store can restore. */
 export function useScheduled({ clusterId, backups }: ClusterView) {

@@ -1,5 +1,4 @@
 /** Details of the selected slot: whether its value is chosen, when it was decided, the value, and each node's copy. */
-
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { memo } from 'react';
@@ -9,9 +8,9 @@ import type {
   ShownOperation,
   ShownValue,
 } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
-import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, upperFirst } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { SlotCell, SlotDetail } from '../../../../electron/contract/slots.ts';
-import { type Columns } from '../../../../electron/contract/tables.ts';
+import type { Columns } from '../../../../electron/contract/tables.ts';
 import { calls } from '../../../state/calls.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -54,7 +53,7 @@ function Detail({ detail }: { detail: SlotDetail }) {
             <JudgementMark state={judgement.state} />
           </span>
           <b className="font-semibold" data-testid="slot-judgement">
-            {capital(judgementWords[judgement.state])}.
+            {upperFirst(judgementWords[judgement.state])}.
           </b>{' '}
           <span className="text-dim">{judgement.reason}</span>
         </p>
@@ -114,10 +113,6 @@ function Copies({ detail: { acceptors, row } }: { detail: SlotDetail }) {
       />
     </div>
   );
-}
-
-function capital(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** The value of a slot. `from`: the node whose copy is shown. */

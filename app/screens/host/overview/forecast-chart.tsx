@@ -1,12 +1,12 @@
 /** A chart of how full a disk was and will be. A default export, because it is loaded lazily. */
-import { formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { Area, CartesianGrid, ComposedChart, Line, ReferenceLine, ResponsiveContainer, XAxis, YAxis } from 'recharts';
+import { formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { diskSubject } from '../../../../electron/contract/metrics.ts';
+import { DAY_MS } from '../../../../electron/contract/period.ts';
 import { useRecording } from '../../../live/recording.ts';
 import { formatClock, formatDay } from '../../../words/format.ts';
 import { type Filling, forecastCurve } from './forecast-curve.ts';
 
-const DAY_MS = 86_400_000;
 const tick = { fill: 'var(--color-faint)', fontSize: 12 };
 
 interface Disk {

@@ -1,4 +1,4 @@
-/** How the node, the engine, the command line and the console write lists, sizes, percentages and durations. */
+/** How the node, the engine, the command line and the console write lists, counts, sizes, percentages and times. */
 
 /** "a", "a and b", "a, b and c". With `word` "or": "a, b or c". */
 export function listed(items: readonly (string | number)[], word: 'and' | 'or' = 'and'): string {
@@ -43,4 +43,28 @@ export function roughly(ms: number): number {
 
 export function formatTimeLeft(seconds: number): string {
   return seconds < 120 ? `${Math.ceil(seconds)} s left` : `${Math.round(seconds / 60)} min left`;
+}
+
+/** "1 node", "2 nodes". */
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** Like `counted`, with thousands separators: "1 key", "5,000 keys". */
+export function plural(count: number, noun: string): string {
+  return `${count.toLocaleString('en-US', { maximumFractionDigits: 0 })} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+export function upperFirst(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** Ends a text with a full stop, so that another sentence can follow. Messages of SSH and of programs have none. */
+export function asSentence(text: string): string {
+  return text.replace(/(?<![.!?])$/, '.');
+}
+
+/** "2026-01-31T12:00:00Z". */
+export function utcTime(unixMs: number): string {
+  return `${new Date(unixMs).toISOString().slice(0, 19)}Z`;
 }

@@ -1,4 +1,5 @@
 /** Removing a cluster from its hosts, with its data. */
+import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { sayFateOfBackups } from '../../monitoring/status/backups-view.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
@@ -26,7 +27,7 @@ function destruction(status: ClusterStatus, confirmName: string): Draft {
         ? []
         : [`Type the cluster's name, ${cluster.name}, to confirm: its data is deleted.`],
     warnings: [
-      `The data of ${cluster.name} is deleted on every node${keys > 0 ? ` (${keys} ${keys === 1 ? 'key' : 'keys'})` : ''}.`,
+      `The data of ${cluster.name} is deleted on every node${keys > 0 ? ` (${counted(keys, 'key')})` : ''}.`,
       ...sayFateOfBackups(status),
       ...unreachable.map((member) => `${member.name} cannot be reached now: its files stay on its host.`),
     ],

@@ -3,7 +3,7 @@
  * unreachable node stays `unknown` until its deadline has certainly passed. Finally the operation waits for the cut
  * links to carry messages again, and names the nodes for which they do not.
  */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { counted, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ActiveFault, Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import { isolate } from '../../../shared/partitions.ts';
@@ -14,7 +14,6 @@ import { CutLinks } from '../../monitoring/status/links.ts';
 import { holdingFaults, type MemberDesired, type ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { limitMs } from '../../state/failures/limits.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { Outcome } from '../runner/change.ts';
 import { joinOutcomes } from '../runner/outcomes.ts';

@@ -1,5 +1,5 @@
 /** Cuts links between nodes for a limited time. */
-import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { counted, formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FaultOf, Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { isolate } from '../../../shared/partitions.ts';
@@ -9,7 +9,6 @@ import { type ClusterStatus, clusterStatusOf, leaderMember, namesIn } from '../.
 import { availabilityAt, type Connectivity, connectivityNow } from '../../monitoring/status/connectivity.ts';
 import { CutLinks, reachOf } from '../../monitoring/status/links.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { Outcome } from '../runner/change.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from './action-kind.ts';

@@ -1,10 +1,9 @@
 /** Verifies a partition: the nodes that apply it must drop messages. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { counted, formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import type { OperationRun, StepName } from '../../state/operations/operations.ts';
 import type { FaultPort } from './fault-port.ts';
 import { whyIdle } from './holders.ts';

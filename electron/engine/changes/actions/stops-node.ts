@@ -1,5 +1,5 @@
 /** What stopping, restarting and killing a node have in common. */
-
+import { upperFirst } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
@@ -25,7 +25,7 @@ type OfNode = { readonly clusterId: string; readonly nodeId: string };
 
 /** The parts of an `ActionKind` that follow from the stop. */
 export function stopsNode<Kind extends 'nodeStop' | 'nodeRestart' | 'nodeKill'>(kind: Kind, stop: Stop) {
-  const verb = `${stop.verb.charAt(0).toUpperCase()}${stop.verb.slice(1)}`;
+  const verb = upperFirst(stop.verb);
   return {
     recordedAs: kind,
     title: (status: ClusterStatus, { nodeId }: OfNode) => `${verb} ${nameOf(status, nodeId)}`,

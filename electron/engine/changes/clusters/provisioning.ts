@@ -2,7 +2,7 @@
  * The apply: brings a cluster's hosts to the desired state. Creating, resuming and upgrading are applies too. All hosts
  * are examined before the first change. They are examined again at the end, and only that decides about success.
  */
-
+import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { sayAuthor } from '../../../contract/authors.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { downgradeTo } from '../../../contract/downgrade.ts';
@@ -12,7 +12,6 @@ import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { failureAsAdvice, objections } from '../../state/failures/pure/advice.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
 import { refuseOlderCopies } from '../data-folders/older-copies.ts';
 import { setLifecycle } from '../generations/phases.ts';

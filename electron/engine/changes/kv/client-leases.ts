@@ -1,5 +1,6 @@
 /** Previews and revokes the leases of one client. The nodes select them, so no list of ids travels. */
 import type { RevokedLeases } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
+import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { keyCount } from '../../../contract/change-list.ts';
 import type {
   RevocationPreview,
@@ -13,7 +14,7 @@ import { askLeader, askNodes, refusalBehind } from './ask-nodes.ts';
 import { textOfRaw } from './key-forms.ts';
 import type { DataParts } from './nodes-to-ask.ts';
 
-const leaseCount = (count: number) => `${count.toLocaleString('en-US')} lease${count === 1 ? '' : 's'}`;
+const leaseCount = (count: number) => plural(count, 'lease');
 const titleOf = (by: string) => `Revoke the leases of ${by}`;
 const unattributedNote = (count: number) =>
   count > 0 && `Not included: ${leaseCount(count)} whose grantor is unknown, as after an upgrade or a restore.`;

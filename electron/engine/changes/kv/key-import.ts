@@ -3,6 +3,7 @@
  * can be repeated on another node, and a whole import can be run again.
  */
 import { MOST_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { KeyValue } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
 import { RangeRequest, type RequestOp, TxnRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { Comparison, ImportBatch, Imported, ImportQuestion, Pair, Tallies } from '../../../contract/key-file.ts';
@@ -11,7 +12,6 @@ import { addTallies, keysIn, noTallies } from '../../../shared/key-transfer.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { spareFullCollections } from '../../state/computer/garbage.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes } from './ask-nodes.ts';
 import { unchangedSince, writing } from './guarded-change.ts';

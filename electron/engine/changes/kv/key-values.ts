@@ -1,11 +1,11 @@
 /** Reads and changes keys through the clusters' client API. Changes are recorded in the audit log. */
 import { createHash } from 'node:crypto';
 import { leaseText } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { KeyRestore } from '../../../contract/key-history.ts';
 import { keyText } from '../../../contract/key-text.ts';
 import type { KeyDelete, KeyList, KeyListRequest, KeyPut, KeyRead, KeyReadRequest } from '../../../contract/kv.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes } from './ask-nodes.ts';
 import { changeGuarded, type GuardedChange } from './guarded-change.ts';

@@ -6,7 +6,7 @@ import {
   type ListedLock,
   leaseIdOf,
 } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { counted, formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type LeaseList,
   type LeaseRead,
@@ -20,7 +20,6 @@ import {
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes, type NodesToAsk, refusalBehind } from './ask-nodes.ts';
 import { rawOf, textOfRaw } from './key-forms.ts';

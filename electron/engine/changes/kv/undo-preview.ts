@@ -14,7 +14,7 @@ import {
   type Spans,
   spansText,
 } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
-import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { counted, formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { byText, keyCount } from '../../../contract/change-list.ts';
 import { examplesOf, keysToWrite, leftAlone, type UndoPreview, type UndoQuestion } from '../../../contract/key-undo.ts';
 import { settingTexts } from '../../../contract/settings.ts';
@@ -22,7 +22,6 @@ import { formatZonedTime } from '../../../shared/times.ts';
 import { EtcdCallError, isUnknownMethod } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import { askNodes } from './ask-nodes.ts';
 import { changeAt, revisionAt } from './change-list.ts';
 import { rawOf, textOfRaw, textOfRawPrefix } from './key-forms.ts';

@@ -1,6 +1,6 @@
 /** Which nodes go down with a host. Every guard of a host asks this, because the store only has what this console was told. */
+import { asSentence, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { hostPlace, type PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import type { AgentTarget } from '../../hosts/agents/agent-session.ts';
 import { agentTarget } from '../../hosts/agents/agents.ts';
@@ -9,7 +9,6 @@ import { hasFolder } from '../../hosts/port/probes.ts';
 import type { Hosts } from '../../hosts/registry/hosts.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
-import { asSentence } from '../../state/failures/pure/wording.ts';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { type FoundNode, findClusters } from '../adoption/found-on-host.ts';

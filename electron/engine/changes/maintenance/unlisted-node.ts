@@ -1,11 +1,11 @@
 /** Asks a node that the store does not have, through the agent of its own release. */
+import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { NodeTurn } from '../../../../cluster-node/shared/contract/services/host-turn.ts';
 import { TURN_CALL_MS, type TurnResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { AgentSession } from '../../hosts/agents/agent-session.ts';
 import type { Agents } from '../../hosts/agents/agents.ts';
-import { asNextStep } from '../../state/failures/pure/advice.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { asSentence } from '../../state/failures/pure/wording.ts';
+import { asNextStep } from '../../state/failures/pure/advice.ts';
 import { adviceAbout, type UnlistedNode } from './host-nodes.ts';
 
 type Visitor = Pick<Agents, 'visit'>;

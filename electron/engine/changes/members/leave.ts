@@ -1,5 +1,5 @@
 /** Removes a node: first from the configuration, so that the cluster no longer needs it, then from its host. */
-
+import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { wayToForget } from '../../hosts/registry/host-in-use.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
@@ -13,7 +13,6 @@ import {
   nextStepOf,
   textOf,
 } from '../../state/failures/pure/advice.ts';
-import { asSentence } from '../../state/failures/pure/wording.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { heirOf, runFailover } from '../actions/hand-over.ts';
 import { standDown } from '../generations/stand-down.ts';

@@ -1,11 +1,10 @@
 /** What the steps of all changes of members share. */
-
+import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { DEFAULT_TIMEOUTS, EtcdClient } from '../../hosts/etcd/client.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import { loggedOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
 import { QUORUM, WRITE_AND_READ } from '../install/cluster/phases.ts';
-import { type ClusterStep, type ClusterWork, type ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
 import { verifyServing, waitForQuorum } from '../install/host/serving.ts';
 import type { Plan } from '../runner/change.ts';
 import { awaitReports } from '../runner/follow.ts';

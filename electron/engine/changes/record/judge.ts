@@ -1,8 +1,10 @@
 /** Judges whether a console may change a cluster, from the records and locks on its hosts. */
+import { upperFirst } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { fingerprintOf } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
+import type { KnownRecord } from '../../state/store/known-records.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import type { LockAndRecord } from './ask-host.ts';
 import {
@@ -13,7 +15,6 @@ import {
   type SignedRecord,
   verifyRecord,
 } from './cluster-record.ts';
-import type { KnownRecord } from '../../state/store/known-records.ts';
 
 export interface SeenOn {
   readonly host: string;
@@ -85,9 +86,7 @@ export function wayToNewAuthority(host: string, text: string, authorities: reado
 
 /** A next step with `way`, if there is one, and `other` as the alternative. `other` starts in lower case. */
 export function orElse(way: Advice | null, other: string) {
-  return way === null
-    ? asNextStep(`${other.charAt(0).toUpperCase()}${other.slice(1)}`)
-    : asNextStep(way, `Otherwise ${other}`);
+  return way === null ? asNextStep(upperFirst(other)) : asNextStep(way, `Otherwise ${other}`);
 }
 
 function verified(host: string, text: string, { cluster, authorities }: Judging): SignedRecord {

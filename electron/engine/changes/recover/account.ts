@@ -1,8 +1,13 @@
 /** The account of the loss: what a recovery certainly keeps, what it may keep, and what nobody can know. Pure. */
 import type { ShownOperation, ShownValue } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
-import { formatDuration, listed, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  counted,
+  formatDuration,
+  listed,
+  roughly,
+  utcTime,
+} from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { LossAccount } from '../../../contract/recovery.ts';
-import { counted, utcTime } from '../../state/failures/pure/wording.ts';
 import { generationOf } from '../../state/store/records.ts';
 import { countSlots } from '../install/plan/salvage-plan.ts';
 import { type Remains, rivalSince } from './remains.ts';

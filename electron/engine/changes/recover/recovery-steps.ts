@@ -4,14 +4,13 @@
  */
 import { rm } from 'node:fs/promises';
 import type { Salvaged } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { counted, formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { USUAL_REVISION_BUMP } from '../../../contract/backup.ts';
 import { sayRival } from '../../monitoring/status/generations.ts';
 import { certificatesIn } from '../../state/certificates/certificates.ts';
 import type { NodeKeys } from '../../state/certificates/node-keys.ts';
 import { isSignedBy } from '../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import type { StepReport, StepResult } from '../../state/operations/operations.ts';
 import { generationOf, type StoredMember } from '../../state/store/records.ts';
 import { takeBackup } from '../backup/take-backup.ts';

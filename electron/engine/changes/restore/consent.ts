@@ -1,8 +1,8 @@
 /** Whether a restore is a new order or continues one, and whether what the operator accepted still holds. Pure. */
+import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DataConsent } from '../../../contract/consent.ts';
 import { isSameCommand, type ReseedCommand } from '../../../contract/reseed-command.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { dataChangedSince } from '../runner/data-consent.ts';
 

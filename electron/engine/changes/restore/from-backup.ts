@@ -1,10 +1,9 @@
 import { stat } from 'node:fs/promises';
-import { formatDuration, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, roughly, utcTime } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { BackupContent } from '../../../contract/backup.ts';
 import { describeMoment } from '../../../contract/restore.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
-import { utcTime } from '../../state/failures/pure/wording.ts';
 import { transferReport } from '../../state/operations/transfer.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import { readBackup } from '../backup/backup-file.ts';

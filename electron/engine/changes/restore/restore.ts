@@ -2,11 +2,11 @@
  * Restores a cluster in place, from a backup or from data that was set aside. Everything that can fail without harm
  * comes before the nodes are stopped.
  */
+import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { keyCount } from '../../../contract/change-list.ts';
 import { asRestoreConsent, consentToData, type DataConsent } from '../../../contract/consent.ts';
 import { downgradeTo } from '../../../contract/downgrade.ts';
 import type { KeyChanges, RestorePreview } from '../../../contract/restore.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import { generationOf, type StoredMember } from '../../state/store/records.ts';
 import { reachNode } from '../data-folders/read-folder.ts';
 import { snapshotRevisions } from '../data-folders/salvage-scripts.ts';

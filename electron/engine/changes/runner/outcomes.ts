@@ -1,9 +1,9 @@
 /** How changes report their end. */
+import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
 import { type Advice, asNextStep, joined, nextStepOf, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
-import { asSentence } from '../../state/failures/pure/wording.ts';
 import type { StepResult } from '../../state/operations/operations.ts';
-import { type Outcome, type Step } from './change.ts';
+import type { Outcome, Step } from './change.ts';
 /** The outcome of a change that was one row of an operation. */
 export function resultOf(outcome: Outcome): StepResult & { detail: string } {
   return typeof outcome === 'string'

@@ -5,6 +5,7 @@
  */
 import { existsSync } from 'node:fs';
 import type { z } from 'zod';
+import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { labStatusSchema } from '../../../contract/lab.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { type LabStatus, labDown, labStatus, labUp } from '../../hosts/lab/lab.ts';
@@ -69,7 +70,7 @@ export function beginLabUp(parts: LabParts, hosts: number): Operation {
 /** Starts hosts and creates a cluster on them. If the lab already has a cluster, provisions that one again. */
 export function beginTrial(parts: LabParts, nodes: number): Operation {
   refuseUnlessReady(parts);
-  const title = `Try it on this computer with ${nodes} ${nodes === 1 ? 'node' : 'nodes'}`;
+  const title = `Try it on this computer with ${counted(nodes, 'node')}`;
   return parts.operations.begin({ kind: 'labUp', title, reserves: ['lab'] }, async (run) => {
     const hosts = await bringUp(parts, nodes, run);
     const existing = parts.store.listClusters().find((one) => one.origin === 'lab' && one.lifecycle !== 'destroying');

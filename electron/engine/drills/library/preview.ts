@@ -1,7 +1,11 @@
 /** What a drill would do to a cluster as it is now. Each step is checked again when its turn comes. */
-
+import {
+  counted,
+  formatBytes,
+  formatDuration,
+  listed,
+} from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { faultLayers, layerWords } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
-import { formatBytes, formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DrillPreview } from '../../../contract/drills.ts';
 import { NO_CLIENT_SERVED, servesNoClient } from '../../changes/actions/faults/traffic.ts';
 import { kindOf } from '../../changes/actions/registry.ts';
@@ -17,7 +21,6 @@ import { maintenanceCautions } from '../../monitoring/status/maintenance.ts';
 import { holdingFaults } from '../../monitoring/status/observed-cluster.ts';
 import { waysBack } from '../../monitoring/status/ways-back.ts';
 import { type Advice, advice, joined, objections } from '../../state/failures/pure/advice.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import type { Question } from '../file/app-probes.ts';
 import type { Drill } from '../file/drill-file.ts';
 import { lackOfRoom } from '../file/load.ts';

@@ -1,7 +1,6 @@
 /** What the disks of hosts that went down still held, as a guarantee and as a table. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { counted, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DiskAfterBoot, DrillFigures, DrillPage } from '../../../contract/drills.ts';
-import { counted } from '../../state/failures/pure/wording.ts';
 import type { Expected } from '../file/expectations.ts';
 
 export const disksGuarantee: Expected = {

@@ -1,13 +1,13 @@
 /** Helpers for the causes that end a node's process, or that it raises an alarm for. */
 import type { Erred } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
+import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
-  catalog,
   type CauseName,
+  catalog,
   causeOfAlarm,
   causeOfExit,
 } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import { adviceOnError, errorInWords, withSystemError } from '../../monitoring/status/system-errors.ts';
-import { asSentence } from '../../state/failures/pure/wording.ts';
 import type { Absence } from './absences.ts';
 import { type Found, inAudit, inChart, inJournal, nodeSeries } from './cause.ts';
 import { actAt, type IndexedFacts, type NodeFacts } from './facts.ts';

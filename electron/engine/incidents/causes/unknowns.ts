@@ -1,4 +1,5 @@
 /** What the records do not cover. */
+import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
 import { gapsIn, lengthOf, periodOf, sharedMs } from './periods.ts';
@@ -21,7 +22,7 @@ export function missingRecords(facts: IndexedFacts): string[] {
   const ofMembers = facts.nodes.flatMap((node) => {
     if (node.problem !== null) return `The flight record of ${node.name} could not be read. ${node.problem}`;
     const [longest, ...shorter] = gapsOf(facts, node).sort((a, b) => lengthOf(b) - lengthOf(a));
-    const more = shorter.length > 0 ? `, and ${shorter.length} shorter ${shorter.length === 1 ? 'gap' : 'gaps'}` : '';
+    const more = shorter.length > 0 ? `, and ${counted(shorter.length, 'shorter gap')}` : '';
     return longest ? `${node.name} has no flight record ${facts.between(longest)}${more}.` : [];
   });
   return [

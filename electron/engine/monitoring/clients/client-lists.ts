@@ -1,7 +1,7 @@
 /** Asks a cluster's nodes who calls them, and adds their lists up. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { callsIn } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
   LISTED_ROWS,
   mergeNodesTraffic,
@@ -11,7 +11,7 @@ import {
 import { formatDuration, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import type { SizesQuestion, SizesReport, TrafficQuestion, TrafficReport } from '../../../contract/clients.ts';
-import type { Period } from '../../../contract/period.ts';
+import { MINUTE_MS, type Period } from '../../../contract/period.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { Agents } from '../../hosts/agents/agents.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
@@ -27,7 +27,6 @@ const PATIENCE_MS = 2000;
 const SCAN_MS = 30_000;
 /** Lists are recorded every five seconds. */
 const LIST_GAP_MS = 20_000;
-const MINUTE_MS = 60_000;
 /** A node's last minute advances in steps of this length. */
 const LIST_STEP_MS = 5000;
 const TOO_OLD = 'runs an earlier release, which does not count requests. Apply the plan to upgrade it.';

@@ -1,6 +1,6 @@
 /** Fills a long gap of the history in small pieces, each at the resolution that the history keeps for its age. */
 import type { NodeRecording } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
+import { HOUR_MS, type Period } from '../../../contract/period.ts';
 import type { LiveContext } from '../live/context.ts';
 import { correctJoinTimes } from '../telemetry/memberships.ts';
 import { ROLLED_UP, SECONDS } from '../telemetry/store/tiers.ts';
@@ -13,7 +13,6 @@ export interface Piece extends Period {
   readonly stepMs: number;
 }
 
-const HOUR_MS = 3_600_000;
 const STEPS_PER_PIECE = 1440;
 /** A sample is stamped a moment after its step has ended. */
 const STAMP_MS = 2000;

@@ -9,7 +9,7 @@ import {
   recordedPeriodSchema,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
-import type { Period } from '../../../contract/period.ts';
+import { HOUR_MS, type Period } from '../../../contract/period.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { LiveContext } from '../live/context.ts';
@@ -34,7 +34,6 @@ const completeSchema = z.record(z.string(), z.number());
 const BACKLOG = 'historyBacklog';
 const backlogSchema = z.record(z.string(), z.array(recordedPeriodSchema));
 
-const HOUR_MS = 3_600_000;
 const ALL_TIME = { fromUnixMs: 0, toUnixMs: Infinity };
 /** The timeline needs samples only to date the ends of runs precisely. They are not read for a longer gap. */
 const MAX_SAMPLED_GAP_MS = HOUR_MS / 4;

@@ -8,6 +8,7 @@ import {
   unpack,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
+import { HOUR_MS } from '../../../contract/period.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { failureOf } from '../../state/failures/failure.ts';
@@ -17,7 +18,6 @@ import type { StoredMember } from '../../state/store/records.ts';
 const LOOK_AGAIN_MS = 50;
 /** More than any period needs. */
 const MAX_PAGES = 400;
-const HOUR_MS = 3_600_000;
 /** The hosts combine the samples of a longer period, except around problems. */
 const MAX_UNCOMBINED_MS = 1.25 * HOUR_MS;
 /** In such a period, the nodes together deliver about this many samples around problems. Later samples are combined too. */

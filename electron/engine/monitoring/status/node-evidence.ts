@@ -1,6 +1,7 @@
 /** Makes the judge's evidence of a node from the console's observation of it. */
-import { stops } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { stops } from '../../../../cluster-node/shared/contract/common/alarms.ts';
+import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { earlierReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import {
   type Absence,
@@ -8,7 +9,6 @@ import {
   type NodeEvidence,
   type NodeReport,
 } from '../../../../cluster-node/shared/judgement/evidence.ts';
-import { asSentence } from '../../state/failures/pure/wording.ts';
 import { isSilent, isSilentPeer, type MemberStatus, votes } from './member-status.ts';
 import { isObstacle, type ObservedCluster } from './observed-cluster.ts';
 

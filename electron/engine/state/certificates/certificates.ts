@@ -17,9 +17,9 @@ import {
 } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { X509Certificate as Issued, JsonGeneralNames } from '@peculiar/x509';
+import { DAY_MS } from '../../../contract/period.ts';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
-const DAY_MS = 86_400_000;
 const CLOCK_SKEW_MS = DAY_MS;
 const AUTHORITY_DAYS = 3652;
 const LEAF_DAYS = 1826;

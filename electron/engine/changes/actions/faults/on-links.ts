@@ -1,4 +1,5 @@
 /** The action for a fault that impairs links without cutting them. The sender of each link holds it. */
+import { counted, formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type Fault,
   type FaultOf,
@@ -7,14 +8,12 @@ import {
 } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { LinkFaultDescription } from '../../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import { faultDescriptions, type KindIn } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FoundAt } from '../../../monitoring/faults/ledger.ts';
 import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
 import { partitionTitle } from '../../../monitoring/faults/pure/fault-title.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../../../monitoring/status/connectivity.ts';
 import { type Impairment, unreliableLinks } from '../../../monitoring/status/impairments.ts';
-import { counted } from '../../../state/failures/pure/wording.ts';
 import type { ActionKind, ActionOf, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';
 import { holdersOf, whyIdle } from '../holders.ts';

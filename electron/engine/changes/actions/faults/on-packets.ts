@@ -1,4 +1,5 @@
 /** The action for a fault of the packets between nodes. The kernel at the receiving end of each link holds it. */
+import { counted, formatDuration, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type FaultOf,
   faultSchema,
@@ -6,7 +7,6 @@ import {
   type Link,
 } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { PacketAim } from '../../../../../cluster-node/shared/contract/faults/fault-traffic.ts';
-import { formatDuration, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FoundAt } from '../../../monitoring/faults/ledger.ts';
 import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
 import { partitionTitle } from '../../../monitoring/faults/pure/fault-title.ts';
@@ -15,7 +15,6 @@ import { availabilityAt, connectivityNow } from '../../../monitoring/status/conn
 import { unreliableLinks } from '../../../monitoring/status/impairments.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { counted } from '../../../state/failures/pure/wording.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';

@@ -2,13 +2,13 @@
  * The step that brings running nodes files which they follow: certificates, trust or duties. It writes only those,
  * whatever else is pending, and needs no quorum. A host that fails is left out with its reason, and the others go on.
  */
+import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { agentTarget } from '../../../hosts/agents/agents.ts';
 import { loginFor } from '../../../hosts/port/host-port.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { limitMs } from '../../../state/failures/limits.ts';
-import { asSentence } from '../../../state/failures/pure/wording.ts';
 import type { StepResult } from '../../../state/operations/operations.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
 import { memberOf } from '../../runner/follow.ts';

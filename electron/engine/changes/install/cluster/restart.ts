@@ -1,8 +1,6 @@
 /** Restarts all nodes one by one, the leader last. There must be no pending changes. */
-
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { counted, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { counted } from '../../../state/failures/pure/wording.ts';
 import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
 import type { Change } from '../../runner/change.ts';
 import { memberOf } from '../../runner/follow.ts';

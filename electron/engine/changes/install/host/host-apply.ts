@@ -3,7 +3,7 @@
  * both to install and to remove a node. If the connection breaks, reconnects and plans the remaining steps again.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { counted, formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { agentTarget } from '../../../hosts/agents/agents.ts';
 import { type HostCall, loginFor } from '../../../hosts/port/host-port.ts';
@@ -12,7 +12,6 @@ import type { CommandLog } from '../../../state/audit/command-log.ts';
 import { consoleIdOf } from '../../../state/audit/this-console.ts';
 import { beforeChanges, FailureError, type FailureFacts } from '../../../state/failures/failure.ts';
 import { asNextStep, seeLog } from '../../../state/failures/pure/advice.ts';
-import { counted } from '../../../state/failures/pure/wording.ts';
 import type { OperationRun, StepName, StepReport, StepResult } from '../../../state/operations/operations.ts';
 import { transferReport } from '../../../state/operations/transfer.ts';
 import { askService, sayService } from '../../actions/node-service.ts';

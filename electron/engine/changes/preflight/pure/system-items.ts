@@ -1,5 +1,5 @@
 /** Checks the system: processor, memory, rights and firewall. */
-import { formatBytes, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { counted, formatBytes, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckItem } from '../../../../contract/checks.ts';
 import type { HostFacts } from '../../../../contract/host-facts.ts';
 import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';
@@ -41,7 +41,7 @@ export function systemItems(facts: HostFacts, probe: HostProbe, node: NodePorts)
 function processorItem({ cpuCount }: HostFacts, { load1, virtual }: HostProbe): CheckItem {
   const where = virtual === null ? '' : `, virtual (${virtual})`;
   if (cpuCount === null) return unknown('processor', 'not reported', null);
-  const found = `${cpuCount} core${cpuCount === 1 ? '' : 's'}, load ${load1 ?? 'not reported'}${where}`;
+  const found = `${counted(cpuCount, 'core')}, load ${load1 ?? 'not reported'}${where}`;
   if (cpuCount < 2)
     return warn(
       'processor',

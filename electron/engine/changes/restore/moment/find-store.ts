@@ -1,6 +1,5 @@
 /** Finds the store and the cluster that a request means, and lists what the store has of that cluster. */
-
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { listed, utcTime } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type BackupNote,
   locationOf,
@@ -10,7 +9,6 @@ import { withSharedFiles } from '../../../../../cluster-node/shared/contract/ser
 import { bestCopiesOf, type ListedPiece } from '../../../../../cluster-node/shared/formats/piece-listing.ts';
 import type { ReplayRequest } from '../../../../contract/restore.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { utcTime } from '../../../state/failures/pure/wording.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { BackupPlace } from '../../backup/places.ts';
 import {

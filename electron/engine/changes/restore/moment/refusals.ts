@@ -1,8 +1,8 @@
 /** Says why a moment cannot be restored, and which one can. */
+import { utcTime } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { firstSecondOf } from '../../../../../cluster-node/shared/contract/services/periods.ts';
 import type { RestoreTarget } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { utcTime } from '../../../state/failures/pure/wording.ts';
 import type { Mark, NoRoute } from './pure/route.ts';
 
 /** A file of the store that cannot be used. */

@@ -8,9 +8,8 @@ import {
 } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { formatHeld } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
 import { bytesOf, rankings, type Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
-import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { counted, formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { counted } from '../../../state/failures/pure/wording.ts';
 import { backlogTestFor, isBacklog } from '../backlog.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { mostly, trafficIn } from '../culprits.ts';
@@ -38,7 +37,7 @@ import {
   sourceOfClient,
   sourceOfRise,
 } from '../load-source.ts';
-import { during, endingAt, type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
+import { during, type Episode, endingAt, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
 import { type Figure, highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
 import { duration } from '../words.ts';
 

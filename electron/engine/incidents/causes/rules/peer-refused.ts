@@ -1,8 +1,7 @@
 /** Two nodes reached each other, and one refused the other's certificate, identity or data. */
 import { isRefusal, type LinkFlaw } from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { asSentence, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { nodesAtFault, refusedLink } from '../../../../../cluster-node/shared/judgement/peer-refusals.ts';
-import { asSentence } from '../../../state/failures/pure/wording.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import type { NodeFacts } from '../facts.ts';
 import { type Flaw, ifLinksAreKnown, refusalsOf, signOfFlaw } from '../links.ts';

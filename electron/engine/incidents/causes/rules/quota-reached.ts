@@ -1,11 +1,10 @@
 /** Keys, their history or leases had filled the quota: the operator's, or what the host can spare. */
-
 import { clientKey, isConsole } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { excessesIn, formatHeld } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
 import { FULL_QUOTA_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Demand } from '../../../../../cluster-node/shared/judgement/causes/description.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { asSentence } from '../../../state/failures/pure/wording.ts';
 import { type Cause, type Found, inChart, inJournal, nodeSeries, weights } from '../cause.ts';
 import { mostly, neighbourOf, remarks, trafficIn } from '../culprits.ts';
 import { alarmsFor } from '../endings.ts';

@@ -4,7 +4,7 @@ import {
   type RecordSurvey,
 } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { Thresholds } from '../../../../contract/incidents.ts';
-import type { Period } from '../../../../contract/period.ts';
+import { HOUR_MS, MINUTE_MS, type Period } from '../../../../contract/period.ts';
 import { clipped, split, union } from '../../../monitoring/recordings/pure/period-sets.ts';
 import { endingAt, gapsIn, lengthOf, whenAtLeast } from '../../causes/periods.ts';
 
@@ -17,8 +17,6 @@ export interface Search {
   readonly deadlines: readonly number[];
 }
 
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
 const LEAD_MS = 30_000;
 /** The first minutes of a cluster are replayed as a whole, so that the first start of its nodes is recognised. */
 export const SETUP_MS = 10 * MINUTE_MS;

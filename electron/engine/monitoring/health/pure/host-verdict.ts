@@ -1,12 +1,18 @@
 /**
  * Judges a host by everything that is known about it. Each reason has a next step. Unknown readings are listed as well.
  */
+import type { DiskSample, HostSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { FULL_MEMORY_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { describeFilling, type Filling } from '../../../../../cluster-node/shared/contract/common/growth.ts';
+import {
+  formatDuration,
+  formatPercent,
+  roughly,
+  upperFirst,
+} from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Devices, layerName } from '../../../../../cluster-node/shared/contract/host/devices.ts';
 import type { Drives, Hardware } from '../../../../../cluster-node/shared/contract/host/hardware.ts';
 import type { HostFinding } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
-import type { DiskSample, HostSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
-import { formatDuration, formatPercent, roughly } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { networkReasons, storageReasons } from '../../../../../cluster-node/shared/judgement/device-troubles.ts';
 import type { DriveVerdict } from '../../../../../cluster-node/shared/judgement/drive-verdict.ts';
 import {
@@ -19,8 +25,8 @@ import {
   share,
   spaceReasons,
 } from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
-import { describeFilling, type Filling } from '../../../../../cluster-node/shared/contract/common/growth.ts';
 import type { Forecast, HealthReason, HostHealthSummary } from '../../../../contract/host-health.ts';
+import { DAY_MS } from '../../../../contract/period.ts';
 import type { SyncVerdict } from './sync-verdict.ts';
 
 export interface HostFindings {
@@ -43,7 +49,6 @@ export interface HostFindings {
   readonly syncs: readonly { readonly node: string; readonly verdict: SyncVerdict }[];
 }
 
-const DAY_MS = 86_400_000;
 /** Warn from this clock offset on. Logs and certificates need the right time, heartbeats and leases do not. */
 const CLOCK_WARN_MS = 500;
 
@@ -70,7 +75,7 @@ export function judgeHost(findings: HostFindings): HostHealthSummary {
   return {
     ...common,
     level: worst?.level ?? 'ok',
-    headline: worst ? `${capital(worst.subject)}: ${worst.text}` : 'No problems found in the available data.',
+    headline: worst ? `${upperFirst(worst.subject)}: ${worst.text}` : 'No problems found in the available data.',
     reasons,
     unknowns: unknownsOf(findings),
   };
@@ -240,8 +245,4 @@ function driveLevelOf(findings: HostFindings): HostHealthSummary['driveLevel'] {
   const judged = [...findings.verdicts.map(({ drive }) => drive), ...driveReasons(findings)];
   const levels = new Set(judged.map(({ level }) => level));
   return (['bad', 'warn', 'ok'] as const).find((level) => levels.has(level)) ?? null;
-}
-
-function capital(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }
