@@ -48,7 +48,7 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
   run: ({ nodes }, run, action) => runFailover(nodes, run, { ...action, isChosen: true }),
 };
 
-function refusals(status: ClusterStatus, target: MemberStatus, leader: MemberStatus | undefined): Advice[] {
+function refusals(status: ClusterStatus, target: MemberStatus, leader: MemberStatus | null): Advice[] {
   if (!leader) return [nobodyLeads(status)];
   if (maintenanceOf(status)?.nodeId === target.nodeId) {
     const host = status.hosts.get(target.hostId)?.name;
@@ -89,7 +89,7 @@ function outsideSite(status: ClusterStatus, target: MemberStatus): string[] {
 
 const FAR_BEHIND_SLOTS = 10_000;
 
-function farBehind(status: ClusterStatus, target: MemberStatus, leader: MemberStatus | undefined): string[] {
+function farBehind(status: ClusterStatus, target: MemberStatus, leader: MemberStatus | null): string[] {
   const behind = (leader?.sample?.decidedUpTo ?? 0) - (target.sample?.decidedUpTo ?? 0);
   return behind > FAR_BEHIND_SLOTS && status.leader
     ? [`${target.name} is ${behind.toLocaleString('en')} slots behind: writes wait until it has caught up.`]
@@ -97,7 +97,7 @@ function farBehind(status: ClusterStatus, target: MemberStatus, leader: MemberSt
 }
 
 /** About two round trips between the two: one brings the target up to date, the other is its phase 1. */
-function transferMs(leader: MemberStatus | undefined, target: MemberStatus): number {
+function transferMs(leader: MemberStatus | null, target: MemberStatus): number {
   const seen = leader?.sample?.peers.find((peer) => peer.memberSlot === target.memberSlot)?.roundTripMs ?? 1;
   return Math.ceil(2 * seen + 10);
 }
