@@ -8,13 +8,14 @@ const SETUP_MS = 10 * 60_000;
 const PASSING_MS = 60_000;
 
 /** `series` has its first value when the subject begins to work. */
+export function startOf({ rows, fromUnixMs }: Recording, createdAtUnixMs: number, series: string): number {
+  const first = rows.find((row) => figureAt(row, series) !== null)?.t ?? createdAtUnixMs;
+  return fromUnixMs < createdAtUnixMs + PASSING_MS && first < createdAtUnixMs + SETUP_MS ? first : createdAtUnixMs;
+}
+
 export function sinceBirth(recording: Recording, createdAtUnixMs: number, series: string): Recording {
   const { rows, fromUnixMs, toUnixMs } = recording;
-  const first = rows.find((row) => figureAt(row, series) !== null)?.t ?? createdAtUnixMs;
-  const bornAt = Math.min(
-    fromUnixMs < createdAtUnixMs + PASSING_MS && first < createdAtUnixMs + SETUP_MS ? first : createdAtUnixMs,
-    toUnixMs - 1000,
-  );
+  const bornAt = Math.min(startOf(recording, createdAtUnixMs, series), toUnixMs - 1000);
   return bornAt <= fromUnixMs
     ? recording
     : { ...recording, fromUnixMs: bornAt, rows: rows.filter(({ t }) => t >= bornAt) };

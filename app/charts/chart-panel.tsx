@@ -14,7 +14,7 @@ import { type Recording, useRecording } from '../live/recording.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { useAtNow } from '../state/clock.ts';
 import { useStore } from '../state/store.ts';
-import { sinceBirth } from './birth.ts';
+import { sinceBirth, startOf } from './birth.ts';
 import {
   AboutContext,
   ControlsContext,
@@ -166,7 +166,9 @@ function useRecordings({ series, clusterId, hostId }: ChartPanelProps, choice: P
   const recording = useMemo(() => {
     if (bundle !== null) return recordingIn(bundle, wanted, choice.kind === 'fixed' ? choice : bundle);
     const first = hostId === undefined ? `${clusterId}/leader` : `${hostId}/cpuRatio`;
-    return read && (choice.kind === 'latest' || read.isOutdated) ? sinceBirth(read, createdAt, first) : read;
+    if (read === null) return null;
+    if (choice.kind === 'latest' || read.isOutdated) return sinceBirth(read, createdAt, first);
+    return hostId === undefined ? { ...read, startedAtUnixMs: startOf(read, createdAt, first) } : read;
   }, [bundle, wanted, choice, read, createdAt, clusterId, hostId]);
   return { recording, earlier: useEarlier(wanted, choice, earlierByMs) };
 }

@@ -24,3 +24,14 @@ it('tells a gap that is being filled from one that is unknown', () => {
   );
   expect(html).toMatch(/>unknown<.*>loading…</);
 });
+
+it('marks nothing as unknown before the cluster existed', () => {
+  const render = (toUnixMs: number) =>
+    renderToStaticMarkup(
+      <RecordingContext value={{ ...recorded({ a: '.' }), fromUnixMs: 0, toUnixMs: 100_000, startedAtUnixMs: 50_000 }}>
+        <GapMarks gaps={[{ fromUnixMs: 0, toUnixMs }]} />
+      </RecordingContext>,
+    );
+  expect(render(51_000)).toBe('');
+  expect(render(80_000)).toMatch(/left:[^;]*50%.*>unknown</);
+});

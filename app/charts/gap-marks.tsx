@@ -2,21 +2,27 @@ import { useContext } from 'react';
 import type { Period } from '../../electron/contract/period.ts';
 import { cn } from '../ui/class-names.ts';
 import { AboutContext, RecordingContext, useShownRecording } from './chart-context.ts';
+import { JOINED_MS } from './gaps.ts';
 import { placeOf } from './time-axis.ts';
 
 /** Returns the function that says why a period has no data. */
-export function useGapText(): (gap: Period) => 'loading…' | 'unknown' {
+export function useGapText(): (gap: Period) => 'loading…' | 'unknown' | '–' {
   const [recording, { loading }] = [useContext(RecordingContext), useContext(AboutContext)];
-  return (gap) =>
-    recording === null || loading.some((one) => one.fromUnixMs <= gap.toUnixMs && one.toUnixMs >= gap.fromUnixMs)
-      ? 'loading…'
-      : 'unknown';
+  return (gap) => {
+    if (recording === null) return 'loading…';
+    if (loading.some((one) => one.fromUnixMs <= gap.toUnixMs && one.toUnixMs >= gap.fromUnixMs)) return 'loading…';
+    return gap.toUnixMs < (recording.startedAtUnixMs ?? 0) ? '–' : 'unknown';
+  };
 }
 
 /** Hatches the unknown periods of a plot or lane, and greys those that are loading. */
 export function GapMarks({ gaps, hasLabels = true }: { gaps: readonly Period[]; hasLabels?: boolean }) {
   const [axis, gapText] = [useShownRecording(), useGapText()];
-  return gaps.map((gap) => {
+  const { startedAtUnixMs = -Infinity } = axis;
+  return gaps.map(({ fromUnixMs, toUnixMs }) => {
+    // The first samples of the nodes do not arrive together.
+    if (toUnixMs <= startedAtUnixMs + JOINED_MS) return null;
+    const gap = { fromUnixMs: Math.max(fromUnixMs, startedAtUnixMs), toUnixMs };
     const isUnknown = gapText(gap) === 'unknown';
     return (
       <span

@@ -69,22 +69,22 @@ export const TimeBar = memo(function TimeBar(props: {
           onChange={showLatest}
         />
       )}
-      {choice.kind === 'fixed' && (
-        <span className="-mx-1 flex">
-          <IconAction label="Earlier" onClick={move((shown) => shifted(shown, -0.5, now()))}>
-            <ChevronLeft aria-hidden className="size-4" />
-          </IconAction>
+      <span className="-mx-1 flex">
+        <IconAction label="Earlier" onClick={move((shown) => shifted(shown, -0.5, now()))}>
+          <ChevronLeft aria-hidden className="size-4" />
+        </IconAction>
+        {choice.kind === 'fixed' && (
           <IconAction label="Later" onClick={move((shown) => shifted(shown, 0.5, now()))}>
             <ChevronRight aria-hidden className="size-4" />
           </IconAction>
-          <IconAction label="Zoom in" onClick={zoom(0.5)}>
-            <ZoomIn aria-hidden className="size-4" />
-          </IconAction>
-          <IconAction label="Zoom out" onClick={zoom(2)}>
-            <ZoomOut aria-hidden className="size-4" />
-          </IconAction>
-        </span>
-      )}
+        )}
+        <IconAction label="Zoom in" onClick={zoom(0.5)}>
+          <ZoomIn aria-hidden className="size-4" />
+        </IconAction>
+        <IconAction label="Zoom out" onClick={zoom(2)}>
+          <ZoomOut aria-hidden className="size-4" />
+        </IconAction>
+      </span>
       <GoToTime
         label="Go to time"
         now={now}

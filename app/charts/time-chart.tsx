@@ -24,7 +24,7 @@ export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { sp
   return (
     <figure
       aria-label={isLoading ? `${title}, ${unit}. Loading.` : summary(chart)}
-      className="flex min-w-0 flex-col py-2"
+      className="flex min-w-0 flex-col py-1.5"
     >
       <div className={cn('flex items-center gap-x-1.5 px-4 whitespace-nowrap text-faint', isLarge && 'flex-wrap')}>
         {isLarge ? <LineToggles lines={lines} /> : <Title spec={spec} />}

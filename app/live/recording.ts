@@ -15,6 +15,8 @@ import { type PeriodChoice, periodAt } from './period-choice.ts';
 import { applyBatch, type Row, rowsOf } from './rows.ts';
 
 export interface Recording extends Period {
+  /** The cluster did not exist before this time, so nothing before it is unknown. */
+  readonly startedAtUnixMs?: number;
   readonly rows: readonly Row[];
   /** Says what is missing and why. null: nothing. */
   readonly notice: string | null;

@@ -15,7 +15,9 @@ export type ClusterDialog =
   | 'rotate'
   | 'exportKeys'
   | 'backup'
+  | 'backupRetention'
   | 'verifyBackup'
+  | 'restoreToTime'
   | 'restoreInPlace';
 
 export type FleetDialog =
@@ -115,17 +117,30 @@ export const destinations: readonly Destination[] = [
     label: 'Schedule backups',
     tab: 'backups',
     dialog: 'backupSchedule',
-    words: 'retention keep automatic',
+    words: 'automatic',
     remedies: ['scheduleBackups'],
   },
-  { label: 'Check a backup', tab: 'backups', dialog: 'verifyBackup', words: 'verify test rehearse restore backups' },
+  { label: 'Change the backup retention', tab: 'backups', dialog: 'backupRetention', words: 'keep' },
+  {
+    label: 'Test the backups',
+    tab: 'backups',
+    dialog: 'verifyBackup',
+    words: 'verify check a backup rehearse restore',
+  },
   {
     label: 'Restore a backup',
     preposition: 'into',
     tab: 'backups',
     dialog: 'restoreInPlace',
-    words: 'point-in-time pitr recovery rollback',
+    words: 'recovery rollback',
     remedies: ['restoreInPlace'],
+  },
+  {
+    label: 'Restore a point in time',
+    preposition: 'into',
+    tab: 'backups',
+    dialog: 'restoreToTime',
+    words: 'point-in-time pitr recovery',
   },
   {
     label: 'Change the backup destination',

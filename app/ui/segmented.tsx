@@ -1,6 +1,6 @@
 import { cn } from './class-names.ts';
 
-const ROW = 'inline-flex w-fit rounded-md border border-line bg-raise p-0.5';
+const ROW = 'inline-flex w-fit flex-wrap rounded-md border border-line bg-raise p-0.5';
 const segment = (isSelected: boolean) =>
   cn(
     'rounded px-2 py-0.5 text-xs text-dim hover:text-text',

@@ -97,6 +97,11 @@ export function SourceProgress({ source, failure }: { source: BackupSource; fail
       {isEncrypted && <IdentityField value={identity} onChange={setIdentity} />}
       {opened.isFetching && <Busy>Fetching the backup…</Busy>}
       <FailureNote failure={opened.error} />
+      {opened.isError && (
+        <Button needsEngine size="sm" className="justify-self-start" onClick={() => void opened.refetch()}>
+          Try again
+        </Button>
+      )}
     </>
   );
 }

@@ -2,7 +2,7 @@
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { ClusterFileDialog } from '../../actions/cluster-file/cluster-file-dialog.tsx';
 import { MembersDialog } from '../../actions/members/members-dialog.tsx';
-import { useDialog } from '../../actions/requests.ts';
+import { type ClusterDialogProps, useDialog } from '../../actions/requests.ts';
 import { ExportKeysDialog } from './access/export-keys-dialog.tsx';
 import { RotateDialog } from './access/rotate-dialog.tsx';
 import { BackupDialog } from './backups/backup-dialog.tsx';
@@ -16,7 +16,8 @@ const dialogs = {
   restart: RestartDialog,
   timeouts: TimeoutsDialog,
   settings: SettingsDialog,
-  backupSchedule: BackupScheduleDialog,
+  backupSchedule: (props: ClusterDialogProps) => <BackupScheduleDialog {...props} turnsOn />,
+  backupRetention: BackupScheduleDialog,
   recordChanges: RecordChangesDialog,
   apply: ApplyDialog,
   file: ClusterFileDialog,
@@ -25,6 +26,7 @@ const dialogs = {
   backup: BackupDialog,
   verifyBackup: CheckDialog,
   restoreInPlace: RestoreFileDialog,
+  restoreToTime: (props: ClusterDialogProps) => <RestoreFileDialog {...props} first="moment" />,
 };
 
 export function ClusterDialogs({ cluster }: { cluster: ClusterView }) {

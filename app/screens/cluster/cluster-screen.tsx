@@ -51,7 +51,7 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
   const sections = sectionsOf(tab);
   return (
     <>
-      <StatusBand cluster={cluster} isOverview={tab === 'overview'}>
+      <StatusBand cluster={cluster}>
         <nav
           aria-label={`Screens of ${cluster.name}`}
           className="flex items-end gap-x-5 whitespace-nowrap max-[1099px]:gap-x-3"

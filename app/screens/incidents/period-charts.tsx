@@ -21,7 +21,7 @@ import { distanceMs } from '../../live/bundle.ts';
 import { figureAt, type Row, rowAt, rowsOf } from '../../live/rows.ts';
 import { goToQuery, useLinkAtTime } from '../../route/router.ts';
 import { useStore } from '../../state/store.ts';
-import { InlineSelect } from '../../ui/inline-select.tsx';
+import { Segmented } from '../../ui/segmented.tsx';
 import { addressOfPeriod, comparisons, holdMoment, useSelection } from './address.ts';
 
 /** The charts that prove `explanation` come first, unless the address names other evidence. */
@@ -123,14 +123,14 @@ function Choices({ outline: { clusterId, name, members }, bundle }: { outline: O
   const linkTo = useLinkAtTime();
   const host = members.find((member) => member.hostId === hostId);
   const subjects = new Map([
-    ['', 'Charts of the evidence'],
-    [clusterId, `Charts of ${name}`],
-    ...members.map((member) => [member.hostId, `Charts of ${member.hostName}`] as const),
+    ['', 'Evidence only'],
+    [clusterId, name],
+    ...members.map((member) => [member.hostId, member.hostName] as const),
   ]);
   const own = host ? ({ screen: 'host', hostId: host.hostId } as const) : ({ screen: 'cluster', clusterId } as const);
   return (
     <div className="flex px-4 py-2 flex-wrap items-center gap-x-3 gap-y-1.5 text-xs text-dim">
-      <InlineSelect
+      <Segmented
         label="Charts of"
         value={hostId ?? ''}
         options={Array.from(subjects, ([value, label]) => ({ value, label }))}
@@ -148,7 +148,7 @@ function Choices({ outline: { clusterId, name, members }, bundle }: { outline: O
             </a>
           )}
           <span className="ml-auto">Compare with</span>
-          <InlineSelect
+          <Segmented
             label="Compare with"
             value={comparison.value}
             options={comparisons}

@@ -58,7 +58,7 @@ export function PostMortem(props: {
           ))}
         </KeyFigureRow>
       )}
-      <div className={cn('grid gap-2.5', timeline.length > 0 && 'grid-cols-[minmax(0,3fr)_minmax(0,2fr)]')}>
+      <div className={cn('grid gap-2.5', timeline.length > 0 && 'grid-cols-2')}>
         <Timeline lines={timeline} />
         <CauseCard explanation={explanation} isOfBundle={isOfBundle} />
       </div>

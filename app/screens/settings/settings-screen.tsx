@@ -20,6 +20,7 @@ import { Card } from '../../ui/card.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { Unknown } from '../../ui/figures.tsx';
+import { Help } from '../../ui/help.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
 import { formatDateTime } from '../../words/format.ts';
 
@@ -31,11 +32,18 @@ export function SettingsScreen() {
         <Setting name="Theme">
           <Choice label="Theme" preference={theme} names={{ system: 'System', light: 'Light', dark: 'Dark' }} />
         </Setting>
-        <Setting name="Times" hint="Exported files always use UTC.">
+        <Setting name="Times" help="Exported files always use UTC.">
           <Choice label="Times" preference={timeZone} names={{ local: 'Local time', utc: 'UTC' }} />
         </Setting>
       </Card>
-      <Card title="Incidents">
+      <Card
+        title="Incidents"
+        help={fields.map(([name, label, help]) => (
+          <p key={name} className="py-1">
+            <b className="font-medium">{label}:</b> {help}
+          </p>
+        ))}
+      >
         <NotificationSetting />
         <ThresholdSettings />
       </Card>
@@ -75,12 +83,12 @@ function ThisConsole() {
     text === undefined ? <Unknown /> : <span className="font-mono text-xs break-all select-all">{text}</span>;
   return (
     <Card title="This console" testId="about">
-      <Setting name="Version" hint="This is also the version of Synod that this console installs on hosts.">
+      <Setting name="Version" help="This is also the version of Synod that this console installs on hosts.">
         {said(last?.engineVersion)}
       </Setting>
       <Setting
         name="State directory"
-        hint="Back up this directory. It contains the list of hosts and clusters, trusted host keys, history and CA keys."
+        help="Back up this directory. It contains the list of hosts and clusters, trusted host keys, history and CA keys."
       >
         {said(last?.stateFolder)}
       </Setting>
@@ -96,10 +104,7 @@ function ThisConsole() {
   );
 }
 
-const hints: Record<Permission, string> = {
-  default:
-    'Notifies you when an incident starts and ends. Your browser or system asks for permission when you turn this on.',
-  granted: 'Notifies you when an incident starts and ends, while the console is open.',
+const obstacles: Partial<Record<Permission, string>> = {
   denied:
     'The browser or system blocks notifications. Allow notifications from Synod in the browser or system settings, then turn this setting on.',
   absent: 'This browser does not support notifications.',
@@ -114,7 +119,11 @@ function NotificationSetting() {
     else setPermission(await wantNotifications());
   };
   return (
-    <Setting name="Desktop notifications" hint={hints[permission]}>
+    <Setting
+      name="Desktop notifications"
+      help="Notifies you when an incident starts and ends, while the console is open."
+      hint={obstacles[permission]}
+    >
       {isOn && (
         <Button size="sm" onClick={tryNotification}>
           {' '}
@@ -176,10 +185,10 @@ function Form({ kept }: { kept: Thresholds }) {
   };
   return (
     <form onSubmit={save} className="grid grid-cols-3 gap-3 border-t border-line pt-2.5">
-      {fields.map(([name, label, hint]) => (
+      {fields.map(([name, label]) => (
         <TextField
           key={name}
-          {...{ name, label, hint }}
+          {...{ name, label }}
           {...(name === 'slowFactor' && factorInput)}
           required
           defaultValue={kept[name]}
@@ -197,11 +206,24 @@ function Form({ kept }: { kept: Thresholds }) {
 }
 
 /** One setting with its name, explanation and control. */
-function Setting({ name, hint, children }: { name: string; hint?: ReactNode; children: ReactNode }) {
+function Setting({
+  name,
+  help,
+  hint,
+  children,
+}: {
+  name: string;
+  help?: string;
+  hint?: ReactNode;
+  children: ReactNode;
+}) {
   return (
     <div className="flex items-center justify-between gap-6 border-line py-2.5 not-first-of-type:border-t last:pb-0">
       <div>
-        <h3 className="font-medium">{name}</h3>
+        <div className="flex items-center gap-1">
+          <h3 className="font-medium">{name}</h3>
+          {help && <Help>{help}</Help>}
+        </div>
         {hint !== undefined && <p className="text-xs text-dim">{hint}</p>}
       </div>
       <div className="flex max-w-1/2 shrink-0 items-center gap-2">{children}</div>

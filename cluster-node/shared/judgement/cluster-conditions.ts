@@ -249,7 +249,7 @@ export const warnings = {
     isSummary: true,
     says: ['has an unfinished change', 'had an unfinished change'],
   },
-  backupFailed: { ...ofBackups('backupFailed'), says: ['has a failing backup', 'had a failed backup'] },
+  backupFailed: { ...ofBackups('backupFailed'), says: ['has a backup problem', 'had a backup problem'] },
   backupOverdue: { ...ofBackups('backupOverdue'), says: ['has an overdue backup', 'had an overdue backup'] },
   certificatesExpiring: {
     rule: ofCluster(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {

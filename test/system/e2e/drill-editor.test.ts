@@ -22,7 +22,7 @@ describe.skipIf(!isBuilt || !hasChromium)('the drill editor', { timeout: 120_000
       await editor.press('Delete');
       await page.keyboard.insertText(text);
     };
-    await page.getByRole('button', { name: 'Does a power cut lose writes?' }).click();
+    await page.getByRole('button', { name: 'Do power cuts lose writes?' }).click();
     await page.getByRole('heading', { name: 'power-cut' }).waitFor();
     expect(await editor.count()).toBe(0);
     await page.getByTestId('drill-new').click();

@@ -65,7 +65,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     const chart = page.getByRole('figure', { name: /^Host CPU/ }).last();
     // The cause moves the charts when it arrives.
     await page.getByTestId('cause-sentence').waitFor(PATIENCE);
-    await page.getByLabel('Charts of').selectOption(`Charts of ${cluster.name}`);
+    await page.getByLabel('Charts of').getByRole('button', { name: cluster.name }).click();
     const lines = chart.locator('path.recharts-curve');
     await expect.poll(() => chart.scrollIntoViewIfNeeded().then(() => lines.count()), PATIENCE).toBe(3);
     return Promise.all((await lines.all()).map(async (line) => (await line.getAttribute('d')) ?? ''));
@@ -195,9 +195,9 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await page.getByLabel('Note', { exact: true }).fill(NOTE);
     await screen.button('Add note').click();
     await screen.shown(page.getByLabel('List of events'), new RegExp(NOTE));
-    await page.getByLabel('Compare with').selectOption('Hour before');
+    await page.getByLabel('Compare with').getByRole('button', { name: 'Hour before' }).click();
     await screen.shown(screen.at('charts'), /was unknown/);
-    await page.getByLabel('Charts of').selectOption('Charts of host-2');
+    await page.getByLabel('Charts of').getByRole('button', { name: 'host-2' }).click();
     for (const name of ['Go to host-2', 'Explain this period', `Go to ${cluster.name}`]) await link(name).click();
     for (const name of ['Paxos log', 'Logs']) await openTab(page, name);
     await screen.at('journal-follow').waitFor(PATIENCE);

@@ -229,8 +229,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
       writeFileSync(join(store, name), bytes);
     }
     await here.page.getByRole('link', { name: 'Backups' }).click();
-    await here.at('backup-restore').click();
-    await here.button('A point in time').click();
+    await here.button('Point in time…').click();
     await here.dialog.getByLabel('Location').fill(store);
     await here.button('List periods').click();
     await here.shown(here.dialog.getByRole('list', { name: 'Periods' }), /revisions 1 to 2/);

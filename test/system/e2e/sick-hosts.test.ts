@@ -48,7 +48,6 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
   it('with a failing drive: what has changed of it and what that means', async () => {
     await openHost('host-2');
     await shown('host-answer', /Critical/);
-    await opened.page.getByRole('button', { name: 'Busiest programs' }).click();
     await shown('busiest-programs', /93 %\s+zstd nightly-backup\.service/);
     await link('Hardware').click();
     await shown('storage-chain', /md0\s+being rebuilt, 37 % done.*sdb\s+missing.*VBG2J77A/s);

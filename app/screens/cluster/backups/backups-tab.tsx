@@ -86,7 +86,7 @@ function columnsOf(onOpen: (file: string) => void): Columns<Backup, ReactNode> {
     taken: ({ file, createdAtUnixMs, defect }) => (
       <button
         type="button"
-        title="Check or save this backup"
+        title="Test or save this backup"
         className="enabled:text-accent enabled:underline"
         disabled={defect !== null}
         onClick={() => onOpen(file)}

@@ -20,33 +20,36 @@ import { cn } from '../../../ui/class-names.ts';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { formatMoment } from '../../../words/format.ts';
-import { useAllBackups } from './use-backups.ts';
+import { ListedBackups } from './restore-dialog.tsx';
 
-/** Rehearses a restore from the destination. Without a destination, it verifies the newest backup. */
+/** Verifies a selected backup, rehearses a restore from the destination, or has the nodes take a new backup. */
 export function CheckDialog({ cluster, onClose }: ClusterDialogProps) {
   const { clusterId, name, backups } = cluster;
-  const [isOfFile, setOfFile] = useState(false);
+  /** Counts the rehearsals that were asked for. 0: none is shown. */
+  const [attempt, setAttempt] = useState(0);
   const [identity, setIdentity] = useState('');
   const test = useMutation(calls.backups.test.mutationOptions());
   const operation = useOperation(test.data?.operationId ?? null);
   useWatching(operation?.state === 'succeeded' ? operation.operationId : '');
   const isTesting = test.isPending || (test.isSuccess && (operation === null || isRunning(operation)));
+  const isChoosing = test.isIdle && attempt === 0;
+  const show = (next: number) => {
+    test.reset();
+    setAttempt(next);
+  };
   const content = () => {
-    if (isOfFile) return <FileCheck />;
+    if (isChoosing) return <FileCheck cluster={cluster} />;
     if (test.isError) return <FailureNote failure={test.error} />;
-    if (!test.isIdle && operation?.state !== 'succeeded') return <StartedOperation operation={operation} />;
-    if (backups?.settings.store === undefined)
-      return operation ? <p>{operation.outcome}</p> : <NewestCheck cluster={cluster} />;
-    if (test.isIdle && backups.loss?.kind === 'everything' && backups.loss.cause === 'nothingSent')
+    if (!test.isIdle)
+      return operation?.state === 'succeeded' ? <p>{operation.outcome}</p> : <StartedOperation operation={operation} />;
+    if (backups?.loss?.kind === 'everything' && backups.loss.cause === 'nothingSent')
       return <p>The destination has no backup of this data yet.</p>;
-    const isEncrypted = backups.settings.recipients !== undefined;
+    const isEncrypted = backups?.settings.recipients !== undefined;
     return (
       <>
         {isEncrypted && <IdentityField value={identity} onChange={setIdentity} />}
-        {!isEncrypted || isWholeIdentity(identity) ? (
-          <DestinationCheck {...{ clusterId, identity }} />
-        ) : (
-          <p className="empty:hidden">{operation?.outcome}</p>
+        {(!isEncrypted || isWholeIdentity(identity)) && (
+          <DestinationCheck key={attempt} {...{ clusterId, identity, attempt }} />
         )}
       </>
     );
@@ -55,19 +58,26 @@ export function CheckDialog({ cluster, onClose }: ClusterDialogProps) {
     <Dialog
       open
       onClose={onClose}
-      title={isOfFile ? 'Check a backup file' : `Check the backups of ${name}`}
+      size="lg"
+      title={`Test the backups of ${name}`}
       buttons={[
-        { label: isOfFile ? 'Back' : 'Another file…', isAside: true, onClick: () => setOfFile(!isOfFile) },
+        !isChoosing && { label: 'Back', isAside: true, disabled: isTesting, onClick: () => show(0) },
         { label: 'Close', onClick: onClose },
-        !isOfFile &&
-          takesBackups(backups) && {
-            label: 'Test with a new backup',
-            title: 'A node takes a backup now and sends it to the destination, and the other nodes read it.',
-            look: 'primary',
-            needsEngine: true,
-            disabled: isTesting,
-            onClick: () => test.mutate({ clusterId }),
-          },
+        backups?.settings.store !== undefined && {
+          label: attempt === 0 ? 'Rehearse a restore' : 'Rehearse again',
+          title: 'Downloads the latest backup and the writes archived after it, and restores them on this computer.',
+          needsEngine: true,
+          disabled: isTesting,
+          onClick: () => show(attempt + 1),
+        },
+        takesBackups(backups) && {
+          label: 'Test with a new backup',
+          title: 'A node takes a backup now and sends it to the destination, and the other nodes read it.',
+          look: 'primary',
+          needsEngine: true,
+          disabled: isTesting,
+          onClick: () => test.mutate({ clusterId }),
+        },
       ]}
     >
       <div className="grid gap-3 [overflow-wrap:anywhere]">{content()}</div>
@@ -100,25 +110,19 @@ export function BackupDetailsDialog({ file, onClose }: { file: string; onClose: 
   );
 }
 
-function NewestCheck({ cluster }: { cluster: ClusterView }) {
-  const { backups, isLoading } = useAllBackups(cluster);
-  if (isLoading) return <Busy>Querying the hosts…</Busy>;
-  const file = backups.find(({ defect }) => defect === null)?.file;
-  return (
-    <>
-      <p className="text-dim">{file ?? `No backup of ${cluster.name} was found. Select a file to check.`}</p>
-      <FileCheck key={file} file={file} />
-    </>
-  );
-}
-
-/** Without `file`, the operator selects one. */
-function FileCheck({ file }: { file?: string | undefined }) {
+/** Verifies `file`. With `cluster`, the operator selects one of its backups or any other file. */
+function FileCheck({ file, cluster }: { file?: string; cluster?: ClusterView }) {
   const source = useBackupSource(file);
   const verified = useVerified(source.path);
   return (
     <div className="grid gap-3">
-      {file === undefined && <SourcePicker source={source} />}
+      {cluster && (
+        <>
+          <p className="text-dim">{source.picked?.from ?? 'Select a backup to verify it.'}</p>
+          <ListedBackups cluster={cluster} onPick={(from) => source.pick({ from })} />
+          <SourcePicker source={source} />
+        </>
+      )}
       <SourceProgress source={source} failure={verified.error} />
       <VerifiedView verified={verified} />
     </div>
@@ -126,10 +130,10 @@ function FileCheck({ file }: { file?: string | undefined }) {
 }
 
 /** Unmounting it stops the rehearsal. */
-function DestinationCheck({ clusterId, identity }: { clusterId: string; identity: string }) {
+function DestinationCheck({ clusterId, identity, attempt }: { clusterId: string; identity: string; attempt: number }) {
   const [progress, setProgress] = useState('starting');
   const { data, error, isFetching } = useQuery({
-    queryKey: ['rehearsal', clusterId, identity],
+    queryKey: ['rehearsal', clusterId, identity, attempt],
     queryFn: ({ signal }) => {
       const events = calls.restores.rehearse.call({ cluster: clusterId, identity }, { signal });
       return replayedIn(events, ({ text }) => setProgress(text)).finally(() => refresh(calls.restores.lastRehearsals));

@@ -43,7 +43,7 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
         data-testid="backup-check"
         onClick={() => openClusterDialog('verifyBackup', clusterId)}
       >
-        Check…
+        Test…
       </Button>
       <Button
         needsEngine
@@ -53,6 +53,9 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
         onClick={() => openClusterDialog('restoreInPlace', clusterId)}
       >
         Restore…
+      </Button>
+      <Button needsEngine size="sm" look="danger" onClick={() => openClusterDialog('restoreToTime', clusterId)}>
+        Point in time…
       </Button>
       <Button
         needsEngine
@@ -117,16 +120,16 @@ function LastCheck({ cluster: { clusterId, backups, generationNumber } }: { clus
   if (failed)
     return (
       <p className="text-warn">
-        The check on {formatMoment(failed.atUnixMs)} failed: {failed.message}
+        The rehearsal on {formatMoment(failed.atUnixMs)} failed: {failed.message}
       </p>
     );
   if (isOutdated)
     return (
-      <p className="text-warn">Check again: the destination, the encryption keys or the generation have changed.</p>
+      <p className="text-warn">Rehearse again: the destination, the encryption keys or the generation have changed.</p>
     );
   return (
     <p className="text-dim">
-      Last check:{' '}
+      Last rehearsal:{' '}
       {succeeded
         ? `restored revision ${formatCount(succeeded.revision)} on ${formatMoment(succeeded.startedAtUnixMs)}`
         : 'none by this console'}

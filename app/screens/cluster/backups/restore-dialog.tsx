@@ -16,12 +16,12 @@ import { formatCount, formatDateTime } from '../../../words/format.ts';
 import { useAllBackups } from './use-backups.ts';
 
 /** `file`: the backup that is selected at first. Without it, the source of an unfinished restore is. */
-export function RestoreFileDialog({ cluster, onClose, file }: ClusterDialogProps & { file?: string }) {
+export function RestoreFileDialog(props: ClusterDialogProps & { file?: string; first?: RestoreKind }) {
+  const { cluster, onClose, file, first = 'backup' } = props;
   const command = cluster.remedies?.find((remedy) => remedy.command)?.command;
   const unfinished = file === undefined && command?.kind === 'restore' ? command : null;
   const isMoment = unfinished?.revision !== undefined;
-  const prefersMoment = file === undefined && unfinished === null && cluster.backups?.isLogSent;
-  const [kind, setKind] = useState<RestoreKind>(isMoment || prefersMoment ? 'moment' : 'backup');
+  const [kind, setKind] = useState<RestoreKind>(isMoment ? 'moment' : first);
   const chosen = useBackupSource(isMoment ? undefined : (file ?? unfinished?.file));
   const moment = useMoment({ into: cluster, unfinished: unfinished?.revision, isShown: kind === 'moment' });
   const { picked } = chosen;
@@ -58,7 +58,10 @@ export function RestoreFileDialog({ cluster, onClose, file }: ClusterDialogProps
   );
 }
 
-function ListedBackups({ cluster, onPick }: Pick<ClusterDialogProps, 'cluster'> & { onPick: (file: string) => void }) {
+export function ListedBackups({
+  cluster,
+  onPick,
+}: Pick<ClusterDialogProps, 'cluster'> & { onPick: (file: string) => void }) {
   const usable = useAllBackups(cluster).backups.filter(({ defect }) => defect === null);
   return (
     <ul

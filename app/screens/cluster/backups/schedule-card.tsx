@@ -38,6 +38,11 @@ export function ScheduleCard({ cluster }: { cluster: ClusterView }) {
       >
         {isOn ? 'Change…' : 'Turn on…'}
       </Button>
+      {!isOn && (
+        <Button needsEngine size="sm" onClick={() => openClusterDialog('backupRetention', clusterId)}>
+          Retention…
+        </Button>
+      )}
       <Button needsEngine size="sm" onClick={() => setOpen(true)}>
         Destination…
       </Button>
@@ -54,18 +59,16 @@ export function ScheduleCard({ cluster }: { cluster: ClusterView }) {
 }
 
 /** Retention takes effect at once. The interval is a setting of the nodes, so a plan applies it. */
-export function BackupScheduleDialog({ cluster, onClose }: ClusterDialogProps) {
+export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialogProps & { turnsOn?: boolean }) {
   const { clusterId, heartbeatMs, electionTimeoutMs, settings = {}, backups } = cluster;
   const { label, forms, show } = settingTexts.backupEveryMs;
   const [before] = useState({ interval: show(settings), keep: showKeep(backups?.settings.keep) });
-  const form = useForm(
-    settings.backupEveryMs === undefined ? { ...before, interval: '6h' } : before,
-    (values, reject) => {
-      const interval = readSetting('backupEveryMs', values.interval);
-      const keep = readKeep(values.keep) ?? reject('keep', `enter ${KEEP_FORMS}`);
-      return typeof interval === 'string' ? reject('interval', interval) : { interval, keep };
-    },
-  );
+  const isOff = settings.backupEveryMs === undefined;
+  const form = useForm(turnsOn && isOff ? { ...before, interval: '6h' } : before, (values, reject) => {
+    const interval = readSetting('backupEveryMs', values.interval);
+    const keep = readKeep(values.keep) ?? reject('keep', `enter ${KEEP_FORMS}`);
+    return typeof interval === 'string' ? reject('interval', interval) : { interval, keep };
+  });
   const changesInterval = form.values.interval !== before.interval;
   const changesKeep = form.values.keep !== before.keep;
   const showPlan = () => openClusterDialog('apply', clusterId);
@@ -74,7 +77,7 @@ export function BackupScheduleDialog({ cluster, onClose }: ClusterDialogProps) {
       onClose={onClose}
       title={`Backup schedule of ${cluster.name}`}
       description="The nodes take these backups even when no console is running."
-      verb="Save"
+      verb={isOff && changesInterval ? 'Turn on backups' : 'Save'}
       runsOnEnter={!changesKeep}
       asksWhy={changesKeep}
       mayRun={changesInterval || changesKeep}
@@ -128,7 +131,7 @@ function DestinationDialog({ cluster, onClose }: ClusterDialogProps) {
       onClose={onClose}
       size="lg"
       title={`Backup destination of ${cluster.name}`}
-      description="The nodes do not restart. After saving, check the backups."
+      description="The nodes do not restart. After saving, test the backups."
       verb="Save"
       asksWhy
       order={form.order && { kind: 'backupSettings' as const, clusterId: cluster.clusterId, ...form.order }}

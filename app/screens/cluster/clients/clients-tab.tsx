@@ -29,31 +29,19 @@ import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { InlineSelect } from '../../../ui/inline-select.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
 import { Table } from '../../../ui/table.tsx';
-import { formatClock, formatCount } from '../../../words/format.ts';
+import { formatClock, formatCount, formatMoment } from '../../../words/format.ts';
 import { LazyCharts } from '../lazy-charts.tsx';
 import { ActiveLimits } from './active-limits.tsx';
 
 const ROWS = 10;
+const REQUEST_ROWS = 5;
 const AGAIN_MS = 3000;
-
-const views = [
-  { value: 'clients', label: 'Requests' },
-  { value: 'holdings', label: 'Resources' },
-  { value: 'methods', label: 'Methods' },
-  { value: 'prefixes', label: 'Prefixes' },
-  { value: 'slowest', label: 'Slowest' },
-  { value: 'largest', label: 'Largest' },
-  { value: 'sizes', label: 'Stored size' },
-] as const;
-type View = (typeof views)[number]['value'];
 
 export function ClientsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
-  const [view, setView] = useState<View>('clients');
   const [by, setBy] = useState<Ranking>('calls');
   const [chosen, setChosen] = useState('');
   const node = cluster.nodes.find(({ nodeId }) => nodeId === chosen);
@@ -65,26 +53,27 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
     <>
       <ActiveLimits cluster={cluster} />
       <div className="flex flex-wrap items-center gap-2">
-        <Segmented label="List" value={view} options={views} onChange={setView} />
-        {view !== 'sizes' && (
-          <span className="ml-auto flex gap-2">
-            <InlineSelect
-              label="Requests to"
-              value={node?.nodeId ?? ''}
-              options={[{ value: '', label: 'All nodes' }, ...nodeOptions]}
-              onChange={setChosen}
-            />
-            <InlineSelect
-              label="Sort by"
-              value={by}
-              options={rankingNames.map((value) => ({
-                value,
-                label: `Most ${value === 'calls' ? 'requests' : value}`,
-              }))}
-              onChange={setBy}
-            />
-          </span>
-        )}
+        <p className="mr-auto text-dim">
+          {period ? (
+            <span title="Each node keeps only the three busiest entries per table for every five seconds.">
+              {formatMoment(period.fromUnixMs)} to {formatClock(period.toUnixMs)}; totals may be too low
+            </span>
+          ) : (
+            'Last minute'
+          )}
+        </p>
+        <Segmented
+          label="Requests to"
+          value={node?.nodeId ?? ''}
+          options={[{ value: '', label: 'All nodes' }, ...nodeOptions]}
+          onChange={setChosen}
+        />
+        <Segmented
+          label="Sort by"
+          value={by}
+          options={rankingNames.map((value) => ({ value, label: `Most ${value === 'calls' ? 'requests' : value}` }))}
+          onChange={setBy}
+        />
       </div>
       <FailureNote failure={failure} />
       {report?.notKnown.map((text) => (
@@ -92,13 +81,12 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
           {text}
         </p>
       ))}
-      {view === 'sizes' ? (
-        <Sizes clusterId={clusterId} />
-      ) : report ? (
-        <List report={firstOf(report, { by, count: ROWS })} isLive={!period} {...{ view, clusterId }} />
+      {report ? (
+        <Lists report={firstOf(report, { by, count: ROWS })} clusterId={clusterId} />
       ) : (
         !failure && <Busy className="surface h-28 justify-center">Loading…</Busy>
       )}
+      <Sizes clusterId={clusterId} />
       <LazyCharts cluster={cluster} only="clients" />
     </>
   );
@@ -112,22 +100,23 @@ function useTraffic(question: TrafficQuestion) {
   return { report: error === null ? data : null, failure: error };
 }
 
-function List(props: { report: TrafficReport; view: Exclude<View, 'sizes'>; isLive: boolean; clusterId: string }) {
-  const { report, view, isLive, clusterId } = props;
-  const table = trafficTables(report, (at) => formatClock(at))[view];
-  const isKnown = view === 'holdings' ? report.holdings !== undefined : report.countedBy.length > 0;
-  const period = (
-    <span title="Each node keeps only the three busiest entries per table for every five seconds.">
-      {formatClock(report.fromUnixMs)} to {formatClock(report.toUnixMs)}; totals may be too low
-    </span>
-  );
+function Lists({ report, clusterId }: { report: TrafficReport; clusterId: string }) {
+  const { clients, holdings, methods, prefixes, slowest, largest } = trafficTables(report, (at) => formatClock(at));
+  const empty = report.countedBy.length > 0 ? 'None.' : 'Unknown.';
   return (
-    <ListCard
-      table={view === 'clients' ? withRates(table, report) : table}
-      empty={isKnown ? 'None.' : 'Unknown.'}
-      aside={isLive ? 'last minute' : period}
-      clusterId={clusterId}
-    />
+    <>
+      <ListCard table={withRates(clients, report)} {...{ empty, clusterId }} />
+      <ListCard table={holdings} empty={report.holdings ? 'None.' : 'Unknown.'} clusterId={clusterId} />
+      <div className="grid gap-3 min-[1220px]:grid-cols-2">
+        <ListCard table={methods} empty={empty} />
+        <ListCard table={prefixes} empty={empty} />
+      </div>
+      <div className="grid gap-3 min-[1700px]:grid-cols-2">
+        {[slowest, largest].map((table) => (
+          <ListCard key={table.title} table={{ ...table, rows: table.rows.slice(0, REQUEST_ROWS) }} empty={empty} />
+        ))}
+      </div>
+    </>
   );
 }
 

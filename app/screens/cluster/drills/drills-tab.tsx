@@ -67,7 +67,7 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
         </Card>
       )}
       {followedId === null && library && (
-        <div className="grid grid-cols-[23rem_minmax(0,1fr)] items-start gap-3.5">
+        <div className="grid grid-cols-[19rem_minmax(0,1fr)] items-start gap-3.5">
           <DrillLibrary drills={library} changed={[...changed.keys()]} opened={key} />
           <div className="grid items-start gap-3.5 min-[1700px]:grid-cols-2">
             {key !== undefined && (
@@ -114,9 +114,9 @@ function DrillLibrary(props: {
       </Button>
       {Object.entries(groups)
         .filter(([, some]) => some.length > 0)
-        .map(([title, some]) => (
+        .map(([title, some], _, shown) => (
           <div key={title} className="min-w-0">
-            <h2 className="eyebrow mb-1 px-2">{title}</h2>
+            {shown.length > 1 && <h2 className="eyebrow mb-1 px-2">{title}</h2>}
             <ul className="grid grid-cols-[minmax(0,1fr)] gap-px">
               {some.map(({ name, about, question }) => (
                 <li key={name}>

@@ -1,4 +1,5 @@
 /** The form for every kind of fault: its settings, then the links or nodes that get it. */
+import { Pause, Unplug } from 'lucide-react';
 import { faultTitle, USUAL_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { layerWords } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import {
@@ -12,7 +13,7 @@ import {
   type SettingName,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { actionSchema } from '../../../../electron/contract/actions.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
 import {
   bareNumber,
   bareRange,
@@ -27,6 +28,7 @@ import { isHolding } from '../../../live/fault-state.ts';
 import { Button } from '../../../ui/button.tsx';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
+import { IconAction } from '../../../ui/icon-action.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { linkKey } from '../topology/links.ts';
 import { draftOf, emptyDraft, linksOf } from './draft.ts';
@@ -131,7 +133,12 @@ function LinkTargets({ cluster, form }: FormProps) {
   const { linkAction } = form;
   return (
     <>
-      <LinkMatrix cluster={cluster} bothWays={form.values.bothWays} {...form.choice('draft')} />
+      <LinkMatrix
+        cluster={cluster}
+        bothWays={form.values.bothWays}
+        {...form.choice('draft')}
+        renderActions={(node) => <NodeShortcuts {...{ cluster, form, node }} />}
+      />
       <div className="flex flex-wrap gap-1.5">
         {presetsOf(cluster).map(({ label, links }) => (
           <Button key={label} size="sm" onClick={() => form.set({ draft: draftOf(links), bothWays: true })}>
@@ -160,6 +167,26 @@ function LinkTargets({ cluster, form }: FormProps) {
       </div>
     </>
   );
+}
+
+const shortcuts = [
+  ['pause', Pause],
+  ['cutClients', Unplug],
+] as const;
+
+/** The most common faults of a single node need no choice of a kind. */
+function NodeShortcuts({ cluster: { clusterId }, form, node: { nodeId, name } }: FormProps & { node: NodeView }) {
+  const target = { clusterId, nodeId, nodeIds: [nodeId], clients: [], ttlMs: form.ttlMs };
+  return shortcuts.map(([kind, Icon]) => (
+    <IconAction
+      key={kind}
+      needsEngine
+      label={`${faultTitle(kind)} ${name}…`}
+      onClick={() => ask(actionSchema.parse({ ...faultFields(kind, {}), ...target }))}
+    >
+      <Icon aria-hidden className="size-4" />
+    </IconAction>
+  ));
 }
 
 function NodeTargets({ cluster, form }: FormProps) {

@@ -1,6 +1,6 @@
 /** Selects directed links: rows send, columns receive. Arrow keys move between cells. A header toggles all its links. */
 import { Crown } from 'lucide-react';
-import { type KeyboardEvent, useRef, useState } from 'react';
+import { type KeyboardEvent, type ReactNode, useRef, useState } from 'react';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
 import { deafen, mute } from '../../../../electron/shared/partitions.ts';
 import { isHolding } from '../../../live/fault-state.ts';
@@ -16,6 +16,7 @@ export function LinkMatrix(props: {
   value: Draft;
   bothWays: boolean;
   onChange: (draft: Draft) => void;
+  renderActions: (node: NodeView) => ReactNode;
 }) {
   const { value: draft, bothWays, onChange } = props;
   const { nodes, faults, leader } = props.cluster;
@@ -63,6 +64,7 @@ export function LinkMatrix(props: {
       aria-label="Directed links: rows send, columns receive"
       nodes={nodes}
       renderCell={renderCell}
+      renderActions={props.renderActions}
       renderHeader={(name, node, side) =>
         bothWays && side === 'to' ? (
           name

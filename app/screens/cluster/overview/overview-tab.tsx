@@ -4,7 +4,7 @@ import { ConnectCard } from '../access/connect-card.tsx';
 import { LazyCharts } from '../lazy-charts.tsx';
 import { KeyFigures } from './key-figures.tsx';
 import { NodeSummary } from './node-summary.tsx';
-import { Tips } from './tips.tsx';
+import { KeyCopyTip, Tips } from './tips.tsx';
 import { TrialSteps } from './trial-steps.tsx';
 
 export function OverviewTab({ cluster }: { cluster: ClusterView }) {
@@ -17,7 +17,10 @@ export function OverviewTab({ cluster }: { cluster: ClusterView }) {
       <LazyCharts cluster={cluster} only="overview" />
       <div className="grid gap-2.5 min-[1100px]:grid-cols-[2fr_1fr]">
         <NodeSummary cluster={cluster} />
-        <KeyFigures cluster={cluster} />
+        <div className="grid grid-rows-[1fr] gap-1.5">
+          <KeyFigures cluster={cluster} />
+          <KeyCopyTip cluster={cluster} />
+        </div>
       </div>
     </div>
   );

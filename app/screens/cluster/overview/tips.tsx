@@ -8,7 +8,7 @@ import { FindingIcon } from '../../../ui/condition.tsx';
 import { Fold } from '../../../ui/fold.tsx';
 import { Prose } from '../../../ui/prose.tsx';
 
-/** What will hurt later. Only the advice to copy the CA key is folded away, because every new cluster gets it. */
+/** What will hurt later. */
 export function Tips({ cluster }: { cluster: ClusterView }) {
   const { clusterId, cautions = [], keys } = cluster;
   return (
@@ -30,14 +30,20 @@ export function Tips({ cluster }: { cluster: ClusterView }) {
           CA.
         </Warning>
       )}
-      {keys?.authorityKey === 'onlyHere' && (
-        <Fold title="Copy the CA key" testId="tips">
-          <Warning ways={waysOf([{ kind: 'exportKeys' }], cluster)}>
-            This computer has the only copy of the CA key. If the key is lost, all clients will need new certificates.
-          </Warning>
-        </Fold>
-      )}
     </>
+  );
+}
+
+/** Folded away, because every new cluster gets this advice. */
+export function KeyCopyTip({ cluster }: { cluster: ClusterView }) {
+  if (cluster.keys?.authorityKey !== 'onlyHere') return null;
+  return (
+    <Fold title="Copy the CA key" testId="tips">
+      <p className="mb-1.5">
+        This computer has the only copy of the CA key. If the key is lost, all clients will need new certificates.
+      </p>
+      <WayButtons ways={waysOf([{ kind: 'exportKeys' }], cluster)} isPlain />
+    </Fold>
   );
 }
 

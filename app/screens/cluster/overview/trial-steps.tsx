@@ -19,7 +19,7 @@ export function TrialSteps({ cluster: { clusterId } }: { cluster: ClusterView })
     >
       <h2 className="font-semibold">Try next</h2>
       <p>
-        Use “Actions” to fail over or isolate a node, or{' '}
+        Fail over under “Actions”, or{' '}
         <a className="text-accent underline" href={formatRoute({ screen: 'cluster', clusterId, tab: 'drills' })}>
           run a drill
         </a>

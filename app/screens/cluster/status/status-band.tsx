@@ -27,15 +27,7 @@ const washes = { ok: 'bg-bg', unknown: 'bg-bg', warn: 'border-warn/60 bg-warnwas
 const NO_MOVE: NextMove = { cause: null, nextStep: null, ways: [], runbook: undefined };
 
 /** `children`: the tabs. */
-export function StatusBand({
-  cluster,
-  isOverview,
-  children,
-}: {
-  cluster: ClusterView;
-  isOverview: boolean;
-  children: ReactNode;
-}) {
+export function StatusBand({ cluster, children }: { cluster: ClusterView; children: ReactNode }) {
   const health = useHealth(cluster);
   const outage = useOutage(cluster);
   const move = useEngineReached() ? nextMoveOf(cluster) : NO_MOVE;
@@ -85,7 +77,7 @@ export function StatusBand({
           </span>
         )}
         <div className="ml-auto flex shrink-0 items-center gap-4">
-          {level === 'ok' && isOverview && <LastIncident cluster={cluster} />}
+          {level === 'ok' && <LastIncident cluster={cluster} />}
           <ClusterMenu cluster={cluster} />
         </div>
       </div>

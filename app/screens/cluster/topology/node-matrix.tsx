@@ -7,10 +7,19 @@ interface MatrixProps extends ComponentProps<'table'> {
   readonly nodes: readonly NodeView[];
   readonly renderCell: (from: NodeView, to: NodeView) => ReactNode;
   readonly renderHeader: (name: ReactNode, node: NodeView, side: 'from' | 'to') => ReactNode;
+  readonly renderActions?: (node: NodeView) => ReactNode;
 }
 
 /** A table with a cell for each ordered pair of nodes. `children` are further rows. */
-export function NodeMatrix({ nodes, renderCell, renderHeader, children, className, ...table }: MatrixProps) {
+export function NodeMatrix({
+  nodes,
+  renderCell,
+  renderHeader,
+  renderActions,
+  children,
+  className,
+  ...table
+}: MatrixProps) {
   const header = (node: NodeView, side: 'from' | 'to') => (
     <th
       key={node.nodeId}
@@ -28,12 +37,17 @@ export function NodeMatrix({ nodes, renderCell, renderHeader, children, classNam
     </th>
   );
   return (
-    <div className="overflow-x-auto">
+    <div className="relative overflow-x-auto">
       <table {...table} className={cn('w-full border-separate border-spacing-1', className)}>
         <thead>
           <tr>
             <td className="whitespace-nowrap text-faint">from↓ to→</td>
             {nodes.map((to) => header(to, 'to'))}
+            {renderActions && (
+              <th scope="col">
+                <span className="sr-only">other faults</span>
+              </th>
+            )}
           </tr>
         </thead>
         <tbody>
@@ -45,6 +59,7 @@ export function NodeMatrix({ nodes, renderCell, renderHeader, children, classNam
                   {renderCell(from, to)}
                 </td>
               ))}
+              {renderActions && <td className="w-0 p-0 whitespace-nowrap">{renderActions(from)}</td>}
             </tr>
           ))}
           {children}

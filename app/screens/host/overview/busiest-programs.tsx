@@ -2,6 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { amountInWords } from '../../../../electron/contract/host-health.ts';
 import { calls } from '../../../state/calls.ts';
+import { Card } from '../../../ui/card.tsx';
 import { Unknown } from '../../../ui/figures.tsx';
 
 const ASK_EVERY_MS = 10_000;
@@ -13,7 +14,7 @@ export function BusiestPrograms({ hostId }: { hostId: string }) {
   );
   const unknown = isError ? "The console's engine does not respond." : data?.unknown;
   return (
-    <div className="surface px-3.5 py-2.5" data-testid="busiest-programs">
+    <Card title="Busiest programs" testId="busiest-programs">
       {unknown ? (
         <p className="text-dim">
           <Unknown /> {unknown}
@@ -25,7 +26,7 @@ export function BusiestPrograms({ hostId }: { hostId: string }) {
             return (
               <div key={resource} className="min-w-0">
                 <h3 className="text-xs text-faint">{title}</h3>
-                {programs.length === 0 && <p className="text-dim">{data ? 'No busy programs.' : 'Measuring…'}</p>}
+                {programs.length === 0 && <p className="text-dim">{data ? 'None.' : 'Measuring…'}</p>}
                 {programs.map((one) => (
                   <p key={`${one.name} ${one.unit}`} className="flex gap-2">
                     <b className="w-20 shrink-0 font-medium whitespace-nowrap">{amountInWords(one)}</b>
@@ -39,6 +40,6 @@ export function BusiestPrograms({ hostId }: { hostId: string }) {
           })}
         </div>
       )}
-    </div>
+    </Card>
   );
 }

@@ -50,12 +50,8 @@ export function OverviewTab(props: { host: HostView; health: HostHealthSummary |
       </Suspense>
       <DiskTable host={host} details={details} />
       <FillingDisks details={details} />
-      <div>
-        <Fold title="Busiest programs">
-          <BusiestPrograms hostId={host.hostId} />
-        </Fold>
-        <NotChecked health={health} />
-      </div>
+      <BusiestPrograms hostId={host.hostId} />
+      <NotChecked health={health} />
     </>
   );
 }
