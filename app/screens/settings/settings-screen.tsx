@@ -20,7 +20,6 @@ import { Card } from '../../ui/card.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { Unknown } from '../../ui/figures.tsx';
-import { Help } from '../../ui/help.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
 import { formatDateTime } from '../../words/format.ts';
 
@@ -36,14 +35,7 @@ export function SettingsScreen() {
           <Choice label="Times" preference={timeZone} names={{ local: 'Local time', utc: 'UTC' }} />
         </Setting>
       </Card>
-      <Card
-        title="Incidents"
-        help={fields.map(([name, label, help]) => (
-          <p key={name} className="py-1">
-            <b className="font-medium">{label}:</b> {help}
-          </p>
-        ))}
-      >
+      <Card title="Incidents">
         <NotificationSetting />
         <ThresholdSettings />
       </Card>
@@ -185,10 +177,10 @@ function Form({ kept }: { kept: Thresholds }) {
   };
   return (
     <form onSubmit={save} className="grid grid-cols-3 gap-3 border-t border-line pt-2.5">
-      {fields.map(([name, label]) => (
+      {fields.map(([name, label, title]) => (
         <TextField
           key={name}
-          {...{ name, label }}
+          {...{ name, label, title }}
           {...(name === 'slowFactor' && factorInput)}
           required
           defaultValue={kept[name]}
@@ -218,12 +210,12 @@ function Setting({
   children: ReactNode;
 }) {
   return (
-    <div className="flex items-center justify-between gap-6 border-line py-2.5 not-first-of-type:border-t last:pb-0">
+    <div
+      title={help}
+      className="flex items-center justify-between gap-6 border-line py-2.5 not-first-of-type:border-t last:pb-0"
+    >
       <div>
-        <div className="flex items-center gap-1">
-          <h3 className="font-medium">{name}</h3>
-          {help && <Help>{help}</Help>}
-        </div>
+        <h3 className="font-medium">{name}</h3>
         {hint !== undefined && <p className="text-xs text-dim">{hint}</p>}
       </div>
       <div className="flex max-w-1/2 shrink-0 items-center gap-2">{children}</div>

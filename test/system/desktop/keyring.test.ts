@@ -48,7 +48,7 @@ describe.skipIf(obstacle !== '')('a password that is to be kept', { timeout: 90_
   /** The application with the host in its fleet, about to log in to it; `login` gives how the host is reached then. */
   async function start(): Promise<{ dialog: Locator; login: Promise<string> }> {
     running = await startFromCheckout(desk, checkout);
-    await running.page.getByText(/^engine \d/).waitFor(PATIENCE);
+    await running.page.getByRole('heading', { name: 'Fleet', level: 1 }).waitFor(PATIENCE);
     const engine = await connectToEngine(join(desk.home, '.local/state/synod'));
     if (engine === null) throw new Error('the application has no engine');
     const { client, close } = engine;
