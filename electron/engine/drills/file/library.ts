@@ -203,13 +203,13 @@ expect:
 
 /** The question that each of these drills answers. */
 export const drillQuestions: Readonly<Record<string, string>> = {
-  'leader-alone': 'Is an isolated leader replaced?',
+  'leader-alone': 'Are isolated leaders replaced?',
   'kill-storm': 'Are repeated crashes tolerated?',
   'paused-leader': 'Can frozen leaders serve stale data?',
   'half-dead-switch': 'Do flapping links stop writes?',
   'one-way-loss': 'Are one-way links tolerated?',
   chain: 'Do partial partitions block elections?',
-  'minority-site': 'Is losing a site tolerated?',
+  'minority-site': 'Is site loss tolerated?',
   'full-disks': 'Are full disks recoverable?',
   'slow-leader-disk': 'Do slow leader disks stop writes?',
   'slow-follower': 'Do slow followers delay writes?',
