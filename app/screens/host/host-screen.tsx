@@ -7,7 +7,7 @@ import { HostAnswer } from '../../actions/hosts/host-answer.tsx';
 import { JournalView } from '../../journal/journal-view.tsx';
 import { useHosts } from '../../live/fleet.ts';
 import { useHostHealth, useHostHealths } from '../../live/host-health.ts';
-import { knownOfHost } from '../../live/last-known.ts';
+import { isUnsampled, knownOfHost } from '../../live/last-known.ts';
 import { MaintenanceMark } from '../../live/maintenance.tsx';
 import { type HostTab, hostTabs } from '../../route/route.ts';
 import { useLinkAtTime } from '../../route/router.ts';
@@ -54,7 +54,7 @@ function Screen({ host, health, tab }: { host: HostView; health: HostHealthSumma
             <HostReachability state={state} failure={failure} className="text-xs" />
             <MaintenanceMark hostId={host.hostId} />
           </div>
-          <VerdictSentence host={host} health={health} />
+          <VerdictSentence host={host} health={health} listsFindings={tab === 'overview' && !isUnsampled(host)} />
         </div>
         <div className="ml-auto flex shrink-0 gap-2">
           <MaintenanceButtons key={host.hostId} host={host} />
@@ -107,10 +107,12 @@ function HostJournal({ hostId, name }: { hostId: string; name: string }) {
 }
 
 /** One sentence about the host's health, with the worst finding and its age. */
-function VerdictSentence({ host, health }: { host: HostView; health: HostHealthSummary | null }) {
+function VerdictSentence(props: { host: HostView; health: HostHealthSummary | null; listsFindings: boolean }) {
+  const { host, health, listsFindings } = props;
   const engineReached = useEngineReached();
   const nowUnixMs = useNow();
   const { level, answer, why } = verdictOf({ host, health, engineReached, nowUnixMs });
+  const isListed = listsFindings && level === health?.level && (level === 'warn' || level === 'bad');
   return (
     <p className="mt-0.5 flex gap-2 text-dim">
       <FindingIcon level={level} className="mt-0.5" />
@@ -118,7 +120,7 @@ function VerdictSentence({ host, health }: { host: HostView; health: HostHealthS
         <b className="font-semibold text-text" data-testid="host-answer">
           {answer}
         </b>{' '}
-        <span data-testid="host-why">{why}</span>
+        {!isListed && <span data-testid="host-why">{why}</span>}
         <Age at={health?.sampledAtUnixMs ?? knownOfHost(host).atUnixMs} />
       </span>
     </p>

@@ -63,15 +63,16 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
 
   it('with a disk that fills: when it will be full', async () => {
     await openHost('host-3');
-    await shown('host-why', /Disk \/var\/lib\/synod: 89 % of its space is used/);
+    await shown('findings', /Disk \/var\/lib\/synod 89 % of its space is used/);
     await shown('disks', /in about 3 d\b/);
     expect(await axeFinds(opened.page)).toEqual([]);
   });
 
   it('with memory errors, and with a clock that is off', async () => {
     await openHost('host-4');
-    await shown('host-why', /41 errors were corrected/);
+    await shown('findings', /41 errors were corrected/);
     await openHost('host-6');
+    await link('Hardware').click();
     await shown('host-why', /Clock: It differs by 2400 ± 2 ms/);
   });
 

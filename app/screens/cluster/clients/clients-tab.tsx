@@ -188,7 +188,7 @@ const classes = {
   certificate: `${WRAPS} min-w-36`,
   client: WRAPS,
   user: WRAPS,
-  errors: WRAPS,
+  errors: 'whitespace-normal',
 };
 
 /** `empty` is shown in place of a table without rows. With `clusterId`, each client has a button to limit it. */
