@@ -12,22 +12,13 @@
  *   history    the first page of changes among a million, and an undo of 100,000 keys
  *   backups    what a scheduled backup of 500 MB costs clients and the node
  *   large-backup  a backup of 6 GiB goes from one node to SeaweedFS and back; the memory of the sender
- *   replay     how many small writes a restore to a moment replays in a second
- *   archive-search  finding one deletion in the archived log, beside replaying that log
- *   segments   a point-in-time restore through 20,000 archived segments, beside 0.4.0
  *   memory     resident memory of one node beside one of etcd, for millions of versions
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
- *   import     whether the time of `host import --all` grows faster than the number of hosts
- *   kv-import  the console's memory while it imports 255 MiB of keys
  *   patch-day  five hosts are rebooted under load, from the console and unattended
- *   recorder   what the flight recorder costs a node
  *   aged       a new console on a cluster that is 13 months old, beside a new cluster
  *   idle       CPU time and disk writes of an idle node, beside the previous release
- *   counting   what counting its clients' calls costs a node
- *   stamps     what times, authors and the log in a store cost in puts and memory, beside 0.3.0
  *   console    the whole console with 100 hosts and 50 nodes, from the hosts to the screen; the tab Data with 500,000 keys
  *   window     CPU time of the desktop application on an idle overview and minimised, beside another checkout
- *   drill      what a long drill costs the engine
  *
  * It also runs the trials that `npm run test:long -- --help` lists.
  * `--etcd PATH` names the etcd to compare with. Without it: ~/.cache/synod-test/etcd-3.6/etcd if that exists, else etcd 3.5.
@@ -67,25 +58,13 @@ const suites: Readonly<Record<string, Suite>> = {
   history: { load: async () => (await import('./history.ts')).benchHistory, file: 'history.ts' },
   backups: { load: async () => (await import('./backups/cost.ts')).benchBackups, file: 'backups/cost.ts' },
   'large-backup': { load: async () => (await import('./backups/large.ts')).benchLargeBackup, file: 'backups/large.ts' },
-  'archive-search': {
-    load: async () => (await import('./backups/archive-search.ts')).benchArchiveSearch,
-    file: 'backups/archive-search.ts',
-  },
-  replay: { load: async () => (await import('./backups/replay.ts')).benchReplay, file: 'backups/replay.ts' },
-  segments: { load: async () => (await import('./backups/segments.ts')).benchSegments, file: 'backups/segments.ts' },
   memory: { load: async () => (await import('./memory/suite.ts')).benchMemory, file: 'memory/suite.ts' },
   hosts: { load: async () => (await import('./hosts/suite.ts')).benchHosts, file: 'hosts/suite.ts' },
-  import: { load: async () => (await import('./hosts/import.ts')).benchImport, file: 'hosts/import.ts' },
-  'kv-import': { load: async () => (await import('./key-import.ts')).benchKeyImport, file: 'key-import.ts' },
   'patch-day': { load: async () => (await import('./patch-day/suite.ts')).benchPatchDay, file: 'patch-day/suite.ts' },
-  recorder: { load: async () => (await import('./recorder.ts')).benchRecorder, file: 'recorder.ts' },
   aged: { load: async () => (await import('./aged.ts')).benchAged, file: 'aged.ts' },
   idle: { load: async () => (await import('./idle.ts')).benchIdle, file: 'idle.ts' },
-  counting: { load: async () => (await import('./counting.ts')).benchCounting, file: 'counting.ts' },
-  stamps: { load: async () => (await import('./stamps.ts')).benchStamps, file: 'stamps.ts' },
   console: { load: async () => (await import('./console/suite.ts')).benchConsole, file: 'console/suite.ts' },
   window: { load: async () => (await import('./console/window.ts')).benchWindow, file: 'console/window.ts' },
-  drill: { load: async () => (await import('./drill.ts')).benchDrill, file: 'drill.ts' },
 };
 
 /** The comment that a file begins with. */

@@ -34,6 +34,16 @@ export const trials = {
     load: async () => (await import('./night.ts')).benchNight,
     file: here('night.ts'),
   },
+  'kv-import': {
+    about: 'importing 255 MiB of keys must need less than 400 MB of memory',
+    load: async () => (await import('./key-import.ts')).benchKeyImport,
+    file: here('key-import.ts'),
+  },
+  'drill-cost': {
+    about: 'a drill of 15 minutes must cost the engine less than 5 % of a core and 300 MB of memory',
+    load: async () => (await import('./drill-cost.ts')).benchDrill,
+    file: here('drill-cost.ts'),
+  },
   patroni: {
     about: "the manual's drill on PostgreSQL under Patroni; needs root",
     load: async () => (await import('./patroni.ts')).benchPatroni,

@@ -1,21 +1,22 @@
 /**
- * `npm run bench -- drill [--minutes 15] [--rate CALLS] [--report FILE] [--json]`: what a long drill costs the engine. `synod serve` runs it
+ * `npm run test:long -- drill-cost [--minutes 15] [--rate CALLS] [--report FILE] [--json]`: what a long drill costs the engine. `synod serve` runs it
  * on five hosts of this computer, with a fault every 20 s. The engine's process is measured from the start of the drill to
  * its report, and before that while it only watches the cluster. The simulator is a process of its own and is not counted.
- * `--rate` adds a load of so many calls a second. Then 5 % of them may fail, and the engine's CPU time has no limit.
+ * `--rate` adds a load of so many calls a second. Then 5 % of them may fail, and the engine's CPU time and memory have no limit.
  */
 import { writeFileSync } from 'node:fs';
 import { cpus, loadavg } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { connectToEngine } from '../../electron/serve/engine-socket.ts';
-import { startSynod } from '../fixtures/cli/synod.ts';
-import { type Client, cleanUp, ended, makeStateDir, succeeded } from '../fixtures/engine/engine-under-test.ts';
-import { followUsage } from './console/engine-usage.ts';
-import { residentBytesOf } from './node/process-usage.ts';
+import { connectToEngine } from '../../../electron/serve/engine-socket.ts';
+import { startSynod } from '../../fixtures/cli/synod.ts';
+import { type Client, cleanUp, ended, makeStateDir, succeeded } from '../../fixtures/engine/engine-under-test.ts';
+import { followUsage } from '../../bench/console/engine-usage.ts';
+import { residentBytesOf } from '../../bench/node/process-usage.ts';
 
 const IDLE_MS = 15_000;
 const MAX_CPU_PERCENT = 5;
+const MAX_RESIDENT_MB = 300;
 
 interface Trial {
   readonly minutes: number;
@@ -58,7 +59,8 @@ export async function benchDrill(args: readonly string[]): Promise<void> {
     if (values.report !== undefined) writeFileSync(values.report, html);
     const lines = Object.entries(figures).map(([name, value]) => `${name.padEnd(24)} ${String(value)}`);
     process.stdout.write(`${values.json ? JSON.stringify(figures) : lines.join('\n')}\n`);
-    if (figures.verdict !== 'pass' || (!values.rate && figures.cpuPercent >= MAX_CPU_PERCENT)) process.exitCode = 1;
+    const isCostly = figures.cpuPercent >= MAX_CPU_PERCENT || figures.residentMbMost >= MAX_RESIDENT_MB;
+    if (figures.verdict !== 'pass' || (!values.rate && isCostly)) process.exitCode = 1;
   } finally {
     serving.process.kill();
     await serving.exited;

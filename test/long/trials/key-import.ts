@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- kv-import`: the peak memory of `kv import`, with the engine in the same process.
+ * `npm run test:long -- kv-import`: the peak memory of `kv import`, with the engine in the same process.
  *
  *   --mebibytes N     the size of the file; default: 255
  *   --value-bytes N   default: 1,000
@@ -10,8 +10,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { root } from '../fixtures/cli/synod.ts';
-import { consoleIn } from './backups/console.ts';
+import { root } from '../../fixtures/cli/synod.ts';
+import { consoleIn } from '../../bench/backups/console.ts';
 
 const MAX_PEAK_MB = 400;
 /** `maxRSS` would include the memory of the process that started this one. */
@@ -44,7 +44,8 @@ export async function benchKeyImport(args: readonly string[]): Promise<void> {
     const seconds = Math.round((performance.now() - startedAtMs) / 1000);
     assert.equal(JSON.parse(stdout).tallies?.missing, keys, stdout);
     const peakMB = Math.round(Number(/VmHWM:\s*(\d+)/.exec(stderr)?.[1]) * 1.024e-3);
-    process.stdout.write(`${JSON.stringify({ keys, seconds, peakMB, isInBudget: peakMB < MAX_PEAK_MB })}\n`);
+    process.stdout.write(`${JSON.stringify({ keys, seconds, peakMB })}\n`);
+    assert(peakMB < MAX_PEAK_MB, `the import needed ${peakMB} MB, and the limit is ${MAX_PEAK_MB} MB`);
   } finally {
     await synod.close();
     rmSync(folder, { recursive: true, force: true });
