@@ -18,11 +18,11 @@ import { EtcdClient, rangeOfPrefix } from '../../electron/engine/hosts/etcd/clie
 import { partsAt } from '../fixtures/fake-engine/keys.ts';
 import { leaderOf, startSynodCluster } from './node/clusters.ts';
 import { median } from './node/figures.ts';
-import { LoadClient } from './node/load-client.ts';
 import { cpuMsOf } from './node/process-usage.ts';
-import { parseCount } from './node/suite.ts';
+import { parseCount } from './options.ts';
 
 const MOST_MS = 1000;
+const CALLERS = 256;
 const clusterId = 'c-aaaaaaaa';
 const text = (usual: string) => ({ type: 'string', default: usual }) as const;
 const any = { clusterId, asKnownBy: null, prefix: '', fromUnixMs: null, toUnixMs: null, by: '', onlyDeletions: false };
@@ -35,7 +35,7 @@ export async function benchHistory(args: readonly string[]): Promise<void> {
   const cluster = ending.adopt(await startSynodCluster(1, { isRecording: true }), (one) => one.close());
   const node = await leaderOf(cluster);
   const { clientPort } = node;
-  const each = { pid: await node.pid(), rounds: count('rounds') };
+  const each = { pid: node.pid(), rounds: count('rounds') };
   const client = ending.adopt(new EtcdClient({ endpoint: `http://127.0.0.1:${clientPort}`, tls: null }), (one) =>
     one.close(),
   );
@@ -45,10 +45,12 @@ export async function benchHistory(args: readonly string[]): Promise<void> {
   await client.put('rare/key', '');
   const [first] = (await listChanges(parts.nodesFor, { ...any, upTo: null, limit: 1 })).changes;
   if (!first?.stamp) throw new Error('the node records no changes');
-  const load = ending.adopt(new LoadClient(), (one) => one.close());
-  const workload = { kind: 'put', valueBytes: 100, keys: count('keys') } as const;
-  const job = { ports: [clientPort], callers: 256, workload, seed: 1, warmUpMs: 0, measureMs: 3_600_000 };
-  await load.load({ ...job, total: count('revisions') });
+  const [revisions, keys, value] = [count('revisions'), count('keys'), Buffer.alloc(100)];
+  let written = 0;
+  const write = async () => {
+    while (written < revisions) await client.put(`bench/${written++ % keys}`, value);
+  };
+  await Promise.all(Array.from({ length: CALLERS }, write));
 
   const filters: Record<string, Partial<ChangeFilter>> = {
     'no filter': {},

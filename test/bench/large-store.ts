@@ -15,8 +15,8 @@ import { accessSchema } from './far/ledger.ts';
 import { Operator } from './far/operator.ts';
 import { leaderOf, startEtcdCluster } from './node/clusters.ts';
 import { rowsOf, type Sample, tableOf } from './node/figures.ts';
-import type { ClientFiles } from './node/grpc-connection.ts';
-import { parseCount } from './node/suite.ts';
+import type { ClientFiles } from './load/program.ts';
+import { parseCount } from './options.ts';
 import { peerName } from './peer-etcd.ts';
 
 const LONG = { timeoutMs: 3_600_000 };

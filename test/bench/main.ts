@@ -2,9 +2,7 @@
  * `npm run bench -- SUITE [--json] [...]`: timings, kept apart from the tests because they depend on the machine.
  *
  *   limits     the times that Synod promises: writes during restarts, failovers and partitions
- *   node       three nodes beside three of etcd
- *   clients    the same, at what Kubernetes and service discovery do: watches, leases, lists
- *   provisioned  the same on a cluster as users run it: default settings, a console attached, no warm-up
+ *   etcd       three nodes beside three of etcd: the table of docs/reference/performance.md
  *   neighbours  what a quiet client sees beside floods and leaks of another, beside etcd
  *   lost-majority  `cluster recover` with 100 MB, after two hosts of three lost power
  *   far        whether every job works over a thin line, on busy hosts and with a large store
@@ -39,12 +37,7 @@ interface Suite {
 const suites: Readonly<Record<string, Suite>> = {
   ...trials,
   limits: { load: async () => (await import('./limits.ts')).benchLimits, file: 'limits.ts' },
-  node: { load: async () => (await import('./node/suite.ts')).benchNode, file: 'node/suite.ts' },
-  clients: { load: async () => (await import('./clients/suite.ts')).benchClients, file: 'clients/suite.ts' },
-  provisioned: {
-    load: async () => (await import('./provisioned/suite.ts')).benchProvisioned,
-    file: 'provisioned/suite.ts',
-  },
+  etcd: { load: async () => (await import('./etcd/suite.ts')).benchEtcd, file: 'etcd/suite.ts' },
   neighbours: {
     load: async () => (await import('./neighbours/suite.ts')).benchNeighbours,
     file: 'neighbours/suite.ts',

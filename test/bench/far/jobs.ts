@@ -24,7 +24,6 @@ steps:
 export interface Site {
   readonly lab: Lab;
   readonly folder: string;
-  readonly writerProgram: string;
   readonly keys: number;
   readonly operator: Operator;
   /** Has another build of the node. */
@@ -34,7 +33,7 @@ export interface Site {
 }
 
 /** Throws if a write is lost that no job was allowed to lose. */
-export async function doJobs({ lab, folder, writerProgram, keys, operator, nextOperator, job }: Site): Promise<void> {
+export async function doJobs({ lab, folder, keys, operator, nextOperator, job }: Site): Promise<void> {
   const hosts = lab.hosts.slice(0, 3);
   const names = hosts.map(({ name }) => name).join();
   await job('create', () => operator.run(['cluster', 'create', NAME, '--hosts', names, '--place', 'system']));
@@ -43,7 +42,7 @@ export async function doJobs({ lab, folder, writerProgram, keys, operator, nextO
   const [endpoint = ''] = access.endpoints;
   const atSwitch = (...words: string[]) => run(['env', ...lab.atSwitch, ...words], { timeoutMs: 3_600_000 });
   await atSwitch(process.execPath, join(import.meta.dirname, 'fill.ts'), String(keys), '1500', endpoint, ca, cert, key);
-  using ledger = new Ledger(writerProgram, access, lab.atSwitch);
+  using ledger = new Ledger(access, lab.atSwitch);
   const check = async (on: readonly LabHost[], mayLose = (_write: Write) => false) => {
     assert.deepEqual(
       (await ledger.check(on)).missing.filter((write) => !mayLose(write)),

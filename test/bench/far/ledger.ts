@@ -1,4 +1,4 @@
-/** Runs etcd's Go client (writer.go), keeps the record of its acknowledged writes, and looks for them with `etcdctl`. */
+/** Runs etcd's Go client (load/writers.go), keeps the record of its acknowledged writes, and looks for them with `etcdctl`. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -6,6 +6,7 @@ import * as z from 'zod';
 import { until } from '../../fixtures/until.ts';
 import { run } from '../../lab/command.ts';
 import type { LabHost } from '../../lab/host.ts';
+import { type Access, LOAD_PROGRAM, loadArguments } from '../load/program.ts';
 
 const DEADLINE_MS = 180_000;
 /** A node counts as serving after this many new writes. */
@@ -15,7 +16,6 @@ export const accessSchema = z.object({
   endpoints: z.array(z.string()),
   tls: z.object({ ca: z.string(), cert: z.string(), key: z.string() }),
 });
-type Access = z.infer<typeof accessSchema>;
 
 const writeSchema = z.object({
   key: z.string(),
@@ -35,11 +35,10 @@ export class Ledger implements Disposable {
   readonly #within: readonly string[];
 
   /** `within`: a command that runs the clients in another network. */
-  constructor(program: string, access: Access, within: readonly string[] = []) {
+  constructor(access: Access, within: readonly string[] = []) {
     this.#within = within;
-    const { endpoints, tls } = access;
     this.#access = access;
-    this.#process = spawn('env', [...within, program, tls.ca, tls.cert, tls.key, ...endpoints], {
+    this.#process = spawn('env', [...within, LOAD_PROGRAM, ...loadArguments(access, 'ledger')], {
       stdio: ['pipe', 'pipe', 'inherit'],
     });
     createInterface(this.#process.stdout).on('line', (line) => this.#writes.push(writeSchema.parse(JSON.parse(line))));

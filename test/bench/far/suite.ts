@@ -19,7 +19,7 @@ import { copyWithSmallRuntime } from '../../fixtures/light.ts';
 import { NODE_ON_HOSTS } from '../../lab/host-files.ts';
 import { startLab } from '../../lab/lab.ts';
 import { Operator } from './operator.ts';
-import { buildGoProgram } from '../go-program.ts';
+import { buildLoad } from '../load/program.ts';
 import { type Condition, conditions } from './conditions.ts';
 import { doJobs, type Site } from './jobs.ts';
 import { compareTransfers } from './transfers.ts';
@@ -56,8 +56,7 @@ async function play(
 ): Promise<void> {
   await using ending = new AsyncDisposableStack();
   const folder = ending.adopt(makeStateDir(), (path) => rmSync(path, { recursive: true, force: true }));
-  const writerProgram = join(folder, 'writer');
-  await buildGoProgram(join(import.meta.dirname, 'writer.go'), writerProgram);
+  await buildLoad();
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   cpSync(join(root, 'package.json'), join(folder, 'package.json'));
   const operatorOf = (build: string) => new Operator(join(folder, 'state'), copyBuild(folder, build, hasSmallRuntime));
@@ -71,7 +70,7 @@ async function play(
   }
   await begin(lab);
   if (uploadBytes !== undefined) await compareTransfers({ lab, folder, job }, uploadBytes);
-  await doJobs({ lab, folder, writerProgram, keys, operator, nextOperator, job });
+  await doJobs({ lab, folder, keys, operator, nextOperator, job });
 }
 
 /** Makes a build whose node differs from the others by `mark`. Returns the script of its command line. */

@@ -15,16 +15,18 @@ import { hasEtcd } from '../../fixtures/etcd/real-etcd.ts';
 import * as z from 'zod';
 import { TxnRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { until } from '../../fixtures/until.ts';
+import { DEFAULT_TIMEOUTS } from '../../../electron/engine/hosts/etcd/client.ts';
+import { GrpcChannel } from '../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import {
   type BenchCluster,
   type BenchNode,
   revisionAt,
+  endpointOf,
   startEtcdCluster,
   startSynodCluster,
   statusOf,
 } from '../node/clusters.ts';
 import { rowsOf, type Sample, tableOf } from '../node/figures.ts';
-import { connectGrpc } from '../node/grpc-connection.ts';
 import { cpuMsOf, residentBytesOf } from '../node/process-usage.ts';
 
 const VALUE_BYTES = 256;
@@ -99,7 +101,7 @@ async function measure(cluster: BenchCluster, { versions, keys }: Options): Prom
 
 /** Waits until the node has finished what the load left to do, such as a snapshot. */
 async function figuresOf(node: BenchNode): Promise<Record<string, number>> {
-  const pid = await node.pid();
+  const pid = node.pid();
   const isIdle = async () => {
     const before = cpuMsOf(pid);
     await sleep(1000);
@@ -125,7 +127,10 @@ async function fill(node: BenchNode, { from, end, keys }: { from: number; end: n
   const putBytes = request.length / PUTS;
   const keyAt = request.indexOf(keyOf(0));
   const random = Buffer.alloc(PUTS * VALUE_BYTES);
-  const connection = await connectGrpc(node.clientPort);
+  const connection = new GrpcChannel(
+    { endpoint: endpointOf(node), tls: null },
+    { ...DEFAULT_TIMEOUTS, callMs: 60_000 },
+  );
   let next = from;
   const caller = async () => {
     while (next < end) {
@@ -134,7 +139,7 @@ async function fill(node: BenchNode, { from, end, keys }: { from: number; end: n
         request.write(keyOf(next++ % keys), put * putBytes + keyAt);
         random.copy(request, (put + 1) * putBytes - VALUE_BYTES, put * VALUE_BYTES, (put + 1) * VALUE_BYTES);
       }
-      await connection.ask('/etcdserverpb.KV/Txn', request);
+      await connection.unary('/etcdserverpb.KV/Txn', Buffer.from(request));
     }
   };
   await Promise.all(Array.from({ length: CALLERS }, caller)).finally(() => connection.close());

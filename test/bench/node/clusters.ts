@@ -1,21 +1,15 @@
 /**
  * The two clusters that are compared: three processes each on loopback, all data in one folder (so on one file system), every
  * write synced before it is answered (neither program is told otherwise), mutual TLS between nodes with certificates of the
- * same authority, clients in the clear unless asked otherwise, and each program's own defaults for everything else. Of etcd only the quota is raised,
- * since a benchmark writes more than its 2 GiB.
+ * same authority, clients in the clear unless asked otherwise, and each program's own defaults for everything else. etcd gets a larger quota,
+ * since a benchmark writes more than its 2 GiB, and the snapshot interval of version 3.6.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import {
-  MoveLeaderRequest,
-  PutRequest,
-  RangeRequest,
-  RangeResponse,
-  StatusRequest,
-  StatusResponse,
-} from '../../../cluster-node/shared/contract/etcd/rpc.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { StatusResponse } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
   clientApiLeaf,
   createAuthority,
@@ -25,29 +19,30 @@ import {
   peerLeaf,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
-import { newClusterSettings } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { dutiesText } from '../../../cluster-node/shared/contract/services/duties.ts';
-import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
+import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
+import { createTestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 import { peerEtcd } from '../peer-etcd.ts';
-import { type ClientFiles, connectGrpc } from './grpc-connection.ts';
-import { PUT, RANGE } from './workload.ts';
+import type { ClientFiles } from '../load/program.ts';
+import { cpuMsOf } from './process-usage.ts';
 
 const SIZE = 3;
 /** Three processes start at once, on a machine that may have much else to do. */
 const FIRST_LEADER_MS = 60_000;
 const TMPFS_MAGIC = 0x01021994;
 const ETCD_QUOTA_BYTES = 16 * 2 ** 30;
+/** A cluster is at rest once its nodes use less than this share of a core each. */
+const REST = { coreShare: 0.12, intervalMs: 150 };
 
 export interface BenchNode {
   readonly name: string;
   readonly dir: string;
-  /** 127.0.0.1 by default. */
-  readonly address?: string;
   readonly clientPort: number;
   /** What a client needs for the port; null: it is in the clear. */
   readonly clientFiles: ClientFiles | null;
-  pid(): Promise<number>;
+  pid(): number;
+  /** The slot of its newest snapshot. Only Synod reports it. */
+  snapshotSlot?(): Promise<number>;
   /** True if the process has exited or was killed. */
   hasEnded(): boolean;
   start(): void;
@@ -58,13 +53,10 @@ export interface BenchNode {
 export interface BenchCluster {
   readonly name: string;
   readonly nodes: readonly BenchNode[];
-  /** Hands leadership over; resolves when the program says that it is done. */
-  transfer(from: BenchNode, to: BenchNode): Promise<void>;
+  /** Issues the certificates of its clients. */
+  readonly authority: KeyPair;
   close(): Promise<void>;
 }
-
-/** Its clients' certificates can be issued by `authority`. */
-export type SignedCluster = BenchCluster & { readonly authority: KeyPair };
 
 interface ClusterOptions {
   /** Clients use mutual TLS. */
@@ -74,41 +66,29 @@ interface ClusterOptions {
 interface SynodOptions extends ClusterOptions {
   readonly bundle?: string;
   readonly isRecording?: boolean;
-  /** Backups and the log go to a folder. */
-  readonly hasStore?: boolean;
 }
 
 /** Rejects when the data would not be on a disk. */
 export async function startSynodCluster(
   size = SIZE,
-  { hasClientTls, bundle, isRecording, hasStore }: SynodOptions = {},
-): Promise<SignedCluster> {
+  { hasClientTls, bundle, isRecording }: SynodOptions = {},
+): Promise<BenchCluster> {
   const cluster = await createTestCluster(size);
   refuseMemory(cluster.root);
   for (const node of cluster.nodes) {
     node.editConfig((config) => {
       if (!hasClientTls) (config['tls'] as { client: unknown }).client = null;
       if (isRecording) config['recordChanges'] = true;
-      if (hasStore) config['backupEveryMs'] = newClusterSettings.backupEveryMs;
     });
   }
-  if (hasStore) giveStore(cluster);
   for (const node of cluster.nodes) node.start(node.configPath, bundle);
   const clientFiles = hasClientTls ? await writeClientFiles(cluster.root, cluster.authority) : null;
   const nodes = cluster.nodes.map((node) => synodNode(node, clientFiles, bundle));
-  const transfer = (from: BenchNode, to: BenchNode) => transferSynod(cluster, { from, to });
-  return led({ name: 'synod', nodes, authority: cluster.authority, transfer, close: () => cluster.close() });
-}
-
-function giveStore({ root, nodes }: TestCluster): void {
-  const store = { kind: 'folder', path: join(root, 'store') } as const;
-  mkdirSync(store.path);
-  const text = dutiesText({ duties: { revision: 1, backups: { store } }, secrets: {} });
-  for (const { dir } of nodes) writeFileSync(join(dir, 'duties.json'), text);
+  return led({ name: 'synod', nodes, authority: cluster.authority, close: () => cluster.close() });
 }
 
 /** The cluster once it has a leader. One that finds none is ended: nobody else could. */
-async function led<Cluster extends BenchCluster>(cluster: Cluster): Promise<Cluster> {
+async function led(cluster: BenchCluster): Promise<BenchCluster> {
   try {
     await leaderOf(cluster, FIRST_LEADER_MS);
     return cluster;
@@ -138,31 +118,22 @@ function synodNode(node: TestNode, clientFiles: ClientFiles | null, bundle?: str
     dir: node.dir,
     clientPort: node.member.clientPort,
     hasEnded: () => node.hasEnded,
-    pid: () => Promise.resolve(node.pid),
+    pid: () => node.pid,
+    snapshotSlot: async () => (await node.sample()).snapshotSlot,
     start: () => node.start(node.configPath, bundle),
     kill: () => node.kill(),
   };
 }
 
-async function transferSynod(cluster: TestCluster, { from, to }: { from: BenchNode; to: BenchNode }): Promise<void> {
-  const byName = (name: string) => cluster.nodes.find((node) => node.member.name === name) as TestNode;
-  const params = { target: byName(to.name).member.memberSlot, timeoutMs: 4000 };
-  const { outcome, reason } = await byName(from.name).admin('transferLeadership', params);
-  if (outcome !== 'transferred') throw new Error(`the transfer came to ${outcome}: ${reason}`);
-}
-
 /** Rejects when the data would not be on a disk. */
-export async function startEtcdCluster(
-  size = SIZE,
-  { hasClientTls, hasPeerTls = true }: ClusterOptions & { readonly hasPeerTls?: boolean } = {},
-): Promise<SignedCluster> {
+export async function startEtcdCluster(size = SIZE, { hasClientTls }: ClusterOptions = {}): Promise<BenchCluster> {
   const root = mkdtempSync(join(tmpdir(), 'synod-bench-etcd-'));
   refuseMemory(root);
   const ports = await freePorts(size * 2);
   const authority = await createAuthority('c-bench001', Date.now());
   writeFileSync(join(root, 'ca.pem'), authority.certificate);
   const clientFiles = hasClientTls ? await writeClientFiles(root, authority) : null;
-  const peerUrl = (index: number) => `${hasPeerTls ? 'https' : 'http'}://127.0.0.1:${ports[index * 2]}`;
+  const peerUrl = (index: number) => `https://127.0.0.1:${ports[index * 2]}`;
   const members = Array.from({ length: size }, (_, index) => `etcd-${index + 1}=${peerUrl(index)}`).join(',');
   const nodes: EtcdNode[] = [];
   for (let index = 0; index < size; index++) {
@@ -181,7 +152,7 @@ export async function startEtcdCluster(
     await Promise.all(nodes.map((node) => node.kill()));
     rmSync(root, { recursive: true, force: true });
   };
-  return led({ name: 'etcd', nodes, authority, transfer: transferEtcd, close });
+  return led({ name: 'etcd', nodes, authority, close });
 }
 
 function etcdArgs(of: {
@@ -204,6 +175,7 @@ function etcdArgs(of: {
   return [
     `--name=${of.name}`,
     `--data-dir=${of.data}`,
+    '--snapshot-count=10000',
     '--logger=zap',
     '--log-level=error',
     `--quota-backend-bytes=${ETCD_QUOTA_BYTES}`,
@@ -212,7 +184,7 @@ function etcdArgs(of: {
     `--listen-peer-urls=${of.peerUrl}`,
     `--initial-advertise-peer-urls=${of.peerUrl}`,
     `--initial-cluster=${of.members}`,
-    ...(new URL(of.peerUrl).protocol === 'https:' ? peerTls : []),
+    ...peerTls,
     ...(of.clientFiles ? [...tls, `--trusted-ca-file=${of.clientFiles.ca}`] : []),
   ];
 }
@@ -240,8 +212,8 @@ class EtcdNode implements BenchNode {
     this.#gone = new Promise((resolve) => child.once('close', () => resolve()));
   }
 
-  pid(): Promise<number> {
-    return Promise.resolve(this.#process?.pid ?? 0);
+  pid(): number {
+    return this.#process?.pid ?? 0;
   }
 
   hasEnded(): boolean {
@@ -254,35 +226,33 @@ class EtcdNode implements BenchNode {
   }
 }
 
-async function transferEtcd(from: BenchNode, to: BenchNode): Promise<void> {
-  const targetID = (await statusOf(to)).header?.memberId ?? 0n;
-  const request = MoveLeaderRequest.encode(MoveLeaderRequest.fromPartial({ targetID })).finish();
-  await ask(from, '/etcdserverpb.Maintenance/MoveLeader', request);
-}
-
-export function refuseMemory(path: string): void {
+function refuseMemory(path: string): void {
   if (statfsSync(path).type === TMPFS_MAGIC)
     throw new Error(`${path} is in memory, where syncing costs nothing. Set TMPDIR to a folder on a disk.`);
 }
 
+export function endpointOf({ clientPort, clientFiles }: BenchNode): string {
+  return `${clientFiles ? 'https' : 'http'}://127.0.0.1:${clientPort}`;
+}
+
+function clientOf(node: BenchNode): EtcdClient {
+  const read = (path: string) => readFileSync(path, 'utf8');
+  const files = node.clientFiles;
+  const tls = files && { ca: read(files.ca), cert: read(files.cert), key: read(files.key) };
+  return new EtcdClient({ endpoint: endpointOf(node), tls });
+}
+
 /** What the node itself says. */
-export async function statusOf(node: BenchNode): Promise<StatusResponse> {
-  const request = StatusRequest.encode(StatusRequest.fromPartial({})).finish();
-  return StatusResponse.decode(await ask(node, '/etcdserverpb.Maintenance/Status', request));
+export function statusOf(node: BenchNode): Promise<StatusResponse> {
+  const client = clientOf(node);
+  return client.status().finally(() => client.close());
 }
 
 /** The revision of the cluster, read linearizably through this node. */
 export async function revisionAt(node: BenchNode): Promise<number> {
-  const request = RangeRequest.encode(
-    RangeRequest.fromPartial({ key: Buffer.from('bench'), countOnly: true }),
-  ).finish();
-  return Number(RangeResponse.decode(await ask(node, RANGE, request)).header?.revision ?? 0n);
-}
-
-/** Resolves when the cluster has acknowledged a small write through this node. */
-export async function writeThrough(node: BenchNode): Promise<void> {
-  const pair = { key: Buffer.from('bench-probe'), value: Buffer.from('x') };
-  await ask(node, PUT, PutRequest.encode(PutRequest.fromPartial(pair)).finish());
+  const client = clientOf(node);
+  const { header } = await client.range({ key: Buffer.from('bench'), countOnly: true }).finally(() => client.close());
+  return Number(header?.revision);
 }
 
 /** The node that says that it leads, once all of `among` agree. */
@@ -299,13 +269,24 @@ export function leaderOf(cluster: BenchCluster, deadlineMs = 15_000, among = clu
   );
 }
 
-async function ask(node: BenchNode, path: string, request: Uint8Array): Promise<Buffer> {
-  const connection = await connectGrpc(node.clientPort, { host: node.address, files: node.clientFiles });
-  const guard = setTimeout(() => connection.close(), 5000);
-  try {
-    return await connection.ask(path, request);
-  } finally {
-    clearTimeout(guard);
-    connection.close();
+/** Waits until `node` has applied what the others had applied when this was called. */
+export async function caughtUp(cluster: BenchCluster, node: BenchNode, deadlineMs: number): Promise<void> {
+  const others = await Promise.all(cluster.nodes.filter((other) => other !== node).map(statusOf));
+  const goal = Math.max(...others.map(({ raftAppliedIndex }) => Number(raftAppliedIndex)));
+  const client = clientOf(node);
+  const isOver = async () => node.hasEnded() || (await client.status()).raftAppliedIndex >= goal;
+  await until(`${node.name} to catch up`, isOver, deadlineMs).finally(() => client.close());
+  if (node.hasEnded()) throw new Error(`${node.name} ended before it had caught up`);
+}
+
+/** Waits until the running nodes have finished their background work, or for `maxMs`. */
+export async function atRest(nodes: readonly BenchNode[], maxMs: number): Promise<void> {
+  const running = nodes.filter((node) => !node.hasEnded());
+  const usedMs = () => running.reduce((total, node) => total + cpuMsOf(node.pid()), 0);
+  const deadlineMs = performance.now() + maxMs;
+  while (performance.now() < deadlineMs) {
+    const before = usedMs();
+    await sleep(REST.intervalMs);
+    if (usedMs() - before < REST.intervalMs * REST.coreShare * running.length) return;
   }
 }

@@ -22,7 +22,7 @@ import { until } from '../../fixtures/until.ts';
 import { addLabHost, buildLightResources } from '../../fixtures/hosts/lab-fleet.ts';
 import type { LabHost } from '../../lab/host.ts';
 import { type Lab, startLab } from '../../lab/lab.ts';
-import { buildGoProgram } from '../go-program.ts';
+import { buildLoad, LOAD_PROGRAM, loadArguments } from '../load/program.ts';
 
 const DEADLINE_MS = 600_000;
 /** A node that is down is reported after six times this. */
@@ -45,7 +45,7 @@ export async function benchPatchDay(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({ args: [...args], options: { json: { type: 'boolean' } } });
   await using ending = new AsyncDisposableStack();
   const folder = ending.adopt(makeStateDir(), (path) => rmSync(path, { recursive: true, force: true }));
-  await buildGoProgram(join(import.meta.dirname, 'writer.go'), join(folder, 'writer'));
+  await buildLoad();
   const lab = ending.use(await startLab({ hosts: 5 }));
   await lab.hosts[0]?.limits.weighLabAs(lab.hosts.length);
   // Only these containers enter the fleet, so no reboot can reach this machine.
@@ -100,14 +100,14 @@ async function provision({ hosts }: Lab, folder: string, url: string): Promise<s
     await succeeded(client, changed.operationId);
     const { endpoints, tls } = await client.clusters.access({ clusterId });
     assert(tls);
-    return [tls.ca, tls.cert, tls.key, ...endpoints];
+    return loadArguments({ endpoints, tls }, 'application');
   } finally {
     await engine.close();
   }
 }
 
 async function measure(site: Site, work: (site: Site) => Promise<void>) {
-  const writer = spawn(join(site.folder, 'writer'), site.writerArguments, { stdio: ['pipe', 'pipe', 'inherit'] });
+  const writer = spawn(LOAD_PROGRAM, site.writerArguments, { stdio: ['pipe', 'pipe', 'inherit'] });
   const fromUnixMs = Date.now();
   await work(site).finally(() => writer.stdin.end());
   const seconds = Math.round((Date.now() - fromUnixMs) / 1000);

@@ -20,8 +20,9 @@ import type {
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
-import { parseCount } from '../../bench/node/suite.ts';
-import { buildGoClient, endpointsOf, startGoClient } from './go-client.ts';
+import { buildLoad } from '../../bench/load/program.ts';
+import { parseCount } from '../../bench/options.ts';
+import { endpointsOf, startGoClient } from './go-client.ts';
 
 const WRITES_BETWEEN = 300;
 const DEADLINE_MS = 120_000;
@@ -56,7 +57,7 @@ export async function benchFaults(args: readonly string[]): Promise<void> {
     },
   });
   const [faults, seed] = [parseCount('faults', values.faults), parseCount('seed', values.seed)];
-  await buildGoClient();
+  await buildLoad();
   process.stderr.write(`seed ${seed}\n`);
   const cluster = await createTestCluster(3, { snapshotRule });
   for (const signal of ['SIGINT', 'SIGTERM'] as const)

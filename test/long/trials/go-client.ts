@@ -1,9 +1,8 @@
-/** Runs a work of bench/clients/load.go on a test cluster, and talks to it line by line. */
+/** Runs a workload of bench/load on a test cluster, and talks to it line by line. */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { buildLoad, LOAD_PROGRAM } from '../../bench/clients/go-load.ts';
-import { goObstacle } from '../../bench/go-program.ts';
+import { LOAD_PROGRAM, loadArguments } from '../../bench/load/program.ts';
 import { writeClientFiles } from '../../bench/node/clusters.ts';
 import type { TestCluster } from '../../fixtures/test-cluster.ts';
 
@@ -19,18 +18,11 @@ export interface GoClient extends Disposable {
 export const endpointsOf = ({ nodes }: TestCluster): string[] =>
   nodes.map(({ member }) => `https://127.0.0.1:${member.clientPort}`);
 
-export async function buildGoClient(): Promise<void> {
-  const obstacle = goObstacle();
-  if (obstacle !== null) throw new Error(`${obstacle}; as root, "npm run test:setup" installs them`);
-  await buildLoad();
-}
-
 export async function startGoClient(cluster: TestCluster, work: string, count: number): Promise<GoClient> {
-  const { ca, cert, key } = await writeClientFiles(cluster.root, cluster.authority);
-  const client = spawn(LOAD_PROGRAM, [ca, cert, key, work, String(count), ...endpointsOf(cluster)]);
+  const tls = await writeClientFiles(cluster.root, cluster.authority);
+  const client = spawn(LOAD_PROGRAM, loadArguments({ endpoints: endpointsOf(cluster), tls }, work, count));
   process.once('exit', () => client.kill());
-  // The library logs each failed request as JSON.
-  createInterface(client.stderr).on('line', (line) => line.startsWith('{') || process.stderr.write(`${line}\n`));
+  client.stderr.pipe(process.stderr);
   const lines = createInterface(client.stdout)[Symbol.asyncIterator]();
   const answer = async (): Promise<string> => {
     const line = await Promise.race([lines.next(), sleep(ANSWER_WITHIN_MS, null, { ref: false })]);

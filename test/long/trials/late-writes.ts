@@ -10,13 +10,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
-import { parseCount } from '../../bench/node/suite.ts';
+import { buildLoad } from '../../bench/load/program.ts';
+import { parseCount } from '../../bench/options.ts';
 import { nodeBundle } from '../../fixtures/built.ts';
 import { failOverTo, isolate } from '../../fixtures/crash/partition.ts';
 import { PATIENCE_MS } from '../../fixtures/crash/patience.ts';
 import { COMMIT_OF, releasedBundle } from '../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
-import { buildGoClient, type GoClient, startGoClient } from './go-client.ts';
+import { type GoClient, startGoClient } from './go-client.ts';
 
 const CLIENTS = 16;
 const VALUE_BYTES = [20, 40_000];
@@ -55,7 +56,7 @@ export async function benchLateWrites(args: readonly string[]): Promise<void> {
   });
   const rounds = parseCount('rounds', values.rounds);
   const bundle = values.release === undefined ? nodeBundle : bundleOf(values.release);
-  await buildGoClient();
+  await buildLoad();
   const cluster = await createTestCluster(3);
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.once(signal, () => void cluster.close().then(() => process.exit(130)));

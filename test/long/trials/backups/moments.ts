@@ -19,7 +19,7 @@ import * as z from 'zod';
 import { restorableSchema } from '../../../../cluster-node/shared/contract/services/periods.ts';
 import { backupManifestSchema } from '../../../../electron/contract/backup.ts';
 import { until } from '../../../fixtures/until.ts';
-import { buildGoProgram } from '../../../bench/go-program.ts';
+import { buildLoad } from '../../../bench/load/program.ts';
 import { consoleIn } from '../../../bench/backups/console.ts';
 import { accessSchema, type Pair, Recorder, readKeys } from './record.ts';
 import { startSeaweed } from '../../../bench/backups/seaweed.ts';
@@ -36,10 +36,10 @@ export async function benchMoments(args: readonly string[]): Promise<void> {
   const options = { weed: { type: 'string', default: 'weed' }, restores: { type: 'string', default: '20' } } as const;
   const { values } = parseArgs({ args: [...args], options });
   const place = mkdtempSync(join(tmpdir(), 'sy-moments-'));
-  const [program, key] = [join(place, 'record'), join(place, 'key')];
+  const key = join(place, 'key');
   const [first, second] = [consoleIn(join(place, 'first')), consoleIn(join(place, 'second'))];
   try {
-    await buildGoProgram(join(import.meta.dirname, 'record.go'), program);
+    await buildLoad();
     using s3 = await startSeaweed(values.weed, join(place, 's3'));
     execFileSync('age-keygen', ['-o', key], { stdio: 'ignore' });
     const recipient = String(execFileSync('age-keygen', ['-y', key])).trim();
@@ -50,7 +50,7 @@ export async function benchMoments(args: readonly string[]): Promise<void> {
     await first.run('cluster create orders --hosts host-1,host-2,host-3');
     await first.run(`backup configure orders --encrypt-to ${recipient} --to ${s3.url} ${login}`, { stdin });
     await first.run('backup test orders');
-    using record = new Recorder(program, await accessOf(first, 'orders'));
+    using record = new Recorder(await accessOf(first, 'orders'));
     await badDay(first, { record, s3 });
     await record.stop();
     const { ordered } = record;
@@ -77,9 +77,9 @@ export async function benchMoments(args: readonly string[]): Promise<void> {
       const printed = await second.run(`${restore} --revision ${revision} --json`, { stdin, isQuiet: true });
       assert.equal(z.object({ manifest: backupManifestSchema }).parse(JSON.parse(printed)).manifest.revision, revision);
       const [access, expected] = [await accessOf(second, 'old'), record.keysAt(revision)];
-      assert.deepEqual(readKeys(program, access, revision), expected);
+      assert.deepEqual(readKeys(access, revision), expected);
       // Leases go on in the new cluster, and expire. Nothing else of a later revision may be there.
-      assert.deepEqual(lasting(readKeys(program, access, 0)), lasting(expected));
+      assert.deepEqual(lasting(readKeys(access, 0)), lasting(expected));
       compared[revision] = expected.length;
       await second.run('cluster destroy old --confirm old', { isQuiet: true });
     }

@@ -1,14 +1,14 @@
-/** Runs etcd's Go client (record.go), and works out from its own record which keys each revision had. */
+/** Runs etcd's Go client (bench/load/record.go), and works out from its own record which keys each revision had. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
+import { type Access, LOAD_PROGRAM, loadArguments } from '../../../bench/load/program.ts';
 
 export const accessSchema = z.object({
   endpoints: z.array(z.string()),
   tls: z.object({ ca: z.string(), cert: z.string(), key: z.string() }),
 });
-type Access = z.infer<typeof accessSchema>;
 
 const changesSchema = z.array(z.object({ key: z.string(), value: z.string().optional() }));
 const lineSchema = z.union([
@@ -24,16 +24,14 @@ const pairSchema = z.object({
 });
 export type Pair = z.infer<typeof pairSchema>;
 
-const wordsOf = ({ endpoints, tls }: Access) => [tls.ca, tls.cert, tls.key, ...endpoints];
-
 export class Recorder {
   readonly revisions = new Map<number, z.infer<typeof changesSchema>>();
   compactedAt: number | null = null;
   readonly #child;
   readonly #ended: Promise<unknown[]>;
 
-  constructor(program: string, access: Access) {
-    this.#child = spawn(program, ['write', ...wordsOf(access)], { stdio: ['pipe', 'pipe', 'inherit'] });
+  constructor(access: Access) {
+    this.#child = spawn(LOAD_PROGRAM, loadArguments(access, 'record'), { stdio: ['pipe', 'pipe', 'inherit'] });
     this.#ended = once(this.#child, 'close');
     createInterface(this.#child.stdout).on('line', (text) => {
       const line = lineSchema.parse(JSON.parse(text));
@@ -75,7 +73,10 @@ export class Recorder {
 }
 
 /** `revision` 0: the present. */
-export function readKeys(program: string, access: Access, revision: number): Pair[] {
-  const printed = execFileSync(program, ['read', ...wordsOf(access)], { input: `${revision}\n`, encoding: 'utf8' });
+export function readKeys(access: Access, revision: number): Pair[] {
+  const printed = execFileSync(LOAD_PROGRAM, loadArguments(access, 'dump'), {
+    input: `${revision}\n`,
+    encoding: 'utf8',
+  });
   return printed.split('\n').flatMap((line) => (line === '' ? [] : pairSchema.parse(JSON.parse(line))));
 }

@@ -50,8 +50,7 @@ import { type Kind, kinds } from './kinds.ts';
 import { describe, FLAWS, isMiss, type Result, resultOf } from './result.ts';
 import { Testbed } from './testbed.ts';
 import { makeTrial, type Plan, type Trial } from './trial.ts';
-import { goObstacle } from '../../../bench/go-program.ts';
-import { buildWitness } from './witness.ts';
+import { buildLoad, goObstacle } from '../../../bench/load/program.ts';
 
 /** An explanation compares with the preceding 15 s, which must not include the installation. */
 const WARM_UP_MS = 16_000;
@@ -91,7 +90,7 @@ export async function benchIncidents(args: readonly string[]): Promise<void> {
     const folder = values.out ?? join(tmpdir(), `synod-incidents-${seed}`);
     const followsAdvice = !values['no-advice'] && !values.drills;
     const plans = plansOf(chosen, { count, followsAdvice, random: new Random(seed), console: values.console });
-    await buildWitness();
+    await buildLoad();
     const queue = plans.entries();
     const settings = {
       prefix: join(folder, String(seed)),

@@ -1,14 +1,10 @@
-/** Runs etcd's Go client (witness.go) against a cluster, and keeps the record of its calls. */
+/** Runs etcd's Go client (bench/load/writers.go) against a cluster, and keeps the record of its calls. */
 import { spawn } from 'node:child_process';
-import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
 import type { Period } from '../../../../electron/contract/period.ts';
-import { condaFolder } from '../../../run/setup/places.ts';
 import { until } from '../../../fixtures/until.ts';
-import { buildGoProgram } from '../../../bench/go-program.ts';
-
-const PROGRAM = join(dirname(condaFolder), 'witness');
+import { type ClientFiles, LOAD_PROGRAM, loadArguments } from '../../../bench/load/program.ts';
 
 const callSchema = z.object({
   /** Position in the list of endpoints. */
@@ -21,18 +17,16 @@ const callSchema = z.object({
 });
 export type Call = z.infer<typeof callSchema>;
 
-export function buildWitness(): Promise<void> {
-  return buildGoProgram(join(import.meta.dirname, 'witness.go'), PROGRAM);
-}
-
 export class Witness {
   readonly #calls: Call[] = [];
   readonly #endpoints: readonly string[];
   readonly #process;
 
-  constructor(endpoints: readonly string[], { ca, cert, key }: Record<'ca' | 'cert' | 'key', string>) {
+  constructor(endpoints: readonly string[], tls: ClientFiles) {
     this.#endpoints = endpoints;
-    this.#process = spawn(PROGRAM, [ca, cert, key, ...endpoints], { stdio: ['pipe', 'pipe', 'inherit'] });
+    this.#process = spawn(LOAD_PROGRAM, loadArguments({ endpoints, tls }, 'witness'), {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
     createInterface(this.#process.stdout).on('line', (line) => this.#calls.push(callSchema.parse(JSON.parse(line))));
   }
 

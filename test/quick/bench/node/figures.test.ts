@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { median, rowsOf, tableOf } from '../../../bench/node/figures.ts';
-import { longestGapAfter } from '../../../bench/node/outages.ts';
 
 it('takes the middle, or the mean of the two in the middle', () => {
   expect([median([3, 1, 2]), median([4, 1, 3, 2]), median([5])]).toEqual([2, 2.5, 5]);
@@ -15,9 +14,4 @@ it('compares medians, and says nothing where one is missing', () => {
   ]);
   expect(rows[0]?.values['synod']).toEqual({ median: 300, min: 150, max: 450 });
   expect(tableOf(rows)).toContain('2.00');
-});
-
-it('finds the longest time without an answer that ends after the event', () => {
-  expect(longestGapAfter([0, 500, 505, 700, 705], 510)).toBe(195);
-  expect(() => longestGapAfter([0, 5], 10)).toThrow('no write');
 });

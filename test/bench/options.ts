@@ -1,0 +1,15 @@
+/** Options that several suites take. */
+
+export function parseCount(option: string, text: string): number {
+  if (!/^[1-9]\d*$/.test(text)) throw new Error(`--${option} ${text}: a whole number above zero is expected`);
+  return Number(text);
+}
+
+/** Applies `--only`, and keeps the order of `rows`. */
+export function selectRows<Row extends { readonly name: string }>(rows: readonly Row[], only?: string): Row[] {
+  const names = rows.map(({ name }) => name);
+  const selected = only?.split(',') ?? names;
+  const unknown = selected.find((name) => !names.includes(name));
+  if (unknown !== undefined) throw new Error(`--only ${unknown}: the rows are ${names.join(', ')}`);
+  return rows.filter(({ name }) => selected.includes(name));
+}
