@@ -1,4 +1,4 @@
-/** Adjusts V8 to a node's workload. Measure any change with `npm run bench -- provisioned` and `clients`. */
+/** Adjusts V8 to a node's workload. Measure any change with `npm run bench -- etcd`. */
 import { executionAsyncResource } from 'node:async_hooks';
 import { setFlagsFromString } from 'node:v8';
 import { keepCompiled } from './compiled-code.ts';

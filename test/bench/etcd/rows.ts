@@ -51,7 +51,13 @@ const snapshot: Workload = async (cluster, scale) => {
   return { ...figures, mib: meanResidentMib(cluster.nodes), ...(before.length > 0 && { finishedSnapshots }) };
 };
 
-const flood: Workload = (cluster, scale) => measureNeighbours(cluster, putFlood, Math.max(0.5, FLOOD_SECONDS * scale));
+const flood: Workload = async (cluster, scale) => {
+  const figures = await measureNeighbours(cluster, putFlood, Math.max(0.5, FLOOD_SECONDS * scale));
+  // A quick refusal must not count as a low latency.
+  if (figures['failures'] !== 0) throw new Error(`${figures['failures']} requests of the quiet client failed`);
+  return figures;
+};
+
 const sparse = go('sparse', 45);
 const leases = go('leases', 3000);
 const kill = go('kill', 40);
