@@ -1,13 +1,64 @@
 /** The plot of a chart: value axis, marks and curves. Nothing is written where a curve can be. */
-import { memo } from 'react';
+import { memo, useMemo } from 'react';
+import { Curve } from 'recharts';
+import type { Recording } from '../live/recording.ts';
 import { figureAt } from '../live/rows.ts';
 import { valueAxis } from './axes.ts';
-import { isUnknown } from './chart-line.ts';
+import { type ChartLine, isUnknown, lineLook } from './chart-line.ts';
+import { bridgesOf, dotsOf, HEIGHT, type Point, pointsOf, WIDTH } from './curves.ts';
 import { GapMarks } from './gap-marks.tsx';
 import { gapsIn } from './gaps.ts';
 import { Marks } from './marks.tsx';
-import { PlotLines } from './plot-lines.tsx';
 import type { Chart } from './use-chart.ts';
+
+const pen = { fill: 'none', strokeLinecap: 'round', vectorEffect: 'non-scaling-stroke' } as const;
+
+/**
+ * The lines of a chart. They use recharts' `Curve`, because its `Line` takes longer than one frame for all charts
+ * (docs/internals/adr/0020-drawing.md).
+ */
+const PlotLines = memo(function PlotLines({ chart }: { chart: Chart }) {
+  const curves = useMemo(() => {
+    const curvesOf = (recording: Recording, lines: readonly ChartLine[]) =>
+      lines.map((line) => ({ line, points: pointsOf(recording, line, chart) }));
+    const main = chart.lines.filter(({ isMinor }) => !isMinor);
+    const minor = chart.lines.filter(({ isMinor }) => isMinor);
+    return {
+      main: curvesOf(chart.drawn, main),
+      minor: curvesOf(chart.drawn, minor),
+      ranges: chart.drawn === chart.recording ? [] : curvesOf(chart.recording, main),
+      earlier: chart.earlier === null ? [] : curvesOf(chart.earlier, main),
+    };
+  }, [chart]);
+  const { main, minor, ranges, earlier } = curves;
+  // The SVG is stretched to the plot area, so the points do not depend on its size.
+  return (
+    <svg
+      className="absolute size-full"
+      viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
+      preserveAspectRatio="none"
+      overflow="visible"
+    >
+      {ranges.map(({ line, points }) => (
+        <Curve
+          key={line.series}
+          {...pen}
+          {...lineLook(line)}
+          points={points}
+          strokeOpacity={0.35 / Math.sqrt(ranges.length)}
+        />
+      ))}
+      {earlier.map((curve) => (
+        <g key={curve.line.series} opacity={0.55} strokeDasharray="5 4" data-testid="earlier-line">
+          <PlotLine {...curve} isCounter={false} />
+        </g>
+      ))}
+      {[...minor, ...main].map((curve) => (
+        <PlotLine key={curve.line.series} {...curve} isCounter={chart.isCounter === true} />
+      ))}
+    </svg>
+  );
+});
 
 export const Plot = memo(function Plot({ chart }: { chart: Chart }) {
   const { recording, lines, bottom, top, limit } = chart;
@@ -40,3 +91,16 @@ export const Plot = memo(function Plot({ chart }: { chart: Chart }) {
     </div>
   );
 });
+
+function PlotLine({ line, points, isCounter }: { line: ChartLine; points: Point[]; isCounter: boolean }) {
+  const look = { ...lineLook(line), ...pen };
+  const dots = line.isMinor ? '' : dotsOf(points);
+  return (
+    <>
+      {line.isFilled && <Curve points={points} baseLine={HEIGHT} fill={line.colour} fillOpacity={0.09} stroke="none" />}
+      <Curve {...look} points={points} strokeLinejoin="round" />
+      {dots !== '' && <path {...look} d={dots} strokeWidth={4} />}
+      {isCounter && <path {...look} d={bridgesOf(points)} strokeDasharray="2 5" />}
+    </>
+  );
+}

@@ -2,18 +2,30 @@
 import { useMutation } from '@tanstack/react-query';
 import { Download } from 'lucide-react';
 import { useState } from 'react';
+import type { AuditEntry } from '../../../electron/contract/audit.ts';
 import { auditCsv, auditJson } from '../../actions/audit/audit-files.ts';
 import { AuditTable } from '../../actions/audit/audit-table.tsx';
 import { useAudit } from '../../actions/audit/use-audit.ts';
+import { fleet } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
+import { useStore } from '../../state/store.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
+import { FilterField } from '../../ui/filter-field.tsx';
 import { Menu, MenuItem } from '../../ui/menu.tsx';
 import { saveFile } from '../../ui/save-file.ts';
-import { AuditFilter, type AuditWanted, everything } from './audit-filter.tsx';
+import { Segmented } from '../../ui/segmented.tsx';
 
 const PAGE = 100;
+const everything: AuditWanted = { search: '', cluster: null, result: null };
+
+const results = [
+  { value: 'any', label: 'All' },
+  { value: 'succeeded', label: 'Succeeded' },
+  { value: 'failed', label: 'Failed' },
+  { value: 'unknown', label: 'Unknown' },
+] as const;
 
 export function AuditScreen() {
   const [wanted, setWanted] = useState<AuditWanted>(everything);
@@ -93,5 +105,43 @@ function ExportMenu({ wanted }: { wanted: AuditWanted }) {
       </Menu>
       <FailureNote failure={error} className="mt-2" />
     </>
+  );
+}
+
+interface AuditWanted {
+  readonly search: string;
+  /** Name of a cluster. null: all entries, also those without a cluster. */
+  readonly cluster: string | null;
+  readonly result: AuditEntry['result'] | null;
+}
+
+function AuditFilter({ wanted, onChange }: { wanted: AuditWanted; onChange: (wanted: AuditWanted) => void }) {
+  const clusters = useStore(fleet)?.clusters ?? [];
+  return (
+    <search className="flex flex-wrap items-center gap-3">
+      <FilterField
+        label="Search names, commands…"
+        className="w-96"
+        value={wanted.search}
+        onChange={(event) => onChange({ ...wanted, search: event.target.value })}
+      />
+      <select
+        aria-label="Cluster"
+        className="h-8 rounded-md border border-edge bg-bg px-2 text-sm"
+        value={wanted.cluster ?? ''}
+        onChange={(event) => onChange({ ...wanted, cluster: event.target.value || null })}
+      >
+        <option value="">All clusters and hosts</option>
+        {clusters.map(({ clusterId, name }) => (
+          <option key={clusterId}>{name}</option>
+        ))}
+      </select>
+      <Segmented
+        label="Result"
+        value={wanted.result ?? 'any'}
+        options={results}
+        onChange={(result) => onChange({ ...wanted, result: result === 'any' ? null : result })}
+      />
+    </search>
   );
 }

@@ -1,7 +1,7 @@
 /** Checks several hosts and the connections between them. Problems are listed first. */
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useCallback, useState } from 'react';
-import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckItem, CheckLink } from '../../../electron/contract/checks.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { CheckList, verdictLooks } from '../../actions/hosts/check-list.tsx';
@@ -13,7 +13,6 @@ import { Dialog } from '../../ui/dialog.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { plural } from '../../words/format.ts';
-import { checkVerdict } from './check-verdict.ts';
 import { HostChoice, isUsable } from './host-choice.tsx';
 
 interface CheckedHost {
@@ -265,4 +264,39 @@ function VerdictMark({ verdict }: { verdict: CheckLink['verdict'] }) {
       <span className="sr-only">{verdict}: </span>
     </span>
   );
+}
+
+type Verdict = 'pass' | 'warn' | 'fail' | 'unknown';
+
+interface Checked {
+  readonly hosts: readonly { host: { name: string }; items: readonly { check: string; verdict: Verdict }[] }[];
+  readonly links: readonly { verdict: Verdict }[];
+}
+
+/** The result of a check of hosts in one sentence. Only a failure stands in the way of a cluster. */
+export function checkVerdict({ hosts, links }: Checked): { verdict: Verdict; headline: string; detail: string } {
+  /** "swap on db1 and db2". */
+  const found = (wanted: Verdict) => {
+    const hits = hosts.flatMap(({ host, items }) =>
+      items.filter(({ verdict }) => verdict === wanted).map(({ check }) => ({ check, name: host.name })),
+    );
+    const where = (check: string) => {
+      const names = hits.filter((hit) => hit.check === check).map(({ name }) => name);
+      return hosts.length === 1 ? '' : ` on ${names.length === hosts.length ? 'all hosts' : listed(names)}`;
+    };
+    const ofHosts = [...Map.groupBy(new Set(hits.map(({ check }) => check)), where)].map(
+      ([on, checks]) => listed(checks) + on,
+    );
+    const { length } = links.filter(({ verdict }) => verdict === wanted);
+    return [...ofHosts, ...(length > 0 ? [plural(length, 'connection')] : [])].join('; ');
+  };
+  const [failed, warned, unknown] = [found('fail'), found('warn'), found('unknown')];
+  if (failed) return { verdict: 'fail', headline: 'Not ready for a cluster.', detail: `Fix first: ${failed}.` };
+  const notes = [warned && `Warnings: ${warned}.`, unknown && `Could not be checked: ${unknown}.`].filter(Boolean);
+  if (notes.length === 0) return { verdict: 'pass', headline: 'Ready for a cluster.', detail: 'Every check passed.' };
+  return {
+    verdict: warned ? 'warn' : 'unknown',
+    headline: 'No blocking problems found.',
+    detail: notes.join(' '),
+  };
 }

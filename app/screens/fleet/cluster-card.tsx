@@ -1,13 +1,13 @@
 import { ArrowRight } from 'lucide-react';
 import { memo, useMemo } from 'react';
-import { type ClusterView, type NodeView } from '../../../electron/contract/model.ts';
+import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
 import { seriesKey } from '../../../electron/contract/series.ts';
 import { changeWays } from '../../actions/outage/next-move.ts';
-import { WayButtons } from '../../actions/outage/way-buttons.tsx';
 import { OutageBand } from '../../actions/outage/outage-band.tsx';
+import { WayButtons } from '../../actions/outage/way-buttons.tsx';
 import { Sparkline } from '../../charts/sparkline.tsx';
-import { NodeStateMark } from '../../live/node-state-mark.tsx';
 import { useNodeState } from '../../live/node-state.ts';
+import { NodeStateMark } from '../../live/node-state-mark.tsx';
 import { useOutage } from '../../live/outages.ts';
 import { usualChoice } from '../../live/period-choice.ts';
 import { useRecording } from '../../live/recording.ts';
@@ -18,10 +18,10 @@ import { useEngineReached } from '../../state/connection.ts';
 import { cn } from '../../ui/class-names.ts';
 import { HealthIcon } from '../../ui/condition.tsx';
 import { Unknown } from '../../ui/figures.tsx';
+import { hintsFor } from '../../ui/hints.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
 import { formatCount } from '../../words/format.ts';
 import { marginInWords } from '../../words/margin.ts';
-import { Unfinished } from './unfinished.tsx';
 
 const notHeard = { leader: null, writesPerSecond: null };
 
@@ -142,4 +142,18 @@ function useRates(clusterId: string): readonly (number | null)[] {
   const series = seriesKey(clusterId, 'writesPerSecond');
   const recording = useRecording([series], usualChoice);
   return useMemo(() => recording?.rows.map((row) => figureAt(row, series)) ?? [], [recording, series]);
+}
+
+/** The changes of a cluster that did not finish, and where to continue them. */
+export function Unfinished({ cluster }: { cluster: Pick<ClusterView, 'unfinished' | 'remedies'> }) {
+  return (
+    <>
+      {cluster.unfinished.map((sentence) => (
+        <p key={sentence} className="mt-1 text-warn">
+          {sentence}
+        </p>
+      ))}
+      <p className="text-dim empty:hidden">{hintsFor(cluster.remedies)}</p>
+    </>
+  );
 }

@@ -6,7 +6,7 @@ import { type ClusterPeriod, concerns, type Incident } from '../../../electron/c
 import type { Period } from '../../../electron/contract/period.ts';
 import { useCoverage } from '../../live/coverage.ts';
 import { fleet } from '../../live/fleet.ts';
-import { markIncidentsRead, unreadIn, incidents } from '../../live/incidents/incidents.ts';
+import { incidents, markIncidentsRead, unreadIn } from '../../live/incidents/incidents.ts';
 import { choiceSettings, fixedChoice, formatChoice } from '../../live/period-choice.ts';
 import { linkToChanges } from '../../route/data-places.ts';
 import { changedQuery, formatRoute } from '../../route/route.ts';
@@ -18,9 +18,11 @@ import { failureOf } from '../../state/failure.ts';
 import { timeZone } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
+import { HealthIcon } from '../../ui/condition.tsx';
 import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
+import { formatMoment } from '../../words/format.ts';
 import { useExplainedPeriod, useSelection } from './address.ts';
 import { ExportButton, OpenBundleButton } from './bundle-buttons.tsx';
 import { DrillButton } from './drill-button.tsx';
@@ -28,7 +30,8 @@ import { IncidentTable } from './incident-table.tsx';
 import { Listings } from './listings.tsx';
 import { PeriodCharts } from './period-charts.tsx';
 import { PostMortem } from './post-mortem.tsx';
-import { UnsearchedPeriods } from './unsearched-periods.tsx';
+
+const REFRESH_MS = 2000;
 
 export default function IncidentsScreen(props: { clusterId: string | undefined }) {
   // Selected as a string, so that the page does not render again with each snapshot of the fleet.
@@ -190,5 +193,35 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
         </>
       )}
     </>
+  );
+}
+
+/** Names the periods in which incidents may be missing from the list. */
+function UnsearchedPeriods({ clusterId }: { clusterId: string | undefined }) {
+  // Starts the search at once. Its results arrive through the stream of incidents.
+  useQuery(calls.incidents.list.queryOptions());
+  const { data = [] } = useQuery(calls.incidents.unsearched.queryOptions({ refetchInterval: REFRESH_MS }));
+  const periods = data.filter((period) => clusterId === undefined || period.clusterId === clusterId);
+  if (periods.length === 0) return null;
+  return (
+    <section aria-label="Periods not fully searched" className="surface px-3.5 py-3" data-testid="unsearched-periods">
+      <h2 className="flex items-center gap-2 font-semibold">
+        <HealthIcon level="unknown" />
+        Incidents may be missing from these periods
+      </h2>
+      <ul className="mt-1.5 space-y-1">
+        {periods.map(({ fromUnixMs, toUnixMs, text, clusterId: id }) => (
+          <li key={`${id} ${fromUnixMs} ${text}`} className="[overflow-wrap:anywhere]">
+            {clusterId === undefined && (
+              <b className="mr-3">{fleet.get()?.clusters.find((one) => one.clusterId === id)?.name}</b>
+            )}
+            <span className="mr-3 tabular-nums">
+              {formatMoment(fromUnixMs)} to {formatMoment(toUnixMs)}
+            </span>
+            <span className="text-dim">{text}</span>
+          </li>
+        ))}
+      </ul>
+    </section>
   );
 }

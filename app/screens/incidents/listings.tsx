@@ -2,6 +2,7 @@
 import { useMutation } from '@tanstack/react-query';
 import { ChevronDown } from 'lucide-react';
 import { type SubmitEvent, useEffect, useMemo, useRef, useState } from 'react';
+import { sayAuthor } from '../../../electron/contract/authors.ts';
 import type { Happenings, PeriodJournal } from '../../../electron/contract/incidents.ts';
 import type { Period } from '../../../electron/contract/period.ts';
 import { AuditTable } from '../../actions/audit/audit-table.tsx';
@@ -12,13 +13,12 @@ import { failureOf } from '../../state/failure.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
-import { EventIcon } from '../../ui/event-icon.tsx';
+import { EventIcon, type EventLevel } from '../../ui/event-icon.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
 import { formatClock, formatDay } from '../../words/format.ts';
 import { holdMoment, listings, useSelection } from './address.ts';
 import { Missing } from './bundle-buttons.tsx';
-import { chronicleOf } from './chronicle.ts';
 import { PeriodJournalCard } from './period-journal.tsx';
 
 interface ListingsProps {
@@ -152,4 +152,48 @@ function EventList(props: { happenings: Happenings; period: Period; onRemoveNote
       </ol>
     </ScrollRegion>
   );
+}
+
+interface Happening {
+  /** A note's key is its id. */
+  readonly key: string;
+  readonly atUnixMs: number;
+  readonly level: EventLevel;
+  readonly subject: string;
+  readonly text: string;
+}
+
+/** The events, operators' actions and notes of a period in one list, oldest first. */
+export function chronicleOf({ events, actions, notes }: Happenings, { fromUnixMs, toUnixMs }: Period): Happening[] {
+  // An operation's beginning is both an event and an action. The action says who began it.
+  const begun = new Set(actions.map(({ title, startedAtUnixMs }) => `${startedAtUnixMs} ${title}`));
+  const others = events.filter(
+    ({ atUnixMs, subject, level }) => level !== 'action' || !begun.has(`${atUnixMs} ${subject}`),
+  );
+  return [
+    ...others.map(
+      ({ eventId, atUnixMs, level, subject, text }): Happening => ({
+        key: String(eventId),
+        atUnixMs,
+        level,
+        subject,
+        text,
+      }),
+    ),
+    ...actions.map(({ operationId: key, startedAtUnixMs: atUnixMs, title, why, ...author }): Happening => {
+      const who = sayAuthor(author);
+      return { key, atUnixMs, level: 'action', subject: title, text: `by ${who}${why === null ? '' : `: ${why}`}` };
+    }),
+    ...notes.map(
+      ({ noteId, atUnixMs, who, text }): Happening => ({
+        key: noteId,
+        atUnixMs,
+        level: 'note',
+        subject: text,
+        text: `noted by ${who}`,
+      }),
+    ),
+  ]
+    .filter(({ atUnixMs }) => atUnixMs >= fromUnixMs && atUnixMs <= toUnixMs)
+    .sort((a, b) => a.atUnixMs - b.atUnixMs);
 }

@@ -29,7 +29,7 @@ const readersOf = {
   Electron: ['electron-window.ts'],
   V8: ['gateway-json.ts'],
   Vite: ['notices/packages.ts'],
-  zod: ['refused-input.ts'],
+  zod: ['failed-calls.ts'],
 };
 
 const SEARCHES = /^(includes|startsWith|endsWith|indexOf|lastIndexOf|match|matchAll|search|split|replace|replaceAll)$/;

@@ -8,10 +8,10 @@ import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { TextField } from '../../../ui/field.tsx';
+import { hintsFor } from '../../../ui/hints.tsx';
 import { Objections } from '../../../ui/objections.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
 import type { Fields } from '../../../ui/use-form.ts';
-import { DrillPreviewView } from './drill-preview.tsx';
 import type { Check } from './use-check.ts';
 
 /** As typed. "": a random seed; one run. */
@@ -176,4 +176,17 @@ function commandsOf(preview: DrillPreview): (readonly [string, string])[] {
         [`Probe ${probe} runs repeatedly on ${host ?? "the console's computer"}`, command] as const,
     ),
   ];
+}
+
+/** What keeps a drill from running. */
+export function DrillPreviewView({ preview }: { preview: DrillPreview }) {
+  return (
+    <div className="grid gap-2" data-testid="drill-preview">
+      {preview.warnings.length > 0 && <p className="text-xs text-warn">{preview.warnings.join(' ')}</p>}
+      {preview.refusals.length > 0 && (
+        <p className="text-xs text-bad">The drill cannot run now. {preview.refusals.join(' ')}</p>
+      )}
+      <p className="text-xs empty:hidden">{hintsFor(preview.remedies)}</p>
+    </div>
+  );
 }

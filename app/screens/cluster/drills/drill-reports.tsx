@@ -1,10 +1,9 @@
 /** Lists the drills that ran on this cluster. */
-
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type DrillRun, verdictWords } from '../../../../electron/contract/drills.ts';
-import { type Columns } from '../../../../electron/contract/tables.ts';
+import type { Columns } from '../../../../electron/contract/tables.ts';
 import { calls, perOccasion } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
@@ -13,7 +12,8 @@ import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatDateTime } from '../../../words/format.ts';
 import { verdictTones } from './parts.tsx';
-import { type Trend, trendsOf } from './trends.ts';
+
+const MAX_RUNS = 20;
 
 /** A change of `occasion` lists them again. */
 export function DrillReports({
@@ -128,4 +128,40 @@ function Bars({ trend: { points, figure, worstMs }, onOpen }: { trend: Trend; on
       })}
     </div>
   );
+}
+
+/** null: it was not measured. */
+interface Trend {
+  readonly drill: string;
+  readonly figure: string;
+  /** Oldest first. */
+  readonly points: readonly { readonly run: DrillRun; readonly ms: number | null }[];
+  readonly latestMs: number | null;
+  readonly medianMs: number | null;
+  readonly worstMs: number | null;
+}
+
+/**
+ * The figures of drills over their last runs.
+ * `all`: newest first. Drills that ran only once are left out.
+ */
+export function trendsOf(all: readonly DrillRun[]): Trend[] {
+  return [...new Set(all.map(({ drill }) => drill))].flatMap((drill) => {
+    const runs = all
+      .filter((run) => run.drill === drill)
+      .slice(0, MAX_RUNS)
+      .reverse();
+    const trend = (figure: string, msOf: (run: DrillRun) => number | null | undefined): Trend => {
+      const points = runs.map((run) => ({ run, ms: msOf(run) ?? null }));
+      const sorted = points.flatMap(({ ms }) => ms ?? []).sort((a, b) => a - b);
+      const [low, high] = [Math.floor, Math.ceil].map((round) => sorted[round((sorted.length - 1) / 2)]);
+      const medianMs = low === undefined || high === undefined ? null : (low + high) / 2;
+      return { drill, figure, points, latestMs: points.at(-1)?.ms ?? null, medianMs, worstMs: sorted.at(-1) ?? null };
+    };
+    if (runs.length < 2) return [];
+    const probes = (runs.at(-1)?.probes ?? []).map(({ name }) =>
+      trend(`probe ${name}, bad for`, (run) => run.probes?.find((one) => one.name === name)?.longestBadMs),
+    );
+    return [trend('write downtime', (run) => run.writeGapMs)].concat(probes);
+  });
 }

@@ -9,7 +9,7 @@ import {
   mute,
   namedPartition,
 } from '../../../../electron/shared/partitions.ts';
-import { groupsOf } from '../topology/groups.ts';
+import { groupsOf } from '../topology/groups-in-words.ts';
 import { linkKey } from '../topology/links.ts';
 
 const five = [1, 2, 3, 4, 5];

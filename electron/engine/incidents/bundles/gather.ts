@@ -1,26 +1,41 @@
 /** Collects the contents of a bundle. A part that is unavailable is listed in `missing`, and the rest is collected. */
 import { hostname } from 'node:os';
 import { isWildcard } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { dataDirOn, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { BUNDLE_FORMAT, type Bundle, type BundleRequest, MOST_EXPLANATIONS } from '../../../contract/bundle.ts';
 import type { Facts } from '../../../contract/causes.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
 import { networkOf } from '../../../contract/host-network.ts';
-import { hasCause, periodAround } from '../../../contract/incidents.ts';
+import { type ClusterPeriod, type Happenings, hasCause, MARGIN_MS, periodAround } from '../../../contract/incidents.ts';
 import { previewApply } from '../../changes/clusters/provisioning.ts';
 import type { ClusterContext } from '../../changes/install/host/context.ts';
+import type { Hosts } from '../../hosts/registry/hosts.ts';
+import type { Privileges } from '../../hosts/registry/privileges.ts';
+import { sh } from '../../hosts/ssh/basics/shell-command.ts';
+import { answerHistory, type HistoryParts, historyCatalogue } from '../../monitoring/telemetry/history-answers.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { gatherFacts } from '../causes/causes.ts';
 import { explain } from '../causes/explain.ts';
 import { AFTER_MS, BEFORE_MS } from '../causes/facts.ts';
 import { happeningsIn, SEARCHED_ACTIONS } from '../tracking/happenings.ts';
 import type { IncidentCallParts } from '../tracking/incident-calls.ts';
 import { periodJournal } from '../tracking/period-journal.ts';
-import { readAttachments } from './attachments.ts';
-import { nodeFiles } from './node-files.ts';
 import { addressReplacer, machinesIn } from './pure/addresses.ts';
 import { withoutCertificateName, withoutClientNames } from './pure/client-names.ts';
 import { withoutKeyNames } from './pure/key-names.ts';
 import { scrubbed } from './pure/scrub.ts';
-import { wholeHistory } from './whole-history.ts';
+
+const MAX_WAIT_MS = 60_000;
+/** `inspect` reports a damaged folder with these exit codes, too. */
+const INSPECTED = [0, 1, nodeExitCodes.dataRefused];
+/** An answer has at most 600 rows, so a query for a longer period would lose resolution. */
+const SECONDS_A_QUESTION = 540;
+/** A longer period has full resolution only where an incident begins or ends. Elsewhere its rows keep the peaks. */
+const MAX_DETAILED_MS = 2 * 3_600_000;
+const COARSE_ROWS = 18;
 
 export interface BundleParts extends IncidentCallParts, Pick<ClusterContext, 'shipping' | 'seeds'> {
   readonly fleet: { snapshot(): FleetSnapshot };
@@ -152,4 +167,100 @@ function machineNames({ store, audit }: BundleParts, { outline, notes }: Bundle)
     proxy && new URL(proxy.url).hostname,
     ...(proxy?.except ?? []).map((one) => one.replace(/^\*?\./, '')),
   ].flatMap((name) => name ?? []);
+}
+
+/**
+ * Reads the attachments of a bundle. Bundles are exported during incidents, when a host may take minutes to respond.
+ * An attachment that fails or takes too long is listed in `missing`.
+ */
+export async function readAttachments(wanted: ReadonlyMap<string, () => Promise<unknown>>) {
+  const late = Promise.withResolvers<never>();
+  const timer = setTimeout(
+    () => late.reject(new Error(`It could not be read within ${formatDuration(MAX_WAIT_MS)}.`)),
+    MAX_WAIT_MS,
+  );
+  const missing: string[] = [];
+  const found = await Promise.all(
+    [...wanted].map(async ([name, read]) => {
+      try {
+        return [{ name, content: await Promise.race([read(), late.promise]) }];
+      } catch (error) {
+        missing.push(`${name}: ${failureOf(error).message}`);
+        return [];
+      }
+    }),
+  );
+  clearTimeout(timer);
+  return { attachments: found.flat(), missing: missing.sort() };
+}
+
+/**
+ * Reads a node's configuration and inspects its data folder, over SSH alone: the node need not run.
+ * Each function resolves with JSON, or rejects with the reason why it could not be read.
+ */
+function nodeFiles(
+  { hosts, privileges }: { readonly hosts: Hosts; readonly privileges: Privileges },
+  cluster: StoredCluster,
+  { hostId, nodeId, dataFolder }: StoredMember,
+) {
+  const place = hostPlace(cluster.place, '.');
+  const node = place.node(nodeId);
+  const run = async (words: readonly string[], expectedExitCodes: readonly number[]): Promise<unknown> => {
+    const isSystem = cluster.place === 'system';
+    const executor = await (isSystem ? privileges.root(hostId) : hosts.connection(hostId));
+    const command = isSystem ? sh`${words}` : sh`cd "$HOME" && ${words}`;
+    const { stdout, stderr } = await executor.exec(command, { expectedExitCodes });
+    try {
+      return JSON.parse(stdout);
+    } catch (cause) {
+      throw new Error(`\`${words.join(' ')}\` printed no JSON. ${stderr.slice(-300)}`.trim(), { cause });
+    }
+  };
+  const program = [place.runtime(cluster.runtimeVersion), place.release(cluster.releaseVersion)];
+  const data = dataFolder === null ? node.dataDir : dataDirOn(dataFolder, nodeId);
+  return {
+    configuration: () => run(['cat', node.config], [0]),
+    inspection: () => run(['nice', ...program, 'inspect', '--data', data, '--json'], INSPECTED),
+  };
+}
+
+/** Reads every stored figure of a cluster, its nodes, hosts and disks in a period. */
+async function wholeHistory(parts: HistoryParts, { outline, incidents }: Happenings, period: ClusterPeriod) {
+  const { clusterId, members } = outline;
+  const edges = incidents.slice(0, MOST_EXPLANATIONS).flatMap((one) => [one.beganAtUnixMs, one.seenAtUnixMs]);
+  const ids = new Set([clusterId, ...members.flatMap(({ nodeId, hostId }) => [nodeId, hostId])]);
+  const { subjects, metrics } = await historyCatalogue(parts);
+  const keys = subjects
+    .filter(({ subject }) => ids.has(subject.split(':')[0] ?? ''))
+    .flatMap(({ subject, kind }) =>
+      metrics.filter((one) => one.kind === kind).map(({ metric }) => `${subject}/${metric}`),
+    );
+  const history: Bundle['history'] = { atUnixMs: [], series: Object.fromEntries(keys.map((key) => [key, []])) };
+  const missing = new Set<string>();
+  let { fromUnixMs } = period;
+  while (fromUnixMs < period.toUnixMs) {
+    const toUnixMs = Math.min(period.toUnixMs, fromUnixMs + SECONDS_A_QUESTION * 1000);
+    const isDetailed =
+      period.toUnixMs - period.fromUnixMs <= MAX_DETAILED_MS ||
+      edges.some((edge) => edge >= fromUnixMs - MARGIN_MS && edge <= toUnixMs + MARGIN_MS);
+    const batch = await answerHistory(parts, {
+      keys,
+      fromUnixMs,
+      toUnixMs,
+      maxPoints: isDetailed ? 600 : COARSE_ROWS,
+      mean: false,
+      source: 'own',
+    });
+    if (batch.notice !== null) missing.add(batch.notice);
+    for (const [row, at] of batch.atUnixMs.entries()) {
+      if (at <= (history.atUnixMs.at(-1) ?? 0)) continue;
+      history.atUnixMs.push(at);
+      for (const key of keys) history.series[key]?.push(batch.series[key]?.[row] ?? null);
+    }
+    fromUnixMs = toUnixMs;
+  }
+  for (const { nodeId, name } of members)
+    if (!history.series[`${nodeId}/decidedUpTo`]?.some((value) => value !== null))
+      missing.add(`Metrics of ${name}: there are none for this period.`);
+  return { history, missing: [...missing] };
 }

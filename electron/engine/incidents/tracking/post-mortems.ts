@@ -4,17 +4,24 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
-import { type Facts, type PostMortem, postMortemSchema } from '../../../contract/causes.ts';
+import { type Explanation, type Facts, type PostMortem, postMortemSchema } from '../../../contract/causes.ts';
+import { downsample } from '../../../contract/downsample.ts';
 import { type ClusterPeriod, hasCause, type Incident, MARGIN_MS, periodAround } from '../../../contract/incidents.ts';
+import { splitSeriesKey } from '../../../contract/metrics.ts';
+import { framesOf } from '../../monitoring/recordings/frames.ts';
+import { layoutOf } from '../../monitoring/telemetry/rings/row-layout.ts';
 import { explain } from '../causes/explain.ts';
 import { contains, endingAt, widened } from '../causes/periods.ts';
 import { ANY_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
-import { evidenceSeries } from './evidence-series.ts';
 import type { IncidentParts } from './happenings.ts';
 
 const POST_MORTEM = 'postMortem';
 /** What each post-mortem rests on. These small documents are read at startup. */
 const BASIS = 'postMortemBasis';
+const MAX_POINTS = 300;
+/** A longer period gets fewer frames than one per second. */
+const MAX_FINE_MS = 3_600_000;
+
 const basisSchema = z.object({
   incidentId: z.number(),
   fromUnixMs: z.number(),
@@ -183,4 +190,35 @@ function losesEvidence(before: Basis, now: Basis): boolean {
     isSame &&
     Object.entries(before.samples).some(([nodeId, count]) => (now.samples[nodeId] ?? 0) < count * SAME_SAMPLES_RATIO)
   );
+}
+
+/** The series that an explanation's charts need. They come from the flight records, because the history thins out. */
+function evidenceSeries(facts: Facts, { report, causes }: Explanation): PostMortem['history'] {
+  const { clusterId, nodes, fromUnixMs, toUnixMs } = facts;
+  const linked = causes.flatMap(({ evidence }) =>
+    evidence.flatMap(({ link }) => (link.kind === 'chart' ? link.keys : [])),
+  );
+  const wanted = new Set([
+    'decidedUpTo',
+    'leader',
+    'ballot',
+    ...[...(report?.series ?? []), ...linked].map((key) => splitSeriesKey(key).metric),
+  ]);
+  const cluster = { clusterId, voters: nodes.map(({ memberSlot }) => memberSlot) };
+  const stepMs = 1000 * Math.max(1, Math.ceil((toUnixMs - fromUnixMs) / MAX_FINE_MS));
+  const frames = [...framesOf(cluster, nodes, { stepMs })].filter(
+    ({ atUnixMs }) => atUnixMs >= fromUnixMs && atUnixMs <= toUnixMs,
+  );
+  const series = new Map<string, Float64Array>();
+  for (const [at, { rows }] of frames.entries())
+    for (const { subject, kind, values } of rows)
+      for (const metric of wanted) {
+        const value = values[layoutOf(kind).indexOf(metric)] ?? Number.NaN;
+        if (Number.isNaN(value)) continue;
+        const key = `${subject}/${metric}`;
+        const column = series.get(key) ?? new Float64Array(frames.length).fill(Number.NaN);
+        column[at] = Math.round(value * 1000) / 1000;
+        series.set(key, column);
+      }
+  return downsample({ atUnixMs: Float64Array.from(frames, ({ atUnixMs }) => atUnixMs), series }, MAX_POINTS);
 }

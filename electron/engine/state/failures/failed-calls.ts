@@ -1,7 +1,8 @@
 /** Answers failed calls with the contract's error `FAILED`, which contains a `Failure`. */
-import { ORPCError, os } from '@orpc/server';
-import { failureOf } from './failure.ts';
-import { refusedInput } from './refused-input.ts';
+import { ORPCError, os, ValidationError } from '@orpc/server';
+import { FailureError, failureOf } from './failure.ts';
+
+const MAX_TOLD = 5;
 
 export const answerFailures = os.middleware(async ({ next }) => {
   try {
@@ -25,4 +26,27 @@ export async function* failingAsCall<T>(stream: AsyncIterable<T>): AsyncGenerato
 function failed(error: unknown, cause: unknown) {
   const data = failureOf(error);
   return new ORPCError('FAILED', { message: data.message, data, defined: true, cause });
+}
+
+/**
+ * Converts invalid input into a failure that names the field and its rule. It does not repeat the value, which may be a
+ * secret.
+ * Returns null if the error has a different reason.
+ */
+function refusedInput(error: ORPCError<string, unknown>): FailureError | null {
+  const { cause } = error;
+  if (error.code !== 'BAD_REQUEST' || !(cause instanceof ValidationError)) return null;
+  const told = cause.issues.slice(0, MAX_TOLD).map((issue) => {
+    const field = (issue.path ?? []).map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
+    return field === '' ? issue.message : `${field}: ${issue.message}`;
+  });
+  const more = cause.issues.length - told.length;
+  return new FailureError(
+    {
+      kind: 'badInput',
+      message: `The input is not valid. ${told.join('; ')}${more > 0 ? `; and ${more} more` : ''}.`,
+      nextStep: 'Nothing was changed. Correct the input, then try again.',
+    },
+    { cause },
+  );
 }

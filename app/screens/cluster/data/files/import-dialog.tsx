@@ -2,6 +2,7 @@
 import { useState } from 'react';
 import type { Imported } from '../../../../../electron/contract/key-file.ts';
 import type { Failure } from '../../../../../electron/contract/model.ts';
+import { type FileSource, sourceOfBlob } from '../../../../../electron/contract/text-file.ts';
 import { KeyFileError, validateKeyFile } from '../../../../../electron/shared/key-file-reader.ts';
 import { type ImportPlan, keysIn, previewImport, runImport } from '../../../../../electron/shared/key-transfer.ts';
 import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
@@ -14,7 +15,6 @@ import { useForm } from '../../../../ui/use-form.ts';
 import { plural } from '../../../../words/format.ts';
 import { KeyGroups } from '../key-groups.tsx';
 import { useBatches } from '../use-batches.ts';
-import { sourceOfChosenFile } from './chosen-file.ts';
 
 export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster & { onClose: () => void }) {
   /** `round` counts the choices of a file. */
@@ -142,4 +142,16 @@ function ImportPreview({ plan, overwrite }: { plan: ImportPlan; overwrite: boole
     { title: 'identical', effect: 'need no write', count: tallies.same, keys: [] },
   ];
   return <KeyGroups testId="import-preview" groups={groups} />;
+}
+
+/** Reads the file that was chosen for an import. Browsers refuse to read a file that has changed since it was chosen. */
+export function sourceOfChosenFile(file: Blob): FileSource {
+  const source = sourceOfBlob(file);
+  return {
+    size: source.size,
+    read: (offset, length) =>
+      source.read(offset, length).catch(() => {
+        throw new KeyFileError('The file has changed since you chose it, or cannot be read.', 'Choose the file again.');
+      }),
+  };
 }

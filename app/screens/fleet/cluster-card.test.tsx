@@ -1,6 +1,6 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
-import { Unfinished } from './unfinished.tsx';
+import { Unfinished } from './cluster-card.tsx';
 
 it('says once where an unfinished change of members is continued', () => {
   const unfinished = ['node-4 on db4 learns and does not vote. Add it again to continue, or remove it.'];

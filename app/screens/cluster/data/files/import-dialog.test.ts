@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { validateKeyFile } from '../../../../../electron/shared/key-file-reader.ts';
-import { sourceOfChosenFile } from './chosen-file.ts';
+import { sourceOfChosenFile } from './import-dialog.tsx';
 
 it('asks for the file again when the browser refuses to read it', async () => {
   const file = new Blob(['{}']);

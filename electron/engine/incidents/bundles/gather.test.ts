@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { readAttachments } from './attachments.ts';
+import { readAttachments } from './gather.ts';
 
 afterEach(() => void vi.useRealTimers());
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { checkVerdict } from './check-verdict.ts';
+import { checkVerdict } from './check-hosts-dialog.tsx';
 
 type Verdict = ReturnType<typeof checkVerdict>['verdict'];
 

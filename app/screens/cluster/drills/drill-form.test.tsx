@@ -1,7 +1,7 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
 import type { DrillPreview } from '../../../../electron/contract/drills.ts';
-import { DrillPreviewView } from './drill-preview.tsx';
+import { DrillPreviewView } from './drill-form.tsx';
 
 it('says where to start the nodes that a drill needs', () => {
   const preview: Partial<DrillPreview> = {

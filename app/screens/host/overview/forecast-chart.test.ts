@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { rowsOf } from '../../../live/rows.ts';
-import { type Filling, forecastCurve } from './forecast-curve.ts';
+import { type Filling, forecastCurve } from './forecast-chart.tsx';
 
 const filling: Filling = {
   kind: 'fills',

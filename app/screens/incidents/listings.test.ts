@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Happenings } from '../../../electron/contract/incidents.ts';
-import { chronicleOf } from './chronicle.ts';
+import { chronicleOf } from './listings.tsx';
 
 it('lists the beginning of an operation once', () => {
   const events = [1, 2].map((atUnixMs) => ({ atUnixMs, level: 'action', subject: 'Kill node-1', text: 'begun' }));

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { DrillRun } from '../../../../electron/contract/drills.ts';
-import { trendsOf } from './trends.ts';
+import { trendsOf } from './drill-reports.tsx';
 
 const run = (drill: string, writeGapMs?: number) => ({ drill, writeGapMs }) as DrillRun;
 
