@@ -3,7 +3,7 @@ import { Progress } from '@base-ui/react/progress';
 import { useMutation } from '@tanstack/react-query';
 import { Check, CircleDashed, CircleHelp, Equal, Loader, Minus, X } from 'lucide-react';
 import { useEffect } from 'react';
-import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, plural } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Operation, OperationStep } from '../../electron/contract/model.ts';
 import { isRunning } from '../live/operations.ts';
 import { calls } from '../state/calls.ts';
@@ -15,7 +15,6 @@ import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { Prose } from '../ui/prose.tsx';
-import { plural } from '../words/format.ts';
 
 const ended = new Set<OperationStep['state']>(['succeeded', 'unchanged', 'skipped', 'failed', 'unknown']);
 

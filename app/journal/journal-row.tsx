@@ -1,7 +1,8 @@
 import { memo } from 'react';
+import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
 import { cn } from '../ui/class-names.ts';
 import { nodeColour } from '../ui/node-colour.ts';
-import { formatClock, formatDate, plural } from '../words/format.ts';
+import { formatClock, formatDate } from '../words/format.ts';
 import type { Lane } from './lane.ts';
 import { type JournalLine, keyOf } from './lines.ts';
 import { type LogLevel, readLogLine } from './log-line.ts';

@@ -1,12 +1,12 @@
 import { ArrowDownToLine, Copy, Download, Pause } from 'lucide-react';
 import { type ReactNode, useEffect, useRef } from 'react';
+import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
 import { GoToTime } from '../charts/go-to-time.tsx';
 import { engineNow } from '../state/clock.ts';
 import { Button } from '../ui/button.tsx';
 import { FilterField } from '../ui/filter-field.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
 import { Segmented } from '../ui/segmented.tsx';
-import { plural } from '../words/format.ts';
 import type { LineFilter } from './filter.ts';
 
 const levels = [

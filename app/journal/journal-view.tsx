@@ -1,6 +1,7 @@
 /** The logs of several nodes, or of one host, merged by time and updated live, with filters. */
 import { ChevronDown, ChevronUp } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
+import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { JournalOf } from '../../electron/contract/journal.ts';
 import { momentIn, parseChoice } from '../live/period-choice.ts';
 import { useRouteQuery } from '../route/router.ts';
@@ -9,7 +10,7 @@ import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { saveFile } from '../ui/save-file.ts';
-import { formatCount, formatDateTime, plural } from '../words/format.ts';
+import { formatCount, formatDateTime } from '../words/format.ts';
 import { ChosenLine } from './chosen-line.tsx';
 import { type Journal, JournalFeed } from './feed.ts';
 import { filterLines, type LineFilter } from './filter.ts';

@@ -6,6 +6,7 @@
 import { KeyRound } from 'lucide-react';
 import { useState } from 'react';
 import { createPortal } from 'react-dom';
+import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Prompt } from '../../electron/contract/login.ts';
 import { ChangeDialog } from '../actions/change-dialog.tsx';
 import { isRunning, useOperations } from '../live/operations.ts';
@@ -16,7 +17,6 @@ import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { CheckField } from '../ui/check-field.tsx';
 import { TextField } from '../ui/field.tsx';
-import { plural } from '../words/format.ts';
 
 const keyOf = ({ kind, about }: Prompt): string => `${kind} ${about}`;
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
 import { timeZone } from '../state/preferences.ts';
 import {
   formatAge,
@@ -9,7 +10,6 @@ import {
   formatDateTime,
   formatMs,
   formatOffset,
-  plural,
 } from './format.ts';
 
 describe('formatting', () => {

@@ -1,5 +1,4 @@
 /** Formats numbers and times for the screen. */
-
 import { formatDuration, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
 import { formatZonedTime } from '../../electron/shared/times.ts';
 import { timeZone } from '../state/preferences.ts';
@@ -85,9 +84,4 @@ export function formatDay(unixMs: number): string {
 /** A signed offset: "+1.2 ms", "−4 ms", "+3.1 s". */
 export function formatOffset(ms: number): string {
   return `${ms < 0 ? '−' : '+'}${formatDuration(Math.abs(ms))}`;
-}
-
-/** 1 → "1 node", 3 → "3 nodes". */
-export function plural(count: number, noun: string): string {
-  return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
 }

@@ -3,15 +3,15 @@
  * observed, or too long ago.
  */
 import * as z from 'zod';
-import { clientsViewSchema } from '../../cluster-node/shared/contract/clients/client-service.ts';
-import { exitReasonSchema } from '../../cluster-node/shared/contract/common/exit-codes.ts';
-import { faultKindSchema, linkSchema } from '../../cluster-node/shared/contract/faults/fault.ts';
-import { layerSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
 import {
   hostSampleSchema,
   nodeSampleSchema,
   serviceStateSchema,
 } from '../../cluster-node/shared/contract/calls/sample.ts';
+import { clientsViewSchema } from '../../cluster-node/shared/contract/clients/client-service.ts';
+import { exitReasonSchema } from '../../cluster-node/shared/contract/common/exit-codes.ts';
+import { faultKindSchema, linkSchema } from '../../cluster-node/shared/contract/faults/fault.ts';
+import { layerSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
 import { addressSchema, givenAddressSchema } from './address.ts';
 import { alertViewFields } from './alert-view.ts';
 import { nodeStopSchema } from './authors.ts';
@@ -27,9 +27,9 @@ import { backupsViewSchema } from './scheduled-backups.ts';
 import { configuredSchema } from './settings.ts';
 import { leaderSiteViewSchema, survivalSchema } from './survival.ts';
 
+export type { NodeSample } from '../../cluster-node/shared/contract/calls/sample.ts';
 export { formatBallot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 export type { Link } from '../../cluster-node/shared/contract/faults/fault.ts';
-export type { NodeSample } from '../../cluster-node/shared/contract/calls/sample.ts';
 
 export const hostIdSchema = z.string().regex(/^h-[a-z0-9]{8}$/, 'a host ID is "h-" followed by 8 letters or digits');
 export const clusterIdSchema = z
@@ -249,6 +249,13 @@ export const faultViewSchema = z.object({
   ),
 });
 export type FaultView = z.infer<typeof faultViewSchema>;
+
+/** Whether a fault may still have an effect. An unknown state counts as yes. */
+export function isHolding(fault: FaultView): boolean {
+  return (
+    fault.state === 'injecting' || fault.state === 'active' || fault.state === 'healing' || fault.state === 'unknown'
+  );
+}
 
 export const clusterViewSchema = z.object({
   clusterId: clusterIdSchema,

@@ -1,12 +1,12 @@
 /** Verifies a backup by reading the whole file, and shows its manifest. */
-import { skipToken, useQuery, type UseQueryResult } from '@tanstack/react-query';
+import { skipToken, type UseQueryResult, useQuery } from '@tanstack/react-query';
 import { CircleCheck } from 'lucide-react';
-import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { BackupContent } from '../../../electron/contract/backup.ts';
 import { calls } from '../../state/calls.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { formatCount, formatDateTime, formatMoment, plural } from '../../words/format.ts';
+import { formatCount, formatDateTime, formatMoment } from '../../words/format.ts';
 
 /** `path` null: no file is selected. */
 export function useVerified(path: string | null): UseQueryResult<BackupContent> {

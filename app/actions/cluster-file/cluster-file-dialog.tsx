@@ -1,6 +1,7 @@
 /** A cluster file: its text to open, change and save; then its plan; then the progress of the apply. */
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
+import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { MAX_CLUSTER_FILE_CHARACTERS } from '../../../electron/contract/cluster-file-format.ts';
 import {
   describeSecretFiles,
@@ -18,7 +19,6 @@ import { AreaField, TextField } from '../../ui/field.tsx';
 import { Fold } from '../../ui/fold.tsx';
 import { Objections } from '../../ui/objections.tsx';
 import { saveFile } from '../../ui/save-file.ts';
-import { plural } from '../../words/format.ts';
 import { ACCEPT_OUTAGE, ChangeDialog, type Previewing } from '../change-dialog.tsx';
 import { AddedHost } from '../hosts/host-answer.tsx';
 import { InOrder } from '../in-order.tsx';

@@ -1,6 +1,6 @@
-import { type ReactNode } from 'react';
+import type { ReactNode } from 'react';
+import { listed, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { turnBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
-import { listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { rebootWaitBounds } from '../../../electron/contract/maintenance.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { readDuration } from '../../../electron/contract/quantities.ts';
@@ -8,7 +8,6 @@ import { calls } from '../../state/calls.ts';
 import { CheckField } from '../../ui/check-field.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { useForm } from '../../ui/use-form.ts';
-import { plural } from '../../words/format.ts';
 import { ChangeDialog } from '../change-dialog.tsx';
 import { stepsPreview } from '../steps-preview.tsx';
 

@@ -1,9 +1,8 @@
 /** The engine's way out as a line and buttons, for a cluster's status band and its card. */
 import type { Runbook } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { listed } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import { type ClusterView, isHolding } from '../../../electron/contract/model.ts';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
-import { isHolding } from '../../live/fault-state.ts';
 import { goTo } from '../../route/router.ts';
 import { type Way, waysOf } from '../remedy-ways.ts';
 import { ask } from '../requests.ts';

@@ -1,6 +1,7 @@
 /** A plan: refusals, warnings, and the steps on each host with their diffs. */
 import { ChevronRight } from 'lucide-react';
 import { useState } from 'react';
+import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterPlan } from '../../../electron/contract/clusters.ts';
 import type { HostPlan } from '../../../electron/contract/plan.ts';
 import { survived } from '../../../electron/contract/survival.ts';
@@ -10,7 +11,6 @@ import { cn } from '../../ui/class-names.ts';
 import { Objections } from '../../ui/objections.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
-import { plural } from '../../words/format.ts';
 import { InOrder } from '../in-order.tsx';
 
 export function PlanView({ plan }: { plan: ClusterPlan }) {

@@ -1,7 +1,7 @@
 /** How far each node's log has come. Nodes are sampled at different moments, which must not look like a lag. */
+import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { Recording } from '../../live/recording.ts';
 import { figureAt, heldValues, type Row, rowsOf } from '../../live/rows.ts';
-import { plural } from '../../words/format.ts';
 import { type ChartLine, existsAt } from '../chart-line.ts';
 import { gapsIn } from '../gaps.ts';
 import type { Span } from '../spans.tsx';

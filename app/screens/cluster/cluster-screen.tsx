@@ -1,7 +1,6 @@
 /** The screen of one cluster: its status and its tabs. */
 import { useEffect } from 'react';
-import type { ClusterView } from '../../../electron/contract/model.ts';
-import { isHolding } from '../../live/fault-state.ts';
+import { type ClusterView, isHolding } from '../../../electron/contract/model.ts';
 import { useCluster } from '../../live/fleet.ts';
 import { useOperations } from '../../live/operations.ts';
 import { type ClusterRoute, type ClusterTab, clusterTabs, formatRoute, tabNames } from '../../route/route.ts';

@@ -1,8 +1,8 @@
+import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
 import { inRestartOrder } from '../../../electron/shared/restart-order.ts';
 import { Sentences } from '../../ui/sentences.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
-import { plural } from '../../words/format.ts';
 
 /** A node whose host does not answer is not restarted at all. */
 const OUT = new Set<NodeView['condition']>(['minority', 'paused', 'stopped', 'failed', 'starting']);

@@ -1,6 +1,7 @@
 /** Adds hosts one after the other: the login, then the host key. A mistake is corrected in the form where it was typed. */
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
+import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { changedLabels, readLabels } from '../../../electron/contract/labels.ts';
 import type { HostView, NewHost as Login } from '../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../actions/change-dialog.tsx';
@@ -13,7 +14,6 @@ import { calls } from '../../state/calls.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { useForm } from '../../ui/use-form.ts';
-import { plural } from '../../words/format.ts';
 import { loginProblemOf } from '../../words/login-problem.ts';
 import { freeHostIds, USUAL_HOSTS } from './host-choice.tsx';
 

@@ -1,7 +1,7 @@
 /** Checks several hosts and the connections between them. Problems are listed first. */
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useCallback, useState } from 'react';
-import { formatDuration, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, listed, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckItem, CheckLink } from '../../../electron/contract/checks.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { CheckList, verdictLooks } from '../../actions/hosts/check-list.tsx';
@@ -12,7 +12,6 @@ import { cn } from '../../ui/class-names.ts';
 import { Dialog } from '../../ui/dialog.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { Prose } from '../../ui/prose.tsx';
-import { plural } from '../../words/format.ts';
 import { HostChoice, isUsable } from './host-choice.tsx';
 
 interface CheckedHost {

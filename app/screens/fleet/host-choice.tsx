@@ -1,8 +1,7 @@
-import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { showLabels } from '../../../electron/contract/labels.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { HostReachability } from '../../ui/condition.tsx';
-import { plural } from '../../words/format.ts';
 
 /** A host without a node is contacted only when needed. So after a start of the engine its state is unknown, without a failure. */
 export function isUsable({ reachability: { state, failure } }: HostView): boolean {

@@ -1,11 +1,11 @@
 /** The way from hosts to the first cluster. Shown if there are hosts but no cluster. */
 import { Check } from 'lucide-react';
 import type { ReactNode } from 'react';
+import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { plural } from '../../words/format.ts';
 import { freeHostIds, USUAL_HOSTS } from './host-choice.tsx';
 import { useTryIt } from './use-try-it.ts';
 

@@ -1,8 +1,14 @@
 /** Summarises a host's health in one sentence. */
-import { formatDuration, listed, roughly, upperFirst } from '../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  formatDuration,
+  listed,
+  plural,
+  roughly,
+  upperFirst,
+} from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
-import { formatClock, plural } from '../../words/format.ts';
+import { formatClock } from '../../words/format.ts';
 import { loginProblemOf } from '../../words/login-problem.ts';
 
 export interface HostVerdict {

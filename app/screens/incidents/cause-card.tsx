@@ -1,5 +1,6 @@
 /** The cause of what happened in a period, with links to its evidence. */
 import { ChartLine, Hand, ScrollText } from 'lucide-react';
+import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { Evidence, Explanation, Finding } from '../../../electron/contract/causes.ts';
 import { capitalized, findingsIn } from '../../../electron/shared/post-mortem.ts';
 import { WayButtons } from '../../actions/outage/way-buttons.tsx';
@@ -11,7 +12,7 @@ import { Card } from '../../ui/card.tsx';
 import { Fold } from '../../ui/fold.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { RunbookLinks } from '../../ui/runbook-link.tsx';
-import { formatZone, plural } from '../../words/format.ts';
+import { formatZone } from '../../words/format.ts';
 import { useSelection } from './address.ts';
 
 const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };

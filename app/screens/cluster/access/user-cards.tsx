@@ -1,6 +1,7 @@
 /** The users with their roles, and the roles with their permissions. */
 import { EllipsisVertical, X } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
+import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type AccessState, ROOT } from '../../../../electron/contract/access.ts';
 import { loginName, permissionName, rightNames, scopeName } from '../../../../electron/contract/access-words.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -8,7 +9,6 @@ import { Card } from '../../../ui/card.tsx';
 import { FilterField } from '../../../ui/filter-field.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import { plural } from '../../../words/format.ts';
 import type { Wish } from './wish-dialog.tsx';
 
 interface CardProps {

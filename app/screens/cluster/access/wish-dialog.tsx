@@ -1,6 +1,7 @@
 /** The form of each change of users, roles and authentication. */
 import { type ReactNode, useState } from 'react';
 import { clientName } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type AccessChange,
   type AccessState,
@@ -9,7 +10,7 @@ import {
   ROOT,
 } from '../../../../electron/contract/access.ts';
 import { verdictNames } from '../../../../electron/contract/access-words.ts';
-import { type Columns } from '../../../../electron/contract/tables.ts';
+import type { Columns } from '../../../../electron/contract/tables.ts';
 import { ChangeDialog, type ChangedCluster } from '../../../actions/change-dialog.tsx';
 import { InOrder } from '../../../actions/in-order.tsx';
 import { calls, refresh } from '../../../state/calls.ts';
@@ -19,7 +20,7 @@ import { TextField } from '../../../ui/field.tsx';
 import { Objections } from '../../../ui/objections.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { useForm } from '../../../ui/use-form.ts';
-import { formatCount, plural } from '../../../words/format.ts';
+import { formatCount } from '../../../words/format.ts';
 import { RoleChoice, usePassword, usePermission } from './access-fields.tsx';
 
 /** A change before its form is filled in. */

@@ -1,9 +1,10 @@
 /** The list of keys and folders. Right or Enter opens a folder, Left or Backspace leaves it. */
 import { Folder, KeyRound, Trash2 } from 'lucide-react';
 import { useCallback, useMemo } from 'react';
+import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { KeyEntry } from '../../../../electron/contract/kv.ts';
 import { cn } from '../../../ui/class-names.ts';
-import { formatCount, plural } from '../../../words/format.ts';
+import { formatCount } from '../../../words/format.ts';
 import { RowName } from './panes.tsx';
 import { VirtualList } from './virtual-list.tsx';
 

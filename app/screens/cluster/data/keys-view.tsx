@@ -1,6 +1,7 @@
 /** The keys of a cluster in folders, or those that a search finds, and the selected key. */
 import { KeyRound, RotateCw } from 'lucide-react';
 import { useLayoutEffect, useRef, useState } from 'react';
+import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { keyBytes } from '../../../../electron/contract/key-text.ts';
 import type { KeyEntry } from '../../../../electron/contract/kv.ts';
 import { linkToChanges } from '../../../route/data-places.ts';
@@ -9,7 +10,7 @@ import { moveTo, useRouteQuery } from '../../../route/router.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Ago } from '../../../ui/figures.tsx';
 import { IconAction } from '../../../ui/icon-action.tsx';
-import { formatCount, plural } from '../../../words/format.ts';
+import { formatCount } from '../../../words/format.ts';
 import { useArchive } from './archive.tsx';
 import { DeleteDialog, type DeleteTarget } from './delete-dialog.tsx';
 import { delimiters, folderOf, parentOf } from './folders.ts';

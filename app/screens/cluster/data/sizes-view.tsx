@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { ChevronRight, Folder, RotateCw } from 'lucide-react';
 import { type ComponentProps, type ReactNode, useState } from 'react';
-import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { KeySizes } from '../../../../electron/contract/key-search.ts';
 import { type Columns, type SizeRow, sizeColumns, sizeRows } from '../../../../electron/contract/tables.ts';
 import { linkToKey } from '../../../route/data-places.ts';
@@ -13,7 +13,7 @@ import { IconAction } from '../../../ui/icon-action.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
 import { Table } from '../../../ui/table.tsx';
-import { formatCount, plural } from '../../../words/format.ts';
+import { formatCount } from '../../../words/format.ts';
 import { delimiters } from './folders.ts';
 import { type Source, SourceNotices } from './no-majority.tsx';
 import { Foot, RowName } from './panes.tsx';

@@ -13,7 +13,7 @@ import {
   type SettingName,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { actionSchema } from '../../../../electron/contract/actions.ts';
-import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
+import { type ClusterView, isHolding, type NodeView } from '../../../../electron/contract/model.ts';
 import {
   bareNumber,
   bareRange,
@@ -24,7 +24,6 @@ import {
 } from '../../../../electron/shared/fault-forms.ts';
 import { findTargetsIn, labelTargets } from '../../../../electron/shared/targets.ts';
 import { ask } from '../../../actions/requests.ts';
-import { isHolding } from '../../../live/fault-state.ts';
 import { Button } from '../../../ui/button.tsx';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';

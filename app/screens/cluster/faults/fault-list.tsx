@@ -1,7 +1,6 @@
 /** The faults of a cluster. Active ones show a countdown and how many messages each node has dropped. The status band heals all of them. */
-import type { ClusterView, FaultView } from '../../../../electron/contract/model.ts';
+import { type ClusterView, type FaultView, isHolding } from '../../../../electron/contract/model.ts';
 import { ask } from '../../../actions/requests.ts';
-import { isHolding } from '../../../live/fault-state.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';

@@ -1,9 +1,8 @@
 /** Selects directed links: rows send, columns receive. Arrow keys move between cells. A header toggles all its links. */
 import { Crown } from 'lucide-react';
 import { type KeyboardEvent, type ReactNode, useRef, useState } from 'react';
-import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
+import { type ClusterView, isHolding, type NodeView } from '../../../../electron/contract/model.ts';
 import { deafen, mute } from '../../../../electron/shared/partitions.ts';
-import { isHolding } from '../../../live/fault-state.ts';
 import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { linkKey } from '../topology/links.ts';

@@ -8,7 +8,7 @@ import type {
   ShownOperation,
   ShownValue,
 } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
-import { formatBytes, upperFirst } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, plural, upperFirst } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { SlotCell, SlotDetail } from '../../../../electron/contract/slots.ts';
 import type { Columns } from '../../../../electron/contract/tables.ts';
 import { calls } from '../../../state/calls.ts';
@@ -19,7 +19,7 @@ import { Age, Unknown } from '../../../ui/figures.tsx';
 import { nodeColour } from '../../../ui/node-colour.ts';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Table } from '../../../ui/table.tsx';
-import { formatClock, formatCount, formatDateTime, plural } from '../../../words/format.ts';
+import { formatClock, formatCount, formatDateTime } from '../../../words/format.ts';
 import { markOf, markWords } from './mark.ts';
 import { JudgementMark, judgementWords, SlotMark } from './slot-mark.tsx';
 

@@ -4,13 +4,14 @@
  */
 import { type KeyboardEvent, memo, type PointerEvent, useEffect, useRef } from 'react';
 import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AcceptorView, SlotRow, SlotRows } from '../../../../electron/contract/slots.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { nodeColour } from '../../../ui/node-colour.ts';
-import { formatCount, plural } from '../../../words/format.ts';
+import { formatCount } from '../../../words/format.ts';
 import { markOf, markWords } from './mark.ts';
 import { JudgementMark, judgementWords, SlotMark } from './slot-mark.tsx';
-import { SLOT_WIDTH_PX, slotAfterKey, type SlotView } from './slot-view.ts';
+import { SLOT_WIDTH_PX, type SlotView, slotAfterKey } from './slot-view.ts';
 
 const RULER_SLOTS = 10;
 /** Pixel positions are relative to a nearby slot, because browsers cannot lay out the width of a whole log. */

@@ -1,6 +1,7 @@
 import { ChevronDown, Play } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { USUAL_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { type ClusterView, formatBallot, type NodeSample, type NodeView } from '../../../../electron/contract/model.ts';
 import { ask, openDialog } from '../../../actions/requests.ts';
@@ -15,7 +16,7 @@ import { cn } from '../../../ui/class-names.ts';
 import { AgeIfOld, Figure } from '../../../ui/figures.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
 import { etcdNames } from '../../../words/etcd-names.ts';
-import { formatAge, formatCount, plural } from '../../../words/format.ts';
+import { formatAge, formatCount } from '../../../words/format.ts';
 import { lagInWords } from '../../../words/lag.ts';
 import { NodeName, NodeStateCell } from '../node-cells.tsx';
 import { nodeNameOf } from '../node-name.ts';

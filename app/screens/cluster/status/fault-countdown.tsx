@@ -1,7 +1,6 @@
 import { Zap } from 'lucide-react';
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { isHolding } from '../../../live/fault-state.ts';
+import { type ClusterView, isHolding } from '../../../../electron/contract/model.ts';
 import { Countdown } from '../../../ui/figures.tsx';
 
 /** When the last of the injected faults ends by itself. */

@@ -1,5 +1,4 @@
-import type { ClusterView, Link } from '../../../../electron/contract/model.ts';
-import { isHolding } from '../../../live/fault-state.ts';
+import { type ClusterView, isHolding, type Link } from '../../../../electron/contract/model.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { Card } from '../../../ui/card.tsx';
 import { LinkLegend } from './link-legend.tsx';

@@ -1,9 +1,10 @@
 import { Equal } from 'lucide-react';
 import { memo, type ReactNode } from 'react';
-import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, listed, plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HealthReason, HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import { showLabels } from '../../../../electron/contract/labels.ts';
 import type { HostView, NodeView } from '../../../../electron/contract/model.ts';
+import { diskRatio, fsyncP99Ms, type HostFigures, memoryRatio } from '../../../live/host-figures.ts';
 import { isUnsampled, knownOfHost, knownOfNode } from '../../../live/last-known.ts';
 import { MaintenanceMark } from '../../../live/maintenance.tsx';
 import { formatRoute } from '../../../route/route.ts';
@@ -12,10 +13,9 @@ import { FindingIcon, FindingMark, HostReachability } from '../../../ui/conditio
 import { Ago, Figure, type Seen, Share } from '../../../ui/figures.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
 import { useIsNear } from '../../../ui/use-is-near.ts';
-import { formatAge, formatMs, formatOffset, plural } from '../../../words/format.ts';
+import { formatAge, formatMs, formatOffset } from '../../../words/format.ts';
 import { loginProblemOf } from '../../../words/login-problem.ts';
 import { unmeasured } from '../../../words/unmeasured.ts';
-import { diskRatio, fsyncP99Ms, type HostFigures, memoryRatio } from '../../../live/host-figures.ts';
 
 interface HostRowProps extends HostFigures {
   /** Whether the engine answers. */

@@ -1,6 +1,7 @@
 /** Asks for an Ansible inventory, and offers its hosts. */
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
+import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type InventoryHost,
   type InventoryRequest,
@@ -14,7 +15,6 @@ import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { Fold } from '../../../ui/fold.tsx';
-import { plural } from '../../../words/format.ts';
 import { type Choosing, OfferedHosts } from './offered-hosts.tsx';
 
 type Field = keyof InventoryRequest;

@@ -4,6 +4,7 @@
  */
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
+import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { loginKey, loginOf, type OfferedHost } from '../../../../electron/shared/host-import.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { AddedHost } from '../../../actions/hosts/host-answer.tsx';
@@ -14,7 +15,6 @@ import { Busy } from '../../../ui/busy.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
-import { plural } from '../../../words/format.ts';
 import { freeHostIds } from '../host-choice.tsx';
 import { FromInventory } from './from-inventory.tsx';
 import { type Choosing, OfferedHosts } from './offered-hosts.tsx';

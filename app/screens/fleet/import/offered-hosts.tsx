@@ -1,5 +1,6 @@
 /** The hosts that can be imported, to choose from, and what was not read. */
 import { useState } from 'react';
+import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { showLabels } from '../../../../electron/contract/labels.ts';
 import {
   isInGroup,
@@ -12,7 +13,6 @@ import {
 import { Button } from '../../../ui/button.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
-import { plural } from '../../../words/format.ts';
 
 /** A longer list gets a filter. */
 const SHORT_LIST = 8;

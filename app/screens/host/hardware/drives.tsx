@@ -1,10 +1,10 @@
 /** The drives with their SMART data, compared with the first values that were seen. */
 import type { ReactNode } from 'react';
 import { useState } from 'react';
-import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DriveHealth, HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
-import { type Columns } from '../../../../electron/contract/tables.ts';
+import type { Columns } from '../../../../electron/contract/tables.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -14,7 +14,7 @@ import { Fold } from '../../../ui/fold.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
 import { Table } from '../../../ui/table.tsx';
-import { formatCount, formatDate, plural } from '../../../words/format.ts';
+import { formatCount, formatDate } from '../../../words/format.ts';
 import { SectionCard } from './section-card.tsx';
 
 const severity = { bad: 0, warn: 1, unknown: 2, ok: 3 } as const;

@@ -1,5 +1,5 @@
 import { lazy, Suspense } from 'react';
-import { formatBytes, formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatDuration, plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostHealth, HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { fleet } from '../../../live/fleet.ts';
@@ -16,7 +16,7 @@ import { FindingIcon } from '../../../ui/condition.tsx';
 import { Fold } from '../../../ui/fold.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
 import { Prose } from '../../../ui/prose.tsx';
-import { formatOffset, plural } from '../../../words/format.ts';
+import { formatOffset } from '../../../words/format.ts';
 import { CheckCard } from '../setup/check-card.tsx';
 import { Facts } from '../setup/facts.tsx';
 import { BusiestPrograms } from './busiest-programs.tsx';

@@ -1,8 +1,7 @@
-import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { Card } from '../../../ui/card.tsx';
 import { Age } from '../../../ui/figures.tsx';
-import { plural } from '../../../words/format.ts';
 
 export function Facts({ host }: { host: HostView }) {
   const { facts } = host;

@@ -3,26 +3,20 @@
  * health, views and consequences are pure functions of it. Observations older than `FRESH_MS` do not count as
  * current, so that state is unknown.
  */
-
+import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { ConsolePath } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import type { Generation } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { NodeAddresses } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { Evidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import type { NodeStop } from '../../../contract/authors.ts';
+import type { HostFacts } from '../../../contract/host-facts.ts';
 import type { HostNetwork } from '../../../contract/host-network.ts';
 import type { Labelled } from '../../../contract/labels.ts';
-import type { HostFacts } from '../../../contract/host-facts.ts';
-import type { Failure, FaultView } from '../../../contract/model.ts';
+import { type Failure, type FaultView, isHolding } from '../../../contract/model.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import type { LoggedOperation } from '../../state/audit/pure/cluster-log.ts';
 import type { KeysState } from '../../state/certificates/pure/keys-state.ts';
-import {
-  type StoredCluster,
-  type StoredHost,
-  type StoredMember,
-  type UnfinishedChange,
-} from '../../state/store/records.ts';
+import type { StoredCluster, StoredHost, StoredMember, UnfinishedChange } from '../../state/store/records.ts';
 
 /** Maximum age of a current observation, in milliseconds. Samples arrive once a second. */
 export const FRESH_MS = 3000;
@@ -169,5 +163,5 @@ export function isObstacle({ kind }: Failure): boolean {
 
 /** Faults that may be active now. */
 export function holdingFaults(faults: readonly FaultView[]): FaultView[] {
-  return faults.filter((fault) => ['injecting', 'active', 'healing', 'unknown'].includes(fault.state));
+  return faults.filter(isHolding);
 }

@@ -1,7 +1,7 @@
 /** Puts and deletes over time. Each has its own scale, so that a deletion shows beside many puts. Dragging selects a period. */
 import { useMemo } from 'react';
 import type { Bucket } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
-import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../../electron/contract/period.ts';
 import { RecordingContext } from '../../../../charts/chart-context.ts';
 import { Crosshair } from '../../../../charts/crosshair.tsx';
@@ -9,7 +9,7 @@ import { placeOf } from '../../../../charts/time-axis.ts';
 import { TimeAxis } from '../../../../charts/time-axis-row.tsx';
 import { rowsOf } from '../../../../live/rows.ts';
 import { cn } from '../../../../ui/class-names.ts';
-import { formatCompact, plural } from '../../../../words/format.ts';
+import { formatCompact } from '../../../../words/format.ts';
 
 const MOST_BARS = 120;
 const ROUND_SECONDS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600];

@@ -1,6 +1,7 @@
 /** Takes back some revisions, or all changes of a prefix since a time. It says where it stands when it is stopped. */
 import { useState } from 'react';
 import { type UndoTallies, writtenFates } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   keysLeft,
   leftAlone,
@@ -15,7 +16,6 @@ import { calls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { Sentences } from '../../../../ui/sentences.tsx';
-import { plural } from '../../../../words/format.ts';
 import { ArchiveStatus, useArchive } from '../archive.tsx';
 import { KeyGroups } from '../key-groups.tsx';
 import { useBatches } from '../use-batches.ts';

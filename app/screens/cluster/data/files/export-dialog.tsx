@@ -1,4 +1,5 @@
 import { useRef, useState } from 'react';
+import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { exportParts } from '../../../../../electron/shared/key-transfer.ts';
 import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
@@ -7,7 +8,7 @@ import { TextField } from '../../../../ui/field.tsx';
 import { saveFile } from '../../../../ui/save-file.ts';
 import { Sentences } from '../../../../ui/sentences.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
-import { formatCount, plural } from '../../../../words/format.ts';
+import { formatCount } from '../../../../words/format.ts';
 import { useArchive } from '../archive.tsx';
 import { keyProblem } from '../key-problem.ts';
 import type { ShownKeys } from '../keys-view.tsx';

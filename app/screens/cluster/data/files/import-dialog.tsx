@@ -1,5 +1,6 @@
 /** Imports a file of keys. It compares the file with the cluster first, and says where it stands when it is stopped. */
 import { useState } from 'react';
+import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Imported } from '../../../../../electron/contract/key-file.ts';
 import type { Failure } from '../../../../../electron/contract/model.ts';
 import { type FileSource, sourceOfBlob } from '../../../../../electron/contract/text-file.ts';
@@ -12,7 +13,6 @@ import { CheckField } from '../../../../ui/check-field.tsx';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { TextField } from '../../../../ui/field.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
-import { plural } from '../../../../words/format.ts';
 import { KeyGroups } from '../key-groups.tsx';
 import { useBatches } from '../use-batches.ts';
 

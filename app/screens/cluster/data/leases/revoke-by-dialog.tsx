@@ -1,9 +1,9 @@
+import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type RevocationProgress, runRevocation } from '../../../../../electron/contract/client-leases.ts';
 import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
 import { InOrder } from '../../../../actions/in-order.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { Sentences } from '../../../../ui/sentences.tsx';
-import { plural } from '../../../../words/format.ts';
 import { useBatches } from '../use-batches.ts';
 import { DeletedKeys } from './revoke-dialog.tsx';
 
