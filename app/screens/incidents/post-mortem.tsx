@@ -1,8 +1,16 @@
 /** What happened in a period: title, effect in figures, timeline, cause and what to do. */
-import type { Explanation, Report } from '../../../electron/contract/causes.ts';
+import type { Change, Explanation, Report } from '../../../electron/contract/causes.ts';
 import type { Incident } from '../../../electron/contract/incidents.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
-import { durationInWords, experienceColumns, markdownOf, reportIn } from '../../../electron/shared/post-mortem.ts';
+import {
+  durationInWords,
+  experienceColumns,
+  markdownOf,
+  movementOf,
+  NO_CHANGE,
+  reportIn,
+} from '../../../electron/shared/post-mortem.ts';
+import { Sparkline } from '../../charts/sparkline.tsx';
 import { useAtNow } from '../../state/clock.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Card } from '../../ui/card.tsx';
@@ -11,10 +19,9 @@ import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { KeyFigure, KeyFigureRow } from '../../ui/key-figure.tsx';
 import { Table } from '../../ui/table.tsx';
-import { formatClock, formatDay, formatZone } from '../../words/format.ts';
+import { formatClock, formatDay, formatMoment, formatZone } from '../../words/format.ts';
 import { holdMoment } from './address.ts';
 import { CauseCard } from './cause-card.tsx';
-import { ChangesCard } from './changes-card.tsx';
 
 /** `timeZone`: that of the times in the explanation's sentences. */
 export function PostMortem(props: {
@@ -97,6 +104,34 @@ function Timeline({ lines }: { lines: Report['timeline'] }) {
               <span className={cn('mt-1.5 size-2 shrink-0 rounded-full', dots[kind])} />
               <span className={cn('[overflow-wrap:anywhere]', kind === 'event' && 'text-dim')}>{text}</span>
             </button>
+          </li>
+        ))}
+      </ol>
+    </Card>
+  );
+}
+
+/** The signals that moved most, each with the chart that the explanation carries. */
+function ChangesCard({ changes }: { changes: readonly Change[] }) {
+  return (
+    <Card
+      title="What changed"
+      help="The signals that moved most. They are evidence, not causes. Dashed lines show the other nodes."
+      testId="changes"
+    >
+      {changes.length === 0 && <p className="text-dim">{NO_CHANGE}</p>}
+      <ol className="grid auto-cols-fr grid-flow-col grid-rows-[repeat(3,auto)] gap-x-5">
+        {changes.map((change) => (
+          <li
+            key={change.signal}
+            title={`${formatMoment(change.chart.fromUnixMs)} to ${formatMoment(change.chart.toUnixMs)}`}
+            className="row-span-3 grid min-w-0 grid-rows-subgrid [overflow-wrap:anywhere]"
+          >
+            <b className="font-medium">
+              {change.label} on {change.node}
+            </b>
+            <p className="mb-1 text-xs text-dim">{movementOf(change)}</p>
+            <Sparkline label={change.label} values={change.chart.values} comparison={change.chart.others} />
           </li>
         ))}
       </ol>

@@ -7,9 +7,11 @@ import {
   isConsole,
   totalOf,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { describeLimitEffect } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
+import { limitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import type { TrafficQuestion, TrafficReport } from '../../../../electron/contract/clients.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { type Columns } from '../../../../electron/contract/tables.ts';
+import type { Columns } from '../../../../electron/contract/tables.ts';
 import {
   type ClientTable,
   firstOf,
@@ -19,7 +21,7 @@ import {
   sizesTable,
   trafficTables,
 } from '../../../../electron/shared/client-tables.ts';
-import { askLimit } from '../../../actions/requests.ts';
+import { ask, askLimit } from '../../../actions/requests.ts';
 import { parseChoice } from '../../../live/period-choice.ts';
 import { useRouteQuery } from '../../../route/router.ts';
 import { calls } from '../../../state/calls.ts';
@@ -34,7 +36,6 @@ import { Segmented } from '../../../ui/segmented.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatClock, formatCount, formatMoment } from '../../../words/format.ts';
 import { LazyCharts } from '../lazy-charts.tsx';
-import { ActiveLimits } from './active-limits.tsx';
 
 const ROWS = 10;
 const REQUEST_ROWS = 5;
@@ -239,4 +240,16 @@ function limitButtons({ clients = [] }: ClientTable, clusterId: string) {
     );
   };
   return { renderActions, keyOf: (row: number) => (clients[row] ? clientKey(clients[row]) : '') };
+}
+
+/** The operator's limits on clients, each with a button that removes it. */
+function ActiveLimits({ cluster: { clusterId, nodes } }: { cluster: ClusterView }) {
+  return limitsIn(nodes.map(({ sample }) => sample?.serving)).map((limit) => (
+    <div key={limit.client} className="flex items-center justify-between gap-3 rounded-md bg-warnwash px-3.5 py-1.5">
+      <p className="[overflow-wrap:anywhere]">{describeLimitEffect(limit)}</p>
+      <Button needsEngine size="sm" onClick={() => ask({ kind: 'clientUnlimit', clusterId, client: limit.client })}>
+        Remove the limit…
+      </Button>
+    </div>
+  ));
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { draftOf, emptyDraft, linksOf, toggleAll, toggleLink } from './draft.ts';
-import { stepOver } from './step-over.ts';
+import { stepOver } from './link-matrix.tsx';
 
 const link = { from: 1, to: 2 };
 

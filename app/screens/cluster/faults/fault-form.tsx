@@ -13,7 +13,8 @@ import {
   type SettingName,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { actionSchema } from '../../../../electron/contract/actions.ts';
-import { type ClusterView, isHolding, type NodeView } from '../../../../electron/contract/model.ts';
+import { groupedBy, labelKeysOf } from '../../../../electron/contract/labels.ts';
+import { type ClusterView, isHolding, type Link, type NodeView } from '../../../../electron/contract/model.ts';
 import {
   bareNumber,
   bareRange,
@@ -22,6 +23,7 @@ import {
   readClients,
   readSetting,
 } from '../../../../electron/shared/fault-forms.ts';
+import { isolate, namedPartition } from '../../../../electron/shared/partitions.ts';
 import { findTargetsIn, labelTargets } from '../../../../electron/shared/targets.ts';
 import { ask } from '../../../actions/requests.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -32,7 +34,15 @@ import { useForm } from '../../../ui/use-form.ts';
 import { linkKey } from '../topology/links.ts';
 import { draftOf, emptyDraft, linksOf } from './draft.ts';
 import { LinkMatrix } from './link-matrix.tsx';
-import { presetsOf } from './presets.ts';
+
+const shapes = [
+  ['Leader in minority', 'leader-in-minority'],
+  ['Halves', 'halves'],
+  ['Bridge', 'bridge'],
+  ['Ring', 'ring'],
+  ['Chain', 'chain'],
+  ['All links', 'all'],
+] as const;
 
 const ttls = [
   { value: '5000', label: '5 seconds' },
@@ -214,4 +224,26 @@ function NodeTargets({ cluster, form }: FormProps) {
       })}
     </fieldset>
   );
+}
+
+const keyOf = (links: readonly Link[]) => links.map(linkKey).sort().join();
+
+/** Typical partitions of this cluster. A shape that only isolates one node is omitted, because the matrix has a button for that. */
+export function presetsOf({
+  nodes,
+  leader,
+}: Pick<ClusterView, 'nodes' | 'leader'>): { label: string; links: Link[] }[] {
+  const layout = { members: nodes.map(({ memberSlot }) => memberSlot), leader: leader?.memberSlot ?? null };
+  const isolations = new Set(layout.members.map((slot) => keyOf(isolate(slot, layout.members))));
+  const ofShapes = shapes.flatMap(([label, name]) => {
+    const links = namedPartition(name, layout);
+    return typeof links === 'string' || isolations.has(keyOf(links)) ? [] : { label, links };
+  });
+  const ofLabels = labelKeysOf(nodes).flatMap((key) =>
+    groupedBy(nodes, key).flatMap(({ value, members }) => {
+      const links = namedPartition('isolate', { ...layout, targets: members.map(({ memberSlot }) => memberSlot) });
+      return typeof links === 'string' ? [] : { label: `Isolate ${key} ${value}`, links };
+    }),
+  );
+  return [...ofShapes, ...ofLabels];
 }

@@ -8,7 +8,6 @@ import { cn } from '../../../ui/class-names.ts';
 import { linkKey } from '../topology/links.ts';
 import { NodeMatrix } from '../topology/node-matrix.tsx';
 import { type Draft, toggleAll, toggleLink } from './draft.ts';
-import { stepOver } from './step-over.ts';
 
 export function LinkMatrix(props: {
   cluster: ClusterView;
@@ -82,4 +81,17 @@ export function LinkMatrix(props: {
       }
     />
   );
+}
+
+interface CellPosition {
+  readonly row: number;
+  readonly column: number;
+}
+
+/** The next cell in a direction. Skips the diagonal and stops at the edges. */
+export function stepOver(at: CellPosition, [down, right]: [number, number], count: number): CellPosition {
+  let next = { row: at.row + down, column: at.column + right };
+  if (next.row === next.column) next = { row: next.row + down, column: next.column + right };
+  const inside = next.row >= 0 && next.row < count && next.column >= 0 && next.column < count;
+  return inside ? next : at;
 }

@@ -2,8 +2,12 @@
  * The head of a cluster's screen: how it is, why, and what to do. It stays in sight. While all is well, it is one
  * line above the tabs.
  */
+import { Zap } from 'lucide-react';
 import type { ReactNode } from 'react';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { describeLimit } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
+import { limitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { type ClusterView, isHolding } from '../../../../electron/contract/model.ts';
 import { changeWays, type NextMove, nextMoveOf } from '../../../actions/outage/next-move.ts';
 import { Since } from '../../../actions/outage/outage-band.tsx';
 import { isTrialDown, RestartTrial } from '../../../actions/outage/restart-trial.tsx';
@@ -14,13 +18,12 @@ import { formatRoute } from '../../../route/route.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { HealthIcon } from '../../../ui/condition.tsx';
-import { RunbookLink } from '../../../ui/runbook-link.tsx';
+import { Countdown } from '../../../ui/figures.tsx';
 import { Prose } from '../../../ui/prose.tsx';
+import { RunbookLink } from '../../../ui/runbook-link.tsx';
 import { hasNoMargin } from '../../../words/margin.ts';
 import { ClusterMenu } from './action-menus.tsx';
-import { FaultCountdown } from './fault-countdown.tsx';
 import { LastIncident, OpenIncident } from './incident-links.tsx';
-import { limitNoteOf } from './limit-note.ts';
 import { StatusDetails } from './status-details.tsx';
 
 const washes = { ok: 'bg-bg', unknown: 'bg-bg', warn: 'border-warn/60 bg-warnwash', bad: 'border-bad bg-badwash' };
@@ -130,4 +133,29 @@ function Unfinished({ cluster: { clusterId, unfinished } }: { cluster: ClusterVi
       {unfinished.join(' ')}
     </p>
   );
+}
+
+/** When the last of the injected faults ends by itself. */
+function FaultCountdown({ cluster }: { cluster: ClusterView }) {
+  const holding = cluster.faults.filter((fault) => isHolding(fault) && fault.command?.failure?.kind !== 'stillHeld');
+  const [first, second] = holding;
+  if (first === undefined) return null;
+  return (
+    <p data-testid="fault-banner" className="ml-auto flex items-center gap-1.5 whitespace-nowrap text-fault">
+      <Zap aria-hidden className="size-3.5" />
+      <span className="inline-block first-letter:uppercase">
+        {second === undefined ? `${faultName(first.kind)} expires` : `${holding.length} faults expire`} in
+      </span>
+      <Countdown to={Math.max(...holding.map(({ healsAtUnixMs }) => healsAtUnixMs))} className="font-semibold" />
+    </p>
+  );
+}
+
+/** One sentence on the client limits that no diagnosis reports. Empty: there are none. */
+export function limitNoteOf({ nodes, diagnoses = [] }: ClusterView): string {
+  const remedies = diagnoses.flatMap((one) => one.remedies ?? []);
+  const limits = limitsIn(nodes.map(({ sample }) => sample?.serving)).filter(
+    (limit) => !remedies.some(({ kind, client }) => kind === 'unlimitClient' && client === limit.client),
+  );
+  return limits.length > 1 ? `${limits.length} client limits are active.` : limits.map(describeLimit).join('');
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { limitNoteOf } from './limit-note.ts';
+import { limitNoteOf } from './status-band.tsx';
 
 it.each([
   [[], ''],

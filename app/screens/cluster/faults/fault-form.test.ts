@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { presetsOf } from './presets.ts';
+import { presetsOf } from './fault-form.tsx';
 
 function labelsFor(length: number): string[] {
   const nodes = Array.from({ length }, (_, at) => ({ memberSlot: at + 1 }));
