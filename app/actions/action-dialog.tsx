@@ -19,9 +19,10 @@ export function GlobalDialogs() {
   if (request?.kind === 'operation') return <OperationDialog operationId={request.operationId} onClose={onClose} />;
   // The outage band goes away while the recovery runs.
   if (request?.kind === 'recover') return <RecoveryDialog clusterId={request.clusterId} onClose={onClose} />;
+  if (request?.kind === 'clientLimit')
+    return <ClientLimitDialog key={request.opening} request={request} onClose={onClose} />;
   if (request?.kind !== 'action') return null;
   const { action, opening } = request;
-  if (action.kind === 'clientLimit') return <ClientLimitDialog key={opening} action={action} onClose={onClose} />;
   return <ActionDialog key={opening} action={action} onClose={onClose} />;
 }
 

@@ -9,7 +9,6 @@ import {
   MAX_SELECTOR_LENGTH,
   MIN_LIMIT_TTL_MS,
 } from '../../cluster-node/shared/contract/clients/client-limits.ts';
-import type { Action } from '../../electron/contract/actions.ts';
 import { readDuration } from '../../electron/contract/quantities.ts';
 import { useCluster } from '../live/fleet.ts';
 import { calls } from '../state/calls.ts';
@@ -19,43 +18,49 @@ import { Sentences } from '../ui/sentences.tsx';
 import { useForm } from '../ui/use-form.ts';
 import { formatCount } from '../words/format.ts';
 import { ChangeDialog } from './change-dialog.tsx';
+import type { DialogRequest } from './requests.ts';
 
 const REFRESH_MS = 3000;
 
 /** The report lists only the busiest clients, so the rate of any other is unknown. */
-function usePresentRate(clusterId: string, selector: string): string {
+function usePresentRate(clusterId: string, selector: string): number | null {
   const { data, error } = useQuery(
     calls.clients.traffic.queryOptions({ input: { clusterId }, refetchInterval: REFRESH_MS }),
   );
-  const matching = data?.clients.filter((one) => selectorsOf(one).includes(selector)) ?? [];
-  if (data === undefined || error !== null || matching.length === 0) return 'unknown';
+  const matching = data?.clients.filter((one) => selectorsOf(one).includes(selector.trim())) ?? [];
+  if (data === undefined || error !== null || matching.length === 0) return null;
   const requests = matching.reduce((sum, one) => sum + totalOf(one.calls), 0);
-  const rate = (requests * 1000) / Math.max(1000, data.toUnixMs - data.fromUnixMs);
-  return `${rate < 1 ? 'under 1' : formatCount(rate)} per second`;
+  return (requests * 1000) / Math.max(1000, data.toUnixMs - data.fromUnixMs);
 }
 
-/** `action` has the values that the form starts with. */
+const rateInWords = (rate: number | null) =>
+  rate === null ? 'unknown' : `${rate < 1 ? 'under 1' : formatCount(rate)} per second`;
+
+/** `request` has the values that the form starts with. The default rate is half of the client's, if that is known. */
 export function ClientLimitDialog({
-  action,
+  request,
   onClose,
 }: {
   onClose: () => void;
-  action: Extract<Action, { kind: 'clientLimit' }>;
+  request: Extract<DialogRequest, { kind: 'clientLimit' }>;
 }) {
-  const { clusterId } = action;
+  const { kind, clusterId } = request;
   const clusterName = useCluster(clusterId)?.name ?? 'cluster';
-  const initial = { client: action.client, rate: String(action.rate), ttl: `${action.durationMs / 60_000}m` };
+  const initial = { client: request.client, rate: request.rate?.toString(), ttl: '60m' };
   const form = useForm(initial, (values, reject) => {
     const client = clientSelectorSchema.safeParse(values.client.trim()).data;
-    const rate = values.rate.trim() === '' ? undefined : limitRateSchema.safeParse(Number(values.rate)).data;
+    const rate = !values.rate?.trim() ? undefined : limitRateSchema.safeParse(Number(values.rate)).data;
     const durationMs = readDuration(values.ttl, { min: MIN_LIMIT_TTL_MS, max: MAX_LIMIT_TTL_MS, step: 1 });
     if (values.client.trim().length > MAX_SELECTOR_LENGTH)
       reject('client', `Enter at most ${MAX_SELECTOR_LENGTH} characters.`);
-    if (rate === undefined) reject('rate', `Enter a whole number from 0 to ${MAX_LIMIT_RATE}.`);
+    if (rate === undefined && values.rate !== undefined)
+      reject('rate', `Enter a whole number from 0 to ${MAX_LIMIT_RATE}.`);
     if (typeof durationMs !== 'number') return reject('ttl', durationMs.message);
-    return client === undefined || rate === undefined ? null : { ...action, client, rate, durationMs };
+    return client === undefined || rate === undefined ? null : { kind, clusterId, client, rate, durationMs };
   });
-  const present = usePresentRate(clusterId, form.values.client.trim());
+  const present = usePresentRate(clusterId, form.values.client);
+  if (form.values.rate === undefined && present !== null)
+    form.set({ rate: String(Math.max(1, Math.round(present / 2))) });
   return (
     <ChangeDialog
       onClose={onClose}
@@ -88,7 +93,7 @@ export function ClientLimitDialog({
         <TextField
           label="Requests per second"
           inputMode="numeric"
-          hint={`Last minute: ${present}. All nodes count together; 0 blocks the client.`}
+          hint={`Last minute: ${rateInWords(present)}. All nodes count together; 0 blocks the client.`}
           {...form.field('rate')}
         />
         <TextField label="Expires after" hint="For example 15m or 2h." {...form.field('ttl')} />

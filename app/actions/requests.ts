@@ -17,6 +17,13 @@ import type { DialogButton } from '../ui/dialog.tsx';
 export type DialogRequest =
   /** `opening` distinguishes repeated requests of the same action. */
   | { readonly kind: 'action'; readonly action: Action; readonly opening: number }
+  | {
+      readonly kind: 'clientLimit';
+      readonly clusterId: string;
+      readonly client: string;
+      readonly rate: number | undefined;
+      readonly opening: number;
+    }
   | { readonly kind: 'operation'; readonly operationId: string }
   | { readonly kind: ClusterDialog | 'recover'; readonly clusterId: string }
   /** `nodeId` and `hostIds` are selected at first. */
@@ -49,9 +56,10 @@ export function ask(action: Action): void {
 
 let openings = 0;
 
-/** Opens the form of a limit with these values. */
-export function askLimit(clusterId: string, client: string, rate = 100): void {
-  ask({ kind: 'clientLimit', clusterId, client, rate, durationMs: 3_600_000 });
+/** Opens the form of a limit. Without `rate`, the form proposes one from the client's traffic. */
+export function askLimit(clusterId: string, client: string, rate?: number): void {
+  openings += 1;
+  openDialog({ kind: 'clientLimit', clusterId, client, rate, opening: openings });
 }
 
 export interface ClusterDialogProps {
