@@ -67,6 +67,7 @@ export class HostFigures {
       memoryWaitTotalMs: memoryWaitTotalMs(),
       oomKills: oomKillsNow(),
       tcpRetransmits: known(now.retransmits - before.retransmits),
+      tcpOutOfOrder: known(now.outOfOrder - before.outOfOrder),
       diskUsedRatio: this.#diskUsedRatio,
       deviceWriteMs: device.writeLatencyMs,
       deviceFlushMs: device.flushLatencyMs,
@@ -85,6 +86,7 @@ export class HostFigures {
       runNs: Number(scheduled?.[1]),
       waitNs: Number(scheduled?.[2]),
       retransmits: Number(/^Tcp: (?:-?\d+ ){11}(\d+)/m.exec(readProc('net/snmp'))?.[1]),
+      outOfOrder: outOfOrderSegments(),
       disk: this.#diskCounters(),
     };
   }
@@ -98,6 +100,12 @@ export class HostFigures {
       .filter((line) => names.some((name) => line.includes(` ${name} `)));
     return countersOfMount(proc.parseDiskCounters(lines.join('\n')), mount, names);
   }
+}
+
+/** The file starts with a line of names and a line of values. The columns differ between kernels. */
+function outOfOrderSegments(): number {
+  const [names = '', values = ''] = readProc('net/netstat').split('\n', 2);
+  return Number(values.split(' ')[names.split(' ').indexOf('TCPOFOQueue')]);
 }
 
 export function oomKillsNow(): number | null {

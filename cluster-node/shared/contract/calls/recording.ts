@@ -141,6 +141,8 @@ export const nodeFigures = {
   deletableBackupBytes: 'max',
   oversizedTransactions: 'sum',
   delayedCalls: 'sum',
+  /** TCP segments that reached the host before an earlier one. Retransmissions show outgoing loss, and these incoming loss. */
+  tcpOutOfOrder: 'sum',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */

@@ -31,6 +31,7 @@ function healthy(memberSlot: number): NodeRecording {
     memoryUsedRatio: 0.3,
     cgroupMemoryRatio: 0,
     tcpRetransmits: 0,
+    tcpOutOfOrder: 0,
     diskUsedRatio: 0.4,
     deviceWriteMs: 0.5,
     deviceBusyRatio: 0.02,

@@ -52,6 +52,7 @@ export const signals = [
     ['memoryUsedRatio', 'Host memory used', 'ratio', 0.1],
     ['diskUsedRatio', 'Disk space used', 'ratio', 0.1],
     ['tcpRetransmits', 'TCP retransmissions', 'perSecond', 0.5, 'linkLossy', 'clientNetwork'],
+    ['tcpOutOfOrder', 'TCP segments received out of order', 'perSecond', 0.3, 'linkLossy', 'clientNetwork'],
     ['peerRoundTripMs', 'Round trip to peers', 'ms', 20, 'linkSlow'],
     ['brokenConnections', 'Broken client connections', 'perSecond', 0.2, 'clientNetwork'],
     ['refusedHandshakes', 'Refused connections', 'perSecond', 0.3],

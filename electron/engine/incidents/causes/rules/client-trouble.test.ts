@@ -179,3 +179,10 @@ test('a few timeouts are reported without a cause, unless they also happened bef
   set({ timedOutCalls: 1 }, 5, 6);
   expect(explain(facts).verdict).toBe('quiet');
 });
+
+test('loss of incoming packets shows first, and is the cause if requests arrive in bursts', () => {
+  set({ tcpOutOfOrder: 2 });
+  expect(explain(facts)).toMatchObject({ causes: [], report: { changes: [{ signal: 'tcpOutOfOrder' }] } });
+  for (const { samples } of facts.nodes) for (const sample of samples.slice(25, 27)) sample.okCalls = 0;
+  expect(named()).toEqual(['clientNetwork']);
+});

@@ -9,7 +9,7 @@ import { deletionInWords, deletionsIn } from '../deletions.ts';
 import { clientEventsIn, countOf, ifNone, justBefore, mainParty, rateIn, risesIn } from '../experience.ts';
 import type { IndexedFacts, Sample } from '../facts.ts';
 import { during, endingAt, lengthOf, periodOf, widened } from '../periods.ts';
-import { type Figure, highest, median, total, usual } from '../statistics.ts';
+import { type Figure, highest, median, total } from '../statistics.ts';
 import { duration, times } from '../words.ts';
 
 const NOISE_MS = 100;
@@ -19,7 +19,7 @@ const PATIENT_MS = 1000;
 const NOTICE_MS = 5000;
 /** A periodic compare-and-swap that loses, as between Kubernetes' compactors, stays below this rate per second. */
 const MIN_CONFLICT_RATE = 2;
-const MIN_RETRANSMIT_RATE = 1;
+const MIN_LOSS_RATE = 1;
 const MIN_ABANDONED = 2;
 const SLOWED_RATIO = 0.75;
 
@@ -27,7 +27,7 @@ type Rise = ReturnType<typeof risesIn>[number] & ReturnType<typeof mainParty>;
 
 interface Trouble {
   /** A rise in any of them counts. */
-  readonly kinds: readonly (ClientEventKind | 'tcpRetransmits')[];
+  readonly kinds: readonly (ClientEventKind | 'tcpRetransmits' | 'tcpOutOfOrder')[];
   /** What the kinds count, in the plural. */
   readonly counted: string;
   readonly effect: string;
@@ -88,6 +88,15 @@ function hasGrown(facts: IndexedFacts, rise: Period, ms: Figure<Sample>): boolea
 
 const hasSlowed = (facts: IndexedFacts, rise: Period) => hasGrown(facts, rise, ({ callP99Ms }) => callP99Ms);
 
+const signsOfLoss = (one: Sample) => (one.tcpRetransmits ?? 0) + (one.tcpOutOfOrder ?? 0);
+
+/** The mean of the slowest quarter. Retransmitted requests arrive in bursts, so the overall mean hides a loss. */
+function servedWhenSlow(samples: readonly Sample[]): number {
+  const sorted = samples.flatMap(({ okCalls }) => okCalls ?? []).sort((a, b) => a - b);
+  const slowest = sorted.slice(0, Math.ceil(sorted.length / 4));
+  return total(slowest, (calls) => calls / slowest.length);
+}
+
 /** Packet loss causes none of these. */
 const refusedCalls = (one: Sample) =>
   total([one.unauthenticatedCalls, one.deniedCalls, one.tooLargeCalls, one.limitedCalls], (count) => count);
@@ -104,8 +113,8 @@ export const clientRules = {
   /** The kernel counts retransmissions for the whole host, so the peers must be well, and the clients must have suffered. */
   clientNetwork: {
     ...ruleFor({
-      kinds: ['tcpRetransmits', 'brokenConnections'],
-      counted: 'TCP retransmissions or broken client connections',
+      kinds: ['tcpRetransmits', 'tcpOutOfOrder', 'brokenConnections'],
+      counted: 'TCP retransmissions, out-of-order segments or broken client connections',
       effect: 'Some requests were delayed or lost',
       symptomOf: ['clientsLoad', 'clientHoarding', 'packetsCorrupted', 'largePacketsLost'],
       describe: (facts, rise) => {
@@ -113,18 +122,14 @@ export const clientRules = {
         if (hasGrown(facts, rise, silentMs) || Math.max(...typicalIn(facts, rise, silentMs)) > PATIENT_MS) return null;
         const abandoned =
           rateIn(facts, rise, (one) => one.abandonedCalls ?? one.timedOutCalls) * (lengthOf(rise) / 1000);
-        // Retransmitted requests arrive in bursts, so the slow seconds show a loss that the average hides.
-        const served = (period: Period) =>
-          total(facts.nodes, ({ samples }) => usual(during(samples, period), (one) => one.okCalls));
+        const served = (period: Period) => total(facts.nodes, ({ samples }) => servedWhenSlow(during(samples, period)));
         if (abandoned < MIN_ABANDONED && served(rise) >= SLOWED_RATIO * served(justBefore(rise))) return null;
         const broken = total(rise.parts, (one) => one.brokenConnections);
         if (broken > rise.count / 2) return `connections of ${rise.who} were reset ${times(broken)}`;
         // A busy host also retransmits a little. New refusals are direct evidence of why clients suffered.
         const newRefusalRate = rateIn(facts, rise, refusedCalls) - rateIn(facts, justBefore(rise), refusedCalls);
         if ((newRefusalRate * lengthOf(rise)) / 1000 > Math.max(MIN_ABANDONED, abandoned)) return null;
-        return rateIn(facts, rise, (one) => one.tcpRetransmits) < MIN_RETRANSMIT_RATE
-          ? null
-          : 'packets were lost between clients and nodes';
+        return rateIn(facts, rise, signsOfLoss) < MIN_LOSS_RATE ? null : 'packets were lost between clients and nodes';
       },
     }),
     losesRequests: true,
@@ -202,7 +207,7 @@ export const clientRules = {
       const waitedMs = median(rise.parts, ({ callP99Ms }) => callP99Ms) ?? 0;
       const isPrompt = waitedMs < PATIENT_MS / 2 && !hasSlowed(facts, rise);
       const isNetworkQuiet =
-        total(rise.parts, (one) => (one.tcpRetransmits ?? 0) + (one.brokenConnections ?? 0)) < rise.count / 2;
+        total(rise.parts, (one) => signsOfLoss(one) + (one.brokenConnections ?? 0)) < rise.count / 2;
       return isPrompt && isNetworkQuiet
         ? `${rise.who} gave up on ${rise.count} requests${rise.under} after at most about ${duration(waitedMs)}`
         : null;
