@@ -25,6 +25,7 @@ export class CrashHistory {
   readonly #exitsPath: string;
   readonly #clock: () => number;
   #crashes: Crashes = [];
+  #lastCrash: { fromUnixMs: number; toUnixMs: number } | undefined;
 
   constructor({ dataDir, birthPath }: { readonly dataDir: string; readonly birthPath: string }, clock = Date.now) {
     this.#file = new StateFile(join(recorderFolder(dataDir), 'crashes.json'), jsonCodec(crashesSchema));
@@ -40,12 +41,19 @@ export class CrashHistory {
     const exits = await readExits(this.#exitsPath);
     const stored = (await this.#file.read()) ?? [];
     const now = this.#clock();
+    if (lastRun && isCrash(lastRun) && !wasInjected)
+      this.#lastCrash = { fromUnixMs: Math.round(now - performance.now() - lastRun.agoMs), toUnixMs: now };
     const all = wasInjected ? stored : withNewCrashes(stored, { lastRun, exits, now });
     this.#crashes = all.filter(({ atUnixMs }) => atUnixMs <= now && now - atUnixMs <= WINDOW_MS);
     // A disk that takes no writes has an alarm of its own.
     if (all !== stored && stored.length + this.#crashes.length > 0)
       await this.#file.write(this.#crashes).catch(() => undefined);
     await unlink(this.#exitsPath).catch(() => undefined);
+  }
+
+  /** When the node was down. undefined: it has not just returned from a crash. */
+  lastCrash() {
+    return this.#clock() - (this.#lastCrash?.toUnixMs ?? 0) <= MIN_QUIET_MS ? this.#lastCrash : undefined;
   }
 
   /** undefined: the node is not in a crash loop. */

@@ -82,9 +82,9 @@ export class AlertThread {
     return { clusterId: cluster.clusterId, cluster: cluster.name, node: self.name, consoleUrl };
   }
 
-  #look({ glance, members }: Extract<ToThread, { kind: 'look' }>): void {
+  #look({ glance, lastCrash, members }: Extract<ToThread, { kind: 'look' }>): void {
     const monotonicMs = performance.now();
-    const vitals = vitalsOf(glance, this.#data.electionTimeoutMs);
+    const vitals = { ...vitalsOf(glance, this.#data.electionTimeoutMs), lastCrash };
     const gossip = this.#alerter.look({ monotonicMs, unixMs: Date.now(), vitals, members });
     this.#post({ kind: 'looked', gossip, status: this.#alerter.status, unheard: this.#alerter.unheard });
     // On a full disk alerts go on from memory, and the next look tries again.

@@ -8,6 +8,7 @@ import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
 import { type AlertStatus, DEFAULT_ALERT_AFTER_MS } from '../../shared/contract/services/alerts.ts';
 import { type Alert, alertSchema, conditionOf, isSilenced } from './alert.ts';
+import { blackoutIn } from './blackout.ts';
 import { Board, type Moment } from './board.ts';
 import { Courier, type Send, type SendFailure } from './courier.ts';
 import { findingsOf, type Knowledge } from './findings.ts';
@@ -117,7 +118,9 @@ export class Alerter {
     const others = members.map(({ memberSlot }) => memberSlot).filter((slot) => slot !== self);
     this.unheard = this.isServed ? [] : others.filter((slot) => !vitals.hears.includes(slot));
     const turn = { ...this.#now, afterMs, silences: this.#silences(), isServed: this.isServed };
-    this.#board.take({ ...turn, findings, self, receivers: receivers.map(({ name }) => name) });
+    // By then, this node has the reports and the alerts of the others.
+    const blackout = this.isServed && nowMs >= FRESH_MS ? blackoutIn({ cluster, members, reports }) : null;
+    this.#board.take({ ...turn, findings, blackout, self, receivers: receivers.map(({ name }) => name) });
     if (vitals.hears.length === 0) this.#aloneAtMs = nowMs;
     const hasRejoined = vitals.hears.length > 0 && nowMs - this.#aloneAtMs <= LONGEST_STEP_MS;
     // A node that has just started or rejoined, or has missed a change of the settings, may know less than the others.

@@ -4,6 +4,7 @@ import type { Silence } from '../../shared/contract/services/alert-settings.ts';
 import { conditionNames, conditions } from '../../shared/judgement/judge.ts';
 import { LONGEST_LOOK_MS, type Recurrence, Recurrences, ripeAfterMs } from '../../shared/judgement/recurrence.ts';
 import { type Alert, byUrgency, conditionOf, isSilenced, merged, owed, toldTo } from './alert.ts';
+import type { Blackout } from './blackout.ts';
 import type { Findings, PlacedTrouble } from './findings.ts';
 import { LONGEST_TEXT } from './report.ts';
 
@@ -17,6 +18,7 @@ export interface Moment {
 
 export interface BoardLook extends Moment {
   readonly findings: Findings;
+  readonly blackout: Blackout | null;
   readonly self: number;
   readonly afterMs: number;
   readonly receivers: readonly string[];
@@ -86,7 +88,17 @@ export class Board {
       const endedAtUnixMs = found.has(alert.key) ? null : this.#endOf(alert, look);
       this.#alerts.set(alert.key, { ...alert, audience: [...audience], endedAtUnixMs });
     }
+    if (look.blackout) this.#addMissed(look.blackout, look);
     this.#prune(look);
+  }
+
+  /** Adds an outage that is over, unless it was short or an alert covers it. */
+  #addMissed({ trouble, fromUnixMs, toUnixMs }: Blackout, look: BoardLook): void {
+    const covers = (alert: Alert) => isOutage(conditionOf(alert)) && (alert.endedAtUnixMs ?? Infinity) >= fromUnixMs;
+    if (toUnixMs - fromUnixMs < look.afterMs || this.alerts.some(covers)) return;
+    const alert = this.#open(trouble, fromUnixMs, look);
+    const audience = isSilenced(alert, look.silences) ? alert.audience : [...look.receivers];
+    this.#alerts.set(alert.key, { ...alert, audience, endedAtUnixMs: toUnixMs });
   }
 
   /** Ends an outage that this node opened while it was cut off. `ledSinceUnixMs`: since when a peer has seen clients served. */

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
+import type { CrashHistory } from '../../monitoring/recorder/crash-history.ts';
 import type { ClientServer } from '../../server/api/client-server.ts';
 import { type AlertStatus, type AlertTest, DEFAULT_ALERT_AFTER_MS } from '../../shared/contract/services/alerts.ts';
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
@@ -23,6 +24,7 @@ export interface NodeAlertsParts {
   readonly membership: Membership;
   readonly logger: Logger;
   readonly glance: () => NodeGlance;
+  readonly crashes: Pick<CrashHistory, 'lastCrash'>;
   readonly links: Pick<PeerLinks, 'sendCall'>;
   readonly clients: Pick<ClientServer, 'onReportAsked'>;
 }
@@ -112,7 +114,13 @@ export class NodeAlerts {
       return this.#onEnded(error);
     }
     if (++this.#unanswered > MOST_UNANSWERED) void this.#worker.terminate();
-    else this.#post({ kind: 'look', glance: this.#parts.glance(), members: this.#parts.membership.members });
+    else
+      this.#post({
+        kind: 'look',
+        glance: this.#parts.glance(),
+        lastCrash: this.#parts.crashes.lastCrash(),
+        members: this.#parts.membership.members,
+      });
   }
 
   #post(message: ToThread): void {

@@ -1,7 +1,7 @@
 /** An outage pages once, and nothing else does. */
 import { expect, test } from 'vitest';
 import { fingerprintOf, itemOf } from './message.ts';
-import { Site } from './site.under-test.ts';
+import { Site, START_UNIX_MS } from './site.under-test.ts';
 
 const SENDER = { clusterId: 'c-1', cluster: 'orders', node: 'node-1', consoleUrl: undefined };
 const quiet = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0 };
@@ -228,4 +228,30 @@ test('the end of an outage names the same nodes as its beginning, whichever retu
   const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => itemOf(notice, SENDER).lines));
   const places = lines.filter((line) => line.startsWith('Where'));
   expect(places).toEqual(Array(2).fill(expect.stringMatching(/^Where: node-3.*node-4.*node-5/)));
+});
+
+test.each([
+  ['is reported afterwards', 90, 0, ['- orders had no quorum']],
+  ['is not reported if it was short', 4, 0, []],
+  [
+    'is not reported again after the alert of the first node to return',
+    90,
+    30,
+    [expect.stringMatching(/^\+/), expect.stringMatching(/^-/)],
+  ],
+])('a crash of all nodes %s', async (_, downSeconds, aloneSeconds, expected) => {
+  const site = await calm();
+  const fromUnixMs = START_UNIX_MS + site.nowMs;
+  for (const slot of [1, 2, 3]) site.down.add(slot);
+  for (const [slot, seconds] of [
+    [1, downSeconds],
+    [2, aloneSeconds],
+    [3, 1],
+  ] as const) {
+    await site.run(seconds);
+    site.extras.set(slot, { lastCrash: { fromUnixMs, toUnixMs: START_UNIX_MS + site.nowMs } });
+    site.restart(slot);
+  }
+  await site.run(120);
+  expect(told(site)).toEqual(expected);
 });

@@ -20,6 +20,8 @@ const vitalsSchema = z.object({
   pathFlaws: pathFlawsSchema,
   longSilent: z.array(z.number().int()).optional(),
   crashes: repeatedCrashesSchema.optional(),
+  /** When it was down, for a few minutes after a crash. */
+  lastCrash: z.object({ fromUnixMs: z.number(), toUnixMs: z.number() }).optional(),
   writePendingMs: z.number(),
   slowSyncMs: z.number().optional(),
   slowSyncPauseMs: z.number().optional(),

@@ -6,7 +6,7 @@ import type { Secrets } from '../../shared/contract/services/duties.ts';
 import type { ReachedProxy } from '../../shared/contract/services/outbound.ts';
 import type { NodeGlance } from '../../shared/contract/calls/sample.ts';
 import type { Way } from './alerter.ts';
-import type { NamedMember } from './report.ts';
+import type { NamedMember, OwnVitals } from './report.ts';
 
 export interface ThreadData {
   readonly cluster: { readonly clusterId: string; readonly name: string; readonly settings?: Capacities };
@@ -26,7 +26,12 @@ export interface Configured {
 
 export type ToThread =
   | Configured
-  | { readonly kind: 'look'; readonly glance: NodeGlance; readonly members: readonly NamedMember[] }
+  | {
+      readonly kind: 'look';
+      readonly glance: NodeGlance;
+      readonly lastCrash: OwnVitals['lastCrash'];
+      readonly members: readonly NamedMember[];
+    }
   | { readonly kind: 'hear'; readonly from: number; readonly gossip: string; readonly way: Way }
   | { readonly kind: 'test'; readonly id: number; readonly receiver: string | null; readonly testId: string };
 

@@ -44,6 +44,8 @@ export interface Kind {
   readonly exitCodes?: readonly ExitCode[];
   /** No node runs to send a critical alert, so this warning is due afterwards. It lasts, so the lab is replaced. */
   readonly laterWarning?: string;
+  /** How many nodes may each send the critical alert, because they cannot reach each other. 0: none runs. Default: 1. */
+  readonly senders?: number;
 }
 
 type Part = TroubleName | `${TroubleName}@${Exclude<Role, 'any'>}`;
@@ -130,7 +132,7 @@ export const kinds: readonly Kind[] = [
   kind(['watchLeak'], { name: 'field-watchLeak' }),
   kind(['leaseChurn'], { name: 'field-leaseChurn' }),
   // All hosts of a Consul cluster lost power: https://starbeamrainbowlabs.com/blog/article.php?article=posts%2F522-consul-cluster-recovery.html
-  kind(['powerCut', 'powerCut', 'powerCut'], { name: 'field-blackout' }),
+  kind(['powerCut', 'powerCut', 'powerCut'], { name: 'field-blackout', senders: 0 }),
 
   // Outages with several hosts or causes.
   kind(['crawlingDisk', 'crawlingDisk', 'crawlingDisk'], { name: 'wide-allDisksThrottled' }),
@@ -146,12 +148,12 @@ export const kinds: readonly Kind[] = [
 
   // Chosen from daily operations, also without a look at the rules.
   ops('hypervisorPause', ['frozenHost@leader', 'frozenHost@follower'], [4]),
-  ops('powerAndPartition', ['powerCut@leader', 'noRoute@follower', 'otherEnd@follower'], [4]),
+  { ...ops('powerAndPartition', ['powerCut@leader', 'noRoute@follower', 'otherEnd@follower'], [4]), senders: 2 },
   ops('firewallRollout', ['firewallRollout'], [4]),
   ops('storageStall', ['hangingDisk', 'hangingDisk', 'hangingDisk'], [4]),
   ops('hangDuringPatching', ['hangingDisk@leader', 'stop@follower'], [4]),
-  ops('routeAndPause', ['sigstop@leader', 'noRoute@follower', 'otherEnd@follower'], [4]),
-  ops('mtuDuringPatching', ['mtu@follower', 'stop@follower', 'otherEndOfMtu@leader'], [4]),
+  { ...ops('routeAndPause', ['sigstop@leader', 'noRoute@follower', 'otherEnd@follower'], [4]), senders: 2 },
+  { ...ops('mtuDuringPatching', ['mtu@follower', 'stop@follower', 'otherEndOfMtu@leader'], [4]), senders: 2 },
   ops('diskAndKey', ['diskErrors@leader', 'keyUnreadable@follower'], [4]),
   ops('configAndCable', ['configCutShort@follower', 'cable@follower', 'otherEnd@leader'], [4]),
   ops('clientsWithMinority', ['clientPort@leader', 'clientPort@follower', 'partition@follower'], [4]),

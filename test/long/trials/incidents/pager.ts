@@ -5,10 +5,15 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import * as z from 'zod';
 
+/** A node dates a power cut by the last sample that reached its disk. */
+const DATING_MS = 10_000;
+
 const bodySchema = z.object({
   alerts: z.array(
     z.object({
       status: z.enum(['firing', 'resolved']),
+      fingerprint: z.string(),
+      startsAt: z.string(),
       labels: z.object({ alertname: z.string(), severity: z.string() }),
     }),
   ),
@@ -18,6 +23,9 @@ export interface Page {
   readonly atUnixMs: number;
   readonly status: 'firing' | 'resolved';
   readonly name: string;
+  /** These are missing in older records. */
+  readonly fingerprint?: string;
+  readonly sinceUnixMs?: number;
 }
 
 export class Pager {
@@ -26,9 +34,15 @@ export class Pager {
   readonly #server = createServer((request, response) => {
     void json(request).then(
       (body) => {
-        for (const { status, labels } of bodySchema.parse(body).alerts) {
+        for (const { status, labels, fingerprint, startsAt } of bodySchema.parse(body).alerts) {
           const kept = labels.severity === 'critical' ? this.#pages : this.#warnings;
-          kept.push({ atUnixMs: Date.now(), status, name: labels.alertname });
+          kept.push({
+            atUnixMs: Date.now(),
+            status,
+            name: labels.alertname,
+            fingerprint,
+            sinceUnixMs: Date.parse(startsAt),
+          });
         }
         response.end();
       },
@@ -42,9 +56,12 @@ export class Pager {
     return `http://${address}:${(this.#server.address() as AddressInfo).port}/`;
   }
 
-  /** Critical alerts, from the first one that fired since then. An earlier resolution belongs to an earlier incident. */
+  /** Critical alerts, from the first one that fired or began since then. Earlier ones belong to an earlier incident. */
   since(fromUnixMs: number): Page[] {
-    const first = this.#pages.findIndex(({ atUnixMs, status }) => atUnixMs >= fromUnixMs && status === 'firing');
+    const first = this.#pages.findIndex(
+      ({ atUnixMs, status, sinceUnixMs = 0 }) =>
+        atUnixMs >= fromUnixMs && (status === 'firing' || sinceUnixMs >= fromUnixMs - DATING_MS),
+    );
     return first < 0 ? [] : this.#pages.slice(first);
   }
 

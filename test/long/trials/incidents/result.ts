@@ -31,7 +31,9 @@ export function resultOf(trial: Trial) {
     consoleClosed: glances === null,
     outcome,
     statusRight: isStatusRight(trial, explanation, kind?.exitCodes),
-    alertRight: kind?.laterWarning ? warnings.includes(kind.laterWarning) : isAlertRight(trial.calls, trial.pages),
+    alertRight: kind?.laterWarning
+      ? warnings.includes(kind.laterWarning)
+      : isAlertRight(trial.calls, trial.pages, kind?.senders),
     cause: causeScoreOf(trial),
     writeGapMs,
     onlyStarved: outcome === 'wrongBlame' && outcomeOf(withoutStarved(trial)) === 'explained',

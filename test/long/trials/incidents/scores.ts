@@ -40,10 +40,18 @@ export function isStatusRight(evidence: Evidence, trouble: Period, expected: rea
 }
 
 /** An outage pages once and is resolved once. A served client pages nobody. A gap between the two may do either. */
-export function isAlertRight(calls: readonly Call[], pages: readonly Page[]): boolean {
+export function isAlertRight(calls: readonly Call[], pages: readonly Page[], senders = 1): boolean {
   const gapMs = writeGapOf(calls);
   if (pages.length === 0) return gapMs <= OUTAGE_MS;
-  return gapMs > LONGEST_RED_MS && pages.map(({ status }) => status).join() === 'firing,resolved';
+  // A receiver merges the alerts of isolated nodes by fingerprint. If no node ran, one message afterwards is enough.
+  const firing = pages.slice(0, -1);
+  return (
+    gapMs > LONGEST_RED_MS &&
+    pages.at(-1)?.status === 'resolved' &&
+    firing.every(({ status, fingerprint }) => status === 'firing' && fingerprint === pages.at(-1)?.fingerprint) &&
+    firing.length >= Math.min(1, senders) &&
+    firing.length <= Math.max(1, senders)
+  );
 }
 
 /** `wrong`: it blames a node that nothing was done to, or gives a reason that was not made instead of one that was. */

@@ -101,11 +101,11 @@ async function recovered(testbed: Testbed, isConsoleClosed: boolean): Promise<vo
   await calm;
 }
 
-async function pagesSince({ pager }: Testbed, fromUnixMs: number, { laterWarning }: Kind): Promise<Page[]> {
-  const count = (wanted: Page['status']) => pager.since(fromUnixMs).filter(({ status }) => status === wanted).length;
+async function pagesSince({ pager }: Testbed, fromUnixMs: number, { laterWarning, senders }: Kind): Promise<Page[]> {
+  const isUnresolved = () => (pager.since(fromUnixMs).at(-1)?.status ?? (senders === 0 && 'firing')) === 'firing';
   const deadline = Date.now() + RESOLUTION_MS;
   const lacksWarning = () => laterWarning !== undefined && !pager.warningsSince(fromUnixMs).includes(laterWarning);
-  while ((count('resolved') < count('firing') || lacksWarning()) && Date.now() < deadline) await sleep(GLANCE_MS);
+  while ((isUnresolved() || lacksWarning()) && Date.now() < deadline) await sleep(GLANCE_MS);
   return pager.since(fromUnixMs);
 }
 

@@ -121,3 +121,18 @@ describe('the scores of the benchmark', () => {
     expect([score('paused'), score(), score('slowDisk')]).toEqual(['right', 'none', 'wrong']);
   });
 });
+
+it('accepts an alert from each isolated node only if a receiver can merge them', () => {
+  const isRight = (second: string, senders: number) =>
+    isAlertRight(
+      evidence([0, 1], {}).calls,
+      ['a', second, 'a'].map((fingerprint, at) => ({
+        status: at < 2 ? 'firing' : 'resolved',
+        fingerprint,
+        name: '',
+        atUnixMs: 0,
+      })),
+      senders,
+    );
+  expect([isRight('a', 2), isRight('b', 2), isRight('a', 1)]).toEqual([true, false, false]);
+});

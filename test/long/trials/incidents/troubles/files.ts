@@ -1,4 +1,5 @@
 /** Troubles of a node's certificates, keys and data. A node reads them when it starts. */
+import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
@@ -103,7 +104,12 @@ export const fileTroubles = {
     make: async ({ testbed: { nodes } }) => {
       // The client's connections last that long.
       await sleep(3000);
-      return () => Promise.all(nodes.map((node) => reinstall(node)()));
+      // If the advice has replaced the certificates, restarting all nodes would cause a second outage.
+      const heal = async (node: TestbedNode) => {
+        const { validToDate } = new X509Certificate(await node.host.root(`cat ${placeOf(node).tlsDir}/client.pem`));
+        await (validToDate.getTime() > Date.now() ? node.host.root('rm -r /root/tls') : reinstall(node)());
+      };
+      return () => Promise.all(nodes.map(heal));
     },
   },
 } as const satisfies Record<string, Trouble>;
