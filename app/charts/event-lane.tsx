@@ -22,7 +22,7 @@ export function useEventSpans(): (Span & { readonly incident?: Incident })[] {
     ...symptoms.flatMap(({ crashes = [], hostId }) =>
       crashes.map((crash) => {
         const node = members.find((member) => member.hostId === hostId && isPresentIn(member, crash));
-        return span({ ...crash, title: `${node?.name ?? 'A node'} crashed` }, 'bad');
+        return span({ ...crash, title: `${node?.name ?? 'A node'} ${crash.isKill ? 'was killed' : 'crashed'}` }, 'bad');
       }),
     ),
     ...incidents.map((incident) => {

@@ -35,7 +35,16 @@ const symptomSchema = z.object({
   /** Its times come from coarse samples. */
   isApproximate: z.boolean().optional(),
   /** Only for a series of crashes: when the node was down for each of the newest ones, oldest first. */
-  crashes: z.array(z.object({ fromUnixMs: momentSchema, toUnixMs: momentSchema })).optional(),
+  crashes: z
+    .array(
+      z.object({
+        fromUnixMs: momentSchema,
+        toUnixMs: momentSchema,
+        /** An operator's command, fault or drill killed the node. */
+        isKill: z.boolean().optional(),
+      }),
+    )
+    .optional(),
 });
 export type Symptom = z.infer<typeof symptomSchema>;
 

@@ -92,7 +92,7 @@ function presentState(
 }
 
 /** The operations of all consoles that touched the cluster's nodes. */
-function actsDuring(
+export function actsDuring(
   { store, audit, clock }: CausesParts,
   { clusterId, ...period }: Omit<ExplainQuestion, 'timeZone'>,
 ): Facts['acts'] {

@@ -176,8 +176,8 @@ const ACT_DOUBT_MS = 1500;
  * The operator's action of one of these kinds that was running at that moment, on this node or on the whole cluster.
  */
 export function actAt(
-  indexed: IndexedFacts,
-  { kinds, node, atUnixMs }: { kinds: readonly string[]; node: NodeFacts; atUnixMs: number },
+  indexed: Pick<Facts, 'acts'>,
+  { kinds, node, atUnixMs }: { kinds: readonly string[]; node: Pick<NodeFacts, 'nodeId'>; atUnixMs: number },
 ) {
   const moment = widened(endingAt(atUnixMs, 0), ACT_DOUBT_MS);
   return indexed.acts.find(

@@ -4,6 +4,7 @@
  */
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { readRecordings } from '../../monitoring/recordings/recordings.ts';
+import { actsDuring } from '../causes/causes.ts';
 import type { IncidentParts } from './happenings.ts';
 import { crashesIn } from './pure/crashes.ts';
 
@@ -70,9 +71,14 @@ export class CrashWatch {
     const cluster = store.getCluster(store.getMember(nodeId)?.clusterId ?? '');
     if (cluster === null || cluster.lifecycle === 'destroying') return true;
     const period = { fromUnixMs: sinceUnixMs - LOOK_BACK_MS, toUnixMs: clock() };
-    const nodes = await readRecordings(this.#parts, { clusterId: cluster.clusterId, ...period });
-    if (!this.#isStopped)
-      incidents.change((log) => log.merge(crashesIn({ nodes, ...period }, cluster), period.toUnixMs));
+    const asked = { clusterId: cluster.clusterId, ...period };
+    const [nodes] = await Promise.all([
+      readRecordings(this.#parts, asked),
+      this.#parts.audit.refresh(cluster.clusterId),
+    ]);
+    if (this.#isStopped) return true;
+    const crashes = crashesIn({ nodes, acts: actsDuring(this.#parts, asked), ...period }, cluster);
+    incidents.change((log) => log.merge(crashes, period.toUnixMs));
     return (
       nodes.some((node) => node.nodeId === nodeId && node.problem === null) || clock() - sinceUnixMs > MAX_UNREAD_MS
     );

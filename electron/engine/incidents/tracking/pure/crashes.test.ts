@@ -43,3 +43,12 @@ test('maintenance covers a reboot of its host, but not a kill without one', () =
   node(2).lastRun = null;
   expect(read([25])).toEqual(['node-2 of orders crashed']);
 });
+
+test("an operator's kill is not called a crash, even if it becomes known later", () => {
+  expect(read([20])).toEqual(['node-2 of orders crashed']);
+  const { nodeId } = node(2);
+  facts.acts = [{ kind: 'nodeKill', title: '', who: 'ada', why: null, nodeId, fromUnixMs: at(19), toUnixMs: at(20) }];
+  expect(read([20])).toEqual(['node-2 of orders was killed']);
+  expect(read([20, 60])).toEqual(['node-2 of orders crashed once and was killed once']);
+  expect(log.incidents[0]?.crashes?.map(({ isKill }) => isKill)).toEqual([true, undefined]);
+});

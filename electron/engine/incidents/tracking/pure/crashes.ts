@@ -3,7 +3,9 @@ import { isCrash } from '../../../../../cluster-node/shared/contract/calls/recor
 import { incidentOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import type { Facts, NodeRecording } from '../../../../contract/causes.ts';
 import { type Absence, absencesOf } from '../../causes/absences.ts';
+import { actAt } from '../../causes/facts.ts';
 import { episodesOf, overlap, periodOf } from '../../causes/periods.ts';
+import { times } from '../../causes/words.ts';
 import type { KeptSymptom } from './kept-symptom.ts';
 
 const SAME_SERIES_MS = 600_000;
@@ -16,15 +18,20 @@ const MAINTENANCE_DOUBT_MS = 10_000;
 
 /** One symptom for each crash in the period, for `SymptomLog.merge`. */
 export function crashesIn(
-  { nodes, ...period }: Pick<Facts, 'nodes' | 'fromUnixMs' | 'toUnixMs'>,
+  { nodes, acts, ...period }: Pick<Facts, 'nodes' | 'acts' | 'fromUnixMs' | 'toUnixMs'>,
   cluster: { readonly clusterId: string; readonly name: string },
 ): KeptSymptom[] {
   return nodes.flatMap((node) =>
     absencesOf(node)
       .filter((absence) => isCrash(absence) && overlap(absence, period) && !mayBePlannedReboot(node, absence))
-      .map(({ fromUnixMs, toUnixMs, isOver, text }): KeptSymptom => {
+      .map(({ fromUnixMs, toUnixMs, isOver, way, text }): KeptSymptom => {
         const endUnixMs = isOver ? toUnixMs : Math.min(toUnixMs, fromUnixMs + STILL_DOWN_MS);
-        const words = { title: `${node.name} of ${cluster.name} crashed`, text: `${node.name} ${text}.` };
+        const isKill =
+          way === 'killed' && actAt({ acts }, { kinds: ['nodeKill'], node, atUnixMs: fromUnixMs }) !== undefined;
+        const words = {
+          title: `${node.name} of ${cluster.name} ${isKill ? 'was killed' : 'crashed'}`,
+          text: `${node.name} ${isKill ? 'was killed by an operator' : text}.`,
+        };
         return {
           incidentId: 0,
           key: `nodeDown/${node.nodeId}/crash`,
@@ -34,7 +41,7 @@ export function crashesIn(
           hostId: node.hostId,
           ...words,
           past: words,
-          crashes: [{ fromUnixMs, toUnixMs: endUnixMs }],
+          crashes: [{ fromUnixMs, toUnixMs: endUnixMs, ...(isKill && { isKill }) }],
           beganAtUnixMs: fromUnixMs,
           seenAtUnixMs: endUnixMs,
           endedAtUnixMs: endUnixMs,
@@ -65,17 +72,29 @@ export function isSameSeries(a: KeptSymptom, b: KeptSymptom): boolean {
 /** A crash that `known` has already is not counted again. */
 export function joinSeries(known: KeptSymptom, found: KeptSymptom): KeptSymptom {
   const crashes = episodesOf([...(known.crashes ?? []), ...(found.crashes ?? [])], SAME_CRASH_MS)
-    .map(periodOf)
+    .map((same) => ({ ...periodOf(same), ...(same.parts.some(({ isKill }) => isKill) && { isKill: true }) }))
     .slice(-MAX_CRASHES);
-  const { seenAtUnixMs, endedAtUnixMs, isEndKnown, text } = found.seenAtUnixMs > known.seenAtUnixMs ? found : known;
-  const count = `${crashes.length === MAX_CRASHES ? 'at least ' : ''}${crashes.length} times`;
+  const {
+    seenAtUnixMs,
+    endedAtUnixMs,
+    isEndKnown,
+    text: latest,
+  } = found.seenAtUnixMs > known.seenAtUnixMs ? found : known;
+  // Another console's kill may become known only after the exit. One real crash names the whole series.
+  const kills = crashes.filter(({ isKill }) => isKill).length;
+  const hasOnlyKills = kills === crashes.length;
+  const named = [known, found].find((one) => one.crashes?.every(({ isKill }) => isKill) === hasOnlyKills) ?? known;
+  const [title, text] = [named.title, hasOnlyKills ? named.text : latest];
+  const counts =
+    kills === 0 || hasOnlyKills
+      ? times(crashes.length)
+      : `${times(crashes.length - kills)} and was killed ${times(kills)}`;
+  const count = `${crashes.length === MAX_CRASHES ? 'at least ' : ''}${counts}`;
   return {
     ...known,
+    title,
     text,
-    past:
-      crashes.length === 1
-        ? { title: known.title, text }
-        : { title: `${known.title} ${count}`, text: `Most recently, ${text}` },
+    past: crashes.length === 1 ? { title, text } : { title: `${title} ${count}`, text: `Most recently, ${text}` },
     crashes,
     ...(found.isApproximate && crashes.length !== known.crashes?.length && { isApproximate: true }),
     beganAtUnixMs: Math.min(known.beganAtUnixMs, found.beganAtUnixMs),

@@ -26,6 +26,12 @@ const endOf = ({ endedAtUnixMs }: KeptSymptom) => endedAtUnixMs ?? Number.POSITI
 const standsAlone = ({ condition, kind }: KeptSymptom) =>
   condition === undefined || kind === 'certificates' || kind === 'backup' || kind === 'growth';
 
+/** A standing warning, however old, becomes part of the outage that it warned of. */
+const hasComeTrueIn = (warning: KeptSymptom, outage: KeptSymptom) =>
+  warning.condition === 'certificatesExpired' &&
+  isOutage(outage) &&
+  warning.seenAtUnixMs <= endOf(outage) + LONGEST_TAIL_MS;
+
 /** The worst groups come first. */
 export function groupsOf(symptoms: readonly KeptSymptom[]): Group[] {
   const free = new Set(symptoms.toSorted((a, b) => rankOf(a) - rankOf(b) || a.beganAtUnixMs - b.beganAtUnixMs));
@@ -38,7 +44,8 @@ export function groupsOf(symptoms: readonly KeptSymptom[]): Group[] {
     let [fromUnixMs, toUnixMs] = [worst.beganAtUnixMs, endOf(worst)];
     for (const other of standsAlone(worst) ? [] : free) {
       if (other.beganAtUnixMs > toUnixMs + APART_MS || fromUnixMs > endOf(other) + APART_MS) continue;
-      if (standsAlone(other) || !isAtSamePlace(other, group) || !isNear(other, core)) continue;
+      const belongs = standsAlone(other) ? hasComeTrueIn(other, worst) : isNear(other, core);
+      if (!belongs || !isAtSamePlace(other, group)) continue;
       group.push(other);
       free.delete(other);
       if (!isOutage(worst) || !isOutage(other)) continue;

@@ -141,6 +141,25 @@ describe('an incident', () => {
     expect(beside('certificatesExpiring', orders)).toBe(2);
   });
 
+  it('is one for expired certificates and their outage', () => {
+    expect(
+      after(
+        ['certificatesExpiring', orders, 0, 199],
+        ['certificatesExpired', orders, 200, 260],
+        ['clientsNotServed', orders, 203, 260],
+      ),
+    ).toEqual(['1 orders served no clients 203-260; orders had expired certificates']);
+  });
+
+  it('continues if its trouble was only out of sight', () => {
+    const log = watch(new IncidentLog(), [['certificatesExpired', orders, 0, 20]], [0, 40]);
+    const troubles = [troubleOf('certificatesExpired', orders, { text: ['is', 'was'], hasLastedMs: 41_000 })];
+    log.change((symptoms) =>
+      symptoms.take({ atUnixMs: 41_000, troubles, isUnknown: () => false, isPlanned: () => false }, 5000),
+    );
+    expect(told(log)).toEqual(['1 orders has expired certificates 0-']);
+  });
+
   it('of an earlier release keeps its number and its words', () => {
     const kept = watch(new IncidentLog(), outage, [0, 70]).symptoms.map(
       ({ condition: _condition, past: _past, partOf: _partOf, ...one }) => one,

@@ -90,7 +90,7 @@ export class SymptomLog {
   }
 
   #see({ hasLastedMs = 0, ...trouble }: Trouble, atUnixMs: number, lastsMs: number): void {
-    const open = this.#open(trouble.key);
+    const open = this.#open(trouble.key) ?? this.#reopen(trouble.key, atUnixMs - hasLastedMs);
     const known = this.#tracked.get(trouble.key);
     const goesOn = known !== undefined && atUnixMs - known.seenAtUnixMs <= Math.max(GAP_MS, lastsMs);
     const { sinceUnixMs, lead } = goesOn
@@ -106,6 +106,15 @@ export class SymptomLog {
       const marks = open.level === 'warn' && trouble.level === 'bad' ? UNTOLD : {};
       this.put({ ...open, ...seen, ...worstOf(open, trouble), ...marks, partOf: numberOf(open) ?? undefined });
     }
+  }
+
+  /** A trouble that has lasted since its last symptom began was only out of sight, so that symptom continues. */
+  #reopen(key: string, sinceUnixMs: number): KeptSymptom | undefined {
+    const last = this.symptoms.find((one) => one.key === key);
+    if (last === undefined || sinceUnixMs >= Math.min(last.beganAtUnixMs + SKEW_MS, last.seenAtUnixMs))
+      return undefined;
+    this.put({ ...last, endedAtUnixMs: null, isEndKnown: false, ...UNTOLD });
+    return this.#open(key);
   }
 
   /** Never before the end of the last symptom of its kind. */
