@@ -122,6 +122,8 @@ export const findingSchema = consideredSchema.extend({
   explains: z.boolean().optional(),
   /** An injected fault did this, so it is no further cause. */
   isConsequence: z.boolean().optional(),
+  /** It is routine or normal variation, so a summary omits it. */
+  isOrdinary: z.boolean().optional(),
   /** What to do. */
   nextStep: z.string().optional(),
   remedies: remediesSchema,

@@ -43,6 +43,7 @@ export function findingsIn({
   const unresolved = others.filter(
     (one) =>
       verdict !== 'quiet' &&
+      !one.isOrdinary &&
       one.toUnixMs >= toUnixMs - UNRESOLVED_MS &&
       (one.nodeIds.length > 0
         ? reasons.some(({ cause }) => cause === one.cause)

@@ -41,7 +41,7 @@ export function summaryOf(
     'Not known': explanation.verdict === 'unknown' ? [...notKnown.slice(0, 1), ...hintsFor({ remedies })] : [],
   };
   const notable = explanation.verdict === 'quiet' ? [] : [...reasons, ...others];
-  const isOmitted = (one: Finding) => !Object.values(shown).flat().includes(headOf(one));
+  const isOmitted = (one: Finding) => !one.isOrdinary && !Object.values(shown).flat().includes(headOf(one));
   const lines = () => [
     headlineOf(explanation),
     ...Object.entries(shown).flatMap(([title, own]) => (own.length === 0 ? [] : [title, ...indented(own)])),

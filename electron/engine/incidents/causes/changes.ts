@@ -97,7 +97,14 @@ export function shiftsIn(facts: IndexedFacts, effect: Period | null): Shift[] {
     .sort((a, b) => b.rank - a.rank);
 }
 
-export const isStrong = ({ score }: Pick<Shift, 'score'>) => score >= STRONG_SCORE;
+const isStrong = ({ score }: Pick<Shift, 'score'>) => score >= STRONG_SCORE;
+
+/** Compares one event with the time before it. A source is more specific than a symptom, so it may be briefer. */
+export function movesStrongly({ nodes }: IndexedFacts, signal: Signal, event: Period): boolean {
+  const sustainedMs = signal.role === 'source' ? SUSTAINED_MS / 2 : SUSTAINED_MS;
+  const weight = Math.min(1, lengthOf(event) / sustainedMs);
+  return nodes.some((node) => isStrong({ score: weight * (shiftOf(node, signal, periodOf(event))?.score ?? 0) }));
+}
 
 /** Only a lack of CPU is normal on some hosts. */
 export const isLasting = (one: Named) => lengthOf(one) >= SUSTAINED_MS && one.name !== 'cpuStarved';

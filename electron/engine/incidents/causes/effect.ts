@@ -55,16 +55,20 @@ export const mayHaveLastedLonger = (effect: Effect, reasons: readonly Named[]) =
     ({ cause, toUnixMs }) => cause.losesRequests && toUnixMs > (effect.impact ?? effect).toUnixMs + PATIENCE_MS,
   );
 
-/** Everything that clients noticed in the period, or in its focus, with the worst first. */
-export function effectsOf(facts: IndexedFacts, found: readonly Found[], within: readonly Period[] = [facts]): Effect[] {
+/** What clients noticed in the period, or in its focus, and `counts` accepts. The worst comes first. */
+export function effectsOf(
+  facts: IndexedFacts,
+  found: readonly Found[],
+  counts: (effect: Effect) => boolean = () => true,
+): Effect[] {
   const { asked } = facts;
   const harms = [...Map.groupBy(found, ({ harm }) => harm?.text).values()].flatMap((same) =>
     episodesOf(same, 0).flatMap(({ parts: [first], ...period }) =>
       first?.harm ? { ...period, ...first.harm, isHarm: true, link: chart(facts, 'writesPerSecond') } : [],
     ),
   );
-  const all: Effect[] = [...stops(facts), ...harms, ...failures(facts), ...slowness(facts)].filter(
-    (effect) => overlap(effect, asked) && within.some((period) => overlap(effect, period)),
+  const all: Effect[] = [...stops(facts), ...harms, ...failures(facts), ...slowness(facts, counts)].filter(
+    (effect) => overlap(effect, asked) && counts(effect),
   );
   const byText = Map.groupBy(all, ({ text }) => text);
   const totals = new Map(
@@ -226,18 +230,20 @@ function failures(facts: IndexedFacts): Effect[] {
   ];
 }
 
-function slowness(facts: IndexedFacts): Effect[] {
+function slowness(facts: IndexedFacts, counts: (effect: Effect) => boolean): Effect[] {
   const slow = (what: string, metric: 'commitP99Ms' | 'callP99Ms', weight: number) => {
     const tookMs = (sample: Sample) => sample[metric];
     const limitMs = limitOver(usualIn(facts, tookMs), SLOW_COMMIT_MS);
     return episodesOf(facts.samples.filter((sample) => (tookMs(sample) ?? 0) >= limitMs))
       .filter((episode) => overlap(episode, facts.asked))
       .sort((a, b) => total(b.parts, tookMs) - total(a.parts, tookMs))
-      .slice(0, 1)
+      .values()
       .map(({ parts, ...period }): Effect => {
         const text = `${what} took up to ${duration(highest(parts, tookMs))}`;
         return { ...period, text, weight, isHarm: false, isSlowness: true, link: chart(facts, metric) };
-      });
+      })
+      .filter(counts)
+      .take(1);
   };
   return [...slow('Commits', 'commitP99Ms', weights.slow), ...slow('Requests', 'callP99Ms', weights.slow / 10)];
 }

@@ -6,26 +6,23 @@ import type { Period } from '../../../contract/period.ts';
 import { advice, asNextStep, joined, remediesOf } from '../../state/failures/pure/advice.ts';
 import { withBurstsFolded } from './bursts.ts';
 import type { Named } from './cause.ts';
-import { isLasting, isStrong, rivalOf, scoreOf, type Shift, shiftsIn } from './changes.ts';
+import { rivalOf, shiftsIn } from './changes.ts';
 import { isConsequence, provesBite } from './consequences.ts';
 import { beginsWith, coverageOf, COVERED_RATIO } from './coverage.ts';
 import { type Effect, effectInWords, effectsOf } from './effect.ts';
 import { hasNewTimeouts } from './experience.ts';
-import { type IndexedFacts, indexFacts, type NodeFacts, type Sample, wasAway } from './facts.ts';
+import { type IndexedFacts, indexFacts, type NodeFacts, wasAway } from './facts.ts';
 import { detailsOf } from './load-source.ts';
+import { mayLeadTo, notableAmong } from './notability.ts';
 import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } from './periods.ts';
 import { causes } from './registry.ts';
 import { reportOf } from './report.ts';
 import { considered } from './ruled-out.ts';
 import { clauseOf, NEAR_MS, sentenceOf, type Told } from './sentence.ts';
-import { highest, median } from './statistics.ts';
 import { missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
 
 const MOST_EVIDENCE = 12;
 const MAX_OTHER_EFFECTS = 2;
-/** Clients that start together cause a shorter burst. */
-const LASTING_LOAD_MS = 8000;
-const NOTICEABLE_MS = 1000;
 
 interface ClosedIncident extends Period {
   /** If it is a series of crashes, what happened between them is not its effect. */
@@ -48,18 +45,18 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
   const all = findAll(indexed);
   const sources = withSymptomsFolded(all);
   const facts = incident ? indexed : refocused(indexed, sources);
-  const noticed = effectsOf(
-    facts,
-    sources,
-    incident?.crashes?.map((crash) => widened(crash, NEAR_MS)),
-  );
-  const shifts = shiftsIn(facts, noticed[0] ?? null);
-  const isCalm = !incident && isOrdinary(facts, { effects: noticed, found: sources, shifts });
-  const [effect = null, ...lesser] = isCalm ? [] : noticed;
+  const isOfIncident = (one: Effect) =>
+    incident?.crashes?.some((crash) => overlap(one, widened(crash, NEAR_MS))) ?? true;
+  const notable = incident
+    ? { effects: effectsOf(facts, sources, isOfIncident), findings: sources }
+    : notableAmong(facts, sources);
+  const [effect = null, ...lesser] = notable.effects;
+  const shifts = shiftsIn(facts, effect);
+  const notableByName = Map.groupBy(notable.findings, ({ name }) => name);
+  const isOrdinary = (one: Named) => !notableByName.get(one.name)?.some((other) => overlap(other, one));
   const distinct = withBurstsFolded(sources, effect);
   const matter = effect ?? facts.asked;
-  // An effect outlasts its cause, but never comes before it.
-  const isTimely = (one: Period) => !isCalm && overlap({ ...periodOf(one), toUnixMs: one.toUnixMs + NEAR_MS }, matter);
+  const isTimely = (one: Named) => mayLeadTo(one, matter) && !isOrdinary(one);
   const suspects = suspectsOf(facts, distinct.filter(isTimely), effect);
   // What nodes that kept running have suffered meanwhile may be a mere consequence.
   const isBystander = ({ nodes }: Named) =>
@@ -81,7 +78,7 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
   );
   const explains = (one: Named) => rival === undefined && fits(one);
   const found = withoutRepeats(facts, distinct, {
-    rank: (one) => Number(isTimely(one)) + Number(explains(one)),
+    rank: (one) => Number(!isOrdinary(one)) + Number(isTimely(one)) + Number(explains(one)),
     matter,
     faultOf,
     recursIn: effect?.again ? facts.asked : null,
@@ -110,6 +107,7 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
     report: reportOf(facts, {
       effect: shown,
       otherEffects: effect ? beyond(effect, lesser) : [],
+      notable,
       shifts,
       incident,
       reasons: effect === null ? [...reasons, ...beside] : reasons,
@@ -124,6 +122,7 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
     causes: [...withJointAdvice(facts, reasons), ...found.filter((one) => !explains(one))].map((one) => ({
       ...findingOf(facts, consequences.includes(one) ? one : creditedTo(faultOf(one), one), explains(one)),
       ...(consequences.includes(one) && { isConsequence: true }),
+      ...(isOrdinary(one) && ordinaryFields(facts, one)),
     })),
     ruledOut,
     ...remediesOf(
@@ -150,33 +149,10 @@ function refocused(facts: IndexedFacts, found: readonly Named[]): IndexedFacts {
   return !facts.goesOn(facts.asked) && found.some(isHidden) ? { ...facts, focus: null, asked: periodOf(facts) } : facts;
 }
 
-/** A busy host has hiccups all the time. They are ordinary if no request failed, and they stand out from nothing. */
-function isOrdinary(
-  facts: IndexedFacts,
-  { effects, found, shifts }: { effects: readonly Effect[]; found: readonly Named[]; shifts: readonly Shift[] },
-): boolean {
-  const isBrief = (effect: Effect) => effect.isSlowness || (!effect.isHarm && lengthOf(effect) < NEAR_MS);
-  const longestWaitMs = (sample: Sample) =>
-    Math.max(sample.commitP99Ms ?? 0, sample.callP99Ms ?? 0, sample.longestPauseMs ?? 0, sample.longestSyncMs ?? 0);
-  const isPainful = (sample: Sample) => sample.failedWrites || longestWaitMs(sample) >= NOTICEABLE_MS;
-  const isSlowThroughout = (median(facts.samples, ({ callP50Ms }) => callP50Ms) ?? 0) >= NOTICEABLE_MS / 4;
-  const isNotable = (one: Named) => {
-    const slowestMs = highest(facts.samples, (sample) => (overlap(sample, one) ? longestWaitMs(sample) : null)) ?? 0;
-    if (one.cause.isRoutine) return slowestMs >= NOTICEABLE_MS / 4;
-    if (one.name === 'clientsLoad') return lengthOf(one) >= LASTING_LOAD_MS && slowestMs >= NOTICEABLE_MS / 10;
-    return isLasting(one) || isStrong({ score: scoreOf(one, shifts) });
-  };
-  return (
-    facts.focus === null &&
-    effects.every(isBrief) &&
-    !isSlowThroughout &&
-    !facts.samples.some(isPainful) &&
-    !found.some(isNotable) &&
-    !shifts.some(
-      (shift) => isStrong(shift) && (shift.signal.role === 'symptom' || shift.signal.causes.includes('clientNetwork')),
-    )
-  );
-}
+const ordinaryFields = (facts: IndexedFacts, one: Named & Told) => ({
+  isOrdinary: true,
+  text: `${clauseOf(facts, one)}${one.cause.isRoutine ? '' : ', which is within normal variation'}`,
+});
 
 /** The worst effects that the main effect does not cover. */
 function beyond(main: Effect, lesser: readonly Effect[]): Effect[] {

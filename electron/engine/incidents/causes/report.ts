@@ -11,6 +11,7 @@ import { deletedKeys, deletionInWords, deletionsIn } from './deletions.ts';
 import { commitMs, type Effect, mayHaveLastedLonger, usualIn } from './effect.ts';
 import { experiencesIn, failedCalls } from './experience.ts';
 import { type IndexedFacts, type Sample, samplesIn } from './facts.ts';
+import { type Overview, overviewOf } from './overview.ts';
 import { contains, endingAt, episodesOf, lengthOf, widened } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
 import { highest, total } from './statistics.ts';
@@ -28,6 +29,8 @@ const LANES = new Set(['believedLeader', 'clientService']);
 interface Findings extends Omit<Course, 'period'> {
   /** The records do not tell. */
   readonly isOpen: boolean;
+  /** Everything in the period that is not normal variation. */
+  readonly notable: Parameters<typeof overviewOf>[2];
   readonly shifts: readonly Shift[];
   readonly incident?: Period | undefined;
 }
@@ -50,14 +53,18 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
   const hasOwnDuration =
     !findings.incident || (effect !== null && lengthOf(impactOf(effect)) !== lengthOf(findings.incident));
   const [largest] = deletions;
+  const overview = period && !findings.incident ? overviewOf(facts, period, findings.notable) : null;
+  const titles =
+    largest && !effect
+      ? [`${deletedKeys(largest)} were deleted`]
+      : titlesOf(effect, causes, isPartlyUnrecorded(facts, period ?? facts));
+  const figures =
+    period === null || isUnrecorded ? [] : figuresOf(facts, period, findings).slice(hasOwnDuration ? 0 : 1);
   return {
-    title:
-      largest && !effect
-        ? `${deletedKeys(largest)} were deleted`
-        : (titleOf(effect, causes, isPartlyUnrecorded(facts, period ?? facts)) ?? otherwise),
+    title: fittingTitle(titles, overview) ?? otherwise,
     effect: effect?.text ?? (isOpen || isUnrecorded ? 'Not known' : 'None recorded'),
     cause: capitalized(causes[0] ?? (isOpen ? 'not known' : 'none found')),
-    figures: period === null || isUnrecorded ? [] : figuresOf(facts, period, findings).slice(hasOwnDuration ? 0 : 1),
+    figures: overview ? withTotal(figures, overview) : figures,
     timeline: [...course, ...deleted].sort((a, b) => a.atUnixMs - b.atUnixMs),
     series: proofOf(facts, findings),
     changes: changesOf(facts, findings.shifts),
@@ -77,16 +84,38 @@ function briefsOf(same: readonly Named[], isOpen: boolean): string[] {
   return [...(main.briefs ?? []), ...places.map(main.cause.brief)];
 }
 
-function titleOf(effect: Effect | null, causes: readonly string[], isPartial: boolean): string | undefined {
-  const titles = effect
+/** The most informative first. */
+function titlesOf(effect: Effect | null, causes: readonly string[], isPartial: boolean): string[] {
+  return effect
     ? [
         ...(causes.length > 0 ? causes : ['cause not known']).map((cause) => `${effect.text}: ${cause}`),
         ...causes,
         effect.text,
       ]
     : causes.flatMap((cause) => (isPartial ? [cause] : [`${cause}; no write was slow or failed`, cause]));
-  const title = titles.find((one) => one.split(' ').length <= TITLE_WORDS);
+}
+
+function fittingTitle(titles: readonly string[], overview: Overview | null): string | undefined {
+  const endings = overview?.ongoing
+    ? [overview.ongoing, 'another problem continues']
+    : overview
+      ? [`${overview.count - 1} other problem${overview.count > 2 ? 's' : ''}`]
+      : [];
+  const complete = titles.flatMap((one) => endings.map((ending) => `${one}; ${ending}`));
+  const title = [...complete, ...titles].find((one) => one.split(' ').length <= TITLE_WORDS) ?? titles.at(-1);
   return title && capitalized(title);
+}
+
+/** The duration of all problems takes the first place from that of the main one. */
+function withTotal([main, ...rest]: Report['figures'], overview: Overview): Report['figures'] {
+  if (main === undefined) return [];
+  const note = overview.ongoing ? `so far; ${overview.ongoing}` : `in total, on ${overview.count} occasions`;
+  return [
+    { label: 'Problems lasted', value: lasted(endingAt(0, overview.totalMs)), note },
+    ...rest.slice(0, 1),
+    { ...main, label: 'Main effect lasted' },
+    ...rest.slice(1),
+  ];
 }
 
 const count = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });
