@@ -4,8 +4,9 @@ import { LONG_SYNC_MS } from '../../../../../cluster-node/shared/contract/common
 import { refusals } from '../../../../../cluster-node/shared/judgement/causes/refusals.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Cause, type Found, inChart, inJournal } from '../cause.ts';
+import { risesIn } from '../experience.ts';
 import { type IndexedFacts, type NodeFacts, wasAway } from '../facts.ts';
-import { during, endingAt, episodesOf, overlap, periodOf, widened } from '../periods.ts';
+import { during, endingAt, episodesOf, lengthOf, overlap, periodOf, widened } from '../periods.ts';
 import { cannotConnect, type Probe, probesOf, sinceFirstFailure } from '../refusals.ts';
 import { namesOf } from '../words.ts';
 
@@ -100,6 +101,12 @@ function seenOnlyByConsole(facts: IndexedFacts): Found[] {
   return episodesOf(broken).map(({ parts, ...period }) => {
     const first = parts[0]?.state ?? 'ok';
     const how = failures[first];
+    // A lossy path also drops a few probes, but the loss lasts much longer than they fail.
+    const isLossy =
+      (first === 'dropped' || first === 'unanswered') &&
+      risesIn(facts, ({ tcpOutOfOrder }) => tcpOutOfOrder).some(
+        (loss) => overlap(loss, period) && lengthOf(loss) > 2 * lengthOf(period) + STALE_MS,
+      );
     const names = namesOf(parts.map(({ node }) => node));
     const proof = `Probes from this console to ${names} ${how}. They had worked before, and no node's probes failed.`;
     return {
@@ -111,7 +118,7 @@ function seenOnlyByConsole(facts: IndexedFacts): Found[] {
       evidence: [inChart(period, [`${facts.clusterId}/clientService`], proof)],
       details: detailsOf(facts, period, first),
       adviceFor: parts.map(({ node }) => node),
-      symptomOf: ['linkCut', 'linkSlow', 'paused'],
+      symptomOf: ['linkCut', 'linkSlow', 'paused', ...(isLossy ? (['clientNetwork'] as const) : [])],
     };
   });
 }

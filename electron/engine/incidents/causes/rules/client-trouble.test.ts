@@ -186,3 +186,9 @@ test('loss of incoming packets shows first, and is the cause if requests arrive 
   for (const { samples } of facts.nodes) for (const sample of samples.slice(25, 27)) sample.okCalls = 0;
   expect(named()).toEqual(['clientNetwork']);
 });
+
+test('loss in both directions is one cause, and a probe that it drops is no firewall', () => {
+  set({ tcpOutOfOrder: 3, tcpRetransmits: 2, abandonedCalls: 1 }, 18, 55);
+  facts.brokenPaths = [{ memberSlot: 2, state: 'dropped', fromUnixMs: at(32), toUnixMs: at(34) }];
+  expect(named()).toEqual(['clientNetwork']);
+});

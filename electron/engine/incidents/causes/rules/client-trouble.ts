@@ -8,7 +8,7 @@ import { trafficIn } from '../culprits.ts';
 import { deletionInWords, deletionsIn } from '../deletions.ts';
 import { clientEventsIn, countOf, ifNone, justBefore, mainParty, rateIn, risesIn } from '../experience.ts';
 import type { IndexedFacts, Sample } from '../facts.ts';
-import { during, endingAt, lengthOf, periodOf, widened } from '../periods.ts';
+import { during, endingAt, lengthOf, periodOf, sharedMs, widened } from '../periods.ts';
 import { type Figure, highest, median, total } from '../statistics.ts';
 import { duration, times } from '../words.ts';
 
@@ -57,6 +57,7 @@ function ruleFor({ kinds, counted, effect, describe, symptomOf = [] }: Trouble):
     find: (facts) =>
       kinds
         .flatMap((kind) => risesIn(facts, (sample) => sample[kind]))
+        .sort((a, b) => b.count - a.count)
         .flatMap((rise) => {
           const events = clientEventsIn(facts, rise).filter((row) => kinds.some((kind) => kind === row.kind));
           const text = describe(facts, { ...rise, ...mainParty(events) });
@@ -71,7 +72,9 @@ function ruleFor({ kinds, counted, effect, describe, symptomOf = [] }: Trouble):
             ],
             symptomOf: [...SLOW_CLUSTER, ...symptomOf, ...(hasSlowed(facts, rise) ? (['cpuStarved'] as const) : [])],
           };
-        }),
+        })
+        // Signals that rise together show one problem.
+        .filter((one, at, all) => !all.slice(0, at).some((stronger) => sharedMs(one, stronger) > lengthOf(one) / 2)),
     sign: ({ samples }) => (samples.some(countIn) ? `the nodes counted ${total(samples, countIn)} ${counted}` : null),
     against: (facts) => ifNone(facts, kinds, `The nodes counted no ${counted}.`),
   };
