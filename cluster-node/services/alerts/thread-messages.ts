@@ -29,7 +29,7 @@ export type ToThread =
   | {
       readonly kind: 'look';
       readonly glance: NodeGlance;
-      readonly lastCrash: OwnVitals['lastCrash'];
+      readonly lastCrash?: OwnVitals['lastCrash'];
       readonly members: readonly NamedMember[];
     }
   | { readonly kind: 'hear'; readonly from: number; readonly gossip: string; readonly way: Way }

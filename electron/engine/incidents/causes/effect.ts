@@ -234,18 +234,18 @@ function slowness(facts: IndexedFacts, counts: (effect: Effect) => boolean): Eff
   const slow = (what: string, metric: 'commitP99Ms' | 'callP99Ms', weight: number) => {
     const tookMs = (sample: Sample) => sample[metric];
     const limitMs = limitOver(usualIn(facts, tookMs), SLOW_COMMIT_MS);
-    return episodesOf(facts.samples.filter((sample) => (tookMs(sample) ?? 0) >= limitMs))
-      .filter((episode) => overlap(episode, facts.asked))
-      .sort((a, b) => total(b.parts, tookMs) - total(a.parts, tookMs))
-      .values()
-      .map(({ parts, ...period }): Effect => {
-        const text = `${what} took up to ${duration(highest(parts, tookMs))}`;
-        return { ...period, text, weight, isHarm: false, isSlowness: true, link: chart(facts, metric) };
-      })
-      .filter(counts)
-      .take(1);
+    return (
+      episodesOf(facts.samples.filter((sample) => (tookMs(sample) ?? 0) >= limitMs))
+        .filter((episode) => overlap(episode, facts.asked))
+        .sort((a, b) => total(b.parts, tookMs) - total(a.parts, tookMs))
+        .map(({ parts, ...period }): Effect => {
+          const text = `${what} took up to ${duration(highest(parts, tookMs))}`;
+          return { ...period, text, weight, isHarm: false, isSlowness: true, link: chart(facts, metric) };
+        })
+        .find(counts) ?? []
+    );
   };
-  return [...slow('Commits', 'commitP99Ms', weights.slow), ...slow('Requests', 'callP99Ms', weights.slow / 10)];
+  return [slow('Commits', 'commitP99Ms', weights.slow), slow('Requests', 'callP99Ms', weights.slow / 10)].flat();
 }
 
 export const commitMs = (sample: Sample) => sample.commitP99Ms;

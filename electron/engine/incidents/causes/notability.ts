@@ -28,17 +28,17 @@ export const mayLeadTo = ({ fromUnixMs, toUnixMs }: Period, effect: Period) =>
 
 /** The effects and findings that are not normal variation. */
 export function notableAmong(facts: IndexedFacts, found: readonly Named[]) {
-  const plain = new Set(found.filter((one) => isPlain(facts, one) || isFelt(facts, one)));
+  const plain = found.filter((one) => isPlain(facts, one) || isFelt(facts, one));
   const isBrief = (effect: Effect) => effect.isSlowness || (!effect.isHarm && lengthOf(effect) < NEAR_MS);
   const effects = effectsOf(
     facts,
     found,
     (effect) =>
-      !isBrief(effect) || plain.values().some((one) => overlap(widened(one, NEAR_MS), effect)) || isFelt(facts, effect),
+      !isBrief(effect) || plain.some((one) => overlap(widened(one, NEAR_MS), effect)) || isFelt(facts, effect),
   );
   return {
     effects,
-    findings: found.filter((one) => plain.has(one) || effects.some((effect) => mayLeadTo(one, effect))),
+    findings: found.filter((one) => plain.includes(one) || effects.some((effect) => mayLeadTo(one, effect))),
   };
 }
 
