@@ -5,10 +5,10 @@ import { atRest, type BenchCluster, leaderOf } from '../node/clusters.ts';
 import type { Measurement } from './results.ts';
 import { INITIAL_OBJECTS, type Row } from './rows.ts';
 
-/** A node has finished its warm-up this long after its start. */
-const AFTER_START_MS = 30_000;
+/** A Synod node has finished its warm-up this long after its start. etcd has no warm-up. */
+const AFTER_START_MS = { synod: 30_000, etcd: 5000 };
 const START_DEADLINE_MS = 90_000;
-const MAX_REST_MS = 1000;
+const MAX_REST_MS = 450;
 
 export type Outcome = Omit<Measurement, 'contestant' | 'round'>;
 
@@ -17,7 +17,7 @@ export async function prepare(cluster: BenchCluster, scale: number): Promise<voi
   await measureLoad(cluster, 'create', Math.ceil(INITIAL_OBJECTS * scale));
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   for (const node of cluster.nodes) node.start();
-  await sleep(AFTER_START_MS * scale);
+  await sleep(AFTER_START_MS[cluster.name] * scale);
   await leaderOf(cluster, START_DEADLINE_MS);
 }
 

@@ -21,7 +21,7 @@ export interface Row {
 export const INITIAL_OBJECTS = 2000;
 const CREATED_OBJECTS = 10_000;
 const OBJECTS = INITIAL_OBJECTS + CREATED_OBJECTS;
-const IDLE_MS = 5000;
+const IDLE_MS = 4000;
 const FLOOD_SECONDS = 1.5;
 
 /** A workload of the Go program in ../load. */
@@ -58,8 +58,8 @@ const flood: Workload = async (cluster, scale) => {
   return figures;
 };
 
-const sparse = go('sparse', 45);
-const leases = go('leases', 3000);
+const sparse = go('sparse', 36);
+const leases = go('leases', 2500);
 const kill = go('kill', 40);
 
 type Source = readonly [workload: Workload, figure?: string];
@@ -96,12 +96,11 @@ export const rows: readonly Row[] = [
   cost('quiet', [flood, 'put median ms'], "a quiet client's median put beside 1,000 callers, ms"),
   cost('kill', [kill, 'downtimeMs'], 'write downtime after `kill -9` of the leader, ms'),
   cost('restart', [kill, 'returnMs'], 'that node restarts and catches up, ms'),
-  cost('catch-up', [go('catch-up', 142_000)], 'a node catches up on 142,000 puts while 16 callers write, ms'),
+  cost('join', [go('join', 2000)], '2,000 clients connect and each put a key with a lease, ms'),
+  cost('catch-up', [go('catch-up', 100_000)], 'a node catches up on 100,000 puts while 16 callers write, ms'),
   rate('snapshot', [snapshot, 'worstPerSecond'], 'puts per second in the worst 3 s, 64 callers, 250 MB stored'),
   rate('snapshot-median', [snapshot, 'medianPerSecond'], 'the same in the median 3 s'),
   cost('memory', [snapshot, 'mib'], 'resident memory of a node after that load, MiB'),
   rate('large', [go('large', 32)], '1 MB puts per second, 4 callers'),
   cost('rejoin', [go('rejoin', 600)], 'a node catches up after missing most of 600 MB, ms'),
-  // Its leases would expire during any later row.
-  cost('join', [go('join', 2000)], '2,000 clients connect and each put a key with a lease, ms'),
 ];

@@ -89,5 +89,9 @@ func join(clients int) {
 			}
 		})
 	})
-	show(figures{"ms": took, "retries": float64(retries.Load())})
+	// The leases must not expire during a later workload. Some may have expired already.
+	client := connect(endpoints)
+	kept := must(client.Get(ctx, "/joined/", clientv3.WithPrefix())).Kvs
+	inParallel(manyCallers, len(kept), func(at int) { client.Revoke(ctx, clientv3.LeaseID(kept[at].Lease)) })
+	show(figures{"ms": took, "retries": float64(retries.Load()), "keptKeys": float64(len(kept))})
 }

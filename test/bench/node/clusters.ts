@@ -51,7 +51,7 @@ export interface BenchNode {
 }
 
 export interface BenchCluster {
-  readonly name: string;
+  readonly name: 'synod' | 'etcd';
   readonly nodes: readonly BenchNode[];
   /** Issues the certificates of its clients. */
   readonly authority: KeyPair;
