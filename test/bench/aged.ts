@@ -13,7 +13,7 @@ import { parseArgs } from 'node:util';
 import { readProc } from '../../cluster-node/monitoring/metrics/read-proc.ts';
 import { readBundle } from '../../electron/contract/bundle.ts';
 import type { Incident } from '../../electron/contract/incidents.ts';
-import { median } from '../../electron/engine/incidents/causes/statistics.ts';
+import { median } from '../../electron/shared/statistics.ts';
 import { ageCluster, forgetObservations, resultOf } from '../fixtures/aged/aged-cluster.ts';
 import { builtCommand } from '../fixtures/built.ts';
 import { startSynod } from '../fixtures/cli/synod.ts';

@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { readProc } from '../../cluster-node/monitoring/metrics/read-proc.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
-import { median, total } from '../../electron/engine/incidents/causes/statistics.ts';
+import { median, total } from '../../electron/shared/statistics.ts';
 import { resultOf } from '../fixtures/aged/aged-cluster.ts';
 import { builtCommand } from '../fixtures/built.ts';
 import { Synod } from '../fixtures/released/synod.ts';

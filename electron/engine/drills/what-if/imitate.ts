@@ -5,13 +5,13 @@ import type { PlaceName } from '../../../../cluster-node/shared/contract/host/ho
 import type { Facts } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { type Imitation, speedSchema } from '../../../contract/what-if.ts';
+import { lengthOf, overlap, widened } from '../../../shared/periods.ts';
+import { median, usual } from '../../../shared/statistics.ts';
 import { type Named, weights } from '../../incidents/causes/cause.ts';
 import { effectsOf } from '../../incidents/causes/effect.ts';
 import { explain, findAll, withSymptomsFolded } from '../../incidents/causes/explain.ts';
 import { type IndexedFacts, indexFacts } from '../../incidents/causes/facts.ts';
-import { lengthOf, overlap, widened } from '../../incidents/causes/periods.ts';
 import { clauseOf, NEAR_MS } from '../../incidents/causes/sentence.ts';
-import { median, usual } from '../../incidents/causes/statistics.ts';
 import { missingRecords } from '../../incidents/causes/unknowns.ts';
 import { LONGEST_PERIOD_MS, type Schedule, scheduleOf } from './schedule.ts';
 import { type StandIn, standInsFor } from './stand-ins.ts';

@@ -1,8 +1,8 @@
 /** Puts the faults that stand in for causes into an order that a cluster accepts, and that ends in reasonable time. */
-import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { Period } from '../../../contract/period.ts';
-import { episodesOf, lengthOf, periodOf } from '../../incidents/causes/periods.ts';
+import { episodesOf, lengthOf, periodOf } from '../../../shared/periods.ts';
 import type { StandIn } from './stand-ins.ts';
 
 /** With these two limits, no fault lasts longer than its lease may. */

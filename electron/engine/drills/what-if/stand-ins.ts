@@ -10,10 +10,10 @@ import type { PlaceName } from '../../../../cluster-node/shared/contract/host/ho
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { Period } from '../../../contract/period.ts';
 import { between, namedPartition } from '../../../shared/partitions.ts';
+import { endingAt, lengthOf, periodOf, sharedMs } from '../../../shared/periods.ts';
 import type { Found, Named, Silence } from '../../incidents/causes/cause.ts';
 import { leadersIn } from '../../incidents/causes/effect.ts';
 import type { IndexedFacts } from '../../incidents/causes/facts.ts';
-import { endingAt, lengthOf, periodOf, sharedMs } from '../../incidents/causes/periods.ts';
 
 /** Links of one cut fall silent within a sample of each other, and TCP brings them back one by one. */
 const BEGIN_APART_MS = 1500;

@@ -2,7 +2,7 @@
 import type { RunEnd } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
-import { during, endingAt, lengthOf } from './periods.ts';
+import { during, endingAt, lengthOf } from '../../../shared/periods.ts';
 
 /** A period in which the node had no process that served requests. */
 export type Absence = Pick<RunEnd, 'way' | 'text' | 'exitReason' | 'systemError' | 'isUnclean'> &

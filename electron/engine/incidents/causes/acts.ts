@@ -2,8 +2,8 @@
 import { describeFault } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { Facts } from '../../../contract/causes.ts';
 import type { FaultView } from '../../../contract/model.ts';
+import { endingAt, overlap } from '../../../shared/periods.ts';
 import type { SharedOperation } from '../../state/audit/pure/shared-entry.ts';
-import { endingAt, overlap } from './periods.ts';
 
 type Act = Facts['acts'][number];
 

@@ -6,10 +6,10 @@ import {
   type Waits,
 } from '../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Period } from '../../../contract/period.ts';
+import { during, type Episode, endingAt, episodesOf, lengthOf } from '../../../shared/periods.ts';
+import { median } from '../../../shared/statistics.ts';
 import { withoutMajority } from './effect.ts';
 import type { IndexedFacts, NodeFacts, Sample } from './facts.ts';
-import { during, endingAt, type Episode, episodesOf, lengthOf } from './periods.ts';
-import { median } from './statistics.ts';
 
 /** Clients need this long after a stall to finish their pending requests. */
 const DRAIN_MS = 5000;

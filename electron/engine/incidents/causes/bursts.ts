@@ -1,7 +1,7 @@
 /** A client that does not read its responses looks like a short burst of load, until its buffers are full. */
 import type { Period } from '../../../contract/period.ts';
+import { contains, overlap, widened } from '../../../shared/periods.ts';
 import type { Named } from './cause.ts';
-import { contains, overlap, widened } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
 
 /** The holdings of a client that does read can outlast its load by two recording intervals of five seconds. */

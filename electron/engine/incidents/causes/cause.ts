@@ -7,9 +7,9 @@ import type { Evidence, Facts } from '../../../contract/causes.ts';
 import type { FaultPeriod } from '../../../contract/history.ts';
 import type { metrics } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
+import { periodOf } from '../../../shared/periods.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
-import { periodOf } from './periods.ts';
 
 /** How much a second of an effect counts when the worst one of a period is chosen. */
 export const weights = { stopped: 100, allClients: 20, oneNode: 10, someClients: 2, slow: 1, oneClient: 0.5 } as const;

@@ -5,6 +5,7 @@ import { sayAuthor } from '../../../contract/authors.ts';
 import type { ExplainQuestion, Facts, NodeRecording } from '../../../contract/causes.ts';
 import { clusterKeysViewSchema } from '../../../contract/certificates.ts';
 import type { Incident } from '../../../contract/incidents.ts';
+import { overlap } from '../../../shared/periods.ts';
 import { brokenPathsOf } from '../../monitoring/health/broken-paths.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import { type RecordingsRequest, readRecordings } from '../../monitoring/recordings/recordings.ts';
@@ -14,7 +15,6 @@ import { recordsOfPeriod } from '../../monitoring/telemetry/memberships.ts';
 import { endOf } from '../../state/audit/pure/cluster-log.ts';
 import { actsWithin } from './acts.ts';
 import { AFTER_MS, BEFORE_MS } from './facts.ts';
-import { overlap } from './periods.ts';
 
 export interface CausesParts extends LiveContext {
   readonly incidents: { list(): Incident[] };

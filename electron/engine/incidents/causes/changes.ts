@@ -1,12 +1,21 @@
 /** Ranks the signals by how far they moved from their own baseline, and from the other nodes. */
 import type { Change } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
+import {
+  bestRun,
+  during,
+  endingAt,
+  episodesOf,
+  lengthOf,
+  overlap,
+  periodOf,
+  sharedMs,
+} from '../../../shared/periods.ts';
+import { highest, median, quantile } from '../../../shared/statistics.ts';
 import type { Named } from './cause.ts';
 import { clientEventsIn, mainParty } from './experience.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
-import { bestRun, during, endingAt, episodesOf, lengthOf, overlap, periodOf, sharedMs } from './periods.ts';
 import { type Signal, signals } from './signals.ts';
-import { highest, median, quantile } from './statistics.ts';
 import { namesOf } from './words.ts';
 
 const BASELINE_MS = 120_000;

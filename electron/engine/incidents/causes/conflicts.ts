@@ -1,8 +1,8 @@
 /** The recorded conflicts between clients over leases and locks. */
 import type { Conflict } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../contract/period.ts';
+import { during, overlap, periodOf } from '../../../shared/periods.ts';
 import type { IndexedFacts } from './facts.ts';
-import { during, overlap, periodOf } from './periods.ts';
 
 /** Covers a job that runs once a minute. */
 export const MAX_GAP_MS = 70_000;

@@ -1,8 +1,8 @@
 /** Tells what an injected fault has done from further causes. */
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { FaultPeriod } from '../../../contract/history.ts';
+import { contains } from '../../../shared/periods.ts';
 import type { Named } from './cause.ts';
-import { contains } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
 
 /** A node needs up to this long after a fault to start, connect and catch up. */

@@ -1,9 +1,9 @@
 /** A cause must account for the effect, so causes are ranked by how much of it they cover. */
 import type { Period } from '../../../contract/period.ts';
+import { episodesOf, gapsIn, lengthOf } from '../../../shared/periods.ts';
+import { total } from '../../../shared/statistics.ts';
 import type { Named } from './cause.ts';
-import { episodesOf, gapsIn, lengthOf } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
-import { total } from './statistics.ts';
 import { lasted } from './words.ts';
 
 /** An effect that outlasts its causes by this much has another cause. Old samples are ten seconds long. */

@@ -1,11 +1,11 @@
 /** Names the client, the keys and the foreign program behind a problem, as far as the nodes have recorded them. */
-import { clientName } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { type Neighbour, neighbourInWords } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { clientName } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { mergeNodesTraffic, ranked, type Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../contract/period.ts';
+import { during, overlap, sharedMs, widened } from '../../../shared/periods.ts';
+import { total } from '../../../shared/statistics.ts';
 import { eventsOf, type NodeFacts } from './facts.ts';
-import { during, overlap, sharedMs, widened } from './periods.ts';
-import { total } from './statistics.ts';
 
 const ROWS = 20;
 /** A node looks for the program after a shortage has begun, and that takes a moment. */

@@ -1,12 +1,8 @@
 /** What clients noticed, and who led meanwhile. */
-
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Evidence } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
-import { type Found, type Named, nodeSeries, weights } from './cause.ts';
-import { failedCalls, lastingIn, risesIn } from './experience.ts';
-import { hangOf, hearsay, type IndexedFacts, type NodeFacts, type Sample, samplesIn } from './facts.ts';
 import {
   contains,
   during,
@@ -19,8 +15,11 @@ import {
   sharedMs,
   whenAtLeast,
   widened,
-} from './periods.ts';
-import { type Figure, highest, limitOver, total, usual } from './statistics.ts';
+} from '../../../shared/periods.ts';
+import { type Figure, highest, limitOver, total, usual } from '../../../shared/statistics.ts';
+import { type Found, type Named, nodeSeries, weights } from './cause.ts';
+import { failedCalls, lastingIn, risesIn } from './experience.ts';
+import { hangOf, hearsay, type IndexedFacts, type NodeFacts, type Sample, samplesIn } from './facts.ts';
 import { duration, namesOf } from './words.ts';
 
 export const SLOW_COMMIT_MS = { atLeast: 50, atMost: 250 };

@@ -7,11 +7,11 @@ import {
   causeOfAlarm,
   causeOfExit,
 } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
+import { during, endingAt, episodesOf, periodOf } from '../../../shared/periods.ts';
 import { adviceOnError, errorInWords, withSystemError } from '../../monitoring/status/system-errors.ts';
 import type { Absence } from './absences.ts';
 import { type Found, inAudit, inChart, inJournal, nodeSeries } from './cause.ts';
 import { actAt, type IndexedFacts, type NodeFacts } from './facts.ts';
-import { during, endingAt, episodesOf, periodOf } from './periods.ts';
 import { lasted } from './words.ts';
 
 const mendError = ({ name, hostName }: NodeFacts, erred: Erred) =>

@@ -9,11 +9,11 @@ import type { ClientEvent, ClientEventKind } from '../../../../cluster-node/shar
 import { ranked } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { ClientExperience } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
+import { bestRun, contains, during, endingAt, gapsIn, lengthOf, periodOf } from '../../../shared/periods.ts';
+import { type Figure, highest, median, total } from '../../../shared/statistics.ts';
 import { trafficIn } from './culprits.ts';
-import { BEFORE_MS, type IndexedFacts, repeatedIn, RETRY_MS, type Sample, samplesIn } from './facts.ts';
+import { BEFORE_MS, type IndexedFacts, RETRY_MS, repeatedIn, type Sample, samplesIn } from './facts.ts';
 import { mainSource } from './load-source.ts';
-import { bestRun, contains, during, endingAt, gapsIn, lengthOf, periodOf } from './periods.ts';
-import { type Figure, highest, median, total } from './statistics.ts';
 
 /** Less also happens in a healthy cluster, such as when a client restarts. */
 const LASTING = { count: 5, ms: 8000, samples: 3 };

@@ -5,10 +5,10 @@ import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/co
 import type { Facts, NodeRecording } from '../../../contract/causes.ts';
 import { MARGIN_MS } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
+import { contains, during, endingAt, episodesOf, overlap, periodOf, widened } from '../../../shared/periods.ts';
+import { type Figure, highest, lowest, median, total } from '../../../shared/statistics.ts';
 import { type Absence, absencesOf, standstillOf } from './absences.ts';
 import { type AlarmPeriod, alarmsOf } from './alarms.ts';
-import { contains, during, endingAt, episodesOf, overlap, periodOf, widened } from './periods.ts';
-import { type Figure, highest, lowest, median, total } from './statistics.ts';
 import { type Times, timeTeller } from './words.ts';
 
 export type Sample = RecordedSample & Period;

@@ -2,7 +2,6 @@
  * Helpers for the causes on links between nodes. A node that is down or frozen is silent too, so a link is judged only
  * while the records show that both ends were running.
  */
-
 import {
   isRefusal,
   LINK_FLAW_AGAIN_MS,
@@ -11,16 +10,6 @@ import {
 import { LONG_PAUSE_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { COMMON_RATIO, commonEnds } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import type { Period } from '../../../contract/period.ts';
-import { alarmsFor } from './endings.ts';
-import {
-  eventsOf,
-  type IndexedFacts,
-  isCurrent,
-  longestPauseMs,
-  type NodeFacts,
-  type Report,
-  wasAway,
-} from './facts.ts';
 import {
   contains,
   during,
@@ -31,8 +20,18 @@ import {
   periodOf,
   sharedMs,
   widened,
-} from './periods.ts';
-import { highest, total } from './statistics.ts';
+} from '../../../shared/periods.ts';
+import { highest, total } from '../../../shared/statistics.ts';
+import { alarmsFor } from './endings.ts';
+import {
+  eventsOf,
+  type IndexedFacts,
+  isCurrent,
+  longestPauseMs,
+  type NodeFacts,
+  type Report,
+  wasAway,
+} from './facts.ts';
 import { duration } from './words.ts';
 
 /** A silence that outlasts a pause or a restart by this much has a separate cause. */

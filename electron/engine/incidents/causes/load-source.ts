@@ -11,11 +11,11 @@ import {
 import { OTHER_ADDRESSES, rankings, type Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Demand } from '../../../../cluster-node/shared/judgement/causes/description.ts';
 import type { Period } from '../../../contract/period.ts';
+import { endingAt, lengthOf } from '../../../shared/periods.ts';
+import { total } from '../../../shared/statistics.ts';
 import type { Found } from './cause.ts';
 import { trafficIn } from './culprits.ts';
 import { type IndexedFacts, type NodeFacts, repeatedIn, type Sample, WINDOW_MS } from './facts.ts';
-import { endingAt, lengthOf } from './periods.ts';
-import { total } from './statistics.ts';
 
 /** What a client sent in this time before a load is its usual traffic. */
 const BASELINE_MS = 60_000;

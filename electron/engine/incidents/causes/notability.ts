@@ -4,14 +4,14 @@
  */
 import { MARGIN_MS } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
+import { endingAt, lengthOf, overlap, widened } from '../../../shared/periods.ts';
+import { highest, median } from '../../../shared/statistics.ts';
 import type { Named } from './cause.ts';
 import { isLasting, movesStrongly, scoreOf } from './changes.ts';
 import { type Effect, effectsOf } from './effect.ts';
 import { AFTER_MS, type IndexedFacts, type Sample, samplesIn } from './facts.ts';
-import { endingAt, lengthOf, overlap, widened } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
 import { signals } from './signals.ts';
-import { highest, median } from './statistics.ts';
 
 /** Clients that start together cause a shorter burst. */
 const LASTING_MS = 8000;

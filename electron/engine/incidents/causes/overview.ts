@@ -1,12 +1,12 @@
 /** Sums up all problems of a period, for the title and the duration of its report. */
 import type { Period } from '../../../contract/period.ts';
+import { episodesOf, lengthOf, overlap, widened } from '../../../shared/periods.ts';
+import { total } from '../../../shared/statistics.ts';
 import type { Named } from './cause.ts';
 import { isLasting } from './changes.ts';
 import type { Effect } from './effect.ts';
 import type { IndexedFacts } from './facts.ts';
-import { episodesOf, lengthOf, overlap, widened } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
-import { total } from './statistics.ts';
 import { namesOf } from './words.ts';
 
 /** Events that are closer than this are one problem. */

@@ -19,6 +19,8 @@ import {
   spareHandshakes,
 } from '../../../../cluster-node/shared/judgement/causes/refusals.ts';
 import type { Period } from '../../../contract/period.ts';
+import { during, lengthOf, periodOf, widened } from '../../../shared/periods.ts';
+import { total } from '../../../shared/statistics.ts';
 import { isBacklog } from './backlog.ts';
 import { type Cause, type Found, inChart, nodeSeries, weights } from './cause.ts';
 import { culpritOf, trafficIn } from './culprits.ts';
@@ -34,8 +36,6 @@ import {
   sourceOfRise,
   withUnlisted,
 } from './load-source.ts';
-import { during, lengthOf, periodOf, widened } from './periods.ts';
-import { total } from './statistics.ts';
 import { times } from './words.ts';
 
 /** A refused client that sends fewer requests per second may be the victim of another. */

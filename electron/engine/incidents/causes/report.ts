@@ -4,7 +4,9 @@ import { failuresIn, totalOf } from '../../../../cluster-node/shared/contract/cl
 import type { Report } from '../../../contract/causes.ts';
 import { splitSeriesKey } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
+import { contains, endingAt, episodesOf, lengthOf, widened } from '../../../shared/periods.ts';
 import { capitalized } from '../../../shared/post-mortem.ts';
+import { highest, total } from '../../../shared/statistics.ts';
 import { type Named, nodeSeries } from './cause.ts';
 import { changesOf, type Shift } from './changes.ts';
 import { deletedKeys, deletionInWords, deletionsIn } from './deletions.ts';
@@ -12,9 +14,7 @@ import { commitMs, type Effect, mayHaveLastedLonger, usualIn } from './effect.ts
 import { experiencesIn, failedCalls } from './experience.ts';
 import { type IndexedFacts, type Sample, samplesIn } from './facts.ts';
 import { type Overview, overviewOf } from './overview.ts';
-import { contains, endingAt, episodesOf, lengthOf, widened } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
-import { highest, total } from './statistics.ts';
 import { type Course, timelineOf } from './timeline.ts';
 import { isPartlyUnrecorded } from './unknowns.ts';
 import { duration, lasted, namesOf } from './words.ts';

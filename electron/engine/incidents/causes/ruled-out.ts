@@ -3,9 +3,9 @@ import { isCoarse } from '../../../../cluster-node/shared/contract/calls/recordi
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Explanation } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
+import { overlap } from '../../../shared/periods.ts';
 import type { Named } from './cause.ts';
 import { eventsOf, type IndexedFacts } from './facts.ts';
-import { overlap } from './periods.ts';
 import { causes } from './registry.ts';
 import { isPartlyUnrecorded } from './unknowns.ts';
 

@@ -3,9 +3,9 @@ import { handshakesIn, type nodeFigures } from '../../../../cluster-node/shared/
 import { totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { Change } from '../../../contract/causes.ts';
+import { type Figure, highest } from '../../../shared/statistics.ts';
 import { failedCalls } from './experience.ts';
 import type { Sample } from './facts.ts';
-import { type Figure, highest } from './statistics.ts';
 
 export interface Signal extends Pick<Change, 'label' | 'unit'> {
   readonly name: string;

@@ -1,9 +1,9 @@
 /** Signs that keep a cause from being ruled out. Their limits are those of the status and of the nodes' logs. */
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostFinding } from '../../../../cluster-node/shared/contract/host/host-report.ts';
+import { during } from '../../../shared/periods.ts';
+import { type Figure, highest } from '../../../shared/statistics.ts';
 import type { IndexedFacts, Sample } from './facts.ts';
-import { during } from './periods.ts';
-import { type Figure, highest } from './statistics.ts';
 
 /** Names the node with the highest value in the period, if that reaches the limit. `say` follows the name. */
 export function signAbove(

@@ -1,13 +1,13 @@
 /** The course of an incident in a few lines, from the first sign to the recovery. */
 import type { Report } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
+import { during, endingAt, episodesOf, lengthOf, overlap, widened } from '../../../shared/periods.ts';
 import { capitalized } from '../../../shared/post-mortem.ts';
+import { highest } from '../../../shared/statistics.ts';
 import type { Named } from './cause.ts';
 import { commitMs, type Effect, mayHaveLastedLonger } from './effect.ts';
 import { type IndexedFacts, isUnread, type NodeFacts, type Sample, samplesIn } from './facts.ts';
-import { during, endingAt, episodesOf, lengthOf, overlap, widened } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
-import { highest } from './statistics.ts';
 import { duration, lasted, namesOf } from './words.ts';
 
 const MOST_LINES = 10;

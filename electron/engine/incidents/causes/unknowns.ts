@@ -1,8 +1,8 @@
 /** What the records do not cover. */
 import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../contract/period.ts';
+import { gapsIn, lengthOf, periodOf, sharedMs } from '../../../shared/periods.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
-import { gapsIn, lengthOf, periodOf, sharedMs } from './periods.ts';
 
 /** A record lags by a second or two, and its first sample takes as long. */
 const LAG_MS = 3000;

@@ -1,9 +1,8 @@
 /** Formats numbers and times for sentences. */
-
 import { formatDuration, formatPercent, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Explanation } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
-import { lengthOf } from './periods.ts';
+import { lengthOf } from '../../../shared/periods.ts';
 
 const HALF_DAY_MS = 12 * 3_600_000;
 /** A sample of one second is a few milliseconds longer or shorter. */

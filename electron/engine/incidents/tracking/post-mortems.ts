@@ -8,10 +8,10 @@ import { type Explanation, type Facts, type PostMortem, postMortemSchema } from 
 import { downsample } from '../../../contract/downsample.ts';
 import { type ClusterPeriod, hasCause, type Incident, MARGIN_MS, periodAround } from '../../../contract/incidents.ts';
 import { splitSeriesKey } from '../../../contract/metrics.ts';
+import { contains, endingAt, widened } from '../../../shared/periods.ts';
 import { framesOf } from '../../monitoring/recordings/frames.ts';
 import { layoutOf } from '../../monitoring/telemetry/rings/row-layout.ts';
 import { explain } from '../causes/explain.ts';
-import { contains, endingAt, widened } from '../causes/periods.ts';
 import { ANY_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
 import type { IncidentParts } from './happenings.ts';
 

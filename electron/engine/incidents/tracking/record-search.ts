@@ -7,16 +7,16 @@ import type { Facts } from '../../../contract/causes.ts';
 import type { Thresholds } from '../../../contract/incidents.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import type { Period } from '../../../contract/period.ts';
+import { median } from '../../../shared/statistics.ts';
 import { clipped, union } from '../../monitoring/recordings/pure/period-sets.ts';
 import { type NodeSurvey, surveyRecords } from '../../monitoring/recordings/surveys.ts';
 import { endOf } from '../../state/audit/pure/cluster-log.ts';
 import { gatherFacts } from '../causes/causes.ts';
-import { median } from '../causes/statistics.ts';
 import type { IncidentParts } from './happenings.ts';
 import { STEP_MS } from './pure/node-player.ts';
 import { deadlinesOf } from './pure/planned.ts';
 import { replay } from './pure/replay.ts';
-import { batchesOf, type Search, SETUP_MS, unrecordedIn, windowsOf } from './pure/search-plan.ts';
+import { batchesOf, SETUP_MS, type Search, unrecordedIn, windowsOf } from './pure/search-plan.ts';
 import { SymptomLog } from './pure/symptom-log.ts';
 import { isFinal, type SearchGap, SearchProgress } from './search-progress.ts';
 

@@ -1,8 +1,8 @@
 /** A client activated one of etcd's alarms. It is part of the replicated state, so no host is to blame. */
+import { episodesOf, periodOf } from '../../../../shared/periods.ts';
 import { type Cause, inJournal, weights } from '../cause.ts';
 import { alarmsFor } from '../endings.ts';
 import { ifCounted } from '../facts.ts';
-import { episodesOf, periodOf } from '../periods.ts';
 
 export const alarmActivated: Cause = {
   explainsNothing: true,

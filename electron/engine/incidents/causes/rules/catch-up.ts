@@ -1,7 +1,7 @@
 /** A node fetched a snapshot, or worked through slots that the others had decided long before. */
+import { during, endingAt, episodesOf, periodOf } from '../../../../shared/periods.ts';
 import { type Cause, inChart, inJournal, nodeSeries } from '../cause.ts';
 import { atWorst, eventsOf, type IndexedFacts, type NodeFacts, type Sample } from '../facts.ts';
-import { during, endingAt, episodesOf, periodOf } from '../periods.ts';
 
 const BEHIND_MS = 2000;
 

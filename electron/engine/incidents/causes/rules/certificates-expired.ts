@@ -3,11 +3,11 @@ import { isRefusalByPeer } from '../../../../../cluster-node/shared/contract/clu
 import { adviceOn } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { wayToRenew } from '../../../../contract/certificates.ts';
 import type { Period } from '../../../../contract/period.ts';
+import { episodesOf, periodOf } from '../../../../shared/periods.ts';
 import { advice } from '../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inJournal } from '../cause.ts';
-import { ifCounted, type IndexedFacts, type NodeFacts } from '../facts.ts';
+import { type IndexedFacts, ifCounted, type NodeFacts } from '../facts.ts';
 import { flawsOf, signOfFlaw } from '../links.ts';
-import { episodesOf, periodOf } from '../periods.ts';
 import { cannotConnect, probesOf, signOfRefusals, sinceFirstFailure, turnedAway } from '../refusals.ts';
 
 export const certificatesExpired: Cause = {

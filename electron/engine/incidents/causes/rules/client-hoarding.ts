@@ -1,11 +1,11 @@
 /** One application held a large part of the room for watches, leases, connections or buffers. */
 import { excessesIn, formatHeld, type Resource } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { during, episodesOf, overlap, periodOf } from '../../../../shared/periods.ts';
+import { total } from '../../../../shared/statistics.ts';
 import { backlogTestFor } from '../backlog.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
 import { trafficIn } from '../culprits.ts';
 import { type IndexedFacts, type NodeFacts, prolonged, type Sample, WINDOW_MS } from '../facts.ts';
-import { during, episodesOf, overlap, periodOf } from '../periods.ts';
-import { total } from '../statistics.ts';
 import { times } from '../words.ts';
 
 const charts = {

@@ -3,10 +3,10 @@ import { isBroken, type PathState } from '../../../../../cluster-node/shared/con
 import { LONG_SYNC_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { refusals } from '../../../../../cluster-node/shared/judgement/causes/refusals.ts';
 import type { Period } from '../../../../contract/period.ts';
+import { during, endingAt, episodesOf, lengthOf, overlap, periodOf, widened } from '../../../../shared/periods.ts';
 import { type Cause, type Found, inChart, inJournal } from '../cause.ts';
 import { risesIn } from '../experience.ts';
 import { type IndexedFacts, type NodeFacts, wasAway } from '../facts.ts';
-import { during, endingAt, episodesOf, lengthOf, overlap, periodOf, widened } from '../periods.ts';
 import { cannotConnect, type Probe, probesOf, sinceFirstFailure } from '../refusals.ts';
 import { namesOf } from '../words.ts';
 

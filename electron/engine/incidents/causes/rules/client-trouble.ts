@@ -2,14 +2,14 @@
 import { identityOf } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
 import type { Period } from '../../../../contract/period.ts';
+import { during, endingAt, lengthOf, periodOf, sharedMs, widened } from '../../../../shared/periods.ts';
+import { type Figure, highest, median, total } from '../../../../shared/statistics.ts';
 import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
 import { conflictsIn } from '../conflicts.ts';
 import { trafficIn } from '../culprits.ts';
 import { deletionInWords, deletionsIn } from '../deletions.ts';
 import { clientEventsIn, countOf, ifNone, justBefore, mainParty, rateIn, risesIn } from '../experience.ts';
 import type { IndexedFacts, Sample } from '../facts.ts';
-import { during, endingAt, lengthOf, periodOf, sharedMs, widened } from '../periods.ts';
-import { type Figure, highest, median, total } from '../statistics.ts';
 import { duration, times } from '../words.ts';
 
 const NOISE_MS = 100;

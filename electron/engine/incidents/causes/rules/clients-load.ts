@@ -10,6 +10,8 @@ import { formatHeld } from '../../../../../cluster-node/shared/contract/clients/
 import { bytesOf, rankings, type Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { counted, formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../contract/period.ts';
+import { during, type Episode, endingAt, episodesOf, lengthOf, periodOf, widened } from '../../../../shared/periods.ts';
+import { type Figure, highest, limitOver, lowest, median, total, usual } from '../../../../shared/statistics.ts';
 import { backlogTestFor, isBacklog } from '../backlog.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { mostly, trafficIn } from '../culprits.ts';
@@ -37,8 +39,6 @@ import {
   sourceOfClient,
   sourceOfRise,
 } from '../load-source.ts';
-import { during, type Episode, endingAt, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
-import { type Figure, highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
 import { duration } from '../words.ts';
 
 const REQUESTS_PER_SECOND = { atLeast: 100, atMost: 20_000 };

@@ -1,8 +1,8 @@
 /** A node's wall clock jumped. The protocol runs on monotonic clocks, so this shifts the times in its log and delays nothing. */
+import { endingAt } from '../../../../shared/periods.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import { eventsOf, wasAway } from '../facts.ts';
 import { signOfFlaw } from '../links.ts';
-import { endingAt } from '../periods.ts';
 import { duration } from '../words.ts';
 
 export const clockStepped: Cause = {

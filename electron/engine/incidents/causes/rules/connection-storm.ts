@@ -1,9 +1,9 @@
 /** Many clients connected at the same time, and their handshakes kept the nodes busy. */
+import { during, type Episode, endingAt, episodesOf, lengthOf, periodOf } from '../../../../shared/periods.ts';
+import { highest, total, usual } from '../../../../shared/statistics.ts';
 import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
 import { clientEventsIn, mainParty } from '../experience.ts';
 import { atWorst, eventsOf, type IndexedFacts, type NodeFacts, type Sample } from '../facts.ts';
-import { during, endingAt, type Episode, episodesOf, lengthOf, periodOf } from '../periods.ts';
-import { highest, total, usual } from '../statistics.ts';
 
 const MIN_CONNECTIONS = 300;
 /** At one node. An overloaded node admits few clients. */

@@ -1,6 +1,8 @@
 /** The event loop was repeatedly late although the process did little work: it was not getting CPU time. */
 import { BUSY_CPU_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { STARVED_RATIO, waitsForCpu } from '../../../../../cluster-node/shared/judgement/stalls.ts';
+import { type Episode, episodesOf, lengthOf, periodOf } from '../../../../shared/periods.ts';
+import { type Figure, median, total } from '../../../../shared/statistics.ts';
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
 import {
@@ -13,9 +15,7 @@ import {
   wasAway,
 } from '../facts.ts';
 import { clientBytes, HEAVY_BYTES_PER_SECOND } from '../load-source.ts';
-import { type Episode, episodesOf, lengthOf, periodOf } from '../periods.ts';
 import { signAbove } from '../signs.ts';
-import { type Figure, median, total } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
 
 const STOLEN_RATIO = 0.2;

@@ -1,10 +1,10 @@
 /** The disk was full. The flight record cannot be written then either, so reports from the node's peers count too. */
 import { FULL_DISK_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { during, endingAt, episodesOf, overlap, periodOf } from '../../../../shared/periods.ts';
 import { type Cause, type Found, hostSeries, inChart, inJournal } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
 import { endings } from '../endings.ts';
 import { atWorst, type NodeFacts, type Sample } from '../facts.ts';
-import { during, endingAt, episodesOf, overlap, periodOf } from '../periods.ts';
 import { signAbove, signOnHost } from '../signs.ts';
 import { percent } from '../words.ts';
 

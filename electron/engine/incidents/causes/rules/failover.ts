@@ -1,7 +1,7 @@
 /** An operator moved the leadership. */
+import { periodOf } from '../../../../shared/periods.ts';
 import { type Cause, inAudit } from '../cause.ts';
 import { leadersIn } from '../effect.ts';
-import { periodOf } from '../periods.ts';
 
 export const failover: Cause = {
   needsFineSamples: true,

@@ -1,11 +1,11 @@
 /** Somebody injected a fault. The other rules ignore this and detect the fault's effects. */
 import { LONG_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { faultName } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
+import { endingAt, episodesOf, overlap, periodOf, widened } from '../../../../shared/periods.ts';
+import { highest, lowest } from '../../../../shared/statistics.ts';
 import { type Cause, type Found, inAudit, inChart, inJournal, nodeSeries } from '../cause.ts';
 import { eventsOf, type IndexedFacts } from '../facts.ts';
 import { signOfInterruption } from '../links.ts';
-import { endingAt, episodesOf, overlap, periodOf, widened } from '../periods.ts';
-import { highest, lowest } from '../statistics.ts';
 import { namesOf } from '../words.ts';
 
 const CLOCK_DOUBT_MS = 250;

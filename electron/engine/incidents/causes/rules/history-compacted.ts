@@ -2,13 +2,13 @@
 import { isConsole } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { mergeCompactions } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../../contract/period.ts';
+import { during, episodesOf, widened } from '../../../../shared/periods.ts';
+import { total } from '../../../../shared/statistics.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
 import { MAX_GAP_MS } from '../conflicts.ts';
 import { countOf } from '../experience.ts';
 import { type IndexedFacts, prolonged, WINDOW_MS } from '../facts.ts';
 import { mainSource } from '../load-source.ts';
-import { during, episodesOf, widened } from '../periods.ts';
-import { total } from '../statistics.ts';
 import { duration, times } from '../words.ts';
 
 /** If this much history remains, the fault lies with the client that asks for older revisions. Kubernetes keeps 5 min. */

@@ -1,9 +1,9 @@
 /** A link stalled at its first large message, and new connections at their handshake, while small packets passed. */
 import type { Period } from '../../../../contract/period.ts';
+import { overlap, periodOf } from '../../../../shared/periods.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import type { IndexedFacts } from '../facts.ts';
 import { flawsOf, hasCuts, ifLinksAreKnown, interruptions, placeOf, signOfInterruption } from '../links.ts';
-import { overlap, periodOf } from '../periods.ts';
 import { probesOf } from '../refusals.ts';
 
 export const largePacketsLost: Cause = {

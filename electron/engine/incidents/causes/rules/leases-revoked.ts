@@ -1,13 +1,13 @@
 /** A client revoked leases that other applications were still renewing. */
 import { identityOf } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { mergeConflicts } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { episodesOf } from '../../../../shared/periods.ts';
+import { total } from '../../../../shared/statistics.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
 import { areConflictsRecorded, conflictsIn, MAX_GAP_MS } from '../conflicts.ts';
 import { countOf } from '../experience.ts';
 import { prolonged } from '../facts.ts';
 import { mainSource } from '../load-source.ts';
-import { episodesOf } from '../periods.ts';
-import { total } from '../statistics.ts';
 import { times } from '../words.ts';
 
 /** An operator may revoke a lease or two to release a lock. */

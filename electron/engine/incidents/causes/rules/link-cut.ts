@@ -1,7 +1,8 @@
 /** Both nodes were running, and one of them heard nothing from the other. */
-
 import { LONG_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { during, endingAt, lengthOf, periodOf } from '../../../../shared/periods.ts';
+import { median } from '../../../../shared/statistics.ts';
 import { type Cause, inJournal, type Silence } from '../cause.ts';
 import {
   hasFlaws,
@@ -10,11 +11,9 @@ import {
   longestSilenceMs,
   placeOf,
   reportsIn,
-  signOfInterruption,
   SLOW_TRIP_MS,
+  signOfInterruption,
 } from '../links.ts';
-import { during, endingAt, lengthOf, periodOf } from '../periods.ts';
-import { median } from '../statistics.ts';
 import { duration } from '../words.ts';
 
 /** A starved node can leave one of its connections unread for this long. */

@@ -1,23 +1,23 @@
 /** Heartbeats were lost, or repeatedly delayed as by TCP retransmissions. */
 import { MAX_SILENCE_MS } from '../../../../../cluster-node/shared/judgement/evidence.ts';
+import { during, episodesOf, lengthOf, periodOf } from '../../../../shared/periods.ts';
+import { median, total, usual } from '../../../../shared/statistics.ts';
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
 import { type IndexedFacts, isUnread, longestPauseMs, type Sample, wasAway } from '../facts.ts';
 import {
   hasCuts,
   hasFlaws,
   interruptions,
-  lateAfterMs,
   type LinkEpisode,
+  lateAfterMs,
   linksOf,
   longestSilenceMs,
   placeOf,
   reportsIn,
-  signOfInterruption,
   SLOW_TRIP_MS,
+  signOfInterruption,
 } from '../links.ts';
-import { during, episodesOf, lengthOf, periodOf } from '../periods.ts';
 import { signOnHost } from '../signs.ts';
-import { median, total, usual } from '../statistics.ts';
 import { duration, namesOf } from '../words.ts';
 
 const LASTING_MS = 2500;

@@ -1,10 +1,10 @@
 /** Round trips took long, and neither process was late enough to account for that. */
 import { MAX_SILENCE_MS } from '../../../../../cluster-node/shared/judgement/evidence.ts';
+import { during, episodesOf, lengthOf, overlap, periodOf } from '../../../../shared/periods.ts';
+import { highest, limitOver, median, total, usual } from '../../../../shared/statistics.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { type IndexedFacts, isUnread, longestPauseMs, type NodeFacts, type Report, wasAway } from '../facts.ts';
 import { badEpisodes, type LinkEpisode, linksOf, placeOf, SLOW_TRIP_MS } from '../links.ts';
-import { during, episodesOf, lengthOf, overlap, periodOf } from '../periods.ts';
-import { highest, limitOver, median, total, usual } from '../statistics.ts';
 import { duration, namesOf } from '../words.ts';
 
 const SLOW_MS = { atLeast: 30, atMost: SLOW_TRIP_MS };

@@ -3,13 +3,13 @@ import { clientName } from '../../../../../cluster-node/shared/contract/clients/
 import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
 import { type Conflict, conflictKey } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../../contract/period.ts';
+import { during, endingAt, episodesOf, lengthOf, overlap, periodOf } from '../../../../shared/periods.ts';
+import { highest, total } from '../../../../shared/statistics.ts';
 import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
 import { conflictsIn, MAX_GAP_MS } from '../conflicts.ts';
 import { trafficIn } from '../culprits.ts';
 import { clientEventsIn, countOf, ifNone, mainParty } from '../experience.ts';
 import { type IndexedFacts, samplesIn } from '../facts.ts';
-import { during, endingAt, episodesOf, lengthOf, overlap, periodOf } from '../periods.ts';
-import { highest, total } from '../statistics.ts';
 import { times } from '../words.ts';
 
 const MIN_WAITS = 2;

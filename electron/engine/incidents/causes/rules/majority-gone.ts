@@ -1,8 +1,8 @@
 /** Too few nodes could vote together. Other causes say why each one could not. */
+import { during } from '../../../../shared/periods.ts';
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
 import { withoutMajority } from '../effect.ts';
 import { wasAway } from '../facts.ts';
-import { during } from '../periods.ts';
 import { namesOf } from '../words.ts';
 
 export const majorityGone: Cause = {

@@ -6,13 +6,13 @@ import {
 } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { isGroupFull, isMemoryFull, STARVED_RATIO } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Period } from '../../../../contract/period.ts';
+import { episodesOf, overlap, periodOf } from '../../../../shared/periods.ts';
+import { highest, total } from '../../../../shared/statistics.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
 import { ifExitsAreKnown } from '../endings.ts';
 import { atWorst, type IndexedFacts, type NodeFacts, type Sample, wasAway } from '../facts.ts';
-import { episodesOf, overlap, periodOf } from '../periods.ts';
 import { signAbove } from '../signs.ts';
-import { highest, total } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
 
 const FULL_HEAP_RATIO = 0.9;

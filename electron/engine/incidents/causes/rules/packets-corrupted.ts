@@ -1,9 +1,9 @@
 /** TLS found that bytes between two nodes had changed on the way, which TCP's checksum had let pass. */
 import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { CORRUPTION } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import { episodesOf, periodOf, widened } from '../../../../shared/periods.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import { flawsOf, ifLinksAreKnown, placeOf, signOfFlaw } from '../links.ts';
-import { episodesOf, periodOf, widened } from '../periods.ts';
 
 /** Each time, the connection ends, and it takes a moment until the next one carries messages. */
 const RECONNECT_MS = 1000;

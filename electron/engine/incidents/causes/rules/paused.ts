@@ -1,11 +1,11 @@
 /** The event loop had one long stall that lack of CPU time does not explain. */
 import { LONG_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { causeOfShortage } from '../../../../../cluster-node/shared/judgement/signs.ts';
+import { lengthOf } from '../../../../shared/periods.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { pauseIn } from '../effect.ts';
 import { endings } from '../endings.ts';
 import { atWorst, type IndexedFacts, type NodeFacts, type Sample } from '../facts.ts';
-import { lengthOf } from '../periods.ts';
 import { signAbove } from '../signs.ts';
 import { duration } from '../words.ts';
 

@@ -2,10 +2,10 @@
 import { isRefusal, type LinkFlaw } from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
 import { asSentence, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { nodesAtFault, refusedLink } from '../../../../../cluster-node/shared/judgement/peer-refusals.ts';
+import { episodesOf, periodOf } from '../../../../shared/periods.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import type { NodeFacts } from '../facts.ts';
 import { type Flaw, ifLinksAreKnown, refusalsOf, signOfFlaw } from '../links.ts';
-import { episodesOf, periodOf } from '../periods.ts';
 import { namesOf } from '../words.ts';
 import { hadWrongClock } from './certificates-expired.ts';
 

@@ -5,13 +5,13 @@ import { FULL_QUOTA_RATIO } from '../../../../../cluster-node/shared/contract/co
 import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Demand } from '../../../../../cluster-node/shared/judgement/causes/description.ts';
 import type { Period } from '../../../../contract/period.ts';
+import { during, endingAt, episodesOf, overlap, periodOf } from '../../../../shared/periods.ts';
+import { highest, total } from '../../../../shared/statistics.ts';
 import { type Cause, type Found, inChart, inJournal, nodeSeries, weights } from '../cause.ts';
 import { mostly, neighbourOf, remarks, trafficIn } from '../culprits.ts';
 import { alarmsFor } from '../endings.ts';
 import { type IndexedFacts, type NodeFacts, samplesIn, wasAway } from '../facts.ts';
 import { mainSource, received, withUnlisted } from '../load-source.ts';
-import { during, endingAt, episodesOf, overlap, periodOf } from '../periods.ts';
-import { highest, total } from '../statistics.ts';
 import { namesOf } from '../words.ts';
 
 /** A writer is named only if it sent this share of the database's size in this time before. */

@@ -1,10 +1,10 @@
 /** The causes that a node reports itself, by an exit or an alarm. The catalog says which ones belong to each cause. */
+import { endingAt } from '../../../../shared/periods.ts';
 import { type Cause, type Found, inJournal } from '../cause.ts';
 import { neighbourOf } from '../culprits.ts';
 import { alarmed, endings, exitsAndAlarms, hasFailed, ifExitsAreKnown } from '../endings.ts';
 import { ifCounted, isCurrent, type NodeFacts } from '../facts.ts';
 import { ifLinksAreKnown } from '../links.ts';
-import { endingAt } from '../periods.ts';
 import { cannotConnect } from '../refusals.ts';
 import { signOnHost } from '../signs.ts';
 import { memoryInUse, signOfFullMemory } from './memory-pressure.ts';

@@ -1,10 +1,10 @@
 /** Requests or connections were refused again and again, because they exceed a limit of the node or cannot be met. */
+import { periodOf } from '../../../../shared/periods.ts';
+import { total } from '../../../../shared/statistics.ts';
 import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
-import { ifCounted, type IndexedFacts } from '../facts.ts';
+import { type IndexedFacts, ifCounted } from '../facts.ts';
 import { limitingIn } from '../load-source.ts';
-import { periodOf } from '../periods.ts';
 import { signOfRefusals, turnedAway } from '../refusals.ts';
-import { total } from '../statistics.ts';
 
 export const requestRefused: Cause = {
   explainsNothing: true,

@@ -1,5 +1,4 @@
 /** Log syncs were slow. The device's own counters show whether the device was the reason. */
-
 import { isCoarse } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import {
   DISK_HANGS_AFTER_MS,
@@ -9,6 +8,8 @@ import {
 } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { isSyncStalled, pausesExplainSyncs } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Period } from '../../../../contract/period.ts';
+import { type Episode, episodesOf, lengthOf, periodOf, widened } from '../../../../shared/periods.ts';
+import { highest, limitOver, lowest, median, total, usual } from '../../../../shared/statistics.ts';
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
 import {
@@ -21,9 +22,7 @@ import {
   type Sample,
   standsOut,
 } from '../facts.ts';
-import { type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
 import { signAbove } from '../signs.ts';
-import { highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
 
 const SLOW_MS = { atLeast: SLOW_SYNC_MS, atMost: 2 * SLOW_SYNC_MS };

@@ -1,10 +1,9 @@
 /** Nodes wrote a snapshot. All do so at the same slot, so no single host is to blame. */
-
+import { episodesOf, lengthOf, periodOf } from '../../../../shared/periods.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import { SLOW_COMMIT_MS } from '../effect.ts';
 import { ifExitsAreKnown } from '../endings.ts';
 import { eventsOf } from '../facts.ts';
-import { episodesOf, lengthOf, periodOf } from '../periods.ts';
 import { duration, namesOf } from '../words.ts';
 
 /** A snapshot is recorded when it ends, so commits that were slow this recently may be due to one that still runs. */

@@ -1,9 +1,9 @@
 /** No peer heard the node, and its own record cannot be read. Its host may be off, frozen or cut off. */
 import type { Period } from '../../../../contract/period.ts';
+import { contains, episodesOf, periodOf } from '../../../../shared/periods.ts';
 import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
 import { isMajorityRead } from '../effect.ts';
 import { hearsay, type IndexedFacts, type NodeFacts } from '../facts.ts';
-import { contains, episodesOf, periodOf } from '../periods.ts';
 
 export const unheard: Cause = {
   explainsNothing: true,

@@ -2,9 +2,9 @@
 import { isCrash } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { incidentOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import type { Facts, NodeRecording } from '../../../../contract/causes.ts';
+import { episodesOf, overlap, periodOf } from '../../../../shared/periods.ts';
 import { type Absence, absencesOf } from '../../causes/absences.ts';
 import { actAt } from '../../causes/facts.ts';
-import { episodesOf, overlap, periodOf } from '../../causes/periods.ts';
 import { times } from '../../causes/words.ts';
 import type { KeptSymptom } from './kept-symptom.ts';
 

@@ -6,7 +6,7 @@ import { isOutage } from '../../../../../cluster-node/shared/contract/common/con
 import { conditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type Incident, MOST_SYMPTOMS } from '../../../../contract/incidents.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { contains, lengthOf, overlap, widened } from '../../causes/periods.ts';
+import { contains, lengthOf, overlap, widened } from '../../../../shared/periods.ts';
 import type { KeptSymptom } from './kept-symptom.ts';
 
 /** The worst comes first. */

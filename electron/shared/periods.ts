@@ -1,5 +1,5 @@
 /** Periods, and the operations on them that the rules need. */
-import type { Period } from '../../../contract/period.ts';
+import type { Period } from '../contract/period.ts';
 
 /** Items that are close enough in time to count as one episode. */
 export interface Episode<T> extends Period {
