@@ -1,4 +1,4 @@
-/** Periods, and the operations on them that the rules need. */
+/** Arithmetic on periods, and on lists of them. */
 import type { Period } from '../contract/period.ts';
 
 /** Items that are close enough in time to count as one episode. */
@@ -83,4 +83,34 @@ export function bestRun<T extends Period>(sorted: readonly T[], gain: (part: T) 
     if (sum > (best?.sum ?? 0)) best = { sum, fromUnixMs, toUnixMs: part.toUnixMs };
   }
   return best;
+}
+
+/** Oldest first. Periods that are at most `gapMs` apart become one. */
+export function union(periods: readonly Period[], gapMs = 0): Period[] {
+  return episodesOf(periods, gapMs).map(periodOf);
+}
+
+export function clipped<T extends Period>(periods: readonly T[], { fromUnixMs, toUnixMs }: Period): T[] {
+  return periods
+    .map((one) => ({
+      ...one,
+      fromUnixMs: Math.max(one.fromUnixMs, fromUnixMs),
+      toUnixMs: Math.min(one.toUnixMs, toUnixMs),
+    }))
+    .filter((one) => one.fromUnixMs < one.toUnixMs);
+}
+
+export function without<T extends Period>(periods: readonly T[], { fromUnixMs, toUnixMs }: Period): T[] {
+  return [
+    ...clipped(periods, { fromUnixMs: -Infinity, toUnixMs: fromUnixMs }),
+    ...clipped(periods, { fromUnixMs: toUnixMs, toUnixMs: Infinity }),
+  ];
+}
+
+/** Cuts a period into consecutive parts of at most `lengthMs`. */
+export function split({ fromUnixMs, toUnixMs }: Period, lengthMs: number): Period[] {
+  return Array.from({ length: Math.ceil((toUnixMs - fromUnixMs) / lengthMs) }, (_, at) => ({
+    fromUnixMs: fromUnixMs + at * lengthMs,
+    toUnixMs: Math.min(toUnixMs, fromUnixMs + (at + 1) * lengthMs),
+  }));
 }

@@ -2,13 +2,13 @@
  * Runs a drill in the simulator. That is a program of its own, because it contains the node's protocol, which the engine
  * does not link. It reads requests from standard input and prints their predictions, both as JSON.
  */
-
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import * as z from 'zod';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { latenciesSchema, MAX_SIMULATED_NODES, type Prediction, predictionSchema } from '../../../contract/drills.ts';
 import { type Labelled, labelsSchema } from '../../../contract/labels.ts';
+import { median } from '../../../shared/statistics.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { holdingFaults } from '../../monitoring/status/observed-cluster.ts';
 import type { EngineResources } from '../../state/computer/resources.ts';
@@ -68,18 +68,13 @@ export function modelOf(
     hosts: fleet.flatMap(({ hostId, name, labels }) => (labels ? [{ hostId, name, labels }] : [])),
     heartbeatMs: cluster.heartbeatMs,
     electionTimeoutMs: cluster.electionTimeoutMs,
-    syncMs: median(samples.map(({ fsyncLatency }) => fsyncLatency.p50Ms)) ?? DEFAULT_PACE.syncMs,
-    roundTripMs: median(roundTrips) ?? DEFAULT_PACE.roundTripMs,
+    syncMs: median(samples, ({ fsyncLatency }) => fsyncLatency.p50Ms || null) ?? DEFAULT_PACE.syncMs,
+    roundTripMs: median(roundTrips, (ms) => ms || null) ?? DEFAULT_PACE.roundTripMs,
     leftOut: [
       ...members.filter(({ standing }) => standing !== 'voter').map(({ name }) => `${name}, which does not vote`),
       ...holdingFaults(faults).map(({ title }) => `the existing fault ${title}`),
     ],
   };
-}
-
-function median(values: readonly (number | null)[]): number | undefined {
-  const known = values.flatMap((value) => value || []).sort((a, b) => a - b);
-  return known[known.length >> 1];
 }
 
 /** Predicts all in one process: starting it takes longer than most runs. Throws FailureError `notSimulated`. */

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { unsearchedSchema } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
-import { union, without } from '../../monitoring/recordings/pure/period-sets.ts';
+import { union, without } from '../../../shared/periods.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
 const SEARCHED = 'incidentsSearched';

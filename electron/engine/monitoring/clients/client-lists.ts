@@ -12,13 +12,13 @@ import { formatDuration, roughly } from '../../../../cluster-node/shared/contrac
 import type { NodeRecording } from '../../../contract/causes.ts';
 import type { SizesQuestion, SizesReport, TrafficQuestion, TrafficReport } from '../../../contract/clients.ts';
 import { MINUTE_MS, type Period } from '../../../contract/period.ts';
+import { union } from '../../../shared/periods.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { Agents } from '../../hosts/agents/agents.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { LiveContext } from '../live/context.ts';
-import { union } from '../recordings/pure/period-sets.ts';
 import { readRecordings } from '../recordings/recordings.ts';
 import type { Observations } from '../telemetry/observations.ts';
 

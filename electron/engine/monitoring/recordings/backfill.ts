@@ -1,11 +1,11 @@
 /** Fills a long gap of the history in small pieces, each at the resolution that the history keeps for its age. */
 import type { NodeRecording } from '../../../contract/causes.ts';
 import { HOUR_MS, type Period } from '../../../contract/period.ts';
+import { clipped, split, union } from '../../../shared/periods.ts';
 import type { LiveContext } from '../live/context.ts';
 import { correctJoinTimes } from '../telemetry/memberships.ts';
 import { ROLLED_UP, SECONDS } from '../telemetry/store/tiers.ts';
 import { type ClusterStates, framesOf, mergeStates, statesIn } from './frames.ts';
-import { clipped, split, union } from './pure/period-sets.ts';
 import { readRecordings } from './recordings.ts';
 import { surveyRecords } from './surveys.ts';
 

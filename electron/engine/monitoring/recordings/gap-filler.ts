@@ -10,6 +10,7 @@ import {
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import { HOUR_MS, type Period } from '../../../contract/period.ts';
+import { clipped, union, without } from '../../../shared/periods.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { LiveContext } from '../live/context.ts';
@@ -18,7 +19,6 @@ import { HISTORY_SECONDS } from '../telemetry/history.ts';
 import { OLDEST_SECONDS } from '../telemetry/store/tiers.ts';
 import type { Timeline } from '../telemetry/timeline.ts';
 import { fillPiece, newestPiece } from './backfill.ts';
-import { clipped, union, without } from './pure/period-sets.ts';
 import { readRecordings } from './recordings.ts';
 
 /** A document for each cluster: by node id, the time up to which the timeline has no gap. */

@@ -1,7 +1,7 @@
 /** Checks whether a host's clock is right, and whether a time service keeps it right. */
-
 import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckItem } from '../../../../contract/checks.ts';
+import { median } from '../../../../shared/statistics.ts';
 import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';
 import { WRONG_OFFSET_MS } from '../../install/plan/fitness.ts';
 import type { HostProbe } from '../probes/probe.ts';
@@ -60,7 +60,7 @@ function sayOffset(milliseconds: number): string {
  * which one is right.
  */
 export function medianOffset(offsets: readonly (number | null)[]): { medianOffsetMs: number; comparedHosts: number } {
-  const known = offsets.filter((offset) => offset !== null).sort((a, b) => a - b);
+  const known = offsets.filter((offset) => offset !== null);
   if (known.length < 3) return { medianOffsetMs: 0, comparedHosts: known.length };
-  return { medianOffsetMs: known[Math.floor(known.length / 2)] ?? 0, comparedHosts: known.length };
+  return { medianOffsetMs: median(known, (ms) => ms) ?? 0, comparedHosts: known.length };
 }

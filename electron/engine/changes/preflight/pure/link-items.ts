@@ -1,8 +1,8 @@
 /** Judges connections from one host to another. */
-
 import { isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckLink } from '../../../../contract/checks.ts';
+import { median } from '../../../../shared/statistics.ts';
 import type { Call, CallState } from '../probes/link-probe.ts';
 
 export interface LinkContext {
@@ -33,14 +33,21 @@ export function linkItem(place: LinkContext): CheckLink {
       verdict: 'warn' as const,
       nextStep: `Nodes work without this path, but cannot monitor each other's client port. If clients cannot connect either: ${judged.nextStep}`,
     };
-  return { fromHostId, toHostId, port, roundTripMs: median(place.call?.roundTripMs ?? []), ...judged, ...excused };
+  return {
+    fromHostId,
+    toHostId,
+    port,
+    roundTripMs: median(place.call?.roundTripMs ?? [], (ms) => ms),
+    ...judged,
+    ...excused,
+  };
 }
 
 type Judgement = Pick<CheckLink, 'verdict' | 'found' | 'nextStep'>;
 
 function judge({ call, listener, port, why, heartbeatMs, named }: LinkContext): Judgement {
   if (call === null) return { verdict: 'unknown', found: why ?? 'not tried', nextStep: null };
-  const trip = median(call.roundTripMs);
+  const trip = median(call.roundTripMs, (ms) => ms);
   // Once a cluster runs, its nodes answer on the ports instead of the listener.
   const isReached = call.state === 'open' || (listener !== 'listening' && isAnswered(call.state));
   if (isReached && trip !== null && trip > Math.max(SLOW_MS, heartbeatMs ?? 0))
@@ -108,8 +115,4 @@ function blocked(state: CallState, port: number): Pick<CheckLink, 'found' | 'nex
         nextStep: 'Check the routes between the two hosts, and their addresses.',
       };
   }
-}
-
-function median(values: readonly number[]): number | null {
-  return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? null;
 }

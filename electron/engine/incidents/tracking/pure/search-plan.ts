@@ -5,8 +5,7 @@ import {
 } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { Thresholds } from '../../../../contract/incidents.ts';
 import { HOUR_MS, MINUTE_MS, type Period } from '../../../../contract/period.ts';
-import { endingAt, gapsIn, lengthOf, whenAtLeast } from '../../../../shared/periods.ts';
-import { clipped, split, union } from '../../../monitoring/recordings/pure/period-sets.ts';
+import { clipped, endingAt, gapsIn, lengthOf, split, union, whenAtLeast } from '../../../../shared/periods.ts';
 
 export interface Search {
   readonly period: Period;
