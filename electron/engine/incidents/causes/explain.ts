@@ -1,28 +1,29 @@
 /** Evaluates every registered cause for a period, and combines the results into one explanation. */
+import { isCoarse } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { adviceOn, diagnose, sourceOf } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import type { Explanation, Facts, Finding } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } from '../../../shared/periods.ts';
 import { advice, asNextStep, joined, remediesOf } from '../../state/failures/pure/advice.ts';
-import { withBurstsFolded } from './bursts.ts';
 import type { Named } from './cause.ts';
 import { rivalOf, shiftsIn } from './changes.ts';
 import { isConsequence, provesBite } from './consequences.ts';
 import { beginsWith, COVERED_RATIO, coverageOf } from './coverage.ts';
 import { type Effect, effectInWords, effectsOf } from './effect.ts';
 import { hasNewTimeouts } from './experience.ts';
-import { type IndexedFacts, indexFacts, type NodeFacts, wasAway } from './facts.ts';
+import { eventsOf, type IndexedFacts, indexFacts, type NodeFacts, wasAway } from './facts.ts';
 import { detailsOf } from './load-source.ts';
 import { mayLeadTo, notableAmong } from './notability.ts';
 import { causes } from './registry.ts';
 import { reportOf } from './report.ts';
-import { considered } from './ruled-out.ts';
 import { clauseOf, NEAR_MS, sentenceOf, type Told } from './sentence.ts';
-import { missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
+import { isPartlyUnrecorded, missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
 
 const MOST_EVIDENCE = 12;
 const MAX_OTHER_EFFECTS = 2;
+/** The holdings of a client that does read can outlast its load by two recording intervals of five seconds. */
+const STILL_FULL_MS = 12_000;
 
 interface ClosedIncident extends Period {
   /** If it is a series of crashes, what happened between them is not its effect. */
@@ -305,4 +306,64 @@ function findingOf(facts: IndexedFacts, one: Named & Told, explains: boolean): F
     nextStep,
     remedies: remedies?.map((remedy) => ({ cluster: facts.clusterName, ...remedy })),
   };
+}
+
+/**
+ * A client that does not read its responses looks like a short burst of load, until its buffers are full.
+ * Full buffers replace the burst that filled them. They explain only an effect that the burst would have explained.
+ */
+function withBurstsFolded(all: readonly Named[], effect: Period | null): Named[] {
+  const holders = all.filter(({ details }) => details?.demand?.resource === 'bufferedBytes');
+  const holderOf = (one: Named) => {
+    const reach = widened(one, NEAR_MS);
+    if (one.name !== 'clientsLoad' || (effect !== null && !contains(reach, effect))) return undefined;
+    return holders.find(
+      (held) =>
+        overlap(held, reach) &&
+        one.fromUnixMs - held.fromUnixMs < STILL_FULL_MS &&
+        held.toUnixMs - one.toUnixMs >= STILL_FULL_MS &&
+        (effect === null || overlap(held, effect)) &&
+        one.details?.demand?.client === held.details?.demand?.client,
+    );
+  };
+  const bursts = Map.groupBy(all, holderOf);
+  return (bursts.get(undefined) ?? []).map((one) => {
+    const [burst] = bursts.get(one) ?? [];
+    if (burst === undefined) return one;
+    const onset = burst.evidence
+      .slice(0, 1)
+      .map((proof) => ({ ...proof, text: `The buffers filled while ${burst.text}.` }));
+    return { ...one, includesLoad: true, evidence: [...one.evidence, ...onset] };
+  });
+}
+
+/**
+ * Sorts the causes that were not found into those that a measurement rules out, and those that remain possible.
+ * `period`: the time that matters.
+ */
+function considered(facts: IndexedFacts, found: readonly Named[], period: Period) {
+  const hasLostLines = facts.nodes.some((node) =>
+    eventsOf(node, 'recordLost').some((one) => one.atUnixMs >= period.fromUnixMs),
+  );
+  const ruledOut: Explanation['ruledOut'] = [];
+  if (hasLostLines || isPartlyUnrecorded(facts, period))
+    return { ruledOut, doubts: ['Causes are ruled out only if every node has a flight record for the period.'] };
+  const hasCoarseSamples = facts.samples.some((sample) => isCoarse(sample) && overlap(sample, period));
+  const open: { title: string; sign: string | null }[] = [];
+  for (const [cause, rule] of causes) {
+    if (found.some(({ name }) => name === cause) || rule.isFoundAsAnother?.(facts)) continue;
+    const sign = rule.sign?.(facts, cause) ?? null;
+    const text = sign !== null || (rule.needsFineSamples && hasCoarseSamples) ? null : rule.against(facts);
+    if (text === null) open.push({ title: `"${rule.title}"`, sign });
+    else ruledOut.push({ cause, title: rule.title, text });
+  }
+  const doubts = [...Map.groupBy(open, ({ sign }) => sign)]
+    .sort(([a], [b]) => Number(a === null) - Number(b === null))
+    .map(([sign, same]) => {
+      const titles = listed(same.map(({ title }) => title));
+      return sign === null
+        ? `Not measured, and so not ruled out: ${titles}.`
+        : `${titles} cannot be excluded: ${sign}.`;
+    });
+  return { ruledOut, doubts };
 }

@@ -1,15 +1,18 @@
 /** The facts, indexed for the rules. */
 import type { RecordedSample } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import type { Alarm, AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Facts, NodeRecording } from '../../../contract/causes.ts';
 import { MARGIN_MS } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
 import { contains, during, endingAt, episodesOf, overlap, periodOf, widened } from '../../../shared/periods.ts';
 import { type Figure, highest, lowest, median, total } from '../../../shared/statistics.ts';
-import { type Absence, absencesOf, standstillOf } from './absences.ts';
-import { type AlarmPeriod, alarmsOf } from './alarms.ts';
+import { type Absence, absencesOf, RECORD_LAG_MS, standstillOf } from './absences.ts';
 import { type Times, timeTeller } from './words.ts';
+
+/** A node tells of these once, and never says that they are over. */
+const MOMENTARY: ReadonlySet<AlarmKind> = new Set(['logDamaged', 'peerMessage', 'stateDiffers']);
 
 export type Sample = RecordedSample & Period;
 /** What one node measured of another in one sample. */
@@ -191,4 +194,42 @@ export function repeatedIn({ nodes }: IndexedFacts, figure: Figure<Sample>, gapM
   return episodesOf(counting, gapMs)
     .map((episode) => ({ ...episode, count: total(episode.parts, figure) }))
     .filter(({ count }) => count >= MIN_REPEATS);
+}
+
+type AlarmPeriod = Alarm & Period;
+
+/**
+ * When a node's alarms stood, from its events and from what it reports now.
+ * `read`: what was read of the record. An alarm ends with the run that raised it.
+ */
+function alarmsOf(node: NodeRecording, absences: readonly Absence[], read: Period): AlarmPeriod[] {
+  const spans: (Alarm & { fromUnixMs: number; toUnixMs: number })[] = [];
+  const standing = (kind: AlarmKind, memberSlot: number | undefined, atUnixMs: number) =>
+    spans.findLast((span) => span.kind === kind && span.memberSlot === memberSlot && span.toUnixMs >= atUnixMs);
+  const startOfRun = (atUnixMs: number) =>
+    absences.findLast(({ toUnixMs }) => toUnixMs <= atUnixMs)?.toUnixMs ?? read.fromUnixMs;
+  const endOfRun = (atUnixMs: number) =>
+    Math.max(atUnixMs, absences.find(({ toUnixMs }) => toUnixMs > atUnixMs)?.fromUnixMs ?? node.readAtUnixMs);
+  for (const { alarm, atUnixMs, text, systemError, ...event } of node.events) {
+    if (alarm === undefined) continue;
+    const { kind, isOver } = alarm;
+    const memberSlot = event.memberSlot ?? undefined;
+    const span = standing(kind, memberSlot, atUnixMs);
+    if (span !== undefined && isOver) span.toUnixMs = atUnixMs;
+    if (span !== undefined && systemError) Object.assign(span, { text, systemError });
+    if (span !== undefined) continue;
+    // It was raised before what was read.
+    const isOld = isOver || (event.kind === 'alarmStands' && !MOMENTARY.has(kind));
+    const toUnixMs = isOver || MOMENTARY.has(kind) ? atUnixMs : Math.min(endOfRun(atUnixMs), read.toUnixMs);
+    spans.push({ kind, memberSlot, text, systemError, fromUnixMs: isOld ? startOfRun(atUnixMs) : atUnixMs, toUnixMs });
+  }
+  const last = node.samples.at(-1);
+  const isWritten = last !== undefined && node.readAtUnixMs - last.atUnixMs < RECORD_LAG_MS;
+  // The record lacks an alarm if it cannot be written any more, or if an earlier release raised it long ago.
+  if (node.readAtUnixMs > read.toUnixMs || (isWritten && last.okCalls !== null)) return spans;
+  const fromUnixMs = isWritten || last === undefined ? startOfRun(node.readAtUnixMs) : last.atUnixMs;
+  const unrecorded = (node.present?.alarms ?? []).filter(
+    ({ kind, memberSlot }) => !standing(kind, memberSlot, fromUnixMs),
+  );
+  return [...spans, ...unrecorded.map((alarm) => ({ ...alarm, fromUnixMs, toUnixMs: node.readAtUnixMs }))];
 }
