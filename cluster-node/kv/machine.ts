@@ -68,6 +68,8 @@ export class KeyValueMachine {
   #stamp: StoredStamp | undefined;
   /** Since it was made or restored. Read-only outside this class. */
   hasExecutedLarge = false;
+  /** Length of the values applied since it was made or restored. Read-only outside this class. */
+  appliedBytes = 0;
 
   /** `rule` must be the same on all nodes. */
   constructor(rule: SnapshotRule = defaultSnapshotRule) {
@@ -127,6 +129,10 @@ export class KeyValueMachine {
   /** Memory usage; compaction and `sweep` lower it. */
   get held(): Held {
     return this.#store.held;
+  }
+  /** An estimate of the size of all versions, which is the same on every node. */
+  get storedBytes(): number {
+    return this.#store.storedBytes;
   }
   walkSizes(): ReturnType<Store['walkSizes']> {
     return this.#store.walkSizes();
@@ -303,6 +309,7 @@ export class KeyValueMachine {
   #end(applied: Applied | null, valueBytes: number): Applied | null {
     this.#store.commit(this.#stamp);
     this.#appliedUpTo += 1;
+    this.appliedBytes += valueBytes;
     this.#schedule.applied(this.#appliedUpTo, valueBytes, this.#store.storedBytes);
     return applied;
   }

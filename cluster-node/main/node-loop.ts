@@ -1,5 +1,5 @@
 /** Connects the effects of the core with the parts of the node that carry them out. */
-import type { Slot } from '../shared/contract/cluster/ballot.ts';
+import type { MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import { quorumSizesOf } from '../shared/contract/cluster/configuration.ts';
 import type { PaxosCore } from '../paxos/core.ts';
 import type { PendingCalls } from '../server/clients/pending.ts';
@@ -19,6 +19,8 @@ export interface LoopParts extends NodeParts, Pick<CoreParts, 'peers'> {
   readonly state: StateKeeper;
   readonly check: ReplicaCheck;
   readonly pending: PendingCalls;
+  /** A member has asked for entries that are no longer in memory. */
+  readonly onLagging: (member: MemberSlot, fromSlot: Slot) => void;
   /** The machine has applied everything up to this slot. */
   readonly onApplied: (slot: Slot) => void;
 }
@@ -53,6 +55,7 @@ export function createLoop(core: PaxosCore, parts: LoopParts): CoreLoop {
     onEntryDamaged: parts.onEntryDamaged,
     snapshotSlot: () => snapshots.shared?.slot ?? 0,
     offersSnapshot: (to, fromSlot) => {
+      parts.onLagging(to, fromSlot);
       const snapshot = snapshots.shared;
       if (snapshot === null || parts.audit.isDisputed(snapshot.slot)) return false;
       return offers.offers({ to, fromSlot, snapshot, logBytes: storage.bytesBetween(fromSlot, snapshot.slot) });

@@ -38,7 +38,8 @@ import { Revocations } from '../server/members/revocations.ts';
 import { FileGuard } from '../server/state/file-guard.ts';
 import type { ReplicaCheck } from '../server/state/replica-check.ts';
 import type { InstalledState } from '../server/state/snapshots.ts';
-import { reclaimAtStart, reclaimOnTick } from '../server/state/reclaim.ts';
+import { isNearQuota, reclaimAtStart, reclaimOnTick } from '../server/state/reclaim.ts';
+import { SnapshotRequests } from '../server/state/snapshot-requests.ts';
 import { StateKeeper } from '../server/state/state-keeper.ts';
 import { HealthWatch } from '../server/telemetry/health-watch.ts';
 import { MemoryWatch } from '../server/telemetry/memory-watch.ts';
@@ -91,7 +92,7 @@ export class SynodNode {
   #isStopping = false;
 
   constructor(parts: NodeParts) {
-    const { loaded, recovered, membership, snapshots, eventLog, alarms } = parts;
+    const { loaded, recovered, membership, eventLog, alarms } = parts;
     const { config, self } = loaded;
     this.#parts = parts;
     // The parts below give inputs to the core's loop, which is built after them because it carries out its effects with them.
@@ -135,19 +136,30 @@ export class SynodNode {
         else if ('sharing' in call) this.#sharing.onReport(from, call.sharing);
         else if ('leaseAges' in call || 'leaseGrace' in call) this.#port.leases.hear(call);
         else if ('grantors' in call) this.#port.grantors.hear(from, call.grantors);
+        else if ('snapshotAt' in call) this.#state.takeSnapshotAt(call.snapshotAt);
         else if ('unixMs' in call) this.#port.stamper.hear(from, call.unixMs);
         else if ('shipping' in call || 'verification' in call) this.#backups?.hear(from, call);
         else this.#placement.onCall(from, call);
       },
       onGossip: (from, gossip) => this.#alerts.hear(from, gossip),
       machine: () => this.#state.machine,
-      serveSnapshot: (from, socket) => snapshots.serve(from, socket),
+      serveSnapshot: (from, socket) => void snapshotRequests.serve(from, socket),
     });
     this.#state = new StateKeeper(recovered.machine, {
       ...parts,
       check,
       hasOlderMember: () => this.#links.hasOlderMember,
       onConfiguration: (configuration, fromSlot) => this.#links.onConfiguration(configuration, fromSlot),
+      isMemoryTight: () => isNearQuota(this.#state.machine, this.#memory, performance.now()),
+    });
+    const snapshotRequests: SnapshotRequests = new SnapshotRequests({
+      ...parts,
+      state: this.#state,
+      links: this.#links,
+      status: () => this.#loop.status(),
+      isConfirmed: () => check.logs.standing === 'agreed',
+      nowMs: () => performance.now(),
+      sleep: (ms) => sleep(ms, null, { ref: false }),
     });
     this.#ticker = new Ticker({ ...config, nowMs: () => performance.now(), onTick: this.#onTick.bind(this) });
     const core = createCore(loaded, recovered, this.#boot);
@@ -159,6 +171,7 @@ export class SynodNode {
       pending,
       peers: this.#links.transport,
       ticker: this.#ticker,
+      onLagging: (member, fromSlot) => snapshotRequests.onLagging(member, fromSlot),
       onApplied: (slot) => this.#port.onApplied(slot),
       // If the file was cut short, ending would lose the only copy, which is in memory.
       onEntryDamaged: (damage) =>

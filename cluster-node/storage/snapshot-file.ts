@@ -28,7 +28,7 @@ const CHUNK_ROOM = CHUNK_HEADER_BYTES + CHUNK_BYTES;
 /** Bytes per read. */
 const PIECE_BYTES = 16 * CHUNK_ROOM;
 /** Bytes per write: a write costs the same whether it is large or small. */
-const BLOCK_BYTES = 4 * CHUNK_ROOM;
+const BLOCK_BYTES = 16 * CHUNK_ROOM;
 const TRAILER_BYTES = 48;
 const MAX_HEADER_BYTES = 1024 * 1024;
 
@@ -242,7 +242,7 @@ export interface BuiltSnapshot<T> {
   readonly built: T;
 }
 
-/** Verifies the file and runs `build` in one pass. Throws DataDamagedError, and the system's errors. */
+/** Verifies the file and runs `build` in one pass. Throws DataDamagedError, the system's errors, and an AbortError of `build`. */
 export async function buildFromSnapshotFile<T>(
   path: string,
   build: BuildFromSnapshot<T>,
@@ -261,6 +261,7 @@ export async function buildFromSnapshotFile<T>(
     return { info: whole(), built };
   } catch (cause) {
     if (cause instanceof DataDamagedError || (cause as NodeJS.ErrnoException).syscall !== undefined) throw cause;
+    if ((cause as Error).name === 'AbortError') throw cause;
     // The file is intact, but this program cannot read it. Fall back to an older snapshot or a peer's.
     throw new DataDamagedError(`${path} cannot be used: ${(cause as Error).message}`, { cause });
   }

@@ -10,7 +10,7 @@
  */
 import { mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { DataDamagedError, SnapshotFailedError } from './errors.ts';
 import { readFully, renameDurably, syncFolder, writeFully } from './files.ts';
@@ -35,6 +35,8 @@ const TEMPORARY = 'writing.tmp';
 const DEFAULT_BYTES_PER_SECOND = 64 * 1024 * 1024;
 /** At most this many unsynced bytes stay in the page cache. */
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
+/** A snapshot in a hurry occupies the event loop for this long at a time. */
+const HURRIED_STEP_MS = 4;
 /** Size limit of one read for a peer. */
 export const MAX_READ_BYTES = 1024 * 1024;
 
@@ -56,6 +58,8 @@ export interface SnapshotToWrite extends Omit<SnapshotHeader, 'clusterId'> {
   readonly afterBytes?: number;
   /** Gives up at once unless this many bytes fit beside the log, so that repeated attempts do not fill the disk. */
   readonly neededBytes?: number;
+  /** Once this aborts, the delay and the rate limit end, and several chunks share a turn of the event loop. */
+  readonly hurry?: AbortSignal;
   /** Aborts the attempt. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -137,16 +141,18 @@ export class SnapshotStore {
    * error (see `isNoSpace`) or the signal's reason; nothing is left of the attempt then.
    */
   async write(wanted: SnapshotToWrite): Promise<SnapshotInfo> {
-    const { slot, configuration, chunks, afterBytes = 0, neededBytes, signal } = wanted;
+    const { slot, configuration, afterBytes = 0, neededBytes, signal } = wanted;
     if (this.#isWriting) throw new SnapshotFailedError('another snapshot is being written');
     this.#isWriting = true;
     const temporary = join(this.#folder, TEMPORARY);
     try {
-      await sleep((afterBytes * 1000) / this.#bytesPerSecond, undefined, { signal });
+      const pace = new WritePace(this.#bytesPerSecond, wanted);
+      await pace.wrote(afterBytes);
+      signal?.throwIfAborted();
       if (neededBytes !== undefined && (await this.#freeBytes()) < neededBytes + this.#reservedBytes)
         throw Object.assign(new Error('ENOSPC: no space left beside the log'), { code: 'ENOSPC' });
       const encoder = new SnapshotEncoder({ clusterId: this.#clusterId, slot, configuration });
-      const info = await this.#fill(temporary, encoder, { chunks, signal });
+      const info = await this.#fill(temporary, encoder, { ...wanted, pace });
       await renameDurably(temporary, this.pathOf(slot));
       await this.#keep(info);
       return info;
@@ -290,13 +296,13 @@ export class SnapshotStore {
   async #fill(
     path: string,
     encoder: SnapshotEncoder,
-    { chunks, signal }: Pick<SnapshotToWrite, 'chunks' | 'signal'>,
+    { chunks, pace, hurry, signal }: SnapshotToWrite & { readonly pace: WritePace },
   ): Promise<SnapshotInfo> {
     const handle = await open(path, 'w', 0o600);
     try {
-      const pace = new WritePace(this.#bytesPerSecond);
       let offset = 0;
       let syncedTo = 0;
+      let resumedAtMs = 0;
       const write = async (bytes: Buffer) => {
         await writeFully(handle, bytes, offset);
         offset += bytes.length;
@@ -304,11 +310,16 @@ export class SnapshotStore {
           await this.#timed(handle.datasync());
           syncedTo = offset;
         }
-        await pace.wrote(bytes.length, signal);
+        await pace.wrote(bytes.length);
+        signal?.throwIfAborted();
+        resumedAtMs = performance.now();
       };
       await write(encoder.start());
       for await (const chunk of chunks) {
-        await nextTurn(undefined, { signal });
+        if (!hurry?.aborted || performance.now() - resumedAtMs >= HURRIED_STEP_MS) {
+          await nextTurn(undefined, { signal });
+          resumedAtMs = performance.now();
+        }
         for (const ready of encoder.add(chunk)) await write(ready);
       }
       const { bytes, info } = encoder.finish();

@@ -1,18 +1,28 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Sleeps after each write to keep the overall rate within the limit. */
+/** A writer that was slow makes up for at most this much time, so that no long burst follows. */
+const MAX_ARREARS_MS = 100;
+
+/** Sleeps after each write to keep the rate within the limit. */
 export class WritePace {
   readonly #bytesPerMs: number;
-  readonly #startedAtMs = performance.now();
-  #bytes = 0;
+  readonly #hurry: AbortSignal | undefined;
+  readonly #interrupted: AbortSignal;
+  #dueAtMs = performance.now();
 
-  constructor(bytesPerSecond: number) {
+  /** The limit applies until `hurry` aborts. A sleep that `signal` ends throws an AbortError. */
+  constructor(bytesPerSecond: number, { hurry, signal }: Partial<Record<'hurry' | 'signal', AbortSignal | undefined>>) {
     this.#bytesPerMs = bytesPerSecond / 1000;
+    this.#hurry = hurry;
+    this.#interrupted = AbortSignal.any([hurry, signal].filter((one) => one !== undefined));
   }
 
-  async wrote(bytes: number, signal: AbortSignal | undefined): Promise<void> {
-    this.#bytes += bytes;
-    const aheadMs = this.#bytes / this.#bytesPerMs - (performance.now() - this.#startedAtMs);
-    if (aheadMs > 1) await sleep(aheadMs, undefined, { signal });
+  async wrote(bytes: number): Promise<void> {
+    const nowMs = performance.now();
+    this.#dueAtMs = Math.max(this.#dueAtMs, nowMs - MAX_ARREARS_MS) + bytes / this.#bytesPerMs;
+    if (this.#dueAtMs - nowMs <= 1 || this.#hurry?.aborted) return;
+    await sleep(this.#dueAtMs - nowMs, undefined, { signal: this.#interrupted }).catch((error: unknown) => {
+      if (!this.#hurry?.aborted) throw error;
+    });
   }
 }

@@ -8,7 +8,7 @@ import { encodeConfiguration, firstConfiguration } from '../../shared/contract/c
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { LogTrimmedError } from '../../storage/errors.ts';
 import { openSnapshotStore } from '../../storage/snapshot-store.ts';
-import { accepted, openSmall } from '../../storage/storage-under-test.ts';
+import { accepted, open } from '../../storage/storage-under-test.ts';
 import { Alarms } from '../events/alarms.ts';
 import { helloOf } from '../peer/codec.ts';
 import { LogNotes } from '../state/log-notes.ts';
@@ -24,7 +24,7 @@ const clusterId = 'c-test0001';
 const configuration = firstConfiguration([self]);
 
 async function start(dataDir: string) {
-  const { storage, write } = await openSmall(dataDir);
+  const { storage, write } = await open(dataDir, 0, { sizes: { segmentBytes: 2 ** 20, batchBytes: 2 ** 18 } });
   const store = await openSnapshotStore({ dataDir, clusterId, reservedBytes: 0 });
   const common = { store, work: new WorkMeter(), logger: pino({ enabled: false }) };
   const snapshots = new Snapshots({
@@ -40,16 +40,17 @@ async function start(dataDir: string) {
     waitForLog: waitForLog(storage, 3_600_000),
     trim: () => undefined,
   });
+  const logNotes = new LogNotes(dataDir, common.logger);
   const { core } = await recoverNode({
     ...common,
     storage,
     snapshots,
     loaded: { dataDir, config: { members: [self] } } as LoadedConfig,
-    logNotes: new LogNotes(dataDir, common.logger),
+    logNotes,
     fetch: () => Promise.reject(new Error('there are no peers')),
     onProgress: () => undefined,
   });
-  return { storage, write, store, snapshots, core, stop };
+  return { storage, write, store, snapshots, core, logNotes, stop };
 
   async function stop(): Promise<void> {
     await snapshots.close();
@@ -91,7 +92,7 @@ test('a proposal that was never chosen is not served after a crash during the in
 test("a restart keeps the log below the node's own snapshot, which waits for the record of the decided slot", async () => {
   const { store, snapshots, write, machine, restart } = await nodeThatAccepted('');
   const writeSnapshot = vi.spyOn(store, 'write');
-  const taken = new Promise((resolve) => snapshots.take(machine, configuration, resolve));
+  const taken = new Promise((resolve) => snapshots.take(machine, configuration, { onTaken: resolve }));
   await nextTurn();
   expect(writeSnapshot).not.toHaveBeenCalled();
   await write({ kind: 'decided', upTo: 2 });
@@ -103,7 +104,34 @@ test("a restart keeps the log below the node's own snapshot, which waits for the
 
 test('a node that stops while a snapshot waits for the log keeps the log', async () => {
   const { snapshots, machine, restart } = await nodeThatAccepted('');
-  snapshots.take(machine, configuration, () => undefined);
+  snapshots.take(machine, configuration, {});
   const { storage, core } = await restart();
   expect([storage.firstSlot, core.decidedUpTo]).toEqual([1, 1]);
+});
+
+test.for([
+  { about: 'starts from the fetched state', isFetched: true, isOdd: false, decidedUpTo: 80_000, loads: 1 },
+  { about: 'falls back to its own if the fetch fails', isFetched: false, isOdd: false, decidedUpTo: 9000, loads: 2 },
+  { about: 'keeps a log that is known to differ', isFetched: true, isOdd: true, decidedUpTo: 9000, loads: 1 },
+])('a node that is far behind $about', async ({ isFetched, isOdd, decidedUpTo, loads }) => {
+  const { store, write, machine, logNotes, restart } = await nodeThatAccepted('');
+  await write({ kind: 'promised', ballot: 1 });
+  await write(...Array.from({ length: 8998 }, (_, at) => accepted(at + 3, 1, '')), { kind: 'decided', upTo: 9000 });
+  await store.write({
+    slot: 2,
+    configuration: encodeConfiguration(configuration),
+    chunks: machine.snapshot().chunks(),
+  });
+  logNotes.saveOddAt(isOdd ? 2 : null);
+  await logNotes.close();
+  while (machine.appliedUpTo < 80_000) machine.apply(machine.appliedUpTo + 1, new Uint8Array(0));
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(Snapshots.prototype, 'askForAdvice').mockImplementation((_slot, _signal, onAdvised) => onAdvised(self));
+  vi.spyOn(Snapshots.prototype, 'fetchAsAdvised').mockResolvedValue(isFetched ? { machine, configuration } : null);
+  const load = vi.spyOn(Snapshots.prototype, 'loadNewest');
+  const { core, snapshots } = await restart();
+  expect(core).toMatchObject({ decidedUpTo, promised: 1 });
+  expect(load).toHaveBeenCalledTimes(loads);
+  // An interrupted load neither completes nor counts as damage.
+  expect(snapshots.newestSlot).toBe(decidedUpTo === 9000 ? 2 : 0);
 });

@@ -1,11 +1,12 @@
 /**
  * Recovers the machine and the core's state from disk: the newest trustworthy snapshot, then the decided part of the
- * log after it. The node says nothing to other nodes before that, with one exception. If the log begins later than the
- * newest snapshot ends (both were lost or are in doubt), it fetches a snapshot from a peer first.
+ * log after it. The node sends no Paxos message before that. It fetches a peer's snapshot instead if the log begins later
+ * than the newest snapshot ends (both were lost or are in doubt), or if the leader would replace its state anyway.
  */
 import type { Logger } from 'pino';
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { type Configuration, firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
+import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import type { RecoveredState } from '../../paxos/interface.ts';
 import { EntryDamagedError } from '../../storage/errors.ts';
@@ -19,6 +20,7 @@ import { Checksums } from '../state/checksums.ts';
 import type { LogNotes } from '../state/log-notes.ts';
 import { leaveQuarantine, readQuarantine } from '../state/quarantine.ts';
 import { withSlabsReady } from '../state/ready-slabs.ts';
+import { FETCH_COST_BYTES, logCostBytes } from '../state/snapshot-offers.ts';
 import type { InstalledState, Snapshots } from '../state/snapshots.ts';
 
 const REPLAY_BYTES = 1024 * 1024;
@@ -39,7 +41,7 @@ export interface RecoveredNode extends InstalledState {
   readonly differing: ReadonlyMap<MemberSlot, Slot>;
 }
 
-export async function recoverNode(parts: {
+interface RecoveryParts {
   readonly loaded: LoadedConfig;
   readonly storage: Storage;
   readonly store: SnapshotStore;
@@ -51,7 +53,49 @@ export async function recoverNode(parts: {
   readonly fetch: (minSlot: Slot) => Promise<InstalledState>;
   /** Receives a description of what the node is doing. */
   readonly onProgress: (doing: string) => void;
-}): Promise<RecoveredNode> {
+}
+
+/** The peers are asked while the state is rebuilt, so that a start never waits for an absent one. */
+export async function recoverNode(parts: RecoveryParts): Promise<RecoveredNode> {
+  const { storage, snapshots, logger, onProgress } = parts;
+  const { decidedUpTo } = storage.recovered;
+  const settled = new AbortController();
+  const { signal } = settled;
+  const adviser = Promise.withResolvers<MemberAddress>();
+  if (await maySkipRebuild(parts))
+    snapshots.askForAdvice(decidedUpTo, signal, (peer) => {
+      adviser.resolve(peer);
+      settled.abort();
+    });
+  try {
+    return await rebuild(parts, { signal });
+  } catch (error) {
+    if (error !== signal.reason) throw error;
+  } finally {
+    settled.abort();
+  }
+  const peer = await adviser.promise;
+  onProgress(`it is fetching a snapshot from ${peer.name}, because it is far behind`);
+  logger.info({ decidedUpTo, peer: peer.name }, 'skipping the local state, because it is far behind');
+  return rebuild(parts, { replacement: await snapshots.fetchAsAdvised(peer, decidedUpTo + 1) });
+}
+
+async function maySkipRebuild({ loaded, storage, store, logNotes }: RecoveryParts): Promise<boolean> {
+  const { decidedUpTo } = storage.recovered;
+  const [snapshotSlot = 0] = await store.slots();
+  const replayBytes = logCostBytes(decidedUpTo - snapshotSlot, storage.bytesBetween(snapshotSlot + 1, decidedUpTo));
+  if (snapshotSlot > decidedUpTo || ((await store.newestBytes()) ?? 0) + replayBytes < FETCH_COST_BYTES) return false;
+  // A log that is known to differ may be the only copy of acknowledged writes.
+  if ((await logNotes.readOddAt()) !== null || (await logNotes.readDiffering()).size > 0) return false;
+  // The running node resumes an interrupted transfer.
+  return (await store.begunSlot()) === 0 && (await readQuarantine(loaded.dataDir))?.isOver !== false;
+}
+
+/** `replacement` takes the place of the newest local snapshot. Throws the signal's reason. */
+async function rebuild(
+  parts: RecoveryParts,
+  { signal, replacement }: { readonly signal?: AbortSignal; readonly replacement?: InstalledState | null },
+): Promise<RecoveredNode> {
   const { loaded, storage, store, snapshots, logger, onProgress } = parts;
   const quarantine = await readQuarantine(loaded.dataDir);
   if (quarantine !== null && !quarantine.isOver) {
@@ -65,7 +109,7 @@ export async function recoverNode(parts: {
     configuration: firstConfiguration(members),
   };
   onProgress('it is reading its newest snapshot');
-  let state: InstalledState = (await snapshots.loadNewest()) ?? first;
+  let state: InstalledState = replacement ?? (await snapshots.loadNewest(signal)) ?? first;
   if (state.machine.appliedUpTo < storage.sealed.upTo) throw new WholeLogNeededError();
   const isFromPeer = quarantine !== null && !quarantine.isOver && quarantine.count > 1;
   if (isFromPeer || state.machine.appliedUpTo + 1 < storage.firstSlot) {
@@ -84,6 +128,7 @@ export async function recoverNode(parts: {
     const [fromSlot, lastSlot] = [state.machine.appliedUpTo, storage.recovered.decidedUpTo];
     const work = parts.work.begin('replay', Math.max(0, lastSlot - fromSlot));
     const onSlot = (slot: Slot) => {
+      signal?.throwIfAborted();
       work.done = slot - fromSlot;
       onProgress(`it is replaying its log: slot ${slot} of ${lastSlot}`);
     };

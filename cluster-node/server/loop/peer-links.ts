@@ -69,7 +69,7 @@ export interface PeerLinksParts {
   readonly loaded: { readonly config: Pick<NodeConfig, 'generation'> };
   /** Tells whether the log holds entries that an older release cannot execute. */
   readonly machine: () => Pick<KeyValueMachine, 'admin' | 'stamps'>;
-  readonly serveSnapshot: (from: string, socket: Socket) => void;
+  readonly serveSnapshot: (from: MemberSlot, socket: Socket) => void;
   readonly onBackupConnection?: (socket: TLSSocket) => void;
 }
 
@@ -119,7 +119,7 @@ export class PeerLinks {
         else parts.onMemberCall(from, call);
       },
       onSnapshotConnection: (from, socket) =>
-        check.logs.isApart ? socket.destroy() : parts.serveSnapshot(nameOf(from), socket),
+        check.logs.isApart ? socket.destroy() : parts.serveSnapshot(from, socket),
       onInbound: (member) => this.#compareWith(member),
       onPlace: (nodeId, place) => membership.isAt(nodeId, place) && this.#reach(performance.now()),
       onLink: (member, isUp) => this.#onLink(member, isUp),

@@ -7,6 +7,7 @@ import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts'
 
 /** The newest first, because a server chooses its first that the client knows too. */
 const protocols = new Map<string, PeerRelease>([
+  ['synod/9', 'requestedSnapshots'],
   ['synod/8', 'certificateErrors'],
   ['synod/7', 'checkedWrites'],
   ['synod/6', 'stamps'],

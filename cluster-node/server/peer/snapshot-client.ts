@@ -2,11 +2,12 @@
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
+import { isAtLeast } from '../../shared/contract/cluster/peer-release.ts';
 import { connectTls } from '../net/current-tls.ts';
 import { ArrivingFrames } from './arriving-frames.ts';
 import { decodeFrame, encodeFrame, type Hello } from './codec.ts';
 import { checkNodeIdentity, type PeerTls } from './identity.ts';
-import { releaseOffer } from './release.ts';
+import { releaseAt, releaseOffer } from './release.ts';
 import { helloMismatch } from './outbound-link.ts';
 import { decodeSnapshotFrame, encodeSnapshotFrame, type SnapshotOffer } from './snapshot-frames.ts';
 
@@ -35,39 +36,42 @@ export class SnapshotFetchError extends Error {
   override readonly name = 'SnapshotFetchError';
 }
 
-/** Resolves with the slot of the snapshot that is now kept. Rejects with SnapshotFetchError. */
-export async function fetchSnapshot(options: {
+interface ConnectionOptions {
   readonly peer: MemberAddress;
   readonly hello: Hello;
   readonly tls: PeerTls;
-  readonly minSlot: Slot;
-  /** Null: the peer's newest. */
-  readonly maxSlot: Slot | null;
-  /** No faster peer is to be had. */
-  readonly isLastResort?: boolean;
-  readonly sink: SnapshotSink;
   readonly signal: AbortSignal;
-}): Promise<Slot> {
-  const { peer, hello, sink, minSlot, maxSlot, signal } = options;
-  const buffer = Buffer.allocUnsafeSlow(TLS_RECORD_BYTES);
-  const callback = (bytes: number): boolean => {
-    bodies.push(buffer.subarray(0, bytes));
-    return true;
-  };
-  const reading = { onread: { buffer, callback } };
-  const socket = connectTls(options.tls, {
-    host: peer.address,
-    port: peer.peerPort,
-    ...releaseOffer,
-    ...reading,
-    minVersion: 'TLSv1.3',
-    checkServerIdentity: checkNodeIdentity(peer.nodeId),
-  });
-  const giveUp = () => socket.destroy(new Error('given up'));
-  signal.addEventListener('abort', giveUp, { once: true });
-  socket.setTimeout(SILENCE_MS, () => socket.destroy(new Error(`silent for ${formatDuration(SILENCE_MS)}`)));
-  socket.once('secureConnect', () => socket.write(encodeFrame({ ...hello, purpose: 'snapshot' })));
-  const bodies = new ArrivingFrames(socket);
+}
+
+/** Whether the peer advises a node that starts with this decided slot to fetch a snapshot. False after any failure. */
+export async function advisesFetch(decidedUpTo: Slot, options: ConnectionOptions): Promise<boolean> {
+  const { socket, bodies, close } = connect(options);
+  try {
+    greet(await bodies.next(), options);
+    if (!isAtLeast(releaseAt(socket), 'requestedSnapshots')) return false;
+    socket.write(encodeSnapshotFrame({ kind: 'position', decidedUpTo }));
+    const answer = decodeSnapshotFrame(await bodies.next());
+    return answer.kind === 'advice' && answer.shouldFetch;
+  } catch {
+    return false;
+  } finally {
+    close();
+  }
+}
+
+/** Resolves with the slot of the snapshot that is now kept. Rejects with SnapshotFetchError. */
+export async function fetchSnapshot(
+  options: ConnectionOptions & {
+    readonly minSlot: Slot;
+    /** Null: the peer's newest. */
+    readonly maxSlot: Slot | null;
+    /** No faster peer is to be had. */
+    readonly isLastResort?: boolean;
+    readonly sink: SnapshotSink;
+  },
+): Promise<Slot> {
+  const { peer, sink, minSlot, maxSlot } = options;
+  const { socket, bodies, close } = connect(options);
   try {
     greet(await bodies.next(), options);
     socket.write(encodeSnapshotFrame({ kind: 'request', minSlot, maxSlot }));
@@ -82,8 +86,7 @@ export async function fetchSnapshot(options: {
     const reason = (cause as Error).message;
     throw new SnapshotFetchError(`no snapshot from ${name} (${address}:${peerPort}): ${reason}`, { cause });
   } finally {
-    signal.removeEventListener('abort', giveUp);
-    socket.on('error', () => undefined).destroy();
+    close();
   }
 
   async function receive(offer: SnapshotOffer): Promise<void> {
@@ -115,6 +118,33 @@ export async function fetchSnapshot(options: {
     }
     await sink.finish();
   }
+}
+
+function connect({ peer, hello, tls, signal }: ConnectionOptions) {
+  const buffer = Buffer.allocUnsafeSlow(TLS_RECORD_BYTES);
+  const callback = (bytes: number): boolean => {
+    bodies.push(buffer.subarray(0, bytes));
+    return true;
+  };
+  const reading = { onread: { buffer, callback } };
+  const socket = connectTls(tls, {
+    host: peer.address,
+    port: peer.peerPort,
+    ...releaseOffer,
+    ...reading,
+    minVersion: 'TLSv1.3',
+    checkServerIdentity: checkNodeIdentity(peer.nodeId),
+  });
+  const giveUp = () => socket.destroy(new Error('given up'));
+  signal.addEventListener('abort', giveUp, { once: true });
+  socket.setTimeout(SILENCE_MS, () => socket.destroy(new Error(`silent for ${formatDuration(SILENCE_MS)}`)));
+  socket.once('secureConnect', () => socket.write(encodeFrame({ ...hello, purpose: 'snapshot' })));
+  const bodies = new ArrivingFrames(socket);
+  const close = () => {
+    signal.removeEventListener('abort', giveUp);
+    socket.on('error', () => undefined).destroy();
+  };
+  return { socket, bodies, close };
 }
 
 function greet(body: Buffer, { peer, hello }: { readonly peer: MemberAddress; readonly hello: Hello }): void {

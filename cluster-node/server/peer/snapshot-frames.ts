@@ -44,9 +44,36 @@ export interface SnapshotNone {
   readonly reason: string;
 }
 
-export type SnapshotFrame = SnapshotRequest | SnapshotOffer | SnapshotTake | SnapshotChunk | SnapshotNone;
+/** Instead of a request, from a node that is starting. Only for peers of the release `requestedSnapshots` or later. */
+interface SnapshotPosition {
+  readonly kind: 'position';
+  readonly decidedUpTo: Slot;
+}
 
-const types = ['request', 'offer', 'take', 'chunk', 'none'] as const satisfies readonly SnapshotFrame['kind'][];
+/** Answers a position, and ends the connection. */
+interface SnapshotAdvice {
+  readonly kind: 'advice';
+  readonly shouldFetch: boolean;
+}
+
+export type SnapshotFrame =
+  | SnapshotPosition
+  | SnapshotAdvice
+  | SnapshotRequest
+  | SnapshotOffer
+  | SnapshotTake
+  | SnapshotChunk
+  | SnapshotNone;
+
+const types = [
+  'request',
+  'offer',
+  'take',
+  'chunk',
+  'none',
+  'position',
+  'advice',
+] as const satisfies readonly SnapshotFrame['kind'][];
 
 export function encodeSnapshotFrame(frame: SnapshotFrame): Buffer {
   const writer = new ByteWriter(FRAME_LENGTH_BYTES).u8(types.indexOf(frame.kind));
@@ -63,6 +90,12 @@ export function encodeSnapshotFrame(frame: SnapshotFrame): Buffer {
       break;
     case 'chunk':
       writer.integer(frame.offset).bytes(frame.bytes);
+      break;
+    case 'position':
+      writer.integer(frame.decidedUpTo);
+      break;
+    case 'advice':
+      writer.u8(Number(frame.shouldFetch));
       break;
     case 'none':
       writer.text(frame.reason.slice(0, MAX_REASON_BYTES / 4));
@@ -99,6 +132,10 @@ function readFrame(reader: ByteReader, kind: SnapshotFrame['kind'] | undefined):
       return { kind, offset: reader.integer(), bytes: reader.bytes() };
     case 'none':
       return { kind, reason: reader.text(MAX_REASON_BYTES) };
+    case 'position':
+      return { kind, decidedUpTo: reader.integer() };
+    case 'advice':
+      return { kind, shouldFetch: reader.u8() === 1 };
     case undefined:
       throw new FrameError('the frame type is unknown');
   }

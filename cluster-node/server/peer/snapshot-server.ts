@@ -28,20 +28,33 @@ export interface SnapshotFile {
   close(): Promise<void>;
 }
 
-/** Opens the newest snapshot up to this slot (null: no limit); resolves with null if there is none. */
-export type OpenNewest = (maxSlot: Slot | null) => Promise<SnapshotFile | null>;
+export interface SnapshotSource {
+  /** Opens the newest snapshot up to this slot (null: no limit); resolves with null if there is none. */
+  readonly open: (maxSlot: Slot | null) => Promise<SnapshotFile | null>;
+  /** Whether a node that starts with this decided slot should fetch a snapshot instead of rebuilding its state. */
+  readonly shouldFetch: (decidedUpTo: Slot) => boolean;
+}
 
 /**
- * Answers the one request of this connection and ends it. Never rejects; `onEnd` receives a description of the outcome.
+ * Answers the one request of this connection and ends it. Never rejects; `onEnd` receives a description of a transfer's outcome.
  */
-export async function serveSnapshot(socket: Socket, open: OpenNewest, onEnd: (how: string) => void): Promise<void> {
+export async function serveSnapshot(
+  socket: Socket,
+  source: SnapshotSource,
+  onEnd: (how: string) => void,
+): Promise<void> {
   socket.on('error', () => undefined);
   socket.setTimeout(STALLED_MS, () => socket.destroy());
   let file: SnapshotFile | null = null;
   try {
     const asked = frames(socket);
-    const { minSlot, maxSlot } = await next(asked, 'request');
-    file = await open(maxSlot);
+    const first = await next(asked, 'request', 'position');
+    if (first.kind === 'position') {
+      socket.end(encodeSnapshotFrame({ kind: 'advice', shouldFetch: source.shouldFetch(first.decidedUpTo) }));
+      return;
+    }
+    const { minSlot, maxSlot } = first;
+    file = await source.open(maxSlot);
     if (file === null || file.slot < minSlot) {
       const upTo = maxSlot === null ? '' : ` up to slot ${maxSlot}`;
       const has =
@@ -97,11 +110,11 @@ function sendPiece(socket: Socket, bytes: Uint8Array, offset: number): Promise<v
 
 async function next<K extends SnapshotFrame['kind']>(
   asked: AsyncGenerator<SnapshotFrame>,
-  kind: K,
+  ...kinds: K[]
 ): Promise<Extract<SnapshotFrame, { kind: K }>> {
   const { value, done } = await asked.next();
   if (done) throw new Error('the receiver hung up');
-  if (value.kind !== kind) throw new Error(`a ${value.kind} came instead of a ${kind}`);
+  if (!kinds.some((kind) => kind === value.kind)) throw new Error(`a ${value.kind} came instead of a ${kinds[0]}`);
   return value as Extract<SnapshotFrame, { kind: K }>;
 }
 

@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 
-const SLOTS_KEPT = 65_536;
+export const CHECKSUM_SLOTS_KEPT = 65_536;
 /** The file has a CRC-32, the first slot and the checksums, each as a little-endian double. */
 const NUMBER_BYTES = 8;
 
@@ -11,7 +11,7 @@ export class Checksums {
   #first: Slot = 0;
   #last: Slot = -1;
 
-  constructor(slotsKept = SLOTS_KEPT) {
+  constructor(slotsKept = CHECKSUM_SLOTS_KEPT) {
     this.#ring = new Float64Array(slotsKept);
   }
 

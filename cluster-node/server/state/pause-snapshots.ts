@@ -9,8 +9,15 @@ import type { Snapshots } from './snapshots.ts';
 import type { StateKeeper } from './state-keeper.ts';
 
 const PAUSE_MS = 500;
-/** What the log since the newest snapshot must cost, in bytes of a snapshot. */
+/** What a new snapshot must save a start, in bytes of a snapshot. */
 const WORTH = { bytes: 16 * 1024 * 1024, ofSnapshot: 1 / 4 };
+
+interface NewestSnapshot {
+  readonly slot: Slot;
+  readonly fileBytes: number;
+  /** A new snapshot would be this much smaller. */
+  readonly compactedBytes: number;
+}
 
 export class PauseSnapshots {
   readonly #log: Pick<Storage, 'bytesBetween'>;
@@ -24,18 +31,21 @@ export class PauseSnapshots {
   /** Call this often; `nowMs` is monotonic. */
   tick(state: StateKeeper, snapshots: Snapshots, nowMs: number): void {
     const { isSettled, appliedUpTo } = state.machine;
-    if (isSettled && snapshots.isAtRest && this.isDue(appliedUpTo, snapshots.newest, nowMs)) state.takeSnapshot();
+    if (!isSettled || !snapshots.isAtRest) return;
+    const { slot = 0, fileBytes = 0 } = snapshots.newest ?? {};
+    const compactedBytes = Math.max(0, -snapshots.grownBytes(state.machine));
+    if (this.isDue(appliedUpTo, { slot, fileBytes, compactedBytes }, nowMs)) state.takeSnapshot();
   }
 
   /** True once in a pause at most. */
-  isDue(slot: Slot, newest: { readonly slot: Slot; readonly fileBytes: number } | null, nowMs: number): boolean {
+  isDue(slot: Slot, newest: NewestSnapshot, nowMs: number): boolean {
     // The time after a start is no pause.
     if (slot !== (this.#slot ?? slot)) this.#dueAtMs = nowMs + PAUSE_MS;
     this.#slot = slot;
     if (nowMs < this.#dueAtMs) return false;
     this.#dueAtMs = Number.POSITIVE_INFINITY;
-    const { slot: covered = 0, fileBytes = 0 } = newest ?? {};
-    const cost = logCostBytes(slot - covered, this.#log.bytesBetween(covered + 1, slot));
+    const { slot: covered, fileBytes, compactedBytes } = newest;
+    const cost = compactedBytes + logCostBytes(slot - covered, this.#log.bytesBetween(covered + 1, slot));
     return cost >= Math.max(WORTH.bytes, fileBytes * WORTH.ofSnapshot);
   }
 }

@@ -13,10 +13,13 @@ const VERSIONS_PER_MS = 100;
 const URGENT_VERSIONS_PER_MS = 1000;
 const VERSIONS_PER_TURN = 10_000;
 
+export function isNearQuota(machine: KeyValueMachine, memory: MemoryWatch, nowMs: number): boolean {
+  return memory.usedRatio(machine.held, nowMs) >= FULL_QUOTA_RATIO;
+}
+
 /** Call this before the node serves clients. It does not delay a node that is well below its quota. */
 export async function reclaimAtStart(machine: KeyValueMachine, memory: MemoryWatch, nowMs: number): Promise<void> {
-  while (memory.usedRatio(machine.held, nowMs) >= FULL_QUOTA_RATIO && machine.sweep(VERSIONS_PER_TURN))
-    await nextTurn();
+  while (isNearQuota(machine, memory, nowMs) && machine.sweep(VERSIONS_PER_TURN)) await nextTurn();
 }
 
 /** Does the work of one tick, then checks the quota. Returns true while there is more to free. */

@@ -37,15 +37,18 @@ test('the newest snapshot that falls due during another is written next, and an 
     trim: (slot) => done.push(`trim ${slot}`),
   });
   const machine = new KeyValueMachine(rule);
-  const takeAt = (slot: number) =>
+  const takeAt = (slot: number, isRequested = false) =>
     new Promise((resolve) => {
       while (machine.appliedUpTo < slot) machine.apply(machine.appliedUpTo + 1, new Uint8Array(0));
-      snapshots.take(machine, firstConfiguration([self]), (taken) => {
-        done.push(`took ${taken.slot}`);
-        setImmediate(resolve);
+      snapshots.take(machine, firstConfiguration([self]), {
+        isRequested,
+        onTaken: (taken) => {
+          done.push(`took ${taken.slot}`);
+          setImmediate(resolve);
+        },
       });
     });
-  await [1024, 2048, 3072, 3100].map(takeAt)[2];
+  await [1024, 2048, 3072, 3100].map((slot) => takeAt(slot))[2];
   await takeAt(3200);
   // No schedule names this slot, so peers get it only once a majority has the same.
   expect([snapshots.shared?.slot, snapshots.isAtRest]).toEqual([3072, false]);
@@ -74,4 +77,13 @@ test('the newest snapshot that falls due during another is written next, and an 
   snapshots.renew();
   await takeAt(5120);
   expect(done.at(-1), 'nothing is trimmed for the damaged one').toBe('took 5120');
+
+  // A requested one waits for the one that is being written, trims nothing, and needs a majority too.
+  done.length = 0;
+  await Promise.all([takeAt(6144), takeAt(6200, true)]);
+  expect(done).toEqual(['took 6144', 'trim 5120', 'took 6200']);
+  void takeAt(6300, true);
+  expect([snapshots.shared?.slot, snapshots.isWriting]).toEqual([6144, false]);
+  for (const member of [1, 2]) audit.note(member, { slot: 6200, digest: 'ab' }, [1, 2, 3]);
+  expect(snapshots.shared?.slot).toBe(6200);
 });

@@ -1,6 +1,6 @@
 /**
- * Snapshots in the running node. All nodes take one at the same agreed slots and write it in the background, one node
- * after the other. Then the log is trimmed up to the previous snapshot, so that nothing is lost if the newest one is
+ * Snapshots in the running node. All nodes take one at the same agreed slots and write it in the background, paced by
+ * the load. Then the log is trimmed up to the previous snapshot, so that nothing is lost if the newest one is
  * damaged. A node that is far behind fetches a peer's snapshot.
  */
 import type { Socket } from 'node:net';
@@ -17,8 +17,8 @@ import type { SnapshotRule } from '../../kv/snapshot-schedule.ts';
 import type { MachineSnapshot } from '../../kv/snapshot-view.ts';
 import type { Hello } from '../peer/codec.ts';
 import type { PeerTls } from '../peer/identity.ts';
-import { fetchSnapshot } from '../peer/snapshot-client.ts';
-import { serveSnapshot } from '../peer/snapshot-server.ts';
+import { advisesFetch, fetchSnapshot } from '../peer/snapshot-client.ts';
+import { type SnapshotSource, serveSnapshot } from '../peer/snapshot-server.ts';
 import type { Recorder } from '../../monitoring/recorder/recorder.ts';
 import { isNoSpace, SnapshotFailedError } from '../../storage/errors.ts';
 import type { WatchedFile } from '../../storage/file-watch.ts';
@@ -27,6 +27,7 @@ import type { SnapshotReader, SnapshotStore, SnapshotToWrite } from '../../stora
 import type { Alarms } from '../events/alarms.ts';
 import { counted, type WorkMeter } from '../telemetry/work-meter.ts';
 import type { GrantorFile } from './grantor-file.ts';
+import { pacedByLoad } from './load-pace.ts';
 import { withSlabsReady } from './ready-slabs.ts';
 import { sinkOf } from './snapshot-sink.ts';
 import type { StateAudit } from './state-audit.ts';
@@ -34,6 +35,8 @@ import type { WaitForLog } from './wait-for-log.ts';
 
 const SERVED_AT_MOST = 2;
 const RETRY_MS = 3000;
+/** A starting node does not vote. After this long it starts from its own state, and then resumes the transfer. */
+const MAX_EARLY_FETCH_MS = 20_000;
 
 /** When and whether a snapshot of about this size is written. */
 type Terms = (bytes: number) => Pick<SnapshotToWrite, 'afterBytes' | 'neededBytes'>;
@@ -43,14 +46,23 @@ export interface InstalledState {
   readonly configuration: Configuration;
 }
 
+interface Urgency {
+  /** A lagging member waits for it. */
+  readonly isRequested?: boolean;
+  /** While this is true, the snapshot does not wait for the load, because it keeps compacted versions in memory. */
+  readonly isMemoryTight?: (() => boolean) | undefined;
+}
+
 /** A state that is fixed, to be written. */
-interface FixedState {
+interface FixedState extends Urgency {
   readonly machine: KeyValueMachine;
   readonly view: MachineSnapshot;
   readonly configuration: Configuration;
   readonly onTaken?: (snapshot: SnapshotInfo) => void;
   /** It only shortens the next start: the log is not trimmed for it. */
   readonly isExtra?: boolean;
+  /** It is taken in a pause or on request, so other nodes may not take it. */
+  readonly isUnscheduled?: boolean;
 }
 
 export interface WantedSnapshot {
@@ -101,8 +113,12 @@ export class Snapshots {
   #fetching: Promise<InstalledState | null> | null = null;
   /** Calls of `takeNow` that wait. Their snapshots replace `#waiting`. */
   #hurried = 0;
-  /** The last snapshot that was taken in a pause, and the newest one before it. */
-  #ofPause: { readonly slot: Slot; readonly before: SnapshotInfo | null } | null = null;
+  /** The last snapshot that was taken in a pause or on request, and the newest one before it. */
+  #unscheduled: { readonly slot: Slot; readonly before: SnapshotInfo | null } | null = null;
+  /** Ends the pacing of the snapshot that is being written. */
+  #hurry = new AbortController();
+  /** The machine's `storedBytes` at the newest snapshot. */
+  #storedBytes = 0;
   #served = 0;
   #newest: SnapshotInfo | null = null;
 
@@ -122,7 +138,7 @@ export class Snapshots {
 
   /** The newest snapshot that peers may get. */
   get shared(): SnapshotInfo | null {
-    return this.#isUncompared(this.newestSlot) ? (this.#ofPause?.before ?? null) : this.#newest;
+    return this.#isUncompared(this.newestSlot) ? (this.#unscheduled?.before ?? null) : this.#newest;
   }
 
   /** Whether none is being written or fetched, or waits to be compared. */
@@ -130,9 +146,23 @@ export class Snapshots {
     return this.#taking === null && this.#fetching === null && !this.#isUncompared(this.newestSlot);
   }
 
-  /** The others may have missed a pause. Then nobody would notice if this node passed on damaged memory. */
+  get isWriting(): boolean {
+    return this.#taking !== null;
+  }
+
+  /** About how much the machine has grown since the newest snapshot. A compaction can make this negative. */
+  grownBytes(machine: KeyValueMachine): number {
+    return machine.storedBytes - this.#storedBytes;
+  }
+
+  /** Finishes the snapshot that is being written as fast as possible. */
+  hurry(): void {
+    this.#hurry.abort();
+  }
+
+  /** The others may have missed a pause or a request. Then nobody would notice if this node passed on damaged memory. */
   #isUncompared(slot: Slot): boolean {
-    return slot === this.#ofPause?.slot && slot > this.#parts.audit.agreedContentUpTo;
+    return slot === this.#unscheduled?.slot && slot > this.#parts.audit.agreedContentUpTo;
   }
 
   get newestFile(): WatchedFile | null {
@@ -140,17 +170,17 @@ export class Snapshots {
     return newest && { path: this.#parts.store.pathOf(newest.slot), sizeBytes: newest.fileBytes };
   }
 
-  /** Writes the machine as it is now, after the snapshot that is being written. An extra one does not wait for that. */
-  take(machine: KeyValueMachine, configuration: Configuration, onTaken: (snapshot: SnapshotInfo) => void): void {
+  /** Writes the machine as it is now, after the snapshot that is being written. An extra one waits only if requested. */
+  take(machine: KeyValueMachine, configuration: Configuration, options: Urgency & Pick<FixedState, 'onTaken'>): void {
     const isExtra = !machine.isSnapshotDue;
-    if (this.#taking !== null && isExtra) return;
-    const fixed = { machine, view: machine.snapshot(), configuration, onTaken, isExtra };
-    if (isExtra && !machine.isExtraSnapshotDue) this.#ofPause = { slot: machine.appliedUpTo, before: this.#newest };
-    // An extra one leaves room for one that is needed.
-    const terms: Terms = (bytes) => ({
-      afterBytes: this.#placeAmong(configuration) * bytes,
-      ...(isExtra && { neededBytes: 2 * bytes }),
-    });
+    if (options.isRequested) {
+      if (machine.appliedUpTo <= this.newestSlot) return;
+      this.hurry();
+    }
+    if (this.#taking !== null && isExtra && (!options.isRequested || this.#waiting !== null)) return;
+    const isUnscheduled = isExtra && !machine.isExtraSnapshotDue;
+    const fixed = { ...fix({ machine, configuration }), ...options, isExtra, isUnscheduled };
+    const terms: Terms = (bytes) => ({ afterBytes: this.#placeAmong(configuration) * bytes });
     if (this.#taking === null) return this.#takeInBackground(fixed, terms);
     this.#waiting?.view.close();
     this.#waiting = fixed;
@@ -178,6 +208,7 @@ export class Snapshots {
   async takeNow(current: () => InstalledState, onBegin: (slot: Slot) => void): Promise<void> {
     while (this.#taking !== null || !current().machine.isSettled) {
       this.#hurried += 1;
+      this.hurry();
       await (this.#taking ?? current().machine.settled());
       this.#hurried -= 1;
     }
@@ -185,6 +216,7 @@ export class Snapshots {
     onBegin(state.machine.appliedUpTo);
     // An empty machine needs none.
     if (state.machine.appliedUpTo === 0) return;
+    this.hurry();
     const written = this.#write(fix(state), (neededBytes) => ({ neededBytes }));
     this.#await(written.catch(() => undefined));
     await written;
@@ -192,6 +224,13 @@ export class Snapshots {
 
   #takeInBackground(state: FixedState, terms: Terms): void {
     if (this.#stop.signal.aborted) return state.view.close();
+    if (state.isUnscheduled) {
+      // Only two snapshots are kept, so a second uncompared one would displace the one that peers may get.
+      if (this.#isUncompared(this.newestSlot)) return state.view.close();
+      this.#unscheduled = { slot: state.view.slot, before: this.#newest };
+    }
+    this.#hurry = new AbortController();
+    if (state.isRequested) this.hurry();
     const before = this.#trimSlot;
     const onWritten = (snapshot: SnapshotInfo) => {
       state.onTaken?.(snapshot);
@@ -210,20 +249,28 @@ export class Snapshots {
     });
   }
 
-  async #write({ machine, view, configuration, isExtra }: FixedState, terms: Terms): Promise<SnapshotInfo> {
+  async #write(
+    { machine, view, configuration, isExtra, isMemoryTight }: FixedState,
+    terms: Terms,
+  ): Promise<SnapshotInfo> {
     const { store, logger, alarms } = this.#parts;
-    const { slot } = view;
+    const { slot, estimatedBytes } = view;
     const startedMs = performance.now();
     const wanted = { slot, configuration: encodeConfiguration(configuration), signal: this.#stop.signal };
+    const hurry = this.#hurry.signal;
+    const mayWait = () => !hurry.aborted && this.#waiting === null && !isMemoryTight?.();
+    const chunks = pacedByLoad(view.chunks(), { machine, totalBytes: estimatedBytes, mayWait });
+    // An extra one leaves room for one that is needed.
+    const room = isExtra && { neededBytes: 2 * estimatedBytes };
     await this.#parts.grantors.save(machine);
     const snapshot = await store
-      .write({ ...wanted, chunks: view.chunks(), ...terms(view.estimatedBytes) })
+      .write({ ...wanted, chunks, hurry, ...terms(estimatedBytes), ...room })
       .catch((error: Error) => {
         view.close();
         const { message, cause } = error;
         throw cause instanceof Error ? new SnapshotFailedError(`${message} (${cause.message})`, { cause }) : error;
       });
-    this.#found(snapshot, isExtra);
+    this.#found(snapshot, estimatedBytes, isExtra);
     const tookMs = Math.round(performance.now() - startedMs);
     logger.info({ slot, bytes: snapshot.fileBytes, tookMs }, 'took a snapshot');
     const text = `took a snapshot of ${snapshot.fileBytes} bytes at slot ${slot}`;
@@ -249,8 +296,12 @@ export class Snapshots {
     return members.filter(({ memberSlot }) => memberSlot < this.#parts.hello.memberSlot).length;
   }
 
-  /** Answers a peer's connection for a snapshot. */
-  serve(from: string, socket: Socket): void {
+  /** Answers a peer's connection for a snapshot. `prepare` may provide a newer one first. Never rejects. */
+  async serve(
+    from: string,
+    socket: Socket,
+    { shouldFetch, prepare }: Pick<SnapshotSource, 'shouldFetch'> & { readonly prepare: () => Promise<void> },
+  ): Promise<void> {
     if (this.#served >= SERVED_AT_MOST || this.#stop.signal.aborted) {
       socket.destroy();
       return;
@@ -258,8 +309,11 @@ export class Snapshots {
     this.#served += 1;
     const { store, logger } = this.#parts;
     const onEnd = (how: string) => logger.info({ peer: from, how }, 'a peer requested a snapshot');
-    const open = (maxSlot: Slot | null) => this.#openUndisputed(store, maxSlot);
-    void serveSnapshot(socket, open, onEnd).finally(() => {
+    const open = async (maxSlot: Slot | null) => {
+      if (maxSlot === null) await prepare();
+      return this.#openUndisputed(store, maxSlot);
+    };
+    await serveSnapshot(socket, { open, shouldFetch }, onEnd).finally(() => {
       this.#served -= 1;
     });
   }
@@ -284,6 +338,19 @@ export class Snapshots {
       this.#parts.work.current = null;
     });
     return this.#fetching;
+  }
+
+  /** For a starting node: asks all peers, and calls `onAdvised` if one advises fetching its snapshot. */
+  askForAdvice(decidedUpTo: Slot, signal: AbortSignal, onAdvised: (peer: MemberAddress) => void): void {
+    const { hello, tls, peers } = this.#parts;
+    for (const peer of peers().filter(({ nodeId }) => nodeId !== hello.nodeId))
+      void advisesFetch(decidedUpTo, { peer, hello, tls, signal }).then((isAdvised) => isAdvised && onAdvised(peer));
+  }
+
+  /** Makes one attempt, of limited duration; null if it fails. */
+  fetchAsAdvised(peer: MemberAddress, minSlot: Slot): Promise<InstalledState | null> {
+    const signal = AbortSignal.timeout(MAX_EARLY_FETCH_MS);
+    return this.#fetchFrom(peer, { minSlot, maxSlot: null, signal }, () => undefined);
   }
 
   /** Resolves when the fetch that runs now has ended, however it ends. */
@@ -317,48 +384,59 @@ export class Snapshots {
     range: SlotRange & { readonly isLastResort?: boolean },
     onTrouble: WantedSnapshot['onTrouble'],
   ): Promise<InstalledState | null> {
-    const { hello, tls, store, logger, peers, audit, alarms } = this.#parts;
+    const { hello, peers, audit } = this.#parts;
     const inOrder = peers()
       .filter(({ nodeId, memberSlot }) => nodeId !== hello.nodeId && !audit.isOdd(memberSlot))
       .sort((left, right) => Number(right.memberSlot === first) - Number(left.memberSlot === first));
     for (const peer of inOrder) {
       if (this.#stop.signal.aborted) return null;
-      let state: InstalledState | null = null;
-      const sink = sinkOf<InstalledState>(store, {
-        work: this.#parts.work,
-        onBegin: ({ slot, fileBytes }, fromByte) =>
-          logger.info({ slot, fileBytes, fromByte, peer: peer.name }, 'fetching a snapshot'),
-        build: (stream, whole) => this.#build(stream, whole),
-        onComplete: ({ info, built }) => {
-          this.#found(info);
-          state = built;
-        },
-      });
-      const startedMs = performance.now();
-      try {
-        const slot = await fetchSnapshot({ peer, hello, tls, ...range, sink, signal: this.#stop.signal });
-        logger.info({ slot, peer: peer.name }, 'received a snapshot');
-        const text = `fetched the snapshot of slot ${slot} from ${peer.name}`;
-        this.#parts.recorder.event({ kind: 'snapshotFetched', ms: Math.round(performance.now() - startedMs), text });
-        alarms.clear({ kind: 'fetchFailed', text: 'a snapshot was received from a peer' });
-        return state;
-      } catch (error) {
-        logger.warn({ peer: peer.name, err: error }, 'could not fetch a snapshot');
-        onTrouble(`this node is far behind and needs a snapshot: ${(error as Error).message}`);
-      }
+      const state = await this.#fetchFrom(peer, { ...range, signal: this.#stop.signal }, onTrouble);
+      if (state !== null) return state;
     }
     return null;
   }
 
-  /** The state of the newest snapshot that can be read; null when there is none. */
-  async loadNewest(): Promise<InstalledState | null> {
+  async #fetchFrom(
+    peer: MemberAddress,
+    request: SlotRange & { readonly isLastResort?: boolean; readonly signal: AbortSignal },
+    onTrouble: WantedSnapshot['onTrouble'],
+  ): Promise<InstalledState | null> {
+    const { hello, tls, store, logger, alarms } = this.#parts;
+    let state: InstalledState | null = null;
+    const sink = sinkOf<InstalledState>(store, {
+      work: this.#parts.work,
+      onBegin: ({ slot, fileBytes }, fromByte) =>
+        logger.info({ slot, fileBytes, fromByte, peer: peer.name }, 'fetching a snapshot'),
+      build: (stream, whole) => this.#build(stream, whole),
+      onComplete: ({ info, built }) => {
+        this.#found(info, built.machine.storedBytes);
+        state = built;
+      },
+    });
+    const startedMs = performance.now();
+    try {
+      const slot = await fetchSnapshot({ peer, hello, tls, ...request, sink });
+      logger.info({ slot, peer: peer.name }, 'received a snapshot');
+      const text = `fetched the snapshot of slot ${slot} from ${peer.name}`;
+      this.#parts.recorder.event({ kind: 'snapshotFetched', ms: Math.round(performance.now() - startedMs), text });
+      alarms.clear({ kind: 'fetchFailed', text: 'a snapshot was received from a peer' });
+      return state;
+    } catch (error) {
+      logger.warn({ peer: peer.name, err: error }, 'could not fetch a snapshot');
+      onTrouble(`this node is far behind and needs a snapshot: ${(error as Error).message}`);
+      return null;
+    }
+  }
+
+  /** The state of the newest snapshot that can be read; null when there is none. Throws the signal's reason. */
+  async loadNewest(signal?: AbortSignal): Promise<InstalledState | null> {
     const { store, logger } = this.#parts;
     const onDamaged = (error: Error) =>
       logger.error({ err: error }, 'a snapshot is damaged; continuing with an older snapshot');
     const loaded = this.#parts.work.begin('load', await store.newestBytes());
     return store.load(async (stream, whole) => {
-      const state = await this.#build(counted(stream, loaded), whole);
-      this.#found(whole());
+      const state = await this.#build(counted(stream, loaded, signal), whole);
+      this.#found(whole(), state.machine.storedBytes);
       return state;
     }, onDamaged);
   }
@@ -371,11 +449,13 @@ export class Snapshots {
     return { machine, configuration: decodeConfiguration(configuration) };
   }
 
-  #found(snapshot: SnapshotInfo, isExtra = false): void {
+  #found(snapshot: SnapshotInfo, storedBytes: number, isExtra = false): void {
     // The log may be trimmed up to this one, so peers must be able to get it.
-    if (!isExtra && snapshot.slot === this.#ofPause?.slot) this.#ofPause = null;
+    if (!isExtra && snapshot.slot === this.#unscheduled?.slot) this.#unscheduled = null;
     if (!isExtra) this.#trimSlot = Math.max(this.#trimSlot, snapshot.slot);
-    if (snapshot.slot > this.newestSlot) this.#newest = snapshot;
+    if (snapshot.slot <= this.newestSlot) return;
+    this.#newest = snapshot;
+    this.#storedBytes = storedBytes;
   }
 }
 

@@ -16,6 +16,8 @@ export interface StateParts {
   readonly snapshots: Pick<Snapshots, 'take'>;
   /** Whether a member is known to run a release that takes fewer snapshots. */
   readonly hasOlderMember: () => boolean;
+  /** Whether the database is close to its quota. */
+  readonly isMemoryTight?: () => boolean;
   /** Compares this node's state with that of the other members. */
   readonly check: Pick<ReplicaCheck, 'onApplied' | 'onInstalled' | 'onSnapshotDue' | 'onSnapshot'>;
   readonly alarms: Alarms;
@@ -28,6 +30,7 @@ export class StateKeeper {
   readonly #parts: StateParts;
   /** States built from peers' snapshots, by slot. */
   readonly #prepared = new Map<Slot, InstalledState>();
+  #requestedSlot: Slot = 0;
 
   constructor(machine: KeyValueMachine, parts: StateParts) {
     this.#machine = machine;
@@ -53,17 +56,32 @@ export class StateKeeper {
     const configuration = configurationAfter(membership.configuration, value);
     if (configuration !== membership.configuration) onConfiguration(configuration, slot + 1);
     check.onApplied(slot, this.#machine.checksum);
-    // Beside earlier releases, a snapshot in between would trim the log beyond every snapshot that they could supply.
-    const isDue = this.#machine.isSnapshotDue || this.#machine.isExtraSnapshotDue;
-    if (isDue && (this.#machine.isSnapshotScheduled || !this.#parts.hasOlderMember())) this.takeSnapshot();
+    if (this.#isSnapshotWanted()) this.takeSnapshot();
     return applied;
+  }
+
+  /** Takes a snapshot of this slot for a lagging member, unless the machine has passed it. */
+  takeSnapshotAt(slot: Slot): void {
+    this.#requestedSlot = slot;
+    if (slot === this.#machine.appliedUpTo && this.#machine.isSettled && this.#isSnapshotWanted()) this.takeSnapshot();
+  }
+
+  #isSnapshotWanted(): boolean {
+    const machine = this.#machine;
+    if (!machine.isSnapshotDue && !machine.isExtraSnapshotDue) return machine.appliedUpTo === this.#requestedSlot;
+    // Beside earlier releases, a snapshot in between would trim the log beyond every snapshot that they could supply.
+    return machine.isSnapshotScheduled || !this.#parts.hasOlderMember();
   }
 
   /** Only while no entry is unfinished. */
   takeSnapshot(): void {
-    const { check, snapshots, membership } = this.#parts;
+    const { check, snapshots, membership, isMemoryTight } = this.#parts;
     check.onSnapshotDue();
-    snapshots.take(this.#machine, membership.configuration, (taken) => check.onSnapshot(taken));
+    snapshots.take(this.#machine, membership.configuration, {
+      onTaken: (taken) => check.onSnapshot(taken),
+      isRequested: this.#machine.appliedUpTo === this.#requestedSlot,
+      isMemoryTight,
+    });
   }
 
   /** Keeps a state built from a peer's snapshot until the core calls for it (`install`). */

@@ -13,8 +13,10 @@ export class WorkMeter {
 export async function* counted(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   work: Pick<NodeWork, 'done'>,
+  signal?: AbortSignal,
 ): AsyncGenerator<Uint8Array, void, void> {
   for await (const chunk of chunks) {
+    signal?.throwIfAborted();
     work.done += chunk.length;
     yield chunk;
   }

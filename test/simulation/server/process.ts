@@ -71,6 +71,7 @@ export class ServerProcess extends VirtualProcess {
       snapshots: { shared: null },
       eventLog: { onCoreEvent: nothing },
       onApplied: (slot: number) => this.port.onApplied(slot),
+      onLagging: nothing,
       onTicked: nothing,
     } as unknown as LoopParts);
     this.port = new ClientPort({

@@ -64,7 +64,7 @@ async function open(bytes: Buffer, onSocket: (socket: Socket) => void = () => {}
       onSocket(socket);
       void serveSnapshot(
         socket,
-        async (maxSlot) => (file.slot <= (maxSlot ?? file.slot) ? file : null),
+        { open: async (maxSlot) => (file.slot <= (maxSlot ?? file.slot) ? file : null), shouldFetch: () => false },
         () => {},
       );
     },

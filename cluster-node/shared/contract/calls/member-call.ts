@@ -57,6 +57,8 @@ const memberCallSchema = z.union([
   z.object({ verification: verifierStateSchema }),
   z.object({ maintenance: turnMessageSchema }),
   z.object({ sharing: sharingReportSchema }),
+  /** The leader asks for a snapshot of this slot. */
+  z.object({ snapshotAt: z.number().int().min(1) }),
   z.object({ hasLocalReaders: z.boolean() }),
 ]);
 export type MemberCall = z.infer<typeof memberCallSchema>;

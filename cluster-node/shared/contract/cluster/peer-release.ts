@@ -8,12 +8,13 @@ const peerReleases = [
   'stamps',
   'checkedWrites',
   'certificateErrors',
+  'requestedSnapshots',
 ] as const;
 
 /** Named after what it added. `administration`: users, roles, alarms, and changes of members by clients. */
 export type PeerRelease = (typeof peerReleases)[number];
 
-export const OWN_RELEASE: PeerRelease = 'certificateErrors';
+export const OWN_RELEASE: PeerRelease = 'requestedSnapshots';
 
 /** A member whose release is not known yet (null) supports nothing. */
 export function isAtLeast(release: PeerRelease | null, feature: PeerRelease): boolean {

@@ -1,0 +1,158 @@
+/**
+ * Gives a lagging member a current snapshot, if writing one costs less than the log that the member would execute.
+ *
+ * The leader names its decided slot to the voters that are up to date. They learn of later decisions over the same
+ * connection, so they have not passed that slot. All take a snapshot there, which is shared once a majority has the same
+ * hash (snapshots.ts). If anything fails, the member gets the older snapshot and the log.
+ */
+import type { Socket } from 'node:net';
+import type { CoreStatus } from '../../paxos/interface.ts';
+import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import { isMajority } from '../../shared/contract/cluster/configuration.ts';
+import { isAtLeast, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import type { Storage } from '../../storage/storage.ts';
+import type { Membership } from '../members/membership.ts';
+import { CHECKSUM_SLOTS_KEPT } from './checksums.ts';
+import { FETCH_COST_BYTES, logCostBytes } from './snapshot-offers.ts';
+import type { Snapshots } from './snapshots.ts';
+import type { StateKeeper } from './state-keeper.ts';
+
+/** Receivers of all releases give up after 10 s of silence. */
+const MAX_WAIT_MS = 8000;
+/** A larger snapshot would not be ready in that time. */
+const MAX_BYTES = 768 * 1024 * 1024;
+/** The other voters get twice the leader's time for writing, and this much more. */
+const COMPARISON_MS = 1000;
+const POLL_MS = 10;
+/**
+ * A request after this long a silence begins another catch-up. Each gets one snapshot at most: a member on a slow link is
+ * far behind again after every transfer, and would never finish.
+ */
+const CATCH_UP_GAP_MS = 10_000;
+/** A voter further behind would reach the slot too late. */
+const MAX_VOTER_LAG_SLOTS = 8192;
+
+export interface RequestParts {
+  readonly snapshots: Pick<Snapshots, 'shared' | 'isAtRest' | 'isWriting' | 'grownBytes' | 'hurry' | 'serve'>;
+  readonly state: Pick<StateKeeper, 'machine' | 'takeSnapshotAt'>;
+  readonly storage: Pick<Storage, 'firstSlot' | 'bytesBetween'>;
+  readonly membership: Pick<Membership, 'voters' | 'nameOf'>;
+  readonly links: {
+    releaseOf(member: MemberSlot): PeerRelease | null;
+    isConnected(member: MemberSlot): boolean;
+    sendCall(to: MemberSlot, call: { readonly snapshotAt: Slot }): void;
+  };
+  readonly status: () => Pick<CoreStatus, 'role' | 'decidedUpTo' | 'peers'>;
+  /** Whether a quorum has confirmed this node's log. */
+  readonly isConfirmed: () => boolean;
+  readonly nowMs: () => number;
+  readonly sleep: (ms: number) => Promise<unknown>;
+}
+
+export class SnapshotRequests {
+  readonly #parts: RequestParts;
+  readonly #activeAtMs = new Map<MemberSlot, number>();
+  #preparing: Promise<void> | null = null;
+
+  constructor(parts: RequestParts) {
+    this.#parts = parts;
+  }
+
+  /** The member needs everything from this slot on; 0: it has asked for a snapshot. */
+  onLagging(member: MemberSlot, fromSlot: Slot): void {
+    const nowMs = this.#parts.nowMs();
+    const isFirst = nowMs - (this.#activeAtMs.get(member) ?? Number.NEGATIVE_INFINITY) > CATCH_UP_GAP_MS;
+    this.#activeAtMs.set(member, nowMs);
+    if (!isFirst || this.#preparing !== null || !this.#isWorthwhile(fromSlot)) return;
+    this.#preparing = this.#prepare(member, fromSlot).finally(() => {
+      this.#preparing = null;
+    });
+  }
+
+  /** Answers a member's connection for a snapshot. */
+  async serve(member: MemberSlot, socket: Socket): Promise<void> {
+    const { snapshots, membership, nowMs } = this.#parts;
+    await snapshots.serve(membership.nameOf(member), socket, {
+      shouldFetch: (decidedUpTo) => this.shouldFetch(member, decidedUpTo),
+      prepare: () => this.prepareFor(member),
+    });
+    this.#activeAtMs.set(member, nowMs());
+  }
+
+  /** Resolves when the snapshot that the member should get is shared. */
+  async prepareFor(member: MemberSlot): Promise<void> {
+    this.onLagging(member, 0);
+    await this.#preparing;
+  }
+
+  /** Whether a starting member should fetch a snapshot instead of rebuilding its own state. */
+  shouldFetch(member: MemberSlot, decidedUpTo: Slot): boolean {
+    if (!this.#isLeading()) return false;
+    const fromSlot = decidedUpTo + 1;
+    this.onLagging(member, fromSlot);
+    // While the logs can be compared, the member needs its state: it may hold the only copy of acknowledged writes.
+    if (this.#parts.state.machine.appliedUpTo - decidedUpTo <= CHECKSUM_SLOTS_KEPT) return false;
+    return (this.#preparing !== null && this.#isWorthwhile(fromSlot)) || this.#sharedCost() < this.#logCost(fromSlot);
+  }
+
+  async #prepare(member: MemberSlot, fromSlot: Slot): Promise<void> {
+    const { snapshots, state, links, membership, status, nowMs } = this.#parts;
+    const deadlineMs = nowMs() + MAX_WAIT_MS;
+    // A snapshot that is being written may be recent enough.
+    snapshots.hurry();
+    await this.#until(() => !snapshots.isWriting, deadlineMs);
+    if (!this.#isLeading() || !snapshots.isAtRest || !this.#isWorthwhile(fromSlot)) return;
+    const writers = this.#upToDateVoters().filter((voter) => voter !== member);
+    if (!isMajority(writers.length + 1, membership.voters.length)) return;
+    const slot = status().decidedUpTo;
+    const startedMs = nowMs();
+    for (const writer of writers) links.sendCall(writer, { snapshotAt: slot });
+    state.takeSnapshotAt(slot);
+    await this.#until(() => state.machine.appliedUpTo >= slot && !snapshots.isWriting, deadlineMs);
+    const comparedByMs = startedMs + 2 * (nowMs() - startedMs) + COMPARISON_MS;
+    await this.#until(() => (snapshots.shared?.slot ?? 0) >= slot, Math.min(deadlineMs, comparedByMs));
+  }
+
+  async #until(isDone: () => boolean, deadlineMs: number): Promise<void> {
+    while (!isDone() && this.#parts.nowMs() < deadlineMs) await this.#parts.sleep(POLL_MS);
+  }
+
+  #isLeading(): boolean {
+    return this.#parts.status().role === 'leader' && this.#parts.isConfirmed();
+  }
+
+  #upToDateVoters(): MemberSlot[] {
+    const { membership, links, status } = this.#parts;
+    const { decidedUpTo, peers } = status();
+    return peers
+      .filter((peer) => !peer.isDiskFull && decidedUpTo - peer.decidedUpTo <= MAX_VOTER_LAG_SLOTS)
+      .map(({ member }) => member)
+      .filter((member) => membership.voters.includes(member) && links.isConnected(member))
+      .filter((member) => isAtLeast(links.releaseOf(member) ?? 'first', 'requestedSnapshots'));
+  }
+
+  /** Writing a snapshot takes about as long as fetching it. */
+  #isWorthwhile(fromSlot: Slot): boolean {
+    const { snapshots, state } = this.#parts;
+    const bytes = (snapshots.shared?.fileBytes ?? 0) + snapshots.grownBytes(state.machine);
+    return bytes <= MAX_BYTES && 2 * (bytes + FETCH_COST_BYTES) < Math.min(this.#logCost(fromSlot), this.#sharedCost());
+  }
+
+  /** The cost of the shared snapshot and the log after it. */
+  #sharedCost(): number {
+    const { shared } = this.#parts.snapshots;
+    if (shared === null) return Number.POSITIVE_INFINITY;
+    return FETCH_COST_BYTES + shared.fileBytes + this.#logCost(shared.slot + 1);
+  }
+
+  #logCost(fromSlot: Slot): number {
+    const { storage, state } = this.#parts;
+    const { appliedUpTo } = state.machine;
+    if (fromSlot < storage.firstSlot) return Number.POSITIVE_INFINITY;
+    // The newest entries may not have reached this node's disk yet, and then the log reports no size.
+    let [toSlot, logBytes] = [appliedUpTo, 0];
+    for (let step = 1; logBytes === 0 && toSlot > fromSlot; toSlot -= step, step *= 2)
+      logBytes = storage.bytesBetween(fromSlot, toSlot);
+    return logCostBytes(appliedUpTo + 1 - fromSlot, logBytes);
+  }
+}
