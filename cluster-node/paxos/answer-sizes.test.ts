@@ -36,3 +36,13 @@ it.each([
 ])('sends answers of $size KiB over $link', ({ roundTripsMs, tookMs, size }) => {
   expect(sizeAfter(roundTripsMs, tookMs)).toBe(size);
 });
+
+it.each([
+  { member: 'is busy', unansweredMs: 0, slots: [1, 2, 3], size: 256 },
+  { member: 'sends heartbeats but receives none', unansweredMs: 120, slots: [1, 2, 3], size: 64 },
+  { member: 'repeats its request', unansweredMs: 0, slots: [1, 1, 1], size: 64 },
+])('sends answers of $size KiB to a late member that $member', ({ unansweredMs, slots, size }) => {
+  const peer = { latencyMs: 1, repliedAtMs: 0, heartbeatAtMs: unansweredMs } as Peer;
+  const sizes = new AnswerSizes({ maxBatchBytes: 1024, heartbeatMs: HEARTBEAT_MS, peers: { get: () => peer } }, 1);
+  expect(slots.map((slot, at) => sizes.next(2, slot, at * 150)).at(-1)).toBe(size);
+});

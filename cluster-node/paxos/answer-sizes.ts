@@ -1,8 +1,8 @@
 /**
  * Adapts the size of answers to each member's link. An answer that the link cannot carry in time delays the heartbeats
  * behind it, and the member requests data that is still in flight. With a fixed size, a slow link would carry only
- * retransmissions. So the size doubles when a member promptly requests the next part, and halves when it is late or
- * repeats a request.
+ * retransmissions. So the size doubles when a member promptly requests the next part, and halves when it repeats a
+ * request or the link has delayed it. A member that is late only because it is busy keeps its size.
  */
 import type { MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Peers } from './peers.ts';
@@ -50,6 +50,18 @@ export class AnswerSizes {
     const { maxBatchBytes, heartbeatMs, peers } = this.#limits;
     const farMs = Math.min((peers.get(to)?.latencyMs ?? 0) + heartbeatMs, IN_TIME_HEARTBEATS_FAR * heartbeatMs);
     const isInTime = nextSlot > fromSlot && nowMs - atMs <= Math.max(IN_TIME_HEARTBEATS * heartbeatMs, farMs);
-    return isInTime ? Math.min(this.#largestBytes, maxBytes * 2) : Math.max(LEAST_SHARE * maxBatchBytes, maxBytes / 2);
+    if (isInTime) return Math.min(this.#largestBytes, maxBytes * 2);
+    return nextSlot > fromSlot && this.#isLinkClear(to)
+      ? maxBytes
+      : Math.max(LEAST_SHARE * maxBatchBytes, maxBytes / 2);
+  }
+
+  /**
+   * Behind a slow link, a member keeps sending heartbeats, but cannot reply to those that wait behind the answer. A busy
+   * member sends both, or neither.
+   */
+  #isLinkClear(to: MemberSlot): boolean {
+    const { heartbeatAtMs = null, repliedAtMs = null } = this.#limits.peers.get(to) ?? {};
+    return heartbeatAtMs !== null && repliedAtMs !== null && heartbeatAtMs - repliedAtMs <= this.#limits.heartbeatMs;
   }
 }
