@@ -1,9 +1,44 @@
 /**
  * A lab of real Debian hosts on this machine, for tests, CI and people: each has its own system manager, sshd, users, sudo, firewall,
- * network address, control group and disks, and can lose its power. `docs/internals/lab.md` tells what it cannot do.
+ * network address, control group and disks, and can lose its power.
  *
  * A lab is one folder (disks, keys, `lab.json`), one control group in each hierarchy, one cable to this machine, and one enclosure with
  * everything else. Several labs run side by side.
+ *
+ * Each host (`scripts/host.sh`) is a systemd-nspawn container on an overlay of the shared root file system, with new
+ * network and time namespaces at each boot. The data disk is ext4 on a loop device, over a file served by
+ * `scripts/sick-disk.py`. A power cut freezes the host, disconnects it, shuts its file systems down without a flush,
+ * and kills it.
+ *
+ * - The lab's SSH key can log in as `root`, `ops` (passwordless sudo), `deploy` (sudo asks for `PASSWORD`) and `plain`
+ *   (no sudo).
+ * - `host.root('…')` runs a command on the host for assertions, bypassing the network and sshd. `host.ssh('…')` uses
+ *   OpenSSH's client.
+ * - Your machine is on the front network segment. Its packets to the back segment, or to a network interface added by
+ *   `hasDataCard`, are dropped.
+ * - The data disk is at `/srv/data`.
+ * - `startLab` and `boot` return when sshd responds and all users can log in. Other units may still be starting.
+ * - `installPackages(host, ['ufw'])` (`test/lab/packages.ts`) installs additional Debian packages, or reports why they
+ *   cannot be downloaded.
+ *
+ * Running labs are in `/var/tmp/synod-lab` (`SYNOD_LAB_DIR`), and the root file system is cached in
+ * `/var/cache/synod-lab` (`SYNOD_LAB_CACHE`).
+ *
+ * The lab has these limits:
+ * - Hosts share the machine's kernel, its modules and its wall clock. `clock` changes the time that programs see
+ *   (libfaketime), but not for systemd, sshd and the journal.
+ * - Every host is Debian 12. Settings that differ between systems can be varied: sshd, SFTP, sudo, umask, /tmp, shell
+ *   startup files, ports and host key types. `STRICT` is a preset of these settings, and `prepare` runs arbitrary shell
+ *   commands before the first boot.
+ * - `df /` shows an overlay. There are no real disks, so no SMART values, temperatures or memory errors.
+ * - Limits that a host's own systemd sets on its units work only where the machine delegates controllers. Limits set
+ *   from outside always work.
+ * - A power cut discards the host's page cache. With `disk.fail({ cacheMs })`, it also discards synced writes. It never
+ *   leaves a sector partly written.
+ * - A frozen host still accepts TCP connections, since it uses the machine's kernel.
+ * - The network supports only IPv4, and has no route out of the lab.
+ * - Hosts were tested on machines with both cgroup v1 and v2. Resource limits on machines with only v2 are implemented
+ *   but not tested.
  */
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

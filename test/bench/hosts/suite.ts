@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- hosts [--hosts 5] [--runs 1] [--many 100] [--place system|home] [--json]`: provisioning on hosts of the lab
- * (docs/internals/lab.md), through the engine as console and command line use it. All hosts share this machine's cores and disk, so figures are
+ * (test/lab/lab.ts), through the engine as console and command line use it. All hosts share this machine's cores and disk, so figures are
  * an upper bound of what as many real hosts would take.
  */
 import { rmSync } from 'node:fs';

@@ -7,7 +7,7 @@ import { type Outcome, search } from './spin.ts';
 
 const names = [...Object.keys(SEARCHES), ...Object.keys(CONTROLS)];
 const { only = names, trace = false } = new Command('npm run test:long -- model')
-  .description('Checks test/long/model/paxos.pml with SPIN. See docs/internals/model.md.')
+  .description('Checks test/long/model/paxos.pml with SPIN. See docs/internals/development.md.')
   .addOption(new Option('--only <names...>', 'only these searches, or the controls of these rules').choices(names))
   .option('--trace', "also print the steps of each control's counterexample")
   .parse()

@@ -1,4 +1,18 @@
-/** The bounds of each search of paxos.pml, and the rules that are switched off one at a time. */
+/**
+ * The bounds of each search of paxos.pml, and the rules that are switched off one at a time.
+ *
+ * Each search has three acceptors. It fails if SPIN runs out of memory or depth, so a search that passes is exhaustive.
+ * Disk writes are atomic, each ballot is used once, and a candidate knows the barriers among its decided slots.
+ *
+ * - `oneValueIsChosen`: No two nodes decide different values in a slot.
+ * - `stopEntryEndsConfiguration`: A slot is decided only by the configuration that is in force in it.
+ * - `stopEntryTakesEffectOnce`: A stop entry that lost to another changes nothing.
+ * - `leftoversStayOut`: No write or stop entry is decided after one from a later leader, or after a barrier that a
+ *   later leader has decided.
+ *
+ * A leftover needs three slots, so the searches with two slots check only the other properties. `mixed` does not check
+ * `leftoversStayOut`.
+ */
 
 export interface Bounds {
   /** Leaders, each with a ballot of its own. */

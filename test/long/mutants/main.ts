@@ -1,4 +1,28 @@
-/** `npm run test:long -- mutants`: plants small bugs in the safety core, and lists those that no test catches. */
+/**
+ * `npm run test:long -- mutants`: plants small bugs in the safety core, and lists those that no test catches.
+ *
+ * 1. Stryker's instrumenter lists the mutants, such as changed operators, forced conditions and emptied blocks. The
+ *   runner adds the deletion of single statements. String literals and numbers are not mutated.
+ * 2. The tests run once without a mutant and must pass. Probes record which tests reach each mutant.
+ * 3. For each mutant, those tests run until one fails: cheap tests first, and the protocol's simulation last. A test's
+ *   failure counts only if the test passes in isolation without the mutant. Files that use `vi.mock` are excluded.
+ *
+ * A run counts as hung when it uses much more CPU time than it did without the mutant, exceeds 3 GiB of memory, or
+ * stays idle. Time spent waiting for a core does not count, so a busy machine does not improve the score.
+ *
+ * A mutant of `storage` or `server` may write to or delete a wrong path. These targets therefore require root, so that
+ * the runner can switch to an unprivileged user that owns only a scratch directory. Tests that need root are skipped
+ * and catch nothing.
+ *
+ * Each mutant gets one of these statuses:
+ * - `caught`: A test failed, crashed or hung. The report says which.
+ * - `survived`: All tests that reach the mutant passed.
+ * - `unreached`: No test runs the code with values for which the mutant differs from the original.
+ * - `overBudget`: The tests that fit into `--budget` passed, and the remaining tests did not run.
+ *
+ * `test/long/mutants/targets` lists the source files and tests of each target. List only tests that CI runs and that
+ * import the sources.
+ */
 import { chmodSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';

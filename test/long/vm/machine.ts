@@ -1,6 +1,12 @@
 /**
  * A host with its own kernel: Debian 13 under qemu's emulation, with disks and cables that can be pulled. The guest
  * reaches nothing. Only two ports on loopback lead in.
+ *
+ * The virtual machine needs root on x64 Debian, and an idle core. The first run builds the image in
+ * `/var/cache/synod-lab/vm`, and installs `debootstrap` and `etcd-client` if they are missing.
+ *
+ * A power cut kills QEMU, so the guest loses its page cache, but not the data that it has sent to a disk. Programs run
+ * about twenty times slower, so the tests give the node's unit ten minutes to start.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';

@@ -1,6 +1,11 @@
 /**
  * The guards that keep commands from losing writes or stopping a cluster, each switched off. The simulator must find the
  * harm of each by itself. Where several guards cover one another, a control switches all of them off.
+ *
+ * A negative control replaces a safeguard's function while a seed runs, so shipped code needs no switch to disable
+ * safeguards. A control counts as detected if a seed fails a check only when the safeguard is disabled. A crash does
+ * not count. `known-seeds.ts` lists such a seed for each control, and a test runs these seeds. If a code change
+ * invalidates a seed, find a replacement with `--controls --control NAME`.
  */
 
 import { isMajority } from '../../../cluster-node/shared/contract/cluster/configuration.ts';

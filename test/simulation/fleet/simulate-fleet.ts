@@ -1,4 +1,46 @@
-/** Plays one seed. It replaces the thread's timers meanwhile, so it runs in a worker (`fleet-worker.ts`). */
+/**
+ * Plays one seed. It replaces the thread's timers meanwhile, so it runs in a worker (`fleet-worker.ts`).
+ *
+ * The output names these checks, each listed here with its failure condition:
+ * - acknowledged writes are kept: A replica lacks a write whose loss was not accepted in a preview. The check also
+ *   fails if a recovery or its preview discards data that a reachable host had (`holdings.ts`), unless a failure or
+ *   another outage occurred during the preview.
+ * - no outage without consent: A command causes a loss of quorum, a running quorum serves no client, or planned work on
+ *   a healthy cluster stops writes for a second.
+ * - one holder of the lock: Two clients hold the lock at the same time, except as a result of an accepted data loss.
+ * - looking changes nothing: A host is modified without an operator's request, except to fence a former member.
+ * - run again ends like one run: A command that is killed and repeated leaves a healthy cluster in a different state
+ *   than an uninterrupted command does.
+ * - a stopped node stays stopped: A command that was issued before the stop starts the node.
+ * - the remedies lead to a serving cluster: The cluster is down or has an unfinished change after 32 remedies, or after
+ *   16 failed or repeated remedies. The check also fails if the status recommends abandoning a change and that is
+ *   refused.
+ * - the verdict is what clients see: A writer on the console's network fails for 8 s while the status is green or
+ *   amber, or is unknown although all hosts are installed and reachable. The check also fails if the status stays red
+ *   while that writer is served. In addition, it fails if the final incident causes an outage of more than 15 s without
+ *   exactly one incident, one critical alert and one resolution, or any of these occurs without an outage. In half of
+ *   these runs, an isolated node can also reach the receiver. It may send alerts, each of which must be resolved.
+ * - every console gives the same answers: In half of the runs, a third console adopts the cluster early and is then
+ *   closed, or only watches. At random points when all hosts are up, it differs for 20 s from a newly adopted console
+ *   in the status, the plan or the refusals of four commands. It may adopt again only if the nodes trust other CAs than
+ *   before.
+ * - no command fails for slowness: A command fails in a slow run, although it succeeded at normal speed after the same
+ *   preceding commands.
+ * - every command ends, no internal error: A command takes 30 minutes, or the engine crashes.
+ *
+ * The simulation has these limits:
+ * - The `system` installation mode, expired certificates and injected faults are not simulated. All simulated releases
+ *   run the current code, except that the first release loads certificates only at startup. Tests with real nodes cover
+ *   these cases.
+ * - Simulated nodes do not upload backups or archived segments. A test double (`log-store.ts`) writes these files
+ *   instead, in the real formats.
+ * - Slow links have high latency, but unlimited bandwidth.
+ * - A company CA signs certificates, but its chain and name constraints are not checked.
+ * - A run ends early if two consoles have each recovered the cluster, because a person must then choose between the two
+ *   clusters. The writes of both clusters are checked.
+ * - A recovery may lose the writes of nodes that were never known to its console.
+ * - A host that loses power keeps its files. Torn and lost writes are covered by the protocol simulations.
+ */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

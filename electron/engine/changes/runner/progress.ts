@@ -1,4 +1,9 @@
-/** Stores the order, the consent and the progress of a change, so that the status names it and the same order continues it. */
+/**
+ * Stores the order, the consent and the progress of a change, so that the status names it and the same order continues it.
+ *
+ * A cluster has an entry for each kind of change, and for each host that is receiving a node, because a CA rotation can
+ * be paused for days while a node is replaced.
+ */
 import type { Unfinished } from '../../monitoring/status/unfinished.ts';
 import { isAbort } from '../../state/failures/failure.ts';
 import { type StoredCluster, type UnfinishedChange } from '../../state/store/records.ts';

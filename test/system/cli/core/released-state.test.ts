@@ -1,4 +1,9 @@
-/** What the releases stored, on the operator's computer and on hosts, opens whole in this one. */
+/**
+ * What the releases stored, on the operator's computer and on hosts, opens whole in this one.
+ *
+ * To keep CI quick, each group runs some older releases outside `core/`, in `earlier-releases.test.ts`. Nodes of 0.1.1
+ * are tested in a recovery. Version 0.2.1 has the same formats as 0.3.0, so only its invocations are replayed.
+ */
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
