@@ -3,6 +3,11 @@
  * every step. Then the liveness phase: a quorum-connected core stabilizes, the rest of the world stays broken as it is,
  * and every request received by the core must end in bounded virtual time. Finally everything heals, and all nodes must
  * catch up. Even seeds are election storms (swarm.ts).
+ *
+ * Negative controls break one rule of `rules.ts` each, and must be caught within 2,000 seeds. Every rule has a control.
+ * Some rules guard against races that random runs rarely reach, so `--races` plays scripted stories under the same
+ * checkers. The node's own assertions are ignored during a control, so the simulator's checkers must find the bug
+ * independently.
  */
 import { handleViolations, InvariantError } from '../../cluster-node/shared/basics/invariant.ts';
 import type { Random } from '../../cluster-node/shared/basics/random.ts';

@@ -118,7 +118,7 @@ export class Alerter {
     const others = members.map(({ memberSlot }) => memberSlot).filter((slot) => slot !== self);
     this.unheard = this.isServed ? [] : others.filter((slot) => !vitals.hears.includes(slot));
     const turn = { ...this.#now, afterMs, silences: this.#silences(), isServed: this.isServed };
-    // By then, this node has the reports and the alerts of the others.
+    // This node has the reports and the alerts of the others by then.
     const blackout = this.isServed && nowMs >= FRESH_MS ? blackoutIn({ cluster, members, reports }) : null;
     this.#board.take({ ...turn, findings, blackout, self, receivers: receivers.map(({ name }) => name) });
     if (vitals.hears.length === 0) this.#aloneAtMs = nowMs;
