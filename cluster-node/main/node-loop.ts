@@ -67,6 +67,9 @@ export function createLoop(core: PaxosCore, parts: LoopParts): CoreLoop {
       if (snapshots.newest?.slot === slot) parts.check.onSnapshot(snapshots.newest);
       onApplied(state.machine.appliedUpTo);
     },
+    onHeartbeat: (from) => {
+      if (core.wantsTickWith(from, performance.now())) parts.ticker.tickNow();
+    },
     onTicked: parts.onTicked,
     onDraining: () => pending.expire(),
     onDrained: () => parts.ticker.wakeBy(core.restsUntilMs),

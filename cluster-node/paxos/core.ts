@@ -147,6 +147,11 @@ export class PaxosCore {
     return Math.min(this.#proposer.restsUntilMs, this.#pulse.roundDueAtMs, contentUntilMs);
   }
 
+  /** Whether a tick should accompany a heartbeat that arrives now from this member. */
+  wantsTickWith(from: MemberSlot, nowMs: number): boolean {
+    return from === this.#election.leader && this.#pulse.joinsLeaderAt(nowMs);
+  }
+
   get extraPatienceMs(): number {
     return this.#election.extraPatienceMs;
   }
@@ -272,7 +277,7 @@ export class PaxosCore {
   }
 
   #onTick(): void {
-    const isRound = this.#pulse.onTick(this.#out.nowMs, this.leaderBallot !== 0);
+    const isRound = this.#pulse.onTick(this.#out.nowMs, this.leaderBallot === 0 ? 0 : this.#election.leader);
     this.#proposer.onTick();
     if (!isRound) return;
     this.#sendHeartbeats();

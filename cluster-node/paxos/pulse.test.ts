@@ -8,12 +8,12 @@ function setUp(electionTimeoutMs = 300) {
   const parts = coreParts({ electionTimeoutMs });
   const pulse = new Pulse(parts);
   /** Returns the interval after these rounds. */
-  const rounds = (count: number, { answering = [2, 3], hasLeader = true, lateMs = 0 } = {}) => {
+  const rounds = (count: number, { answering = [2, 3], leader = 1, lateMs = 0 } = {}) => {
     for (let round = 0; round < count; round++) {
       for (const member of answering) parts.reply(member);
       parts.out.nowMs += parts.peers.roundMs + lateMs;
       pulse.takeStallMs(parts.out.nowMs);
-      if (pulse.onTick(parts.out.nowMs, hasLeader)) parts.peers.nextRound(parts.out.nowMs);
+      if (pulse.onTick(parts.out.nowMs, leader)) parts.peers.nextRound(parts.out.nowMs);
     }
     return parts.peers.roundMs;
   };
@@ -23,9 +23,9 @@ function setUp(electionTimeoutMs = 300) {
 describe('heartbeat rounds', () => {
   it('begin up to a tenth early, and each stall is counted once', () => {
     const { pulse } = setUp();
-    expect([0, 44, 45].map((ms) => pulse.onTick(ms, true))).toEqual([true, false, true]);
+    expect([0, 44, 45].map((ms) => pulse.onTick(ms, 1))).toEqual([true, false, true]);
     expect([90, 100, 120].map((ms) => pulse.takeStallMs(ms))).toEqual([0, 5, 20]);
-    pulse.onTick(120, true);
+    pulse.onTick(120, 1);
     expect(pulse.takeStallMs(180)).toBe(10);
   });
 
@@ -36,7 +36,7 @@ describe('heartbeat rounds', () => {
     expect([peers.roundMs, rounds(1)]).toEqual([50, 50]);
   });
 
-  it.for([{ answering: [2] }, { hasLeader: false }, { lateMs: 51 }])('speed up after a round with %j', (trouble) => {
+  it.for([{ answering: [2] }, { leader: 0 }, { lateMs: 51 }])('speed up after a round with %j', (trouble) => {
     const { rounds } = setUp();
     expect([rounds(60), rounds(1, trouble)]).toEqual([100, 50]);
   });
@@ -52,6 +52,19 @@ describe('heartbeat rounds', () => {
     if (isDecided) log.decide(1);
     for (const member of [2, 3]) hear(member, { decidedUpTo });
     expect([rounds(1), rounds(60)]).toEqual([50, ms]);
+  });
+
+  it("of an idle follower join the leader's, and wait only briefly for it", () => {
+    const { rounds, pulse, out } = setUp();
+    const joins = () => [89, 90].map((ms) => pulse.joinsLeaderAt(out.nowMs + ms));
+    rounds(60);
+    expect([...joins(), pulse.roundDueAtMs - out.nowMs]).toEqual([false, false, 100]);
+    rounds(1, { leader: 2 });
+    expect([...joins(), pulse.roundDueAtMs - out.nowMs]).toEqual([false, true, 105]);
+    // A stall would extend the election timeout.
+    expect(pulse.takeStallMs(pulse.roundDueAtMs)).toBe(0);
+    pulse.wake();
+    expect([...joins(), pulse.roundDueAtMs - out.nowMs]).toEqual([false, false, 50]);
   });
 
   it('that are late raise the election timeout for a while', () => {

@@ -1,7 +1,9 @@
 /**
  * The core's sense of time: when the next round of heartbeats is due, and how long this node itself has stood still.
- * Heartbeats are most of an idle node's work, so it leaves out every second round until anything happens.
+ * Heartbeats are most of an idle node's work, so it leaves out every second round until anything happens. An idle
+ * follower begins its round when the leader's heartbeat arrives, so it replies and sends its own in one wake-up.
  */
+import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import type { Delays } from './delays.ts';
 import type { CoreOptions } from './interface.ts';
 import type { Peers } from './peers.ts';
@@ -9,6 +11,8 @@ import type { ReplicaLog } from './replica-log.ts';
 
 /** Timers may fire a little early, and the round must not wait for the next one. */
 const EARLY_SHARE = 0.1;
+/** An idle follower waits this share of a round longer, so that its rounds drift until they meet the leader's. */
+const FOLLOWER_WAIT_SHARE = 0.05;
 /** A node is idle after this many rounds without a write, each answered in time by every member. */
 const IDLE_AFTER_ROUNDS = 60;
 const LEAST_ROUNDS_PER_TIMEOUT = 3;
@@ -26,6 +30,7 @@ export class Pulse {
   /** A tick comes by then, unless this node stands still. */
   #tickDueAtMs = Number.POSITIVE_INFINITY;
   #stalledMs = 0;
+  #isIdleFollower = false;
   readonly #parts: Parts;
 
   constructor(parts: Parts) {
@@ -33,7 +38,12 @@ export class Pulse {
   }
 
   get roundDueAtMs(): number {
-    return this.#round.atMs + this.#parts.peers.roundMs;
+    return this.#round.atMs + this.#intervalMs;
+  }
+
+  /** Whether the leader's heartbeat, arriving now, should begin this node's round. */
+  joinsLeaderAt(nowMs: number): boolean {
+    return this.#isIdleFollower && this.#mayBeginRound(nowMs);
   }
 
   /** Call this for every input. Returns how long this node has stood still since the last call. */
@@ -43,29 +53,41 @@ export class Pulse {
     return ms;
   }
 
-  /** Returns whether a round begins. */
-  onTick(nowMs: number, hasLeader: boolean): boolean {
+  /** Returns whether a round begins. `leader` is 0 if there is none. */
+  onTick(nowMs: number, leader: MemberSlot): boolean {
     const { options, delays, peers, log } = this.#parts;
     const { heartbeatMs, electionTimeoutMs } = options;
     delays.note(this.#stalledMs, nowMs, peers.sequence);
-    const isRound = nowMs >= this.roundDueAtMs - EARLY_SHARE * heartbeatMs;
+    const isRound = this.#mayBeginRound(nowMs);
     if (isRound) {
       this.#quietRounds = this.#wasQuiet() ? this.#quietRounds + 1 : 0;
       this.#round = { atMs: nowMs, acceptedUpTo: log.acceptedUpTo };
       delays.onRound(nowMs);
     }
-    if (!hasLeader || this.#stalledMs > heartbeatMs) this.#quietRounds = 0;
+    if (leader === 0 || this.#stalledMs > heartbeatMs) this.#quietRounds = 0;
     const idleMs = 2 * heartbeatMs * LEAST_ROUNDS_PER_TIMEOUT <= electionTimeoutMs ? 2 * heartbeatMs : heartbeatMs;
     peers.roundMs = this.#quietRounds >= IDLE_AFTER_ROUNDS ? idleMs : heartbeatMs;
     this.#stalledMs = 0;
-    this.#tickDueAtMs = nowMs + peers.roundMs;
+    this.#isIdleFollower = peers.roundMs > heartbeatMs && leader !== options.self;
+    this.#tickDueAtMs = nowMs + this.#intervalMs;
     return isRound;
   }
 
   /** A peer whose connection broke waits only for one or two heartbeats at the full rate. */
   wake(): void {
+    this.#isIdleFollower = false;
     this.#quietRounds = 0;
     this.#parts.peers.roundMs = this.#parts.options.heartbeatMs;
+  }
+
+  get #intervalMs(): number {
+    return this.#parts.peers.roundMs * (this.#isIdleFollower ? 1 + FOLLOWER_WAIT_SHARE : 1);
+  }
+
+  #mayBeginRound(nowMs: number): boolean {
+    const { options, peers } = this.#parts;
+    const earlyMs = EARLY_SHARE * (this.#isIdleFollower ? peers.roundMs : options.heartbeatMs);
+    return nowMs >= this.#round.atMs + peers.roundMs - earlyMs;
   }
 
   #wasQuiet(): boolean {

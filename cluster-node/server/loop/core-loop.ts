@@ -59,6 +59,8 @@ export interface CoreParts {
   readonly onFetchSnapshot: (from: MemberSlot, slot: Slot) => void;
   /** The machine must switch to this snapshot now: the core is about to be told of it. */
   readonly onInstall: (slot: Slot) => void;
+  /** A heartbeat was submitted. A tick that is submitted now is processed in the same turn. */
+  readonly onHeartbeat?: (from: MemberSlot) => void;
   /** The core has processed a tick and all inputs before it. */
   readonly onTicked: () => void;
   /** The core is about to process the inputs of this turn. Requests whose deadline has passed must be abandoned now. */
@@ -73,7 +75,7 @@ const LAZY_FLUSH_MS = 200;
 const APPLY_MS = 5;
 /** With this much decided and not applied, the node takes no more entries. */
 const BACKLOG = { slots: 65_536, bytes: 64 * 1024 * 1024 };
-/** Ticks come at least every 100 ms. After this long without a turn, the process has stood still. */
+/** Ticks come about every 100 ms or sooner. After this long without a turn, the process has stood still. */
 const STALL_MS = 250;
 /** The end of a connection is read one turn of the event loop after its last request, which may itself take two. */
 const TURNS_AFTER_STALL = 2;
@@ -127,6 +129,7 @@ export class CoreLoop {
     else if (input.kind === 'abandon') this.#abandoned.set(input.request.sequence, input.request);
     else this.#inputs.push(input);
     this.#drainSoon();
+    if (input.kind === 'message' && input.message.kind === 'heartbeat') this.#parts.onHeartbeat?.(input.from);
   }
 
   /** Proposes a value that is made when the machine is in the state that it will be applied to. Only for the leader. */

@@ -37,6 +37,14 @@ test('work for the core ends the rest at once, and that tick is not late', () =>
   expect(pass(51)).toEqual([31, 50]);
 });
 
+test('a tick that runs early replaces the planned one', () => {
+  const { ticker, pass } = started(50);
+  pass(44);
+  ticker.tickNow();
+  ticker.tickNow();
+  expect(pass(51)).toEqual([45, 50]);
+});
+
 test.each([{ hasWork: true }, { stalledMs: 40 }])('ticks come quickly with %j', (state) => {
   const { node, pass } = started(50);
   Object.assign(node, state);

@@ -1,8 +1,8 @@
-/** The node's one timer. It ticks five times a heartbeat while there is work, and otherwise only when the core is due. */
+/** Drives the core and the periodic work: five times per heartbeat while there is work, otherwise when the core is due. */
 import { TICKS_PER_HEARTBEAT } from '../../paxos/interface.ts';
 
-/** Deadlines, leases and samples need ticks too, however long the heartbeat is. */
-const LONGEST_REST_MS = 100;
+/** Deadlines, leases and samples need ticks too, however long the heartbeat is. An idle follower's default round fits. */
+const LONGEST_REST_MS = 110;
 /** Lateness shows only at ticks. So after a late one this many come quickly, to measure how starved the node is. */
 const TICKS_AFTER_LATE = 10;
 
@@ -51,6 +51,14 @@ export class Ticker {
     this.#plannedMs = Number.isFinite(this.#plannedMs) ? Math.max(wantedMs, passedMs) : wantedMs;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(this.#tick, Math.max(1, Math.round(this.#plannedMs - passedMs)));
+  }
+
+  /** Runs the planned tick now, in a wake-up that has another cause. */
+  tickNow(): void {
+    if (!this.#isRunning || !Number.isFinite(this.#plannedMs)) return;
+    clearTimeout(this.#timer);
+    this.#plannedMs = Math.min(this.#plannedMs, this.#parts.nowMs() - this.#tickedAtMs);
+    this.#tick();
   }
 
   readonly #tick = (): void => {
