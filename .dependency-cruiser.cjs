@@ -74,6 +74,7 @@ const nodeOrdersWithin = {
   services: ['alerts', 'backups'],
   server: [
     'admin',
+    'warm-up',
     'clients',
     'loop',
     'birth',

@@ -10,6 +10,7 @@ import type { LoadedConfig } from '../server/birth/load-config.ts';
 import type { RecoveredNode } from '../server/birth/recover.ts';
 import type { RevisionAges } from '../server/clients/revision-ages.ts';
 import type { Alarms } from '../server/events/alarms.ts';
+import type { PeriodicWork } from '../server/process/periodic-work.ts';
 import type { DiskEvents } from '../server/events/disk-events.ts';
 import type { EventLog } from '../server/events/event-log.ts';
 import type { DowntimePort } from '../server/admin/effects.ts';
@@ -46,6 +47,7 @@ export interface NodeParts {
   readonly eventLog: EventLog;
   readonly recorder: Recorder;
   readonly host: HostWatch;
+  readonly periodic: PeriodicWork;
   readonly alarms: Alarms;
   /** The admin server, already listening. */
   readonly admin: AdminServer;

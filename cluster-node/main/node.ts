@@ -43,6 +43,7 @@ import { SnapshotRequests } from '../server/state/snapshot-requests.ts';
 import { StateKeeper } from '../server/state/state-keeper.ts';
 import { HealthWatch } from '../server/telemetry/health-watch.ts';
 import { MemoryWatch } from '../server/telemetry/memory-watch.ts';
+import { WarmUp } from '../server/warm-up/warm-up.ts';
 import { shortageOf } from '../monitoring/metrics/cgroup-pressure.ts';
 import { nodeGlance } from '../server/telemetry/sample.ts';
 import { startBackups } from './start-backups.ts';
@@ -61,6 +62,14 @@ const LAST_WORD_MS = 100;
 const REWRITE_ON_STOP_MS = 6000;
 
 export class SynodNode {
+  readonly warmUp = new WarmUp({
+    isServing: () => this.#pending.size > 0,
+    hasCapacity: () =>
+      this.#parts.recorder.host.hasCapacity &&
+      this.#loop.leaderBallot > 0 &&
+      !this.#memory.isShort &&
+      !this.#isStopping,
+  });
   /** Identifies this run of the node. */
   readonly #boot = randomInt(1, 2 ** 48 - 1);
   readonly #parts: NodeParts;
@@ -278,6 +287,7 @@ export class SynodNode {
       .catch((err: unknown) => logger.warn({ err }, 'the client API has no unix socket'));
     const metrics = metricsListenerOf(this.#parts.loaded.config, host);
     if (metrics !== null) this.#closeMetrics = await listenForMetrics(this.#port, metrics);
+    this.#addPeriodicWork();
     this.#ticker.start();
     const { decidedUpTo } = recovered.core;
     logger.info({ ...storage.found, decidedUpTo }, 'read the log');
@@ -340,28 +350,41 @@ export class SynodNode {
     await admin.close();
   }
 
+  #addPeriodicWork(): void {
+    const { periodic, largeWrites, snapshots, pauses, duties, alarms, host } = this.#parts;
+    periodic.add({
+      recordSample: (nowMs) => this.#sampler.sample(nowMs),
+      compareLogs: (nowMs) => this.#check.logs.tick(nowMs),
+      checkServingGate: (nowMs) => this.#gate.tick(nowMs),
+      checkServing: (nowMs) => this.#serving.check(nowMs, this.#state.machine.revision),
+      disconnectRemovedMembers: (nowMs) => this.#links.reach(nowMs),
+      reportRevocations: (nowMs) => this.#links.reportRevocations(nowMs),
+      placeLeader: (nowMs) => this.#placement.tick(nowMs),
+      reportMaintenance: (nowMs) => this.#turns.tick(nowMs),
+      reportSharing: (nowMs) => this.#sharing.report(nowMs),
+      noteLargeWrites: () => largeWrites.look(this.#state.machine),
+      checkDataFiles: () => this.#files.look(),
+      checkDescriptors: () => this.#descriptors.check(),
+      takeSnapshots: (nowMs) => {
+        snapshots.retry(() => this.#stateNow(), nowMs);
+        if (this.#loop.leaderBallot > 0) pauses.tick(this.#state, snapshots, nowMs);
+      },
+      reloadDuties: () => duties.loaded.then(() => duties.look()),
+      scheduleBackups: () => this.#backups?.schedule(),
+      expireAlarms: (nowMs) => alarms.tick(nowMs),
+      // A reading that hangs must not delay the other readings.
+      checkHardware: () => void host.check(),
+    });
+  }
+
   #onTick(nowMs: number, plannedMs: number): boolean {
     const writingForMs = this.#parts.storage.writingForMs(nowMs);
     this.#health.onTick(nowMs, Math.max(writingForMs, this.#files.heldForMs(nowMs)), plannedMs);
     this.#parts.meters.onTick(nowMs, plannedMs, writingForMs);
-    this.#sampler.onTick(nowMs);
     this.#loop.submit({ kind: 'tick' });
-    this.#check.logs.tick(nowMs);
-    this.#gate.tick(nowMs);
+    this.#parts.periodic.runDue(nowMs);
     this.#port.tick(nowMs);
-    this.#serving.tick(nowMs, this.#state.machine.revision);
-    this.#links.tick(nowMs);
-    this.#placement.tick(nowMs);
-    this.#turns.tick(nowMs);
-    this.#sharing.tick(nowMs);
     const isSweeping = reclaimOnTick(this.#state.machine, this.#memory, nowMs, this.#ticker.shortestMs);
-    this.#parts.largeWrites.look(this.#state.machine);
-    this.#files.tick(nowMs);
-    this.#descriptors.tick(nowMs);
-    this.#parts.snapshots.retry(() => this.#stateNow(), nowMs);
-    if (this.#loop.leaderBallot > 0) this.#parts.pauses.tick(this.#state, this.#parts.snapshots, nowMs);
-    this.#parts.alarms.tick(nowMs);
-    void this.#parts.host.tick();
     return isSweeping || writingForMs > 0 || this.#port.leases.clock.isInPass;
   }
 

@@ -109,6 +109,10 @@ export async function runNode(configPath: string): Promise<number> {
     sleep(REHEARSE_AFTER_MS, null, { ref: false })
       .then(rehearseElections)
       .catch((error: unknown) => nodeLogger.warn({ err: error }, 'the rehearsal of an election failed'));
+    node.warmUp.run().then(
+      (outcome) => nodeLogger.info(outcome, 'the warm-up has ended'),
+      (error: unknown) => nodeLogger.warn({ err: error }, 'the warm-up failed'),
+    );
   }
   const signal = await stopAsked;
   serviceManager.stopping();

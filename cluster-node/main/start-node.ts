@@ -24,6 +24,7 @@ import { DutiesWatch } from '../server/birth/duties-watch.ts';
 import { revisionAgesFile } from '../server/clients/revision-ages.ts';
 import { AddressWatch } from '../server/events/address-watch.ts';
 import { Alarms } from '../server/events/alarms.ts';
+import { PeriodicWork } from '../server/process/periodic-work.ts';
 import type { DiskEvents } from '../server/events/disk-events.ts';
 import { EventLog } from '../server/events/event-log.ts';
 import { KnownDisks } from '../server/members/known-disks.ts';
@@ -51,6 +52,8 @@ import type { SystemError } from '../shared/contract/common/system-error.ts';
 const FETCH_AGAIN_MS = 1000;
 /** The election, the clients that have waited and the fetch of a peer's snapshot come first. */
 const CHECK_AFTER_MS = 3000;
+/** Until the node has its ticker, a timer runs the periodic work. */
+const STARTING_TICK_MS = 250;
 
 export interface ProcessHooks {
   readonly logger: Logger;
@@ -73,15 +76,19 @@ export interface ProcessHooks {
 
 /** Starts a node. Throws ListenError, the errors of storage/errors.ts, or the system's; then nothing is left open. */
 export async function startNode(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNode> {
+  const periodic = new PeriodicWork();
+  const ticks = setInterval(() => periodic.runDue(performance.now()), STARTING_TICK_MS).unref();
   try {
-    return await start(loaded, hooks);
+    return await start(loaded, hooks, periodic);
   } catch (error) {
     if (isNoSpace(error)) await dropFetched(loaded.dataDir).catch(() => undefined);
     throw error;
+  } finally {
+    clearInterval(ticks);
   }
 }
 
-async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNode> {
+async function start(loaded: LoadedConfig, hooks: ProcessHooks, periodic: PeriodicWork): Promise<SynodNode> {
   const { config, self, dataDir, birthPath } = loaded;
   const { logger, onDiskFailed } = hooks;
   await refuseSuperseded(dataDir, generationIdOf(config));
@@ -92,8 +99,11 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
   });
   const eventLog = new EventLog({ logger, meters, nameOf: (member) => membership.nameOf(member) });
   const alarms = new Alarms(eventLog);
-  followCertificates(loaded, { alarms, logger });
-  void new AddressWatch([self.address, loaded.listen.peer, loaded.listen.client], alarms).follow();
+  const addresses = new AddressWatch([self.address, loaded.listen.peer, loaded.listen.client], alarms);
+  periodic.add({
+    reloadCertificates: () => reloadCertificates(loaded, { alarms, logger }),
+    checkAddresses: () => addresses.check(),
+  });
   const diskEvents: DiskEvents = new EventEmitter();
   const folder: StorageOptions = {
     dataDir,
@@ -147,6 +157,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
       ...parts,
       revisionAges,
       crashes,
+      periodic,
       host: new HostWatch({ ...drives, devices, recorder, logger }),
     });
   } catch (error) {
@@ -164,9 +175,9 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
 }
 
 /** Begins before the state is read, because a node that waits for a peer's snapshot may need new certificates for that. */
-function followCertificates({ certificates }: LoadedConfig, { alarms, logger }: Pick<NodeParts, 'alarms' | 'logger'>) {
+function reloadCertificates({ certificates }: LoadedConfig, { alarms, logger }: Pick<NodeParts, 'alarms' | 'logger'>) {
   const kind = 'certificatesUnusable';
-  certificates.follow({
+  return certificates.look({
     onUsable: (isNew) => {
       if (isNew) logger.info(certificates.loaded, 'loaded new certificates');
       alarms.clear({ kind, text: 'its certificate files are usable again' });
@@ -196,7 +207,7 @@ async function prepare(
   first: FirstParts,
   hooks: ProcessHooks,
   progress: (doing: string) => void,
-): Promise<Omit<NodeParts, 'host' | 'revisionAges' | 'crashes'>> {
+): Promise<Omit<NodeParts, 'host' | 'revisionAges' | 'crashes' | 'periodic'>> {
   const { loaded, storage, diskEvents, membership, alarms, logger } = first;
   const { config, self, dataDir } = loaded;
   const { onEntryDamaged, onTicked, downtime } = hooks;

@@ -77,7 +77,8 @@ export class FileWatch {
       this.#witness = null;
       return [{ path: before.path, how: 'changed' }];
     }
-    const bytes = await bytesAt(newest);
+    const isSamePlace = before?.path === newest.path && before.offset === newest.offset;
+    const bytes = isSamePlace ? before.bytes : await bytesAt(newest);
     this.#witness = { ...newest, bytes };
     return bytes.some((byte) => byte !== 0) ? [] : [{ path: newest.path, how: 'changed' }];
   }

@@ -62,7 +62,7 @@ class Host {
 
   async pass(seconds = 30): Promise<string[]> {
     this.nowMs += 1000 * seconds;
-    await this.watch.tick();
+    await this.watch.check();
     return this.watch.report.findings.map(({ level, subject }) => `${level} ${subject}`);
   }
 

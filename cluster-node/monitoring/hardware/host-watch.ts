@@ -26,7 +26,6 @@ export interface HostWatchParts extends DriveWatchParts {
   readonly devices: DeviceWatchParts;
 }
 
-const JUDGE_MS = 1000;
 const COUNTERS_MS = 5000;
 /** Reading a sensor may send a command to a drive. */
 const SENSORS_MS = 30_000;
@@ -43,7 +42,6 @@ export class HostWatch {
   /** Keyed by subject. */
   readonly #recorded = new Map<string, { readonly finding: HostFinding; readonly atMs: number }>();
   #findings: HostFinding[] = [];
-  #judgeAtMs = 0;
 
   constructor(parts: HostWatchParts) {
     this.#parts = parts;
@@ -73,10 +71,8 @@ export class HostWatch {
   }
 
   /** Resolves when the readings that it has begun are judged. Never rejects. */
-  async tick(): Promise<void> {
+  async check(): Promise<void> {
     const nowMs = this.#parts.nowMs();
-    if (nowMs < this.#judgeAtMs) return;
-    this.#judgeAtMs = nowMs + JUDGE_MS;
     const due = this.#jobs.filter(({ dueAtMs }) => nowMs >= dueAtMs);
     // Readings that keep failing are reported as missing.
     await Promise.allSettled(

@@ -14,12 +14,16 @@ import * as proc from '../metrics/proc.ts';
 
 /** The members of btrfs and ZFS can change while they are mounted. */
 const FIND_DEVICES_MS = 60_000;
+/** The highest usage at which a host still has capacity to spare. */
+const SPARE_UP_TO = { cpuRatio: 0.6, memoryUsedRatio: 0.9 };
 
 export class HostFigures {
   /** Space of the file system with the data. null: not read yet. */
   space: Space | null = null;
   /** The node has waited for a CPU for much of the last sample. */
   isBusy = false;
+  /** In the last sample, the host had CPU time and memory to spare for optional work. */
+  hasCapacity = false;
   readonly #dataDir: string;
   #devices: { readonly mount: proc.Mount; readonly names: readonly string[] } | null = null;
   #findDevicesAtMs = 0;
@@ -55,7 +59,7 @@ export class HostFigures {
     const heap = getHeapStatistics();
     const cpuWaitMs = known(Math.round((now.waitNs - before.waitNs) / 1e6));
     this.isBusy = spanMs > 0 && waitsForCpu({ cpuWaitMs, spanMs });
-    return {
+    const figures = {
       cpuRunMs: known(Math.round((now.runNs - before.runNs) / 1e6)),
       cpuWaitMs,
       residentBytes: known(Number(/^VmRSS:\s+(\d+)/m.exec(readProc('self/status'))?.[1]) * 1024),
@@ -73,6 +77,11 @@ export class HostFigures {
       deviceFlushMs: device.flushLatencyMs,
       deviceBusyRatio: device.busyRatio,
     };
+    this.hasCapacity =
+      !this.isBusy &&
+      (figures.cpuRatio ?? 0) <= SPARE_UP_TO.cpuRatio &&
+      (figures.memoryUsedRatio ?? 0) <= SPARE_UP_TO.memoryUsedRatio;
+    return figures;
   }
 
   /** Counters that only grow. NaN: the kernel does not report it. */

@@ -8,10 +8,10 @@ test('records how many writes failed, and the last reason in words', () => {
   const look = () => ({ core: { peers: [] }, serving: { probes: [], refusal: null } });
   const parts = { recorder, tally, look, alarms: { list: () => [] }, logger: { warn: () => {} }, self: 1 };
   const sampler = new RecorderSampler(parts as unknown as SamplerParts);
-  sampler.onTick(0);
+  sampler.sample(0);
   tally.onWriteFailed('timeout');
   tally.onWriteFailed('slowDisk');
-  sampler.onTick(1000);
+  sampler.sample(1000);
   expect(recorder.event).toHaveBeenCalledWith({
     kind: 'writesFailed',
     text: "refused or gave up on 2 of its clients' writes, most recently because its disk was stalled or too slow",

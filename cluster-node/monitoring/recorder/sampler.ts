@@ -9,7 +9,6 @@ import { Circumstances } from './circumstances.ts';
 import type { NewEvent, Recorder } from './recorder.ts';
 import type { Tally, UnavailableReason } from './tally.ts';
 
-const SAMPLE_MS = 1000;
 const CLOCK_STEP_MS = 500;
 /** A lasting problem gets one event in this time. The samples have the rest. */
 const REPEAT_MS = 10_000;
@@ -62,7 +61,6 @@ export class RecorderSampler {
   readonly #circumstances: Circumstances;
   readonly #toldAtMs = new Map<NewEvent['kind'], number>();
   #sampledAtMs: number | null = null;
-  #dueAtMs = 0;
   /** Wall clock minus monotonic clock. */
   #clockGapMs: number | null = null;
 
@@ -72,9 +70,7 @@ export class RecorderSampler {
   }
 
   /** Call it after the tally's `onTick`, so that a pause is in the sample that covers it. `nowMs` is monotonic. */
-  onTick(nowMs: number): void {
-    if (nowMs < this.#dueAtMs) return;
-    this.#dueAtMs = (nowMs - this.#dueAtMs < SAMPLE_MS / 4 ? this.#dueAtMs : nowMs) + SAMPLE_MS;
+  sample(nowMs: number): void {
     const measured = this.#measure(nowMs);
     this.#sampledAtMs = nowMs;
     this.#watchClock();

@@ -3,8 +3,6 @@ import { readFile, stat } from 'node:fs/promises';
 import type { Logger } from 'pino';
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 
-const LOOK_EVERY_MS = 1000;
-
 type Listener = (file: DutiesFile | null) => void;
 
 export class DutiesWatch {
@@ -39,11 +37,10 @@ export class DutiesWatch {
     listener(this.#file);
   }
 
-  /** Looks now, and then for as long as the process lives. */
+  /** Reads the file for the first time. */
   async start(): Promise<void> {
     this.loaded = this.look();
     await this.loaded;
-    setTimeout(() => void this.start(), LOOK_EVERY_MS).unref();
   }
 
   async look(): Promise<void> {

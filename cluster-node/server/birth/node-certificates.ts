@@ -16,7 +16,6 @@ import {
 } from '../../shared/contract/cluster/trust.ts';
 import { certificatesIn, CurrentTls, type TlsTexts } from '../net/current-tls.ts';
 
-const LOOK_EVERY_MS = 1000;
 /** The files are replaced one by one, so for a moment a key does not match its certificate. */
 const FAILED_LOOKS_TOLERATED = 2;
 /** File times are coarse, so a file this young may change again without showing it. */
@@ -93,11 +92,6 @@ export class NodeCertificates {
     const isNew = this.#note(more);
     if (isNew && this.client !== null) this.#useForClients(this.client);
     return isNew;
-  }
-
-  /** Follows the files for as long as the process lives. */
-  follow(listener: CertificateListener): void {
-    setTimeout(() => void this.look(listener).then(() => this.follow(listener)), LOOK_EVERY_MS).unref();
   }
 
   /** Reads and uses the files if they have changed. */

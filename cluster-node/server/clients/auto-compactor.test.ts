@@ -54,7 +54,7 @@ function nodeWith(rule: AutoCompaction) {
       const kept: number[] = [];
       for (let second = 0; second < seconds; second++, nowMs += 1000) {
         if (node.isWritten) apply({ kind: 'put', request: PutRequest.fromPartial({ key: Buffer.from('key') }) });
-        compactor.tick(nowMs, () => node.leads);
+        compactor.compactIfDue(nowMs, () => node.leads);
         await Promise.all([nextTurn(), saving]);
         kept.push(machine.revision - Math.max(1, machine.history.compactedUpTo));
       }

@@ -7,7 +7,6 @@ import type { NodePort } from '../api/port.ts';
 import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
 import type { RevisionAges } from './revision-ages.ts';
 
-const CHECK_MS = 1000;
 const PROPOSAL_MS = 5000;
 /** History is dropped in steps of this share of what is kept, because each compaction costs a pass over all versions. */
 const STEP_RATIO = 0.1;
@@ -20,7 +19,6 @@ export class AutoCompactor {
   readonly #ages: RevisionAges | undefined;
   /** Oldest first. */
   readonly #noted: { readonly atMs: number; readonly revision: number }[] = [];
-  #checkedAtMs = Number.NEGATIVE_INFINITY;
   #isProposing = false;
 
   constructor(port: Port, rule: AutoCompaction, ages?: RevisionAges) {
@@ -29,10 +27,8 @@ export class AutoCompactor {
     this.#rule = rule;
   }
 
-  /** Call this often; `nowMs` is monotonic. */
-  tick(nowMs: number, leads: () => boolean): void {
-    if (nowMs - this.#checkedAtMs < CHECK_MS) return;
-    this.#checkedAtMs = nowMs;
+  /** `nowMs` is monotonic. */
+  compactIfDue(nowMs: number, leads: () => boolean): void {
     const rule = this.#rule;
     const due = rule.mode === 'periodic' ? this.#dueByAge(rule.retentionMs, nowMs) : this.#dueByCount(rule.revisions);
     if (due === null || due <= this.#oldestRevision || this.#isProposing || !leads()) return;

@@ -20,9 +20,9 @@ function watched() {
   const pass = async (ms: number, unixMs = ms) => {
     await nextTurn();
     Object.assign(clocks, { ms: clocks.ms + ms, unixMs: clocks.unixMs + unixMs });
-    watch.tick();
+    watch.prove();
   };
-  watch.tick();
+  watch.prove();
   return { watch, reads, pass };
 }
 
@@ -47,7 +47,7 @@ test('a wall clock that was set back dates the read by the time that has passed 
     nowMs: () => clock.ms,
     nowUnixMs: () => clock.unixMs,
   });
-  watch.tick();
+  watch.prove();
   await new Promise(setImmediate);
   Object.assign(clock, { ms: 5300, unixMs: 100_000 });
   expect(watch.take()).toBe(99_700);

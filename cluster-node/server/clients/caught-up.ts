@@ -4,7 +4,6 @@
  * answered, the node has applied all that was acknowledged before it began.
  */
 
-const READ_EVERY_MS = 1000;
 const READ_WITHIN_MS = 10_000;
 
 export interface CaughtUpParts {
@@ -17,7 +16,6 @@ export interface CaughtUpParts {
 
 export class CaughtUpWatch {
   readonly #parts: CaughtUpParts;
-  #dueAtMs = Number.NEGATIVE_INFINITY;
   #isReading = false;
   /** When the last answered read began. */
   #proved: { readonly atMs: number; readonly atUnixMs: number } | null = null;
@@ -26,13 +24,10 @@ export class CaughtUpWatch {
     this.#parts = parts;
   }
 
-  /** Call this often. */
-  tick(): void {
+  prove(): void {
     const { read, hasLeader, nowMs, nowUnixMs } = this.#parts;
-    if (this.#isReading || nowMs() < this.#dueAtMs) return;
+    if (this.#isReading || !hasLeader()) return;
     const began = { atMs: nowMs(), atUnixMs: nowUnixMs() };
-    this.#dueAtMs = began.atMs + READ_EVERY_MS;
-    if (!hasLeader()) return;
     this.#isReading = true;
     void read(READ_WITHIN_MS)
       .then(() => (this.#proved = began))

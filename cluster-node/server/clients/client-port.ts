@@ -20,6 +20,7 @@ import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.
 import type { Storage } from '../../storage/storage.ts';
 import type { LoadedConfig } from '../birth/load-config.ts';
 import type { Alarms } from '../events/alarms.ts';
+import { PeriodicWork } from '../process/periodic-work.ts';
 import type { CoreLoop } from '../loop/core-loop.ts';
 import type { LogDisk } from '../loop/log-disk.ts';
 import type { PeerLinks } from '../loop/peer-links.ts';
@@ -77,14 +78,14 @@ export interface ClientPortParts {
   readonly gate: Pick<ServingGate, 'isShut' | 'admission'>;
   readonly loop: Pick<CoreLoop, 'status' | 'leaderBallot' | 'submit' | 'reserve' | 'isBacklogged'>;
   readonly storage: Pick<Storage, 'dataBytes'>;
-  readonly logDisk: LogDisk;
+  readonly logDisk: Pick<LogDisk, 'isFull' | 'isBacklogged'>;
   readonly memory: Pick<MemoryWatch, 'isShort' | 'quotaBytes'>;
-  readonly handover: Handover;
+  readonly handover: Pick<Handover, 'to'>;
   readonly placement: Pick<LeaderPlacement, 'choose'>;
   readonly links: Pick<PeerLinks, 'releaseOf' | 'isConnected' | 'expectAt' | 'isOvertaken' | 'sendCall'>;
   readonly largeWrites: Pick<LargeWrites, 'wereMade'>;
-  readonly alarms: Alarms;
-  readonly memberChanges: MemberChanges;
+  readonly alarms: Pick<Alarms, 'raise' | 'clear'>;
+  readonly memberChanges: Pick<MemberChanges, 'request'>;
   /** Without it, periodic compaction starts over at each restart. */
   readonly revisionAges?: RevisionAges;
   /** What only the metrics need. */
@@ -99,6 +100,7 @@ export class ClientPort implements NodePort {
   readonly grantors = new GrantorExchange(this, (to, grantors) => this.#parts.links.sendCall(to, { grantors }));
   isStopping = false;
   readonly #parts: ClientPortParts;
+  readonly #periodic = new PeriodicWork();
   readonly #caughtUp: CaughtUpWatch;
   readonly #compactor: AutoCompactor | undefined;
   readonly #localReaders = new LocalReaders({
@@ -135,6 +137,16 @@ export class ClientPort implements NodePort {
       onAdded: () => this.onLocalRead(),
       later: (delayMs, run) => void (delayMs < 1 ? setImmediate(run) : setTimeout(run, delayMs)),
     });
+    this.#periodic.add({
+      expireRequests: () => parts.pending.expire(),
+      expireLeases: (nowMs) => this.leases.tick(nowMs),
+      exchangeClocks: (nowMs) => this.stamper.tick(nowMs),
+      fetchGrantors: (nowMs) => this.grantors.tick(nowMs),
+      compactHistory: (nowMs) => this.#compactor?.compactIfDue(nowMs, this.#leads),
+      proveCaughtUp: () => this.#caughtUp.prove(),
+      reportLocalReaders: (nowMs) => this.#localReaders.repeat(nowMs),
+      checkClientAlarms: () => this.#checkAlarms(),
+    });
   }
 
   /** The machine has applied everything up to this slot. */
@@ -146,13 +158,10 @@ export class ClientPort implements NodePort {
 
   /** Call this often; `nowMs` is monotonic. */
   tick(nowMs: number): void {
-    this.#parts.pending.expire();
-    this.leases.tick(nowMs);
-    this.stamper.tick(nowMs);
-    this.grantors.tick(nowMs);
-    this.#compactor?.tick(nowMs, this.#leads);
-    this.#caughtUp.tick();
-    this.#localReaders.tick(nowMs);
+    this.#periodic.runDue(nowMs);
+  }
+
+  #checkAlarms(): void {
     const { alarms } = this.#parts;
     if (this.machine.admin.alarms.length === 0)
       alarms.clear({ kind: 'activated', text: "a client's alarm was disarmed" });

@@ -9,16 +9,16 @@ function observe(hasWatchers: boolean) {
 
 test('the first read is reported immediately, and counts for a few seconds', () => {
   const { readers, reports } = observe(false);
-  readers.tick(0);
+  readers.repeat(0);
   readers.onRead();
   readers.onRead();
   expect(reports.splice(0)).toEqual([false, true]);
-  for (let nowMs = 100; nowMs <= 10_000; nowMs += 100) readers.tick(nowMs);
+  for (let nowMs = 2000; nowMs <= 10_000; nowMs += 2000) readers.repeat(nowMs);
   expect(reports).toEqual([true, true, true, false, false]);
 });
 
 test('a watcher counts for as long as it exists', () => {
   const { readers, reports } = observe(true);
-  for (const nowMs of [0, 3_600_000]) readers.tick(nowMs);
+  for (const nowMs of [0, 3_600_000]) readers.repeat(nowMs);
   expect(reports).toEqual([true, true]);
 });

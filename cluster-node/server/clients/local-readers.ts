@@ -5,8 +5,6 @@
 
 /** How long a read counts. This also limits how often the report changes. */
 const READ_COUNTS_MS = 5000;
-/** Reports can be lost, and a peer forgets them when it reconnects. */
-const REPEAT_MS = 2000;
 
 interface Parts {
   readonly hasWatchers: () => boolean;
@@ -18,7 +16,6 @@ export class LocalReaders {
   #hasNewRead = false;
   #lastReport = false;
   #readAtMs = Number.NEGATIVE_INFINITY;
-  #dueAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -30,10 +27,8 @@ export class LocalReaders {
     if (!this.#lastReport) this.#report(true);
   }
 
-  /** Call this often; `nowMs` is monotonic. */
-  tick(nowMs: number): void {
-    if (nowMs < this.#dueAtMs) return;
-    this.#dueAtMs = nowMs + REPEAT_MS;
+  /** Reports can be lost, and a peer forgets them when it reconnects. `nowMs` is monotonic. */
+  repeat(nowMs: number): void {
     if (this.#hasNewRead || this.#parts.hasWatchers()) this.#readAtMs = nowMs;
     this.#hasNewRead = false;
     this.#report(nowMs - this.#readAtMs < READ_COUNTS_MS);

@@ -20,7 +20,6 @@ import { Stall } from './stall.ts';
 import type { ClientLimits } from '../api/client-limits.ts';
 import { type Holding, topHoldings } from '../../shared/contract/clients/holdings.ts';
 
-const LOOK_MS = 500;
 const REPORTED_HOLDERS = 10;
 const REPORTED_API_SERVERS = 50;
 
@@ -53,10 +52,9 @@ export class ServingWatch {
     this.#phaseMs = Number.parseInt(parts.loaded.config.clusterId.slice(2), 36) % PROBE_INTERVAL_MS;
   }
 
-  /** Call this often; `nowMs` is monotonic. */
-  tick(nowMs: number, revision: number): void {
+  /** `nowMs` is monotonic. */
+  check(nowMs: number, revision: number): void {
     const passedMs = nowMs - this.#lookedAtMs;
-    if (passedMs < LOOK_MS) return;
     this.#lookedAtMs = nowMs;
     if (revision !== this.#changed.revision) this.#changed = { revision, atMs: nowMs };
     const holdings = this.#parts.meters.tally.clients.holdings();

@@ -44,7 +44,7 @@ function start(self: number) {
 
 function pass(ms: number): void {
   nowMs += ms;
-  for (const exchange of running.values()) exchange.tick(nowMs);
+  for (const exchange of running.values()) exchange.report(nowMs);
 }
 
 test.each([

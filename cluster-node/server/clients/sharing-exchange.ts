@@ -13,7 +13,6 @@ import {
 } from '../../shared/contract/clients/client-limits.ts';
 import type { FairSharing } from '../api/fair-sharing.ts';
 
-const REPORT_MS = 500;
 /** Limits are sent again this often, in case a message was lost. */
 const REPEAT_MS = 5000;
 /** Load inflates round trips and syncs. So a busy node uses the fastest of this many reports, and an idle node the latest. */
@@ -37,7 +36,6 @@ export interface ExchangeParts {
 
 export class SharingExchange {
   readonly #parts: ExchangeParts;
-  #reportedAtMs = -Infinity;
   /** When each connected peer was last sent the limits. */
   #sentAtMs = new Map<number, number>();
   #fastestSyncMs = Infinity;
@@ -73,10 +71,8 @@ export class SharingExchange {
     this.#fastestSyncMs = Math.min(this.#fastestSyncMs, tookMs);
   }
 
-  /** Call this often; `nowMs` is monotonic. */
-  tick(nowMs: number): void {
-    if (nowMs - this.#reportedAtMs < REPORT_MS) return;
-    this.#reportedAtMs = nowMs;
+  /** `nowMs` is monotonic. */
+  report(nowMs: number): void {
     const { sharing, send } = this.#parts;
     // An expiry is stored too. Otherwise a restart with a clock that is behind would bring the limit back.
     const activeLimits = sharing.limits.active().length;

@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { isIP } from 'node:net';
 import type { Alarms } from './alarms.ts';
 
-const LOOK_EVERY_MS = 2000;
 const kind = 'addressLost';
 
 /** Tries to bind, because the system unit forbids the call that lists the interfaces. null: unknown. */
@@ -33,10 +32,8 @@ export class AddressWatch {
     this.#alarms = alarms;
   }
 
-  /** Looks for as long as the process lives. */
-  async follow(): Promise<void> {
+  async check(): Promise<void> {
     for (const address of this.#addresses) this.take(address, await hostHas(address));
-    setTimeout(() => void this.follow(), LOOK_EVERY_MS).unref();
   }
 
   take(address: string, isOwn: boolean | null): void {

@@ -12,7 +12,8 @@ const RESERVE = 24;
 const AMPLE = 512;
 /** A node that refuses every client is of no use to protect. */
 const LEAST_CONNECTIONS = 4;
-const LOOK_EVERY_MS = 1000;
+/** Longer than the time between two checks. */
+const EXHAUSTED_ALARM_MS = 2000;
 /** A flood of connections could use up the reserve between two looks. */
 const LOOK_EVERY_CONNECTIONS = 16;
 /** The alarm ends this long after the last refused connection. */
@@ -24,7 +25,6 @@ export class DescriptorWatch {
   readonly #mostConnections: number;
   #connections = 0;
   #accepted = 0;
-  #lookedAtMs = Number.NEGATIVE_INFINITY;
 
   /** The server's present limit on connections is never exceeded. */
   constructor(clients: Server, alarms: Alarms) {
@@ -34,7 +34,7 @@ export class DescriptorWatch {
     clients.on('connection', (socket) => {
       this.#connections += 1;
       socket.once('close', () => (this.#connections -= 1));
-      if (++this.#accepted % LOOK_EVERY_CONNECTIONS === 0) this.#look();
+      if (++this.#accepted % LOOK_EVERY_CONNECTIONS === 0) this.check();
     });
     clients.on('drop', () => {
       if (clients.maxConnections === this.#mostConnections) return;
@@ -48,14 +48,7 @@ export class DescriptorWatch {
     });
   }
 
-  /** Call this often; `nowMs` is monotonic. */
-  tick(nowMs: number): void {
-    if (nowMs - this.#lookedAtMs < LOOK_EVERY_MS) return;
-    this.#lookedAtMs = nowMs;
-    this.#look();
-  }
-
-  #look(): void {
+  check(): void {
     const free = this.#free();
     // Without any descriptor, connections are lost before the server hears of them.
     if (free <= 0) {
@@ -63,7 +56,7 @@ export class DescriptorWatch {
         'no file descriptor is left, so new connections are lost. Raise the limit on open files (LimitNOFILE, fs.file-max)';
       this.#alarms.raiseFor(
         { kind: 'descriptorsShort', text },
-        { ms: 2 * LOOK_EVERY_MS, overText: 'file descriptors are available again' },
+        { ms: EXHAUSTED_ALARM_MS, overText: 'file descriptors are available again' },
       );
     }
     const room = this.#connections + free - RESERVE;

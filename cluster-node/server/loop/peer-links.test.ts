@@ -163,11 +163,11 @@ test('calls and revoked certificates go only to releases that can read them', ()
     peers.onLink(to, true);
     peers.onLink(to, false);
   }
-  links.tick(0);
+  links.reportRevocations(0);
   expect(transport.send.mock.calls).toEqual([frameOf(call), revoked].map((frame) => [2, frame]));
   transport.send.mockClear();
   revocations.due.mockReturnValue(revoked);
-  links.tick(0);
+  links.reportRevocations(0);
   expect(transport.send).toHaveBeenCalledWith(2, revoked);
 });
 

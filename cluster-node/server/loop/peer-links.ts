@@ -35,9 +35,6 @@ import type { ReplicaCheck } from '../state/replica-check.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import type { LogDisk } from './log-disk.ts';
 
-/** How often connections to members that were removed a while ago are looked for and closed. */
-const REACH_AGAIN_MS = 60_000;
-
 export interface PeerLinksParts {
   readonly hello: Hello;
   readonly storage: OwnLog;
@@ -80,7 +77,6 @@ export class PeerLinks {
   readonly #releases = new Map<MemberSlot, PeerRelease>();
   readonly #former: FormerQuorum;
   #places: readonly MemberEndpoint[] = [];
-  #reachedAtMs = 0;
 
   constructor(parts: PeerLinksParts, createTransport = (options: TransportOptions) => new Transport(options)) {
     const { membership, logDisk, eventLog, alarms, submit, check } = parts;
@@ -121,7 +117,7 @@ export class PeerLinks {
       onSnapshotConnection: (from, socket) =>
         check.logs.isApart ? socket.destroy() : parts.serveSnapshot(from, socket),
       onInbound: (member) => this.#compareWith(member),
-      onPlace: (nodeId, place) => membership.isAt(nodeId, place) && this.#reach(performance.now()),
+      onPlace: (nodeId, place) => membership.isAt(nodeId, place) && this.reach(performance.now()),
       onLink: (member, isUp) => this.#onLink(member, isUp),
       onUnresolved: (member, error) => this.#onUnresolved(member, error),
       onFlaw: (memberSlot, flaw, reason) => {
@@ -176,7 +172,7 @@ export class PeerLinks {
     for (const place of places.filter((one) => !this.#places.includes(one))) {
       const member = membership.members.find(({ nodeId }) => nodeId === place.nodeId);
       const isAbsent = member !== undefined && !this.isConnected(member.memberSlot);
-      if (isAbsent && membership.isAt(place.nodeId, place)) this.#reach(performance.now());
+      if (isAbsent && membership.isAt(place.nodeId, place)) this.reach(performance.now());
     }
     this.#places = places;
   }
@@ -193,12 +189,11 @@ export class PeerLinks {
     for (const memberSlot of disks.keep(membership.slots))
       for (const kind of ['peerDisk', 'peerLog', 'peerRelease', 'stateDiffers', 'peerLogDiffers'] as const)
         alarms.clear({ kind, memberSlot, text: `${membership.nameOf(memberSlot)} is no longer a member` });
-    this.#reach(nowMs);
+    this.reach(nowMs);
   }
 
-  /** Call this often; `nowMs` is monotonic. */
-  tick(nowMs: number): void {
-    if (nowMs - this.#reachedAtMs > REACH_AGAIN_MS) this.#reach(nowMs);
+  /** `nowMs` is monotonic. */
+  reportRevocations(nowMs: number): void {
     this.#tellRevoked(this.#parts.membership.slots, this.#parts.revocations.due(nowMs));
   }
 
@@ -224,8 +219,8 @@ export class PeerLinks {
     return flaw;
   }
 
-  #reach(nowMs: number): void {
-    this.#reachedAtMs = nowMs;
+  /** Connects to the current members, and disconnects those that were removed a while ago. */
+  reach(nowMs: number): void {
     this.transport.reach(this.#parts.membership.reachable(nowMs));
   }
 

@@ -31,6 +31,8 @@ const LAST_RETRY_MS = 1000;
 /** For each of the three round trips that make a connection: TCP, TLS and the hellos. */
 const CONNECT_TIMEOUT_MS = 1500;
 const PING_MS = 500;
+/** A ping leaves up to this much early or late, so that it can travel with a heartbeat. */
+const PING_SLACK_MS = 50;
 const SILENCE_MS = 2000;
 /** Size limit of one write, so that completed writes show progress even on a slow path. */
 const WRITE_BYTES = 256 * 1024;
@@ -81,6 +83,11 @@ export class OutboundLink {
   #dueFlush: NodeJS.Immediate | undefined;
   /** The peer answers pings sparingly, so it can be sent many. */
   #takesPings = false;
+  #pings: NodeJS.Timeout | undefined;
+  #pingedAtMs = 0;
+  #isPingDue = false;
+  /** Counted in pings, so that a stall of this process is not the peer's silence. */
+  #silentMs = 0;
   #failures = 0;
   #failedLookups = 0;
   #lastFailure = '';
@@ -118,17 +125,30 @@ export class OutboundLink {
     this.#dueFlush = undefined;
     const socket = this.#socket;
     if (!this.#isUp || socket === null) return;
-    while (!this.#queue.isEmpty && !socket.writableNeedDrain) {
+    if (!this.#queue.isEmpty && performance.now() - this.#pingedAtMs >= PING_MS - PING_SLACK_MS)
+      this.#queuePing(socket);
+    while ((this.#isPingDue || !this.#queue.isEmpty) && !socket.writableNeedDrain) {
       const frames = this.#queue.take(WRITE_BYTES, this.#options.isAbandoned);
+      const ping = this.#takePing();
+      if (ping !== null) frames.unshift(ping);
       if (frames.length === 0) return;
-      const news = this.#news();
-      if (news !== null) frames.unshift(news);
       writeTogether(socket, frames);
     }
   }
 
-  #news(): Buffer | null {
-    const syncedUpTo = this.#takesPings ? this.#options.length.news() : null;
+  #queuePing(socket: tls.TLSSocket): void {
+    this.#pingedAtMs = performance.now();
+    this.#pings?.refresh();
+    this.#silentMs += PING_MS;
+    if (this.#silentMs > SILENCE_MS) socket.destroy(new Error(`silent for ${SILENCE_MS} ms`));
+    else this.#isPingDue = true;
+  }
+
+  #takePing(): Buffer | null {
+    const { length } = this.#options;
+    const news = this.#takesPings ? length.news() : null;
+    const syncedUpTo = this.#isPingDue ? length.now : news;
+    this.#isPingDue = false;
     return syncedUpTo === null ? null : encodeFrame({ kind: 'ping', syncedUpTo });
   }
 
@@ -154,8 +174,7 @@ export class OutboundLink {
     });
     this.#socket = socket;
     let reason = 'the connection was closed';
-    // Counted in turns of the timer, so that a stall of this process is not the peer's silence.
-    let silentMs = 0;
+    this.#silentMs = 0;
     let unresolved: SystemError | null = isIP(address) === 0 ? { code: LOOKUP_TIMEOUT, address } : null;
     socket.once('lookup', (error) => {
       const failure = systemErrorOf(error);
@@ -166,15 +185,14 @@ export class OutboundLink {
       if (!socket.connecting && !socket.authorized) void this.#onStalledHandshake({ host: address, port: peerPort });
       socket.destroy(new Error('no answer'));
     }, CONNECT_TIMEOUT_MS);
-    const pings = setInterval(() => {
-      silentMs += PING_MS;
-      if (silentMs > SILENCE_MS) socket.destroy(new Error(`silent for ${SILENCE_MS} ms`));
-      else if (this.#isUp && !socket.writableNeedDrain)
-        socket.write(encodeFrame({ kind: 'ping', syncedUpTo: this.#options.length.now }));
-    }, PING_MS);
+    this.#pingedAtMs = performance.now();
+    this.#pings = setInterval(() => {
+      this.#queuePing(socket);
+      this.flush();
+    }, PING_MS + PING_SLACK_MS);
     const splitter = new FrameSplitter();
     const onStep = () => {
-      silentMs = 0;
+      this.#silentMs = 0;
       guard.refresh();
     };
     socket.on('connect', onStep);
@@ -188,11 +206,11 @@ export class OutboundLink {
     });
     socket.on('drain', () => {
       // A slow path that still accepts bytes is not dead, even if its pongs are late.
-      silentMs = 0;
+      this.#silentMs = 0;
       this.flush();
     });
     socket.on('data', (chunk: Buffer) => {
-      silentMs = 0;
+      this.#silentMs = 0;
       try {
         for (const body of splitter.push(chunk)) {
           const refusal = this.#onFrame(decodeFrame(body), socket);
@@ -212,7 +230,7 @@ export class OutboundLink {
     });
     socket.on('close', () => {
       clearTimeout(guard);
-      clearInterval(pings);
+      clearInterval(this.#pings);
       if (!this.#isAtBefore) this.#noteLookup(unresolved);
       this.#onClosed(reason);
     });

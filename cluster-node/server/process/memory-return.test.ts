@@ -27,6 +27,10 @@ test('a busy node collects once when its store has shrunk, and keeps its heap', 
   expect(pass(60, { store: 300, resident: 900, load: 1 })).toEqual(['collect']);
 });
 
+test('a warm node does not ask for a smaller heap', () => {
+  expect(node()(600, { store: 0, resident: 170, load: 0 })).toEqual([]);
+});
+
 test('a calm node shrinks its heap once, even in vain, and stops when work comes', () => {
   const pass = node();
   expect(pass(60, { store: 600, resident: 710, load: 0 })).toEqual([]);

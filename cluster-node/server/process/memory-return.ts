@@ -14,8 +14,8 @@ const CALM = { load: 0.25, ms: 6000 };
 const SHRINK_MS = 12_000;
 /** The wait after an attempt that work has cut short. */
 const REST_MS = 60_000;
-/** What a node needs besides its store when it has just started. */
-const OWN_BYTES = 112 * MIB;
+/** What a node needs besides its store once it is warm. Shrinking below this would only discard compiled code. */
+const OWN_BYTES = 160 * MIB;
 /** Less is not worth a collection. */
 const WORTH = { bytes: 16 * MIB, ofStore: 1 / 32 };
 

@@ -12,7 +12,6 @@ import type { Alarms } from '../events/alarms.ts';
 import type { InstalledState, Snapshots } from './snapshots.ts';
 import { isDenied, systemErrorOf, systemErrorInWords } from '../../shared/contract/common/system-error.ts';
 
-const LOOK_EVERY_MS = 1000;
 /** Long enough for a console or a scraper to see it. */
 const NOTICE_MS = 60_000;
 const NAMED_AT_MOST = 3;
@@ -44,7 +43,6 @@ export class FileGuard {
   #newSegment: number | null = null;
   #writtenUpTo = 0;
   #looking: Promise<boolean> | null = null;
-  #lookedAtMs = 0;
 
   constructor(parts: FileGuardParts) {
     this.#parts = parts;
@@ -60,13 +58,6 @@ export class FileGuard {
   /** How long acknowledgements have been held back; 0 if they are not. */
   heldForMs(nowMs: number): number {
     return this.#loss === null ? 0 : nowMs - this.#loss.sinceMs;
-  }
-
-  /** Call this often; `nowMs` is monotonic. */
-  tick(nowMs: number): void {
-    if (nowMs - this.#lookedAtMs < LOOK_EVERY_MS) return;
-    this.#lookedAtMs = nowMs;
-    void this.look();
   }
 
   /** Looks at the files and tries once to mend what is lost. Resolves with whether log or snapshot was. Never rejects. */

@@ -86,6 +86,7 @@ export class NodeBackups {
   readonly #keeper: BackupKeeper;
   readonly #shipper: LogShipper | null;
   readonly #verification: NodeVerification;
+  #isOpen = false;
   readonly #closed = new AbortController();
   #dutiesChanged = new AbortController();
   #wantedAfterUnixMs: number | null = null;
@@ -146,7 +147,7 @@ export class NodeBackups {
       this.#pruning = undefined;
       this.#keeper.hurry();
     });
-    void this.#run();
+    void this.#open();
   }
 
   report(): BackupReport {
@@ -222,16 +223,16 @@ export class NodeBackups {
     return { state: 'taken', note, isOnOwnDisk, warning, ...(problems.length === 0 && { verifiedBy }) };
   }
 
-  async #run(): Promise<void> {
+  async #open(): Promise<void> {
     // The first look meets the same error, and reports it.
     await this.#keeper.open().catch(() => undefined);
     await this.#parts.duties.loaded;
-    const ticks = setInterval(() => this.#tick(), 1000).unref();
-    if (this.#closed.signal.aborted) clearInterval(ticks);
-    this.#closed.signal.addEventListener('abort', () => clearInterval(ticks));
+    this.#isOpen = true;
   }
 
-  #tick(): void {
+  /** Starts the jobs that are due. */
+  schedule(): void {
+    if (!this.#isOpen || this.#closed.signal.aborted) return;
     void this.#shipper?.tick();
     const { verifier } = this.#verification;
     this.#verification.tick();

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { PeriodicWork } from './periodic-work.ts';
+
+test('tasks with equal periods run at the same ticks, without drift', () => {
+  const work = new PeriodicWork();
+  const runs = { first: [] as number[], second: [] as number[] };
+  work.add({ reloadDuties: (nowMs) => runs.first.push(nowMs) });
+  work.runDue(-300);
+  work.add({ recordSample: (nowMs) => runs.second.push(nowMs) });
+  for (let nowMs = 0; nowMs < 3500; nowMs += 90) work.runDue(nowMs);
+  expect(runs).toEqual({ first: [-300, 0, 1080, 2070, 3060], second: [0, 1080, 2070, 3060] });
+});
+
+test('runs that a stall has missed are not repeated', () => {
+  const work = new PeriodicWork();
+  const runs: number[] = [];
+  work.add({ recordSample: (nowMs) => runs.push(nowMs) });
+  for (const nowMs of [0, 5900, 6000, 6800, 6900]) work.runDue(nowMs);
+  expect(runs).toEqual([0, 5900, 6900]);
+});
+
+test('a task that hangs is not started again, and delays no other task', async () => {
+  const work = new PeriodicWork();
+  const disk = Promise.withResolvers<void>();
+  const runs = { files: 0, leases: 0 };
+  work.add({
+    checkDataFiles: () => {
+      runs.files += 1;
+      return disk.promise;
+    },
+    expireLeases: () => (runs.leases += 1),
+  });
+  for (const nowMs of [0, 1000, 2000]) work.runDue(nowMs);
+  expect(runs).toEqual({ files: 1, leases: 3 });
+  disk.resolve();
+  await disk.promise;
+  work.runDue(3000);
+  expect(runs).toEqual({ files: 2, leases: 4 });
+});

@@ -1,0 +1,88 @@
+/**
+ * The table of a node's periodic work. Tasks have no timers: they run at the first tick (loop/ticker.ts) at which they
+ * are due. An idle node ticks only to send heartbeats, so a task costs no wake-up, and its messages leave in the same
+ * write as a heartbeat.
+ */
+
+/** For tasks that check deadlines of their own. */
+const EVERY_TICK = 0;
+
+const PERIODS_MS = {
+  // Client requests
+  expireRequests: EVERY_TICK,
+  expireLeases: EVERY_TICK,
+  checkServingGate: EVERY_TICK,
+  checkClientAlarms: EVERY_TICK,
+  checkServing: 500,
+  compactHistory: 1000,
+
+  // Messages to peers
+  compareLogs: EVERY_TICK,
+  exchangeClocks: EVERY_TICK,
+  fetchGrantors: EVERY_TICK,
+  reportRevocations: EVERY_TICK,
+  reportMaintenance: EVERY_TICK,
+  placeLeader: EVERY_TICK,
+  reportSharing: 500,
+  proveCaughtUp: 1000,
+  reportLocalReaders: 2000,
+  disconnectRemovedMembers: 60_000,
+
+  // Files
+  noteLargeWrites: EVERY_TICK,
+  takeSnapshots: EVERY_TICK,
+  checkDataFiles: 1000,
+  reloadCertificates: 1000,
+  reloadDuties: 1000,
+  scheduleBackups: 1000,
+
+  // Monitoring
+  expireAlarms: EVERY_TICK,
+  recordSample: 1000,
+  checkDescriptors: 1000,
+  checkHardware: 1000,
+  checkAddresses: 2000,
+} as const;
+
+/** A task that is later than this share of its period starts a new period, so that two runs are never close together. */
+const MAX_LATE_RATIO = 1 / 4;
+
+type TaskName = keyof typeof PERIODS_MS;
+
+/** A task that returns a promise does not run again until that has resolved. It must not reject. */
+type Run = (nowMs: number) => unknown;
+
+interface Task {
+  readonly periodMs: number;
+  readonly run: Run;
+  dueAtMs: number;
+  isRunning: boolean;
+}
+
+export class PeriodicWork {
+  readonly #tasks: Task[] = [];
+
+  /** Tasks run in the order in which they were added. All periods restart, so that equal periods end together. */
+  add(tasks: Readonly<Partial<Record<TaskName, Run>>>): void {
+    for (const [name, run] of Object.entries(tasks))
+      this.#tasks.push({ periodMs: PERIODS_MS[name as TaskName], run, dueAtMs: 0, isRunning: false });
+    for (const task of this.#tasks) task.dueAtMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** `nowMs` is monotonic. */
+  runDue(nowMs: number): void {
+    for (const task of this.#tasks) {
+      const { dueAtMs, periodMs } = task;
+      if (nowMs < dueAtMs) continue;
+      task.dueAtMs = (nowMs - dueAtMs < periodMs * MAX_LATE_RATIO ? dueAtMs : nowMs) + periodMs;
+      if (!task.isRunning) start(task, nowMs);
+    }
+  }
+}
+
+function start(task: Task, nowMs: number): void {
+  const result = task.run(nowMs);
+  if (!(result instanceof Promise)) return;
+  task.isRunning = true;
+  void result.then(() => (task.isRunning = false));
+}

@@ -1,0 +1,69 @@
+/** A minimal gRPC client for the warm-up. With `node:http2`, much of the CPU time would go into warming the client. */
+import type { Duplex } from 'node:stream';
+import { frame } from '../api/grpc-frame.ts';
+import { FrameInput } from '../api/http2/frame-input.ts';
+import { headerBlock } from '../api/http2/header-block.ts';
+import { FRAME_HEAD_BYTES, type Frame, flag, frameType, MAX_FRAME_BYTES, PREFACE, uint32 } from '../api/http2/wire.ts';
+
+const PING = Buffer.alloc(8);
+
+export function headersOf(method: string): Buffer {
+  return headerBlock({
+    ':method': 'POST',
+    ':scheme': 'http',
+    ':path': `/etcdserverpb.${method}`,
+    'content-type': 'application/grpc',
+    te: 'trailers',
+  });
+}
+
+export class ScratchClient {
+  readonly #socket: Duplex;
+  /** Calls that wait for their first response, by stream ID. */
+  readonly #calls = new Map<number, PromiseWithResolvers<void>>();
+  /** Frames that leave with the next request. */
+  #output: Buffer[] = [PREFACE];
+  #streamId = -1;
+
+  constructor(socket: Duplex) {
+    this.#socket = socket;
+    const input = new FrameInput(MAX_FRAME_BYTES, (received) => this.#onFrame(received));
+    socket.on('data', (chunk: Buffer) => input.push(chunk));
+    socket.on('error', (error) => this.#calls.forEach((call) => call.reject(error)));
+    this.#queue({ type: frameType.settings, flags: 0, streamId: 0, payload: Buffer.alloc(0) });
+  }
+
+  /** Resolves at the first response. Rejects if the call ends without one. The request must fit into one frame. */
+  call(headers: Buffer, request: Uint8Array, { staysOpen = false } = {}): Promise<void> {
+    const streamId = (this.#streamId += 2);
+    const call = Promise.withResolvers<void>();
+    // etcd's client measures the connection with pings.
+    if (this.#calls.size === 0) this.#queue({ type: frameType.ping, flags: 0, streamId: 0, payload: PING });
+    this.#calls.set(streamId, call);
+    this.#queue({ type: frameType.headers, flags: flag.endHeaders, streamId, payload: headers });
+    this.#queue({ type: frameType.data, flags: staysOpen ? 0 : flag.endStream, streamId, payload: frame(request) });
+    this.#socket.write(Buffer.concat(this.#output.splice(0)));
+    return call.promise;
+  }
+
+  #onFrame({ type, flags, streamId, payload }: Frame): void {
+    const call = this.#calls.get(streamId);
+    if (type === frameType.data && payload.length > 0) {
+      for (const id of call ? [0] : [0, streamId])
+        this.#queue({ type: frameType.windowUpdate, flags: 0, streamId: id, payload: uint32(payload.length) });
+      this.#calls.delete(streamId);
+      call?.resolve();
+    } else if (type === frameType.goaway) this.#socket.destroy(new Error('the scratch node closed the connection'));
+    else if (type === frameType.rstStream || flags & flag.endStream)
+      call?.reject(new Error(`a scratch request failed: ${payload.toString('latin1')}`));
+  }
+
+  #queue({ type, flags, streamId, payload }: Frame): void {
+    const head = Buffer.allocUnsafe(FRAME_HEAD_BYTES);
+    head.writeUIntBE(payload.length, 0, 3);
+    head[3] = type;
+    head[4] = flags;
+    head.writeUInt32BE(streamId, 5);
+    this.#output.push(head, payload);
+  }
+}

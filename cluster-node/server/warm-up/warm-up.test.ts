@@ -1,0 +1,68 @@
+import { createHook } from 'node:async_hooks';
+import { expect, test } from 'vitest';
+import { WarmUp } from './warm-up.ts';
+
+interface Host {
+  readonly isServing?: (nowMs: number) => boolean;
+  readonly hasCapacity?: (nowMs: number) => boolean;
+  /** The share of a core that real work uses. */
+  readonly load?: number;
+  readonly cpuMsPerWrite?: number;
+}
+
+/** Returns the times at which the scratch database changed. */
+async function warmUpOn({ isServing = () => false, hasCapacity = () => true, load = 0, cpuMsPerWrite = 50 }: Host) {
+  const writtenAtMs: number[] = [];
+  let nowMs = 0;
+  let writes = 0;
+  const cpuMs = () => nowMs * load + writes * cpuMsPerWrite;
+  const sleep = async (ms: number) => {
+    const revision = Math.max(1, ...(warmUp.scratch?.nodes.map(({ port }) => port.machine.revision) ?? []));
+    if (revision - 1 > writes) writtenAtMs.push(nowMs);
+    writes = revision - 1;
+    nowMs += ms;
+  };
+  const conditions = { isServing: () => isServing(nowMs), hasCapacity: () => hasCapacity(nowMs) };
+  const warmUp: WarmUp = new WarmUp(conditions, { nowMs: () => nowMs, cpuMs, sleep });
+  const outcome = await warmUp.run();
+  return { ...outcome, scratch: warmUp.scratch, writtenAtMs, endMs: nowMs, cpuMs: cpuMs() };
+}
+
+test('completes in the gaps between ten real requests per second', { timeout: 60_000 }, async () => {
+  const isServing = (nowMs: number) => nowMs % 100 < 20;
+  const { isComplete, writtenAtMs } = await warmUpOn({ isServing, load: 0.05, cpuMsPerWrite: 1 });
+  expect(isComplete).toBe(true);
+  expect(writtenAtMs.length).toBeGreaterThan(100);
+  expect(writtenAtMs.filter((atMs) => atMs < 5000 || isServing(atMs))).toEqual([]);
+});
+
+test.for<[string, Host]>([
+  ['requests are always in progress', { isServing: () => true }],
+  ['the node is busy', { load: 0.3 }],
+  ['the host is busy', { hasCapacity: () => false }],
+  ['the host is busy every other second', { hasCapacity: (nowMs) => nowMs % 2000 < 1000 }],
+])('builds nothing and gives up if %s', async ([, host]) => {
+  const { scratch, endMs } = await warmUpOn(host);
+  expect(scratch).toBeNull();
+  expect(endMs).toBeLessThan(30_000);
+});
+
+test('pauses while the host is busy', async () => {
+  const { writtenAtMs } = await warmUpOn({ hasCapacity: (nowMs) => nowMs < 10_000 || nowMs > 20_000 });
+  expect(new Set(writtenAtMs.map((atMs) => Math.floor(atMs / 10_000)))).toEqual(new Set([0, 2]));
+});
+
+test('uses a fifth of a slow core, and still ends within 30 s', async () => {
+  const { isComplete, cpuMs, endMs } = await warmUpOn({});
+  expect(isComplete).toBe(false);
+  expect(cpuMs / (endMs - 5000)).toBeCloseTo(0.2, 1);
+  expect(endMs).toBeLessThan(30_000);
+});
+
+test('opens no file, socket or thread', async () => {
+  const resources = new Set<string>();
+  const hook = createHook({ init: (_, type) => void resources.add(type) }).enable();
+  await warmUpOn({}).finally(() => hook.disable());
+  expect(resources).toContain('Immediate');
+  expect([...resources].filter((type) => /^(FS|FILE|TCP|UDP|PIPE|TLS|WORKER)/.test(type))).toEqual([]);
+});
