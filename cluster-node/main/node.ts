@@ -145,6 +145,7 @@ export class SynodNode {
         else if ('sharing' in call) this.#sharing.onReport(from, call.sharing);
         else if ('leaseAges' in call || 'leaseGrace' in call) this.#port.leases.hear(call);
         else if ('grantors' in call) this.#port.grantors.hear(from, call.grantors);
+        else if ('lagging' in call) snapshotRequests.onLagging(call.lagging, call.fromSlot);
         else if ('snapshotAt' in call) this.#state.takeSnapshotAt(call.snapshotAt);
         else if ('unixMs' in call) this.#port.stamper.hear(from, call.unixMs);
         else if ('shipping' in call || 'verification' in call) this.#backups?.hear(from, call);

@@ -49,9 +49,9 @@ function leader(changes: Partial<typeof usual> = {}) {
     links: {
       releaseOf: () => release,
       isConnected: () => true,
-      sendCall: (to, { snapshotAt }) => taken.push(`${to} at ${snapshotAt}`),
+      sendCall: (to, call) => taken.push('snapshotAt' in call ? `${to} at ${call.snapshotAt}` : `report to ${to}`),
     },
-    status: () => ({ role, decidedUpTo: SLOT, peers }),
+    status: () => ({ role, believedLeader: role === 'leader' ? 1 : 2, decidedUpTo: SLOT, peers }),
     isConfirmed: () => isConfirmed,
     nowMs: () => clock.nowMs,
     sleep: async (ms) => {
@@ -73,7 +73,7 @@ test('the voters take one snapshot at the same slot, and every transfer waits fo
 });
 
 test.for<[string, Partial<typeof usual>]>([
-  ['the node does not lead', { role: 'follower' }],
+  ['the leader runs 0.5.0', { role: 'follower', release: 'certificateErrors' }],
   ['its log is unconfirmed', { isConfirmed: false }],
   ['the other voter runs 0.5.0', { release: 'certificateErrors' }],
   ['the other voter lags too', { voterSlot: 250_000 }],
@@ -84,6 +84,12 @@ test.for<[string, Partial<typeof usual>]>([
   const { requests, taken, clock } = leader(changes);
   await requests.prepareFor(3);
   expect([taken, clock.nowMs]).toEqual([[], 0]);
+});
+
+test('a follower reports the member to the leader, and waits only briefly if no slot is named', async () => {
+  const { requests, taken, clock } = leader({ role: 'follower', voterAgrees: false });
+  await requests.prepareFor(3);
+  expect([taken, clock.nowMs]).toEqual([['report to 2'], 500]);
 });
 
 test('without a majority the wait ends, and only the next catch-up tries again', async () => {

@@ -7,6 +7,7 @@
  */
 import type { Socket } from 'node:net';
 import type { CoreStatus } from '../../paxos/interface.ts';
+import type { MemberCall } from '../../shared/contract/calls/member-call.ts';
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { isAtLeast, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
@@ -23,6 +24,8 @@ const MAX_WAIT_MS = 8000;
 const MAX_BYTES = 768 * 1024 * 1024;
 /** The other voters get twice the leader's time for writing, and this much more. */
 const COMPARISON_MS = 1000;
+/** A follower waits this long for the leader to name a slot. */
+const LEADER_ANSWER_MS = 500;
 const POLL_MS = 10;
 /**
  * A request after this long a silence begins another catch-up. Each gets one snapshot at most: a member on a slow link is
@@ -40,9 +43,9 @@ export interface RequestParts {
   readonly links: {
     releaseOf(member: MemberSlot): PeerRelease | null;
     isConnected(member: MemberSlot): boolean;
-    sendCall(to: MemberSlot, call: { readonly snapshotAt: Slot }): void;
+    sendCall(to: MemberSlot, call: MemberCall): void;
   };
-  readonly status: () => Pick<CoreStatus, 'role' | 'decidedUpTo' | 'peers'>;
+  readonly status: () => Pick<CoreStatus, 'role' | 'believedLeader' | 'decidedUpTo' | 'peers'>;
   /** Whether a quorum has confirmed this node's log. */
   readonly isConfirmed: () => boolean;
   readonly nowMs: () => number;
@@ -71,12 +74,19 @@ export class SnapshotRequests {
 
   /** Answers a member's connection for a snapshot. */
   async serve(member: MemberSlot, socket: Socket): Promise<void> {
-    const { snapshots, membership, nowMs } = this.#parts;
+    const { snapshots, membership, state, nowMs } = this.#parts;
+    let isTransfer = false;
     await snapshots.serve(membership.nameOf(member), socket, {
       shouldFetch: (decidedUpTo) => this.shouldFetch(member, decidedUpTo),
-      prepare: () => this.prepareFor(member),
+      prepare: () => {
+        isTransfer = true;
+        return this.prepareFor(member);
+      },
     });
+    if (!isTransfer) return;
     this.#activeAtMs.set(member, nowMs());
+    // The leader must not take the member's next request for another catch-up.
+    this.#reportToLeader(member, state.machine.appliedUpTo + 1);
   }
 
   /** Resolves when the snapshot that the member should get is shared. */
@@ -98,9 +108,11 @@ export class SnapshotRequests {
   async #prepare(member: MemberSlot, fromSlot: Slot): Promise<void> {
     const { snapshots, state, links, membership, status, nowMs } = this.#parts;
     const deadlineMs = nowMs() + MAX_WAIT_MS;
+    const isReported = this.#reportToLeader(member, fromSlot);
     // A snapshot that is being written may be recent enough.
     snapshots.hurry();
     await this.#until(() => !snapshots.isWriting, deadlineMs);
+    if (isReported) return this.#followLeader(fromSlot, deadlineMs);
     if (!this.#isLeading() || !snapshots.isAtRest || !this.#isWorthwhile(fromSlot)) return;
     const writers = this.#upToDateVoters().filter((voter) => voter !== member);
     if (!isMajority(writers.length + 1, membership.voters.length)) return;
@@ -111,6 +123,27 @@ export class SnapshotRequests {
     await this.#until(() => state.machine.appliedUpTo >= slot && !snapshots.isWriting, deadlineMs);
     const comparedByMs = startedMs + 2 * (nowMs() - startedMs) + COMPARISON_MS;
     await this.#until(() => (snapshots.shared?.slot ?? 0) >= slot, Math.min(deadlineMs, comparedByMs));
+  }
+
+  /** Returns false if this node leads, or knows no leader that takes requests. */
+  #reportToLeader(member: MemberSlot, fromSlot: Slot): boolean {
+    const { role, believedLeader } = this.#parts.status();
+    if (role === 'leader' || believedLeader === 0 || !this.#takesRequests(believedLeader)) return false;
+    this.#parts.links.sendCall(believedLeader, { lagging: member, fromSlot });
+    return true;
+  }
+
+  async #followLeader(fromSlot: Slot, deadlineMs: number): Promise<void> {
+    const { snapshots, nowMs } = this.#parts;
+    const within = (ms: number) => Math.min(deadlineMs, nowMs() + ms);
+    const startedMs = nowMs();
+    await this.#until(() => snapshots.isWriting || !this.#isWorthwhile(fromSlot), within(LEADER_ANSWER_MS));
+    await this.#until(() => !snapshots.isWriting, deadlineMs);
+    await this.#until(() => snapshots.isAtRest, within(nowMs() - startedMs + COMPARISON_MS));
+  }
+
+  #takesRequests(member: MemberSlot): boolean {
+    return isAtLeast(this.#parts.links.releaseOf(member) ?? 'first', 'requestedSnapshots');
   }
 
   async #until(isDone: () => boolean, deadlineMs: number): Promise<void> {
@@ -128,7 +161,7 @@ export class SnapshotRequests {
       .filter((peer) => !peer.isDiskFull && decidedUpTo - peer.decidedUpTo <= MAX_VOTER_LAG_SLOTS)
       .map(({ member }) => member)
       .filter((member) => membership.voters.includes(member) && links.isConnected(member))
-      .filter((member) => isAtLeast(links.releaseOf(member) ?? 'first', 'requestedSnapshots'));
+      .filter((member) => this.#takesRequests(member));
   }
 
   /** Writing a snapshot takes about as long as fetching it. */

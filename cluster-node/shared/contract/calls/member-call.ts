@@ -57,6 +57,8 @@ const memberCallSchema = z.union([
   z.object({ verification: verifierStateSchema }),
   z.object({ maintenance: turnMessageSchema }),
   z.object({ sharing: sharingReportSchema }),
+  /** To the leader: this member has asked the sender for everything from this slot on. */
+  z.object({ lagging: z.number().int(), fromSlot: z.number().int().min(0) }),
   /** The leader asks for a snapshot of this slot. */
   z.object({ snapshotAt: z.number().int().min(1) }),
   z.object({ hasLocalReaders: z.boolean() }),
