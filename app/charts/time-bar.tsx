@@ -70,6 +70,12 @@ export const TimeBar = memo(function TimeBar(props: {
         />
       )}
       <span className="-mx-1 flex">
+        <IconAction label="Zoom in" onClick={zoom(0.5)}>
+          <ZoomIn aria-hidden className="size-4" />
+        </IconAction>
+        <IconAction label="Zoom out" onClick={zoom(2)}>
+          <ZoomOut aria-hidden className="size-4" />
+        </IconAction>
         <IconAction label="Earlier" onClick={move((shown) => shifted(shown, -0.5, now()))}>
           <ChevronLeft aria-hidden className="size-4" />
         </IconAction>
@@ -78,12 +84,6 @@ export const TimeBar = memo(function TimeBar(props: {
             <ChevronRight aria-hidden className="size-4" />
           </IconAction>
         )}
-        <IconAction label="Zoom in" onClick={zoom(0.5)}>
-          <ZoomIn aria-hidden className="size-4" />
-        </IconAction>
-        <IconAction label="Zoom out" onClick={zoom(2)}>
-          <ZoomOut aria-hidden className="size-4" />
-        </IconAction>
       </span>
       <GoToTime
         label="Go to time"

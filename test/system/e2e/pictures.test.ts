@@ -118,6 +118,7 @@ async function expectSame(page: Page, name: string): Promise<void> {
   const take = () => page.screenshot({ animations: 'disabled' });
   if (isRewritten) {
     await page.waitForTimeout(REWRITTEN_AFTER_MS);
+    await page.evaluate(AT_REST);
     return writeFileSync(path, await take());
   }
   const before = readFileSync(path);
