@@ -13,6 +13,7 @@ it('knows the beginning of an outage only if it saw it', () => {
   const out = outagesAfter(fine, snapshot('bad', 200));
   expect(out.get('c-1')).toEqual({ sinceUnixMs: 200, isWitnessed: true });
   expect(outagesAfter(out, snapshot('unknown', 300))).toBe(out);
+  expect(outagesAfter(out, snapshot('unknown', 300, []))).toBe(out);
   expect(outagesAfter(out, snapshot('warn', 400)).get('c-1')).toBeNull();
   expect(outagesAfter(new Map(), snapshot('bad', 500)).get('c-1')).toEqual({ sinceUnixMs: 500, isWitnessed: false });
 });

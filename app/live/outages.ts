@@ -43,6 +43,8 @@ export function outagesAfter(
   const after = new Map(
     clusters.map((cluster) => {
       const known = before.get(cluster.clusterId);
+      // Losing sight of an outage does not end it.
+      if (known && cluster.health.level === 'unknown') return [cluster.clusterId, known];
       if (!isOut(cluster)) return [cluster.clusterId, null];
       return [cluster.clusterId, known ?? { sinceUnixMs: atUnixMs, isWitnessed: known === null }];
     }),

@@ -116,15 +116,11 @@ function FileCheck({ file, cluster }: { file?: string; cluster?: ClusterView }) 
   const verified = useVerified(source.path);
   return (
     <div className="grid gap-3">
-      {cluster && (
-        <>
-          <p className="text-dim">{source.picked?.from ?? 'Select a backup to verify it.'}</p>
-          <ListedBackups cluster={cluster} onPick={(from) => source.pick({ from })} />
-          <SourcePicker source={source} />
-        </>
-      )}
+      {cluster && <p className="text-dim">{source.picked?.from ?? 'Select a backup to verify it.'}</p>}
       <SourceProgress source={source} failure={verified.error} />
       <VerifiedView verified={verified} />
+      {cluster && <ListedBackups cluster={cluster} onPick={(from) => source.pick({ from })} />}
+      {cluster && <SourcePicker source={source} />}
     </div>
   );
 }

@@ -78,7 +78,6 @@ export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialo
       title={`Backup schedule of ${cluster.name}`}
       description="The nodes take these backups even when no console is running."
       verb={isOff && changesInterval ? 'Turn on backups' : 'Save'}
-      runsOnEnter={!changesKeep}
       asksWhy={changesKeep}
       mayRun={changesInterval || changesKeep}
       order={form.order && { kind: 'backupSettings' as const, clusterId, ...form.order }}
