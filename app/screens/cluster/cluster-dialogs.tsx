@@ -34,6 +34,6 @@ export function ClusterDialogs({ cluster }: { cluster: ClusterView }) {
   if (request === null || !('clusterId' in request) || request.clusterId !== cluster.clusterId) return null;
   if (request.kind === 'members')
     return <MembersDialog cluster={cluster} kind={request.change} nodeId={request.nodeId} onClose={onClose} />;
-  const Shown = request.kind !== 'recover' && dialogs[request.kind];
+  const Shown = request.kind !== 'recover' && request.kind !== 'clientLimit' && dialogs[request.kind];
   return Shown && <Shown cluster={cluster} onClose={onClose} />;
 }
