@@ -47,6 +47,11 @@ it('names a steady lag of less than two seconds', () => {
   ).toEqual(['5 b: 50 slots behind']);
 });
 
+it('keeps a lag through a row that has only the sample of the lagging node', () => {
+  const ahead = (at: number) => (at === 20 ? null : 100);
+  expect(progress(() => 50, ahead).notes).toEqual(['0 a: 50 slots behind']);
+});
+
 it('dates a lag from when the node stood still', () => {
   expect(
     progress(

@@ -3,7 +3,7 @@ import { plural } from '../../../cluster-node/shared/contract/common/wording.ts'
 import type { Recording } from '../../live/recording.ts';
 import { figureAt, heldValues, type Row, rowsOf } from '../../live/rows.ts';
 import { type ChartLine, existsAt } from '../chart-line.ts';
-import { gapsIn } from '../gaps.ts';
+import { gapsIn, JOINED_MS } from '../gaps.ts';
 import type { Span } from '../spans.tsx';
 
 const DECIDED = '/decidedUpTo';
@@ -25,7 +25,12 @@ export const lagKey = (decided: string) => decided.replace(DECIDED, '/lag');
 export function withLag(rows: readonly Row[]): readonly Row[] {
   const keys = Object.keys(rows.at(-1)?.columns ?? {}).filter((key) => key.endsWith(DECIDED));
   const slots = rows.map((row) => keys.map((key) => figureAt(row, key)));
-  const heads = slots.map((all) => Math.max(...all.map((slot) => slot ?? 0)));
+  // A row may lack the samples of the nodes that are ahead. Their last slots then still count.
+  const latest = keys.map(() => ({ t: -Infinity, slot: 0 }));
+  const heads = rows.map(({ t }, at) => {
+    for (const [node, slot] of (slots[at] ?? []).entries()) if (slot !== null) latest[node] = { t, slot };
+    return Math.max(...latest.map((one) => (t - one.t < JOINED_MS ? one.slot : 0)));
+  });
   const isSteadilyBehind = (at: number, node: number) => {
     const from = at - STEADY_ROWS;
     const perMs = ((heads[at] ?? 0) - (heads[from] ?? 0)) / ((rows[at]?.t ?? 0) - (rows[from]?.t ?? 0));
@@ -55,7 +60,7 @@ export function withLag(rows: readonly Row[]): readonly Row[] {
     const column = (figure: (own: number, all: number) => number) =>
       reached.map((all, at) => {
         const own = slots[at]?.[node] ?? null;
-        return own === null ? null : figure(own, all);
+        return own === null || !Number.isFinite(all) ? null : figure(own, all);
       });
     return [
       [key, column(Math.min)],
