@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import type { Consequence } from '../../electron/contract/actions.ts';
-import { buttonOf } from './action-button.ts';
+import type { ActionConsequence } from '../../electron/contract/actions.ts';
+import { confirmButtonOf } from './action-button.ts';
 
 const stop = { run: 'Stop node-2', tone: 'plain' };
 const cut = { run: 'Cut the links', tone: 'fault' };
 const kill = { run: 'Kill node-2', tone: 'plain' };
-const of = (words: object, after: boolean | null, changes: Partial<Consequence> = {}) => {
+const of = (words: object, after: boolean | null, changes: Partial<ActionConsequence> = {}) => {
   const consequence = {
     words,
     before: { writable: true },
@@ -13,8 +13,8 @@ const of = (words: object, after: boolean | null, changes: Partial<Consequence> 
     expectedUnavailabilityMs: null,
     ...changes,
   };
-  const { run, look } = buttonOf(consequence as Consequence, words === stop ? 'nodeStop' : 'nodeKill');
-  return `${run} (${look})`;
+  const { run, variant } = confirmButtonOf(consequence as ActionConsequence, words === stop ? 'nodeStop' : 'nodeKill');
+  return `${run} (${variant})`;
 };
 
 it('is red and says so when an action stops all writes', () => {
@@ -29,6 +29,6 @@ it('is red and says so when an action stops all writes', () => {
 });
 
 it('does not mention writes that have stopped already', () => {
-  const before = { writable: false } as Consequence['before'];
+  const before = { writable: false } as ActionConsequence['before'];
   expect(of(stop, false, { before })).toBe('Stop node-2 (primary)');
 });

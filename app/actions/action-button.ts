@@ -1,23 +1,23 @@
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { Action, Consequence } from '../../electron/contract/actions.ts';
+import type { Action, ActionConsequence } from '../../electron/contract/actions.ts';
 
 export interface ActionButton {
   /** Label: verb and object. */
   readonly run: string;
   /** Red (`dangerSolid`) only for actions that stop writes or delete data. */
-  readonly look: 'primary' | 'dangerSolid' | 'faultSolid';
+  readonly variant: 'primary' | 'dangerSolid' | 'faultSolid';
 }
 
-const looks = { plain: 'primary', fault: 'faultSolid', danger: 'dangerSolid' } as const;
+const variants = { plain: 'primary', fault: 'faultSolid', danger: 'dangerSolid' } as const;
 
 /** The button names lost writes, so that nobody stops all writes with a button that only says "Stop node-2". */
-export function buttonOf(consequence: Consequence, kind: Action['kind']): ActionButton {
+export function confirmButtonOf(consequence: ActionConsequence, kind: Action['kind']): ActionButton {
   const { run, tone } = consequence.words;
   const loss = writeLossOf(consequence);
   // A button that deletes data need not mention writes.
-  if (loss === null || tone === 'danger') return { run, look: looks[tone] };
+  if (loss === null || tone === 'danger') return { run, variant: variants[tone] };
   const verb = kind === 'nodeStop' ? '' : 'stop ';
-  return { run: `${run} and ${loss.isCertain ? '' : 'possibly '}${verb}${loss.what}`, look: 'dangerSolid' };
+  return { run: `${run} and ${loss.isCertain ? '' : 'possibly '}${verb}${loss.what}`, variant: 'dangerSolid' };
 }
 
 interface WriteLoss {
@@ -28,7 +28,7 @@ interface WriteLoss {
 }
 
 /** Which writes an action would stop. null: none, or they have stopped already. */
-export function writeLossOf({ before, after, expectedUnavailabilityMs: ms }: Consequence): WriteLoss | null {
+export function writeLossOf({ before, after, expectedUnavailabilityMs: ms }: ActionConsequence): WriteLoss | null {
   if (before.writable === false || after.writable === true) return null;
   return { what: ms === null ? 'all writes' : `writes for ${formatDuration(ms)}`, isCertain: after.writable === false };
 }

@@ -5,7 +5,7 @@ import { useCluster } from '../live/fleet.ts';
 import { useOperation } from '../live/operations.ts';
 import { calls } from '../state/calls.ts';
 import { Dialog } from '../ui/dialog.tsx';
-import { buttonOf } from './action-button.ts';
+import { confirmButtonOf } from './action-button.ts';
 import { ChangeDialog } from './change-dialog.tsx';
 import { ClientLimitDialog } from './client-limit-dialog.tsx';
 import { ConsequenceView } from './consequence-view.tsx';
@@ -50,8 +50,8 @@ function ActionDialog({ action, onClose }: { action: Action; onClose: () => void
         busy: 'Computing the consequences…',
         render: (consequence) => <ConsequenceView consequence={consequence} cluster={cluster} />,
         terms: (consequence) => {
-          const { run: verb, look } = buttonOf(consequence, action.kind);
-          return { title: consequence.words.title, verb, look };
+          const { run: verb, variant } = confirmButtonOf(consequence, action.kind);
+          return { title: consequence.words.title, verb, variant };
         },
       }}
       run={async (order, { shown, why }) => {

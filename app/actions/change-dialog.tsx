@@ -5,18 +5,18 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ComponentProps, type ReactNode, useLayoutEffect, useId, useReducer, useState } from 'react';
 import type { Failure } from '../../electron/contract/model.ts';
-import type { Preview } from '../../electron/contract/preview.ts';
+import type { ChangePreview } from '../../electron/contract/preview.ts';
 import { isRunning, useOperation } from '../live/operations.ts';
-import { delayed } from '../state/calls.ts';
+import { debouncedQuery } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
-import { Busy } from '../ui/busy.tsx';
+import { BusyIndicator } from '../ui/busy.tsx';
 import type { Button } from '../ui/button.tsx';
 import { CheckField } from '../ui/check-field.tsx';
 import { Dialog, type DialogButton } from '../ui/dialog.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { TextField } from '../ui/field.tsx';
-import { type Fields, useForm } from '../ui/use-form.ts';
-import { type NamedChange, useChange } from './late-failures.ts';
+import { type FormFields, useForm } from '../ui/use-form.ts';
+import { type NamedChange, useChangeMutation } from './late-failures.ts';
 import { StartedOperation } from './operation-progress.tsx';
 
 /** What the operator is asked. A preview may override each of these. */
@@ -26,7 +26,7 @@ interface Terms {
   readonly description?: ReactNode;
   /** Text of the button that runs the change. */
   readonly verb: string;
-  readonly look?: ComponentProps<typeof Button>['look'];
+  readonly variant?: ComponentProps<typeof Button>['variant'];
   readonly size?: ComponentProps<typeof Dialog>['size'];
   /** Shown beside the buttons. */
   readonly note?: string;
@@ -42,10 +42,13 @@ interface Terms {
 
 /** The dialog itself acts on these fields of a preview. */
 type AnyPreview =
-  | (object & Partial<Pick<Preview, 'losses' | 'downgrade'>> & { refusals?: Readonly<Preview['refusals']> | undefined })
+  | (object &
+      Partial<Pick<ChangePreview, 'losses' | 'downgrade'>> & {
+        refusals?: Readonly<ChangePreview['refusals']> | undefined;
+      })
   | undefined;
 
-export interface Previewing<Order, Shown> {
+export interface PreviewConfig<Order, Shown> {
   readonly ask: (order: Order, options: { signal: AbortSignal }) => Promise<Shown>;
   readonly render: (shown: Shown) => ReactNode;
   readonly terms?: (shown: Shown) => Partial<Terms>;
@@ -81,7 +84,7 @@ interface Props<Order, Shown, Result> extends Terms {
   readonly runsOnEnter?: boolean;
   /** What the form asks for. null: a field is missing or wrong. */
   readonly order: Order | null;
-  readonly preview?: Previewing<NoInfer<Order>, Shown>;
+  readonly preview?: PreviewConfig<NoInfer<Order>, Shown>;
 
   /** A result with an `operationId` is followed to its end. Without that or `renderResult`, the dialog closes. */
   readonly run: (order: Order, agreed: Agreed<Shown>) => Promise<Result>;
@@ -90,7 +93,7 @@ interface Props<Order, Shown, Result> extends Terms {
   /** For a run that this window drives, so that it cannot go on without the dialog. Only `progress` is shown. */
   readonly onStop?: () => void;
   /** Shown below a failure of the preview or the run. */
-  readonly renderWayOut?: (failure: Failure, startOver: () => void) => ReactNode;
+  readonly renderRemedy?: (failure: Failure, startOver: () => void) => ReactNode;
   /** Text of the button that previews again after the operation has failed. */
   readonly retry?: string;
 
@@ -102,13 +105,13 @@ interface Props<Order, Shown, Result> extends Terms {
   readonly onDone?: (result: Result) => void;
   /** These two are shown after success. */
   readonly renderResult?: (result: Result, shown: Shown) => ReactNode;
-  readonly resultButtons?: (result: Result, ways: { startOver: () => void; repeat: () => void }) => DialogButton[];
+  readonly resultButtons?: (result: Result, actions: { startOver: () => void; repeat: () => void }) => DialogButton[];
 }
 
 const TYPING_MS = 250;
 const AGAIN_MS = 2000;
 
-export const ACCEPT_OUTAGE = 'Accept that writes may stop during the change';
+export const ACCEPT_OUTAGE_LABEL = 'Accept that writes may stop during the change';
 
 export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined>(props: Props<Order, Shown, Result>) {
   const { order, preview, cluster, onClose, onStop, isDone = () => true } = props;
@@ -116,7 +119,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   const why = useForm({ why: '' }).field('why');
   const [hasLeftForm, setLeftForm] = useState(false);
   const [round, previewAgain] = useReducer((count: number) => count + 1, 0);
-  const sending = useChange({
+  const sending = useChangeMutation({
     mutationFn: (sent: Agreed<Shown> & NamedChange & { order: Order }) => props.run(sent.order, sent),
     onSuccess: (result) => {
       if (!isDone(result)) previewAgain();
@@ -193,7 +196,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
         buttons={[
           hasFailed && back,
           close(operationId === null ? 'Done' : 'Close'),
-          hasFailed && props.retry !== undefined && { label: props.retry, look: 'primary', onClick: startOver },
+          hasFailed && props.retry !== undefined && { label: props.retry, variant: 'primary', onClick: startOver },
           ...((hasSucceeded && props.resultButtons?.(sent.data, { startOver, repeat })) || []),
         ]}
       >
@@ -206,19 +209,19 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   }
 
   const failure = sending.error ?? asked.error;
-  const wayOut = failure && props.renderWayOut?.(failureOf(failure), startOver);
+  const remedy = failure && props.renderRemedy?.(failureOf(failure), startOver);
   const stop = isPending ? onStop : undefined;
   const mayAskAgain = preview?.follows !== 'cluster' && (hasLeftForm || asked.error !== null || isRefused(shown));
   const main: DialogButton = isFormOnly
     ? preview.button && {
         ...preview.button,
-        look: 'primary',
+        variant: 'primary',
         disabled: order === null,
         onClick: () => setLeftForm(true),
       }
     : {
         label: isPending ? 'Working…' : terms.verb,
-        look: terms.look ?? 'primary',
+        variant: terms.variant ?? 'primary',
         disabled: !mayRun || order === null,
         testId: props.testId ?? 'work-run',
         // The second click of a double click was meant for the button that stood here before.
@@ -245,7 +248,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
     >
       <div className={column}>
         <FailureNote failure={sending.error} />
-        {sending.error !== null && wayOut}
+        {sending.error !== null && remedy}
         {props.runsOnEnter ? (
           <form
             id={formId}
@@ -261,10 +264,12 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
           !hasLeftForm && !stop && props.children
         )}
         {asked.isBusy && (
-          <Busy className="justify-center py-8">{preview?.busy ?? 'Checking without making changes…'}</Busy>
+          <BusyIndicator className="justify-center py-8">
+            {preview?.busy ?? 'Checking without making changes…'}
+          </BusyIndicator>
         )}
         <FailureNote failure={asked.error} />
-        {sending.error === null && wayOut}
+        {sending.error === null && remedy}
         {shown !== undefined && !stop && preview?.render(shown)}
         {isPending && props.progress}
         {terms.asksWhy && isPossible && !stop && <WhyField {...why} />}
@@ -282,13 +287,13 @@ const isRefused = (shown: AnyPreview) => Boolean(shown?.refusals?.length);
 /** `isOutdated`: what is shown belongs to what was typed before. */
 function usePreviewOf<Order, Shown>(
   order: Order | null,
-  preview: Previewing<Order, Shown> | undefined,
+  preview: PreviewConfig<Order, Shown> | undefined,
   { subject, enabled }: { subject: string; enabled: boolean },
 ) {
   const isWanted = order !== null && preview !== undefined;
   const isTyped = preview?.follows === 'typing';
   const { data, error, isPlaceholderData } = useQuery(
-    delayed(isTyped ? TYPING_MS : 0, {
+    debouncedQuery(isTyped ? TYPING_MS : 0, {
       queryKey: ['preview', subject],
       queryFn: async ({ signal }: { signal: AbortSignal }) => ({
         shown: isWanted ? await preview.ask(order, { signal }) : undefined,
@@ -337,7 +342,7 @@ function useConsent({ accept = [], confirm }: Terms, subject: string) {
   return { typed, fields, isGiven: boxes.every(isTicked) && (!confirm || typed === confirm.name) };
 }
 
-function WhyField(field: ReturnType<Fields<unknown>['field']>) {
+function WhyField(field: ReturnType<FormFields<unknown>['field']>) {
   return (
     <TextField
       label="Reason (optional, saved in the audit log)"

@@ -1,6 +1,6 @@
 /** Asks for a client, a rate and a duration, and previews the limit. */
 import { useQuery } from '@tanstack/react-query';
-import { selectorsOf, totalOf } from '../../cluster-node/shared/contract/clients/client-calls.ts';
+import { clientSelectorsOf, totalOf } from '../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
   clientSelectorSchema,
   limitRateSchema,
@@ -13,8 +13,8 @@ import { readDuration } from '../../electron/contract/quantities.ts';
 import { useCluster } from '../live/fleet.ts';
 import { calls } from '../state/calls.ts';
 import { TextField } from '../ui/field.tsx';
-import { hintsFor } from '../ui/hints.tsx';
-import { Sentences } from '../ui/sentences.tsx';
+import { remedyHints } from '../ui/hints.tsx';
+import { MessageList } from '../ui/sentences.tsx';
 import { useForm } from '../ui/use-form.ts';
 import { formatCount } from '../words/format.ts';
 import { ChangeDialog } from './change-dialog.tsx';
@@ -27,13 +27,13 @@ function usePresentRate(clusterId: string, selector: string): number | null {
   const { data, error } = useQuery(
     calls.clients.traffic.queryOptions({ input: { clusterId }, refetchInterval: REFRESH_MS }),
   );
-  const matching = data?.clients.filter((one) => selectorsOf(one).includes(selector.trim())) ?? [];
+  const matching = data?.clients.filter((one) => clientSelectorsOf(one).includes(selector.trim())) ?? [];
   if (data === undefined || error !== null || matching.length === 0) return null;
   const requests = matching.reduce((sum, one) => sum + totalOf(one.calls), 0);
   return (requests * 1000) / Math.max(1000, data.toUnixMs - data.fromUnixMs);
 }
 
-const rateInWords = (rate: number | null) =>
+const describeRate = (rate: number | null) =>
   rate === null ? 'unknown' : `${rate < 1 ? 'under 1' : formatCount(rate)} per second`;
 
 /** `request` has the values that the form starts with. The default rate is half of the client's, if that is known. */
@@ -75,8 +75,8 @@ export function ClientLimitDialog({
         follows: 'typing',
         render: ({ refusals, remedies, warnings }) => (
           <>
-            <Sentences items={refusals} hints={hintsFor(remedies)} tone="refusal" />
-            <Sentences items={warnings} tone="warning" />
+            <MessageList items={refusals} hints={remedyHints(remedies)} tone="refusal" />
+            <MessageList items={warnings} tone="warning" />
           </>
         ),
         terms: ({ words }) => ({ verb: words.run }),
@@ -93,7 +93,7 @@ export function ClientLimitDialog({
         <TextField
           label="Requests per second"
           inputMode="numeric"
-          hint={`Last minute: ${rateInWords(present)}. All nodes count together; 0 blocks the client.`}
+          hint={`Last minute: ${describeRate(present)}. All nodes count together; 0 blocks the client.`}
           {...form.field('rate')}
         />
         <TextField label="Expires after" hint="For example 15m or 2h." {...form.field('ttl')} />

@@ -1,11 +1,11 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
-import type { Consequence } from '../../electron/contract/actions.ts';
+import type { ActionConsequence } from '../../electron/contract/actions.ts';
 import { ConsequenceView } from './consequence-view.tsx';
 
 it('says where to find the remedy of a refusal', () => {
-  const availability = { working: 2, voters: 3, tolerates: 0, writable: true } as Consequence['before'];
-  const consequence: Partial<Consequence> = {
+  const availability = { working: 2, voters: 3, tolerates: 0, writable: true } as ActionConsequence['before'];
+  const consequence: Partial<ActionConsequence> = {
     refusals: ['node-2 does not run.'],
     remedies: [{ kind: 'startNode', node: 'node-2' }],
     warnings: [],
@@ -14,6 +14,6 @@ it('says where to find the remedy of a refusal', () => {
     after: availability,
     expectedUnavailabilityMs: 0,
   };
-  const html = renderToStaticMarkup(<ConsequenceView consequence={consequence as Consequence} cluster={null} />);
+  const html = renderToStaticMarkup(<ConsequenceView consequence={consequence as ActionConsequence} cluster={null} />);
   expect(html).toContain('Nodes › Status');
 });

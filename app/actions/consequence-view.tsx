@@ -2,20 +2,24 @@
 import { ArrowRight, CircleCheck } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { Consequence } from '../../electron/contract/actions.ts';
+import type { ActionConsequence } from '../../electron/contract/actions.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import { cn } from '../ui/class-names.ts';
-import { Fold } from '../ui/fold.tsx';
-import { hintsFor } from '../ui/hints.tsx';
-import { Sentences } from '../ui/sentences.tsx';
+import { Collapsible } from '../ui/fold.tsx';
+import { remedyHints } from '../ui/hints.tsx';
+import { MessageList } from '../ui/sentences.tsx';
 import { Swatch } from '../ui/swatch.tsx';
 import { writeLossOf } from './action-button.ts';
 
-export function ConsequenceView(props: { consequence: Consequence; cluster: ClusterView | null; compact?: boolean }) {
+export function ConsequenceView(props: {
+  consequence: ActionConsequence;
+  cluster: ClusterView | null;
+  compact?: boolean;
+}) {
   const { consequence } = props;
   const loss = writeLossOf(consequence);
   const bringsBack = consequence.before.writable === false && consequence.after.writable === true;
-  const [before, after] = [consequence.before, consequence.after].map(quorumInWords);
+  const [before, after] = [consequence.before, consequence.after].map(describeQuorum);
   // Otherwise the three facts would only say that nothing happens to them.
   const hasEffect =
     before !== after ||
@@ -24,16 +28,16 @@ export function ConsequenceView(props: { consequence: Consequence; cluster: Clus
   const leader = props.cluster?.nodes.find((node) => node.nodeId === consequence.predictedLeader);
   return (
     <div className="grid gap-3">
-      <Sentences items={consequence.refusals} hints={hintsFor(consequence.remedies)} tone="refusal" />
+      <MessageList items={consequence.refusals} hints={remedyHints(consequence.remedies)} tone="refusal" />
       {consequence.result !== undefined && consequence.refusals.length === 0 && (
         <p className="flex items-center gap-2 rounded-lg bg-okwash px-3 py-2 font-medium">
           <CircleCheck aria-hidden className="size-4 shrink-0 text-ok" /> {consequence.result}
         </p>
       )}
       {loss === null ? (
-        <Sentences items={consequence.warnings} tone="warning" />
+        <MessageList items={consequence.warnings} tone="warning" />
       ) : (
-        <Sentences
+        <MessageList
           title={`This ${loss.isCertain ? 'stops' : 'may stop'} ${loss.what}${props.cluster === null ? '' : ` to ${props.cluster.name}`}.`}
           items={consequence.warnings}
           tone="danger"
@@ -59,7 +63,7 @@ export function ConsequenceView(props: { consequence: Consequence; cluster: Clus
           </Fact>
           <Fact term="Expected leader">
             {leader === undefined ? (
-              leaderInWords(consequence)
+              describeLeader(consequence)
             ) : (
               <span className="inline-flex items-center gap-1.5">
                 <Swatch memberSlot={leader.memberSlot} />
@@ -97,12 +101,12 @@ export function ConsequenceView(props: { consequence: Consequence; cluster: Clus
 }
 
 /** Used if no leader can be predicted. There will be one if there is a quorum. */
-function leaderInWords({ after }: Consequence): string {
+function describeLeader({ after }: ActionConsequence): string {
   if (after.writable === null) return 'unknown';
   return after.writable ? 'any node' : 'none';
 }
 
-function quorumInWords({ working, voters, writable, tolerates }: Consequence['before']): string {
+function describeQuorum({ working, voters, writable, tolerates }: ActionConsequence['before']): string {
   const writes = writable === null ? 'writes unknown' : writable ? `tolerates ${Math.max(0, tolerates)}` : 'no writes';
   return `${working} of ${voters}, ${writes}`;
 }
@@ -116,9 +120,9 @@ function Fact({ term, children }: { term: string; children: ReactNode }) {
   );
 }
 
-function Runs({ runs }: { runs: Consequence['runs'] }) {
+function Runs({ runs }: { runs: ActionConsequence['runs'] }) {
   return (
-    <Fold title="Commands and hosts">
+    <Collapsible title="Commands and hosts">
       <ul className="overflow-hidden rounded-lg border border-line bg-bg font-mono text-xs">
         {runs.map((run) => (
           <li
@@ -130,6 +134,6 @@ function Runs({ runs }: { runs: Consequence['runs'] }) {
           </li>
         ))}
       </ul>
-    </Fold>
+    </Collapsible>
   );
 }

@@ -1,6 +1,6 @@
 import { Prose } from '../ui/prose.tsx';
 /** The steps of a change, in order. */
-export function InOrder({ runs }: { runs: readonly string[] | undefined }) {
+export function OrderedSteps({ runs }: { runs: readonly string[] | undefined }) {
   if (!runs?.length) return null;
   return (
     <ol

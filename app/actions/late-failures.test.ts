@@ -1,6 +1,6 @@
 import { MutationObserver, QueryClient } from '@tanstack/react-query';
 import { expect, it, onTestFinished } from 'vitest';
-import { dismissLateFailure, lateFailures, whileOpen } from './late-failures.ts';
+import { dismissBackgroundFailure, backgroundFailures, dialogMutationOptions } from './late-failures.ts';
 
 const change = { title: 'Delete the key a', clusterName: 'orders' };
 const error = new Error('no majority');
@@ -11,10 +11,10 @@ it.for([
   { isClosed: true, fails: false, called: ['settled'], shown: [] },
   { isClosed: true, fails: true, called: ['settled'], shown: [{ ...change, error }] },
 ])('ends a change: dialog closed $isClosed, fails $fails', async ({ isClosed, fails, called, shown }) => {
-  onTestFinished(() => lateFailures.get().forEach(({ id }) => dismissLateFailure(id)));
+  onTestFinished(() => backgroundFailures.get().forEach(({ id }) => dismissBackgroundFailure(id)));
   const calls: string[] = [];
   let isOpen = true;
-  const options = whileOpen<void, typeof change>(() => isOpen, {
+  const options = dialogMutationOptions<void, typeof change>(() => isOpen, {
     gcTime: Infinity,
     mutationFn: () => (fails ? Promise.reject(error) : Promise.resolve()),
     onSuccess: () => calls.push('success'),
@@ -25,5 +25,5 @@ it.for([
   isOpen = !isClosed;
   await Promise.allSettled([sent]);
   expect(calls).toEqual(called);
-  expect(lateFailures.get()).toMatchObject(shown);
+  expect(backgroundFailures.get()).toMatchObject(shown);
 });

@@ -3,7 +3,7 @@ import { type MutationOptions, useMutation } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { createStore } from '../state/store.ts';
 
-export interface LateFailure {
+export interface BackgroundFailure {
   readonly id: number;
   /** What was tried, such as "Delete the key a". */
   readonly title: string;
@@ -12,34 +12,34 @@ export interface LateFailure {
 }
 
 /** Newest first. */
-export const lateFailures = createStore<readonly LateFailure[]>([]);
+export const backgroundFailures = createStore<readonly BackgroundFailure[]>([]);
 
 let lastId = 0;
 
-function showLateFailure(failure: Omit<LateFailure, 'id'>): void {
-  lateFailures.set([{ ...failure, id: ++lastId }, ...lateFailures.get()]);
+function showLateFailure(failure: Omit<BackgroundFailure, 'id'>): void {
+  backgroundFailures.set([{ ...failure, id: ++lastId }, ...backgroundFailures.get()]);
 }
 
-export function dismissLateFailure(id: number): void {
-  lateFailures.set(lateFailures.get().filter((one) => one.id !== id));
+export function dismissBackgroundFailure(id: number): void {
+  backgroundFailures.set(backgroundFailures.get().filter((one) => one.id !== id));
 }
 
-export type NamedChange = Pick<LateFailure, 'title' | 'clusterName'>;
+export type NamedChange = Pick<BackgroundFailure, 'title' | 'clusterName'>;
 
 /**
  * The call behind a `ChangeDialog`. It continues if the dialog is closed. `onSuccess` and `onError` run only while the
  * dialog is open, because another may be open later. `onSettled` always runs.
  */
-export function useChange<T, V extends NamedChange>(options: MutationOptions<T, Error, V>) {
+export function useChangeMutation<T, V extends NamedChange>(options: MutationOptions<T, Error, V>) {
   const [isOpen] = useState(() => createStore(true));
   useEffect(() => {
     isOpen.set(true);
     return () => isOpen.set(false);
   }, [isOpen]);
-  return useMutation(whileOpen(isOpen.get, options));
+  return useMutation(dialogMutationOptions(isOpen.get, options));
 }
 
-export function whileOpen<T, V extends NamedChange>(
+export function dialogMutationOptions<T, V extends NamedChange>(
   isOpen: () => boolean,
   options: MutationOptions<T, Error, V>,
 ): MutationOptions<T, Error, V> {

@@ -1,7 +1,7 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { describe, expect, it, vi } from 'vitest';
 import type { Failure, Operation } from '../../electron/contract/model.ts';
-import { filledRatio, OperationProgress } from './operation-progress.tsx';
+import { progressRatio, OperationProgress } from './operation-progress.tsx';
 
 vi.mock('../state/clock.ts', () => ({ useNow: () => 1000 }));
 vi.mock('../live/operations.ts', () => ({ isRunning: () => false }));
@@ -31,24 +31,24 @@ it("keeps the lines of a node's log apart, in the failure and in its step", () =
   expect(html.match(/whitespace-pre-line[^>]*>did not start\n/g)).toHaveLength(2);
 });
 
-describe('filledRatio', () => {
+describe('progressRatio', () => {
   function ratioAt(operationId: string, [done, known]: readonly [number, number], state = 'running'): number {
     const steps = Array.from({ length: known }, (_, at) => ({
       state: at < done ? 'succeeded' : 'pending',
       progressRatio: null,
     }));
-    return filledRatio({ operationId, kind: 'membersChange', state, steps } as Operation);
+    return progressRatio({ operationId, kind: 'membersChange', state, steps } as Operation);
   }
 
   it('moves on with each step when more steps become known, and is full only at the end', () => {
-    const moments = [
+    const times = [
       [1, 2],
       [2, 2],
       [3, 20],
       [10, 20],
       [20, 20],
     ] as const;
-    const ratios = [...moments.map((moment) => ratioAt('o-1', moment)), ratioAt('o-1', [20, 20], 'succeeded')];
+    const ratios = [...times.map((time) => ratioAt('o-1', time)), ratioAt('o-1', [20, 20], 'succeeded')];
     for (const [at, ratio] of ratios.entries()) expect(ratio).toBeGreaterThan(ratios[at - 1] ?? 0);
     expect(ratios.at(-1)).toBe(1);
   });

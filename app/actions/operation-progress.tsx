@@ -9,8 +9,8 @@ import { isRunning } from '../live/operations.ts';
 import { calls } from '../state/calls.ts';
 import { useNow } from '../state/clock.ts';
 import { createStore } from '../state/store.ts';
-import { breakable } from '../ui/breakable.tsx';
-import { Busy } from '../ui/busy.tsx';
+import { withBreakPoints } from '../ui/breakable.tsx';
+import { BusyIndicator } from '../ui/busy.tsx';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { FailureNote } from '../ui/failure-note.tsx';
@@ -19,14 +19,14 @@ import { Prose } from '../ui/prose.tsx';
 const ended = new Set<OperationStep['state']>(['succeeded', 'unchanged', 'skipped', 'failed', 'unknown']);
 
 /** These examine the hosts first, and only then know most of their steps. */
-const USUAL_STEPS: Partial<Record<Operation['kind'], number>> = { labUp: 30, clusterCreate: 30, clusterRestore: 30 };
+const DEFAULT_STEPS: Partial<Record<Operation['kind'], number>> = { labUp: 30, clusterCreate: 30, clusterRestore: 30 };
 
 /** Keyed by operation id, so that the dialog and the tray agree. */
 const shown = new Map<string, { done: number; ratio: number }>();
 
 export function OperationProgress({ operation }: { operation: Operation }) {
   const now = useNow();
-  useWatching(operation.operationId);
+  useWatchedOperation(operation.operationId);
   const groups = groupByHost(operation.steps);
   const done = operation.steps.filter(({ state }) => state === 'succeeded' || state === 'unchanged').length;
   const failures = operation.steps.flatMap((step) => (step.failure === null ? [] : [step.failure]));
@@ -37,7 +37,7 @@ export function OperationProgress({ operation }: { operation: Operation }) {
   return (
     <div className="grid gap-3">
       <div className="flex items-center gap-2.5">
-        <StepMark state={operation.state} className="size-4" />
+        <StepStateIcon state={operation.state} className="size-4" />
         <span className="font-medium" data-testid="operation-state" aria-live="polite">
           {operation.state}
         </span>
@@ -102,7 +102,7 @@ export function ProgressBar({ operation }: { operation: Operation }) {
           ? 'bg-ok'
           : 'bg-accent';
   return (
-    <Progress.Root value={Math.round(filledRatio(operation) * 100)} aria-label={operation.title}>
+    <Progress.Root value={Math.round(progressRatio(operation) * 100)} aria-label={operation.title}>
       <Progress.Track className="h-1.5 overflow-hidden rounded-full bg-raise">
         <Progress.Indicator className={cn('h-full rounded-full transition-[width] duration-300', tone)} />
       </Progress.Track>
@@ -115,14 +115,14 @@ function StepLine({ step, now }: { step: OperationStep; now: number }) {
   const took = step.startedAtUnixMs === null ? null : Math.max(0, (step.endedAtUnixMs ?? now) - step.startedAtUnixMs);
   return (
     <li className={cn('flex items-baseline gap-1.5 text-xs', step.state === 'pending' && 'text-faint')}>
-      <StepMark state={step.state} className="size-3 self-center" />
+      <StepStateIcon state={step.state} className="size-3 self-center" />
       <span className="min-w-0 flex-1">
         {step.step}{' '}
         {step.detail !== null &&
           (step.failure ? (
             <Prose className={detail} text={step.detail} />
           ) : (
-            <span className={detail}>{breakable(step.detail)}</span>
+            <span className={detail}>{withBreakPoints(step.detail)}</span>
           ))}
       </span>
       <span className="shrink-0 text-xs whitespace-nowrap text-faint">
@@ -142,10 +142,14 @@ function groupByHost(steps: readonly OperationStep[]): { host: string | null; st
 
 /** `operation` null: the engine has not reported it yet. */
 export function StartedOperation({ operation }: { operation: Operation | null }) {
-  return operation === null ? <Busy>Started. Waiting for progress…</Busy> : <OperationProgress operation={operation} />;
+  return operation === null ? (
+    <BusyIndicator>Started. Waiting for progress…</BusyIndicator>
+  ) : (
+    <OperationProgress operation={operation} />
+  );
 }
 
-const looks = {
+const styles = {
   pending: { icon: CircleDashed, tone: 'text-faint' },
   running: { icon: Loader, tone: 'text-accent animate-spin' },
   succeeded: { icon: Check, tone: 'text-ok' },
@@ -156,8 +160,8 @@ const looks = {
 } as const;
 
 /** An icon for the state of a step or an operation. Screen readers read the state. */
-export function StepMark({ state, className }: { state: OperationStep['state']; className?: string }) {
-  const { icon: Icon, tone } = looks[state];
+export function StepStateIcon({ state, className }: { state: OperationStep['state']; className?: string }) {
+  const { icon: Icon, tone } = styles[state];
   return (
     <>
       <Icon aria-hidden className={cn('size-3.5 shrink-0', tone, className)} strokeWidth={2.4} />
@@ -170,7 +174,7 @@ export function StepMark({ state, className }: { state: OperationStep['state']; 
 export const watchedOperations = createStore<ReadonlySet<string>>(new Set());
 
 /** Marks an operation as watched while the component is mounted. */
-export function useWatching(operationId: string): void {
+export function useWatchedOperation(operationId: string): void {
   useEffect(() => {
     watchedOperations.set(new Set([...watchedOperations.get(), operationId]));
     return () => watchedOperations.set(new Set([...watchedOperations.get()].filter((id) => id !== operationId)));
@@ -181,7 +185,7 @@ export function useWatching(operationId: string): void {
  * How far the bar of an operation is filled. An operation learns its steps as it goes, so the share of finished steps can
  * fall. The bar must not: each finished step fills its share of what is still empty.
  */
-export function filledRatio({ operationId, kind, state, steps }: Operation): number {
+export function progressRatio({ operationId, kind, state, steps }: Operation): number {
   if (state !== 'pending' && state !== 'running') {
     shown.delete(operationId);
     return 1;
@@ -190,7 +194,7 @@ export function filledRatio({ operationId, kind, state, steps }: Operation): num
   const done = steps.reduce((sum, step) => sum + (ended.has(step.state) ? 1 : (step.progressRatio ?? 0)), 0);
   if (done <= before.done) return before.ratio;
   // Half a step stays empty while it runs, because more may follow.
-  const left = Math.max(steps.length + 0.5, USUAL_STEPS[kind] ?? 0) - before.done;
+  const left = Math.max(steps.length + 0.5, DEFAULT_STEPS[kind] ?? 0) - before.done;
   const ratio = before.ratio + ((1 - before.ratio) * (done - before.done)) / left;
   shown.set(operationId, { done, ratio });
   return ratio;

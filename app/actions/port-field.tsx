@@ -10,10 +10,10 @@ interface PortFieldProps {
   readonly onChange: (value: string) => void;
 }
 
-export function PortField({ value, onChange, ...looks }: PortFieldProps) {
+export function PortField({ value, onChange, ...styles }: PortFieldProps) {
   return (
     <TextField
-      {...looks}
+      {...styles}
       inputMode="numeric"
       problem={portProblem(value)}
       value={value}

@@ -4,12 +4,12 @@ import type { ClusterView } from '../../electron/contract/model.ts';
 import type { Remedy } from '../../electron/contract/remedies.ts';
 import { settingTexts } from '../../electron/contract/settings.ts';
 import { linkToRevokeBy } from '../route/data-places.ts';
-import { destinationOf, opensDialog } from '../route/destinations.ts';
+import { navDestinationOf, opensDialog } from '../route/destinations.ts';
 import { goTo } from '../route/router.ts';
-import { visit, ask, askLimit } from './requests.ts';
+import { goToDestination, openActionDialog, openLimitDialog } from './requests.ts';
 
 /** A label that ends in "…" opens a dialog. Nothing is changed before the operator agrees there. */
-export interface Way {
+export interface RemedyAction {
   readonly label: string;
   readonly run: () => void;
 }
@@ -17,28 +17,31 @@ export interface Way {
 type Cluster = Pick<ClusterView, 'clusterId' | 'nodes' | 'maintenance'> & Partial<Pick<ClusterView, 'leaving'>>;
 
 /** In the order of the remedies, without those that have no place in the console. */
-export function waysOf(remedies: readonly Remedy[] = [], cluster: Cluster): (Way & Pick<Remedy, 'kind'>)[] {
+export function remedyActionsOf(
+  remedies: readonly Remedy[] = [],
+  cluster: Cluster,
+): (RemedyAction & Pick<Remedy, 'kind'>)[] {
   // Raising a setting leads to the plan.
   const hasSetting = remedies.some(({ kind }) => kind === 'raiseQuota' || kind === 'raiseSetting');
-  const ways = remedies.flatMap((remedy) => {
-    const way = hasSetting && remedy.kind === 'applyPlan' ? undefined : wayOf(remedy, cluster);
-    return way ? { ...way, kind: remedy.kind } : [];
+  const actions = remedies.flatMap((remedy) => {
+    const action = hasSetting && remedy.kind === 'applyPlan' ? undefined : actionOf(remedy, cluster);
+    return action ? { ...action, kind: remedy.kind } : [];
   });
-  return [...new Map(ways.map((way) => [way.label, way])).values()];
+  return [...new Map(actions.map((action) => [action.label, action])).values()];
 }
 
-function wayOf(
+function actionOf(
   { kind, node: name, host, client, command, action, rate, setting }: Remedy,
   { clusterId, nodes, maintenance, leaving = [] }: Cluster,
-): Way | undefined {
+): RemedyAction | undefined {
   if (kind === 'endMaintenance' && maintenance)
     return { label: `Go to ${host}`, run: () => goTo({ screen: 'host', hostId: maintenance.hostId, tab: 'overview' }) };
-  const toJob = (job: Remedy['kind'], label?: string, nodeId?: string): Way | undefined => {
-    const destination = destinationOf(job);
+  const toJob = (job: Remedy['kind'], label?: string, nodeId?: string): RemedyAction | undefined => {
+    const destination = navDestinationOf(job);
     if (destination === undefined) return undefined;
     return {
       label: `${label ?? destination.label}${opensDialog(destination) ? '…' : ''}`,
-      run: () => visit(destination, clusterId, nodeId),
+      run: () => goToDestination(destination, clusterId, nodeId),
     };
   };
   const toContinue = {
@@ -47,29 +50,29 @@ function wayOf(
     recover: toJob('recoverCluster', 'Continue the recovery'),
   };
   const interrupted = actionSchema.safeParse(action).data;
-  const ofCluster: Partial<Record<Remedy['kind'], Way | undefined>> = {
+  const ofCluster: Partial<Record<Remedy['kind'], RemedyAction | undefined>> = {
     ...(command && { continueChange: toContinue[command.kind] }),
-    ...(interrupted && { continueChange: { label: 'Continue…', run: () => ask(interrupted) } }),
+    ...(interrupted && { continueChange: { label: 'Continue…', run: () => openActionDialog(interrupted) } }),
     ...(client && {
       limitClient: {
         label: `${rate === 0 ? 'Block' : 'Limit'} ${client}…`,
-        run: () => askLimit(clusterId, client, rate),
+        run: () => openLimitDialog(clusterId, client, rate),
       },
       unlimitClient: {
         label: `Remove the limit on ${client}…`,
-        run: () => ask({ kind: 'clientUnlimit', clusterId, client }),
+        run: () => openActionDialog({ kind: 'clientUnlimit', clusterId, client }),
       },
       revokeLeases: {
         label: `Revoke the leases of ${client}…`,
         run: () => location.assign(linkToRevokeBy(clusterId, client)),
       },
     }),
-    healFaults: { label: 'Heal everything…', run: () => ask({ kind: 'healAll', clusterId }) },
-    disarmAlarms: { label: 'Disarm the alarm…', run: () => ask({ kind: 'alarmsDisarm', clusterId }) },
-    abandonChange: { label: 'Abandon the change…', run: () => ask({ kind: 'abandon', clusterId }) },
+    healFaults: { label: 'Heal everything…', run: () => openActionDialog({ kind: 'healAll', clusterId }) },
+    disarmAlarms: { label: 'Disarm the alarm…', run: () => openActionDialog({ kind: 'alarmsDisarm', clusterId }) },
+    abandonChange: { label: 'Abandon the change…', run: () => openActionDialog({ kind: 'abandon', clusterId }) },
     destroyCluster: {
       label: 'Destroy the cluster…',
-      run: () => ask({ kind: 'clusterDestroy', clusterId, confirmName: '' }),
+      run: () => openActionDialog({ kind: 'clusterDestroy', clusterId, confirmName: '' }),
     },
     ...(setting && { raiseSetting: toJob(kind, `Raise “${settingTexts[setting].label}”`) }),
     restartCluster: toJob(kind, 'Continue the restart'),
@@ -81,8 +84,8 @@ function wayOf(
   const node = [...nodes, ...leaving].find((one) => one.name === name);
   const { nodeId = '', hostId = '' } = node ?? {};
   const ofNode: typeof ofCluster = {
-    startNode: { label: `Start ${name}…`, run: () => ask({ kind: 'nodeStart', clusterId, nodeId }) },
-    restartNode: { label: `Restart ${name}…`, run: () => ask({ kind: 'nodeRestart', clusterId, nodeId }) },
+    startNode: { label: `Start ${name}…`, run: () => openActionDialog({ kind: 'nodeStart', clusterId, nodeId }) },
+    restartNode: { label: `Restart ${name}…`, run: () => openActionDialog({ kind: 'nodeRestart', clusterId, nodeId }) },
     moveNode: toJob(kind, `Move ${name}`, nodeId),
     replaceNode: toJob(kind, `Replace ${name}`, nodeId),
     replaceWithOtherPorts: toJob(kind, `Replace ${name}`, nodeId),

@@ -4,7 +4,7 @@ import type { MembersChange } from '../../electron/contract/members.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import {
   type ClusterDialog,
-  type Destination,
+  type NavDestination,
   type FleetDialog,
   linkToDestination,
   opensDialog,
@@ -49,7 +49,7 @@ export function useDialog(): [DialogRequest | null, () => void] {
 }
 
 /** Opens the preview of an action. The action is copied, so what runs is exactly what was shown. */
-export function ask(action: Action): void {
+export function openActionDialog(action: Action): void {
   openings += 1;
   openDialog({ kind: 'action', action: structuredClone(action), opening: openings });
 }
@@ -57,7 +57,7 @@ export function ask(action: Action): void {
 let openings = 0;
 
 /** Opens the form of a limit. Without `rate`, the form proposes one from the client's traffic. */
-export function askLimit(clusterId: string, client: string, rate?: number): void {
+export function openLimitDialog(clusterId: string, client: string, rate?: number): void {
   openings += 1;
   openDialog({ kind: 'clientLimit', clusterId, client, rate, opening: openings });
 }
@@ -72,9 +72,9 @@ export function openClusterDialog(kind: ClusterDialog | 'recover', clusterId: st
 }
 
 /** Goes to the page of a job and opens its dialog, which can also open over any other tab of the same cluster. */
-export function visit(destination: Destination, clusterId: string, nodeId = ''): void {
+export function goToDestination(destination: NavDestination, clusterId: string, nodeId = ''): void {
   const { tab, dialog } = destination;
-  if (dialog === 'limit') return askLimit(clusterId, '');
+  if (dialog === 'limit') return openLimitDialog(clusterId, '');
   if (dialog === 'recover') return openClusterDialog(dialog, clusterId);
   if (tab === undefined) {
     goTo({ screen: 'fleet' });
@@ -93,7 +93,7 @@ function shownSubject(): string {
 }
 
 /** Closes the dialog of a screen that was left. It would otherwise open again, empty, at the next visit. */
-export function closeIfLeft(): void {
+export function closeStaleDialog(): void {
   const request = opened.get();
   if (request === null || ['action', 'operation', 'recover'].includes(request.kind)) return;
   if (shownSubject() !== ('clusterId' in request ? request.clusterId : 'fleet')) opened.set(null);
@@ -104,5 +104,5 @@ export function openClusterButton(clusterId: string, onClose: () => void): Dialo
     goTo({ screen: 'cluster', clusterId, tab: 'overview' });
     onClose();
   };
-  return { label: 'Open the cluster', look: 'primary', onClick };
+  return { label: 'Open the cluster', variant: 'primary', onClick };
 }

@@ -10,10 +10,10 @@ import {
 import { SelectField, TextField } from '../ui/field.tsx';
 
 /** Texts of the fields that were edited. */
-export type TypedSettings = Readonly<Partial<Record<SettingName, string>>>;
+export type SettingsForm = Readonly<Partial<Record<SettingName, string>>>;
 
 /** null: a field is invalid. */
-export function settingsChangeOf(typed: TypedSettings): SettingsChange | null {
+export function settingsChangeFromForm(typed: SettingsForm): SettingsChange | null {
   const changes = settingNames.map((name) => (typed[name] === undefined ? {} : readSetting(name, typed[name])));
   return changes.some((change) => typeof change === 'string') ? null : Object.assign({}, ...changes);
 }
@@ -22,8 +22,8 @@ interface SettingsFieldsProps {
   /** Default: all. */
   readonly names?: readonly SettingName[];
   readonly before: ClusterSettings;
-  readonly typed: TypedSettings;
-  readonly onChange: (typed: TypedSettings) => void;
+  readonly typed: SettingsForm;
+  readonly onChange: (typed: SettingsForm) => void;
 }
 
 export function SettingsFields({ names = settingNames, before, typed, onChange }: SettingsFieldsProps) {

@@ -1,15 +1,15 @@
 import type { Failure } from '../../electron/contract/model.ts';
-import type { StepsOrder } from '../../electron/contract/planned-steps.ts';
+import type { PlannedStepsRequest } from '../../electron/contract/planned-steps.ts';
 import { calls } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
-import { Fold } from '../ui/fold.tsx';
-import { Sentences } from '../ui/sentences.tsx';
-import type { Previewing } from './change-dialog.tsx';
-import { InOrder } from './in-order.tsx';
+import { Collapsible } from '../ui/fold.tsx';
+import { MessageList } from '../ui/sentences.tsx';
+import type { PreviewConfig } from './change-dialog.tsx';
+import { OrderedSteps } from './in-order.tsx';
 
 /** For a change that has only its steps to show. A half typed order shows none, and running it says what is wrong. */
-export const stepsPreview: Previewing<
-  StepsOrder,
+export const stepsPreview: PreviewConfig<
+  PlannedStepsRequest,
   { runs: string[]; refusals?: string[] | undefined; warnings?: string[] | undefined; failure?: Failure }
 > = {
   ask: (order, options) =>
@@ -17,15 +17,15 @@ export const stepsPreview: Previewing<
   follows: 'typing',
   render: ({ runs, refusals = [], warnings = [], failure }) =>
     refusals.length > 0 ? (
-      <Sentences tone="refusal" items={refusals} />
+      <MessageList tone="refusal" items={refusals} />
     ) : failure === undefined || failure.kind === 'badInput' ? (
       <>
         {runs.length > 0 && (
-          <Fold title="Steps">
-            <InOrder runs={runs} />
-          </Fold>
+          <Collapsible title="Steps">
+            <OrderedSteps runs={runs} />
+          </Collapsible>
         )}
-        <Sentences tone="warning" items={warnings} />
+        <MessageList tone="warning" items={warnings} />
       </>
     ) : (
       <p className="text-dim">Could not preview the steps: {failure.message}</p>

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ClusterView, Operation } from '../../electron/contract/model.ts';
-import { rememberLeader, undoOf } from './undo.ts';
+import { rememberLeader, undoActionFor } from './undo.ts';
 
 const operation = (changes: Partial<Operation>) =>
   ({ operationId: 'o-1', state: 'succeeded', nodeId: 'n-2', startedAtUnixMs: 100, ...changes }) as Operation;
@@ -15,25 +15,31 @@ const cluster = {
 } as unknown as ClusterView;
 
 it('starts a stopped node again, unless it runs already or was not stopped', () => {
-  expect(undoOf(operation({ kind: 'nodeStop' }), cluster)?.action).toEqual({
+  expect(undoActionFor(operation({ kind: 'nodeStop' }), cluster)?.action).toEqual({
     kind: 'nodeStart',
     clusterId: 'c-1',
     nodeId: 'n-2',
   });
-  expect(undoOf(operation({ kind: 'nodeStop', state: 'failed' }), cluster)).toBeNull();
+  expect(undoActionFor(operation({ kind: 'nodeStop', state: 'failed' }), cluster)).toBeNull();
   const running = { ...cluster, nodes: [{ nodeId: 'n-2', condition: 'follower' }] } as ClusterView;
-  expect(undoOf(operation({ kind: 'nodeStop' }), running)).toBeNull();
+  expect(undoActionFor(operation({ kind: 'nodeStop' }), running)).toBeNull();
 });
 
 it('heals the fault that was injected, not an older one', () => {
-  expect(undoOf(operation({ kind: 'faultInject' }), cluster)?.action).toMatchObject({ kind: 'heal', faultId: 'f-new' });
-  expect(undoOf(operation({ kind: 'faultInject', startedAtUnixMs: 130 }), cluster)).toBeNull();
+  expect(undoActionFor(operation({ kind: 'faultInject' }), cluster)?.action).toMatchObject({
+    kind: 'heal',
+    faultId: 'f-new',
+  });
+  expect(undoActionFor(operation({ kind: 'faultInject', startedAtUnixMs: 130 }), cluster)).toBeNull();
 });
 
 it('moves the leader back while the new one still leads', () => {
-  expect(undoOf(operation({ kind: 'failover' }), cluster)).toBeNull();
+  expect(undoActionFor(operation({ kind: 'failover' }), cluster)).toBeNull();
   rememberLeader('o-1', 'n-1');
-  expect(undoOf(operation({ kind: 'failover' }), cluster)?.action).toMatchObject({ kind: 'failover', target: 'n-1' });
+  expect(undoActionFor(operation({ kind: 'failover' }), cluster)?.action).toMatchObject({
+    kind: 'failover',
+    target: 'n-1',
+  });
   const other = { ...cluster, leader: { nodeId: 'n-3' } } as ClusterView;
-  expect(undoOf(operation({ kind: 'failover' }), other)).toBeNull();
+  expect(undoActionFor(operation({ kind: 'failover' }), other)).toBeNull();
 });

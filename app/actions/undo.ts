@@ -2,7 +2,7 @@
 import type { Action } from '../../electron/contract/actions.ts';
 import type { ClusterView, Operation } from '../../electron/contract/model.ts';
 
-export interface Undo {
+export interface UndoAction {
   readonly label: string;
   readonly action: Action;
 }
@@ -15,7 +15,7 @@ export function rememberLeader(operationId: string, nodeId: string | undefined):
 }
 
 /** null: the operation cannot be undone, or there is nothing left to undo. */
-export function undoOf(operation: Operation, cluster: ClusterView | null): Undo | null {
+export function undoActionFor(operation: Operation, cluster: ClusterView | null): UndoAction | null {
   const { operationId, kind, state, nodeId, startedAtUnixMs } = operation;
   if (state !== 'succeeded' || cluster === null) return null;
   const { clusterId } = cluster;

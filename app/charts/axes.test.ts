@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { rowsOf } from '../live/rows.ts';
-import { type AxisRules, rangeOf, valueAxis } from './axes.ts';
+import { columnsToRows } from '../live/rows.ts';
+import { type AxisRules, axisRangeOf, valueAxis } from './axes.ts';
 
 const line = { series: 'a', name: 'a', colour: 'red', group: null };
 const rangeFor = (a: (number | null)[], rules: AxisRules = {}) =>
-  rangeOf(rowsOf({ atUnixMs: a.map((_, at) => at), series: { a } }), [line], rules);
+  axisRangeOf(columnsToRows({ atUnixMs: a.map((_, at) => at), series: { a } }), [line], rules);
 const times = (count: number, value: number) => Array.from({ length: count }, () => value);
 
 it.each<[(number | null)[], AxisRules, number[]]>([

@@ -1,12 +1,12 @@
 /** The range of a value axis, and ticks and labels of both axes as recharts takes them. */
 import { getNiceTickValues } from 'recharts';
 import type { Period } from '../../electron/contract/period.ts';
-import { figureAt, type Row } from '../live/rows.ts';
+import { seriesValueAt, type SampleRow } from '../live/rows.ts';
 import { formatCompact, formatCount } from '../words/format.ts';
 import type { ChartLine } from './chart-line.ts';
 import { tickText, timeTicks } from './time-axis.ts';
 
-const look = {
+const style = {
   type: 'number',
   allowDataOverflow: true,
   interval: 0,
@@ -22,7 +22,7 @@ export function timeAxis(period: Period) {
   const ticks = timeTicks(period);
   const lastWithRoom = period.toUnixMs - NO_ROOM * (period.toUnixMs - period.fromUnixMs);
   return {
-    ...look,
+    ...style,
     dataKey: 't',
     domain: [period.fromUnixMs, period.toUnixMs],
     ticks,
@@ -30,7 +30,7 @@ export function timeAxis(period: Period) {
   };
 }
 
-export interface Range {
+export interface AxisRange {
   readonly bottom: number;
   readonly top: number;
 }
@@ -38,11 +38,11 @@ export interface Range {
 const LABEL_LETTERS = 8;
 
 /** Labels of an axis that does not begin at 0 count from its bottom. */
-export function valueAxis({ bottom, top, format }: Range & { readonly format: (value: number) => string }) {
+export function valueAxis({ bottom, top, format }: AxisRange & { readonly format: (value: number) => string }) {
   const ticks = [bottom, (bottom + top) / 2, top];
   const absolute = new Set(ticks.map(format)).size === ticks.length ? format : formatCount;
   return {
-    ...look,
+    ...style,
     width: 58,
     domain: [bottom, top],
     ticks,
@@ -79,18 +79,18 @@ const SPIKES = { share: 0.03, ratio: 3 };
 const NEAR_LIMIT_RATIO = 2;
 
 /** A range with three round ticks. It leaves out spikes that would flatten the rest, and returns the highest. */
-export function rangeOf(
-  rows: readonly Row[],
+export function axisRangeOf(
+  rows: readonly SampleRow[],
   lines: readonly ChartLine[],
   { max, steps, isCounter, limit, showsSpikes }: AxisRules,
-): Range & { readonly spike: Spike | null } {
+): AxisRange & { readonly spike: Spike | null } {
   if (max !== undefined) return { bottom: 0, top: max, spike: null };
   const peaks: Spike[] = [];
   let lowest = Number.POSITIVE_INFINITY;
   for (const row of rows) {
     let value = -1;
     for (const { series } of lines) {
-      const figure = figureAt(row, series);
+      const figure = seriesValueAt(row, series);
       if (figure !== null) [lowest, value] = [Math.min(lowest, figure), Math.max(value, figure)];
     }
     if (value >= 0) peaks.push({ t: row.t, value });

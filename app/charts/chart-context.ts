@@ -1,8 +1,8 @@
 /** State that the charts of a panel share: the recording, its period, and the moment under the pointer. */
 import { createContext, type ReactNode, useContext } from 'react';
-import type { Bundle } from '../../electron/contract/bundle.ts';
-import type { FaultPeriod, Mark, Membership } from '../../electron/contract/history.ts';
-import type { Happenings, Incident } from '../../electron/contract/incidents.ts';
+import type { IncidentBundle } from '../../electron/contract/bundle.ts';
+import type { FaultPeriod, ChartMark, MembershipPeriod } from '../../electron/contract/history.ts';
+import type { PeriodActivity, Incident } from '../../electron/contract/incidents.ts';
 import type { Period } from '../../electron/contract/period.ts';
 import type { Recording } from '../live/recording.ts';
 import { createStore } from '../state/store.ts';
@@ -17,15 +17,15 @@ export function useShownRecording(): Recording {
 }
 
 /** An earlier period of the same length, shifted to line up with the one shown. null: no comparison. */
-export const EarlierContext = createContext<Recording | null>(null);
+export const ComparisonPeriodContext = createContext<Recording | null>(null);
 
 /** What the Incidents page adds to a panel. */
-export interface Inquiry {
+export interface IncidentOverlay {
   /** The figures come from this bundle. null: from the engine. */
-  readonly bundle: Bundle | null;
+  readonly bundle: IncidentBundle | null;
   /** How much earlier the compared period is. 0: no comparison. */
   readonly earlierByMs: number;
-  readonly happenings: Happenings;
+  readonly happenings: PeriodActivity;
   /** Shown above the panel's own charts, with the series that it needs. */
   readonly proof: ReactNode;
   readonly series: readonly string[];
@@ -33,22 +33,22 @@ export interface Inquiry {
   readonly onPick: (atUnixMs: number) => void;
 }
 
-export const InquiryContext = createContext<Inquiry | null>(null);
+export const IncidentOverlayContext = createContext<IncidentOverlay | null>(null);
 
 interface About {
   /** Name of the cluster or host, for saved files. */
   readonly subject: string;
   readonly clusterId: string | null;
   readonly faults: readonly FaultPeriod[];
-  readonly marks: readonly Mark[];
+  readonly marks: readonly ChartMark[];
   readonly incidents: readonly Incident[];
   /** The nodes of the period, which the panel's legend names. */
-  readonly members: readonly Membership[];
+  readonly members: readonly MembershipPeriod[];
   /** A gap in these periods may yet be filled. */
   readonly loading: readonly Period[];
 }
 
-export const AboutContext = createContext<About>({
+export const ChartSubjectContext = createContext<About>({
   subject: '',
   clusterId: null,
   faults: [],
@@ -59,10 +59,10 @@ export const AboutContext = createContext<About>({
 });
 
 /** The panel's controls and lanes. A chart that is opened large shows them too. */
-export const ControlsContext = createContext<ReactNode>(null);
+export const ChartControlsContext = createContext<ReactNode>(null);
 
 /** The time under the pointer, on the engine's clock. null: none, so charts show their latest values. */
-export const pointedAt = createStore<number | null>(null);
+export const hoveredTime = createStore<number | null>(null);
 
 /** The margins of the panel's time axis. The left one holds the names of lanes. */
-export const onAxis = 'mr-4 ml-24';
+export const timeAxisMargins = 'mr-4 ml-24';

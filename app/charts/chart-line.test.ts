@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { rowsOf } from '../live/rows.ts';
-import { figureOf, isUnknown } from './chart-line.ts';
+import { columnsToRows } from '../live/rows.ts';
+import { formatLineValue, areAllLinesUnknown } from './chart-line.ts';
 
 const line = { series: 'n/fsyncP99Ms', name: 'node-1', colour: 'red', group: 1, idleWhile: 'n/decidedUpTo' };
 
@@ -10,13 +10,13 @@ it.each([
   [{ 'n/fsyncP99Ms': [null], 'n/decidedUpTo': [null] }, 'unknown'],
   [{}, 'unknown'],
 ])('says %j as %s', (series, words) => {
-  const [row] = rowsOf({ atUnixMs: [1], series });
-  expect(figureOf(line, row, (value) => `${value} ms`)).toBe(words);
+  const [row] = columnsToRows({ atUnixMs: [1], series });
+  expect(formatLineValue(line, row, (value) => `${value} ms`)).toBe(words);
 });
 
 it('calls a node unknown only while it is a member', () => {
   const member = { ...line, joinedAtUnixMs: 2, leftAtUnixMs: 4 };
-  const rows = rowsOf({ atUnixMs: [1, 3, 5], series: {} });
-  expect(rows.map((row) => figureOf(member, row, String))).toEqual(['–', 'unknown', '–']);
-  expect(rows.map((row) => isUnknown([member], row))).toEqual([false, true, false]);
+  const rows = columnsToRows({ atUnixMs: [1, 3, 5], series: {} });
+  expect(rows.map((row) => formatLineValue(member, row, String))).toEqual(['–', 'unknown', '–']);
+  expect(rows.map((row) => areAllLinesUnknown([member], row))).toEqual([false, true, false]);
 });

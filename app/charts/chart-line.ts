@@ -1,11 +1,11 @@
 /** One line of a chart: its series and its look. */
-import { isPresentIn, type Tenure } from '../../electron/contract/history.ts';
+import { isPresentIn, type MemberTenure } from '../../electron/contract/history.ts';
 import { isSeriesKey } from '../../electron/contract/metrics.ts';
-import { figureAt, type Row, rowAt } from '../live/rows.ts';
-import { JOINED_MS } from './gaps.ts';
+import { seriesValueAt, type SampleRow, rowAt } from '../live/rows.ts';
+import { MAX_JOINED_GAP_MS } from './gaps.ts';
 
 /** Outside its tenure, a line has no values, and is not unknown either. */
-export interface ChartLine extends Tenure {
+export interface ChartLine extends MemberTenure {
   readonly series: string;
   readonly name: string;
   /** A CSS colour. */
@@ -23,7 +23,7 @@ export interface ChartLine extends Tenure {
 }
 
 /** A line that belongs to no node, in a colour of the theme. */
-export function plainLine(series: string, name: string, colour: string): ChartLine {
+export function themedChartLine(series: string, name: string, colour: string): ChartLine {
   return { series, name, colour: `var(--color-${colour})`, group: null };
 }
 
@@ -33,51 +33,55 @@ export function lineName({ name, part }: ChartLine): string {
 }
 
 /** SVG attributes of the line. */
-export function lineLook({ colour, isMinor, isFilled }: ChartLine) {
+export function lineAttributes({ colour, isMinor, isFilled }: ChartLine) {
   return isMinor === true
     ? { stroke: colour, strokeWidth: 1.2, strokeDasharray: '1 3.5' }
     : { stroke: colour, strokeWidth: isFilled ? 1.75 : 1.25 };
 }
 
 /** A line's value at one moment. "idle": there was nothing to measure. "unknown": no data. */
-export function figureOf(line: ChartLine, row: Row | undefined, format: (value: number) => string): string {
-  const value = figureAt(row, line.series);
+export function formatLineValue(
+  line: ChartLine,
+  row: SampleRow | undefined,
+  format: (value: number) => string,
+): string {
+  const value = seriesValueAt(row, line.series);
   if (value !== null) return format(value);
-  if (!existsAt(line, row)) return '–';
+  if (!lineExistsAt(line, row)) return '–';
   return isIdle(line, row) ? 'idle' : 'unknown';
 }
 
 /** The value that the curve shows at a moment, which may be that of a sample just before. `at` null: the latest. */
-export function figureNear(
+export function formatNearestValue(
   line: ChartLine,
-  { rows, at }: { rows: readonly Row[]; at: number | null },
+  { rows, at }: { rows: readonly SampleRow[]; at: number | null },
   format: (value: number) => string,
 ): string {
   const row = rowAt(rows, at);
-  if (row === undefined || figureAt(row, line.series) !== null) return figureOf(line, row, format);
-  const near = rows.filter(({ t }) => t <= row.t && row.t - t < JOINED_MS);
-  const measured = near.findLast((one) => figureAt(one, line.series) !== null);
-  return figureOf(line, measured ?? near.findLast((one) => isIdle(line, one)) ?? row, format);
+  if (row === undefined || seriesValueAt(row, line.series) !== null) return formatLineValue(line, row, format);
+  const near = rows.filter(({ t }) => t <= row.t && row.t - t < MAX_JOINED_GAP_MS);
+  const measured = near.findLast((one) => seriesValueAt(one, line.series) !== null);
+  return formatLineValue(line, measured ?? near.findLast((one) => isIdle(line, one)) ?? row, format);
 }
 
-export function existsAt(line: Tenure, row: Row | undefined): boolean {
+export function lineExistsAt(line: MemberTenure, row: SampleRow | undefined): boolean {
   return row === undefined || isPresentIn(line, { fromUnixMs: row.t, toUnixMs: row.t });
 }
 
-function isIdle(line: ChartLine, row: Row | undefined): boolean {
-  return line.idleWhile !== undefined && figureAt(row, line.idleWhile) !== null;
+function isIdle(line: ChartLine, row: SampleRow | undefined): boolean {
+  return line.idleWhile !== undefined && seriesValueAt(row, line.idleWhile) !== null;
 }
 
 /** Whether all lines are unknown at this moment. */
-export function isUnknown(lines: readonly ChartLine[], row: Row): boolean {
+export function areAllLinesUnknown(lines: readonly ChartLine[], row: SampleRow): boolean {
   return (
-    lines.every((line) => figureAt(row, line.series) === null && !isIdle(line, row)) &&
-    lines.some((line) => existsAt(line, row))
+    lines.every((line) => seriesValueAt(row, line.series) === null && !isIdle(line, row)) &&
+    lines.some((line) => lineExistsAt(line, row))
   );
 }
 
 /** The recorded series that these charts need. */
-export function seriesOf(charts: readonly { readonly lines: readonly ChartLine[] }[]): string[] {
+export function seriesOfCharts(charts: readonly { readonly lines: readonly ChartLine[] }[]): string[] {
   const named = charts.flatMap(({ lines }) => lines).flatMap(({ series, idleWhile = series }) => [series, idleWhile]);
   return [...new Set(named)].filter(isSeriesKey);
 }

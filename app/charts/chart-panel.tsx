@@ -1,35 +1,35 @@
 /** Charts of one period, with one crosshair. The period is part of the address. */
 import { type ReactNode, useContext, useEffect, useMemo, useRef } from 'react';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { Membership } from '../../electron/contract/history.ts';
-import { concerns } from '../../electron/contract/incidents.ts';
-import { recordingIn } from '../live/bundle.ts';
-import { useCoverage } from '../live/coverage.ts';
+import type { MembershipPeriod } from '../../electron/contract/history.ts';
+import { concernsCluster } from '../../electron/contract/incidents.ts';
+import { recordingInBundle } from '../live/bundle.ts';
+import { useHistoryCoverage } from '../live/coverage.ts';
 import { useFaultPeriods } from '../live/fault-periods.ts';
-import { fleet } from '../live/fleet.ts';
-import { incidents } from '../live/incidents/incidents.ts';
-import { useMarks } from '../live/marks.ts';
-import { momentIn, type PeriodChoice, parseChoice } from '../live/period-choice.ts';
+import { fleetStore } from '../live/fleet.ts';
+import { incidentsStore } from '../live/incidents/incidents.ts';
+import { useChartMarks } from '../live/marks.ts';
+import { selectedTimeIn, type PeriodChoice, parsePeriodChoice } from '../live/period-choice.ts';
 import { type Recording, useRecording } from '../live/recording.ts';
 import { useRouteQuery } from '../route/router.ts';
-import { useAtNow } from '../state/clock.ts';
+import { useDerivedFromNow } from '../state/clock.ts';
 import { useStore } from '../state/store.ts';
-import { sinceBirth, startOf } from './birth.ts';
+import { trimBeforeCreation, seriesStartTime } from './birth.ts';
 import {
-  AboutContext,
-  ControlsContext,
-  EarlierContext,
-  InquiryContext,
-  pointedAt,
+  ChartSubjectContext,
+  ChartControlsContext,
+  ComparisonPeriodContext,
+  IncidentOverlayContext,
+  hoveredTime,
   RecordingContext,
 } from './chart-context.ts';
 import { Crosshair, CrosshairKeys } from './crosshair.tsx';
 import { EventLane } from './event-lane.tsx';
 import { NodeLegend } from './legend.tsx';
-import { reignSeries } from './reigns.ts';
+import { leaderSeriesKeys } from './reigns.ts';
 import { ZonedTimeAxis } from './time-axis-row.tsx';
 import { TimeBar } from './time-bar.tsx';
-import { singledOut } from './use-chart.ts';
+import { isolatedLineGroup } from './use-chart.ts';
 
 /** The period that is read of a young cluster grows in these steps. */
 const GROWTH_MS = 5 * 60_000;
@@ -46,7 +46,7 @@ interface ChartPanelProps {
   /** The subject is this host, whose history may be older than the cluster. */
   hostId?: string;
   /** The nodes of the period. */
-  members: readonly Membership[];
+  members: readonly MembershipPeriod[];
   lanes?: ReactNode;
   children: ReactNode;
 }
@@ -54,27 +54,27 @@ interface ChartPanelProps {
 export function ChartPanel(props: ChartPanelProps) {
   const { subject, clusterId, members, lanes, children } = props;
   const query = useRouteQuery();
-  const choice = useMemo(() => parseChoice(query), [query]);
-  const inquiry = useContext(InquiryContext);
+  const choice = useMemo(() => parsePeriodChoice(query), [query]);
+  const inquiry = useContext(IncidentOverlayContext);
   const bundle = inquiry?.bundle ?? null;
   const live = bundle === null ? clusterId : null;
-  const loading = useCoverage(live !== null).data?.find((one) => one.clusterId === live)?.loading ?? none;
+  const loading = useHistoryCoverage(live !== null).data?.find((one) => one.clusterId === live)?.loading ?? none;
   const { recording, earlier } = useRecordings(props, choice, JSON.stringify(loading));
   const latest = useRef(recording);
   useEffect(() => {
     latest.current = recording;
   });
-  useSelections(momentIn(query));
-  const [liveFaults, liveMarks] = [useFaultPeriods(live, recording), useMarks(live)];
+  useSelections(selectedTimeIn(query));
+  const [liveFaults, liveMarks] = [useFaultPeriods(live, recording), useChartMarks(live)];
   const { faults = liveFaults, marks = liveMarks } = bundle ?? {};
-  const [known, happenings] = [useStore(incidents), inquiry?.happenings];
+  const [known, happenings] = [useStore(incidentsStore), inquiry?.happenings];
   const about = useMemo(() => {
     const notes = (happenings?.notes ?? []).map(({ text, atUnixMs }) => ({
       title: `Note: ${text}`,
       fromUnixMs: atUnixMs,
       toUnixMs: atUnixMs,
     }));
-    const own = happenings?.incidents ?? known.filter((one) => concerns(one, clusterId ?? '', members));
+    const own = happenings?.incidents ?? known.filter((one) => concernsCluster(one, clusterId ?? '', members));
     return { subject, clusterId, members, loading, faults, marks: [...marks, ...notes], incidents: own };
   }, [subject, clusterId, members, loading, faults, marks, known, happenings]);
   const isLoading = recording === null || recording.isOutdated === true;
@@ -98,7 +98,7 @@ export function ChartPanel(props: ChartPanelProps) {
   );
   return (
     <RecordingContext value={recording}>
-      <AboutContext value={about}>
+      <ChartSubjectContext value={about}>
         <section aria-label="Over time" className="surface relative" data-testid="charts">
           {controls}
           <CrosshairKeys />
@@ -108,14 +108,14 @@ export function ChartPanel(props: ChartPanelProps) {
             </p>
           )}
           {inquiry === null && recording && <Resolution recording={recording} />}
-          <ControlsContext value={controls}>
-            <EarlierContext value={earlier}>
+          <ChartControlsContext value={controls}>
+            <ComparisonPeriodContext value={earlier}>
               {inquiry?.proof}
               {children}
-            </EarlierContext>
-          </ControlsContext>
+            </ComparisonPeriodContext>
+          </ChartControlsContext>
         </section>
-      </AboutContext>
+      </ChartSubjectContext>
     </RecordingContext>
   );
 }
@@ -134,41 +134,41 @@ function Resolution({ recording: { fromUnixMs, toUnixMs, resolutionMs = 1000 } }
 /** Selects the moment of the address. Selections end with the panel. */
 function useSelections(heldUnixMs: number | null): void {
   useEffect(() => {
-    pointedAt.set(heldUnixMs);
-    return () => pointedAt.set(null);
+    hoveredTime.set(heldUnixMs);
+    return () => hoveredTime.set(null);
   }, [heldUnixMs]);
-  useEffect(() => () => singledOut.set(null), []);
+  useEffect(() => () => isolatedLineGroup.set(null), []);
 }
 
 function useRecordings({ series, clusterId, hostId }: ChartPanelProps, choice: PeriodChoice, revision: string) {
-  const { bundle = null, earlierByMs = 0, series: more } = useContext(InquiryContext) ?? {};
+  const { bundle = null, earlierByMs = 0, series: more } = useContext(IncidentOverlayContext) ?? {};
   const wanted = useMemo(
     () => [
       ...new Set([
         ...series,
         ...(more ?? []),
-        ...(clusterId === null ? [] : [...reignSeries(clusterId), `${clusterId}/clientService`]),
+        ...(clusterId === null ? [] : [...leaderSeriesKeys(clusterId), `${clusterId}/clientService`]),
       ]),
     ],
     [series, more, clusterId],
   );
   const createdAt = useStore(
-    fleet,
+    fleetStore,
     (value) => value?.clusters.find((one) => one.clusterId === clusterId)?.createdAtUnixMs ?? 0,
   );
   // A shorter period comes in more detail.
-  const ageMs = useAtNow((now) => Math.max(1, Math.ceil((now - createdAt) / GROWTH_MS)) * GROWTH_MS);
+  const ageMs = useDerivedFromNow((now) => Math.max(1, Math.ceil((now - createdAt) / GROWTH_MS)) * GROWTH_MS);
   const asked =
     choice.kind === 'latest' && hostId === undefined
       ? { ...choice, lengthMs: Math.min(choice.lengthMs, ageMs) }
       : choice;
   const read = useRecording(wanted, bundle === null ? asked : null, revision);
   const recording = useMemo(() => {
-    if (bundle !== null) return recordingIn(bundle, wanted, choice.kind === 'fixed' ? choice : bundle);
+    if (bundle !== null) return recordingInBundle(bundle, wanted, choice.kind === 'fixed' ? choice : bundle);
     const first = hostId === undefined ? `${clusterId}/leader` : `${hostId}/cpuRatio`;
     if (read === null) return null;
-    if (choice.kind === 'latest' || read.isOutdated) return sinceBirth(read, createdAt, first);
-    return hostId === undefined ? { ...read, startedAtUnixMs: startOf(read, createdAt, first) } : read;
+    if (choice.kind === 'latest' || read.isOutdated) return trimBeforeCreation(read, createdAt, first);
+    return hostId === undefined ? { ...read, startedAtUnixMs: seriesStartTime(read, createdAt, first) } : read;
   }, [bundle, wanted, choice, read, createdAt, clusterId, hostId]);
   return { recording, earlier: useEarlier(wanted, choice, earlierByMs) };
 }

@@ -4,7 +4,7 @@ import {
   FULL_MEMORY_RATIO,
   FULL_QUOTA_RATIO,
   BUSY_CPU_RATIO,
-  NOTICED_COMMIT_MS,
+  NOTICEABLE_COMMIT_MS,
   SLOW_SYNC_MS,
 } from '../../cluster-node/shared/contract/common/conditions.ts';
 import { formatBytes, formatPercent } from '../../cluster-node/shared/contract/common/wording.ts';
@@ -41,7 +41,7 @@ const refinements: Partial<Record<MetricName, Partial<Style>>> = {
   appliedUpTo: slots,
   callP99Ms: p99,
   eventLoopLagMs: p99,
-  commitP99Ms: { ...p99, limit: { value: NOTICED_COMMIT_MS, text: `slow at ${NOTICED_COMMIT_MS} ms or more` } },
+  commitP99Ms: { ...p99, limit: { value: NOTICEABLE_COMMIT_MS, text: `slow at ${NOTICEABLE_COMMIT_MS} ms or more` } },
   fsyncP99Ms: { ...p99, limit: { value: SLOW_SYNC_MS, text: `slow if the median reaches ${SLOW_SYNC_MS} ms` } },
   quotaUsedRatio: full(FULL_QUOTA_RATIO, 'warning'),
   cpuRatio: full(BUSY_CPU_RATIO, 'busy'),
@@ -49,7 +49,7 @@ const refinements: Partial<Record<MetricName, Partial<Style>>> = {
   diskUsedRatio: full(FULL_DISK_RATIO, 'warning'),
 };
 
-export function styleOf(metric: MetricName): Omit<ChartSpec, 'lines'> {
+export function chartStyleOf(metric: MetricName): Omit<ChartSpec, 'lines'> {
   const { title = metric, unit = 'count' } = metricNamed(metric) ?? {};
   return { title, ...units[unit], ...refinements[metric] };
 }

@@ -3,21 +3,21 @@
  * selects a period; releasing or Enter zooms into it, Escape cancels.
  */
 import { type KeyboardEvent, type PointerEvent, type ReactNode, useContext, useState } from 'react';
-import { formatDuration, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, roundDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../electron/contract/period.ts';
-import { choiceSettings, fixedChoice, momentIn } from '../live/period-choice.ts';
+import { periodQueryParams, fixedPeriodChoice, selectedTimeIn } from '../live/period-choice.ts';
 import { currentQuery, goToQuery } from '../route/router.ts';
 import { createStore, useStore } from '../state/store.ts';
 import { formatClock, formatDay } from '../words/format.ts';
-import { InquiryContext, pointedAt, useShownRecording } from './chart-context.ts';
+import { IncidentOverlayContext, hoveredTime, useShownRecording } from './chart-context.ts';
 import { useEventSpans } from './event-lane.tsx';
-import type { Span } from './spans.tsx';
-import { momentText, percentAt, placeOf } from './time-axis.ts';
+import type { TimelineSpan } from './spans.tsx';
+import { formatAxisTime, axisPercentAt, positionOnAxis } from './time-axis.ts';
 
 /** A drag shorter than this share of the axis counts as a click. */
 const LEAST_DRAG = 0.01;
 const KEY_STEPS = 100;
-const MOST_EVENTS = 5;
+const MAX_EVENTS = 5;
 
 /** Start of the period that is being selected. null: none. */
 const anchor = createStore<number | null>(null);
@@ -26,11 +26,11 @@ const between = (a: number, b: number): Period => ({ fromUnixMs: Math.min(a, b),
 
 /** Returns the function that ends a selection at a moment. */
 function useSelectionEnd({ fromUnixMs, toUnixMs }: Period): (atUnixMs: number) => void {
-  const inquiry = useContext(InquiryContext);
+  const inquiry = useContext(IncidentOverlayContext);
   return (to) => {
     const from = anchor.get() ?? to;
     if (Math.abs(to - from) > (toUnixMs - fromUnixMs) * LEAST_DRAG)
-      goToQuery(choiceSettings(fixedChoice(between(from, to))));
+      goToQuery(periodQueryParams(fixedPeriodChoice(between(from, to))));
     else inquiry?.onPick(to);
     anchor.set(null);
   };
@@ -41,11 +41,11 @@ export function Crosshair({
   notes,
   renderValues,
 }: {
-  notes?: readonly Span[];
+  notes?: readonly TimelineSpan[];
   renderValues?: (atUnixMs: number) => ReactNode;
 }) {
   const axis = useShownRecording();
-  const [at, from] = [useStore(pointedAt), useStore(anchor)];
+  const [at, from] = [useStore(hoveredTime), useStore(anchor)];
   const [isHovered, setIsHovered] = useState(false);
   const end = useSelectionEnd(axis);
   const timeAt = (event: PointerEvent<HTMLElement>) => {
@@ -59,11 +59,11 @@ export function Crosshair({
       className="absolute inset-0 cursor-crosshair touch-pan-y text-2xs select-none"
       onPointerMove={(event) => {
         setIsHovered(true);
-        pointedAt.set(timeAt(event));
+        hoveredTime.set(timeAt(event));
       }}
       onPointerLeave={() => {
         setIsHovered(false);
-        pointedAt.set(momentIn(currentQuery()));
+        hoveredTime.set(selectedTimeIn(currentQuery()));
       }}
       onPointerDown={(event) => {
         if (event.button !== 0) return;
@@ -76,13 +76,13 @@ export function Crosshair({
       {at !== null && from !== null && (
         <span
           className="absolute inset-y-0 overflow-hidden border-x border-accent bg-accent/15 text-center font-medium whitespace-nowrap"
-          style={placeOf(between(from, at), axis)}
+          style={positionOnAxis(between(from, at), axis)}
         >
-          {isHovered && formatDuration(roughly(Math.abs(at - from)))}
+          {isHovered && formatDuration(roundDuration(Math.abs(at - from)))}
         </span>
       )}
       {at !== null && (
-        <span className="absolute inset-y-0 border-l border-text/80" style={{ left: `${percentAt(at, axis)}%` }} />
+        <span className="absolute inset-y-0 border-l border-text/80" style={{ left: `${axisPercentAt(at, axis)}%` }} />
       )}
       {at !== null && from === null && isHovered && (
         <Tooltip at={at} notes={notes ?? []}>
@@ -93,22 +93,22 @@ export function Crosshair({
   );
 }
 
-function Tooltip({ at, notes, children }: { at: number; notes: readonly Span[]; children: ReactNode }) {
+function Tooltip({ at, notes, children }: { at: number; notes: readonly TimelineSpan[]; children: ReactNode }) {
   const axis = useShownRecording();
   const nearMs = (axis.toUnixMs - axis.fromUnixMs) * LEAST_DRAG;
   const events = [...notes, ...useEventSpans()].filter(
     (one) => one.fromUnixMs - nearMs <= at && at <= one.toUnixMs + nearMs,
   );
-  const percent = percentAt(at, axis);
+  const percent = axisPercentAt(at, axis);
   return (
     <div
       data-testid="chart-values"
       className="surface pointer-events-none absolute top-0 z-30 mx-2.5 w-max max-w-72 border-edge px-2 py-1 text-xs text-dim shadow-lg"
       style={percent > 40 ? { right: `${100 - percent}%` } : { left: `${percent}%` }}
     >
-      <p className="font-semibold text-text">{momentText(at, axis)}</p>
+      <p className="font-semibold text-text">{formatAxisTime(at, axis)}</p>
       {children}
-      {events.slice(0, MOST_EVENTS).map(({ text, colour, fromUnixMs }) => (
+      {events.slice(0, MAX_EVENTS).map(({ text, colour, fromUnixMs }) => (
         <p key={`${fromUnixMs} ${text}`} style={{ color: colour }}>
           {text}
         </p>
@@ -121,19 +121,19 @@ function Tooltip({ at, notes, children }: { at: number; notes: readonly Span[]; 
 export function CrosshairKeys() {
   const axis = useShownRecording();
   const { fromUnixMs, toUnixMs } = axis;
-  const at = useStore(pointedAt);
+  const at = useStore(hoveredTime);
   const end = useSelectionEnd(axis);
   const onKeyDown = (event: KeyboardEvent) => {
     // Not from the last render: keys repeat faster than frames are drawn.
-    const now = pointedAt.get() ?? toUnixMs;
+    const now = hoveredTime.get() ?? toUnixMs;
     const step = { ArrowLeft: -1, ArrowRight: 1, PageUp: -10, PageDown: 10 }[event.key];
     if (step !== undefined) {
       anchor.set(event.shiftKey ? (anchor.get() ?? now) : null);
-      pointedAt.set(Math.min(toUnixMs, Math.max(fromUnixMs, now + (step * (toUnixMs - fromUnixMs)) / KEY_STEPS)));
+      hoveredTime.set(Math.min(toUnixMs, Math.max(fromUnixMs, now + (step * (toUnixMs - fromUnixMs)) / KEY_STEPS)));
     } else if (event.key === 'Enter') end(now);
     else if (event.key === 'Escape') {
       anchor.set(null);
-      pointedAt.set(null);
+      hoveredTime.set(null);
     } else return;
     event.preventDefault();
   };
@@ -147,7 +147,7 @@ export function CrosshairKeys() {
         min={fromUnixMs}
         max={toUnixMs}
         value={at ?? toUnixMs}
-        onChange={(event) => pointedAt.set(Number(event.target.value))}
+        onChange={(event) => hoveredTime.set(Number(event.target.value))}
         onKeyDown={onKeyDown}
       />
     </div>

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { figureNear } from './chart-line.ts';
-import { bridgesOf, dotsOf, peaksOf, pointsOf } from './curves.ts';
+import { formatNearestValue } from './chart-line.ts';
+import { gapBridgePath, isolatedPointsPath, toPeakRows, curvePointsOf } from './curves.ts';
 import { recorded } from './recording-under-test.ts';
 
 const line = { series: 'a', name: 'a', colour: 'red', group: null, idleWhile: 'alive' };
 const range = { bottom: 0, top: 5 };
-const points = (a: string, alive = '') => pointsOf(recorded({ a, alive }), line, range);
+const points = (a: string, alive = '') => curvePointsOf(recorded({ a, alive }), line, range);
 
 it('joins late samples, and draws values outside the axis at its end', () => {
   expect(points('0....4....9')).toEqual([
@@ -17,7 +17,7 @@ it('joins late samples, and draws values outside the axis at its end', () => {
 
 it('leaves a gap for a longer silence, which only a counter bridges', () => {
   const broken = points('0.........5');
-  expect([dotsOf(broken), bridgesOf(broken)]).toEqual(['M0,100h0M1000,0h0', 'M0,100L1000,0']);
+  expect([isolatedPointsPath(broken), gapBridgePath(broken)]).toEqual(['M0,100h0M1000,0h0', 'M0,100L1000,0']);
 });
 
 it('joins rare requests, but not across a long idle time', () => {
@@ -26,16 +26,16 @@ it('joins rare requests, but not across a long idle time', () => {
 });
 
 it('omits rows before the period', () => {
-  expect(pointsOf({ ...recorded({ a: '15.' }), fromUnixMs: 1000 }, line, range)).toEqual([{ x: 0, y: 0 }]);
+  expect(curvePointsOf({ ...recorded({ a: '15.' }), fromUnixMs: 1000 }, line, range)).toEqual([{ x: 0, y: 0 }]);
 });
 
 it('keeps the highest values of a long period, and all of a short one', () => {
   const valuesAt = (stepMs: number) =>
-    peaksOf(recorded({ a: '155115..' }, stepMs), [line]).rows[0]?.columns['a']?.join('');
+    toPeakRows(recorded({ a: '155115..' }, stepMs), [line]).rows[0]?.columns['a']?.join('');
   expect([valuesAt(5000), valuesAt(1000)]).toEqual(['555555', '155115']);
 });
 
 it('has the value of a late sample in the legend, and not that of an old one', () => {
-  const latest = (a: string) => figureNear(line, { ...recorded({ a }), at: null }, String);
+  const latest = (a: string) => formatNearestValue(line, { ...recorded({ a }), at: null }, String);
   expect([latest('7...'), latest('7.......')]).toEqual(['7', 'unknown']);
 });

@@ -1,15 +1,15 @@
 /** The names of faults, changes and incidents, at their times. */
 import { type ReactNode, useContext } from 'react';
-import { isPresentIn, type Mark } from '../../electron/contract/history.ts';
+import { isPresentIn, type ChartMark } from '../../electron/contract/history.ts';
 import type { Incident } from '../../electron/contract/incidents.ts';
-import { AboutContext, useShownRecording } from './chart-context.ts';
-import { Lane } from './lane.tsx';
-import { type Span, Spans } from './spans.tsx';
+import { ChartSubjectContext, useShownRecording } from './chart-context.ts';
+import { TimelineLane } from './lane.tsx';
+import { type TimelineSpan, TimelineSpans } from './spans.tsx';
 
-export function useEventSpans(): (Span & { readonly incident?: Incident })[] {
-  const { faults, marks, incidents, members } = useContext(AboutContext);
+export function useEventSpans(): (TimelineSpan & { readonly incident?: Incident })[] {
+  const { faults, marks, incidents, members } = useContext(ChartSubjectContext);
   const axis = useShownRecording();
-  const span = ({ title, fromUnixMs, toUnixMs }: Mark, colour: string) => ({
+  const span = ({ title, fromUnixMs, toUnixMs }: ChartMark, colour: string) => ({
     text: title,
     colour: `var(--color-${colour})`,
     fromUnixMs,
@@ -37,9 +37,9 @@ export function EventLane({ children }: { children?: ReactNode }) {
   const [spans, axis] = [useEventSpans(), useShownRecording()];
   if (spans.length === 0) return null;
   return (
-    <Lane name="Events" about="Faults, changes and incidents" testId="event-lane">
-      <Spans spans={spans} axis={axis} />
+    <TimelineLane name="Events" about="Faults, changes and incidents" testId="event-lane">
+      <TimelineSpans spans={spans} axis={axis} />
       {children}
-    </Lane>
+    </TimelineLane>
   );
 }

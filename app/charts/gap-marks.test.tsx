@@ -1,6 +1,6 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
-import { AboutContext, RecordingContext } from './chart-context.ts';
+import { ChartSubjectContext, RecordingContext } from './chart-context.ts';
 import { GapMarks } from './gap-marks.tsx';
 import { recorded } from './recording-under-test.ts';
 
@@ -17,9 +17,9 @@ it('tells a gap that is being filled from one that is unknown', () => {
   };
   const html = renderToStaticMarkup(
     <RecordingContext value={recorded({ a: '..1111..' })}>
-      <AboutContext value={about}>
+      <ChartSubjectContext value={about}>
         <GapMarks gaps={gaps} />
-      </AboutContext>
+      </ChartSubjectContext>
     </RecordingContext>,
   );
   expect(html).toMatch(/>unknown<.*>loading…</);

@@ -1,13 +1,13 @@
 import { useContext } from 'react';
 import type { Period } from '../../electron/contract/period.ts';
 import { cn } from '../ui/class-names.ts';
-import { AboutContext, RecordingContext, useShownRecording } from './chart-context.ts';
-import { JOINED_MS } from './gaps.ts';
-import { placeOf } from './time-axis.ts';
+import { ChartSubjectContext, RecordingContext, useShownRecording } from './chart-context.ts';
+import { MAX_JOINED_GAP_MS } from './gaps.ts';
+import { positionOnAxis } from './time-axis.ts';
 
 /** Returns the function that says why a period has no data. */
 export function useGapText(): (gap: Period) => 'loading…' | 'unknown' | '–' {
-  const [recording, { loading }] = [useContext(RecordingContext), useContext(AboutContext)];
+  const [recording, { loading }] = [useContext(RecordingContext), useContext(ChartSubjectContext)];
   return (gap) => {
     if (recording === null) return 'loading…';
     if (loading.some((one) => one.fromUnixMs <= gap.toUnixMs && one.toUnixMs >= gap.fromUnixMs)) return 'loading…';
@@ -21,7 +21,7 @@ export function GapMarks({ gaps, hasLabels = true }: { gaps: readonly Period[]; 
   const { startedAtUnixMs = -Infinity } = axis;
   return gaps.map(({ fromUnixMs, toUnixMs }) => {
     // The first samples of the nodes do not arrive together.
-    if (toUnixMs <= startedAtUnixMs + JOINED_MS) return null;
+    if (toUnixMs <= startedAtUnixMs + MAX_JOINED_GAP_MS) return null;
     const gap = { fromUnixMs: Math.max(fromUnixMs, startedAtUnixMs), toUnixMs };
     const isUnknown = gapText(gap) === 'unknown';
     return (
@@ -32,7 +32,7 @@ export function GapMarks({ gaps, hasLabels = true }: { gaps: readonly Period[]; 
           'whole-or-hidden absolute inset-y-0 justify-center text-2xs text-dim',
           isUnknown ? 'hatched' : 'bg-raise',
         )}
-        style={placeOf(gap, axis)}
+        style={positionOnAxis(gap, axis)}
       >
         {hasLabels && <span className={cn('px-1', isUnknown && 'bg-panel')}>{gapText(gap)}</span>}
       </span>

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { figureAt } from '../live/rows.ts';
-import { sinceBirth } from './birth.ts';
-import { gapsIn } from './gaps.ts';
+import { seriesValueAt } from '../live/rows.ts';
+import { trimBeforeCreation } from './birth.ts';
+import { findDataGaps } from './gaps.ts';
 import { recorded } from './recording-under-test.ts';
-import { reignsIn } from './reigns.ts';
+import { leaderTermsIn } from './reigns.ts';
 
 const seconds = (one: { fromUnixMs: number; toUnixMs: number }) => `${one.fromUnixMs / 1000}-${one.toUnixMs / 1000}`;
 
@@ -12,7 +12,7 @@ it.each([
   ['1........1', ['0-9']],
   ['........11........', ['0-8', '9-17']],
 ])('hatches %s at %j', (a, gaps) => {
-  expect(gapsIn(recorded({ a }), (row) => figureAt(row, 'a') !== null).map(seconds)).toEqual(gaps);
+  expect(findDataGaps(recorded({ a }), (row) => seriesValueAt(row, 'a') !== null).map(seconds)).toEqual(gaps);
 });
 
 it.each([
@@ -23,12 +23,12 @@ it.each([
   ['0..........00', '.............', ['0 0-1', '0 11-12']],
 ])('reads leaders %s with ballots %s as %j', (leader, ballot, reigns) => {
   const { rows } = recorded({ 'c-1/leader': leader, 'c-1/ballot': ballot });
-  expect(reignsIn(rows, 'c-1').map((one) => `${one.value.leader} ${seconds(one)}`)).toEqual(reigns);
+  expect(leaderTermsIn(rows, 'c-1').map((one) => `${one.value.leader} ${seconds(one)}`)).toEqual(reigns);
 });
 
 it("begins a young cluster's axis when it first worked, and keeps an old one's unknown time", () => {
   const recording = recorded({ a: '........111' });
-  expect([2000, -86_400_000].map((createdAt) => seconds(sinceBirth(recording, createdAt, 'a')))).toEqual([
+  expect([2000, -86_400_000].map((createdAt) => seconds(trimBeforeCreation(recording, createdAt, 'a')))).toEqual([
     '8-10',
     '0-10',
   ]);

@@ -1,15 +1,18 @@
 /** Tells a late sample from a time that is really unknown. */
 import type { Period } from '../../electron/contract/period.ts';
 import type { Recording } from '../live/recording.ts';
-import { type Held, heldValues, type Row } from '../live/rows.ts';
+import { type ValuePeriod, groupIntoValuePeriods, type SampleRow } from '../live/rows.ts';
 
 /** Samples that are up to this far apart are joined. A node's rates and percentiles cover the time between them. */
-export const JOINED_MS = 6000;
+export const MAX_JOINED_GAP_MS = 6000;
 
 /** The periods without a known row, also at both ends of the axis. */
-export function gapsIn({ rows, fromUnixMs, toUnixMs }: Recording, isKnown: (row: Row) => boolean): Period[] {
+export function findDataGaps(
+  { rows, fromUnixMs, toUnixMs }: Recording,
+  isKnown: (row: SampleRow) => boolean,
+): Period[] {
   // The rows of a long period are further apart, and its last one is not complete yet.
-  const longestMs = Math.max(JOINED_MS, 2.5 * ((rows[1]?.t ?? 0) - (rows[0]?.t ?? 0)));
+  const longestMs = Math.max(MAX_JOINED_GAP_MS, 2.5 * ((rows[1]?.t ?? 0) - (rows[0]?.t ?? 0)));
   const gaps: Period[] = [];
   let last = fromUnixMs;
   for (const t of [...rows.filter(isKnown).map((row) => row.t), toUnixMs]) {
@@ -23,15 +26,15 @@ export function gapsIn({ rows, fromUnixMs, toUnixMs }: Recording, isKnown: (row:
  * The periods of a state. A state lasts through a short gap. If `isProof`, the same value on both sides of any gap
  * shows that it has lasted, as a ballot does.
  */
-export function statesIn<T>(
-  rows: readonly Row[],
-  stateOf: (row: Row) => T | null,
+export function statePeriodsIn<T>(
+  rows: readonly SampleRow[],
+  stateOf: (row: SampleRow) => T | null,
   isProof: (state: T) => boolean = () => false,
-): Held<T>[] {
+): ValuePeriod<T>[] {
   const states: { value: T; fromUnixMs: number; toUnixMs: number }[] = [];
-  for (const { value, ...period } of heldValues(rows, stateOf)) {
+  for (const { value, ...period } of groupIntoValuePeriods(rows, stateOf)) {
     const last = states.at(-1);
-    const isShortGap = value === null && period.toUnixMs - period.fromUnixMs < JOINED_MS;
+    const isShortGap = value === null && period.toUnixMs - period.fromUnixMs < MAX_JOINED_GAP_MS;
     const goesOn = value !== null && value === last?.value && (last.toUnixMs === period.fromUnixMs || isProof(value));
     if (last && (isShortGap || goesOn)) last.toUnixMs = period.toUnixMs;
     else if (value !== null) states.push({ value, ...period });
@@ -40,7 +43,7 @@ export function statesIn<T>(
 }
 
 /** `atUnixMs` null: at the newest row. */
-export function stateAt<T>(states: readonly Held<T>[], { rows }: Recording, atUnixMs: number | null): T | null {
+export function stateAt<T>(states: readonly ValuePeriod<T>[], { rows }: Recording, atUnixMs: number | null): T | null {
   const at = atUnixMs ?? rows.at(-1)?.t ?? 0;
   return states.findLast(({ fromUnixMs, toUnixMs }) => fromUnixMs <= at && at <= toUnixMs)?.value ?? null;
 }

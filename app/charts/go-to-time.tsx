@@ -7,20 +7,20 @@ import { cn } from '../ui/class-names.ts';
 export function GoToTime(props: {
   label: string;
   now: () => number;
-  onMoment: (unixMs: number) => void;
+  onTime: (unixMs: number) => void;
   className?: string;
 }) {
   const [text, setText] = useState('');
   const [problem, setProblem] = useState<string | null>(null);
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    const moment = readTime(text, {
+    const time = readTime(text, {
       nowUnixMs: props.now(),
       timeZone: timeZone.store.get() === 'utc' ? 'UTC' : undefined,
     });
-    if (typeof moment !== 'number') setProblem(moment.message);
-    else if (moment === 0) setProblem('the history does not go back that far');
-    else props.onMoment(moment);
+    if (typeof time !== 'number') setProblem(time.message);
+    else if (time === 0) setProblem('the history does not go back that far');
+    else props.onTime(time);
   };
   return (
     <form onSubmit={submit} className="flex items-center gap-2 text-xs">

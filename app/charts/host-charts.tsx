@@ -1,14 +1,14 @@
 /** The charts of a host. The sync latency of its nodes is shown together with that of their disk. */
 import { memo, useMemo } from 'react';
-import type { Membership } from '../../electron/contract/history.ts';
+import type { MembershipPeriod } from '../../electron/contract/history.ts';
 import { diskSubject, type MetricName } from '../../electron/contract/metrics.ts';
 import type { HostView } from '../../electron/contract/model.ts';
-import { useCoverage } from '../live/coverage.ts';
-import { isUnsampled, knownOfHost } from '../live/last-known.ts';
-import { plainLine, seriesOf } from './chart-line.ts';
+import { useHistoryCoverage } from '../live/coverage.ts';
+import { isUnsampledHost, lastKnownHostState } from '../live/last-known.ts';
+import { themedChartLine, seriesOfCharts } from './chart-line.ts';
 import { ChartPanel } from './chart-panel.tsx';
-import { styleOf } from './chart-styles.ts';
-import { chartOf } from './cluster/cluster-specs.ts';
+import { chartStyleOf } from './chart-styles.ts';
+import { chartOfMetric } from './cluster/cluster-specs.ts';
 import { ChartGrid } from './time-chart.tsx';
 import type { ChartSpec } from './use-chart.ts';
 import { useMembersOfPeriod } from './use-members.ts';
@@ -16,11 +16,13 @@ import { useMembersOfPeriod } from './use-members.ts';
 /** A host that never had a node has no charts. */
 export default function HostCharts({ host }: { host: HostView }) {
   const { hostId, name } = host;
-  const coverage = useCoverage().data;
+  const coverage = useHistoryCoverage().data;
   const members = useMemo(() => coverage?.flatMap((one) => one.members), [coverage]);
   const clusterId = coverage?.find((one) => one.members.some((member) => member.hostId === hostId))?.clusterId ?? null;
-  if (members === undefined || (clusterId === null && isUnsampled(host) && host.lastKnown === null)) return null;
-  const disks = (knownOfHost(host).sample?.disks ?? []).toSorted((a, b) => Number(b.holdsData) - Number(a.holdsData));
+  if (members === undefined || (clusterId === null && isUnsampledHost(host) && host.lastKnown === null)) return null;
+  const disks = (lastKnownHostState(host).sample?.disks ?? []).toSorted(
+    (a, b) => Number(b.holdsData) - Number(a.holdsData),
+  );
   return (
     <ChartsOfHost
       {...{ hostId, name, clusterId, members }}
@@ -33,14 +35,14 @@ export const ChartsOfHost = memo(function ChartsOfHost(props: {
   hostId: string;
   name: string;
   clusterId: string | null;
-  members: readonly Membership[];
+  members: readonly MembershipPeriod[];
   /** The mount points, those with node data first. They are JSON, so that a new sample does not render the charts. */
   disks: string;
 }) {
   const { hostId, name, clusterId, disks } = props;
   const members = useMembersOfPeriod(props.members.filter((member) => member.hostId === hostId));
   const specs = useMemo(() => chartsOf(hostId, JSON.parse(disks) as string[], members), [hostId, disks, members]);
-  const series = useMemo(() => seriesOf(specs), [specs]);
+  const series = useMemo(() => seriesOfCharts(specs), [specs]);
   return (
     <ChartPanel subject={name} {...{ series, clusterId, hostId, members }}>
       <ChartGrid specs={specs} />
@@ -51,25 +53,26 @@ export const ChartsOfHost = memo(function ChartsOfHost(props: {
 function chartsOf(
   hostId: string,
   [dataDisk, ...others]: readonly string[],
-  members: readonly Membership[],
+  members: readonly MembershipPeriod[],
 ): ChartSpec[] {
-  const line = (metric: MetricName, name: string, colour: string) => plainLine(`${hostId}/${metric}`, name, colour);
+  const line = (metric: MetricName, name: string, colour: string) =>
+    themedChartLine(`${hostId}/${metric}`, name, colour);
   const chart = (metric: MetricName, name: string, more: ChartSpec['lines'] = []): ChartSpec => ({
-    ...styleOf(metric),
+    ...chartStyleOf(metric),
     lines: [{ ...line(metric, name, 'accent'), isFilled: true }, ...more],
   });
   const pressures = [line('memoryPressureRatio', 'memory', 'text'), line('ioPressureRatio', 'disk', 'unknown')];
-  const syncs = chartOf('fsyncP99Ms', members);
+  const syncs = chartOfMetric('fsyncP99Ms', members);
   const device =
     dataDisk === undefined
       ? []
       : [
-          plainLine(`${diskSubject(hostId, dataDisk)}/flushLatencyMs`, 'flush', 'text'),
-          plainLine(`${diskSubject(hostId, dataDisk)}/writeLatencyMs`, 'write', 'unknown'),
+          themedChartLine(`${diskSubject(hostId, dataDisk)}/flushLatencyMs`, 'flush', 'text'),
+          themedChartLine(`${diskSubject(hostId, dataDisk)}/writeLatencyMs`, 'write', 'unknown'),
         ];
   const disks = others
     .slice(0, 2)
-    .map((disk, at) => plainLine(`${diskSubject(hostId, disk)}/usedRatio`, disk, at === 0 ? 'text' : 'unknown'));
+    .map((disk, at) => themedChartLine(`${diskSubject(hostId, disk)}/usedRatio`, disk, at === 0 ? 'text' : 'unknown'));
   return [
     chart('cpuRatio', 'busy'),
     chart('memoryUsedRatio', 'used'),

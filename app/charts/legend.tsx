@@ -1,18 +1,18 @@
 /** The names of a chart's lines, with their values at the selected moment or the latest ones. */
 import { type ReactNode, useContext } from 'react';
-import { figureAt, type Row, rowAt } from '../live/rows.ts';
+import { seriesValueAt, type SampleRow, rowAt } from '../live/rows.ts';
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
 import { nodeColour } from '../ui/node-colour.ts';
-import { AboutContext, pointedAt } from './chart-context.ts';
-import { type ChartLine, existsAt, figureNear } from './chart-line.ts';
+import { ChartSubjectContext, hoveredTime } from './chart-context.ts';
+import { type ChartLine, lineExistsAt, formatNearestValue } from './chart-line.ts';
 import { useGapText } from './gap-marks.tsx';
-import { JOINED_MS } from './gaps.ts';
-import { type Chart, groupOf, singledOut } from './use-chart.ts';
+import { MAX_JOINED_GAP_MS } from './gaps.ts';
+import { type Chart, lineGroupOf, isolatedLineGroup } from './use-chart.ts';
 
 /** The colours of the nodes, once for all charts of a panel. */
 export function NodeLegend() {
-  const { members } = useContext(AboutContext);
+  const { members } = useContext(ChartSubjectContext);
   return Array.from(new Map(members.map((member) => [member.memberSlot, member])), ([slot, member]) => (
     <Toggle key={slot} group={slot} title={`${member.name} on ${member.hostName}`}>
       <Stroke colour={nodeColour(slot)} />
@@ -23,13 +23,13 @@ export function NodeLegend() {
 }
 
 function Toggle({ group, title, children }: { group: number | string; title: string; children: ReactNode }) {
-  const chosen = useStore(singledOut);
+  const chosen = useStore(isolatedLineGroup);
   return (
     <button
       type="button"
       title={group === chosen ? 'Show all' : `Show only ${title}`}
       aria-pressed={group === chosen}
-      onClick={() => singledOut.set(group === chosen ? null : group)}
+      onClick={() => isolatedLineGroup.set(group === chosen ? null : group)}
       className="flex h-6 items-center gap-1.5 rounded px-1 whitespace-nowrap text-dim hover:text-text aria-pressed:bg-accentwash aria-pressed:text-text"
     >
       {children}
@@ -42,7 +42,7 @@ export function LineToggles({ lines }: { lines: readonly ChartLine[] }) {
   return lines
     .filter(({ isMinor }) => !isMinor)
     .map((line) => (
-      <Toggle key={line.series} group={groupOf(line)} title={line.name}>
+      <Toggle key={line.series} group={lineGroupOf(line)} title={line.name}>
         <Stroke colour={line.colour} />
         {line.name}
       </Toggle>
@@ -51,7 +51,7 @@ export function LineToggles({ lines }: { lines: readonly ChartLine[] }) {
 
 /** A node's value has only its colour, because `NodeLegend` has the name. */
 export function Legend({ chart }: { chart: Chart }) {
-  const [at, { members }] = [useStore(pointedAt), useContext(AboutContext)];
+  const [at, { members }] = [useStore(hoveredTime), useContext(ChartSubjectContext)];
   const lines = mainLinesAt(chart, at);
   return (chart.annotate ? lines.slice(-1) : lines).map((line) => (
     <span
@@ -70,11 +70,11 @@ export function Legend({ chart }: { chart: Chart }) {
 
 function mainLinesAt({ lines, recording }: Chart, at: number | null): ChartLine[] {
   const row = rowAt(recording.rows, at);
-  return lines.filter((line) => !line.isMinor && (existsAt(line, row) || figureAt(row, line.series) !== null));
+  return lines.filter((line) => !line.isMinor && (lineExistsAt(line, row) || seriesValueAt(row, line.series) !== null));
 }
 
 /** All values of one moment, beside the pointer. */
-export function Values({ chart, at }: { chart: Chart; at: number }) {
+export function ValuesTooltip({ chart, at }: { chart: Chart; at: number }) {
   const minors = chart.lines.filter(({ isMinor }) => isMinor);
   const values = mainLinesAt(chart, at).map((line) => (
     <div key={line.series} className="flex items-center gap-1.5 whitespace-nowrap">
@@ -96,23 +96,23 @@ export function Values({ chart, at }: { chart: Chart; at: number }) {
 }
 
 /** Counts of different moments cannot be compared, so this goes back to the last row that has the most of them. */
-function commonMoment({ recording: { rows }, lines }: Chart, at: number | null): number | null {
+function commonTime({ recording: { rows }, lines }: Chart, at: number | null): number | null {
   const end = rowAt(rows, at)?.t ?? 0;
-  const countIn = (row: Row) => lines.filter(({ series }) => figureAt(row, series) !== null).length;
-  const near = rows.filter(({ t }) => t <= end && end - t < JOINED_MS);
+  const countIn = (row: SampleRow) => lines.filter(({ series }) => seriesValueAt(row, series) !== null).length;
+  const near = rows.filter(({ t }) => t <= end && end - t < MAX_JOINED_GAP_MS);
   return near.sort((a, b) => countIn(a) - countIn(b)).at(-1)?.t ?? at;
 }
 
 function Value({ chart, line, at: pointed }: { chart: Chart; line: ChartLine; at: number | null }) {
-  const at = chart.isCounter ? commonMoment(chart, pointed) : pointed;
+  const at = chart.isCounter ? commonTime(chart, pointed) : pointed;
   const { drawn, earlier, format } = chart;
   const gapText = useGapText()({ fromUnixMs: at ?? drawn.toUnixMs, toUnixMs: at ?? drawn.toUnixMs });
-  const figure = figureNear(line, { rows: drawn.rows, at }, format);
+  const figure = formatNearestValue(line, { rows: drawn.rows, at }, format);
   return (
     <span className="min-w-5 text-left text-text tabular-nums">
       {figure === 'unknown' ? gapText : figure}
       {earlier !== null && (
-        <span className="text-faint"> (was {figureNear(line, { rows: earlier.rows, at }, format)})</span>
+        <span className="text-faint"> (was {formatNearestValue(line, { rows: earlier.rows, at }, format)})</span>
       )}
     </span>
   );

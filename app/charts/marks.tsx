@@ -1,20 +1,20 @@
 /** Marks behind a chart's curves: faults, changes, outages, and changes of leader. */
 import { memo, useContext } from 'react';
-import { AboutContext, useShownRecording } from './chart-context.ts';
+import { ChartSubjectContext, useShownRecording } from './chart-context.ts';
 import { useEventSpans } from './event-lane.tsx';
-import { reignsIn, serviceIn } from './reigns.ts';
-import { placeOf } from './time-axis.ts';
+import { leaderTermsIn, availabilityPeriodsIn } from './reigns.ts';
+import { positionOnAxis } from './time-axis.ts';
 
 /** More changes of leader than this are not drawn, because the lines would cover the chart. The leader's lane shows all. */
-const MOST_CHANGES = 12;
+const MAX_CHANGES = 12;
 
-export const Marks = memo(function Marks() {
-  const [axis, events, { clusterId }] = [useShownRecording(), useEventSpans(), useContext(AboutContext)];
+export const ChartMarks = memo(function Marks() {
+  const [axis, events, { clusterId }] = [useShownRecording(), useEventSpans(), useContext(ChartSubjectContext)];
   if (clusterId === null) return null;
-  const reigns = reignsIn(axis.rows, clusterId);
+  const reigns = leaderTermsIn(axis.rows, clusterId);
   const led = reigns.filter(({ value }) => value.leader !== 0);
   const changes = led.filter(({ value }, at) => at > 0 && led[at - 1]?.value.leader !== value.leader);
-  const outages = serviceIn(axis.rows, clusterId).filter(({ value }) => value === 'stopped');
+  const outages = availabilityPeriodsIn(axis.rows, clusterId).filter(({ value }) => value === 'stopped');
   return (
     <>
       {events
@@ -23,22 +23,22 @@ export const Marks = memo(function Marks() {
           <span
             key={`${event.fromUnixMs} ${event.text}`}
             className="absolute inset-y-0 border-l border-current/30 bg-current/8"
-            style={{ ...placeOf(event, axis), color: event.colour }}
+            style={{ ...positionOnAxis(event, axis), color: event.colour }}
           />
         ))}
       {outages.map((outage) => (
         <span
           key={outage.fromUnixMs}
           className="absolute inset-y-0 min-w-0.5 bg-bad/25"
-          style={placeOf(outage, axis)}
+          style={positionOnAxis(outage, axis)}
         />
       ))}
-      {changes.length <= MOST_CHANGES &&
+      {changes.length <= MAX_CHANGES &&
         changes.map((reign) => (
           <span
             key={reign.fromUnixMs}
             className="absolute inset-y-0 border-l border-dashed border-edge"
-            style={placeOf(reign, axis)}
+            style={positionOnAxis(reign, axis)}
           />
         ))}
     </>

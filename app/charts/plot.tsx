@@ -2,13 +2,13 @@
 import { memo, useMemo } from 'react';
 import { Curve } from 'recharts';
 import type { Recording } from '../live/recording.ts';
-import { figureAt } from '../live/rows.ts';
+import { seriesValueAt } from '../live/rows.ts';
 import { valueAxis } from './axes.ts';
-import { type ChartLine, isUnknown, lineLook } from './chart-line.ts';
-import { bridgesOf, dotsOf, HEIGHT, type Point, pointsOf, WIDTH } from './curves.ts';
+import { type ChartLine, areAllLinesUnknown, lineAttributes } from './chart-line.ts';
+import { gapBridgePath, isolatedPointsPath, PLOT_HEIGHT, type PlotPoint, curvePointsOf, PLOT_WIDTH } from './curves.ts';
 import { GapMarks } from './gap-marks.tsx';
-import { gapsIn } from './gaps.ts';
-import { Marks } from './marks.tsx';
+import { findDataGaps } from './gaps.ts';
+import { ChartMarks } from './marks.tsx';
 import type { Chart } from './use-chart.ts';
 
 const pen = { fill: 'none', strokeLinecap: 'round', vectorEffect: 'non-scaling-stroke' } as const;
@@ -20,7 +20,7 @@ const pen = { fill: 'none', strokeLinecap: 'round', vectorEffect: 'non-scaling-s
 const PlotLines = memo(function PlotLines({ chart }: { chart: Chart }) {
   const curves = useMemo(() => {
     const curvesOf = (recording: Recording, lines: readonly ChartLine[]) =>
-      lines.map((line) => ({ line, points: pointsOf(recording, line, chart) }));
+      lines.map((line) => ({ line, points: curvePointsOf(recording, line, chart) }));
     const main = chart.lines.filter(({ isMinor }) => !isMinor);
     const minor = chart.lines.filter(({ isMinor }) => isMinor);
     return {
@@ -35,7 +35,7 @@ const PlotLines = memo(function PlotLines({ chart }: { chart: Chart }) {
   return (
     <svg
       className="absolute size-full"
-      viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
+      viewBox={`0 0 ${PLOT_WIDTH} ${PLOT_HEIGHT}`}
       preserveAspectRatio="none"
       overflow="visible"
     >
@@ -43,7 +43,7 @@ const PlotLines = memo(function PlotLines({ chart }: { chart: Chart }) {
         <Curve
           key={line.series}
           {...pen}
-          {...lineLook(line)}
+          {...lineAttributes(line)}
           points={points}
           strokeOpacity={0.35 / Math.sqrt(ranges.length)}
         />
@@ -64,8 +64,8 @@ export const Plot = memo(function Plot({ chart }: { chart: Chart }) {
   const { recording, lines, bottom, top, limit } = chart;
   const { ticks, tickFormatter } = valueAxis(chart);
   const at = (value: number) => ({ top: `${Math.max(0, (100 * (top - value)) / (top - bottom))}%` });
-  const gaps = gapsIn(recording, (row) => !isUnknown(lines, row));
-  const isMeasured = recording.rows.some((row) => lines.some(({ series }) => figureAt(row, series) !== null));
+  const gaps = findDataGaps(recording, (row) => !areAllLinesUnknown(lines, row));
+  const isMeasured = recording.rows.some((row) => lines.some(({ series }) => seriesValueAt(row, series) !== null));
   return (
     <div className="absolute inset-0 text-2xs text-faint" data-testid="plot">
       {ticks.map((tick) => (
@@ -76,7 +76,7 @@ export const Plot = memo(function Plot({ chart }: { chart: Chart }) {
         </div>
       ))}
       <GapMarks gaps={gaps} hasLabels={!(chart.isCounter && isMeasured)} />
-      <Marks />
+      <ChartMarks />
       {!isMeasured && gaps.length === 0 && (
         <span className="absolute top-1/2 left-1/2 -translate-1/2 bg-panel px-1">idle</span>
       )}
@@ -92,15 +92,17 @@ export const Plot = memo(function Plot({ chart }: { chart: Chart }) {
   );
 });
 
-function PlotLine({ line, points, isCounter }: { line: ChartLine; points: Point[]; isCounter: boolean }) {
-  const look = { ...lineLook(line), ...pen };
-  const dots = line.isMinor ? '' : dotsOf(points);
+function PlotLine({ line, points, isCounter }: { line: ChartLine; points: PlotPoint[]; isCounter: boolean }) {
+  const style = { ...lineAttributes(line), ...pen };
+  const dots = line.isMinor ? '' : isolatedPointsPath(points);
   return (
     <>
-      {line.isFilled && <Curve points={points} baseLine={HEIGHT} fill={line.colour} fillOpacity={0.09} stroke="none" />}
-      <Curve {...look} points={points} strokeLinejoin="round" />
-      {dots !== '' && <path {...look} d={dots} strokeWidth={4} />}
-      {isCounter && <path {...look} d={bridgesOf(points)} strokeDasharray="2 5" />}
+      {line.isFilled && (
+        <Curve points={points} baseLine={PLOT_HEIGHT} fill={line.colour} fillOpacity={0.09} stroke="none" />
+      )}
+      <Curve {...style} points={points} strokeLinejoin="round" />
+      {dots !== '' && <path {...style} d={dots} strokeWidth={4} />}
+      {isCounter && <path {...style} d={gapBridgePath(points)} strokeDasharray="2 5" />}
     </>
   );
 }

@@ -1,5 +1,5 @@
 import type { Recording } from '../live/recording.ts';
-import { rowsOf } from '../live/rows.ts';
+import { columnsToRows } from '../live/rows.ts';
 
 /** Each character is one row: a digit, or a dot for no value. */
 export function recorded(columns: Readonly<Record<string, string>>, stepMs = 1000): Recording {
@@ -8,7 +8,7 @@ export function recorded(columns: Readonly<Record<string, string>>, stepMs = 100
   );
   const atUnixMs = series[0]?.[1].map((_, at) => at * stepMs) ?? [];
   return {
-    rows: rowsOf({ atUnixMs, series: Object.fromEntries(series) }),
+    rows: columnsToRows({ atUnixMs, series: Object.fromEntries(series) }),
     fromUnixMs: 0,
     toUnixMs: atUnixMs.at(-1) ?? 0,
     notice: null,

@@ -1,16 +1,16 @@
 import type { ReactNode } from 'react';
-import { isPresentIn, type Tenure } from '../../electron/contract/history.ts';
-import type { Held } from '../live/rows.ts';
-import { inkOn } from '../ui/node-colour.ts';
+import { isPresentIn, type MemberTenure } from '../../electron/contract/history.ts';
+import type { ValuePeriod } from '../live/rows.ts';
+import { textColourOn } from '../ui/node-colour.ts';
 import { useShownRecording } from './chart-context.ts';
 import { Crosshair } from './crosshair.tsx';
 import { GapMarks, useGapText } from './gap-marks.tsx';
 import { stateAt } from './gaps.ts';
-import { Lane } from './lane.tsx';
-import { placeOf } from './time-axis.ts';
+import { TimelineLane } from './lane.tsx';
+import { positionOnAxis } from './time-axis.ts';
 
 /** `colour` and `ink` are CSS colours. */
-export interface StateLook {
+export interface StateStyle {
   readonly text: string;
   readonly colour: string;
   readonly ink?: string;
@@ -19,21 +19,21 @@ export interface StateLook {
 }
 
 /** A lane that shows a state over time. Hatched: unknown. */
-export function Ribbon<T>(props: {
+export function StateRibbon<T>(props: {
   name: string;
   about: string;
-  states: readonly Held<T>[];
-  lookOf: (state: T) => StateLook;
-  tenure?: Tenure;
+  states: readonly ValuePeriod<T>[];
+  styleFor: (state: T) => StateStyle;
+  tenure?: MemberTenure;
   children?: ReactNode;
 }) {
-  const { name, about, states, lookOf, tenure = {} } = props;
+  const { name, about, states, styleFor, tenure = {} } = props;
   const [axis, gapText] = [useShownRecording(), useGapText()];
   const textAt = (atUnixMs: number | null) => {
     const state = stateAt(states, axis, atUnixMs);
     const instant = { fromUnixMs: atUnixMs ?? axis.toUnixMs, toUnixMs: atUnixMs ?? axis.toUnixMs };
     const missing = isPresentIn(tenure, instant) ? gapText(instant) : 'not a member';
-    return `${about}: ${state === null ? missing : lookOf(state).text}`;
+    return `${about}: ${state === null ? missing : styleFor(state).text}`;
   };
   const starts = [...states.map(({ fromUnixMs }) => fromUnixMs), tenure.leftAtUnixMs ?? axis.toUnixMs];
   const gaps = starts
@@ -43,17 +43,17 @@ export function Ribbon<T>(props: {
     }))
     .filter(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs);
   return (
-    <Lane name={name} about={textAt(null)}>
+    <TimelineLane name={name} about={textAt(null)}>
       <div aria-hidden className="relative isolate h-5">
         <GapMarks gaps={gaps} hasLabels={false} />
         {states.map(({ value, ...period }) => {
-          const { text, colour, ink = inkOn(colour), severity } = lookOf(value);
+          const { text, colour, ink = textColourOn(colour), severity } = styleFor(value);
           return (
             <span
               key={period.fromUnixMs}
               className="whole-or-hidden name absolute inset-y-0 rounded-xs text-2xs/5 font-medium"
               style={{
-                ...placeOf(period, axis),
+                ...positionOnAxis(period, axis),
                 background: colour,
                 color: ink,
                 zIndex: severity,
@@ -67,6 +67,6 @@ export function Ribbon<T>(props: {
       </div>
       {axis.rows.length > 0 && <Crosshair renderValues={textAt} />}
       {props.children}
-    </Lane>
+    </TimelineLane>
   );
 }

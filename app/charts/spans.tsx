@@ -1,9 +1,9 @@
 /** Periods as bars with a name each. They take one row: names are shortened or omitted to fit, and the crosshair shows all. */
 import type { Period } from '../../electron/contract/period.ts';
-import { percentAt, placeOf } from './time-axis.ts';
+import { axisPercentAt, positionOnAxis } from './time-axis.ts';
 import { useWidth } from './use-width.ts';
 
-export interface Span extends Period {
+export interface TimelineSpan extends Period {
   readonly text: string;
   /** A CSS colour. */
   readonly colour: string;
@@ -13,14 +13,14 @@ const LETTER_PX = 6.4;
 const MIN_LETTERS = 12;
 
 /** The newest spans get their names first. `left` and `room` are those of the name, in percent. */
-export function arranged(spans: readonly Span[], axis: Period, widthPx: number) {
+export function layoutSpans(spans: readonly TimelineSpan[], axis: Period, widthPx: number) {
   const widthOf = (letters: number) => (100 * (letters + 1) * LETTER_PX) / widthPx;
   let freeUpTo = 100;
   return spans
     .filter(({ fromUnixMs, toUnixMs }) => fromUnixMs <= axis.toUnixMs && toUnixMs >= axis.fromUnixMs)
     .sort((a, b) => b.fromUnixMs - a.fromUnixMs)
     .map((span) => {
-      const start = percentAt(span.fromUnixMs, axis);
+      const start = axisPercentAt(span.fromUnixMs, axis);
       const left = freeUpTo < 100 ? start : Math.max(0, Math.min(start, 100 - widthOf(span.text.length)));
       const room = freeUpTo - left >= widthOf(Math.min(MIN_LETTERS, span.text.length - 1)) ? freeUpTo - left : 0;
       if (room > 0) freeUpTo = left - widthOf(0);
@@ -28,11 +28,11 @@ export function arranged(spans: readonly Span[], axis: Period, widthPx: number) 
     });
 }
 
-export function Spans({ spans, axis }: { spans: readonly Span[]; axis: Period }) {
+export function TimelineSpans({ spans, axis }: { spans: readonly TimelineSpan[]; axis: Period }) {
   const [widthPx, measure] = useWidth();
   return (
     <div ref={measure} className="name relative h-5 text-2xs/4">
-      {arranged(spans, axis, widthPx)
+      {layoutSpans(spans, axis, widthPx)
         .toReversed()
         .map(({ span, left, room, isAtEnd }) => (
           <div key={`${span.fromUnixMs} ${span.text}`}>
@@ -46,7 +46,7 @@ export function Spans({ spans, axis }: { spans: readonly Span[]; axis: Period })
             )}
             <span
               className="absolute bottom-0 h-[3px] min-w-1 rounded-sm"
-              style={{ ...placeOf(span, axis), background: span.colour }}
+              style={{ ...positionOnAxis(span, axis), background: span.colour }}
             />
           </div>
         ))}

@@ -1,9 +1,9 @@
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
 import { formatZone } from '../words/format.ts';
-import { pointedAt, useShownRecording } from './chart-context.ts';
-import { Lane } from './lane.tsx';
-import { momentText, percentAt, timeLabels } from './time-axis.ts';
+import { hoveredTime, useShownRecording } from './chart-context.ts';
+import { TimelineLane } from './lane.tsx';
+import { formatAxisTime, axisPercentAt, timeLabels } from './time-axis.ts';
 import { useWidth } from './use-width.ts';
 
 /** The labels of a time axis, and the selected time. `className` must position it. */
@@ -14,7 +14,7 @@ export function TimeAxis({ className }: { className: string }) {
     <div ref={measure} className={cn('h-4 text-2xs whitespace-nowrap text-faint', className)}>
       {recording.rows.length > 0 &&
         timeLabels(recording, widthPx).map(({ t, text }) => (
-          <span key={t} className="absolute -translate-x-1/2" style={{ left: `${percentAt(t, recording)}%` }}>
+          <span key={t} className="absolute -translate-x-1/2" style={{ left: `${axisPercentAt(t, recording)}%` }}>
             {text}
           </span>
         ))}
@@ -26,23 +26,23 @@ export function TimeAxis({ className }: { className: string }) {
 /** The axis of a panel's lanes. */
 export function ZonedTimeAxis() {
   return (
-    <Lane name={formatZone(useShownRecording().toUnixMs)} about="Time zone">
+    <TimelineLane name={formatZone(useShownRecording().toUnixMs)} about="Time zone">
       <TimeAxis className="relative top-0.5" />
-    </Lane>
+    </TimelineLane>
   );
 }
 
 function PointedTime() {
-  const [axis, at] = [useShownRecording(), useStore(pointedAt)];
+  const [axis, at] = [useShownRecording(), useStore(hoveredTime)];
   if (at === null) return null;
-  const percent = percentAt(at, axis);
+  const percent = axisPercentAt(at, axis);
   return (
     <span
       data-testid="pointed-at"
       className="absolute rounded bg-text px-1.5 font-medium text-bg"
       style={{ left: `${percent}%`, translate: `-${percent}%` }}
     >
-      {momentText(at, axis)}
+      {formatAxisTime(at, axis)}
     </span>
   );
 }

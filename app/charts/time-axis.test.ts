@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { timeZone } from '../state/preferences.ts';
-import { placeOf, tickText, timeLabels, timeTicks } from './time-axis.ts';
+import { positionOnAxis, tickText, timeLabels, timeTicks } from './time-axis.ts';
 
 it('places few ticks at round times, and shows seconds only if needed', () => {
   timeZone.choose('utc');
@@ -17,7 +17,7 @@ it('places few ticks at round times, and shows seconds only if needed', () => {
 
 it('places times outside the axis at its end', () => {
   const axis = { fromUnixMs: 1000, toUnixMs: 2000 };
-  expect(placeOf({ fromUnixMs: 500, toUnixMs: 1250 }, axis)).toEqual({ left: '0%', width: '25%' });
+  expect(positionOnAxis({ fromUnixMs: 500, toUnixMs: 1250 }, axis)).toEqual({ left: '0%', width: '25%' });
 });
 
 it.each([240, 460, 1500])('keeps labels apart at every zoom on an axis of %i pixels', (widthPx) => {

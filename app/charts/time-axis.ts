@@ -31,7 +31,7 @@ export function tickText(atUnixMs: number, ticks: readonly number[]): string {
 /** The labels of as many evenly spaced ticks as fit on an axis of this width. */
 export function timeLabels(period: Period, widthPx: number): { readonly t: number; readonly text: string }[] {
   const ticks = timeTicks(period);
-  const labels = ticks.map((t) => ({ t, text: tickText(t, ticks), x: (percentAt(t, period) / 100) * widthPx }));
+  const labels = ticks.map((t) => ({ t, text: tickText(t, ticks), x: (axisPercentAt(t, period) / 100) * widthPx }));
   const labelPx = LETTER_PX * Math.max(0, ...labels.map(({ text }) => text.length));
   // Ticks on odd days are closer together at the end of a month.
   const overlaps = (every: number) =>
@@ -45,18 +45,18 @@ export function timeLabels(period: Period, widthPx: number): { readonly t: numbe
 }
 
 /** A moment on a long axis has its day. */
-export function momentText(atUnixMs: number, { fromUnixMs, toUnixMs }: Period): string {
+export function formatAxisTime(atUnixMs: number, { fromUnixMs, toUnixMs }: Period): string {
   if (toUnixMs - fromUnixMs > SEASON_MS) return formatDateTime(atUnixMs);
   return `${toUnixMs - fromUnixMs > HALF_DAY_MS ? `${formatDay(atUnixMs)} ` : ''}${formatClock(atUnixMs)}`;
 }
 
 /** The position of a time on the axis: 0 is the start, 100 the end. Times outside are moved to the nearest end. */
-export function percentAt(atUnixMs: number, { fromUnixMs, toUnixMs }: Period): number {
+export function axisPercentAt(atUnixMs: number, { fromUnixMs, toUnixMs }: Period): number {
   return Math.min(100, Math.max(0, ((atUnixMs - fromUnixMs) / (toUnixMs - fromUnixMs)) * 100));
 }
 
 /** CSS position of a part of the axis. */
-export function placeOf(part: Period, axis: Period): { readonly left: string; readonly width: string } {
-  const left = percentAt(part.fromUnixMs, axis);
-  return { left: `${left}%`, width: `${percentAt(part.toUnixMs, axis) - left}%` };
+export function positionOnAxis(part: Period, axis: Period): { readonly left: string; readonly width: string } {
+  const left = axisPercentAt(part.fromUnixMs, axis);
+  return { left: `${left}%`, width: `${axisPercentAt(part.toUnixMs, axis) - left}%` };
 }

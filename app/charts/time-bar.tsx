@@ -4,34 +4,34 @@ import { ChevronLeft, ChevronRight, Pause, Play, ZoomIn, ZoomOut } from 'lucide-
 import { memo, type RefObject, useContext, useEffect } from 'react';
 import type { Period } from '../../electron/contract/period.ts';
 import {
-  choiceAround,
-  choiceNotice,
-  choiceSettings,
-  fixedChoice,
-  latestLengths,
+  periodChoiceAround,
+  periodChoiceNotice,
+  periodQueryParams,
+  fixedPeriodChoice,
+  recentPeriodPresets,
   type PeriodChoice,
-  periodAt,
-  shifted,
-  usualChoice,
-  zoomed,
+  resolvePeriod,
+  shiftPeriod,
+  defaultPeriodChoice,
+  zoomPeriod,
 } from '../live/period-choice.ts';
 import type { Recording } from '../live/recording.ts';
 import { goToQuery, useLinkAtTime, useRouteQuery } from '../route/router.ts';
 import { engineNow, useNow } from '../state/clock.ts';
 import { createStore } from '../state/store.ts';
-import { Busy } from '../ui/busy.tsx';
+import { BusyIndicator } from '../ui/busy.tsx';
 import { Button } from '../ui/button.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
-import { Segmented } from '../ui/segmented.tsx';
+import { SegmentedControl } from '../ui/segmented.tsx';
 import { formatAge, formatClock, formatDate, formatDay } from '../words/format.ts';
-import { InquiryContext, pointedAt } from './chart-context.ts';
+import { IncidentOverlayContext, hoveredTime } from './chart-context.ts';
 import { GoToTime } from './go-to-time.tsx';
 
 /** An older day is shown with its year. */
 const HALF_YEAR_MS = 183 * 86_400_000;
 
 /** The period that "Resume" returns to. */
-const lastLatest = createStore<PeriodChoice>(usualChoice);
+const lastLatest = createStore<PeriodChoice>(defaultPeriodChoice);
 
 export const TimeBar = memo(function TimeBar(props: {
   choice: PeriodChoice;
@@ -42,30 +42,32 @@ export const TimeBar = memo(function TimeBar(props: {
   latest: RefObject<Recording | null>;
 }) {
   const { choice, clusterId, isLoading, latest } = props;
-  const inquiry = useContext(InquiryContext);
+  const inquiry = useContext(IncidentOverlayContext);
   const linkTo = useLinkAtTime();
   const now = () => inquiry?.bundle?.toUnixMs ?? engineNow();
   useEffect(() => {
     if (choice.kind === 'latest') lastLatest.set(choice);
   }, [choice]);
-  const go = (next: PeriodChoice) => goToQuery(choiceSettings(next));
+  const go = (next: PeriodChoice) => goToQuery(periodQueryParams(next));
   // The page of incidents shows its table if the address has no period.
   const showLatest = (lengthMs: number) =>
     go(
-      inquiry === null ? { kind: 'latest', lengthMs } : fixedChoice({ fromUnixMs: now() - lengthMs, toUnixMs: now() }),
+      inquiry === null
+        ? { kind: 'latest', lengthMs }
+        : fixedPeriodChoice({ fromUnixMs: now() - lengthMs, toUnixMs: now() }),
     );
   // There is no recording until the charts have loaded.
-  const move = (to: (shown: Period) => PeriodChoice) => () => go(to(latest.current ?? periodAt(choice, now())));
+  const move = (to: (shown: Period) => PeriodChoice) => () => go(to(latest.current ?? resolvePeriod(choice, now())));
   const zoom = (factor: number) =>
-    move((shown) => zoomed(shown, { factor, nowUnixMs: now(), around: pointedAt.get() }));
+    move((shown) => zoomPeriod(shown, { factor, nowUnixMs: now(), around: hoveredTime.get() }));
   return (
     <>
       <h2 className="sr-only">Over time</h2>
       {!inquiry?.bundle && (
-        <Segmented
+        <SegmentedControl
           label="Latest"
           value={choice.kind === 'latest' ? choice.lengthMs : 0}
-          options={latestLengths}
+          options={recentPeriodPresets}
           onChange={showLatest}
         />
       )}
@@ -76,11 +78,11 @@ export const TimeBar = memo(function TimeBar(props: {
         <IconAction label="Zoom out" onClick={zoom(2)}>
           <ZoomOut aria-hidden className="size-4" />
         </IconAction>
-        <IconAction label="Earlier" onClick={move((shown) => shifted(shown, -0.5, now()))}>
+        <IconAction label="Earlier" onClick={move((shown) => shiftPeriod(shown, -0.5, now()))}>
           <ChevronLeft aria-hidden className="size-4" />
         </IconAction>
         {choice.kind === 'fixed' && (
-          <IconAction label="Later" onClick={move((shown) => shifted(shown, 0.5, now()))}>
+          <IconAction label="Later" onClick={move((shown) => shiftPeriod(shown, 0.5, now()))}>
             <ChevronRight aria-hidden className="size-4" />
           </IconAction>
         )}
@@ -88,10 +90,10 @@ export const TimeBar = memo(function TimeBar(props: {
       <GoToTime
         label="Go to time"
         now={now}
-        onMoment={(at) => goToQuery(choiceSettings(choiceAround(at, now()), Math.min(at, now())))}
+        onTime={(at) => goToQuery(periodQueryParams(periodChoiceAround(at, now()), Math.min(at, now())))}
       />
       {choice.kind === 'latest' ? (
-        <Button size="sm" disabled={isLoading} onClick={move(fixedChoice)} data-testid="charts-pause">
+        <Button size="sm" disabled={isLoading} onClick={move(fixedPeriodChoice)} data-testid="charts-pause">
           <Pause aria-hidden className="size-3.5" /> Pause
         </Button>
       ) : (
@@ -102,7 +104,7 @@ export const TimeBar = memo(function TimeBar(props: {
           Explain this period
         </a>
       )}
-      {isLoading && <Busy className="text-xs">Loading…</Busy>}
+      {isLoading && <BusyIndicator className="text-xs">Loading…</BusyIndicator>}
     </>
   );
 });
@@ -112,13 +114,13 @@ function Standing({ choice, onResume }: { choice: PeriodChoice & { kind: 'fixed'
   const { fromUnixMs, toUnixMs } = choice;
   const query = useRouteQuery();
   // A bundle keeps its period for ever.
-  const notice = useContext(InquiryContext)?.bundle ? null : choiceNotice(query, now);
+  const notice = useContext(IncidentOverlayContext)?.bundle ? null : periodChoiceNotice(query, now);
   const isToday = formatDate(fromUnixMs) === formatDate(now);
   const dayOf = now - fromUnixMs > HALF_YEAR_MS ? formatDate : formatDay;
   return (
     <>
       {onResume !== null && (
-        <Button size="sm" look="primary" onClick={onResume} data-testid="charts-resume">
+        <Button size="sm" variant="primary" onClick={onResume} data-testid="charts-resume">
           <Play aria-hidden className="size-3.5" /> Resume
         </Button>
       )}

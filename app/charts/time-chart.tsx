@@ -4,15 +4,15 @@ import { memo, type ReactNode, useCallback, useContext, useMemo, useState } from
 import { createStore, useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
 import { Dialog } from '../ui/dialog.tsx';
-import { ControlsContext, onAxis, RecordingContext } from './chart-context.ts';
-import { figureNear, lineName } from './chart-line.ts';
+import { ChartControlsContext, timeAxisMargins, RecordingContext } from './chart-context.ts';
+import { formatNearestValue, lineName } from './chart-line.ts';
 import { Crosshair } from './crosshair.tsx';
 import { ExportButtons } from './export/export-buttons.tsx';
-import { Legend, LineToggles, Values } from './legend.tsx';
+import { Legend, LineToggles, ValuesTooltip } from './legend.tsx';
 import { Plot } from './plot.tsx';
-import { Spans } from './spans.tsx';
+import { TimelineSpans } from './spans.tsx';
 import { TimeAxis } from './time-axis-row.tsx';
-import { type Chart, type ChartSpec, singledOut, useChart } from './use-chart.ts';
+import { type Chart, type ChartSpec, isolatedLineGroup, useChart } from './use-chart.ts';
 
 /** `spec` must be the same object on each render. */
 export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { spec: ChartSpec; isLarge?: boolean }) {
@@ -20,7 +20,7 @@ export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { sp
   const chart = useChart(spec);
   const isLoading = useContext(RecordingContext) === null;
   const notes = chart.annotate?.(chart.recording, chart.lines) ?? [];
-  const margins = isLarge ? onAxis : 'mr-4 ml-16';
+  const margins = isLarge ? timeAxisMargins : 'mr-4 ml-16';
   return (
     <figure
       aria-label={isLoading ? `${title}, ${unit}. Loading.` : summary(chart)}
@@ -40,7 +40,7 @@ export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { sp
       </div>
       {notes.length > 0 && (
         <div className={cn(margins, '-mb-2.5')}>
-          <Spans spans={notes} axis={chart.recording} />
+          <TimelineSpans spans={notes} axis={chart.recording} />
         </div>
       )}
       <InSight
@@ -51,7 +51,7 @@ export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { sp
         ) : (
           <>
             <Plot chart={chart} />
-            <Crosshair notes={notes} renderValues={(at) => <Values chart={chart} at={at} />} />
+            <Crosshair notes={notes} renderValues={(at) => <ValuesTooltip chart={chart} at={at} />} />
             <TimeAxis className="absolute inset-x-0 top-full mt-1" />
           </>
         )}
@@ -63,10 +63,10 @@ export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { sp
 /** A click opens the chart large. */
 const Title = memo(function Title({ spec }: { spec: ChartSpec }) {
   const [isOpen, setIsOpen] = useState(false);
-  const controls = useContext(ControlsContext);
+  const controls = useContext(ChartControlsContext);
   const close = () => {
     setIsOpen(false);
-    singledOut.set(null);
+    isolatedLineGroup.set(null);
   };
   const whole = useMemo(() => ({ ...spec, showsSpikes: true }), [spec]);
   return (
@@ -111,7 +111,7 @@ export function ChartGrid({ title, specs }: { title?: string; specs: readonly Ch
 }
 
 function summary({ title, unit, lines, format, recording: { rows } }: Chart): string {
-  const latest = lines.map((line) => `${lineName(line)} ${figureNear(line, { rows, at: null }, format)}`);
+  const latest = lines.map((line) => `${lineName(line)} ${formatNearestValue(line, { rows, at: null }, format)}`);
   return `${title}, ${unit}. Latest: ${latest.join(', ')}.`;
 }
 

@@ -1,19 +1,19 @@
 /** A chart's description, joined with the panel's recording. */
 import { useContext, useMemo } from 'react';
 import type { Recording } from '../live/recording.ts';
-import type { Row } from '../live/rows.ts';
+import type { SampleRow } from '../live/rows.ts';
 import { createStore, useStore } from '../state/store.ts';
-import { type AxisRules, type Range, rangeOf, type Spike } from './axes.ts';
-import { EarlierContext, useShownRecording } from './chart-context.ts';
+import { type AxisRules, type AxisRange, axisRangeOf, type Spike } from './axes.ts';
+import { ComparisonPeriodContext, useShownRecording } from './chart-context.ts';
 import type { ChartLine } from './chart-line.ts';
-import { peaksOf } from './curves.ts';
-import type { Span } from './spans.tsx';
+import { toPeakRows } from './curves.ts';
+import type { TimelineSpan } from './spans.tsx';
 
 /** A line that belongs to no node is a group by itself. */
-export const groupOf = ({ group, series }: ChartLine) => group ?? series;
+export const lineGroupOf = ({ group, series }: ChartLine) => group ?? series;
 
 /** Charts that have lines of this group show only those. null: all lines are shown. */
-export const singledOut = createStore<number | string | null>(null);
+export const isolatedLineGroup = createStore<number | string | null>(null);
 
 export interface ChartSpec extends AxisRules {
   readonly title: string;
@@ -24,13 +24,13 @@ export interface ChartSpec extends AxisRules {
   /** `format` includes the unit: "61 %". */
   readonly saysUnit?: boolean;
   /** Computes the drawn rows from the recorded ones. */
-  readonly derive?: (rows: readonly Row[]) => readonly Row[];
+  readonly derive?: (rows: readonly SampleRow[]) => readonly SampleRow[];
   /** Names what the curves are too coarse to show. */
-  readonly annotate?: (recording: Recording, lines: readonly ChartLine[]) => Span[];
+  readonly annotate?: (recording: Recording, lines: readonly ChartLine[]) => TimelineSpan[];
 }
 
 /** `lines`: only those that are shown. */
-export interface Chart extends ChartSpec, Range {
+export interface Chart extends ChartSpec, AxisRange {
   readonly recording: Recording;
   /** What the curves show. It differs from `recording` in a long period. */
   readonly drawn: Recording;
@@ -39,22 +39,26 @@ export interface Chart extends ChartSpec, Range {
 }
 
 export function useChart(spec: ChartSpec): Chart {
-  const [recorded, compared, chosen] = [useShownRecording(), useContext(EarlierContext), useStore(singledOut)];
+  const [recorded, compared, chosen] = [
+    useShownRecording(),
+    useContext(ComparisonPeriodContext),
+    useStore(isolatedLineGroup),
+  ];
   return useMemo(() => {
     const derived = (one: Recording) => (spec.derive ? { ...one, rows: spec.derive(one.rows) } : one);
     // An earlier count would lie far below the axis.
     const [recording, earlier] = [derived(recorded), compared && !spec.isCounter ? derived(compared) : null];
-    const alone = spec.lines.filter((line) => groupOf(line) === chosen);
+    const alone = spec.lines.filter((line) => lineGroupOf(line) === chosen);
     const lines = alone.length > 0 ? alone : spec.lines;
     const rows = earlier === null ? recording.rows : [...recording.rows, ...earlier.rows];
-    const drawnOf = (one: Recording) => (spec.derive || spec.isCounter ? one : peaksOf(one, spec.lines));
+    const drawnOf = (one: Recording) => (spec.derive || spec.isCounter ? one : toPeakRows(one, spec.lines));
     return {
       ...spec,
       lines,
       recording,
       drawn: drawnOf(recording),
       earlier: earlier && drawnOf(earlier),
-      ...rangeOf(rows, lines, spec),
+      ...axisRangeOf(rows, lines, spec),
     };
   }, [spec, recorded, compared, chosen]);
 }

@@ -3,13 +3,13 @@ import { Button } from '../ui/button.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
 import { ScrollRegion } from '../ui/scroll-region.tsx';
 import { formatClock, formatDate } from '../words/format.ts';
-import { levelOf } from './journal-row.tsx';
-import type { Lane } from './lane.ts';
+import { logLevelOf } from './journal-row.tsx';
+import type { JournalLane } from './lane.ts';
 import type { JournalLine } from './lines.ts';
 import { readLogLine } from './log-line.ts';
 
 /** The selected line in full. */
-export function ChosenLine(props: { line: JournalLine; lane: Lane | undefined; onClose: () => void }) {
+export function SelectedLogLine(props: { line: JournalLine; lane: JournalLane | undefined; onClose: () => void }) {
   const { line, lane } = props;
   const { read } = readLogLine(line.line);
   return (
@@ -19,10 +19,10 @@ export function ChosenLine(props: { line: JournalLine; lane: Lane | undefined; o
           {formatDate(line.atUnixMs)} {formatClock(line.atUnixMs, true)}
         </span>
         <span className="name font-medium text-dim">{lane?.name}</span>
-        <span>{levelOf(line.level)}</span>
+        <span>{logLevelOf(line.level)}</span>
         <Button
           size="sm"
-          look="ghost"
+          variant="ghost"
           className="ml-auto"
           onClick={() => void navigator.clipboard.writeText(line.line)}
         >

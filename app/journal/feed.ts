@@ -2,18 +2,26 @@
  * The lines of a journal view. New lines scroll in until the operator pauses. Then the shown lines stay in place, older
  * lines can be loaded, and new lines are only counted.
  */
-import type { JournalBatch, JournalCursor, JournalOf, JournalSource } from '../../electron/contract/journal.ts';
+import type { JournalBatch, JournalCursor, JournalScope, JournalSource } from '../../electron/contract/journal.ts';
 import type { Failure } from '../../electron/contract/model.ts';
 import { failureOf } from '../state/failure.ts';
-import { follow } from '../live/follow.ts';
+import { followStream } from '../live/follow.ts';
 import { engineNow } from '../state/clock.ts';
 import { engine } from '../state/connection.ts';
-import { createStore, type Store } from '../state/store.ts';
-import { append, beginOf, endOf, type JournalLine, keyOf, LINES_AT_MOST, linesOf } from './lines.ts';
+import { createStore, type ReactiveStore } from '../state/store.ts';
+import {
+  appendLines,
+  firstLineCursor,
+  lastLineCursor,
+  type JournalLine,
+  journalLineKey,
+  MAX_JOURNAL_LINES,
+  linesOfBatch,
+} from './lines.ts';
 
 const PAGE_LINES = 1000;
 
-export interface Journal {
+export interface JournalState {
   /** null: no answer yet. */
   readonly lines: readonly JournalLine[] | null;
   /** What is shown while paused. null: not paused, new lines are shown as they arrive. */
@@ -32,54 +40,54 @@ interface Held {
   /** Number of lines that arrived since the pause. */
   readonly newLines: number;
   /** The time that the operator jumped to. null: none. */
-  readonly momentUnixMs: number | null;
+  readonly selectedUnixMs: number | null;
 }
 
 const now: JournalCursor = { atUnixMs: null, positions: {} };
 
 export class JournalFeed {
-  readonly store: Store<Journal> = createStore<Journal>({
+  readonly store: ReactiveStore<JournalState> = createStore<JournalState>({
     lines: null,
     held: null,
     sources: new Map(),
     isLoading: false,
     failure: null,
   });
-  readonly #of: JournalOf;
+  readonly #of: JournalScope;
   /** Cancels the latest request for pages. */
   #asking = new AbortController();
 
-  constructor(of: JournalOf) {
+  constructor(of: JournalScope) {
     this.#of = of;
   }
 
   /** Follows the journal until the returned function is called. */
   start(): () => void {
-    return follow({
+    return followStream({
       open: (client, signal) =>
-        client.journal.watch({ of: this.#of, after: endOf(this.store.get().lines ?? []) }, { signal }),
+        client.journal.watch({ of: this.#of, after: lastLineCursor(this.store.get().lines ?? []) }, { signal }),
       onValue: (batch) => this.#take(batch),
       onError: (error) => this.#set({ failure: failureOf(error) }),
       whenItEnds: 'reopen',
     });
   }
 
-  #set(change: Partial<Journal>): void {
+  #set(change: Partial<JournalState>): void {
     this.store.set({ ...this.store.get(), ...change });
   }
 
   #take(batch: JournalBatch): void {
     const { lines, held } = this.store.get();
-    const news = linesOf(batch);
+    const news = linesOfBatch(batch);
     this.#set({
-      lines: append(lines ?? [], news),
+      lines: appendLines(lines ?? [], news),
       held: held && { ...held, newLines: held.newLines + news.length },
-      sources: this.#told(batch.sources),
+      sources: this.#reported(batch.sources),
       failure: null,
     });
   }
 
-  #told(sources: readonly JournalSource[]): ReadonlyMap<string, JournalSource> {
+  #reported(sources: readonly JournalSource[]): ReadonlyMap<string, JournalSource> {
     const known = new Map(this.store.get().sources);
     for (const source of sources) {
       const answeredAtUnixMs = source.answeredAtUnixMs ?? known.get(source.sourceId)?.answeredAtUnixMs ?? null;
@@ -97,40 +105,40 @@ export class JournalFeed {
   /** Pauses: the shown lines stay in place. */
   readonly hold = (): void => {
     const { held, lines } = this.store.get();
-    const still = { isWhole: false, isApart: false, newLines: 0, momentUnixMs: null };
+    const still = { isWhole: false, isApart: false, newLines: 0, selectedUnixMs: null };
     if (held === null && lines !== null) this.#set({ held: { ...still, lines } });
   };
 
   readonly loadEarlier = async (): Promise<void> => {
     this.hold();
-    const place = beginOf(this.store.get().held?.lines ?? []) ?? now;
+    const place = firstLineCursor(this.store.get().held?.lines ?? []) ?? now;
     const [batch] = await this.#pages(place, ['before']);
     const { held } = this.store.get();
     if (batch === undefined || held === null) return;
-    const lines = [...linesOf(batch), ...held.lines];
-    const isApart = held.isApart || lines.length > LINES_AT_MOST;
-    this.#set({ held: { ...held, lines: lines.slice(0, LINES_AT_MOST), isWhole: isEmpty(batch), isApart } });
+    const lines = [...linesOfBatch(batch), ...held.lines];
+    const isApart = held.isApart || lines.length > MAX_JOURNAL_LINES;
+    this.#set({ held: { ...held, lines: lines.slice(0, MAX_JOURNAL_LINES), isWhole: isEmpty(batch), isApart } });
   };
 
   readonly loadLater = async (): Promise<void> => {
     const newest = this.store.get().lines?.at(-1);
-    const place = endOf(this.store.get().held?.lines ?? []);
+    const place = lastLineCursor(this.store.get().held?.lines ?? []);
     const [batch] = place === null ? [] : await this.#pages(place, ['after']);
     const { held } = this.store.get();
     if (batch === undefined || held === null) return;
-    const lines = [...held.lines, ...linesOf(batch)].slice(-LINES_AT_MOST);
+    const lines = [...held.lines, ...linesOfBatch(batch)].slice(-MAX_JOURNAL_LINES);
     // A short page does not mean the end: a node may not have answered, or its lines may be long.
-    const meetsLive = newest !== undefined && lines.some((line) => keyOf(line) === keyOf(newest));
+    const meetsLive = newest !== undefined && lines.some((line) => journalLineKey(line) === journalLineKey(newest));
     this.#set({ held: { ...held, lines, isWhole: false, isApart: !(meetsLive && haveAnswered(batch)) } });
   };
 
   /** Jumps to the lines around the given time. */
-  readonly goTo = async (momentUnixMs: number): Promise<void> => {
-    const place = { atUnixMs: Math.min(momentUnixMs, engineNow()), positions: {} };
+  readonly goTo = async (selectedUnixMs: number): Promise<void> => {
+    const place = { atUnixMs: Math.min(selectedUnixMs, engineNow()), positions: {} };
     const [before, after] = await this.#pages(place, ['before', 'after']);
     if (before === undefined || after === undefined) return;
-    const lines = [...linesOf(before), ...linesOf(after)];
-    this.#set({ held: { lines, isWhole: isEmpty(before), isApart: true, newLines: 0, momentUnixMs } });
+    const lines = [...linesOfBatch(before), ...linesOfBatch(after)];
+    this.#set({ held: { lines, isWhole: isEmpty(before), isApart: true, newLines: 0, selectedUnixMs } });
   };
 
   /** One page for each side. Empty if the request failed (`failure` is then set) or was cancelled by a newer one. */
@@ -144,7 +152,7 @@ export class JournalFeed {
         engine().journal.page({ of: this.#of, from, take, lines: PAGE_LINES }, { signal });
       const batches = await Promise.all(sides.map(ask));
       if (signal.aborted) return [];
-      this.#set({ isLoading: false, sources: this.#told(batches.flatMap(({ sources }) => sources)) });
+      this.#set({ isLoading: false, sources: this.#reported(batches.flatMap(({ sources }) => sources)) });
       return batches;
     } catch (error) {
       if (!signal.aborted) this.#set({ isLoading: false, failure: failureOf(error) });

@@ -14,7 +14,7 @@ export interface LineFilter {
 }
 
 export function filterLines(lines: readonly JournalLine[], filter: LineFilter): readonly JournalLine[] {
-  const words = wordsOf(filter.text);
+  const words = parseSearchTerms(filter.text);
   if (words.length === 0 && filter.level === 0 && filter.hidden.size === 0) return lines;
   return lines.filter((line) => {
     if (filter.hidden.has(line.sourceId)) return false;
@@ -28,7 +28,7 @@ export function filterLines(lines: readonly JournalLine[], filter: LineFilter): 
   });
 }
 
-export function wordsOf(text: string): { readonly word: string; readonly isWanted: boolean }[] {
+export function parseSearchTerms(text: string): { readonly word: string; readonly isWanted: boolean }[] {
   const found = text.toLowerCase().matchAll(/(-?)(?:"([^"]+)"?|(\S+))/g);
   return Array.from(found, ([, minus, quoted, bare]) => ({
     word: quoted ?? bare ?? '',

@@ -1,38 +1,38 @@
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { type KeyboardEvent, useLayoutEffect, useRef } from 'react';
-import { useSecond } from '../state/clock.ts';
+import { useNowInSeconds } from '../state/clock.ts';
 import { ScrollRegion } from '../ui/scroll-region.tsx';
 import { formatDate } from '../words/format.ts';
 import { JournalRow } from './journal-row.tsx';
-import type { Lane } from './lane.ts';
-import { type JournalLine, keyOf } from './lines.ts';
+import type { JournalLane } from './lane.ts';
+import { type JournalLine, journalLineKey } from './lines.ts';
 
 const steps: Partial<Record<string, number>> = { ArrowDown: 1, ArrowUp: -1, PageDown: 20, PageUp: -20 };
 
-/** The lines. Arrow keys select one; `ChosenLine` shows it in full. */
+/** The lines. Arrow keys select one; `SelectedLogLine` shows it in full. */
 export function JournalList(props: {
   label: string;
   lines: readonly JournalLine[];
-  lanes: ReadonlyMap<string, Lane>;
+  lanes: ReadonlyMap<string, JournalLane>;
   isFollowing: boolean;
-  momentUnixMs: number | null;
+  selectedUnixMs: number | null;
   selected: string | null;
   onSelect: (key: string | null) => void;
   onScrollUp?: () => void;
   onScrollToEnd?: () => void;
 }) {
   const { lines, selected, onSelect } = props;
-  const today = formatDate(useSecond());
+  const today = formatDate(useNowInSeconds());
   const { scroller, onScroll, rows } = useWindow(props);
   const onKeyDown = (event: KeyboardEvent) => {
     const step = steps[event.key];
     if (event.key === 'Escape' && selected !== null) onSelect(null);
     else if (step === undefined) return;
     else {
-      const at = lines.findIndex((line) => keyOf(line) === selected);
+      const at = lines.findIndex((line) => journalLineKey(line) === selected);
       const next = at === -1 ? lines.length - 1 : Math.min(lines.length - 1, Math.max(0, at + step));
       const line = lines[next];
-      if (line !== undefined) onSelect(keyOf(line));
+      if (line !== undefined) onSelect(journalLineKey(line));
       rows.scrollToIndex(next);
     }
     event.preventDefault();
@@ -50,7 +50,7 @@ export function JournalList(props: {
         {rows.getVirtualItems().map(({ index, start, size }) => {
           const line = lines[index];
           if (line === undefined) return null;
-          const key = keyOf(line);
+          const key = journalLineKey(line);
           return (
             <li key={key} className="absolute inset-x-0" style={{ height: size, top: start }}>
               <JournalRow
@@ -79,16 +79,16 @@ interface WindowOptions {
   readonly lines: readonly JournalLine[];
   readonly isFollowing: boolean;
   /** Scrolls this time into the upper third when it changes. null: none. */
-  readonly momentUnixMs: number | null;
+  readonly selectedUnixMs: number | null;
   readonly onScrollUp?: () => void;
   readonly onScrollToEnd?: () => void;
 }
 
 function useWindow(options: WindowOptions) {
-  const { lines, isFollowing, momentUnixMs } = options;
+  const { lines, isFollowing, selectedUnixMs } = options;
   const scroller = useRef<HTMLElement>(null);
   const top = useRef({ line: undefined as JournalLine | undefined, offsetPx: 0, scrollTop: 0 });
-  const shownMoment = useRef<number | null>(null);
+  const shownTime = useRef<number | null>(null);
   const rows = useVirtualizer({
     count: lines.length,
     getScrollElement: () => scroller.current,
@@ -101,11 +101,11 @@ function useWindow(options: WindowOptions) {
     if (element === null) return;
     const { line, offsetPx } = top.current;
     if (isFollowing) element.scrollTop = element.scrollHeight;
-    else if (momentUnixMs !== null && momentUnixMs !== shownMoment.current)
-      element.scrollTop = indexAt(lines, momentUnixMs) * ROW_HEIGHT_PX - element.clientHeight / 3;
+    else if (selectedUnixMs !== null && selectedUnixMs !== shownTime.current)
+      element.scrollTop = indexAt(lines, selectedUnixMs) * ROW_HEIGHT_PX - element.clientHeight / 3;
     else if (line !== undefined) element.scrollTop = indexOf(lines, line) * ROW_HEIGHT_PX + offsetPx;
-    shownMoment.current = momentUnixMs;
-  }, [lines, isFollowing, momentUnixMs]);
+    shownTime.current = selectedUnixMs;
+  }, [lines, isFollowing, selectedUnixMs]);
 
   const onScroll = () => {
     const element = scroller.current;
@@ -124,8 +124,8 @@ function useWindow(options: WindowOptions) {
 }
 
 function indexOf(lines: readonly JournalLine[], line: JournalLine): number {
-  const key = keyOf(line);
-  const same = lines.findIndex((each) => keyOf(each) === key);
+  const key = journalLineKey(line);
+  const same = lines.findIndex((each) => journalLineKey(each) === key);
   return same === -1 ? indexAt(lines, line.atUnixMs) : same;
 }
 

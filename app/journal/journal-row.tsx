@@ -3,8 +3,8 @@ import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
 import { cn } from '../ui/class-names.ts';
 import { nodeColour } from '../ui/node-colour.ts';
 import { formatClock, formatDate } from '../words/format.ts';
-import type { Lane } from './lane.ts';
-import { type JournalLine, keyOf } from './lines.ts';
+import type { JournalLane } from './lane.ts';
+import { type JournalLine, journalLineKey } from './lines.ts';
 import { type LogLevel, readLogLine } from './log-line.ts';
 
 const washes: Partial<Record<LogLevel, string>> = { warn: 'bg-warnwash', error: 'bg-badwash', fatal: 'bg-badwash' };
@@ -17,7 +17,7 @@ const tones: Record<LogLevel, string> = {
   fatal: 'font-semibold text-bad',
 };
 
-export function levelOf(level: number | null): LogLevel | null {
+export function logLevelOf(level: number | null): LogLevel | null {
   if (level === null) return null;
   const names = { 60: 'fatal', 50: 'error', 40: 'warn', 30: 'info', 20: 'debug' } as const;
   return ([60, 50, 40, 30, 20] as const).map((from) => (level >= from ? names[from] : null)).find(Boolean) ?? 'trace';
@@ -25,7 +25,7 @@ export function levelOf(level: number | null): LogLevel | null {
 
 interface RowProps {
   readonly line: JournalLine;
-  readonly lane: Lane | undefined;
+  readonly lane: JournalLane | undefined;
   readonly today: string;
   readonly isSelected: boolean;
   readonly onSelect: (key: string | null) => void;
@@ -34,14 +34,14 @@ interface RowProps {
 /** One journal line, cut to one line on the screen. Selecting it shows the rest. */
 export const JournalRow = memo(function JournalRow(props: RowProps) {
   const { line, lane, today, isSelected } = props;
-  const level = levelOf(line.level);
+  const level = logLevelOf(line.level);
   const day = formatDate(line.atUnixMs);
   return (
     <button
       type="button"
       tabIndex={-1}
       aria-pressed={isSelected}
-      onClick={() => props.onSelect(isSelected ? null : keyOf(line))}
+      onClick={() => props.onSelect(isSelected ? null : journalLineKey(line))}
       className={cn(
         'grid h-full w-full text-left grid-cols-[3px_auto_64px_40px_minmax(0,1fr)] items-center gap-x-2 pr-3 text-xs whitespace-nowrap hover:bg-raise',
         level !== null && washes[level],

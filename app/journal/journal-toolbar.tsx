@@ -6,7 +6,7 @@ import { engineNow } from '../state/clock.ts';
 import { Button } from '../ui/button.tsx';
 import { FilterField } from '../ui/filter-field.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
-import { Segmented } from '../ui/segmented.tsx';
+import { SegmentedControl } from '../ui/segmented.tsx';
 import type { LineFilter } from './filter.ts';
 
 const levels = [
@@ -22,7 +22,7 @@ export function JournalToolbar(props: {
   newLines: number | null;
   onHold: () => void;
   onFollow: () => void;
-  onMoment: (unixMs: number) => void;
+  onTime: (unixMs: number) => void;
   onCopy: () => void;
   onSave: () => void;
   children: ReactNode;
@@ -40,7 +40,7 @@ export function JournalToolbar(props: {
         data-testid="journal-filter"
       />
       <div className="flex min-h-8 flex-wrap items-center gap-x-3 gap-y-1">
-        <Segmented
+        <SegmentedControl
           label="Level"
           value={filter.level}
           options={levels}
@@ -49,13 +49,13 @@ export function JournalToolbar(props: {
         {props.children}
       </div>
       <div className="ml-auto flex items-end gap-1.5">
-        <GoToTime label="Go to a time in the logs" now={engineNow} onMoment={props.onMoment} className="h-8" />
+        <GoToTime label="Go to a time in the logs" now={engineNow} onTime={props.onTime} className="h-8" />
         {newLines === null ? (
           <Button onClick={props.onHold} data-testid="journal-hold">
             <Pause aria-hidden className="size-4" /> Pause
           </Button>
         ) : (
-          <Button look="primary" onClick={props.onFollow} data-testid="journal-follow">
+          <Button variant="primary" onClick={props.onFollow} data-testid="journal-follow">
             <ArrowDownToLine aria-hidden className="size-4" />
             {newLines === 0 ? 'Follow' : `Follow · ${plural(newLines, 'new line')}`}
           </Button>

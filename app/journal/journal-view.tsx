@@ -2,8 +2,8 @@
 import { ChevronDown, ChevronUp } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
 import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { JournalOf } from '../../electron/contract/journal.ts';
-import { momentIn, parseChoice } from '../live/period-choice.ts';
+import type { JournalScope } from '../../electron/contract/journal.ts';
+import { selectedTimeIn, parsePeriodChoice } from '../live/period-choice.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { connection } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
@@ -11,21 +11,21 @@ import { Button } from '../ui/button.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { saveFile } from '../ui/save-file.ts';
 import { formatCount, formatDateTime } from '../words/format.ts';
-import { ChosenLine } from './chosen-line.tsx';
-import { type Journal, JournalFeed } from './feed.ts';
+import { SelectedLogLine } from './chosen-line.tsx';
+import { type JournalState, JournalFeed } from './feed.ts';
 import { filterLines, type LineFilter } from './filter.ts';
 import { JournalList } from './journal-list.tsx';
 import { JournalToolbar } from './journal-toolbar.tsx';
-import type { Lane } from './lane.ts';
-import { type JournalLine, keyOf } from './lines.ts';
-import { SilentSources, SourceToggles } from './source-strip.tsx';
+import type { JournalLane } from './lane.ts';
+import { type JournalLine, journalLineKey } from './lines.ts';
+import { UnreachableLogSources, SourceToggles } from './source-strip.tsx';
 
 export interface JournalViewProps {
   /** The component's `key` must change with it. */
-  readonly of: JournalOf;
+  readonly of: JournalScope;
   /** For the name of a saved file. */
   readonly name: string;
-  readonly lanes: readonly Lane[];
+  readonly lanes: readonly JournalLane[];
   /** The only source that is shown at first. null: all. */
   readonly only?: string | null;
 }
@@ -36,8 +36,8 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
   const query = useRouteQuery();
   const reached = useStore(connection, ({ client }) => client !== null);
   useEffect(() => {
-    const range = parseChoice(query);
-    if (reached && range.kind === 'fixed') void feed.goTo(momentIn(query) ?? range.fromUnixMs);
+    const range = parsePeriodChoice(query);
+    if (reached && range.kind === 'fixed') void feed.goTo(selectedTimeIn(query) ?? range.fromUnixMs);
   }, [feed, query, reached]);
   const journal = useStore(feed.store);
   const [filter, setFilter] = useState<LineFilter>(() => ({
@@ -50,7 +50,7 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
   const all = held?.lines ?? journal.lines;
   const shown = useMemo(() => filterLines(all ?? [], filter), [all, filter]);
   const byId = useMemo(() => new Map(lanes.map((lane) => [lane.sourceId, lane])), [lanes]);
-  const chosen = selected === null ? undefined : shown.find((line) => keyOf(line) === selected);
+  const chosen = selected === null ? undefined : shown.find((line) => journalLineKey(line) === selected);
   const text = () => journalText(shown, byId);
   return (
     <section aria-label="Logs" className="flex min-h-[calc(100vh-200px)] flex-col gap-2.5">
@@ -60,7 +60,7 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
         newLines={held === null ? null : held.newLines}
         onHold={feed.hold}
         onFollow={feed.followEnd}
-        onMoment={(unixMs) => void feed.goTo(unixMs)}
+        onTime={(unixMs) => void feed.goTo(unixMs)}
         onCopy={() => void navigator.clipboard.writeText(text())}
         onSave={() =>
           saveFile(`${name}-${new Date().toISOString().slice(0, 19).replaceAll(':', '')}.log`, text(), 'text/plain')
@@ -70,7 +70,7 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
           <SourceToggles lanes={lanes} hidden={filter.hidden} onChange={(hidden) => setFilter({ ...filter, hidden })} />
         )}
       </JournalToolbar>
-      <SilentSources lanes={lanes} sources={journal.sources} />
+      <UnreachableLogSources lanes={lanes} sources={journal.sources} />
       <Notes journal={journal} />
       {journal.failure !== null && <FailureNote failure={journal.failure} />}
       <div className="surface flex h-80 grow flex-col overflow-hidden">
@@ -89,7 +89,7 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
             lines={shown}
             lanes={byId}
             isFollowing={held === null}
-            momentUnixMs={held?.momentUnixMs ?? null}
+            selectedUnixMs={held?.selectedUnixMs ?? null}
             selected={selected}
             onSelect={(key) => {
               if (key !== null) feed.hold();
@@ -100,7 +100,7 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
           />
         )}
         {chosen !== undefined && (
-          <ChosenLine line={chosen} lane={byId.get(chosen.sourceId)} onClose={() => setSelected(null)} />
+          <SelectedLogLine line={chosen} lane={byId.get(chosen.sourceId)} onClose={() => setSelected(null)} />
         )}
       </div>
     </section>
@@ -108,13 +108,13 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
 }
 
 /** Notes of the hosts about lines that they cannot show, such as those of other users. */
-function Notes({ journal }: { journal: Journal }) {
+function Notes({ journal }: { journal: JournalState }) {
   const notes = [...journal.sources.values()].flatMap(({ note }) => note ?? []);
   return notes.length === 0 ? null : <p className="text-xs text-dim">{notes.join(' ')}</p>;
 }
 
 /** The period of the loaded lines, and buttons to load more. */
-function Extent({ journal, shown, feed }: { journal: Journal; shown: number; feed: JournalFeed }) {
+function Extent({ journal, shown, feed }: { journal: JournalState; shown: number; feed: JournalFeed }) {
   const { held, isLoading } = journal;
   const all = held?.lines ?? journal.lines ?? [];
   const first = all[0];
@@ -134,7 +134,7 @@ function Extent({ journal, shown, feed }: { journal: Journal; shown: number; fee
         <Button
           needsEngine
           size="sm"
-          look="ghost"
+          variant="ghost"
           disabled={isLoading || first === undefined}
           onClick={() => void feed.loadEarlier()}
           data-testid="journal-earlier"
@@ -143,7 +143,7 @@ function Extent({ journal, shown, feed }: { journal: Journal; shown: number; fee
         </Button>
       )}
       {held?.isApart === true && (
-        <Button needsEngine size="sm" look="ghost" disabled={isLoading} onClick={() => void feed.loadLater()}>
+        <Button needsEngine size="sm" variant="ghost" disabled={isLoading} onClick={() => void feed.loadLater()}>
           <ChevronDown aria-hidden className="size-3.5" /> Load later
         </Button>
       )}
@@ -152,7 +152,7 @@ function Extent({ journal, shown, feed }: { journal: Journal; shown: number; fee
 }
 
 /** Journal lines as text for the clipboard or a file: oldest first, times in UTC. */
-function journalText(lines: readonly JournalLine[], lanes: ReadonlyMap<string, Lane>): string {
+function journalText(lines: readonly JournalLine[], lanes: ReadonlyMap<string, JournalLane>): string {
   return lines
     .map((line) => {
       const name = lanes.get(line.sourceId)?.name ?? line.sourceId;

@@ -1,5 +1,5 @@
 /** A source of journal lines: a node with its colour, or a host. */
-export interface Lane {
+export interface JournalLane {
   readonly sourceId: string;
   readonly name: string;
   /** null: a host, which has no colour. */

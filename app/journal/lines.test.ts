@@ -1,7 +1,14 @@
 import { expect, it } from 'vitest';
 import type { JournalBatch } from '../../electron/contract/journal.ts';
 import { filterLines } from './filter.ts';
-import { append, beginOf, endOf, type JournalLine, LINES_AT_MOST, linesOf } from './lines.ts';
+import {
+  appendLines,
+  firstLineCursor,
+  lastLineCursor,
+  type JournalLine,
+  MAX_JOURNAL_LINES,
+  linesOfBatch,
+} from './lines.ts';
 
 const line = (sourceId: string, atUnixMs: number, text = 'said', level = 30): JournalLine => ({
   sourceId,
@@ -16,10 +23,10 @@ const times = (lines: readonly JournalLine[]) => lines.map(({ atUnixMs }) => atU
 
 it('inserts late lines by time, and limits the number of lines', () => {
   const before = [1, 4, 6, 9].map((at) => line('a', at));
-  expect(times(append(before, [line('b', 5), line('b', 7), line('b', 10)]))).toEqual([1, 4, 5, 6, 7, 9, 10]);
-  expect(append(before, [])).toBe(before);
-  const many = Array.from({ length: LINES_AT_MOST }, (_, at) => line('a', at));
-  expect(times(append(many, [line('a', LINES_AT_MOST)])).at(0)).toBe(1);
+  expect(times(appendLines(before, [line('b', 5), line('b', 7), line('b', 10)]))).toEqual([1, 4, 5, 6, 7, 9, 10]);
+  expect(appendLines(before, [])).toBe(before);
+  const many = Array.from({ length: MAX_JOURNAL_LINES }, (_, at) => line('a', at));
+  expect(times(appendLines(many, [line('a', MAX_JOURNAL_LINES)])).at(0)).toBe(1);
 });
 
 it('shows once where lines were left out, before the next line', () => {
@@ -32,14 +39,14 @@ it('shows once where lines were left out, before the next line', () => {
       { ...source, sourceId: 'b', skippedLines: 0 },
     ],
   };
-  expect(linesOf(batch).map(({ leftOut }) => leftOut)).toEqual([7, 0, 0, 0]);
+  expect(linesOfBatch(batch).map(({ leftOut }) => leftOut)).toEqual([7, 0, 0, 0]);
 });
 
 it('gives the place to continue from for each source', () => {
   const lines = [line('a', 1), line('b', 2), line('a', 3)];
-  expect(beginOf(lines)).toEqual({ atUnixMs: 1, positions: { a: '1', b: '2' } });
-  expect(endOf(lines)).toEqual({ atUnixMs: 3, positions: { a: '3', b: '2' } });
-  expect(endOf([])).toBeNull();
+  expect(firstLineCursor(lines)).toEqual({ atUnixMs: 1, positions: { a: '1', b: '2' } });
+  expect(lastLineCursor(lines)).toEqual({ atUnixMs: 3, positions: { a: '3', b: '2' } });
+  expect(lastLineCursor([])).toBeNull();
 });
 
 it('filters by words, excluded words, level and source', () => {

@@ -2,19 +2,19 @@
 import type { JournalBatch, JournalCursor, JournalEntry } from '../../electron/contract/journal.ts';
 
 /** About 20 MB with lines of typical length. */
-export const LINES_AT_MOST = 20_000;
+export const MAX_JOURNAL_LINES = 20_000;
 
 export interface JournalLine extends JournalEntry {
   /** 0: a normal line. Otherwise this entry is a placeholder for that many omitted lines. */
   readonly leftOut: number;
 }
 
-export function keyOf({ sourceId, position, leftOut }: JournalLine): string {
+export function journalLineKey({ sourceId, position, leftOut }: JournalLine): string {
   return `${sourceId}:${leftOut}:${position}`;
 }
 
 /** The batch's lines. Where lines were left out, an extra entry says how many. */
-export function linesOf({ entries, sources }: JournalBatch): JournalLine[] {
+export function linesOfBatch({ entries, sources }: JournalBatch): JournalLine[] {
   const leftOut = new Map(sources.map(({ sourceId, skippedLines }) => [sourceId, skippedLines]));
   return entries.flatMap((entry): JournalLine[] => {
     const count = leftOut.get(entry.sourceId) ?? 0;
@@ -25,11 +25,11 @@ export function linesOf({ entries, sources }: JournalBatch): JournalLine[] {
 }
 
 /** Appends new lines. Lines of a host that answered late are inserted where their time belongs. */
-export function append(before: readonly JournalLine[], news: readonly JournalLine[]): readonly JournalLine[] {
+export function appendLines(before: readonly JournalLine[], news: readonly JournalLine[]): readonly JournalLine[] {
   const firstAt = news[0]?.atUnixMs;
   if (firstAt === undefined) return before;
   const from = before.findLastIndex(({ atUnixMs }) => atUnixMs <= firstAt) + 1;
-  return [...before.slice(0, from), ...merge(before.slice(from), news)].slice(-LINES_AT_MOST);
+  return [...before.slice(0, from), ...merge(before.slice(from), news)].slice(-MAX_JOURNAL_LINES);
 }
 
 function merge(older: readonly JournalLine[], newer: readonly JournalLine[]): JournalLine[] {
@@ -46,12 +46,12 @@ function merge(older: readonly JournalLine[], newer: readonly JournalLine[]): Jo
 }
 
 /** The place of the first line, to request earlier ones. null: there are no lines. */
-export function beginOf(lines: readonly JournalLine[]): JournalCursor | null {
+export function firstLineCursor(lines: readonly JournalLine[]): JournalCursor | null {
   return placeOf(lines.toReversed());
 }
 
 /** The place of the last line, to request later ones. null: there are no lines. */
-export function endOf(lines: readonly JournalLine[]): JournalCursor | null {
+export function lastLineCursor(lines: readonly JournalLine[]): JournalCursor | null {
   return placeOf(lines);
 }
 

@@ -4,11 +4,11 @@ import { useNow } from '../state/clock.ts';
 import { cn } from '../ui/class-names.ts';
 import { Swatch } from '../ui/swatch.tsx';
 import { formatAge } from '../words/format.ts';
-import type { Lane } from './lane.ts';
+import type { JournalLane } from './lane.ts';
 
 /** Buttons that show or hide the lines of each node. */
 export function SourceToggles(props: {
-  lanes: readonly Lane[];
+  lanes: readonly JournalLane[];
   hidden: ReadonlySet<string>;
   onChange: (hidden: ReadonlySet<string>) => void;
 }) {
@@ -48,11 +48,11 @@ export function SourceToggles(props: {
 const SILENT_AFTER_MS = 5_000;
 
 /** Lists the sources that do not answer, since when, and why. Their lines are missing from the journal. */
-export function SilentSources({
+export function UnreachableLogSources({
   lanes,
   sources,
 }: {
-  lanes: readonly Lane[];
+  lanes: readonly JournalLane[];
   sources: ReadonlyMap<string, JournalSource>;
 }) {
   const now = useNow();

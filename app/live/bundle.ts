@@ -1,15 +1,15 @@
 /** The bundle that this window has opened. It is read in the renderer's sandbox and never reaches the engine. */
-import { type Bundle, historyIn, readBundle } from '../../electron/contract/bundle.ts';
+import { type IncidentBundle, queryBundleHistory, readBundle } from '../../electron/contract/bundle.ts';
 import type { Period } from '../../electron/contract/period.ts';
 import { formatRoute } from '../route/route.ts';
 import { createStore } from '../state/store.ts';
 import type { Recording } from './recording.ts';
-import { MAX_POINTS, rowsOf } from './rows.ts';
+import { MAX_CHART_POINTS, columnsToRows } from './rows.ts';
 
 export type OpenedBundle =
   | { readonly kind: 'none' | 'reading' }
   | { readonly kind: 'refused'; readonly why: string }
-  | { readonly kind: 'open'; readonly bundle: Bundle };
+  | { readonly kind: 'open'; readonly bundle: IncidentBundle };
 
 export const openedBundle = createStore<OpenedBundle>({ kind: 'none' });
 
@@ -25,34 +25,38 @@ export async function openBundle(file: Blob | Promise<Blob>): Promise<void> {
 }
 
 /** Opens the file and goes to its screen. */
-export function showBundle(file: File | undefined): void {
+export function navigateToBundle(file: File | undefined): void {
   if (file === undefined) return;
   void openBundle(file);
   location.hash = formatRoute({ screen: 'bundle' });
 }
 
 /** Opens files that are dropped on the window, except on a dialog or a field for files. Called once. */
-export function takeDroppedBundles(): void {
+export function handleDroppedBundles(): void {
   const take = (event: DragEvent) => {
     const isForOther = event.target instanceof Element && event.target.closest('[role=dialog], [type=file]') !== null;
     if (isForOther || event.dataTransfer?.types.includes('Files') !== true) return;
     event.preventDefault();
-    if (event.type === 'drop') showBundle(event.dataTransfer.files[0]);
+    if (event.type === 'drop') navigateToBundle(event.dataTransfer.files[0]);
   };
   window.addEventListener('dragover', take);
   window.addEventListener('drop', take);
 }
 
-export const distanceMs = (a: Period, b: Period) =>
+export const periodDistanceMs = (a: Period, b: Period) =>
   Math.abs(a.fromUnixMs - b.fromUnixMs) + Math.abs(a.toUnixMs - b.toUnixMs);
 
 /** The explanation whose period is nearest to this one. */
-export function explanationIn({ explanations }: Bundle, period: Period) {
-  return explanations.toSorted((a, b) => distanceMs(a, period) - distanceMs(b, period))[0] ?? null;
+export function nearestExplanation({ explanations }: IncidentBundle, period: Period) {
+  return explanations.toSorted((a, b) => periodDistanceMs(a, period) - periodDistanceMs(b, period))[0] ?? null;
 }
 
-export function recordingIn(bundle: Bundle, keys: readonly string[], { fromUnixMs, toUnixMs }: Period): Recording {
-  const rows = rowsOf(historyIn(bundle, { keys, fromUnixMs, toUnixMs, maxPoints: MAX_POINTS }));
+export function recordingInBundle(
+  bundle: IncidentBundle,
+  keys: readonly string[],
+  { fromUnixMs, toUnixMs }: Period,
+): Recording {
+  const rows = columnsToRows(queryBundleHistory(bundle, { keys, fromUnixMs, toUnixMs, maxPoints: MAX_CHART_POINTS }));
   return {
     rows,
     fromUnixMs,

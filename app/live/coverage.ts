@@ -5,7 +5,7 @@ import { calls } from '../state/calls.ts';
 const AGAIN_MS = { loading: 1500, complete: 10_000 };
 
 /** The last answer is kept, so that charts also open while the engine does not respond. */
-export function useCoverage(enabled = true) {
+export function useHistoryCoverage(enabled = true) {
   return useQuery(
     calls.history.coverage.queryOptions({
       enabled,

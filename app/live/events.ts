@@ -1,7 +1,7 @@
 /** The latest events of a cluster, newest first, updated while a screen shows them. */
 import { useEffect, useState } from 'react';
 import type { TimelineEvent } from '../../electron/contract/timeline-event.ts';
-import { follow } from './follow.ts';
+import { followStream } from './follow.ts';
 
 const none: readonly TimelineEvent[] = [];
 
@@ -10,7 +10,7 @@ export function useEvents(clusterId: string, limit: number): readonly TimelineEv
   const [known, setKnown] = useState({ clusterId, events: none });
   useEffect(
     () =>
-      follow({
+      followStream({
         open: (client, signal) => client.events.watch({ clusterId, limit }, { signal }),
         onValue: (batch) =>
           setKnown((before) => ({

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultView } from '../../electron/contract/model.ts';
-import { periodsOf } from './fault-periods.ts';
+import { mergeFaultPeriods } from './fault-periods.ts';
 
 const fault = (state: FaultView['state'], endedAtUnixMs: number | null = null): FaultView => ({
   faultId: 'f-00000001',
@@ -18,12 +18,12 @@ const fault = (state: FaultView['state'], endedAtUnixMs: number | null = null): 
 const recorded = { title: 'a | b', fromUnixMs: 1000, toUnixMs: null };
 
 it('leaves the end open while a fault may be active, and omits faults that were not injected', () => {
-  expect(periodsOf([fault('unknown')], [])).toMatchObject([{ fromUnixMs: 1000, toUnixMs: null }]);
-  expect(periodsOf([fault('notInjected', 1000)], [])).toEqual([]);
+  expect(mergeFaultPeriods([fault('unknown')], [])).toMatchObject([{ fromUnixMs: 1000, toUnixMs: null }]);
+  expect(mergeFaultPeriods([fault('notInjected', 1000)], [])).toEqual([]);
 });
 
 it('lists each fault once, with its end from the fleet, which is newer', () => {
-  const periods = periodsOf(
+  const periods = mergeFaultPeriods(
     [fault('healed', 9000)],
     [
       { ...recorded, faultId: 'f-00000000', toUnixMs: 500 },

@@ -9,33 +9,39 @@ import type { FaultView } from '../../electron/contract/model.ts';
 import type { Period } from '../../electron/contract/period.ts';
 import { calls } from '../state/calls.ts';
 import { useStore } from '../state/store.ts';
-import { fleet } from './fleet.ts';
+import { fleetStore } from './fleet.ts';
 
 /** The fleet's snapshot contains ended faults for an hour. */
-const TOLD_MS = 3_600_000;
+const REPORTED_MS = 3_600_000;
 const none: readonly never[] = [];
 
 /** `clusterId` null: no faults. `whole` null: the period is not known yet. */
 export function useFaultPeriods(clusterId: string | null, whole: Period | null): readonly FaultPeriod[] {
-  const told = useStore(
-    fleet,
+  const reported = useStore(
+    fleetStore,
     (value) => value?.clusters.find((cluster) => cluster.clusterId === clusterId)?.faults ?? none,
   );
-  const isTold = useStore(fleet, (value) => whole === null || whole.fromUnixMs > (value?.atUnixMs ?? 0) - TOLD_MS);
+  const isReported = useStore(
+    fleetStore,
+    (value) => whole === null || whole.fromUnixMs > (value?.atUnixMs ?? 0) - REPORTED_MS,
+  );
   const question =
-    clusterId === null || whole === null || isTold
+    clusterId === null || whole === null || isReported
       ? null
       : { clusterId, fromUnixMs: whole.fromUnixMs, toUnixMs: whole.toUnixMs };
   const { data: answered = none } = useQuery(
     calls.history.faults.queryOptions({ input: question ?? skipToken, placeholderData: keepPreviousData }),
   );
   const recorded = question === null ? none : answered;
-  return useMemo(() => periodsOf(told, recorded), [told, recorded]);
+  return useMemo(() => mergeFaultPeriods(reported, recorded), [reported, recorded]);
 }
 
 /** Merges both lists. For faults in both, the fleet's snapshot wins. */
-export function periodsOf(told: readonly FaultView[], recorded: readonly FaultPeriod[]): readonly FaultPeriod[] {
-  const current = told
+export function mergeFaultPeriods(
+  reported: readonly FaultView[],
+  recorded: readonly FaultPeriod[],
+): readonly FaultPeriod[] {
+  const current = reported
     .filter((fault) => fault.state !== 'notInjected')
     .map(({ faultId, title, injectedAtUnixMs, endedAtUnixMs }) => ({
       faultId,

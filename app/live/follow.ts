@@ -1,6 +1,6 @@
 /** Subscriptions that resume after a reconnect. */
 import { connection, type EngineClient } from '../state/connection.ts';
-import { pause } from './pause.ts';
+import { abortableDelay } from './pause.ts';
 
 const REOPEN_AFTER_MS = 1_000;
 
@@ -8,7 +8,7 @@ const REOPEN_AFTER_MS = 1_000;
  * Follows a stream until the returned function is called. `whenItEnds` says what to do when the engine ends the stream
  * without an error.
  */
-export function follow<T>(options: {
+export function followStream<T>(options: {
   open: (client: EngineClient, signal: AbortSignal) => Promise<AsyncIterable<T>>;
   onValue: (value: T) => void;
   onError?: (error: unknown) => void;
@@ -29,7 +29,7 @@ export function follow<T>(options: {
         if (stop.signal.aborted) return;
         if (connection.get().client === client) options.onError?.(error);
       }
-      await pause(REOPEN_AFTER_MS, stop.signal);
+      await abortableDelay(REOPEN_AFTER_MS, stop.signal);
     }
   };
   void run();
@@ -39,15 +39,15 @@ export function follow<T>(options: {
 function onlineClient(signal: AbortSignal): Promise<EngineClient | null> {
   return new Promise((resolve) => {
     let release = () => {};
-    const look = () => {
+    const update = () => {
       const { client } = connection.get();
       if (client === null && !signal.aborted) return;
       release();
-      signal.removeEventListener('abort', look);
+      signal.removeEventListener('abort', update);
       resolve(signal.aborted ? null : client);
     };
-    release = connection.subscribe(look);
-    signal.addEventListener('abort', look);
-    look();
+    release = connection.subscribe(update);
+    signal.addEventListener('abort', update);
+    update();
   });
 }

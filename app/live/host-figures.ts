@@ -1,48 +1,48 @@
 /** The figures of a host in a table's row. */
 import type { HostHealthSummary } from '../../electron/contract/host-health.ts';
 import type { ClusterView, HostView, NodeView } from '../../electron/contract/model.ts';
-import { type ToldReasons, tellOnce } from '../../electron/shared/one-computer.ts';
-import { knownOfHost, knownOfNode } from './last-known.ts';
+import { type DeduplicatedReasons, deduplicateHostReasons } from '../../electron/shared/one-computer.ts';
+import { lastKnownHostState, lastKnownNodeState } from './last-known.ts';
 
-export interface HostFigures {
+export interface HostRowData {
   readonly host: HostView;
   /** null: not known yet. */
   readonly health: HostHealthSummary | null;
   readonly nodes: readonly NodeView[];
   /** Its findings, without those that another host on the same computer shows already. */
-  readonly told: ToldReasons;
+  readonly shownReasons: DeduplicatedReasons;
 }
 
-export function figuresOf(
+export function buildHostRows(
   hosts: readonly HostView[],
   healths: readonly HostHealthSummary[],
   clusters: readonly ClusterView[],
-): HostFigures[] {
+): HostRowData[] {
   const nodes = clusters.flatMap((cluster) => cluster.nodes);
-  const told = tellOnce(hosts, healths);
+  const reported = deduplicateHostReasons(hosts, healths);
   return hosts.map((host) => ({
     host,
     health: healths.find(({ hostId }) => hostId === host.hostId) ?? null,
     nodes: nodes.filter(({ hostId }) => hostId === host.hostId),
-    told: told.get(host.hostId) ?? { reasons: [], alsoOf: [], toldBy: null },
+    shownReasons: reported.get(host.hostId) ?? { reasons: [], alsoOf: [], reportedBy: null },
   }));
 }
 
 /** Used share of the disk with the nodes' data. Without nodes: of the fullest disk. */
 export function diskRatio(host: HostView): number | null {
-  const disks = knownOfHost(host).sample?.disks ?? [];
+  const disks = lastKnownHostState(host).sample?.disks ?? [];
   const data = disks.filter((disk) => disk.holdsData);
   return highest((data.length > 0 ? data : disks).map((disk) => usedRatio(disk.totalBytes, disk.freeBytes)));
 }
 
 export function memoryRatio(host: HostView): number | null {
-  const { sample } = knownOfHost(host);
+  const { sample } = lastKnownHostState(host);
   return usedRatio(sample?.memoryTotalBytes, sample?.memoryAvailableBytes);
 }
 
 /** The highest fsync latency of the host's nodes. null: there were no writes, or no node answers. */
 export function fsyncP99Ms(nodes: readonly NodeView[]): number | null {
-  return highest(nodes.map((node) => knownOfNode(node).sample?.fsyncLatency.p99Ms ?? null));
+  return highest(nodes.map((node) => lastKnownNodeState(node).sample?.fsyncLatency.p99Ms ?? null));
 }
 
 function usedRatio(total: number | null | undefined, free: number | null | undefined): number | null {

@@ -1,11 +1,11 @@
 /** The engine's judgement of the hosts' health. */
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
-import { wholes } from '../../electron/contract/changes.ts';
+import { fromJsonDiffs } from '../../electron/contract/changes.ts';
 import type { HostHealth, HostHealthSummary } from '../../electron/contract/host-health.ts';
 import { whileVisible } from '../state/attention.ts';
 import { calls } from '../state/calls.ts';
 import { createStore, useStore } from '../state/store.ts';
-import { follow } from './follow.ts';
+import { followStream } from './follow.ts';
 
 /** null until the first answer arrives. */
 export const hostHealths = createStore<readonly HostHealthSummary[] | null>(null);
@@ -13,8 +13,9 @@ export const hostHealths = createStore<readonly HostHealthSummary[] | null>(null
 /** Keeps `hostHealths` current. Called once. */
 export function watchHostHealths(): void {
   whileVisible(() =>
-    follow({
-      open: async (client, signal) => wholes<HostHealthSummary[]>(await client.health.changes(undefined, { signal })),
+    followStream({
+      open: async (client, signal) =>
+        fromJsonDiffs<HostHealthSummary[]>(await client.health.changes(undefined, { signal })),
       onValue: hostHealths.set,
       whenItEnds: 'reopen',
     }),
@@ -27,9 +28,9 @@ export function useHostHealths(): readonly HostHealthSummary[] {
   return useStore(hostHealths) ?? none;
 }
 
-const ASK_EVERY_MS = 10_000;
+const ASK_INTERVAL_MS = 10_000;
 
 /** The health of one host with disks, forecasts and drives, requested every ten seconds. */
 export function useHostHealth(hostId: string): UseQueryResult<HostHealth> {
-  return useQuery(calls.health.get.queryOptions({ input: { hostId }, refetchInterval: ASK_EVERY_MS }));
+  return useQuery(calls.health.get.queryOptions({ input: { hostId }, refetchInterval: ASK_INTERVAL_MS }));
 }

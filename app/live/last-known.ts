@@ -3,22 +3,22 @@
  * which it is.
  */
 import type { HostView, NodeView } from '../../electron/contract/model.ts';
-import type { Seen } from '../ui/figures.tsx';
+import type { ObservationTime } from '../ui/figures.tsx';
 
-interface KnownHost extends Seen {
+interface KnownHost extends ObservationTime {
   readonly sample: HostView['sample'];
 }
 
-export function knownOfHost({ sample, sampledAtUnixMs, lastKnown }: HostView): KnownHost {
+export function lastKnownHostState({ sample, sampledAtUnixMs, lastKnown }: HostView): KnownHost {
   return { sample, atUnixMs: sampledAtUnixMs, ...lastKnown, isCurrent: sample !== null };
 }
 
-export function knownOfNode(node: NodeView): Pick<NodeView, 'service' | 'sample'> & Seen {
+export function lastKnownNodeState(node: NodeView): Pick<NodeView, 'service' | 'sample'> & ObservationTime {
   const { service, sample } = node.lastKnown ?? node;
   return { service, sample, atUnixMs: node.observedAtUnixMs, isCurrent: node.service !== null };
 }
 
 /** Only hosts with a node have an agent. The others send no samples, and nothing is wrong with that. */
-export function isUnsampled({ nodeIds, sample }: Pick<HostView, 'nodeIds' | 'sample'>): boolean {
+export function isUnsampledHost({ nodeIds, sample }: Pick<HostView, 'nodeIds' | 'sample'>): boolean {
   return nodeIds.length === 0 && sample === null;
 }

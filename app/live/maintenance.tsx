@@ -1,16 +1,16 @@
 import { Wrench } from 'lucide-react';
 import { useSyncExternalStore } from 'react';
 import { formatAge } from '../words/format.ts';
-import { fleet } from './fleet.ts';
+import { fleetStore } from './fleet.ts';
 
 /** The time that is left, in words. null: the host is not in maintenance. */
 export function useMaintenanceLeft(hostId: string): string | null {
   const read = () => {
-    const { clusters = [], atUnixMs = 0 } = fleet.get() ?? {};
+    const { clusters = [], atUnixMs = 0 } = fleetStore.get() ?? {};
     const ends = clusters.flatMap(({ maintenance }) => (maintenance?.hostId === hostId ? maintenance.untilUnixMs : []));
     return ends.length === 0 ? null : formatAge(Math.min(...ends) - atUnixMs);
   };
-  return useSyncExternalStore(fleet.subscribe, read, read);
+  return useSyncExternalStore(fleetStore.subscribe, read, read);
 }
 
 export function MaintenanceMark({ hostId }: { hostId: string }) {

@@ -1,7 +1,7 @@
 /** How a node is shown. Only a node that the engine has diagnosed has a colour of trouble. */
 import type { Diagnosis } from '../../electron/contract/diagnoses.ts';
 import type { ClusterView, NodeView } from '../../electron/contract/model.ts';
-import { useEngineReached } from '../state/connection.ts';
+import { useEngineConnected } from '../state/connection.ts';
 
 export interface NodeState {
   readonly condition: NodeView['condition'];
@@ -44,10 +44,10 @@ export function nodeStateOf(node: NodeView, cluster: Pick<ClusterView, 'diagnose
 }
 
 /** The background of a node's row. */
-export function washOf({ trouble }: NodeState): string | false {
+export function nodeRowBackground({ trouble }: NodeState): string | false {
   return trouble !== null && (trouble.level === 'bad' ? 'bg-badwash' : 'bg-warnwash');
 }
 
 export function useNodeState(node: NodeView, cluster: ClusterView): NodeState {
-  return nodeStateOf(node, cluster, useEngineReached());
+  return nodeStateOf(node, cluster, useEngineConnected());
 }

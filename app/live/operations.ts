@@ -2,13 +2,13 @@
 import { useEffect, useState } from 'react';
 import type { Operation } from '../../electron/contract/model.ts';
 import { useStore } from '../state/store.ts';
-import { fleet } from './fleet.ts';
-import { follow } from './follow.ts';
+import { fleetStore } from './fleet.ts';
+import { followStream } from './follow.ts';
 
 const none: readonly Operation[] = [];
 
 export function useOperations(): readonly Operation[] {
-  return useStore(fleet, (value) => value?.operations ?? none);
+  return useStore(fleetStore, (value) => value?.operations ?? none);
 }
 
 export function useOperation(operationId: string | null): Operation | null {
@@ -16,7 +16,7 @@ export function useOperation(operationId: string | null): Operation | null {
   const listed = useOperations().find((operation) => operation.operationId === operationId) ?? null;
   useEffect(() => {
     if (operationId === null) return;
-    return follow({
+    return followStream({
       open: (client, signal) => client.operations.watch({ operationId }, { signal }),
       onValue: setFollowed,
       whenItEnds: 'stop',
@@ -27,9 +27,9 @@ export function useOperation(operationId: string | null): Operation | null {
 }
 
 /** Resolves when the operation has ended, whichever screen is shown then. */
-export function endOf(operationId: string): Promise<Operation> {
+export function waitForOperation(operationId: string): Promise<Operation> {
   return new Promise((resolve, reject) => {
-    const stop = follow({
+    const stop = followStream({
       open: (client, signal) => client.operations.watch({ operationId }, { signal }),
       onValue: (operation) => !isRunning(operation) && resolve(operation),
       onError: (error) => {

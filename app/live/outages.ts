@@ -1,10 +1,10 @@
 /** Since when the engine has called a cluster stopped or unknown. The alarm waits `LASTS_MS`, so that an election does not flash. */
 import type { FleetSnapshot } from '../../electron/contract/fleet.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
-import { useAtNow } from '../state/clock.ts';
-import { useEngineReached } from '../state/connection.ts';
+import { useDerivedFromNow } from '../state/clock.ts';
+import { useEngineConnected } from '../state/connection.ts';
 import { createStore, useStore } from '../state/store.ts';
-import { fleet } from './fleet.ts';
+import { fleetStore } from './fleet.ts';
 
 export interface Outage {
   readonly sinceUnixMs: number;
@@ -19,9 +19,9 @@ const outages = createStore<Outages>(new Map());
 
 /** Keeps `outages` current. Called once. */
 export function watchOutages(): void {
-  fleet.subscribe(() => {
-    const snapshot = fleet.get();
-    if (snapshot !== null) outages.set(outagesAfter(outages.get(), snapshot));
+  fleetStore.subscribe(() => {
+    const snapshot = fleetStore.get();
+    if (snapshot !== null) outages.set(updateOutages(outages.get(), snapshot));
   });
 }
 
@@ -29,14 +29,14 @@ const LASTS_MS = 1_500;
 
 /** null: the cluster accepts writes, or the engine does not answer. */
 export function useOutage({ clusterId }: ClusterView): Outage | null {
-  const reached = useEngineReached();
+  const reached = useEngineConnected();
   const outage = useStore(outages, (value) => value.get(clusterId) ?? null);
-  const isLasting = useAtNow((now) => outage !== null && now - outage.sinceUnixMs >= LASTS_MS);
+  const isLasting = useDerivedFromNow((now) => outage !== null && now - outage.sinceUnixMs >= LASTS_MS);
   return reached && isLasting ? outage : null;
 }
 
 /** Returns `before` itself if nothing has changed. */
-export function outagesAfter(
+export function updateOutages(
   before: Outages,
   { clusters, atUnixMs }: Pick<FleetSnapshot, 'clusters' | 'atUnixMs'>,
 ): Outages {

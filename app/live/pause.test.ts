@@ -1,14 +1,14 @@
 import { getEventListeners } from 'node:events';
 import { expect, it } from 'vitest';
-import { pause } from './pause.ts';
+import { abortableDelay } from './pause.ts';
 
 it('ends after its time or by the signal, and removes its listener', async () => {
   const stop = new AbortController();
-  expect(await pause(1, stop.signal)).toBe(true);
+  expect(await abortableDelay(1, stop.signal)).toBe(true);
   expect(getEventListeners(stop.signal, 'abort')).toEqual([]);
-  const waiting = pause(3_600_000, stop.signal);
+  const waiting = abortableDelay(3_600_000, stop.signal);
   stop.abort();
   expect(await waiting).toBe(false);
-  expect(await pause(3_600_000, stop.signal)).toBe(false);
+  expect(await abortableDelay(3_600_000, stop.signal)).toBe(false);
   expect(getEventListeners(stop.signal, 'abort')).toEqual([]);
 });

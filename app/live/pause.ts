@@ -1,5 +1,5 @@
 /** Waits until the time is over or the signal aborts. Resolves to false if it aborted. */
-export function pause(ms: number, signal: AbortSignal): Promise<boolean> {
+export function abortableDelay(ms: number, signal: AbortSignal): Promise<boolean> {
   return new Promise((resolve) => {
     const end = () => {
       clearTimeout(timer);

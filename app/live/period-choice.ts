@@ -2,14 +2,21 @@
  * The period of a screen's charts: the latest minutes, hours or days, or a fixed period. It is kept in the screen's
  * address.
  */
-import { DAY_MS, HOUR_MS, KEPT_DAYS, MINUTE_MS, type Period, periodNotice } from '../../electron/contract/period.ts';
+import {
+  DAY_MS,
+  HOUR_MS,
+  HISTORY_RETENTION_DAYS,
+  MINUTE_MS,
+  type Period,
+  periodNotice,
+} from '../../electron/contract/period.ts';
 
 export type PeriodChoice =
   | { readonly kind: 'latest'; readonly lengthMs: number }
   | { readonly kind: 'fixed'; readonly fromUnixMs: number; readonly toUnixMs: number };
 
 /** The lengths that can be selected. `name` is used in the address. */
-export const latestLengths = [
+export const recentPeriodPresets = [
   { value: 5 * MINUTE_MS, name: '5m', label: '5 min' },
   { value: HOUR_MS, name: '1h', label: '1 h' },
   { value: DAY_MS, name: '24h', label: '24 h' },
@@ -19,20 +26,20 @@ export const latestLengths = [
   { value: 365 * DAY_MS, name: '365d', label: '1 y' },
 ] as const;
 
-export const usualChoice: PeriodChoice = { kind: 'latest', lengthMs: latestLengths[0].value };
+export const defaultPeriodChoice: PeriodChoice = { kind: 'latest', lengthMs: recentPeriodPresets[0].value };
 
 /** The shortest period. Samples arrive once a second. */
-export const SHORTEST_MS = 10_000;
-const LONGEST_MS = KEPT_DAYS * DAY_MS;
+export const MIN_PERIOD_MS = 10_000;
+const MAX_MS = HISTORY_RETENTION_DAYS * DAY_MS;
 
-/** "last=1h" or "from=2026-12-17T23:51:00.000Z&to=…" → its period. Anything else gives `usualChoice`. */
-export function parseChoice(query: string): PeriodChoice {
+/** "last=1h" or "from=2026-12-17T23:51:00.000Z&to=…" → its period. Anything else gives `defaultPeriodChoice`. */
+export function parsePeriodChoice(query: string): PeriodChoice {
   const given = new URLSearchParams(query);
-  const latest = latestLengths.find(({ name }) => name === given.get('last'));
+  const latest = recentPeriodPresets.find(({ name }) => name === given.get('last'));
   if (latest !== undefined) return { kind: 'latest', lengthMs: latest.value };
   const asked = periodIn(given);
-  if (asked === null) return usualChoice;
-  return fixedChoice({ ...asked, fromUnixMs: Math.max(asked.fromUnixMs, asked.toUnixMs - LONGEST_MS) });
+  if (asked === null) return defaultPeriodChoice;
+  return fixedPeriodChoice({ ...asked, fromUnixMs: Math.max(asked.fromUnixMs, asked.toUnixMs - MAX_MS) });
 }
 
 function periodIn(given: URLSearchParams): Period | null {
@@ -42,44 +49,50 @@ function periodIn(given: URLSearchParams): Period | null {
 }
 
 /** Why the charts show less, or something else, than the period in an address. null: they show that period. */
-export function choiceNotice(query: string, nowUnixMs: number): string | null {
+export function periodChoiceNotice(query: string, nowUnixMs: number): string | null {
   const asked = periodIn(new URLSearchParams(query));
   return asked && periodNotice(asked, nowUnixMs);
 }
 
-/** The reverse of `parseChoice`. `usualChoice` gives an empty text. */
-export function formatChoice(choice: PeriodChoice): string {
+/** The reverse of `parsePeriodChoice`. `defaultPeriodChoice` gives an empty text. */
+export function formatPeriodChoice(choice: PeriodChoice): string {
   if (choice.kind === 'fixed')
     return `from=${new Date(choice.fromUnixMs).toISOString()}&to=${new Date(choice.toUnixMs).toISOString()}`;
-  const name = latestLengths.find(({ value }) => value === choice.lengthMs)?.name;
-  return name === undefined || choice.lengthMs === latestLengths[0].value ? '' : `last=${name}`;
+  const name = recentPeriodPresets.find(({ value }) => value === choice.lengthMs)?.name;
+  return name === undefined || choice.lengthMs === recentPeriodPresets[0].value ? '' : `last=${name}`;
 }
 
 /** The settings of an address that select this period and, in it, this moment. */
-export function choiceSettings(choice: PeriodChoice, atUnixMs: number | null = null): Record<string, string | null> {
+export function periodQueryParams(choice: PeriodChoice, atUnixMs: number | null = null): Record<string, string | null> {
   const at = atUnixMs === null ? null : new Date(atUnixMs).toISOString();
-  return { last: null, from: null, to: null, ...Object.fromEntries(new URLSearchParams(formatChoice(choice))), at };
+  return {
+    last: null,
+    from: null,
+    to: null,
+    ...Object.fromEntries(new URLSearchParams(formatPeriodChoice(choice))),
+    at,
+  };
 }
 
 /** The moment that an address selects. null: none. */
-export function momentIn(query: string): number | null {
+export function selectedTimeIn(query: string): number | null {
   const at = Date.parse(new URLSearchParams(query).get('at') ?? '');
   return at >= 0 ? at : null;
 }
 
-export function periodAt(choice: PeriodChoice, nowUnixMs: number): Period {
+export function resolvePeriod(choice: PeriodChoice, nowUnixMs: number): Period {
   return choice.kind === 'fixed' ? choice : { fromUnixMs: nowUnixMs - choice.lengthMs, toUnixMs: nowUnixMs };
 }
 
 /** Five minutes around a moment. The period never ends after `nowUnixMs`. */
-export function choiceAround(atUnixMs: number, nowUnixMs: number): PeriodChoice {
-  const halfMs = latestLengths[0].value / 2;
+export function periodChoiceAround(atUnixMs: number, nowUnixMs: number): PeriodChoice {
+  const halfMs = recentPeriodPresets[0].value / 2;
   return endingBy({ fromUnixMs: atUnixMs - halfMs, toUnixMs: atUnixMs + halfMs }, nowUnixMs);
 }
 
 /** A fixed period in whole seconds. One that is too short or too long is adjusted around its middle. */
-export function fixedChoice({ fromUnixMs, toUnixMs }: Period): PeriodChoice {
-  const lengthMs = Math.min(LONGEST_MS, Math.max(SHORTEST_MS, Math.abs(toUnixMs - fromUnixMs)));
+export function fixedPeriodChoice({ fromUnixMs, toUnixMs }: Period): PeriodChoice {
+  const lengthMs = Math.min(MAX_MS, Math.max(MIN_PERIOD_MS, Math.abs(toUnixMs - fromUnixMs)));
   const from = Math.round(((fromUnixMs + toUnixMs) / 2 - lengthMs / 2) / 1000) * 1000;
   return { kind: 'fixed', fromUnixMs: from, toUnixMs: from + Math.round(lengthMs / 1000) * 1000 };
 }
@@ -88,7 +101,7 @@ export function fixedChoice({ fromUnixMs, toUnixMs }: Period): PeriodChoice {
  * `factor` below 1 zooms in, above 1 out. `around` (default: the middle) keeps its place. The period never ends after
  * `nowUnixMs`.
  */
-export function zoomed(
+export function zoomPeriod(
   period: Period,
   zoom: { readonly factor: number; readonly nowUnixMs: number; readonly around?: number | null },
 ): PeriodChoice {
@@ -99,12 +112,12 @@ export function zoomed(
 }
 
 /** Moves the period by `share` of its length, to earlier times if negative. It never ends after `nowUnixMs`. */
-export function shifted(period: Period, share: number, nowUnixMs: number): PeriodChoice {
+export function shiftPeriod(period: Period, share: number, nowUnixMs: number): PeriodChoice {
   const byMs = (period.toUnixMs - period.fromUnixMs) * share;
   return endingBy({ fromUnixMs: period.fromUnixMs + byMs, toUnixMs: period.toUnixMs + byMs }, nowUnixMs);
 }
 
 function endingBy({ fromUnixMs, toUnixMs }: Period, nowUnixMs: number): PeriodChoice {
   const beyondMs = Math.max(0, toUnixMs - nowUnixMs);
-  return fixedChoice({ fromUnixMs: fromUnixMs - beyondMs, toUnixMs: toUnixMs - beyondMs });
+  return fixedPeriodChoice({ fromUnixMs: fromUnixMs - beyondMs, toUnixMs: toUnixMs - beyondMs });
 }

@@ -4,20 +4,20 @@
  */
 import { startTransition, useEffect, useMemo, useState } from 'react';
 import type { Period } from '../../electron/contract/period.ts';
-import { attention, whileVisible } from '../state/attention.ts';
+import { windowActivity, whileVisible } from '../state/attention.ts';
 import { engineNow } from '../state/clock.ts';
 import type { EngineClient } from '../state/connection.ts';
 import { failureOf } from '../state/failure.ts';
-import { fleet } from './fleet.ts';
-import { follow } from './follow.ts';
-import { pause } from './pause.ts';
-import { type PeriodChoice, periodAt } from './period-choice.ts';
-import { applyBatch, type Row, rowsOf } from './rows.ts';
+import { fleetStore } from './fleet.ts';
+import { followStream } from './follow.ts';
+import { abortableDelay } from './pause.ts';
+import { type PeriodChoice, resolvePeriod } from './period-choice.ts';
+import { applyBatch, type SampleRow, columnsToRows } from './rows.ts';
 
 export interface Recording extends Period {
   /** The cluster did not exist before this time, so nothing before it is unknown. */
   readonly startedAtUnixMs?: number;
-  readonly rows: readonly Row[];
+  readonly rows: readonly SampleRow[];
   /** Says what is missing and why. null: nothing. */
   readonly notice: string | null;
   /** Interval between the stored samples. Missing: a second. */
@@ -27,7 +27,7 @@ export interface Recording extends Period {
 }
 
 /** The longest period that the subscription covers. */
-const MOST_FOLLOWED_MS = 3_600_000;
+const MAX_FOLLOWED_MS = 3_600_000;
 /** Requests per length of the period: a period of 24 h is requested every 30 s. */
 const ASKED_PER_PERIOD = 2880;
 /** The first requests follow each other sooner, because a console that was just opened is still filling its gaps. */
@@ -40,13 +40,13 @@ const IDLE_STEP_MS = 5000;
  * not answer.
  */
 const kept = new Map<string, Recording>();
-const MOST_KEPT = 16;
+const MAX_KEPT = 16;
 
 function keep(question: string, recording: Recording): void {
   kept.delete(question);
   kept.set(question, recording);
   const [oldest] = kept.keys();
-  if (kept.size > MOST_KEPT && oldest !== undefined) kept.delete(oldest);
+  if (kept.size > MAX_KEPT && oldest !== undefined) kept.delete(oldest);
 }
 
 /**
@@ -70,13 +70,13 @@ export function useRecording(keys: readonly string[], choice: PeriodChoice | nul
     };
     const fail = (error: unknown) => {
       const { message: notice } = failureOf(error);
-      const known = kept.get(asked) ?? { rows: [], ...periodAt(period, engineNow()) };
+      const known = kept.get(asked) ?? { rows: [], ...resolvePeriod(period, engineNow()) };
       startTransition(() => setAnswer({ question: asked, keys: wanted, recording: { ...known, notice } }));
     };
     const before = kept.get(asked);
     if (before !== undefined) show(before);
     return whileVisible(() =>
-      period.kind === 'latest' && period.lengthMs <= MOST_FOLLOWED_MS
+      period.kind === 'latest' && period.lengthMs <= MAX_FOLLOWED_MS
         ? followLatest(wanted, period.lengthMs, { show, fail })
         : followHistory(wanted, period, { show, fail }),
     );
@@ -95,10 +95,10 @@ interface Reader {
 }
 
 function followLatest(keys: string[], windowMs: number, { show, fail }: Reader): () => void {
-  let rows: readonly Row[] = [];
+  let rows: readonly SampleRow[] = [];
   let notice: string | null = null;
   let shownUpTo = 0;
-  return follow({
+  return followStream({
     open: (client, signal) => client.history.live({ keys, windowMs }, { signal }),
     onValue: (batch) => {
       rows = applyBatch(rows, batch, windowMs);
@@ -106,7 +106,8 @@ function followLatest(keys: string[], windowMs: number, { show, fail }: Reader):
       const toUnixMs = rows.at(-1)?.t;
       // An engine that has just started has not recorded a second yet.
       if (toUnixMs === undefined) return;
-      const isCalm = attention.get() === 'idle' && fleet.get()?.clusters.every(({ health }) => health.level === 'ok');
+      const isCalm =
+        windowActivity.get() === 'idle' && fleetStore.get()?.clusters.every(({ health }) => health.level === 'ok');
       if (isCalm && !batch.reset && toUnixMs - shownUpTo < IDLE_STEP_MS) return;
       shownUpTo = toUnixMs;
       show({ rows, fromUnixMs: toUnixMs - windowMs, toUnixMs, notice });
@@ -117,7 +118,7 @@ function followLatest(keys: string[], windowMs: number, { show, fail }: Reader):
 }
 
 function followHistory(keys: string[], choice: PeriodChoice, { show, fail }: Reader): () => void {
-  return follow({
+  return followStream({
     open: async (client, signal) => answers(client, { keys, choice }, signal),
     onValue: show,
     onError: fail,
@@ -131,10 +132,16 @@ async function* answers(
   signal: AbortSignal,
 ): AsyncGenerator<Recording, void, void> {
   for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs *= 1.5) {
-    const { fromUnixMs, toUnixMs } = periodAt(choice, Math.floor(engineNow() / 1000) * 1000);
+    const { fromUnixMs, toUnixMs } = resolvePeriod(choice, Math.floor(engineNow() / 1000) * 1000);
     const answer = await client.history.query({ keys, fromUnixMs, toUnixMs }, { signal });
-    yield { fromUnixMs, toUnixMs, rows: rowsOf(answer), notice: answer.notice, resolutionMs: answer.resolutionMs };
+    yield {
+      fromUnixMs,
+      toUnixMs,
+      rows: columnsToRows(answer),
+      notice: answer.notice,
+      resolutionMs: answer.resolutionMs,
+    };
     if (choice.kind === 'fixed') return;
-    await pause(Math.min(pauseMs, choice.lengthMs / ASKED_PER_PERIOD), signal);
+    await abortableDelay(Math.min(pauseMs, choice.lengthMs / ASKED_PER_PERIOD), signal);
   }
 }

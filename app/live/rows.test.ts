@@ -1,5 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { applyBatch, figureAt, heldValues, MAX_POINTS, type Row, rowAt, rowsOf } from './rows.ts';
+import {
+  applyBatch,
+  seriesValueAt,
+  groupIntoValuePeriods,
+  MAX_CHART_POINTS,
+  type SampleRow,
+  rowAt,
+  columnsToRows,
+} from './rows.ts';
 
 const WINDOW_MS = 300_000;
 
@@ -11,9 +19,13 @@ const batchOf = (reset: boolean, atUnixMs: number[], column: (number | null)[], 
 
 describe('applyBatch', () => {
   it('replaces on reset and appends otherwise', () => {
-    const first = applyBatch(rowsOf({ atUnixMs: [1], series: {} }), batchOf(true, [1000, 2000], [1, 2]), WINDOW_MS);
+    const first = applyBatch(
+      columnsToRows({ atUnixMs: [1], series: {} }),
+      batchOf(true, [1000, 2000], [1, 2]),
+      WINDOW_MS,
+    );
     const second = applyBatch(first, batchOf(false, [3000], [3]), WINDOW_MS);
-    expect(second.map((row) => [row.t, figureAt(row, 'n-1/commitP99Ms')])).toEqual([
+    expect(second.map((row) => [row.t, seriesValueAt(row, 'n-1/commitP99Ms')])).toEqual([
       [1000, 1],
       [2000, 2],
       [3000, 3],
@@ -27,10 +39,10 @@ describe('applyBatch', () => {
   });
 
   it('never keeps more rows than a chart may have points', () => {
-    let rows: readonly Row[] = [];
+    let rows: readonly SampleRow[] = [];
     for (let second = 0; second < 5_000; second += 1)
       rows = applyBatch(rows, batchOf(false, [second * 1000], [second]), 3_600_000);
-    expect(rows.length).toBeLessThanOrEqual(MAX_POINTS + 1);
+    expect(rows.length).toBeLessThanOrEqual(MAX_CHART_POINTS + 1);
     expect(rows.at(-1)?.t).toBe(4_999_000);
   });
 
@@ -41,7 +53,9 @@ describe('applyBatch', () => {
       { reset: true, atUnixMs: [6000, 7000, 8000], series: { 'n-1/commitP99Ms': [9, 4, null], [key]: [1, 2, 3] } },
       3_600_000,
     );
-    expect(rows.map((row) => [row.t, figureAt(row, 'n-1/commitP99Ms'), figureAt(row, key)])).toEqual([[8000, 9, 3]]);
+    expect(rows.map((row) => [row.t, seriesValueAt(row, 'n-1/commitP99Ms'), seriesValueAt(row, key)])).toEqual([
+      [8000, 9, 3],
+    ]);
   });
 
   it.each([
@@ -51,23 +65,23 @@ describe('applyBatch', () => {
     ['c-1/failedCallsPerSecond', [0, 40, 0], 40],
   ])('merges %s %j into %i', (key, column, kept) => {
     const rows = applyBatch([], batchOf(false, [6000, 7000, 8000], column, key), 3_600_000);
-    expect(rows.map((row) => figureAt(row, key))).toEqual([kept]);
+    expect(rows.map((row) => seriesValueAt(row, key))).toEqual([kept]);
   });
 
   it('keeps unknown as unknown', () => {
     const [row] = applyBatch([], batchOf(true, [1000], [null]), WINDOW_MS);
-    expect([row?.t, figureAt(row, 'n-1/commitP99Ms')]).toEqual([1000, null]);
+    expect([row?.t, seriesValueAt(row, 'n-1/commitP99Ms')]).toEqual([1000, null]);
   });
 });
 
-describe('heldValues', () => {
+describe('groupIntoValuePeriods', () => {
   it('joins equal neighbours without gaps', () => {
     const rows = applyBatch(
       [],
       batchOf(true, [1000, 2000, 3000, 4000, 5000], [1, 1, null, 2, 2], 'c/leader'),
       WINDOW_MS,
     );
-    expect(heldValues(rows, (row) => figureAt(row, 'c/leader'))).toEqual([
+    expect(groupIntoValuePeriods(rows, (row) => seriesValueAt(row, 'c/leader'))).toEqual([
       { value: 1, fromUnixMs: 1000, toUnixMs: 3000 },
       { value: null, fromUnixMs: 3000, toUnixMs: 4000 },
       { value: 2, fromUnixMs: 4000, toUnixMs: 5000 },
@@ -76,7 +90,7 @@ describe('heldValues', () => {
 });
 
 describe('rowAt', () => {
-  const rows = rowsOf({ atUnixMs: [1000, 2000, 4000], series: {} });
+  const rows = columnsToRows({ atUnixMs: [1000, 2000, 4000], series: {} });
 
   it.each([
     [0, 1000],

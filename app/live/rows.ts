@@ -1,11 +1,11 @@
 /**
  * History as rows for charts: one row per moment, with all series of a screen. Rows are immutable, so charts can be
- * memoised. There are at most `MAX_POINTS`: rows that are closer together are merged.
+ * memoised. There are at most `MAX_CHART_POINTS`: rows that are closer together are merged.
  */
 import { mergeValues, splitSeriesKey } from '../../electron/contract/metrics.ts';
 import type { SeriesBatch } from '../../electron/contract/series.ts';
 
-export const MAX_POINTS = 600;
+export const MAX_CHART_POINTS = 600;
 
 type Columns = Pick<SeriesBatch, 'atUnixMs' | 'series'>;
 
@@ -13,7 +13,7 @@ type Columns = Pick<SeriesBatch, 'atUnixMs' | 'series'>;
  * One moment. Its values stay in the columns in which they arrived, because creating an object per row takes ten times
  * as long.
  */
-export interface Row {
+export interface SampleRow {
   /** Unix milliseconds on the engine's clock. */
   readonly t: number;
   readonly columns: Columns['series'];
@@ -22,23 +22,23 @@ export interface Row {
 }
 
 /** The value of a series at that moment. null: unknown. */
-export function figureAt(row: Row | undefined, series: string): number | null {
+export function seriesValueAt(row: SampleRow | undefined, series: string): number | null {
   return row?.columns[series]?.[row.index] ?? null;
 }
 
-export function rowsOf({ atUnixMs, series }: Columns): Row[] {
+export function columnsToRows({ atUnixMs, series }: Columns): SampleRow[] {
   return atUnixMs.map((t, index) => ({ t, columns: series, index }));
 }
 
 /** Adds a batch, and drops rows that are older than `windowMs` before the newest. */
 export function applyBatch(
-  rows: readonly Row[],
+  rows: readonly SampleRow[],
   batch: Columns & Pick<SeriesBatch, 'reset'>,
   windowMs: number,
-): readonly Row[] {
-  const bucketMs = windowMs / MAX_POINTS;
-  const next: Row[] = batch.reset ? [] : [...rows];
-  for (const row of rowsOf(batch)) {
+): readonly SampleRow[] {
+  const bucketMs = windowMs / MAX_CHART_POINTS;
+  const next: SampleRow[] = batch.reset ? [] : [...rows];
+  for (const row of columnsToRows(batch)) {
     const last = next.at(-1);
     if (last !== undefined && Math.floor(last.t / bucketMs) === Math.floor(row.t / bucketMs))
       next[next.length - 1] = merge(last, row);
@@ -49,15 +49,15 @@ export function applyBatch(
   return first > 0 ? next.slice(first) : next;
 }
 
-function merge(earlier: Row, later: Row): Row {
+function merge(earlier: SampleRow, later: SampleRow): SampleRow {
   const columns: Record<string, (number | null)[]> = {};
   for (const key of Object.keys({ ...earlier.columns, ...later.columns }))
-    columns[key] = [mergeValues(splitSeriesKey(key).metric, figureAt(earlier, key), figureAt(later, key))];
+    columns[key] = [mergeValues(splitSeriesKey(key).metric, seriesValueAt(earlier, key), seriesValueAt(later, key))];
   return { t: later.t, columns, index: 0 };
 }
 
 /** The row nearest to a time, or the newest if `atUnixMs` is null. undefined: there are no rows. */
-export function rowAt(rows: readonly Row[], atUnixMs: number | null): Row | undefined {
+export function rowAt(rows: readonly SampleRow[], atUnixMs: number | null): SampleRow | undefined {
   if (atUnixMs === null) return rows.at(-1);
   let low = 0;
   let high = rows.length - 1;
@@ -71,7 +71,7 @@ export function rowAt(rows: readonly Row[], atUnixMs: number | null): Row | unde
 }
 
 /** A period in which a value did not change. */
-export interface Held<T> {
+export interface ValuePeriod<T> {
   readonly value: T;
   readonly fromUnixMs: number;
   readonly toUnixMs: number;
@@ -80,7 +80,10 @@ export interface Held<T> {
 /**
  * Groups rows into periods with the same `valueOf`, oldest first and without gaps. The last one ends at the newest row.
  */
-export function heldValues<T>(rows: readonly Row[], valueOf: (row: Row) => T): readonly Held<T>[] {
+export function groupIntoValuePeriods<T>(
+  rows: readonly SampleRow[],
+  valueOf: (row: SampleRow) => T,
+): readonly ValuePeriod<T>[] {
   const found: { value: T; fromUnixMs: number; toUnixMs: number }[] = [];
   for (const row of rows) {
     const value = valueOf(row);

@@ -1,14 +1,14 @@
 /** A cluster's health for display. While the engine does not answer, it is unknown, never green. */
 import { useMemo } from 'react';
 import type { ClusterView } from '../../electron/contract/model.ts';
-import { useEngineReached } from '../state/connection.ts';
+import { useEngineConnected } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
 import { formatClock } from '../words/format.ts';
-import { fleet } from './fleet.ts';
+import { fleetStore } from './fleet.ts';
 
 export function useHealth(cluster: ClusterView): ClusterView['health'] {
-  const reached = useEngineReached();
-  const knownAt = useStore(fleet, (value) => value?.atUnixMs ?? 0);
+  const reached = useEngineConnected();
+  const knownAt = useStore(fleetStore, (value) => value?.atUnixMs ?? 0);
   const { health } = cluster;
   return useMemo(
     () =>

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { isTrialAwaited, trial, watchTrial } from './trial.ts';
+import { isTrialAwaited, trialStore, watchTrial } from './trial.ts';
 
 const { goTo, shown } = vi.hoisted(() => ({
   goTo: vi.fn<(route: unknown) => void>(),
@@ -7,9 +7,9 @@ const { goTo, shown } = vi.hoisted(() => ({
 }));
 vi.mock('../route/router.ts', () => ({ goTo }));
 vi.mock('../state/calls.ts', () => ({ calls: { console: { about: { call: () => Promise.resolve({}) } } } }));
-vi.mock('./follow.ts', () => ({ follow: () => () => undefined }));
+vi.mock('./follow.ts', () => ({ followStream: () => () => undefined }));
 vi.mock('./fleet.ts', () => ({
-  fleet: {
+  fleetStore: {
     get: () => shown.fleet,
     subscribe: (listener: () => void) => {
       shown.listeners.add(listener);
@@ -27,7 +27,7 @@ function show(lifecycle: string, state: string, origin = 'lab'): void {
 }
 
 afterEach(() => {
-  trial.set(null);
+  trialStore.set(null);
   isTrialAwaited.set(false);
   goTo.mockClear();
 });
@@ -37,10 +37,10 @@ it('opens the trial once, also if its setup failed and was continued', () => {
   show('provisioning', 'running');
   show('incomplete', 'failed');
   show('provisioned', 'running');
-  expect(trial.get()).toBeNull();
+  expect(trialStore.get()).toBeNull();
   show('provisioned', 'succeeded');
   show('provisioned', 'succeeded');
-  expect(trial.get()).toEqual({ clusterId: 'c-1', isLoaded: true });
+  expect(trialStore.get()).toEqual({ clusterId: 'c-1', isLoaded: true });
   expect(goTo.mock.calls).toEqual([[{ screen: 'cluster', clusterId: 'c-1', tab: 'overview' }]]);
 });
 
@@ -48,5 +48,5 @@ it('puts no load on a cluster that was not asked for as a trial', () => {
   show('provisioned', 'succeeded');
   isTrialAwaited.set(true);
   show('provisioned', 'succeeded', 'operator');
-  expect(trial.get()).toBeNull();
+  expect(trialStore.get()).toBeNull();
 });

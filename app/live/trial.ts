@@ -4,19 +4,23 @@ import type { Operation } from '../../electron/contract/model.ts';
 import { parseRoute } from '../route/route.ts';
 import { goTo } from '../route/router.ts';
 import { calls } from '../state/calls.ts';
-import { kept } from '../state/preferences.ts';
-import { fleet } from './fleet.ts';
-import { follow } from './follow.ts';
+import { persistedStore } from '../state/preferences.ts';
+import { fleetStore } from './fleet.ts';
+import { followStream } from './follow.ts';
 import { isRunning } from './operations.ts';
 
-export const trial = kept('trial', z.object({ clusterId: z.string(), isLoaded: z.boolean() }).nullable(), null);
+export const trialStore = persistedStore(
+  'trial',
+  z.object({ clusterId: z.string(), isLoaded: z.boolean() }).nullable(),
+  null,
+);
 
 /** Outlives the window and the first attempt: the setup may fail, and be continued later. */
-export const isTrialAwaited = kept('trialAwaited', z.boolean(), false);
+export const isTrialAwaited = persistedStore('trialAwaited', z.boolean(), false);
 
 function welcomeIfReady(): void {
   if (!isTrialAwaited.get()) return;
-  const { clusters = [], operations = [] } = fleet.get() ?? {};
+  const { clusters = [], operations = [] } = fleetStore.get() ?? {};
   const ready = clusters.find(({ origin, lifecycle }) => origin === 'lab' && lifecycle === 'provisioned');
   if (ready === undefined || operations.some((one) => one.clusterId === ready.clusterId && isRunning(one))) return;
   isTrialAwaited.set(false);
@@ -24,7 +28,7 @@ function welcomeIfReady(): void {
 }
 
 function welcome(clusterId: string): void {
-  trial.set({ clusterId, isLoaded: true });
+  trialStore.set({ clusterId, isLoaded: true });
   // Somebody who has gone elsewhere or opened a dialog meanwhile is not interrupted.
   const isWaiting = parseRoute(location.hash).screen === 'fleet' && document.querySelector('[role=dialog]') === null;
   if (isWaiting) goTo({ screen: 'cluster', clusterId, tab: 'overview' });
@@ -33,16 +37,16 @@ function welcome(clusterId: string): void {
 /** Opens the trial when it is ready, and starts and stops its load. Called once. */
 export function watchTrial(): void {
   let load: { clusterId: string; stop: () => void } | null = null;
-  const look = () => {
+  const update = () => {
     const clusterId = loadedCluster();
     if (clusterId === load?.clusterId) return;
     load?.stop();
     load = clusterId === undefined ? null : { clusterId, stop: loadOn(clusterId) };
   };
-  trial.subscribe(look);
-  fleet.subscribe(look);
-  fleet.subscribe(welcomeIfReady);
-  const release = fleet.subscribe(() => {
+  trialStore.subscribe(update);
+  fleetStore.subscribe(update);
+  fleetStore.subscribe(welcomeIfReady);
+  const release = fleetStore.subscribe(() => {
     release();
     void welcomeToDemo().catch(() => undefined);
   });
@@ -52,8 +56,8 @@ export function watchTrial(): void {
 const WITHOUT_LOAD: ReadonlySet<Operation['kind']> = new Set(['drillRun', 'clusterRestore', 'clusterRecover']);
 
 function loadedCluster(): string | undefined {
-  const { clusterId, isLoaded = false } = trial.get() ?? {};
-  const { clusters = [], operations = [] } = fleet.get() ?? {};
+  const { clusterId, isLoaded = false } = trialStore.get() ?? {};
+  const { clusters = [], operations = [] } = fleetStore.get() ?? {};
   const isPaused = operations.some(
     (one) => one.clusterId === clusterId && isRunning(one) && WITHOUT_LOAD.has(one.kind),
   );
@@ -61,7 +65,7 @@ function loadedCluster(): string | undefined {
 }
 
 function loadOn(clusterId: string): () => void {
-  return follow({
+  return followStream({
     open: (client, signal) => client.lab.load({ clusterId }, { signal }),
     onValue: () => undefined,
     whenItEnds: 'reopen',
@@ -70,7 +74,7 @@ function loadOn(clusterId: string): () => void {
 
 /** `synod demo` creates the trial before it opens a window. */
 async function welcomeToDemo(): Promise<void> {
-  const { clusterId } = fleet.get()?.clusters.find(({ origin }) => origin === 'lab') ?? {};
-  if (clusterId === undefined || clusterId === trial.get()?.clusterId) return;
+  const { clusterId } = fleetStore.get()?.clusters.find(({ origin }) => origin === 'lab') ?? {};
+  if (clusterId === undefined || clusterId === trialStore.get()?.clusterId) return;
   if ((await calls.console.about.call()).isDemo) welcome(clusterId);
 }

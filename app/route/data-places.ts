@@ -9,7 +9,7 @@ export const dataViews = [
   { value: 'locks', label: 'Locks and elections' },
 ] as const;
 
-export function viewIn(query: string): (typeof dataViews)[number]['value'] {
+export function dataViewIn(query: string): (typeof dataViews)[number]['value'] {
   const named = new URLSearchParams(query).get('view');
   return dataViews.find(({ value }) => value === named)?.value ?? 'keys';
 }

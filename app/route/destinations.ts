@@ -57,9 +57,9 @@ interface FleetDestination extends Job {
   readonly needsHosts?: boolean;
 }
 
-export type Destination = ClusterDestination | FleetDestination;
+export type NavDestination = ClusterDestination | FleetDestination;
 
-export const destinations: readonly Destination[] = [
+export const navDestinations: readonly NavDestination[] = [
   {
     label: 'Add a node',
     preposition: 'to',
@@ -242,11 +242,12 @@ export const destinations: readonly Destination[] = [
   { label: 'Remove the trial cluster', dialog: 'stopLab', remedies: ['removeLab'] },
 ];
 
-export const destinationOf = (kind: Remedy['kind']) => destinations.find(({ remedies }) => remedies?.includes(kind));
+export const navDestinationOf = (kind: Remedy['kind']) =>
+  navDestinations.find(({ remedies }) => remedies?.includes(kind));
 
-export const opensDialog = (destination: Destination) => 'dialog' in destination || 'change' in destination;
+export const opensDialog = (destination: NavDestination) => 'dialog' in destination || 'change' in destination;
 
-export function linkToDestination(destination: Destination, clusterId: string): string {
+export function linkToDestination(destination: NavDestination, clusterId: string): string {
   if (destination.tab === undefined) return formatRoute({ screen: 'fleet' });
   const { tab, query } = destination;
   return formatRoute({ screen: 'cluster', clusterId, tab }) + (query ? `?${query}` : '');

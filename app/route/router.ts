@@ -11,7 +11,7 @@ export function goTo(route: Route): void {
  * Opens links in this window that would otherwise open a new one. The desktop application has only one window. Called
  * once.
  */
-export function keepLinksHere(): void {
+export function interceptLinkClicks(): void {
   const follow = (event: MouseEvent) => {
     const link = event.target instanceof Element ? event.target.closest('a') : null;
     const isBeside = event.button === 1 || event.ctrlKey || event.metaKey || event.shiftKey;
@@ -24,7 +24,7 @@ export function keepLinksHere(): void {
 }
 
 /** Like `goTo`, but replaces the current entry of the browser's history. */
-export function moveTo(route: Route): void {
+export function replaceRoute(route: Route): void {
   location.replace(formatRouteAtTime(route, currentQuery()));
 }
 
@@ -60,7 +60,7 @@ export function useLinkAtTime(): (route: Route) => string {
 type Settings = Parameters<typeof changedQuery>[1];
 
 /** The current address with some settings after "?" replaced. */
-export function addressWith(changes: Settings): string {
+export function urlWithQuery(changes: Settings): string {
   const [path = ''] = location.hash.split('?');
   const query = changedQuery(currentQuery(), changes);
   return query === '' ? path : `${path}?${query}`;
@@ -68,5 +68,5 @@ export function addressWith(changes: Settings): string {
 
 /** Changes settings after "?" and adds an entry to the browser's history. */
 export function goToQuery(changes: Settings): void {
-  location.hash = addressWith(changes);
+  location.hash = urlWithQuery(changes);
 }

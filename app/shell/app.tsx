@@ -1,10 +1,10 @@
 import { CSPProvider } from '@base-ui/react/csp-provider';
 import { lazy, memo, Suspense, useEffect } from 'react';
 import { GlobalDialogs } from '../actions/action-dialog.tsx';
-import { closeIfLeft } from '../actions/requests.ts';
-import { fleet } from '../live/fleet.ts';
+import { closeStaleDialog } from '../actions/requests.ts';
+import { fleetStore } from '../live/fleet.ts';
 import { type Route } from '../route/route.ts';
-import { moveTo, useRoute } from '../route/router.ts';
+import { replaceRoute, useRoute } from '../route/router.ts';
 import { AboutScreen } from '../screens/about/about-screen.tsx';
 import { AuditScreen } from '../screens/audit/audit-screen.tsx';
 import { ClusterScreen } from '../screens/cluster/cluster-screen.tsx';
@@ -15,29 +15,29 @@ import { timeZone } from '../state/preferences.ts';
 import { useStore } from '../state/store.ts';
 import { TerminalDock } from '../terminal/terminal-dock.tsx';
 import { OpenedRunbook } from '../ui/runbook-link.tsx';
-import { useSoon } from '../ui/use-soon.ts';
+import { useTransitionValue } from '../ui/use-soon.ts';
 import { ConnectionNotice } from './connection-notice.tsx';
 import { ErrorBoundary } from './error-boundary.tsx';
-import { KeyHelp } from './key-help.tsx';
-import { listenToKeys, paletteOpening } from './keys.ts';
+import { ShortcutHelp } from './key-help.tsx';
+import { registerShortcuts, paletteOpening } from './keys.ts';
 import { OperationTray } from './operation-tray.tsx';
 import { usePageTitle } from './page-title.ts';
-import { Prompts } from './prompt-dialog.tsx';
+import { PromptDialogs } from './prompt-dialog.tsx';
 import { Sidebar } from './sidebar.tsx';
 
 const IncidentsScreen = lazy(() => import('../screens/incidents/incidents-screen.tsx'));
 const BundleScreen = lazy(() => import('../screens/incidents/bundle-screen.tsx'));
 
-const Palette = lazy(async () => ({ default: (await import('./palette/palette.tsx')).Palette }));
+const Palette = lazy(async () => ({ default: (await import('./palette/palette.tsx')).CommandPalette }));
 
 export function App() {
   const route = useRoute();
   // The old screen stays visible while the new one is rendered.
-  const shown = useSoon(route);
+  const shown = useTransitionValue(route);
   // Times are shown everywhere, so a change of the time zone renders everything again.
   useStore(timeZone.store);
-  useEffect(listenToKeys, []);
-  useEffect(closeIfLeft, [route]);
+  useEffect(registerShortcuts, []);
+  useEffect(closeStaleDialog, [route]);
   usePageTitle(route);
   useIdInAddress(route);
   return (
@@ -72,10 +72,10 @@ export function App() {
         <OperationTray />
       </div>
       <GlobalDialogs />
-      <KeyHelp />
+      <ShortcutHelp />
       <OpenedRunbook />
       <OpenPalette />
-      <Prompts />
+      <PromptDialogs />
     </CSPProvider>
   );
 }
@@ -99,11 +99,11 @@ export function BundleApp() {
 /** The engine's remedies give names, so links made from them have a name in place of the id. */
 function useIdInAddress(route: Route): void {
   const isNamed = ({ name }: { name: string }) => name === subjectOf(route);
-  const clusterId = useStore(fleet, (value) => value?.clusters.find(isNamed)?.clusterId);
-  const hostId = useStore(fleet, (value) => value?.hosts.find(isNamed)?.hostId);
+  const clusterId = useStore(fleetStore, (value) => value?.clusters.find(isNamed)?.clusterId);
+  const hostId = useStore(fleetStore, (value) => value?.hosts.find(isNamed)?.hostId);
   useEffect(() => {
-    if (route.screen === 'cluster' && clusterId) moveTo({ ...route, clusterId });
-    if (route.screen === 'host' && hostId) moveTo({ ...route, hostId });
+    if (route.screen === 'cluster' && clusterId) replaceRoute({ ...route, clusterId });
+    if (route.screen === 'host' && hostId) replaceRoute({ ...route, hostId });
   }, [route, clusterId, hostId]);
 }
 
@@ -124,7 +124,7 @@ function OpenPalette() {
 }
 
 const Screen = memo(function Screen({ route }: { route: Route }) {
-  const isFleetKnown = useStore(fleet, (value) => value !== null);
+  const isFleetKnown = useStore(fleetStore, (value) => value !== null);
   if (route.screen === 'settings') return <SettingsScreen />;
   if (route.screen === 'about') return <AboutScreen />;
   if (route.screen === 'bundle') return <BundleScreen />;

@@ -1,7 +1,7 @@
 import { Unplug } from 'lucide-react';
-import { fleet } from '../live/fleet.ts';
-import { localTime, useNow } from '../state/clock.ts';
-import { type Connection, connection, reconnectNow } from '../state/connection.ts';
+import { fleetStore } from '../live/fleet.ts';
+import { toLocalTime, useNow } from '../state/clock.ts';
+import { type EngineConnection, connection, reconnectNow } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { formatAge, formatClock } from '../words/format.ts';
@@ -9,8 +9,8 @@ import { formatAge, formatClock } from '../words/format.ts';
 /** Warns that the engine does not answer and the shown data is old. */
 export function ConnectionNotice() {
   const link = useStore(connection);
-  const knownAt = useStore(fleet, (value) => value?.atUnixMs ?? null);
-  const now = localTime(useNow());
+  const knownAt = useStore(fleetStore, (value) => value?.atUnixMs ?? null);
+  const now = toLocalTime(useNow());
   if (link.state !== 'lost' && link.state !== 'silent') return null;
   return (
     <div
@@ -40,7 +40,7 @@ export function ConnectionNotice() {
   );
 }
 
-function whatComes({ state, sinceUnixMs, retryAtUnixMs }: Connection, nowUnixMs: number): string {
+function whatComes({ state, sinceUnixMs, retryAtUnixMs }: EngineConnection, nowUnixMs: number): string {
   if (state === 'silent') return `no response for ${formatAge(nowUnixMs - sinceUnixMs)}`;
   if (retryAtUnixMs === null) return '';
   return `next attempt in ${Math.ceil(Math.max(0, retryAtUnixMs - nowUnixMs) / 1000)} s`;

@@ -1,7 +1,7 @@
 import { pageName } from '../route/route.ts';
 import { useStore } from '../state/store.ts';
 import { Dialog } from '../ui/dialog.tsx';
-import { keyHelpOpen, tabsByKey } from './keys.ts';
+import { shortcutHelpOpen, tabsByKey } from './keys.ts';
 
 const keys: readonly (readonly [string, string])[] = [
   ['Ctrl K', 'search screens and actions (on a Mac: ⌘ K)'],
@@ -17,12 +17,12 @@ const keys: readonly (readonly [string, string])[] = [
   ...Array.from(tabsByKey, ([key, tabs]) => [key, tabs.map(pageName).join('; again: ')] as const),
 ];
 
-export function KeyHelp() {
-  const open = useStore(keyHelpOpen);
+export function ShortcutHelp() {
+  const open = useStore(shortcutHelpOpen);
   return (
     <Dialog
       open={open}
-      onClose={() => keyHelpOpen.set(false)}
+      onClose={() => shortcutHelpOpen.set(false)}
       title="Keyboard shortcuts"
       description="None of these shortcuts modifies a cluster."
       size="lg"

@@ -2,13 +2,13 @@
  * Keyboard shortcuts. They work everywhere except in text fields, dialogs and terminals. None of them changes a
  * cluster.
  */
-import { fleet } from '../live/fleet.ts';
+import { fleetStore } from '../live/fleet.ts';
 import { clusterTabs, pageName, parseRoute, type Route } from '../route/route.ts';
 import { goTo } from '../route/router.ts';
 import { createStore } from '../state/store.ts';
-import { canGo } from './back-forward.ts';
+import { canNavigate } from './back-forward.ts';
 
-export const keyHelpOpen = createStore(false);
+export const shortcutHelpOpen = createStore(false);
 /** Each opening has a number, so that a palette that is closed and opened within one frame starts afresh. null: closed. */
 export const paletteOpening = createStore<number | null>(null);
 let openings = 0;
@@ -45,7 +45,7 @@ let goPressedAtMs = Number.NEGATIVE_INFINITY;
  * Listens until the returned function is called. It uses the capture phase, because a popup that handles Esc would
  * otherwise already be closed.
  */
-export function listenToKeys(): () => void {
+export function registerShortcuts(): () => void {
   window.addEventListener('keydown', onKey, { capture: true });
   return () => window.removeEventListener('keydown', onKey, { capture: true });
 }
@@ -82,7 +82,7 @@ function onPlainKey(key: string, atMs: number): boolean {
   const place = atMs - goPressedAtMs < SEQUENCE_MS ? places[key] : undefined;
   goPressedAtMs = key === 'g' ? atMs : Number.NEGATIVE_INFINITY;
   if (place !== undefined) return went(place);
-  if (key === '?') keyHelpOpen.set(true);
+  if (key === '?') shortcutHelpOpen.set(true);
   else if (key === '/') return focusFilter();
   else if (key === 'Escape') goBack();
   else return went(routeOf(key));
@@ -98,7 +98,7 @@ function routeOf(key: string): Route | null {
     const tab = tabs[(tabs.indexOf(route.tab) + step) % tabs.length] ?? route.tab;
     return { screen: 'cluster', clusterId: route.clusterId, tab };
   }
-  const cluster = /^[1-9]$/.test(key) ? fleet.get()?.clusters[Number(key) - 1] : undefined;
+  const cluster = /^[1-9]$/.test(key) ? fleetStore.get()?.clusters[Number(key) - 1] : undefined;
   return cluster === undefined ? null : { screen: 'cluster', clusterId: cluster.clusterId, tab: 'overview' };
 }
 
@@ -115,6 +115,6 @@ function focusFilter(): boolean {
 
 /** Goes back, or to the fleet if the history has no earlier screen. */
 function goBack(): void {
-  if (canGo('back')) history.back();
+  if (canNavigate('back')) history.back();
   else goTo({ screen: 'fleet' });
 }

@@ -2,10 +2,10 @@
 import { X } from 'lucide-react';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, Operation } from '../../electron/contract/model.ts';
-import { dismissLateFailure, type LateFailure, lateFailures } from '../actions/late-failures.ts';
-import { ProgressBar, StepMark, watchedOperations } from '../actions/operation-progress.tsx';
+import { dismissBackgroundFailure, type BackgroundFailure, backgroundFailures } from '../actions/late-failures.ts';
+import { ProgressBar, StepStateIcon, watchedOperations } from '../actions/operation-progress.tsx';
 import { openDialog } from '../actions/requests.ts';
-import { fleet } from '../live/fleet.ts';
+import { fleetStore } from '../live/fleet.ts';
 import { isRunning, useOperations } from '../live/operations.ts';
 import { useNow } from '../state/clock.ts';
 import { useStore } from '../state/store.ts';
@@ -13,9 +13,9 @@ import { Button } from '../ui/button.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
 
 export function OperationTray() {
-  const snapshot = useStore(fleet);
+  const snapshot = useStore(fleetStore);
   const watched = useStore(watchedOperations);
-  const late = useStore(lateFailures);
+  const late = useStore(backgroundFailures);
   const running = useOperations().filter(isRunning);
   return (
     <section
@@ -45,7 +45,7 @@ function Progress({ operation, cluster }: { operation: Operation; cluster: Clust
   const step = steps.find((one) => one.state === 'running')?.step;
   return (
     <article className="flex items-center gap-3 border-line bg-panel px-5 py-1.5 not-first:border-t">
-      <StepMark state={state} className="size-4" />
+      <StepStateIcon state={state} className="size-4" />
       <p className="name min-w-0 flex-1 [overflow-wrap:anywhere]">
         <Title title={title} clusterName={cluster?.name} />
         <span className="text-dim"> · {step ?? state}</span>
@@ -57,7 +57,7 @@ function Progress({ operation, cluster }: { operation: Operation; cluster: Clust
         <Running operation={operation} />
       </span>
       <Button
-        look="ghost"
+        variant="ghost"
         size="sm"
         onClick={() => openDialog({ kind: 'operation', operationId })}
         aria-label={`Steps of ${title}`}
@@ -78,13 +78,13 @@ function Title({ title, clusterName }: { title: string; clusterName: string | nu
   );
 }
 
-function LateResult({ id, title, clusterName, error }: LateFailure) {
+function LateResult({ id, title, clusterName, error }: BackgroundFailure) {
   return (
     <article className="grid grid-cols-[minmax(0,1fr)_auto] items-center gap-x-3 border-line bg-panel px-5 py-1.5 not-first:border-t">
       <p className="name line-clamp-2 [overflow-wrap:anywhere]">
         <Title title={title} clusterName={clusterName} />
       </p>
-      <Button look="ghost" size="icon" aria-label={`Dismiss ${title}`} onClick={() => dismissLateFailure(id)}>
+      <Button variant="ghost" size="icon" aria-label={`Dismiss ${title}`} onClick={() => dismissBackgroundFailure(id)}>
         <X aria-hidden className="size-3.5" />
       </Button>
       <FailureNote failure={error} className="col-span-full" />

@@ -1,13 +1,13 @@
 /** Sets the window's title: number of unread incidents, then the current screen. */
 import { useEffect } from 'react';
 import { upperFirst } from '../../cluster-node/shared/contract/common/wording.ts';
-import { fleet } from '../live/fleet.ts';
-import { incidents, unreadIn } from '../live/incidents/incidents.ts';
+import { fleetStore } from '../live/fleet.ts';
+import { incidentsStore, countUnreadIncidents } from '../live/incidents/incidents.ts';
 import type { Route } from '../route/route.ts';
 import { useStore } from '../state/store.ts';
 
 export function usePageTitle(route: Route): void {
-  const cluster = useStore(fleet, (value) =>
+  const cluster = useStore(fleetStore, (value) =>
     route.screen === 'cluster'
       ? value?.clusters.find(({ clusterId }) => clusterId === route.clusterId)?.name
       : undefined,
@@ -17,10 +17,10 @@ export function usePageTitle(route: Route): void {
   useEffect(() => {
     // Without rendering, because the task bar also shows the title of a hidden window.
     const update = () => {
-      const unread = unreadIn(incidents.get());
+      const unread = countUnreadIncidents(incidentsStore.get());
       document.title = `${unread > 0 ? `(${unread}) ` : ''}${place} · Synod`;
     };
     update();
-    return incidents.subscribe(update);
+    return incidentsStore.subscribe(update);
   }, [place]);
 }

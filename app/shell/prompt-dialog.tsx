@@ -10,7 +10,7 @@ import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Prompt } from '../../electron/contract/login.ts';
 import { ChangeDialog } from '../actions/change-dialog.tsx';
 import { isRunning, useOperations } from '../live/operations.ts';
-import { prompts } from '../live/prompts.ts';
+import { pendingPrompts } from '../live/prompts.ts';
 import { calls } from '../state/calls.ts';
 import { engine } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
@@ -20,8 +20,8 @@ import { TextField } from '../ui/field.tsx';
 
 const keyOf = ({ kind, about }: Prompt): string => `${kind} ${about}`;
 
-export function Prompts() {
-  const open = useStore(prompts);
+export function PromptDialogs() {
+  const open = useStore(pendingPrompts);
   const [putOff, setPutOff] = useState<ReadonlySet<string>>(new Set());
   const begun = useOperations().filter(isRunning).length;
   const [begunBefore, setBegunBefore] = useState(begun);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Operation } from '../../electron/contract/model.ts';
-import { failuresAfter } from './results.ts';
+import { countFailuresAfter } from './results.ts';
 
 const operation = (endedAtUnixMs: number | null, state: Operation['state']) => ({ endedAtUnixMs, state }) as Operation;
 
@@ -11,5 +11,5 @@ it('counts what has not succeeded since the operator last looked', () => {
     operation(8, 'failed'),
     operation(7, 'unknown'),
   ];
-  expect(failuresAfter([...since, operation(5, 'failed')], 5)).toBe(2);
+  expect(countFailuresAfter([...since, operation(5, 'failed')], 5)).toBe(2);
 });

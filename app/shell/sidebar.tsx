@@ -1,28 +1,28 @@
 import { ArrowLeft, ArrowRight, Keyboard, Monitor, Moon, Search, Sun } from 'lucide-react';
 import { type ReactNode, useState, useSyncExternalStore } from 'react';
-import { concerns } from '../../electron/contract/incidents.ts';
-import { fleet } from '../live/fleet.ts';
-import { incidents } from '../live/incidents/incidents.ts';
+import { concernsCluster } from '../../electron/contract/incidents.ts';
+import { fleetStore } from '../live/fleet.ts';
+import { incidentsStore } from '../live/incidents/incidents.ts';
 import { useOperations } from '../live/operations.ts';
 import { formatRoute, type Route } from '../route/route.ts';
 import { useLinkAtTime } from '../route/router.ts';
 import { engineNow } from '../state/clock.ts';
-import { useEngineReached } from '../state/connection.ts';
+import { useEngineConnected } from '../state/connection.ts';
 import { theme } from '../state/preferences.ts';
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
 import { HealthIcon } from '../ui/condition.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
 import { formatZone } from '../words/format.ts';
-import { canGo, followHistory } from './back-forward.ts';
-import { keyHelpOpen, openPalette } from './keys.ts';
-import { failuresAfter } from './results.ts';
+import { canNavigate, subscribeToNavigation } from './back-forward.ts';
+import { shortcutHelpOpen, openPalette } from './keys.ts';
+import { countFailuresAfter } from './results.ts';
 
 export function Sidebar({ route }: { route: Route }) {
-  const snapshot = useStore(fleet);
+  const snapshot = useStore(fleetStore);
   const zone = formatZone(snapshot?.atUnixMs ?? engineNow());
-  const reached = useEngineReached();
-  const unread = useStore(incidents).filter(({ isRead }) => !isRead);
+  const reached = useEngineConnected();
+  const unread = useStore(incidentsStore).filter(({ isRead }) => !isRead);
   const linkTo = useLinkAtTime();
   const shown = snapshot?.clusters.find(({ clusterId, nodes }) =>
     route.screen === 'host'
@@ -62,7 +62,9 @@ export function Sidebar({ route }: { route: Route }) {
         href={(route.screen === 'incidents' ? formatRoute : linkTo)({
           screen: 'incidents',
           ...(shown &&
-            unread.every((one) => concerns(one, shown.clusterId, shown.nodes)) && { clusterId: shown.clusterId }),
+            unread.every((one) => concernsCluster(one, shown.clusterId, shown.nodes)) && {
+              clusterId: shown.clusterId,
+            }),
         })}
         current={route.screen === 'incidents' || route.screen === 'bundle'}
       >
@@ -105,7 +107,7 @@ export function Sidebar({ route }: { route: Route }) {
           Times: {zone === 'UTC' ? zone : `UTC${zone}`}
         </p>
         <ThemeSwitch />
-        <IconAction label="Keyboard shortcuts (?)" onClick={() => keyHelpOpen.set(true)}>
+        <IconAction label="Keyboard shortcuts (?)" onClick={() => shortcutHelpOpen.set(true)}>
           <Keyboard aria-hidden className="size-4" />
         </IconAction>
       </div>
@@ -135,7 +137,7 @@ function FailureCount() {
   const [sinceUnixMs] = useState(engineNow);
   return (
     <span aria-live="polite" className="contents">
-      <Count count={failuresAfter(useOperations(), sinceUnixMs)} of="failed" />
+      <Count count={countFailuresAfter(useOperations(), sinceUnixMs)} of="failed" />
     </span>
   );
 }
@@ -165,8 +167,8 @@ function ThemeSwitch() {
 
 /** Back and forward. The desktop application's window has no browser buttons. */
 function BackButtons() {
-  const canGoBack = useSyncExternalStore(followHistory, () => canGo('back'));
-  const canGoForward = useSyncExternalStore(followHistory, () => canGo('forward'));
+  const canGoBack = useSyncExternalStore(subscribeToNavigation, () => canNavigate('back'));
+  const canGoForward = useSyncExternalStore(subscribeToNavigation, () => canNavigate('forward'));
   return (
     <span className="flex">
       <IconAction label="Back (Alt ←)" disabled={!canGoBack} onClick={() => history.back()}>

@@ -1,19 +1,19 @@
 /** Whether somebody uses the window. Live data slows down while it is idle, and nothing is drawn while it is hidden. */
 import { createStore } from './store.ts';
 
-export type Attention = 'active' | 'idle' | 'hidden';
+export type WindowActivity = 'active' | 'idle' | 'hidden';
 
 const IDLE_AFTER_MS = 10_000;
 
-export const attention = createStore<Attention>('active');
+export const windowActivity = createStore<WindowActivity>('active');
 
-/** Keeps `attention` current. Called once. */
-export function watchAttention(): void {
+/** Keeps `windowActivity` current. Called once. */
+export function watchWindowActivity(): void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const update = () => {
     clearTimeout(timer);
-    attention.set(document.hidden ? 'hidden' : 'active');
-    if (!document.hidden) timer = setTimeout(() => attention.set('idle'), IDLE_AFTER_MS);
+    windowActivity.set(document.hidden ? 'hidden' : 'active');
+    if (!document.hidden) timer = setTimeout(() => windowActivity.set('idle'), IDLE_AFTER_MS);
   };
   for (const type of ['visibilitychange', 'pointermove', 'pointerdown', 'keydown', 'wheel'])
     document.addEventListener(type, update, { capture: true, passive: true });
@@ -24,13 +24,13 @@ export function watchAttention(): void {
 export function whileVisible(start: () => () => void): () => void {
   let stop: (() => void) | undefined;
   const update = () => {
-    if (attention.get() !== 'hidden') stop ??= start();
+    if (windowActivity.get() !== 'hidden') stop ??= start();
     else {
       stop?.();
       stop = undefined;
     }
   };
-  const unsubscribe = attention.subscribe(update);
+  const unsubscribe = windowActivity.subscribe(update);
   update();
   return () => {
     unsubscribe();

@@ -50,12 +50,12 @@ connection.subscribe(() => {
 notifyManager.setScheduler(queueMicrotask);
 
 /** Makes a query ask again whenever `occasion` changes. */
-export function perOccasion<O extends { queryKey: readonly unknown[] }>(occasion: string, options: O): O {
+export function refetchOnChange<O extends { queryKey: readonly unknown[] }>(occasion: string, options: O): O {
   return { ...options, queryKey: [...options.queryKey, occasion] };
 }
 
 /** Makes a query wait before it asks. While the operator types or scrolls, only the last question is sent. */
-export function delayed<O extends { queryFn: (context: QueryFunctionContext) => unknown }>(
+export function debouncedQuery<O extends { queryFn: (context: QueryFunctionContext) => unknown }>(
   delayMs: number,
   options: O,
 ): O {
@@ -69,6 +69,6 @@ export function delayed<O extends { queryFn: (context: QueryFunctionContext) => 
 }
 
 /** Asks again wherever the answer of this call is on the screen. */
-export function refresh(asked: { key: () => readonly unknown[] }): void {
+export function refreshQueries(asked: { key: () => readonly unknown[] }): void {
   void queryClient.invalidateQueries({ queryKey: asked.key() });
 }

@@ -6,7 +6,7 @@ import { createStore } from './store.ts';
 let engineAheadMs = 0;
 
 /** Sets the clock. Each snapshot of the fleet carries the engine's time. */
-export function engineSaid(atUnixMs: number): void {
+export function syncEngineClock(atUnixMs: number): void {
   engineAheadMs = atUnixMs - Date.now();
 }
 
@@ -38,26 +38,26 @@ function subscribe(listener: () => void): () => void {
 
 /** The engine's time, updated twice a second. */
 export function useNow(): number {
-  return useAtNow((nowUnixMs) => nowUnixMs);
+  return useDerivedFromNow((nowUnixMs) => nowUnixMs);
 }
 
 /** A value derived from the engine's time. The component renders again only when the value changes. */
-export function useAtNow<T extends string | number | boolean | null>(derive: (nowUnixMs: number) => T): T {
+export function useDerivedFromNow<T extends string | number | boolean | null>(derive: (nowUnixMs: number) => T): T {
   const get = () => derive(ticked.get());
   return useSyncExternalStore(subscribe, get, get);
 }
 
 /** The engine's time, rounded down to a second. */
-export function useSecond(): number {
-  return useAtNow((nowUnixMs) => Math.floor(nowUnixMs / 1000) * 1000);
+export function useNowInSeconds(): number {
+  return useDerivedFromNow((nowUnixMs) => Math.floor(nowUnixMs / 1000) * 1000);
 }
 
 /** Converts a time from this computer's clock to the engine's. */
-export function engineTime(localUnixMs: number): number {
+export function toEngineTime(localUnixMs: number): number {
   return localUnixMs + engineAheadMs;
 }
 
 /** Converts a time from the engine's clock to this computer's. */
-export function localTime(engineUnixMs: number): number {
+export function toLocalTime(engineUnixMs: number): number {
   return engineUnixMs - engineAheadMs;
 }

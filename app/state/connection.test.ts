@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { connect, connection, engineSpoke } from './connection.ts';
+import { connect, connection, recordEngineHeartbeat } from './connection.ts';
 
 class StandInSocket extends EventTarget {
   static last: StandInSocket;
@@ -27,14 +27,14 @@ it('calls a connected engine silent while it sends nothing', () => {
   StandInSocket.last.dispatchEvent(new Event('open'));
   for (let second = 0; second < 5; second += 1) {
     vi.advanceTimersByTime(1000);
-    engineSpoke();
+    recordEngineHeartbeat();
   }
   expect(connection.get().state).toBe('online');
   const spokeAtUnixMs = Date.now();
   vi.advanceTimersByTime(3000);
   expect(connection.get()).toMatchObject({ state: 'silent', sinceUnixMs: spokeAtUnixMs });
   expect(connection.get().client).not.toBeNull();
-  engineSpoke();
+  recordEngineHeartbeat();
   expect(connection.get().state).toBe('online');
   StandInSocket.last.dispatchEvent(new Event('close'));
   vi.advanceTimersByTime(100);

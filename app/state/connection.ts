@@ -8,14 +8,14 @@ import { RPCLink as PortLink } from '@orpc/client/message-port';
 import { RPCLink as SocketLink } from '@orpc/client/websocket';
 import type { ContractRouterClient } from '@orpc/contract';
 import type { Contract } from '../../electron/contract/contract.ts';
-import { desktop } from './desktop.ts';
+import { desktopBridge } from './desktop.ts';
 import { createStore, useStore } from './store.ts';
 
 export type EngineClient = ContractRouterClient<Contract>;
 
 type Link = ClientLink<ClientContext>;
 
-export interface Connection {
+export interface EngineConnection {
   /** `silent`: connected, but the engine sends nothing. It may hang. */
   readonly state: 'connecting' | 'online' | 'silent' | 'lost';
   readonly client: EngineClient | null;
@@ -31,7 +31,7 @@ const SLOWEST_RETRY_MS = 8_000;
 /** If the next snapshot of the fleet is this late, the state of the fleet counts as unknown. */
 const SILENT_AFTER_MS = 1_500;
 
-export const connection = createStore<Connection>({
+export const connection = createStore<EngineConnection>({
   state: 'connecting',
   client: null,
   sinceUnixMs: Date.now(),
@@ -39,7 +39,7 @@ export const connection = createStore<Connection>({
 });
 
 /** Whether the engine is connected and its snapshots arrive in time. */
-export function useEngineReached(): boolean {
+export function useEngineConnected(): boolean {
   return useStore(connection, (link) => link.state === 'online');
 }
 
@@ -49,11 +49,11 @@ export function connect(): void {
     const port = event.ports[0];
     if (event.source === window && event.data === 'synod:port' && port !== undefined) usePort(port);
   });
-  if (desktop === null) openSocket(0);
+  if (desktopBridge === null) openSocket(0);
 }
 
 /** Called for each snapshot from the engine. `nextInMs`: when the next one is due. */
-export function engineSpoke(nextInMs = 1000): void {
+export function recordEngineHeartbeat(nextInMs = 1000): void {
   const sinceUnixMs = Date.now();
   const become = (state: 'online' | 'silent') => {
     const link = connection.get();
@@ -128,7 +128,7 @@ function openSocket(attempt: number): void {
 function online(link: Link): void {
   const client = createORPCClient<EngineClient>(link);
   currentLink = link;
-  engineSpoke();
+  recordEngineHeartbeat();
   connection.set({ state: 'online', client, sinceUnixMs: Date.now(), retryAtUnixMs: null });
 }
 

@@ -6,4 +6,4 @@ interface Desktop {
   setTheme(theme: 'system' | 'light' | 'dark'): void;
 }
 
-export const desktop = (globalThis as { synodDesktop?: Desktop }).synodDesktop ?? null;
+export const desktopBridge = (globalThis as { synodDesktop?: Desktop }).synodDesktop ?? null;

@@ -1,11 +1,11 @@
 /** Settings of this browser, kept in its local storage. Components read them with `useStore`. */
 import type { z } from 'zod';
-import { createStore, type Store } from './store.ts';
+import { createStore, type ReactiveStore } from './store.ts';
 
 export interface Preference<T extends string> {
   /** The first one is the default. */
   readonly choices: readonly T[];
-  readonly store: Store<T>;
+  readonly store: ReactiveStore<T>;
   readonly choose: (value: T) => void;
 }
 
@@ -28,7 +28,7 @@ export const theme = preference('theme', ['system', 'light', 'dark']);
 export const timeZone = preference('timeZone', ['local', 'utc']);
 
 /** A store that outlives the window. A missing or damaged value gives `otherwise`. */
-export function kept<T>(name: string, schema: z.ZodType<T>, otherwise: T): Store<T> {
+export function persistedStore<T>(name: string, schema: z.ZodType<T>, otherwise: T): ReactiveStore<T> {
   const key = `synod.${name}`;
   const read = () => {
     try {
@@ -53,4 +53,4 @@ export function kept<T>(name: string, schema: z.ZodType<T>, otherwise: T): Store
 }
 
 /** Desktop notifications of incidents. Switching them on asks the browser or system for permission. */
-export const notifications = preference('notifications', ['off', 'on']);
+export const notificationsPreference = preference('notifications', ['off', 'on']);

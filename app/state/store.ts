@@ -5,13 +5,13 @@
  */
 import { useCallback, useSyncExternalStore } from 'react';
 
-export interface Store<T> {
+export interface ReactiveStore<T> {
   readonly get: () => T;
   readonly set: (value: T) => void;
   readonly subscribe: (listener: () => void) => () => void;
 }
 
-export function createStore<T>(initial: T): Store<T> {
+export function createStore<T>(initial: T): ReactiveStore<T> {
   let value = initial;
   let scheduled = false;
   const listeners = new Set<() => void>();
@@ -26,7 +26,7 @@ export function createStore<T>(initial: T): Store<T> {
       value = next;
       if (scheduled) return;
       scheduled = true;
-      takeTurn(notify);
+      queueRender(notify);
     },
     subscribe: (listener) => {
       listeners.add(listener);
@@ -38,28 +38,28 @@ export function createStore<T>(initial: T): Store<T> {
 /** Time per frame for rendering changes. The browser needs the rest of the frame. */
 const RENDERING_MS = 8;
 
-const turns: (() => void)[] = [];
+const pendingRenders: (() => void)[] = [];
 let isAtWork = false;
 
-function takeTurn(turn: () => void): void {
-  turns.push(turn);
+function queueRender(render: () => void): void {
+  pendingRenders.push(render);
   if (isAtWork) return;
   isAtWork = true;
-  nextFrame(() => renderTurns(performance.now()));
+  nextFrame(() => flushRenders(performance.now()));
 }
 
-function renderTurns(sinceMs: number): void {
-  const turn = turns.shift();
-  isAtWork = turn !== undefined;
+function flushRenders(sinceMs: number): void {
+  const render = pendingRenders.shift();
+  isAtWork = render !== undefined;
   try {
-    turn?.();
+    render?.();
   } finally {
     // React renders the change in an earlier microtask, so this measures the rendering. A hidden page need not keep a
     // frame rate.
-    if (turn !== undefined)
+    if (render !== undefined)
       queueMicrotask(() => {
-        if (isHidden() || performance.now() - sinceMs < RENDERING_MS) renderTurns(sinceMs);
-        else nextFrame(() => renderTurns(performance.now()));
+        if (isHidden() || performance.now() - sinceMs < RENDERING_MS) flushRenders(sinceMs);
+        else nextFrame(() => flushRenders(performance.now()));
       });
   }
 }
@@ -98,10 +98,10 @@ function renderIfVisible(render: () => void): void {
 }
 
 /** A hidden page renders a change only when it is shown again. */
-export function useStore<T>(store: Store<T>): T;
+export function useStore<T>(store: ReactiveStore<T>): T;
 /** `select` must return a part of the value, not a new object for each call. */
-export function useStore<T, S>(store: Store<T>, select: (value: T) => S): S;
-export function useStore<T, S>(store: Store<T>, select?: (value: T) => S): T | S {
+export function useStore<T, S>(store: ReactiveStore<T>, select: (value: T) => S): S;
+export function useStore<T, S>(store: ReactiveStore<T>, select?: (value: T) => S): T | S {
   const get = () => (select === undefined ? store.get() : select(store.get()));
   const { subscribe } = store;
   const listen = useCallback((render: () => void) => subscribe(() => renderIfVisible(render)), [subscribe]);

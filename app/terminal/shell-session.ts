@@ -10,7 +10,7 @@ export type ShellState =
   | { readonly kind: 'ended'; readonly exitCode: number | null; readonly failure: Failure | null };
 
 /** After this many characters were displayed, the engine is told to send more. Its send window is many times larger. */
-const TOLD_CHARACTERS = 16 * 1024;
+const REPORTED_CHARACTERS = 16 * 1024;
 
 /** Opens a shell and runs it until it ends or the returned function is called. It never reopens by itself. */
 export function runShell(
@@ -48,7 +48,7 @@ class ShellSession {
   readonly #listeners: readonly { dispose: () => void }[];
   #typed = '';
   #isSending = false;
-  #untoldCharacters = 0;
+  #unreportedCharacters = 0;
 
   constructor(terminal: Terminal, client: EngineClient, terminalId: string) {
     this.#terminal = terminal;
@@ -64,10 +64,10 @@ class ShellSession {
 
   print(text: string): void {
     this.#terminal.write(text, () => {
-      this.#untoldCharacters += text.length;
-      if (this.#untoldCharacters < TOLD_CHARACTERS) return;
-      const characters = this.#untoldCharacters;
-      this.#untoldCharacters = 0;
+      this.#unreportedCharacters += text.length;
+      if (this.#unreportedCharacters < REPORTED_CHARACTERS) return;
+      const characters = this.#unreportedCharacters;
+      this.#unreportedCharacters = 0;
       this.#client.terminals.taken({ terminalId: this.#terminalId, characters }).catch(ended);
     });
   }
@@ -83,8 +83,8 @@ class ShellSession {
     try {
       while (this.#typed !== '') {
         // Never cut a character that takes two UTF-16 units: a half would be lost.
-        const isCutInTwo = (this.#typed.codePointAt(TOLD_CHARACTERS - 1) ?? 0) > 0xffff;
-        const text = this.#typed.slice(0, isCutInTwo ? TOLD_CHARACTERS - 1 : TOLD_CHARACTERS);
+        const isCutInTwo = (this.#typed.codePointAt(REPORTED_CHARACTERS - 1) ?? 0) > 0xffff;
+        const text = this.#typed.slice(0, isCutInTwo ? REPORTED_CHARACTERS - 1 : REPORTED_CHARACTERS);
         this.#typed = this.#typed.slice(text.length);
         await this.#client.terminals.write({ terminalId: this.#terminalId, text });
       }

@@ -22,7 +22,7 @@ export function TerminalDock() {
       <header data-terminal-tabs className="flex h-9 items-center gap-1 border-b border-line px-2">
         {tabs.map(({ key, host }) => (
           <span key={key} className={cn('flex items-center rounded-md', key === shown && 'bg-raise')}>
-            <Button look="ghost" size="sm" aria-pressed={key === shown} onClick={() => showTerminal(key)}>
+            <Button variant="ghost" size="sm" aria-pressed={key === shown} onClick={() => showTerminal(key)}>
               <SquareTerminal aria-hidden className="size-3.5" /> {host}
             </Button>
             <IconAction label={`Close the terminal on ${host}`} onClick={() => closeTerminal(key)}>

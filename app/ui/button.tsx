@@ -1,13 +1,13 @@
 import { cva, type VariantProps } from 'class-variance-authority';
 import type { ComponentProps } from 'react';
-import { useEngineReached } from '../state/connection.ts';
+import { useEngineConnected } from '../state/connection.ts';
 import { cn } from './class-names.ts';
 
-const looks = cva(
+const variants = cva(
   'inline-flex shrink-0 items-center justify-center gap-1.5 rounded-md border font-medium whitespace-nowrap transition-colors select-none disabled:cursor-not-allowed disabled:opacity-45',
   {
     variants: {
-      look: {
+      variant: {
         plain: 'border-line bg-panel text-text hover:not-disabled:border-edge hover:not-disabled:bg-raise',
         primary: 'border-accent bg-accent text-onaccent hover:not-disabled:brightness-110',
         // Red only when it is about to be used: at rest, red means trouble.
@@ -20,26 +20,26 @@ const looks = cva(
       },
       size: { md: 'h-8 px-3 text-sm', sm: 'h-7 px-2 text-xs', icon: 'size-7 p-0', lg: 'h-10 px-4 text-base' },
     },
-    defaultVariants: { look: 'plain', size: 'md' },
+    defaultVariants: { variant: 'plain', size: 'md' },
   },
 );
 
 /** `needsEngine`: disabled while the engine does not answer. */
 export function Button({
-  look,
+  variant,
   size,
   className,
   type = 'button',
   needsEngine = false,
   disabled,
   ...rest
-}: ComponentProps<'button'> & VariantProps<typeof looks> & { needsEngine?: boolean }) {
-  const reached = useEngineReached();
+}: ComponentProps<'button'> & VariantProps<typeof variants> & { needsEngine?: boolean }) {
+  const reached = useEngineConnected();
   const cut = needsEngine && !reached;
   return (
     <button
       type={type}
-      className={cn(looks({ look, size }), className)}
+      className={cn(variants({ variant, size }), className)}
       disabled={disabled === true || cut}
       {...(cut && { title: "Unavailable because the console's engine does not respond." })}
       {...rest}

@@ -15,13 +15,13 @@ import {
 } from 'lucide-react';
 import type { HostHealthSummary } from '../../electron/contract/host-health.ts';
 import type { ClusterView, HostView, NodeView } from '../../electron/contract/model.ts';
-import { useEngineReached } from '../state/connection.ts';
+import { useEngineConnected } from '../state/connection.ts';
 import { loginProblemOf } from '../words/login-problem.ts';
 import { cn } from './class-names.ts';
 
-type Look = { icon: typeof Crown; word: string; tone: string };
+type Appearance = { icon: typeof Crown; word: string; tone: string };
 
-const nodeLooks: Record<NodeView['condition'], Look> = {
+const nodeStyles: Record<NodeView['condition'], Appearance> = {
   leader: { icon: Crown, word: 'leader', tone: 'text-accent' },
   follower: { icon: CircleCheck, word: 'follower', tone: 'text-ok' },
   candidate: { icon: CircleDotDashed, word: 'candidate', tone: 'text-warn' },
@@ -33,7 +33,7 @@ const nodeLooks: Record<NodeView['condition'], Look> = {
   unknown: { icon: CircleHelp, word: 'unknown', tone: 'text-unknown' },
 };
 
-const hostLooks: Record<HostView['reachability']['state'], Look> = {
+const hostStyles: Record<HostView['reachability']['state'], Appearance> = {
   unknown: { icon: CircleHelp, word: 'unknown', tone: 'text-unknown' },
   connecting: { icon: Loader, word: 'connecting', tone: 'text-warn' },
   reachable: { icon: CircleCheck, word: 'reachable', tone: 'text-ok' },
@@ -43,7 +43,7 @@ const hostLooks: Record<HostView['reachability']['state'], Look> = {
   authFailed: { icon: TriangleAlert, word: 'login refused', tone: 'text-warn' },
 };
 
-const healthLooks: Record<ClusterView['health']['level'], Look> = {
+const healthStyles: Record<ClusterView['health']['level'], Appearance> = {
   ok: { icon: CircleCheck, word: 'healthy', tone: 'text-ok' },
   warn: { icon: TriangleAlert, word: 'impaired', tone: 'text-warn' },
   bad: { icon: OctagonAlert, word: 'down', tone: 'text-bad' },
@@ -51,36 +51,36 @@ const healthLooks: Record<ClusterView['health']['level'], Look> = {
 };
 
 /** For hosts and their parts. */
-const findingLooks: Record<HostHealthSummary['level'], Look> = {
-  ok: healthLooks.ok,
-  warn: { ...healthLooks.warn, word: 'needs attention' },
-  bad: { ...healthLooks.bad, word: 'critical' },
-  unknown: healthLooks.unknown,
+const findingStyles: Record<HostHealthSummary['level'], Appearance> = {
+  ok: healthStyles.ok,
+  warn: { ...healthStyles.warn, word: 'needs attention' },
+  bad: { ...healthStyles.bad, word: 'critical' },
+  unknown: healthStyles.unknown,
 };
 
 function Mark({
-  look,
+  appearance,
   className,
   testId,
 }: {
-  look: Look;
+  appearance: Appearance;
   className?: string | undefined;
   testId?: string | undefined;
 }) {
-  const Icon = look.icon;
+  const Icon = appearance.icon;
   return (
     <span
-      className={cn('inline-flex items-center gap-1.5 align-middle whitespace-nowrap', look.tone, className)}
+      className={cn('inline-flex items-center gap-1.5 align-middle whitespace-nowrap', appearance.tone, className)}
       data-testid={testId}
     >
       <Icon aria-hidden className="size-3.5 shrink-0" strokeWidth={2.2} />
-      {look.word}
+      {appearance.word}
     </span>
   );
 }
 
 export function NodeCondition(props: { condition: NodeView['condition']; className?: string; testId?: string }) {
-  return <Mark look={nodeLooks[props.condition]} className={props.className} testId={props.testId} />;
+  return <Mark appearance={nodeStyles[props.condition]} className={props.className} testId={props.testId} />;
 }
 
 /** Shows "unknown" while the engine does not answer. */
@@ -89,30 +89,30 @@ export function HostReachability(props: {
   failure?: HostView['reachability']['failure'];
   className?: string;
 }) {
-  const state = useEngineReached() ? props.state : 'unknown';
-  const word = state === 'authFailed' ? loginProblemOf(props.failure ?? null).word : hostLooks[state].word;
-  return <Mark look={{ ...hostLooks[state], word }} className={props.className} />;
+  const state = useEngineConnected() ? props.state : 'unknown';
+  const word = state === 'authFailed' ? loginProblemOf(props.failure ?? null).word : hostStyles[state].word;
+  return <Mark appearance={{ ...hostStyles[state], word }} className={props.className} />;
 }
 
 export function FindingMark(props: { level: HostHealthSummary['level']; className?: string }) {
-  return <Mark look={findingLooks[props.level]} className={props.className} />;
+  return <Mark appearance={findingStyles[props.level]} className={props.className} />;
 }
 
 /** Only the icon is visible. Screen readers get the word. */
 export function HealthIcon(props: { level: ClusterView['health']['level']; className?: string }) {
-  return <IconOf look={healthLooks[props.level]} className={props.className} />;
+  return <IconOf appearance={healthStyles[props.level]} className={props.className} />;
 }
 
 export function FindingIcon(props: { level: HostHealthSummary['level']; className?: string }) {
-  return <IconOf look={findingLooks[props.level]} className={props.className} />;
+  return <IconOf appearance={findingStyles[props.level]} className={props.className} />;
 }
 
-function IconOf({ look, className }: { look: Look; className: string | undefined }) {
-  const Icon = look.icon;
+function IconOf({ appearance, className }: { appearance: Appearance; className: string | undefined }) {
+  const Icon = appearance.icon;
   return (
     <>
-      <Icon aria-hidden className={cn('size-4 shrink-0', look.tone, className)} strokeWidth={2.2} />
-      <span className="sr-only">{look.word}: </span>
+      <Icon aria-hidden className={cn('size-4 shrink-0', appearance.tone, className)} strokeWidth={2.2} />
+      <span className="sr-only">{appearance.word}: </span>
     </>
   );
 }

@@ -100,7 +100,7 @@ export function Dialog(props: {
             </div>
             <Base.Close
               render={
-                <Button look="ghost" size="icon" aria-label="Close">
+                <Button variant="ghost" size="icon" aria-label="Close">
                   <X aria-hidden className="size-4" />
                 </Button>
               }

@@ -4,7 +4,7 @@ import type { Failure } from '../../electron/contract/model.ts';
 import { failureOf } from '../state/failure.ts';
 import { Button } from './button.tsx';
 import { cn } from './class-names.ts';
-import { hintsFor } from './hints.tsx';
+import { remedyHints } from './hints.tsx';
 import { Prose } from './prose.tsx';
 import { RunbookLinks } from './runbook-link.tsx';
 import { ScrollRegion } from './scroll-region.tsx';
@@ -28,11 +28,11 @@ export function FailureNote({ failure: given, className }: { failure: Failure | 
         <Line term="exit code" value={failure.exitCode === null ? null : String(failure.exitCode)} mono />
         <Line term="what to do" value={failure.nextStep} strong />
       </dl>
-      <p className="ml-6 text-xs">{hintsFor(failure.remedies)}</p>
+      <p className="ml-6 text-xs">{remedyHints(failure.remedies)}</p>
       <RunbookLinks remedies={failure.remedies} className="mt-1 ml-6 text-xs" />
       {raw !== '' && (
         <div className="mt-1.5 ml-4">
-          <Button look="ghost" size="sm" aria-expanded={open} onClick={() => setOpen(!open)}>
+          <Button variant="ghost" size="sm" aria-expanded={open} onClick={() => setOpen(!open)}>
             <ChevronRight aria-hidden className={cn('size-3.5 transition-transform', open && 'rotate-90')} />
             Raw output
           </Button>

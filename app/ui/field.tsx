@@ -53,7 +53,7 @@ export function TextField({ label, hint, problem, className, ...input }: Compone
 }
 
 /** A field for several lines of text. */
-export function AreaField({ label, hint, problem, className, ...area }: ComponentProps<'textarea'> & FieldFrame) {
+export function TextAreaField({ label, hint, problem, className, ...area }: ComponentProps<'textarea'> & FieldFrame) {
   return (
     <Framed {...{ label, hint, problem, className }}>
       {(ties) => (

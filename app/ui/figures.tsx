@@ -1,34 +1,34 @@
 /** Figures and their age. Old figures are grey, with the age shown once per row. Unknown figures are hatched. */
 import type { ReactNode } from 'react';
-import { useAtNow, useNow } from '../state/clock.ts';
-import { useEngineReached } from '../state/connection.ts';
+import { useDerivedFromNow, useNow } from '../state/clock.ts';
+import { useEngineConnected } from '../state/connection.ts';
 import { formatAge, formatCountdown } from '../words/format.ts';
 import { cn } from './class-names.ts';
 
 /** When something was observed, and whether the engine counts that as current. */
-export interface Seen {
+export interface ObservationTime {
   readonly atUnixMs: number | null;
   readonly isCurrent: boolean;
 }
 
 /** Nothing is current while the engine does not answer. */
-const useIsCurrent = ({ isCurrent }: Seen) => useEngineReached() && isCurrent;
+const useIsCurrent = ({ isCurrent }: ObservationTime) => useEngineConnected() && isCurrent;
 
 export function Age({ at }: { at: number | null }) {
-  const age = useAtNow((now) => (at === null ? null : formatAge(now - at)));
+  const age = useDerivedFromNow((now) => (at === null ? null : formatAge(now - at)));
   return age === null ? null : <span className="ml-1.5 text-xs whitespace-nowrap text-faint">{age} ago</span>;
 }
 
-export function AgeIfOld({ seen }: { seen: Seen }) {
+export function AgeIfOld({ seen }: { seen: ObservationTime }) {
   return useIsCurrent(seen) ? null : <Age at={seen.atUnixMs} />;
 }
 
 /** An age within a sentence: "52 s ago". */
-export function Ago({ at }: { at: number }) {
-  return useAtNow((now) => `${formatAge(now - at)} ago`);
+export function TimeAgo({ at }: { at: number }) {
+  return useDerivedFromNow((now) => `${formatAge(now - at)} ago`);
 }
 
-export function Unknown({ at = null, className }: { at?: number | null; className?: string }) {
+export function UnknownValue({ at = null, className }: { at?: number | null; className?: string }) {
   return (
     <span className={cn('hatched inline-block rounded-sm px-1.5 text-unknown', className)}>
       unknown
@@ -38,10 +38,10 @@ export function Unknown({ at = null, className }: { at?: number | null; classNam
 }
 
 /** `value` null: unknown. An old value is grey. Its age is shown once per row, not here. */
-export function Figure(props: { value: ReactNode; seen: Seen; unit?: string }) {
+export function MetricValue(props: { value: ReactNode; seen: ObservationTime; unit?: string }) {
   const { value, seen, unit } = props;
   const isFresh = useIsCurrent(seen);
-  if (value === null || seen.atUnixMs === null) return <Unknown />;
+  if (value === null || seen.atUnixMs === null) return <UnknownValue />;
   return (
     <span className={cn('whitespace-nowrap', !isFresh && 'text-faint **:text-faint')}>
       {value}
@@ -56,9 +56,17 @@ export function Countdown({ to, className }: { to: number; className?: string })
 }
 
 /** A percentage with a bar. `isHigh`: it is highlighted. */
-export function Share({ ratio, seen, isHigh = false }: { ratio: number | null; seen: Seen; isHigh?: boolean }) {
+export function PercentBar({
+  ratio,
+  seen,
+  isHigh = false,
+}: {
+  ratio: number | null;
+  seen: ObservationTime;
+  isHigh?: boolean;
+}) {
   const isFresh = useIsCurrent(seen);
-  if (ratio === null || seen.atUnixMs === null) return <Unknown />;
+  if (ratio === null || seen.atUnixMs === null) return <UnknownValue />;
   const high = isFresh && isHigh;
   return (
     <span className={cn('inline-flex items-center gap-2 whitespace-nowrap', !isFresh && 'text-faint')}>

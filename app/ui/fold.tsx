@@ -4,13 +4,13 @@ import { Button } from './button.tsx';
 import { cn } from './class-names.ts';
 
 /** Content that is hidden until its title is clicked. */
-export function Fold(props: { title: ReactNode; testId?: string; startsOpen?: boolean; children: ReactNode }) {
+export function Collapsible(props: { title: ReactNode; testId?: string; startsOpen?: boolean; children: ReactNode }) {
   const { title, testId, startsOpen = false, children } = props;
   const [open, setOpen] = useState(startsOpen);
   return (
     <div>
       <Button
-        look="ghost"
+        variant="ghost"
         size="sm"
         className="-ml-2"
         aria-expanded={open}

@@ -1,9 +1,9 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
-import { hintsFor } from './hints.tsx';
+import { remedyHints } from './hints.tsx';
 
 it('links once to the page of a remedy', () => {
-  const hints = hintsFor([
+  const hints = remedyHints([
     { kind: 'showPlan', cluster: 'shop' },
     { kind: 'applyPlan', cluster: 'shop' },
     { kind: 'healFaults' },
@@ -13,5 +13,7 @@ it('links once to the page of a remedy', () => {
 });
 
 it('sets the command as code if the window has no form for a remedy', () => {
-  expect(renderToStaticMarkup(hintsFor([{ kind: 'setPrometheus' }]))).toContain('>synod history prometheus URL</code>');
+  expect(renderToStaticMarkup(remedyHints([{ kind: 'setPrometheus' }]))).toContain(
+    '>synod history prometheus URL</code>',
+  );
 });

@@ -1,7 +1,7 @@
 /** The window's hints for the engine's remedies: a link to their page, or the command if the window has no form. */
 import type { ReactNode } from 'react';
 import type { Remedy } from '../../electron/contract/remedies.ts';
-import { type Destination, destinationOf, linkToDestination } from '../route/destinations.ts';
+import { type NavDestination, navDestinationOf, linkToDestination } from '../route/destinations.ts';
 import { type HostTab, formatRoute, parseRoute, tabNames } from '../route/route.ts';
 import { Prose } from './prose.tsx';
 
@@ -13,7 +13,7 @@ interface Hint {
 }
 
 /** One line for each place. Remedies without a hint are easy to find from the engine's sentence. */
-export function hintsFor(remedies: readonly Remedy[] = []): ReactNode[] {
+export function remedyHints(remedies: readonly Remedy[] = []): ReactNode[] {
   const hints = remedies.flatMap((remedy) => hintFor(remedy) ?? []);
   return Array.from(
     Map.groupBy(hints, ({ text, place, href }) => href ?? place ?? text),
@@ -41,7 +41,7 @@ function hintFor({ kind, cluster, host }: Remedy): Hint | undefined {
   // A remedy that names no cluster is about the one on the screen.
   const shown = parseRoute(globalThis.location?.hash ?? '');
   const clusterId = cluster ?? ('clusterId' in shown ? shown.clusterId : undefined);
-  const toJob = (job: Destination): Hint => ({
+  const toJob = (job: NavDestination): Hint => ({
     text: job.label.replace(/^./, (first) => first.toLowerCase()),
     place: job.tab ? tabNames[job.tab].join(' › ') : 'Fleet',
     href: job.tab && !clusterId ? undefined : linkToDestination(job, clusterId ?? ''),
@@ -67,6 +67,6 @@ function hintFor({ kind, cluster, host }: Remedy): Hint | undefined {
       giveS3Login: { text: 'Enter the session token under “Temporary credentials”.' },
     }),
   };
-  const destination = destinationOf(kind);
+  const destination = navDestinationOf(kind);
   return withoutDestination[kind] ?? (destination && toJob(destination));
 }

@@ -17,7 +17,7 @@ export function IconAction(props: {
         delay={250}
         render={
           <Button
-            look="ghost"
+            variant="ghost"
             size="icon"
             aria-label={props.label}
             disabled={props.disabled}

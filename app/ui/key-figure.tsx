@@ -1,7 +1,7 @@
 /** The most important figures of a screen, large and side by side. */
 import type { ReactNode } from 'react';
 import { cn } from './class-names.ts';
-import { Ago, Unknown } from './figures.tsx';
+import { TimeAgo, UnknownValue } from './figures.tsx';
 
 /** `isCurrent` false: the figures are the last known ones, from `knownAtUnixMs` if given. */
 export function KeyFigureRow(props: {
@@ -26,7 +26,7 @@ export function KeyFigureRow(props: {
   return (
     <div>
       <p className="mb-1 text-xs font-medium text-dim">
-        Last known <Ago at={knownAtUnixMs} />
+        Last known <TimeAgo at={knownAtUnixMs} />
       </p>
       {figures}
     </div>
@@ -62,7 +62,7 @@ export function KeyFigure(props: {
       </dt>
       <dd className="mt-0.5 flex flex-wrap items-baseline gap-x-1.5">
         {children === null ? (
-          <Unknown />
+          <UnknownValue />
         ) : (
           <>
             <strong

@@ -8,7 +8,7 @@ import {
   useRef,
   useState,
 } from 'react';
-import { useEngineReached } from '../state/connection.ts';
+import { useEngineConnected } from '../state/connection.ts';
 import { cn } from './class-names.ts';
 
 interface MenuProps {
@@ -21,31 +21,31 @@ interface MenuProps {
  * to render as the rest of the screen.
  */
 export function Menu(props: MenuProps) {
-  const [wish, setWish] = useState<MouseEvent | KeyboardEvent | null>(null);
-  if (wish !== null) return <BuiltMenu {...props} wish={wish} />;
+  const [request, setRequest] = useState<MouseEvent | KeyboardEvent | null>(null);
+  if (request !== null) return <BuiltMenu {...props} request={request} />;
   return cloneElement(props.trigger, {
     'aria-haspopup': 'menu',
     'aria-expanded': false,
-    onClick: ({ nativeEvent }) => setWish(nativeEvent),
+    onClick: ({ nativeEvent }) => setRequest(nativeEvent),
     onKeyDown: (event) => {
       if (event.key !== 'ArrowDown' && event.key !== 'ArrowUp') return;
       event.preventDefault();
-      setWish(event.nativeEvent);
+      setRequest(event.nativeEvent);
     },
   });
 }
 
-/** `wish`: the click or key press that asked for the menu. It is repeated once the menu exists. */
-function BuiltMenu({ trigger, children, wish }: MenuProps & { wish: MouseEvent | KeyboardEvent }) {
+/** `request`: the click or key press that asked for the menu. It is repeated once the menu exists. */
+function BuiltMenu({ trigger, children, request }: MenuProps & { request: MouseEvent | KeyboardEvent }) {
   const button = useRef<HTMLButtonElement>(null);
   const isTaken = useRef(false);
   useEffect(() => {
     if (isTaken.current) return;
     isTaken.current = true;
     button.current?.focus();
-    const again = 'key' in wish ? new KeyboardEvent(wish.type, wish) : new MouseEvent(wish.type, wish);
+    const again = 'key' in request ? new KeyboardEvent(request.type, request) : new MouseEvent(request.type, request);
     button.current?.dispatchEvent(again);
-  }, [wish]);
+  }, [request]);
   return (
     <Base.Root modal={false}>
       <Base.Trigger ref={button} render={trigger} />
@@ -68,7 +68,7 @@ export function MenuItem(props: {
   testId?: string;
   children: ReactNode;
 }) {
-  const reached = useEngineReached();
+  const reached = useEngineConnected();
   return (
     <Base.Item
       onClick={props.onClick}

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { LIGHT_FROM } from './node-colour.ts';
+import { LIGHTNESS_THRESHOLD } from './node-colour.ts';
 
 type Triple = readonly [number, number, number];
 type Matrix = readonly [Triple, Triple, Triple];
@@ -61,7 +61,7 @@ describe.each(['light', 'dark'] as const)('in the %s theme', (theme) => {
     for (const node of nodes) {
       const [lightness] = perceived(sights['full colour vision'] as Matrix, node);
       expect(contrast(node, colourOf('panel', theme))).toBeGreaterThan(3);
-      expect(contrast(node, lightness < LIGHT_FROM ? [1, 1, 1] : [0, 0, 0])).toBeGreaterThan(4.5);
+      expect(contrast(node, lightness < LIGHTNESS_THRESHOLD ? [1, 1, 1] : [0, 0, 0])).toBeGreaterThan(4.5);
     }
   });
 });

@@ -4,9 +4,9 @@ export function nodeColour(memberSlot: number): string {
 }
 
 /** From this lightness in Oklab on, black is easier to read on a colour than white. */
-export const LIGHT_FROM = 0.57;
+export const LIGHTNESS_THRESHOLD = 0.57;
 
 /** Black or white, for text on a colour. */
-export function inkOn(colour: string): string {
-  return `oklch(from ${colour} clamp(0, (${LIGHT_FROM} - l) * 1000, 1) 0 0)`;
+export function textColourOn(colour: string): string {
+  return `oklch(from ${colour} clamp(0, (${LIGHTNESS_THRESHOLD} - l) * 1000, 1) 0 0)`;
 }

@@ -24,7 +24,7 @@ export function SubTabs(props: {
 }
 
 /** A row of buttons of which one is selected. */
-export function Segmented<T extends string | number>(props: {
+export function SegmentedControl<T extends string | number>(props: {
   label: string;
   value: T;
   options: readonly { value: T; label: string }[];

@@ -1,7 +1,7 @@
 import { type ComponentProps, Fragment, type ReactNode } from 'react';
 import type { Columns } from '../../electron/contract/tables.ts';
 import { cn } from './class-names.ts';
-import { Unknown } from './figures.tsx';
+import { UnknownValue } from './figures.tsx';
 import { TableHead } from './table-head.tsx';
 
 interface TableProps<Row> extends ComponentProps<'table'> {
@@ -41,7 +41,7 @@ export function Table<Row>(props: TableProps<Row>) {
                   const className = cn('py-1.5 font-normal', placeOf(title), classes?.[title]);
                   return (
                     <Cell key={title} scope={at === 0 ? 'row' : undefined} className={className}>
-                      {columns[title]?.(row) ?? <Unknown />}
+                      {columns[title]?.(row) ?? <UnknownValue />}
                     </Cell>
                   );
                 })}

@@ -1,13 +1,13 @@
 import { useState } from 'react';
 
 /** Reports what is wrong with a field, if `problem` is a text. It returns null, so that `parse` can return its result. */
-export type Reject<Values> = (name: keyof Values, problem: string | null | undefined) => null;
+export type RejectField<Values> = (name: keyof Values, problem: string | null | undefined) => null;
 
 /** The part of a form that a group of fields needs. A form with further fields fits too. */
-export interface Fields<Values> {
+export interface FormFields<Values> {
   readonly values: Values;
   readonly set: (changes: Partial<Values>) => void;
-  /** The properties of a `TextField`, `AreaField` or `SelectField`. */
+  /** The properties of a `TextField`, `TextAreaField` or `SelectField`. */
   readonly field: (name: keyof Values) => {
     value: string;
     problem: string | undefined;
@@ -18,7 +18,7 @@ export interface Fields<Values> {
 /** The state of a form. `order` is what `parse` makes of the values, or null while it rejects a field. */
 export function useForm<Values extends object, Order = never>(
   initial: Values | (() => Values),
-  parse?: (values: Values, reject: Reject<Values>) => Order | null,
+  parse?: (values: Values, reject: RejectField<Values>) => Order | null,
 ) {
   const [values, setValues] = useState(initial);
   const problems = new Map<keyof Values, string>();
@@ -27,7 +27,7 @@ export function useForm<Values extends object, Order = never>(
     return null;
   });
   const setter = (name: keyof Values) => (value: unknown) => setValues((old) => ({ ...old, [name]: value }));
-  const fields: Fields<Values> = {
+  const fields: FormFields<Values> = {
     values,
     set: (changes) => setValues((old) => ({ ...old, ...changes })),
     field: (name) => ({

@@ -10,7 +10,7 @@ const observer = new IntersectionObserver(
 const listeners = new WeakMap<Element, (isNear: boolean) => void>();
 
 /** Whether an element is visible or less than 200 pixels away from the visible part. false until known. */
-export function useIsNear<E extends Element>(): { readonly ref: RefCallback<E>; readonly isNear: boolean } {
+export function useIsNearViewport<E extends Element>(): { readonly ref: RefCallback<E>; readonly isNear: boolean } {
   const [isNear, setIsNear] = useState(false);
   const ref = useCallback((element: E) => {
     listeners.set(element, setIsNear);

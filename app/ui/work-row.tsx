@@ -2,7 +2,13 @@ import type { ReactNode } from 'react';
 import { Button } from './button.tsx';
 
 /** A value, and the button that opens its dialog. */
-export function WorkRow(props: { title: string; verb: string; said: ReactNode; testId: string; onClick: () => void }) {
+export function ValueActionRow(props: {
+  title: string;
+  verb: string;
+  said: ReactNode;
+  testId: string;
+  onClick: () => void;
+}) {
   return (
     <li className="flex items-baseline gap-3 border-line py-2 not-first:border-t">
       <h3 className="min-w-24 font-medium">{props.title}</h3>

@@ -1,5 +1,5 @@
 /** Formats numbers and times for the screen. */
-import { formatDuration, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, roundDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import { formatZonedTime } from '../../electron/shared/times.ts';
 import { timeZone } from '../state/preferences.ts';
 
@@ -28,7 +28,7 @@ export function formatMs(ms: number): string {
 
 /** An age: "12 s", "4 min", "2 h". Negative ages, from clocks that disagree, count as 0. */
 export function formatAge(ms: number): string {
-  return ms < 500 ? '0 s' : formatDuration(roughly(ms));
+  return ms < 500 ? '0 s' : formatDuration(roundDuration(ms));
 }
 
 /** Time left: "00:41", "1:02:05". Rounds up, so that it shows 00:00 only at the end. */
@@ -55,17 +55,17 @@ export function formatClock(unixMs: number, millis = false): string {
 
 /** Day and time, "2026-11-26 14:21 +01:00". */
 export function formatDateTime(unixMs: number): string {
-  return formatMoment(unixMs).replace(/(?<=:\d\d):\d\d/, '');
+  return formatTimestamp(unixMs).replace(/(?<=:\d\d):\d\d/, '');
 }
 
 /** With seconds, "2026-11-26 14:21:53 +01:00". */
-export function formatMoment(unixMs: number): string {
+export function formatTimestamp(unixMs: number): string {
   return formatZonedTime(unixMs, timeZone.store.get() === 'utc' ? 'UTC' : undefined);
 }
 
 /** The selected zone at the given time: "UTC" or "+01:00". */
 export function formatZone(unixMs: number): string {
-  return formatMoment(unixMs).slice(20);
+  return formatTimestamp(unixMs).slice(20);
 }
 
 /** "2026-11-26". */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { lagInWords } from './lag.ts';
+import { describeLag } from './lag.ts';
 
 it.each([
   [undefined, 'follower', null],
@@ -7,5 +7,5 @@ it.each([
   [{ slot: 9, lagSlots: 60 }, 'minority', '60 behind'],
   [{ slot: 9, lagSlots: 0 }, 'minority', null],
 ] as const)('%j as %s reads "%s"', (position, condition, words) => {
-  expect(lagInWords({ position, condition })).toBe(words);
+  expect(describeLag({ position, condition })).toBe(words);
 });

@@ -3,7 +3,7 @@ import type { NodeView } from '../../electron/contract/model.ts';
 import { formatCompact } from './format.ts';
 
 /** "in sync", or "91 k behind". null: unknown. */
-export function lagInWords({ position, condition }: Pick<NodeView, 'position' | 'condition'>): string | null {
+export function describeLag({ position, condition }: Pick<NodeView, 'position' | 'condition'>): string | null {
   if (position === undefined) return null;
   if (position.lagSlots > 0) return `${formatCompact(position.lagSlots)} behind`;
   // The others may have gone on without it.

@@ -4,7 +4,7 @@ import type { NodeSample } from '../../electron/contract/model.ts';
 type Queues = Pick<NodeSample, 'queues'>;
 
 /** "idle": there were no writes. "waiting": writes are waiting and none finished. null: no node reports. */
-export function unmeasured(samples: readonly Queues[]): 'idle' | 'waiting' | null {
+export function whyNoLatency(samples: readonly Queues[]): 'idle' | 'waiting' | null {
   if (samples.length === 0) return null;
   return samples.some(({ queues }) => queues.unsyncedRecords > 0) ? 'waiting' : 'idle';
 }

@@ -1,12 +1,16 @@
 /** The running hash over a store's changes. Nodes of all releases compare it, so its input must never change. */
 import { checksum } from '../storage/log/checksum.ts';
-import type { VersionRef, Versions } from './versions.ts';
+import type { VersionRef, VersionStore } from './versions.ts';
 
 const frame = new Uint8Array(32);
 const numbers = new DataView(frame.buffer);
 
 /** The hash after one more change. `pair` is what was put or deleted. */
-export function hashAfter(hash: number, versions: Versions, of: { change: VersionRef; pair: VersionRef }): number {
+export function hashAfterChange(
+  hash: number,
+  versions: VersionStore,
+  of: { change: VersionRef; pair: VersionRef },
+): number {
   const { change, pair } = of;
   const keyBytes = versions.keyBytes(pair);
   const valueBytes = versions.valueBytes(pair);

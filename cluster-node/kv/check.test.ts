@@ -3,13 +3,13 @@ import { expect, test } from 'vitest';
 import { DEFAULT_REQUEST_BYTES } from '../shared/contract/cluster/cluster-settings.ts';
 import * as pb from '../shared/contract/etcd/rpc.ts';
 import type { AdminChange } from './admin/admin-change.ts';
-import { checkOperation, isLarge } from './check.ts';
-import type { Operation } from './command.ts';
+import { checkOperation, isLargeOperation } from './check.ts';
+import type { KvOperation } from './command.ts';
 import { authErrors, etcdErrors } from './errors.ts';
 import { KeyValueMachine } from './machine.ts';
 import { batch, bytes, op, run, span, times, txnOf } from './machine-under-test.ts';
 
-const txn = (parts: Partial<pb.TxnRequest>): Operation => ({ kind: 'txn', request: txnOf(parts) });
+const txn = (parts: Partial<pb.TxnRequest>): KvOperation => ({ kind: 'txn', request: txnOf(parts) });
 const reads = (count: number) => times(count, () => op.range(span('a')));
 const levels = (count: number): pb.RequestOp[] => (count === 1 ? reads(1) : [op.txn({ failure: levels(count - 1) })]);
 const sorted = (options: object) => op.range({ ...span('a'), ...options });
@@ -42,7 +42,7 @@ test.for<[string, pb.RequestOp, keyof typeof etcdErrors]>([
   expect(machine.revision).toBe(2);
 });
 
-test.for<[string, (count: number) => Operation]>([
+test.for<[string, (count: number) => KvOperation]>([
   ['compares', (count) => txn({ compare: times(count, () => pb.Compare.create(span('a'))) })],
   ['operations on success', (count) => txn({ success: reads(count) })],
   ['operations on failure', (count) => txn({ failure: reads(count) })],
@@ -57,10 +57,10 @@ test('a lease may last nine billion seconds', () => {
 });
 
 test('an operation is large as soon as it exceeds a limit of earlier releases', () => {
-  const put: Operation = { kind: 'put', request: pb.PutRequest.create() };
-  expect([0, 1].map((more) => isLarge(put, DEFAULT_REQUEST_BYTES + more))).toEqual([false, true]);
-  expect([128, 129].map((count) => isLarge(txn({ success: reads(count) }), 0))).toEqual([false, true]);
-  expect([49, 50].map((count) => isLarge(txn({ success: levels(count) }), 0))).toEqual([false, true]);
+  const put: KvOperation = { kind: 'put', request: pb.PutRequest.create() };
+  expect([0, 1].map((more) => isLargeOperation(put, DEFAULT_REQUEST_BYTES + more))).toEqual([false, true]);
+  expect([128, 129].map((count) => isLargeOperation(txn({ success: reads(count) }), 0))).toEqual([false, true]);
+  expect([49, 50].map((count) => isLargeOperation(txn({ success: levels(count) }), 0))).toEqual([false, true]);
 });
 
 test('the machine remembers that it has executed a large operation', () => {

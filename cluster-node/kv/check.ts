@@ -11,7 +11,7 @@ import {
   RangeRequest_SortTarget as Target,
   type TxnRequest,
 } from '../shared/contract/etcd/rpc.ts';
-import type { Operation } from './command.ts';
+import type { KvOperation } from './command.ts';
 import { type EtcdError, etcdErrors } from './errors.ts';
 import { hasOverlaps } from './overlaps.ts';
 import { isConditionalPut } from './transaction.ts';
@@ -32,7 +32,7 @@ export function checkRange(request: RangeRequest): EtcdError | null {
   return known ? null : etcdErrors.invalidSortOption;
 }
 
-export function checkOperation(operation: Operation): EtcdError | null {
+export function checkOperation(operation: KvOperation): EtcdError | null {
   switch (operation.kind) {
     case 'put':
       return checkPut(operation.request);
@@ -61,7 +61,7 @@ export function checkTxn(request: TxnRequest, maxOps: number): EtcdError | null 
 }
 
 /** Whether nodes of earlier releases cannot execute an operation that has passed its check. */
-export function isLarge(operation: Operation, requestBytes: number): boolean {
+export function isLargeOperation(operation: KvOperation, requestBytes: number): boolean {
   if (requestBytes > DEFAULT_REQUEST_BYTES) return true;
   if (operation.kind !== 'txn' || isConditionalPut(operation.request)) return false;
   return checkLists(operation.request, DEFAULT_TXN_OPS) !== null || levelsOf(operation.request) > EARLIER_TXN_LEVELS;

@@ -26,19 +26,19 @@ import type { RequestId } from '../shared/contract/cluster/peer.ts';
 import type { AuthorText } from '../shared/contract/clients/stamp.ts';
 import { type AdminChange, adminChangeSchema } from './admin/admin-change.ts';
 import {
-  decodeLeaseEnds,
+  decodeLeaseExpiries,
   decodeRenewals,
-  encodeLeaseEnds,
+  encodeLeaseExpiries,
   encodeRenewals,
-  grantorIn,
-  type LeaseEnd,
+  decodeGrantor,
+  type LeaseExpiry,
   withGrantor,
 } from './lease-request.ts';
 import { decodePut, encodePut } from './put-request.ts';
 import type { StoredStamp } from './stamps.ts';
 
 /** A change of keys or leases, requested by a client or, for expired leases, by a node's clock. */
-export type Operation = Change & {
+export type KvOperation = Change & {
   /**
    * It exceeds the limits of earlier releases (check.ts). Their nodes would refuse it while others execute it. The mark
    * makes its kind unknown to them, so they stop instead.
@@ -56,12 +56,12 @@ type Change =
   | { readonly kind: 'leaseRevoke'; readonly request: LeaseRevokeRequest }
   /** Ids of leases whose full time starts again now. */
   | { readonly kind: 'leaseRenew'; readonly request: readonly bigint[] }
-  | { readonly kind: 'leaseEnd'; readonly request: readonly LeaseEnd[] }
+  | { readonly kind: 'leaseEnd'; readonly request: readonly LeaseExpiry[] }
   | { readonly kind: 'admin'; readonly request: AdminChange }
   /** Brings only its stamp. If the last stamp still has the time `wrongUnixMs`, all later times are lowered to this one's. */
   | { readonly kind: 'clock'; readonly request: { readonly wrongUnixMs: number } };
 
-export interface Envelope {
+export interface CommandEnvelope {
   readonly request: RequestId;
   /** Every sequence of this (origin, boot) below it is finished at the origin: integer in [0, 2^48), not above `sequence`. */
   readonly acknowledgedBelow: number;
@@ -73,8 +73,8 @@ export interface Envelope {
   readonly stamp?: StoredStamp | undefined;
 }
 
-export interface Command extends Envelope {
-  readonly operation: Operation;
+export interface Command extends CommandEnvelope {
+  readonly operation: KvOperation;
 }
 
 /** A decided value that is not a valid command: this node's log is incompatible with this program. */
@@ -105,7 +105,7 @@ const kinds = [
 ] as const;
 
 /** The bytes to propose. Never empty: an empty value is the log's no-op. */
-export function encodeCommand(envelope: Envelope, operation: Operation): Uint8Array {
+export function encodeCommand(envelope: CommandEnvelope, operation: KvOperation): Uint8Array {
   const { stamp, user } = envelope;
   const headBytes = endOfStamp(stamp) + (user === undefined ? 0 : USER_LENGTH_BYTES + Buffer.byteLength(user));
   const put = operation.kind === 'put' ? encodePut(operation.request, headBytes) : null;
@@ -127,7 +127,7 @@ export function encodeCommand(envelope: Envelope, operation: Operation): Uint8Ar
     case 'leaseRenew':
       return Buffer.concat([head, encodeRenewals(operation.request)]);
     case 'leaseEnd':
-      return Buffer.concat([head, encodeLeaseEnds(operation.request)]);
+      return Buffer.concat([head, encodeLeaseExpiries(operation.request)]);
     case 'admin':
       return Buffer.concat([head, Buffer.from(JSON.stringify(operation.request))]);
     case 'clock': {
@@ -144,8 +144,8 @@ function endOfStamp(stamp: StoredStamp | undefined): number {
 
 function writeEnvelope<Bytes extends Uint8Array>(
   bytes: Bytes,
-  { request, acknowledgedBelow, user, stamp }: Envelope,
-  { kind, isLarge }: Operation,
+  { request, acknowledgedBelow, user, stamp }: CommandEnvelope,
+  { kind, isLarge }: KvOperation,
 ): Bytes {
   bytes[0] = stamp === undefined ? FORMAT_VERSION : STAMPED_VERSION;
   bytes[1] = kinds.indexOf(kind) + 1 + (isLarge ? IS_LARGE : 0);
@@ -232,7 +232,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
   };
 }
 
-function decodeRequest(kind: Operation['kind'] | undefined, bytes: Uint8Array, start: number): Operation {
+function decodeRequest(kind: KvOperation['kind'] | undefined, bytes: Uint8Array, start: number): KvOperation {
   try {
     // Most commands are puts. Decoding them in place saves allocating a subarray.
     if (kind === 'put') return { kind, request: decodePut(bytes, start) };
@@ -245,13 +245,13 @@ function decodeRequest(kind: Operation['kind'] | undefined, bytes: Uint8Array, s
       case 'compact':
         return { kind, request: CompactionRequest.decode(body) };
       case 'leaseGrant':
-        return { kind, request: LeaseGrantRequest.decode(body), ...grantorIn(body) };
+        return { kind, request: LeaseGrantRequest.decode(body), ...decodeGrantor(body) };
       case 'leaseRevoke':
         return { kind, request: LeaseRevokeRequest.decode(body) };
       case 'leaseRenew':
         return { kind, request: decodeRenewals(body) };
       case 'leaseEnd':
-        return { kind, request: decodeLeaseEnds(body) };
+        return { kind, request: decodeLeaseExpiries(body) };
       case 'admin':
         return { kind, request: adminChangeSchema.parse(JSON.parse(Buffer.from(body).toString())) };
       case 'clock':

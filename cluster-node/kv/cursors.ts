@@ -4,19 +4,19 @@
  */
 import { RangeIndex, type TextRange } from './range-index.ts';
 
-export interface Cursor<Member extends TextRange> {
+export interface WatchCursor<Member extends TextRange> {
   /** The first revision that has not been read for its members. */
   next: number;
   readonly members: Set<Member>;
   readonly ranges: RangeIndex<Member>;
 }
 
-export class Cursors<Member extends TextRange> {
+export class WatchCursors<Member extends TextRange> {
   /** Sorted by revision. Invariant: none is empty, and no two have the same revision. */
-  readonly #ascending: Cursor<Member>[] = [];
+  readonly #ascending: WatchCursor<Member>[] = [];
   /** The one that has waited longest comes first. */
-  readonly #queue = new Set<Cursor<Member>>();
-  readonly #ofMember = new Map<Member, Cursor<Member>>();
+  readonly #queue = new Set<WatchCursor<Member>>();
+  readonly #ofMember = new Map<Member, WatchCursor<Member>>();
   #isOldestDue = false;
 
   add(member: Member, next: number): void {
@@ -46,7 +46,7 @@ export class Cursors<Member extends TextRange> {
    * The cursor to advance now. Every second time it is the one furthest behind, which gathers the others on its way.
    * Otherwise they take turns, so that a short resume does not wait for a long one.
    */
-  pick(): Cursor<Member> | undefined {
+  pick(): WatchCursor<Member> | undefined {
     this.#isOldestDue = !this.#isOldestDue;
     const [cursor] = this.#isOldestDue ? this.#ascending : this.#queue;
     if (cursor !== undefined && this.#queue.delete(cursor)) this.#queue.add(cursor);
@@ -54,12 +54,12 @@ export class Cursors<Member extends TextRange> {
   }
 
   /** The revision at which it meets the cursor ahead of it. It must not advance further at once. */
-  limitOf(cursor: Cursor<Member>): number {
+  limitOf(cursor: WatchCursor<Member>): number {
     return this.#ascending[this.#placeOf(cursor.next) + 1]?.next ?? Infinity;
   }
 
   /** No effect if all its members have left. */
-  advance(cursor: Cursor<Member>, next: number): void {
+  advance(cursor: WatchCursor<Member>, next: number): void {
     if (cursor.members.size === 0) return;
     const at = this.#placeOf(cursor.next);
     const ahead = this.#ascending[at + 1];
@@ -71,7 +71,7 @@ export class Cursors<Member extends TextRange> {
     this.#queue.delete(smaller);
   }
 
-  #join(cursor: Cursor<Member>, member: Member): void {
+  #join(cursor: WatchCursor<Member>, member: Member): void {
     cursor.members.add(member);
     cursor.ranges.add(member);
     this.#ofMember.set(member, cursor);
@@ -82,7 +82,7 @@ export class Cursors<Member extends TextRange> {
     let low = 0;
     for (let high = this.#ascending.length; low < high; ) {
       const middle = (low + high) >>> 1;
-      if ((this.#ascending[middle] as Cursor<Member>).next < revision) low = middle + 1;
+      if ((this.#ascending[middle] as WatchCursor<Member>).next < revision) low = middle + 1;
       else high = middle;
     }
     return low;

@@ -16,14 +16,14 @@ import type {
 import type { AuthorText } from '../shared/contract/clients/stamp.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { AdminState } from './admin/admin-state.ts';
-import type { Operation } from './command.ts';
+import type { KvOperation } from './command.ts';
 import { type EtcdError, etcdErrors } from './errors.ts';
-import type { LeaseEnd } from './lease-request.ts';
-import { type Admit, revisionHeader } from './range.ts';
+import type { LeaseExpiry } from './lease-request.ts';
+import { type AdmitResponse, revisionHeader } from './range.ts';
 import type { StoredStamp } from './stamps.ts';
-import type { Steps } from './steps.ts';
-import type { Store } from './store.ts';
-import { deleteRange, deletionBytes, put, putError, transact, tryConditionalPut } from './transaction.ts';
+import type { WorkSteps } from './steps.ts';
+import type { MvccStore } from './store.ts';
+import { deleteRange, deletionBytes, executePut, putError, executeTxn, tryConditionalPut } from './transaction.ts';
 
 /** The result of one operation. Headers carry the revision only; the API fills in the rest. */
 export type OperationResult =
@@ -46,7 +46,7 @@ export interface LeaseRenewals {
 
 /** The entry of the log that holds the operation, and the state that it changes. */
 interface Entry {
-  readonly store: Store;
+  readonly store: MvccStore;
   readonly admin: AdminState;
   readonly slot: Slot;
   readonly stamp: StoredStamp | undefined;
@@ -58,15 +58,15 @@ interface Entry {
  */
 const MAX_READ_IN_LOG_BYTES = 64 * 1024 * 1024;
 
-const admitInLog: Admit = (bytes) => (bytes > MAX_READ_IN_LOG_BYTES ? etcdErrors.requestTooLarge : null);
+const admitInLog: AdmitResponse = (bytes) => (bytes > MAX_READ_IN_LOG_BYTES ? etcdErrors.requestTooLarge : null);
 
 /** Makes the change, or the steps that make it. The caller commits the store's last revision. */
-export function execute(operation: Operation, entry: Entry): OperationResult | Steps<OperationResult> {
+export function executeOperation(operation: KvOperation, entry: Entry): OperationResult | WorkSteps<OperationResult> {
   const { store, admin, slot, stamp } = entry;
   switch (operation.kind) {
     case 'put': {
       const error = putError(store, operation.request);
-      return error ? { kind: 'error', error } : { kind: 'put', response: put(store, operation.request) };
+      return error ? { kind: 'error', error } : { kind: 'put', response: executePut(store, operation.request) };
     }
     case 'deleteRange':
       return deleteKeys(store, operation.request);
@@ -100,13 +100,13 @@ export function execute(operation: Operation, entry: Entry): OperationResult | S
   }
 }
 
-function* deleteKeys(store: Store, request: DeleteRangeRequest): Steps<OperationResult> {
+function* deleteKeys(store: MvccStore, request: DeleteRangeRequest): WorkSteps<OperationResult> {
   const error = admitInLog(yield* deletionBytes(store, request));
   return error ? { kind: 'error', error } : { kind: 'deleteRange', response: yield* deleteRange(store, request) };
 }
 
-function* runTransaction(store: Store, request: TxnRequest): Steps<OperationResult> {
-  const response = yield* transact(store, request, admitInLog);
+function* runTransaction(store: MvccStore, request: TxnRequest): WorkSteps<OperationResult> {
+  const response = yield* executeTxn(store, request, admitInLog);
   return 'error' in response ? { kind: 'error', error: response.error } : { kind: 'txn', response };
 }
 
@@ -123,14 +123,14 @@ function grantLease(
   return { kind: 'leaseGrant', response: { header, ID: id, TTL: ttl, error: '' } };
 }
 
-function* revokeLease(store: Store, { ID: id }: LeaseRevokeRequest): Steps<OperationResult> {
+function* revokeLease(store: MvccStore, { ID: id }: LeaseRevokeRequest): WorkSteps<OperationResult> {
   if (store.leases.get(id) === undefined) return { kind: 'error', error: etcdErrors.leaseNotFound };
   yield* store.endLease(id);
   return { kind: 'leaseRevoke', response: { header: revisionHeader(store.visibleRevision) } };
 }
 
 /** Ends each lease in a transaction of its own. */
-function* endLeases({ store, stamp }: Entry, ends: readonly LeaseEnd[]): Steps<OperationResult> {
+function* endLeases({ store, stamp }: Entry, ends: readonly LeaseExpiry[]): WorkSteps<OperationResult> {
   for (const { id, renewedAt } of ends) {
     if (store.leases.get(id)?.renewedAt !== renewedAt) continue;
     yield* store.endLease(id);
@@ -139,7 +139,7 @@ function* endLeases({ store, stamp }: Entry, ends: readonly LeaseEnd[]): Steps<O
   return { kind: 'leaseEnd', response: { header: revisionHeader(store.revision) } };
 }
 
-function compact(store: Store, { revision }: CompactionRequest): OperationResult {
+function compact(store: MvccStore, { revision }: CompactionRequest): OperationResult {
   if (revision <= store.compactedUpTo) return { kind: 'error', error: etcdErrors.compacted };
   if (revision > store.revision) return { kind: 'error', error: etcdErrors.futureRevision };
   store.compact(Number(revision));

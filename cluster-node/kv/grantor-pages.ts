@@ -1,5 +1,5 @@
 /** Copies the grantors of leases from one machine to another that has executed the same log. */
-import { type GrantorPage, MAX_GRANTOR_PAGE } from '../shared/contract/cluster/lease-grantors.ts';
+import { type LeaseGrantorPage, MAX_GRANTOR_PAGE } from '../shared/contract/cluster/lease-grantors.ts';
 import type { HeldLease } from './leases.ts';
 import type { KeyValueMachine } from './machine.ts';
 
@@ -17,14 +17,14 @@ export function* leasePages({ leases }: Machine): Generator<HeldLease[], void, v
 }
 
 /** The leases must exist now. */
-export function grantorPageOf({ appliedUpTo }: Machine, leases: readonly Readonly<HeldLease>[]): GrantorPage {
-  const grantors: GrantorPage['grantors'] = [];
+export function grantorPageOf({ appliedUpTo }: Machine, leases: readonly Readonly<HeldLease>[]): LeaseGrantorPage {
+  const grantors: LeaseGrantorPage['grantors'] = [];
   for (const [author, own] of Map.groupBy(leases, ({ grantor }) => grantor.author))
     if (author !== null) grantors.push({ author, leases: own.map(({ id, grantedAt }) => [String(id), grantedAt]) });
   return { existedAt: appliedUpTo, grantors };
 }
 
-export function applyGrantorPage(machine: Machine, { existedAt, grantors }: GrantorPage): void {
+export function applyGrantorPage(machine: Machine, { existedAt, grantors }: LeaseGrantorPage): void {
   for (const { author, leases } of grantors)
     for (const [id, grantedAt] of leases) machine.leases.attribute(BigInt(id), { author, grantedAt, existedAt });
 }

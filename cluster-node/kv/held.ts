@@ -2,11 +2,11 @@
 import type { Leases } from './leases.ts';
 import type { OrderedMap } from './ordered-map.ts';
 import type { RevisionIndex } from './revision-index.ts';
-import type { Stamps } from './stamps.ts';
-import type { Versions } from './versions.ts';
+import type { RevisionStamps } from './stamps.ts';
+import type { VersionStore } from './versions.ts';
 
 /** Memory usage, in bytes and counts. */
-export interface Held {
+export interface StoreMemoryUsage {
   /** Includes deleted keys until their last version is swept away. */
   readonly keys: number;
   readonly versions: number;
@@ -27,13 +27,13 @@ export interface Held {
 const KEY_OVERHEAD_BYTES = 45;
 
 interface StoreParts {
-  readonly versions: Versions;
+  readonly versions: VersionStore;
   readonly leases: Leases;
   readonly byRevision: RevisionIndex;
-  readonly stamps: Stamps;
+  readonly stamps: RevisionStamps;
 }
 
-export function heldBy({ size: keys, keyBytes }: OrderedMap<number>, store: StoreParts): Held {
+export function memoryUsageOf({ size: keys, keyBytes }: OrderedMap<number>, store: StoreParts): StoreMemoryUsage {
   const { count: versions, slabBytes: versionBytes, unusedBytes } = store.versions.slabs;
   const heapBytes = keys * KEY_OVERHEAD_BYTES + keyBytes + store.leases.heldBytes;
   const indexBytes = store.byRevision.size * Float64Array.BYTES_PER_ELEMENT;

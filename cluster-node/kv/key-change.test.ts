@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { changesByKey, changesByRevision, endOfPiece } from './key-change.ts';
+import { changesByKey, changesByRevision, endOfEventBatch } from './key-change.ts';
 import { bytes, span, times } from './machine-under-test.ts';
 import { RangeIndex } from './range-index.ts';
-import { Store } from './store.ts';
+import { MvccStore } from './store.ts';
 
 /** With a key of one byte, four such changes fill a piece of 64 KiB exactly. */
 const QUARTER = 16 * 1024 - 65;
 const unlimited = { from: 2, upTo: Infinity, maxChanges: Infinity, maxVisits: Infinity };
 
 /** Each text is one revision, and each of its characters a key. */
-function write(revisions: readonly string[], valueBytes: number, store = new Store()): Store {
+function write(revisions: readonly string[], valueBytes: number, store = new MvccStore()): MvccStore {
   for (const keys of revisions) {
     for (const key of keys) store.put({ key: bytes(key), value: Buffer.alloc(valueBytes), lease: 0n });
     store.commit();
@@ -30,7 +30,7 @@ test('reading by key finds the changes between two revisions, and gives up beyon
 test('a piece ends with the revision that fills it, and replaced values count', () => {
   const store = write([...'abcde'], 0, write([...'abcd', 'efg', 'h'], QUARTER));
   const changes = changesByKey(store, span('a', 'z'), unlimited) ?? [];
-  expect([0, 1, 4, 8, 12].map((from) => endOfPiece(changes, from, store.versions))).toEqual([4, 7, 8, 12, 13]);
+  expect([0, 1, 4, 8, 12].map((from) => endOfEventBatch(changes, from, store.versions))).toEqual([4, 7, 8, 12, 13]);
 });
 
 test.for([

@@ -1,11 +1,11 @@
 /** The changes that watchers get, and the two ways to find them: by revision, or by key. */
 import type { KeyText } from './ordered-map.ts';
 import type { RangeGroup, RangeIndex, TextRange } from './range-index.ts';
-import type { KeyRange, Store } from './store.ts';
-import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
+import type { KeyRange, MvccStore } from './store.ts';
+import { NO_VERSION, type VersionRef, type VersionStore } from './versions.ts';
 
 /** The part of the store that watchers need. */
-export type KeyHistory = Pick<Store, 'revision' | 'compactedUpTo' | 'versions' | 'byRevision' | 'forEachIn'>;
+export type KeyHistory = Pick<MvccStore, 'revision' | 'compactedUpTo' | 'versions' | 'byRevision' | 'forEachIn'>;
 
 export interface KeyChange {
   readonly revision: number;
@@ -29,10 +29,10 @@ interface FoundChanges<Member> {
 }
 
 /** Size at which a piece of changes ends, always with a whole revision. */
-const PIECE_BYTES = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 /** The overhead of a change besides its key and value. */
 const CHANGE_BYTES = 64;
-const PIECES_PER_STEP = 8;
+const CHUNKS_PER_STEP = 8;
 
 /**
  * Reads these revisions once for all ranges. Only changes that somebody watches take memory. With `isOneStep`, it stops
@@ -54,7 +54,7 @@ export function changesByRevision<Member extends TextRange>(
     if (isOneStep) bytes += bytesOf(versions, change);
   };
   byRevision.forEach(from, upTo, (ref, revision) => {
-    if (bytes > 0 && bytes >= PIECE_BYTES * Math.min(byGroup.size, PIECES_PER_STEP) && revision > change.revision) {
+    if (bytes > 0 && bytes >= CHUNK_BYTES * Math.min(byGroup.size, CHUNKS_PER_STEP) && revision > change.revision) {
       found.upTo = revision - 1;
       return false;
     }
@@ -94,24 +94,24 @@ export function changesByKey(
 }
 
 /** The pair that the change's revision has replaced. `NO_VERSION`: there was none, or it was compacted. */
-export function pairBefore(versions: Versions, { revision, ref }: KeyChange): VersionRef {
+export function previousVersion(versions: VersionStore, { revision, ref }: KeyChange): VersionRef {
   const before = versions.at(versions.previous(ref), revision - 1);
   return before === NO_VERSION || versions.isDeletion(before) ? NO_VERSION : before;
 }
 
 /** A piece never ends inside a revision. */
-export function endOfPiece(changes: readonly KeyChange[], from: number, versions: Versions): number {
+export function endOfEventBatch(changes: readonly KeyChange[], from: number, versions: VersionStore): number {
   let bytes = 0;
   for (let at = from; at < changes.length; at++) {
     const change = changes[at] as KeyChange;
-    if (bytes >= PIECE_BYTES && change.revision !== changes[at - 1]?.revision) return at;
+    if (bytes >= CHUNK_BYTES && change.revision !== changes[at - 1]?.revision) return at;
     bytes += bytesOf(versions, change);
   }
   return changes.length;
 }
 
 /** The replaced value counts if it is larger: with `prev_kv`, a piece of small deletions could be gigabytes. */
-function bytesOf(versions: Versions, { key, ref }: KeyChange): number {
+function bytesOf(versions: VersionStore, { key, ref }: KeyChange): number {
   const previous = versions.previous(ref);
   const previousBytes = previous === NO_VERSION ? 0 : versions.valueBytes(previous);
   return CHANGE_BYTES + key.length + Math.max(versions.valueBytes(ref), previousBytes);

@@ -1,6 +1,6 @@
 /** A hash over all keys as they were at one revision: equal on all nodes, however much of the history each has swept away. */
 import { crc32 } from 'node:zlib';
-import type { Store } from './store.ts';
+import type { MvccStore } from './store.ts';
 import { NO_VERSION } from './versions.ts';
 
 const KEYS_AT_ONCE = 2000;
@@ -9,7 +9,7 @@ const BYTES_AT_ONCE = 4 * 1024 * 1024;
 /**
  * Yields regularly, so that the node can do other work. `revision` ranges from compactedUpTo to the current revision.
  */
-export function* hashKeys(store: Store, revision: number): Generator<void, number, void> {
+export function* hashKeys(store: MvccStore, revision: number): Generator<void, number, void> {
   const view = store.openView();
   const { versions } = view;
   const numbers = new Float64Array(3);

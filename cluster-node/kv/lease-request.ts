@@ -9,7 +9,7 @@ import type { Slot } from '../shared/contract/cluster/ballot.ts';
 /**
  * A node's claim that a lease has expired. It takes effect only if the log has not renewed the lease since this slot.
  */
-export interface LeaseEnd {
+export interface LeaseExpiry {
   readonly id: bigint;
   readonly renewedAt: Slot;
 }
@@ -24,7 +24,7 @@ export function withGrantor(head: Uint8Array, grantor: AuthorText | undefined): 
   return Buffer.concat([head, new BinaryWriter().uint32(GRANTOR_TAG).string(grantor).finish()]);
 }
 
-export function grantorIn(request: Uint8Array): { grantor?: AuthorText } {
+export function decodeGrantor(request: Uint8Array): { grantor?: AuthorText } {
   return request[0] === GRANTOR_TAG ? { grantor: new BinaryReader(request.subarray(1)).string() } : {};
 }
 
@@ -34,13 +34,13 @@ export function encodeRenewals(ids: readonly bigint[]): Uint8Array {
   return bytes;
 }
 
-/** Throws RangeError for malformed bytes; likewise `decodeLeaseEnds`. */
+/** Throws RangeError for malformed bytes; likewise `decodeLeaseExpiries`. */
 export function decodeRenewals(bytes: Uint8Array): bigint[] {
   const view = viewOf(bytes, ID_BYTES);
   return Array.from({ length: bytes.length / ID_BYTES }, (_, at) => view.getBigInt64(at * ID_BYTES));
 }
 
-export function encodeLeaseEnds(ends: readonly LeaseEnd[]): Uint8Array {
+export function encodeLeaseExpiries(ends: readonly LeaseExpiry[]): Uint8Array {
   const bytes = Buffer.allocUnsafe(ends.length * END_BYTES);
   ends.forEach(({ id, renewedAt }, at) => {
     bytes.writeBigInt64BE(id, at * END_BYTES);
@@ -49,7 +49,7 @@ export function encodeLeaseEnds(ends: readonly LeaseEnd[]): Uint8Array {
   return bytes;
 }
 
-export function decodeLeaseEnds(bytes: Uint8Array): LeaseEnd[] {
+export function decodeLeaseExpiries(bytes: Uint8Array): LeaseExpiry[] {
   const view = viewOf(bytes, END_BYTES);
   return Array.from({ length: bytes.length / END_BYTES }, (_, at) => ({
     id: view.getBigInt64(at * END_BYTES),

@@ -1,8 +1,8 @@
 /** Leases in the replicated machine; test/system/etcd/core/lease.test.ts compares them with a real etcd's. */
 import { expect, test } from 'vitest';
 import * as pb from '../shared/contract/etcd/rpc.ts';
-import { encodeCommand, type Operation } from './command.ts';
-import { decodeLeaseEnds, decodeRenewals } from './lease-request.ts';
+import { encodeCommand, type KvOperation } from './command.ts';
+import { decodeLeaseExpiries, decodeRenewals } from './lease-request.ts';
 import { Leases } from './leases.ts';
 import { KeyValueMachine } from './machine.ts';
 
@@ -14,7 +14,7 @@ class Subject {
     for (const ID of [5n, 6n]) this.run({ kind: 'leaseGrant', request: { ID, TTL: 9n } });
   }
 
-  run(operation: Operation): void {
+  run(operation: KvOperation): void {
     const slot = this.machine.appliedUpTo + 1;
     const envelope = { request: { origin: 1, boot: 5, sequence: slot }, acknowledgedBelow: slot };
     this.machine.apply(slot, encodeCommand(envelope, operation));
@@ -82,7 +82,7 @@ test('a lease and each of its keys count towards the quota once, until they are 
 
 test('a truncated list of renewals or expiries is refused', () => {
   expect(() => decodeRenewals(Buffer.alloc(12))).toThrow(RangeError);
-  expect(() => decodeLeaseEnds(Buffer.alloc(24))).toThrow(RangeError);
+  expect(() => decodeLeaseExpiries(Buffer.alloc(24))).toThrow(RangeError);
 });
 
 test('the exported content has the leases and the revision of the moment', () => {

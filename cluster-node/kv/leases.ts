@@ -6,10 +6,10 @@
 import type { AuthorText } from '../shared/contract/clients/stamp.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { KeyText } from './ordered-map.ts';
-import { mixed } from './running-checksum.ts';
+import { mixHash } from './running-checksum.ts';
 
 /** When a lease was renewed by this node's clock. This is local to the node and not part of the replicated state. */
-export interface Reckoning {
+export interface LocalRenewalTime {
   /** The slot of the renewal that it counts from. */
   readonly renewedAt: Slot;
   readonly sinceMs: number;
@@ -25,7 +25,7 @@ export interface Lease {
 }
 
 /** The leases that one client has granted. */
-export interface Grantor {
+export interface LeaseGrantor {
   /** null: this node does not know who granted them. */
   readonly author: AuthorText | null;
   count: number;
@@ -35,10 +35,10 @@ export interface Grantor {
 
 export interface HeldLease extends Lease {
   /** The grantor and the slot of the grant (0: unknown) are in no snapshot or checksum, and no entry depends on them. */
-  grantor: Grantor;
+  grantor: LeaseGrantor;
   grantedAt: Slot;
   renewedAt: Slot;
-  reckoning: Reckoning | null;
+  reckoning: LocalRenewalTime | null;
   readonly keys: Set<KeyText>;
   keyBytes: number;
   /**
@@ -56,7 +56,7 @@ export class Leases {
   /** It covers the leases that exist. Read-only outside this class. */
   checksum = 0;
   readonly #leases = new Map<bigint, HeldLease>();
-  readonly #grantors = new Map<AuthorText | null, Grantor>();
+  readonly #grantors = new Map<AuthorText | null, LeaseGrantor>();
   #keyBytes = 0;
 
   get size(): number {
@@ -68,7 +68,7 @@ export class Leases {
   }
 
   /** The clients that have leases. The totals are updated with every change, so reading them visits no lease. */
-  get grantors(): ReadonlyMap<AuthorText | null, Readonly<Grantor>> {
+  get grantors(): ReadonlyMap<AuthorText | null, Readonly<LeaseGrantor>> {
     return this.#grantors;
   }
 
@@ -161,7 +161,7 @@ export class Leases {
     this.#keyBytes -= KEY_OVERHEAD_BYTES + key.length;
   }
 
-  #charge(author: AuthorText | null, bytes: number): Grantor {
+  #charge(author: AuthorText | null, bytes: number): LeaseGrantor {
     const grantor = this.#grantors.get(author) ?? { author, count: 0, bytes: 0 };
     if (grantor.count++ === 0) this.#grantors.set(author, grantor);
     grantor.bytes += bytes;
@@ -179,5 +179,5 @@ function bytesOf({ keys, keyBytes }: HeldLease): number {
 }
 
 function checksumOf(id: bigint, ttl: number): number {
-  return mixed(mixed(1, ttl), Number(BigInt.asUintN(53, id)));
+  return mixHash(mixHash(1, ttl), Number(BigInt.asUintN(53, id)));
 }

@@ -1,10 +1,10 @@
 /** Entries that touch very many keys take several steps, and nobody sees half of one. */
 import { describe, expect, test } from 'vitest';
 import * as pb from '../shared/contract/etcd/rpc.ts';
-import type { Operation } from './command.ts';
+import type { KvOperation } from './command.ts';
 import { KeyValueMachine } from './machine.ts';
 import { entryOf } from './machine-under-test.ts';
-import { Watches } from './watches.ts';
+import { WatchRegistry } from './watches.ts';
 
 const KEYS = 5000;
 const LEASE = 7n;
@@ -12,7 +12,7 @@ const all = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') };
 const deletion = { ...all, prevKv: true };
 const putOf = (key: string, lease = 0n) =>
   pb.PutRequest.create({ key: Buffer.from(key), value: Buffer.from(key), lease });
-const txnOf = (...ops: pb.RequestOp['request'][]): Operation => ({
+const txnOf = (...ops: pb.RequestOp['request'][]): KvOperation => ({
   kind: 'txn',
   request: { compare: [], success: ops.map((request) => ({ request })), failure: [] },
 });
@@ -20,7 +20,7 @@ const txnOf = (...ops: pb.RequestOp['request'][]): Operation => ({
 /** Its keys are attached to a lease, not in ascending order, and a compaction has left versions to sweep. */
 function filled(): KeyValueMachine {
   const machine = new KeyValueMachine();
-  const run = (operation: Operation) => machine.apply(...entryOf(machine, operation));
+  const run = (operation: KvOperation) => machine.apply(...entryOf(machine, operation));
   run({ kind: 'leaseGrant', request: { ID: LEASE, TTL: 60n } });
   for (let at = 0; at < 2 * KEYS; at++) run({ kind: 'put', request: putOf(`k${(at * 7919) % KEYS}`, LEASE) });
   run({ kind: 'compact', request: { revision: BigInt(machine.revision), physical: false } });
@@ -36,7 +36,7 @@ function seenIn(machine: KeyValueMachine) {
 const bytesOf = (machine: KeyValueMachine) =>
   Buffer.concat(Array.from(machine.snapshot().chunks(), (chunk) => Buffer.from(chunk)));
 
-describe.for<[string, Operation]>([
+describe.for<[string, KvOperation]>([
   ['a deletion', { kind: 'deleteRange', request: deletion }],
   [
     'a transaction',
@@ -70,16 +70,16 @@ describe.for<[string, Operation]>([
 
   test('reaches a watcher that begins in the middle whole, and by ascending key', () => {
     const machine = filled();
-    const watches = new Watches({ history: () => machine.history, nowMs: () => 0, later: () => undefined });
-    const told: string[][] = [];
-    const tell = (changes: readonly { key: string }[]) => told.push(changes.map(({ key }) => key)) > 0;
+    const watches = new WatchRegistry({ history: () => machine.history, nowMs: () => 0, later: () => undefined });
+    const reported: string[][] = [];
+    const tell = (changes: readonly { key: string }[]) => reported.push(changes.map(({ key }) => key)) > 0;
     let progress = machine.begin(...entryOf(machine, operation));
     while (machine.history.versions.slabs.count < 2 * KEYS + 1000) progress = machine.goOn();
     expect(progress).toBe('unfinished');
     watches.add({ range: all, hasRoom: true, tell, onInStep: () => {}, onLost: () => {} }, machine.revision + 1);
     while (machine.goOn() === 'unfinished') watches.onApplied();
     watches.onApplied();
-    expect(told).toEqual([Array.from({ length: KEYS }, (_, at) => `k${at}`).sort()]);
+    expect(reported).toEqual([Array.from({ length: KEYS }, (_, at) => `k${at}`).sort()]);
   });
 });
 
@@ -88,16 +88,16 @@ test('a watcher is not up to date while it lacks the first lease of an unfinishe
   const small = { id: 8n, renewedAt: machine.appliedUpTo + 1 };
   machine.apply(...entryOf(machine, { kind: 'leaseGrant', request: { ID: small.id, TTL: 60n } }));
   machine.apply(...entryOf(machine, { kind: 'put', request: putOf('k-small', small.id) }));
-  const watches = new Watches({ history: () => machine.history, nowMs: () => 0, later: () => undefined });
-  const told: string[] = [];
-  const tell = (changes: readonly { key: string }[]) => told.push(...changes.map(({ key }) => key)) > 0;
+  const watches = new WatchRegistry({ history: () => machine.history, nowMs: () => 0, later: () => undefined });
+  const reported: string[] = [];
+  const tell = (changes: readonly { key: string }[]) => reported.push(...changes.map(({ key }) => key)) > 0;
   const watcher = { range: all, hasRoom: true, tell, onInStep: () => {}, onLost: () => {} };
   watches.add(watcher, machine.revision + 1);
-  const expiry: Operation = { kind: 'leaseEnd', request: [small, { id: LEASE, renewedAt: 1 }] };
+  const expiry: KvOperation = { kind: 'leaseEnd', request: [small, { id: LEASE, renewedAt: 1 }] };
   expect(machine.begin(...entryOf(machine, expiry))).toBe('unfinished');
   expect(watches.isUpToDate(watcher)).toBe(false);
   watches.onApplied();
-  expect([told, watches.isUpToDate(watcher)]).toEqual([['k-small'], true]);
+  expect([reported, watches.isUpToDate(watcher)]).toEqual([['k-small'], true]);
 });
 
 test('a transaction of many short ranges takes a step for each', () => {

@@ -4,9 +4,9 @@ import * as pb from '../shared/contract/etcd/rpc.ts';
 import { etcdErrors } from './errors.ts';
 import { KeyValueMachine } from './machine.ts';
 import { entryOf, times, txnOf } from './machine-under-test.ts';
-import { atOnce, STEP, type Steps } from './steps.ts';
+import { runToCompletion, KEYS_PER_WORK_STEP, type WorkSteps } from './steps.ts';
 
-const KEYS = 6 * STEP;
+const KEYS = 6 * KEYS_PER_WORK_STEP;
 const keyOf = (at: number) => Buffer.from(`k${String(at).padStart(6, '0')}`);
 const all = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') };
 const putOf = (key: Buffer) => pb.PutRequest.create({ key, value: Buffer.from('v') });
@@ -28,24 +28,24 @@ function filled(keys = KEYS): KeyValueMachine {
 
 /** The tests that share it write only the key "a". */
 const shared = filled();
-let looks = 0;
+let polls = 0;
 const { versions } = shared.keys;
 const revisionOf = versions.revision.bind(versions);
 versions.revision = (ref) => {
-  looks++;
+  polls++;
   return revisionOf(ref);
 };
 
 /** Runs the steps, and demands that together they look at many versions, and each at few. */
-function inShortSteps<Result>(steps: Steps<Result>): Result {
+function inShortSteps<Result>(steps: WorkSteps<Result>): Result {
   const seen: number[] = [];
   for (;;) {
-    looks = 0;
+    polls = 0;
     const step = steps.next();
-    seen.push(looks);
+    seen.push(polls);
     if (!step.done) continue;
     expect(seen.reduce((sum, one) => sum + one)).toBeGreaterThanOrEqual(KEYS);
-    expect(Math.max(...seen)).toBeLessThanOrEqual(3 * STEP);
+    expect(Math.max(...seen)).toBeLessThanOrEqual(3 * KEYS_PER_WORK_STEP);
     return step.value;
   }
 }
@@ -86,8 +86,8 @@ test('the check for too much work takes short steps', () => {
 });
 
 test('a comparison fails at the last of many keys', () => {
-  const machine = filled(2 * STEP);
-  write(machine, keyOf(2 * STEP - 1));
+  const machine = filled(2 * KEYS_PER_WORK_STEP);
+  write(machine, keyOf(2 * KEYS_PER_WORK_STEP - 1));
   const request = txnOf({ compare: [isNew(all)], success: [put] });
   expect(machine.apply(...entryOf(machine, { kind: 'txn', request }))?.result).toMatchObject({
     response: { succeeded: false },
@@ -95,8 +95,8 @@ test('a comparison fails at the last of many keys', () => {
 });
 
 test('a transaction that only reads sees nothing that is written or compacted between its steps', () => {
-  const machine = filled(2 * STEP);
-  const last = keyOf(2 * STEP - 1);
+  const machine = filled(2 * KEYS_PER_WORK_STEP);
+  const last = keyOf(2 * KEYS_PER_WORK_STEP - 1);
   const revision = BigInt(machine.revision);
   const begun = (op: pb.RequestOp) => {
     const steps = machine.openReading(() => undefined).transaction(txnOf({ compare: [isNew(all)], success: [op] }));
@@ -107,6 +107,6 @@ test('a transaction that only reads sees nothing that is written or compacted be
   write(machine, last);
   machine.apply(...entryOf(machine, { kind: 'compact', request: { revision: revision + 1n, physical: false } }));
   while (machine.sweep(KEYS));
-  expect(atOnce(past)).toMatchObject({ succeeded: true, reads: [{ count: 1 }] });
-  expect(atOnce(future)).toEqual({ kind: 'error', error: etcdErrors.futureRevision });
+  expect(runToCompletion(past)).toMatchObject({ succeeded: true, reads: [{ count: 1 }] });
+  expect(runToCompletion(future)).toEqual({ kind: 'error', error: etcdErrors.futureRevision });
 });

@@ -1,6 +1,6 @@
 /** Builds requests for the machine's tests, and executes them without a log. */
 import * as pb from '../shared/contract/etcd/rpc.ts';
-import { encodeCommand, type Operation } from './command.ts';
+import { encodeCommand, type KvOperation } from './command.ts';
 import type { OperationResult } from './execute.ts';
 import type { KeyValueMachine } from './machine.ts';
 
@@ -28,18 +28,18 @@ export const op = {
 };
 
 /** A transaction with any number of operations. */
-export const batch = (success: pb.RequestOp[]): Operation => ({
+export const batch = (success: pb.RequestOp[]): KvOperation => ({
   kind: 'txn',
   request: txnOf({ success }),
   isLarge: true,
 });
 
 /** The machine's next slot and its value. */
-export function entryOf(machine: KeyValueMachine, operation: Operation): [number, Uint8Array] {
+export function entryOf(machine: KeyValueMachine, operation: KvOperation): [number, Uint8Array] {
   const slot = machine.appliedUpTo + 1;
   return [slot, encodeCommand({ request: { origin: 1, boot: 1, sequence: slot }, acknowledgedBelow: slot }, operation)];
 }
 
-export function run(machine: KeyValueMachine, operation: Operation): OperationResult | undefined {
+export function run(machine: KeyValueMachine, operation: KvOperation): OperationResult | undefined {
   return machine.apply(...entryOf(machine, operation))?.result;
 }

@@ -1,7 +1,7 @@
 /** The semantics that re-implementations of etcd get wrong, one test each. test/system/etcd compares with a real etcd at random. */
 import { describe, expect, test } from 'vitest';
 import * as pb from '../shared/contract/etcd/rpc.ts';
-import { CommandFormatError, decodeCommand, encodeCommand, type Operation } from './command.ts';
+import { CommandFormatError, decodeCommand, encodeCommand, type KvOperation } from './command.ts';
 import { etcdErrors } from './errors.ts';
 import type { OperationResult } from './execute.ts';
 import { KeyValueMachine } from './machine.ts';
@@ -37,7 +37,7 @@ function compareOf(key: string, more: Partial<pb.Compare>): pb.Compare {
 class Subject {
   readonly machine = new KeyValueMachine();
 
-  run(operation: Operation): OperationResult {
+  run(operation: KvOperation): OperationResult {
     const slot = this.machine.appliedUpTo + 1;
     const request = { origin: 1, boot: 5, sequence: slot };
     const applied = this.machine.apply(slot, encodeCommand({ request, acknowledgedBelow: slot }, operation));

@@ -14,39 +14,39 @@ import { etcdAuthOf } from './admin/etcd-auth.ts';
 import { checkOperation, checkRange } from './check.ts';
 import { decodeCommand } from './command.ts';
 import type { EtcdError } from './errors.ts';
-import { execute, type OperationResult } from './execute.ts';
-import type { Held } from './held.ts';
+import { executeOperation, type OperationResult } from './execute.ts';
+import type { StoreMemoryUsage } from './held.ts';
 import type { KeyHistory } from './key-change.ts';
 import { hashKeys } from './key-hash.ts';
 import type { Leases } from './leases.ts';
-import { type RangeResult, range, revisionError } from './range.ts';
+import { type RangeResult, executeRange, revisionError } from './range.ts';
 import { PageCounts } from './page-counts.ts';
-import { Reading } from './reading.ts';
-import { mixed, runningChecksum } from './running-checksum.ts';
-import { Sessions } from './sessions.ts';
-import { restoreParts } from './snapshot-restore.ts';
+import { ReadTransaction } from './reading.ts';
+import { mixHash, runningChecksum } from './running-checksum.ts';
+import { ClientSessions } from './sessions.ts';
+import { restoreMachineParts } from './snapshot-restore.ts';
 import { defaultSnapshotRule, type SnapshotRule, SnapshotSchedule } from './snapshot-schedule.ts';
 import { MachineSnapshot } from './snapshot-view.ts';
-import type { RevisionAt, Stamps, StoredStamp } from './stamps.ts';
-import { atOnce, type Steps } from './steps.ts';
-import { Store, type StoreView } from './store.ts';
-import { checkWork } from './txn-work.ts';
+import type { RevisionAtResult, RevisionStamps, StoredStamp } from './stamps.ts';
+import { runToCompletion, type WorkSteps } from './steps.ts';
+import { MvccStore, type StoreView } from './store.ts';
+import { checkTxnCost } from './txn-work.ts';
 
 export interface MachineContent extends Pick<DatabaseState, 'leases' | 'auth'> {
   readonly view: StoreView;
 }
 
-export interface Applied {
+export interface AppliedEntry {
   readonly request: RequestId;
   readonly result: OperationResult;
 }
 
 /** What a step of an entry has led to. null: the entry is done and has no result. */
-export type Progress = Applied | null | 'unfinished';
+export type ApplyProgress = AppliedEntry | null | 'unfinished';
 
 /** An entry between two of its steps. */
 interface Running {
-  readonly steps: Steps<OperationResult>;
+  readonly steps: WorkSteps<OperationResult>;
   readonly request: RequestId;
   readonly valueBytes: number;
   /** As they were before the entry. */
@@ -56,11 +56,11 @@ interface Running {
 }
 
 export class KeyValueMachine {
-  readonly #store = new Store();
+  readonly #store = new MvccStore();
   #pages: PageCounts | null = null;
   /** Users, roles and alarms. Read-only outside this class. */
   readonly admin = new AdminState(this.#store.leases);
-  readonly #sessions = new Sessions();
+  readonly #sessions = new ClientSessions();
   readonly #schedule: SnapshotSchedule;
   #appliedUpTo: Slot = 0;
   #running: Running | null = null;
@@ -86,7 +86,7 @@ export class KeyValueMachine {
   ): Promise<KeyValueMachine> {
     const machine = new KeyValueMachine(rule);
     const parts = { store: machine.#store, sessions: machine.#sessions, schedule: machine.#schedule };
-    machine.#appliedUpTo = await restoreParts({ ...parts, admin: machine.admin }, chunks);
+    machine.#appliedUpTo = await restoreMachineParts({ ...parts, admin: machine.admin }, chunks);
     return machine;
   }
 
@@ -111,7 +111,7 @@ export class KeyValueMachine {
   }
   /** For consoles that inspect the keys. Refs are valid until the next `sweep`. */
   get keys(): Pick<
-    Store,
+    MvccStore,
     'forEachFrom' | 'countSome' | 'latest' | 'changedAt' | 'visibleRevision' | 'versions' | 'revision' | 'compactedUpTo'
   > {
     return this.#store;
@@ -119,22 +119,22 @@ export class KeyValueMachine {
   get leases(): Pick<Leases, 'all' | 'get' | 'keysOf' | 'size' | 'heldBytes' | 'grantors' | 'attribute'> {
     return this.#store.leases;
   }
-  get stamps(): Pick<Stamps, 'of' | 'isUsed' | 'lastUnixMs' | 'lastRevision'> {
+  get stamps(): Pick<RevisionStamps, 'of' | 'isUsed' | 'lastUnixMs' | 'lastRevision'> {
     return this.#store.stamps;
   }
   /** The revision that the store had at that time, if the history says so. */
-  revisionAt(unixMs: number): RevisionAt {
+  revisionAt(unixMs: number): RevisionAtResult {
     return this.#store.stamps.revisionAt(unixMs, this.#store);
   }
   /** Memory usage; compaction and `sweep` lower it. */
-  get held(): Held {
+  get held(): StoreMemoryUsage {
     return this.#store.held;
   }
   /** An estimate of the size of all versions, which is the same on every node. */
   get storedBytes(): number {
     return this.#store.storedBytes;
   }
-  walkSizes(): ReturnType<Store['walkSizes']> {
+  walkSizes(): ReturnType<MvccStore['walkSizes']> {
     return this.#store.walkSizes();
   }
   get barrier(): Barrier | null {
@@ -150,7 +150,7 @@ export class KeyValueMachine {
    * a barrier, and a command that was applied before. Copies what it keeps. Throws CommandFormatError, and then the node must
    * stop.
    */
-  apply(slot: Slot, value: Uint8Array): Applied | null {
+  apply(slot: Slot, value: Uint8Array): AppliedEntry | null {
     let progress = this.begin(slot, value);
     while (progress === 'unfinished') progress = this.goOn();
     return progress;
@@ -161,7 +161,7 @@ export class KeyValueMachine {
    * Reads of keys see only whole revisions meanwhile; an expiry makes one for each lease. Readers of leases must wait
    * for `settled`.
    */
-  begin(slot: Slot, value: Uint8Array): Progress {
+  begin(slot: Slot, value: Uint8Array): ApplyProgress {
     this.#requireSettled();
     if (slot !== this.#appliedUpTo + 1) throw new Error(`slot ${slot} cannot follow slot ${this.#appliedUpTo}`);
     const command = value.length > 0 && !isConfigurationValue(value) ? decodeCommand(value) : null;
@@ -172,7 +172,7 @@ export class KeyValueMachine {
     if (operation.isLarge) this.hasExecutedLarge = true;
     const error = this.admin.refusal(operation, user) ?? checkOperation(operation);
     const entry = { store: this.#store, admin: this.admin, slot, stamp };
-    const change = error ? ({ kind: 'error', error } as const) : execute(operation, entry);
+    const change = error ? ({ kind: 'error', error } as const) : executeOperation(operation, entry);
     if ('kind' in change) return this.#end({ request, result: change }, value.length);
     const { hash, liveKeys: keyCount } = this.#store;
     this.#running = { steps: change, request, valueBytes: value.length, hash, keyCount, waiting: [] };
@@ -180,7 +180,7 @@ export class KeyValueMachine {
   }
 
   /** Takes the next step of the unfinished entry. */
-  goOn(): Progress {
+  goOn(): ApplyProgress {
     if (this.#running === null) throw new Error('no entry is unfinished');
     const { steps, request, valueBytes, waiting } = this.#running;
     this.#store.resume();
@@ -206,17 +206,17 @@ export class KeyValueMachine {
   /** Reads the machine as it is now, or its past. The pairs in the answer belong to the machine: do not change them. */
   range(request: RangeRequest): RangeResult {
     const error = checkRange(request);
-    return error ? { kind: 'error', error } : atOnce(range(this.#store, request));
+    return error ? { kind: 'error', error } : runToCompletion(executeRange(this.#store, request));
   }
 
   /** For reads of any size. Holds memory until it is closed. */
-  openReading(onKept: (refs: number) => void): Reading {
-    return new Reading(this.#store, (this.#pages ??= new PageCounts(this.#store)), onKept);
+  openReading(onKept: (refs: number) => void): ReadTransaction {
+    return new ReadTransaction(this.#store, (this.#pages ??= new PageCounts(this.#store)), onKept);
   }
 
   /** Why the transaction would take too long on the present keys, or null. */
-  checkWork(request: TxnRequest): Steps<EtcdError | null> {
-    return checkWork(this.#store, request);
+  checkWork(request: TxnRequest): WorkSteps<EtcdError | null> {
+    return checkTxnCost(this.#store, request);
   }
 
   /**
@@ -230,7 +230,10 @@ export class KeyValueMachine {
   /** See running-checksum.ts. Only while no entry is unfinished. */
   get checksum(): number {
     const { hash, leases, compactedUpTo } = this.#store;
-    const rest = mixed(mixed(this.#sessions.checksum ^ leases.checksum, compactedUpTo + 1), this.admin.auth.revision);
+    const rest = mixHash(
+      mixHash(this.#sessions.checksum ^ leases.checksum, compactedUpTo + 1),
+      this.admin.auth.revision,
+    );
     return runningChecksum(hash, rest);
   }
 
@@ -284,11 +287,11 @@ export class KeyValueMachine {
   }
 
   /** Only for a copy that reads the archived history. A node changes its store through the log alone. */
-  get offlineStore(): Store {
+  get offlineStore(): MvccStore {
     return this.#store;
   }
 
-  /** Only for the seed of a restored cluster, identically on all founding members: see `Store.raiseRevision`. */
+  /** Only for the seed of a restored cluster, identically on all founding members: see `MvccStore.raiseRevision`. */
   raiseRevision(by: number): void {
     this.#store.raiseRevision(by);
   }
@@ -306,7 +309,7 @@ export class KeyValueMachine {
     if (!this.isSettled) throw new Error(`slot ${this.#appliedUpTo + 1} is unfinished`);
   }
 
-  #end(applied: Applied | null, valueBytes: number): Applied | null {
+  #end(applied: AppliedEntry | null, valueBytes: number): AppliedEntry | null {
     this.#store.commit(this.#stamp);
     this.#appliedUpTo += 1;
     this.appliedBytes += valueBytes;

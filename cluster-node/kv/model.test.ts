@@ -11,7 +11,7 @@ import { KeyValueMachine } from './machine.ts';
 import { entryOf, span } from './machine-under-test.ts';
 import { keyText } from './ordered-map.ts';
 import { hasOverlaps } from './overlaps.ts';
-import { atOnce } from './steps.ts';
+import { runToCompletion } from './steps.ts';
 
 const STEPS = 500;
 const everything = RangeRequest.create(span('\0', '\0'));
@@ -53,7 +53,7 @@ function assertSameListing({ keys, leases }: KeyValueMachine, model: EtcdModel):
 
 function hashAt(machine: KeyValueMachine, revision: bigint) {
   const steps = machine.hashAt(revision);
-  return 'kind' in steps ? steps : atOnce(steps);
+  return 'kind' in steps ? steps : runToCompletion(steps);
 }
 
 /** A restored machine recomputes what the running one has kept up to date. */

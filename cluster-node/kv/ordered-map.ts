@@ -128,10 +128,10 @@ export class OrderedMap<Value> {
   }
 
   /**
-   * Calls `look` for each entry in [from, end), by ascending key, until it returns false; `end` null: to the last key.
+   * Calls `visit` for each entry in [from, end), by ascending key, until it returns false; `end` null: to the last key.
    * No key may be added or deleted meanwhile.
    */
-  forEachIn(from: KeyText, end: KeyText | null, look: (value: Value, key: KeyText) => unknown): void {
+  forEachIn(from: KeyText, end: KeyText | null, visit: (value: Value, key: KeyText) => unknown): void {
     let at = this.#blockOf(from);
     let place = lowerBound(this.#block(at).keys, from);
     for (; at < this.#blocks.length; at++, place = 0) {
@@ -139,7 +139,7 @@ export class OrderedMap<Value> {
       for (; place < keys.length; place++) {
         const key = keys[place] as KeyText;
         if (end !== null && key >= end) return;
-        if (look(values[place] as Value, key) === false) return;
+        if (visit(values[place] as Value, key) === false) return;
       }
     }
   }

@@ -6,8 +6,8 @@
  * Every node checks this when it executes the transaction, so the verdict must never change between releases.
  */
 import type { RequestOp, TxnRequest } from '../shared/contract/etcd/rpc.ts';
-import { endOf } from './admin/key-set.ts';
-import { textOf } from './admin/rights.ts';
+import { textRangeEnd } from './admin/key-set.ts';
+import { keyRangeAsText } from './admin/rights.ts';
 import { type KeyText, keyText, lowerBound } from './ordered-map.ts';
 import type { KeyRange } from './store.ts';
 
@@ -70,8 +70,8 @@ class Marks {
   }
 
   #add({ deletions, nested, puts }: Branch): boolean {
-    for (const range of deletions.map(textOf))
-      this.#mark(lowerBound(this.#keys, range.key), lowerBound(this.#keys, endOf(range)));
+    for (const range of deletions.map(keyRangeAsText))
+      this.#mark(lowerBound(this.#keys, range.key), lowerBound(this.#keys, textRangeEnd(range)));
     if (!nested.every((branches) => this.addEither(branches))) return false;
     for (const key of puts) {
       const place = lowerBound(this.#keys, key);

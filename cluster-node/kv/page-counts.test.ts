@@ -1,14 +1,14 @@
 import { expect, test, vi } from 'vitest';
 import { RangeRequest } from '../shared/contract/etcd/rpc.ts';
 import { PageCounts } from './page-counts.ts';
-import { select } from './range.ts';
-import { atOnce } from './steps.ts';
-import { Store } from './store.ts';
+import { selectRange } from './range.ts';
+import { runToCompletion } from './steps.ts';
+import { MvccStore } from './store.ts';
 
 const keyOf = (at: number) => Buffer.from(`k${String(at).padStart(5, '0')}`);
 
-function storeWith(keys: number): Store {
-  const store = new Store();
+function storeWith(keys: number): MvccStore {
+  const store = new MvccStore();
   for (let at = 0; at < keys; at++) store.put({ key: keyOf(at), value: keyOf(at), lease: 0n });
   store.commit();
   return store;
@@ -19,7 +19,7 @@ test('pages of several lists, in any order and between changes, are what they ar
   const pages = new PageCounts(store);
   for (let step = 0; step < 600; step++) {
     if (step % 50 === 0) {
-      atOnce(store.deleteRange({ key: keyOf(step * 2), rangeEnd: keyOf(step * 2 + 9) }));
+      runToCompletion(store.deleteRange({ key: keyOf(step * 2), rangeEnd: keyOf(step * 2 + 9) }));
       store.commit();
     }
     const request = RangeRequest.create({
@@ -32,19 +32,22 @@ test('pages of several lists, in any order and between changes, are what they ar
       minModRevision: step % 13 === 0 ? 3n : 0n,
     });
     const at = { now: store.revision };
-    expect(atOnce(pages.select(request, at)), `step ${step}`).toEqual(atOnce(select(store, request, at)));
+    expect(runToCompletion(pages.select(request, at)), `step ${step}`).toEqual(
+      runToCompletion(selectRange(store, request, at)),
+    );
   }
 });
 
 test('a list in pages visits each key a few times, not once for each page', () => {
   const store = storeWith(20_000);
   const pages = new PageCounts(store);
-  for (let at = 0; at < 20_000; at += 100) atOnce(store.deleteRange({ key: keyOf(at), rangeEnd: keyOf(at + 1) }));
+  for (let at = 0; at < 20_000; at += 100)
+    runToCompletion(store.deleteRange({ key: keyOf(at), rangeEnd: keyOf(at + 1) }));
   store.commit();
   const visits = vi.spyOn(store.versions, 'at');
   for (let at = 0; at < 20_000; at += 500) {
     const request = RangeRequest.create({ key: keyOf(at), rangeEnd: Buffer.from('l'), limit: 500n, revision: 2n });
-    expect(atOnce(pages.select(request, { now: store.revision })).count).toBe(20_000 - at);
+    expect(runToCompletion(pages.select(request, { now: store.revision })).count).toBe(20_000 - at);
   }
   expect(visits.mock.calls.length).toBeLessThan(4 * 20_000);
 });
@@ -53,7 +56,7 @@ test('counting part of a block in which no key was deleted visits no key', () =>
   const store = storeWith(2000);
   const visits = vi.spyOn(store.versions, 'at');
   const request = RangeRequest.create({ key: keyOf(100), rangeEnd: keyOf(1700), countOnly: true });
-  expect(atOnce(select(store, request, { now: store.revision })).count).toBe(1600);
+  expect(runToCompletion(selectRange(store, request, { now: store.revision })).count).toBe(1600);
   expect(visits).not.toHaveBeenCalled();
 });
 
@@ -61,14 +64,14 @@ test('a count equals the number of listed keys, also for reversed ranges and ear
   const store = storeWith(1500);
   for (let step = 0; step < 400; step++) {
     const changed = keyOf((Math.floor(step / 40) * 331) % 1600);
-    if (step % 40 === 10) atOnce(store.deleteRange({ key: changed, rangeEnd: new Uint8Array(0) }));
+    if (step % 40 === 10) runToCompletion(store.deleteRange({ key: changed, rangeEnd: new Uint8Array(0) }));
     if (step % 40 === 30) store.put({ key: changed, value: changed, lease: 0n });
     store.commit();
     const from = (step * 37) % 1600;
     const range = { key: keyOf(from), rangeEnd: keyOf(Math.max(0, from - 100 + ((step * 53) % 900))) };
     const at = { now: Math.max(1, store.revision - (step % 3)) };
-    const { refs } = atOnce(select(store, RangeRequest.create(range), at));
-    const { count } = atOnce(select(store, RangeRequest.create({ ...range, countOnly: true }), at));
+    const { refs } = runToCompletion(selectRange(store, RangeRequest.create(range), at));
+    const { count } = runToCompletion(selectRange(store, RangeRequest.create({ ...range, countOnly: true }), at));
     expect(count, `step ${step}`).toBe(refs.length);
   }
 });

@@ -4,35 +4,35 @@
  */
 import type { RangeRequest } from '../shared/contract/etcd/rpc.ts';
 import { keyText } from './ordered-map.ts';
-import { type Selecting, type Selection, select } from './range.ts';
-import type { Steps } from './steps.ts';
-import type { Store } from './store.ts';
+import { type SelectOptions, type RangeSelection, selectRange } from './range.ts';
+import type { WorkSteps } from './steps.ts';
+import type { MvccStore } from './store.ts';
 
 const MAX_LISTS = 64;
 const MAX_KEY_BYTES = 1024;
 
 export class PageCounts {
-  readonly #store: Store;
+  readonly #store: MvccStore;
   /** The last page of each list that has more, by its revision and end. */
   readonly #pages = new Map<string, { readonly key: Uint8Array; readonly count: number }>();
 
-  constructor(store: Store) {
+  constructor(store: MvccStore) {
     this.#store = store;
   }
 
   /** Like `select`, for a revision that is committed. */
-  *select(request: RangeRequest, selecting: Selecting): Steps<Selection> {
+  *select(request: RangeRequest, selecting: SelectOptions): WorkSteps<RangeSelection> {
     const { key, rangeEnd, limit, revision } = request;
     if (limit <= 0n || key.length + rangeEnd.length > MAX_KEY_BYTES)
-      return yield* select(this.#store, request, selecting);
+      return yield* selectRange(this.#store, request, selecting);
     const list = `${revision > 0n ? revision : selecting.now} ${keyText(rangeEnd)}`;
     const earlier = this.#pages.get(list);
     let count: number | undefined;
     if (earlier !== undefined && Buffer.compare(earlier.key, key) < 0 && rangeEnd.length > 0) {
       const between = { ...request, key: earlier.key, rangeEnd: key, countOnly: true };
-      count = Math.max(0, earlier.count - (yield* select(this.#store, between, selecting)).count);
+      count = Math.max(0, earlier.count - (yield* selectRange(this.#store, between, selecting)).count);
     }
-    const selection = yield* select(this.#store, request, { ...selecting, count });
+    const selection = yield* selectRange(this.#store, request, { ...selecting, count });
     this.#pages.delete(list);
     if (selection.more) this.#pages.set(list, { key: new Uint8Array(key), count: selection.count });
     const [oldest = ''] = this.#pages.keys();

@@ -1,7 +1,7 @@
 /** Writes the pairs of ranges and events straight from the store's memory. The generated codec would need an object for each. */
 import { Event_EventType as EventType } from '../shared/contract/etcd/kv.ts';
-import { type KeyChange, pairBefore } from './key-change.ts';
-import { NO_VERSION, type VersionHead, type VersionRef, type Versions } from './versions.ts';
+import { type KeyChange, previousVersion } from './key-change.ts';
+import { NO_VERSION, type VersionHead, type VersionRef, type VersionStore } from './versions.ts';
 
 /** Protobuf's tags: the field's number and its wire type. */
 const KVS = (2 << 3) | 2;
@@ -18,10 +18,10 @@ const EVENT_KV = (2 << 3) | 2;
 const EVENT_PREV_KV = (3 << 3) | 2;
 
 export class PairEncoder {
-  readonly #versions: Versions;
+  readonly #versions: VersionStore;
   readonly #keysOnly: boolean;
 
-  constructor(versions: Versions, keysOnly: boolean) {
+  constructor(versions: VersionStore, keysOnly: boolean) {
     this.#versions = versions;
     this.#keysOnly = keysOnly;
   }
@@ -75,11 +75,11 @@ export class PairEncoder {
 }
 
 export class EventEncoder {
-  readonly #versions: Versions;
+  readonly #versions: VersionStore;
   readonly #pairs: PairEncoder;
   readonly #withPrevious: boolean;
 
-  constructor(versions: Versions, withPrevious: boolean) {
+  constructor(versions: VersionStore, withPrevious: boolean) {
     this.#versions = versions;
     this.#pairs = new PairEncoder(versions, false);
     this.#withPrevious = withPrevious;
@@ -110,7 +110,7 @@ export class EventEncoder {
   }
 
   #previousOf(change: KeyChange): VersionRef {
-    return this.#withPrevious ? pairBefore(this.#versions, change) : NO_VERSION;
+    return this.#withPrevious ? previousVersion(this.#versions, change) : NO_VERSION;
   }
 
   #contentBytes(change: KeyChange): number {
@@ -127,7 +127,7 @@ function deletedPairBytes({ key, revision }: KeyChange): number {
 }
 
 /** The tag and the length that stand before a nested message. */
-export function fieldHead(field: number, bytes: number): Buffer {
+export function protobufFieldHeader(field: number, bytes: number): Buffer {
   const out = new FieldWriter(Buffer.allocUnsafe(numberBytes(bytes)));
   out.number((field << 3) | 2, bytes);
   return out.finish();

@@ -1,19 +1,19 @@
 import { expect, test, vi } from 'vitest';
 import { Random } from '../shared/basics/random.ts';
 import { RangeRequest } from '../shared/contract/etcd/rpc.ts';
-import { select } from './range.ts';
-import { atOnce } from './steps.ts';
-import { Store } from './store.ts';
+import { selectRange } from './range.ts';
+import { runToCompletion } from './steps.ts';
+import { MvccStore } from './store.ts';
 
 const keyOf = (at: number) => Buffer.from(`k${String(at).padStart(5, '0')}`);
-const read = (store: Store, request: Partial<RangeRequest>) =>
-  atOnce(select(store, RangeRequest.create(request), { now: store.visibleRevision }));
+const read = (store: MvccStore, request: Partial<RangeRequest>) =>
+  runToCompletion(selectRange(store, RangeRequest.create(request), { now: store.visibleRevision }));
 
 test.each([1, 2, 3])('counts what a full read finds, at any revision and through compactions (seed %i)', (seed) => {
-  const [store, random] = [new Store(), new Random(seed)];
+  const [store, random] = [new MvccStore(), new Random(seed)];
   for (let step = 0; step < 400; step++) {
     const first = random.integer(0, 6000);
-    if (random.chance(0.3)) atOnce(store.deleteRange({ key: keyOf(first), rangeEnd: keyOf(first + 300) }));
+    if (random.chance(0.3)) runToCompletion(store.deleteRange({ key: keyOf(first), rangeEnd: keyOf(first + 300) }));
     else for (let at = first; at < first + 200; at++) store.put({ key: keyOf(at), value: keyOf(0), lease: 0n });
     const oldest = Math.max(1, store.compactedUpTo);
     const range = { key: keyOf(random.integer(0, 2000)), rangeEnd: keyOf(random.integer(1500, 7000)) };
@@ -28,7 +28,7 @@ test.each([1, 2, 3])('counts what a full read finds, at any revision and through
 });
 
 test('the first page visits about its own keys, although the others were written since', () => {
-  const store = new Store();
+  const store = new MvccStore();
   for (let round = 0; round < 2; round++) {
     for (let at = 0; at < 50_000; at++) store.put({ key: keyOf(at), value: keyOf(round), lease: 0n });
     store.commit();

@@ -9,9 +9,9 @@ import {
 } from '../shared/contract/etcd/rpc.ts';
 import { type EtcdError, etcdErrors } from './errors.ts';
 import { keyText } from './ordered-map.ts';
-import { leastInSteps, STEP, type Steps, sortedInSteps } from './steps.ts';
-import { endOf, type Store } from './store.ts';
-import type { VersionRef, Versions } from './versions.ts';
+import { minInSteps, KEYS_PER_WORK_STEP, type WorkSteps, sortedInSteps } from './steps.ts';
+import { keyRangeEnd, type MvccStore } from './store.ts';
+import type { VersionRef, VersionStore } from './versions.ts';
 
 export type RangeResult =
   | { readonly kind: 'range'; readonly response: RangeResponse }
@@ -25,30 +25,30 @@ export function revisionHeader(revision: number): ResponseHeader {
 }
 
 /** The revisions that may be read. */
-export type Readable = Pick<Store, 'visibleRevision' | 'compactedUpTo'>;
+export type ReadableRevisions = Pick<MvccStore, 'visibleRevision' | 'compactedUpTo'>;
 
 /** The error of reading at `revision` (≤ 0: now), or null. */
-export function revisionError(store: Readable, revision: bigint): EtcdError | null {
+export function revisionError(store: ReadableRevisions, revision: bigint): EtcdError | null {
   if (revision <= 0n) return null;
   if (revision > store.visibleRevision) return etcdErrors.futureRevision;
   return revision < store.compactedUpTo ? etcdErrors.compacted : null;
 }
 
 /** Returns why an answer of this many bytes must not be built, or null. */
-export type Admit = (bytes: number) => EtcdError | null;
+export type AdmitResponse = (bytes: number) => EtcdError | null;
 
 /** Upper bound on the overhead of a pair in an answer, besides its key and value. */
 const PAIR_BYTES = 64;
 
 /** Reads inside the open transaction, or outside one. The request must have been checked. */
-export function* range(store: Store, request: RangeRequest): Steps<RangeResult> {
+export function* executeRange(store: MvccStore, request: RangeRequest): WorkSteps<RangeResult> {
   const error = revisionError(store, request.revision);
   if (error) return { kind: 'error', error };
-  const { refs, more, count } = yield* select(store, request, { now: store.visibleRevision });
+  const { refs, more, count } = yield* selectRange(store, request, { now: store.visibleRevision });
   const kvs: KeyValue[] = [];
-  for (let at = 0; at < refs.length; at += STEP) {
+  for (let at = 0; at < refs.length; at += KEYS_PER_WORK_STEP) {
     if (at > 0) yield;
-    kvs.push(...pairsOf(store.versions, refs.slice(at, at + STEP), request.keysOnly));
+    kvs.push(...keyValuesOf(store.versions, refs.slice(at, at + KEYS_PER_WORK_STEP), request.keysOnly));
   }
   return {
     kind: 'range',
@@ -57,21 +57,21 @@ export function* range(store: Store, request: RangeRequest): Steps<RangeResult> 
 }
 
 /** The size of the answer to this request. The revision must have been checked. */
-export function* answerBytes(store: Store, request: RangeRequest): Steps<number> {
-  const { refs } = yield* select(store, request, { now: store.visibleRevision });
+export function* rangeResponseBytes(store: MvccStore, request: RangeRequest): WorkSteps<number> {
+  const { refs } = yield* selectRange(store, request, { now: store.visibleRevision });
   let bytes = 0;
-  for (let at = 0; at < refs.length; at += STEP) {
+  for (let at = 0; at < refs.length; at += KEYS_PER_WORK_STEP) {
     if (at > 0) yield;
-    bytes += bytesOf(store.versions, refs.slice(at, at + STEP), request.keysOnly);
+    bytes += versionsBytes(store.versions, refs.slice(at, at + KEYS_PER_WORK_STEP), request.keysOnly);
   }
   return bytes;
 }
 
-export function pairsOf(versions: Versions, refs: readonly VersionRef[], keysOnly: boolean): KeyValue[] {
+export function keyValuesOf(versions: VersionStore, refs: readonly VersionRef[], keysOnly: boolean): KeyValue[] {
   return refs.map((ref) => (keysOnly ? { ...versions.pair(ref), value: noValue } : versions.pair(ref)));
 }
 
-export function bytesOf(versions: Versions, refs: readonly VersionRef[], keysOnly: boolean): number {
+export function versionsBytes(versions: VersionStore, refs: readonly VersionRef[], keysOnly: boolean): number {
   let bytes = 0;
   for (const ref of refs) bytes += PAIR_BYTES + versions.keyBytes(ref) + (keysOnly ? 0 : versions.valueBytes(ref));
   return bytes;
@@ -81,7 +81,7 @@ export function pairsBytes(pairs: readonly KeyValue[]): number {
   return pairs.reduce((sum, { key, value }) => sum + PAIR_BYTES + key.length + value.length, 0);
 }
 
-export interface Selection {
+export interface RangeSelection {
   /** The versions to return, in order. */
   readonly refs: readonly VersionRef[];
   /** The limit has cut some off. */
@@ -90,7 +90,7 @@ export interface Selection {
   readonly count: number;
 }
 
-export interface Selecting {
+export interface SelectOptions {
   /** The revision to read at, unless the request names one. */
   readonly now: number;
   /** Called in each step with the number of versions that it has added. */
@@ -100,10 +100,14 @@ export interface Selecting {
 }
 
 /** Keys in one step. With values of some kilobytes, each visit misses the processor's cache. */
-const SELECTED = STEP / 4;
+const SELECTED = KEYS_PER_WORK_STEP / 4;
 
 /** If the store changes between two steps, a view must keep the revision readable. */
-export function* select(store: Store, request: RangeRequest, selecting: Selecting): Steps<Selection> {
+export function* selectRange(
+  store: MvccStore,
+  request: RangeRequest,
+  selecting: SelectOptions,
+): WorkSteps<RangeSelection> {
   const { now, onKept, count: known } = selecting;
   const revision = request.revision > 0n ? Number(request.revision) : now;
   const limit = request.limit > 0n ? Number(request.limit) : Infinity;
@@ -127,7 +131,7 @@ export function* select(store: Store, request: RangeRequest, selecting: Selectin
   }
   if (known !== undefined) from = null;
   while (from !== null) {
-    const some = store.countSome(from, endOf(request), { revision, atMost: SELECTED / 2 });
+    const some = store.countSome(from, keyRangeEnd(request), { revision, atMost: SELECTED / 2 });
     count += some.count;
     from = some.next;
     if (from !== null) yield;
@@ -137,7 +141,7 @@ export function* select(store: Store, request: RangeRequest, selecting: Selectin
   return { refs: more ? inOrder.slice(0, limit) : inOrder, more, count: known ?? count };
 }
 
-function filtered(versions: Versions, refs: VersionRef[], request: RangeRequest): VersionRef[] {
+function filtered(versions: VersionStore, refs: VersionRef[], request: RangeRequest): VersionRef[] {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   if (!(minModRevision || maxModRevision || minCreateRevision || maxCreateRevision)) return refs;
   return refs.filter(
@@ -153,16 +157,19 @@ function isWithin(revision: number, min: bigint, max: bigint): boolean {
 }
 
 /** `refs` come by key ascending; equal sort fields keep that order. */
-function* sorted(versions: Versions, refs: VersionRef[], request: RangeRequest): Steps<VersionRef[]> {
+function* sorted(versions: VersionStore, refs: VersionRef[], request: RangeRequest): WorkSteps<VersionRef[]> {
   if (request.sortTarget === Target.KEY) return refs.reverse();
   const sign = request.sortOrder === Order.DESCEND ? -1 : 1;
   const compare = comparators[request.sortTarget];
   const order = (a: VersionRef, b: VersionRef) => sign * compare(versions, a, b);
   // Locks and elections ask for the oldest key of many.
-  return yield* (request.limit === 1n ? leastInSteps : sortedInSteps)(refs, order);
+  return yield* (request.limit === 1n ? minInSteps : sortedInSteps)(refs, order);
 }
 
-const comparators: Record<Exclude<Target, Target.KEY>, (versions: Versions, a: VersionRef, b: VersionRef) => number> = {
+const comparators: Record<
+  Exclude<Target, Target.KEY>,
+  (versions: VersionStore, a: VersionRef, b: VersionRef) => number
+> = {
   [Target.VERSION]: (versions, a, b) => versions.version(a) - versions.version(b),
   [Target.CREATE]: (versions, a, b) => versions.createRevision(a) - versions.createRevision(b),
   [Target.MOD]: (versions, a, b) => versions.revision(a) - versions.revision(b),

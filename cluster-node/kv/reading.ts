@@ -6,35 +6,35 @@ import type { RangeRequest, TxnRequest } from '../shared/contract/etcd/rpc.ts';
 import { checkRange } from './check.ts';
 import type { EtcdError } from './errors.ts';
 import type { PageCounts } from './page-counts.ts';
-import { revisionError, type Selection } from './range.ts';
-import { Scanner } from './scan.ts';
-import type { Steps } from './steps.ts';
-import type { Store, StoreView } from './store.ts';
-import { evaluate, isReadOnly, opsOf, type Path, rangesError } from './transaction.ts';
-import { checkWork } from './txn-work.ts';
-import type { Versions } from './versions.ts';
+import { revisionError, type RangeSelection } from './range.ts';
+import { KeyScanner } from './scan.ts';
+import type { WorkSteps } from './steps.ts';
+import type { MvccStore, StoreView } from './store.ts';
+import { evaluateCompares, isReadOnlyTxn, opsOfPath, type TxnPath, rangesError } from './transaction.ts';
+import { checkTxnCost } from './txn-work.ts';
+import type { VersionStore } from './versions.ts';
 
-export interface RangeRead extends Selection, Pick<RangeRequest, 'keysOnly'> {
+export interface RangeRead extends RangeSelection, Pick<RangeRequest, 'keysOnly'> {
   readonly kind: 'range';
 }
 
 export interface TxnRead {
   readonly kind: 'txn';
   readonly succeeded: boolean;
-  readonly reads: readonly Read[];
+  readonly reads: readonly ReadResult[];
 }
 
-export type Read = RangeRead | TxnRead;
-export type ReadSteps = Steps<Read | { readonly kind: 'error'; readonly error: EtcdError }>;
+export type ReadResult = RangeRead | TxnRead;
+export type ReadSteps = WorkSteps<ReadResult | { readonly kind: 'error'; readonly error: EtcdError }>;
 
-export class Reading {
-  readonly #store: Store;
+export class ReadTransaction {
+  readonly #store: MvccStore;
   readonly #pages: PageCounts;
   readonly #view: StoreView;
   readonly #onKept: (refs: number) => void;
 
   /** `onKept` hears how many more versions the result names. It may throw to end the read. */
-  constructor(store: Store, pages: PageCounts, onKept: (refs: number) => void) {
+  constructor(store: MvccStore, pages: PageCounts, onKept: (refs: number) => void) {
     this.#store = store;
     this.#pages = pages;
     this.#view = store.openView();
@@ -45,7 +45,7 @@ export class Reading {
     return this.#view.revision;
   }
 
-  get versions(): Versions {
+  get versions(): VersionStore {
     return this.#view.versions;
   }
 
@@ -62,12 +62,12 @@ export class Reading {
 
   /** The request must have been checked. Throws if the transaction may change keys. */
   *transaction(request: TxnRequest): ReadSteps {
-    if (!isReadOnly(request)) throw new Error('the transaction changes keys and must be proposed');
-    const tooMuch = yield* checkWork(this.#store, request);
+    if (!isReadOnlyTxn(request)) throw new Error('the transaction changes keys and must be proposed');
+    const tooMuch = yield* checkTxnCost(this.#store, request);
     if (tooMuch) return { kind: 'error', error: tooMuch };
     const { revision, compactedUpTo } = this.#view;
-    const path = yield* evaluate(new Scanner(this.#store), request, revision);
-    const error = rangesError({ visibleRevision: revision, compactedUpTo }, opsOf(path));
+    const path = yield* evaluateCompares(new KeyScanner(this.#store), request, revision);
+    const error = rangesError({ visibleRevision: revision, compactedUpTo }, opsOfPath(path));
     return error ? { kind: 'error', error } : yield* this.#path(path);
   }
 
@@ -75,17 +75,17 @@ export class Reading {
     this.#view.close();
   }
 
-  *#range(request: RangeRequest): Steps<RangeRead> {
+  *#range(request: RangeRequest): WorkSteps<RangeRead> {
     const selection = yield* this.#pages.select(request, { now: this.revision, onKept: this.#onKept });
     return { kind: 'range', ...selection, keysOnly: request.keysOnly };
   }
 
-  *#path({ succeeded, ops, nested }: Path): Steps<TxnRead> {
-    const reads: Read[] = [];
+  *#path({ succeeded, ops, nested }: TxnPath): WorkSteps<TxnRead> {
+    const reads: ReadResult[] = [];
     const paths = nested.values();
     for (const { request } of ops) {
       const isRange = request?.$case === 'requestRange';
-      reads.push(isRange ? yield* this.#range(request.value) : yield* this.#path(paths.next().value as Path));
+      reads.push(isRange ? yield* this.#range(request.value) : yield* this.#path(paths.next().value as TxnPath));
       if (reads.length < ops.length) yield;
     }
     return { kind: 'txn', succeeded, reads };

@@ -2,10 +2,10 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { Random } from '../shared/basics/random.ts';
 import { times } from './machine-under-test.ts';
 import { RevisionIndex } from './revision-index.ts';
-import { Versions } from './versions.ts';
+import { VersionStore } from './versions.ts';
 
 test.for([1, 2, 3])('finds what a sorted list has, across pages and gaps (seed %i)', (seed) => {
-  const [random, versions] = [new Random(seed), new Versions()];
+  const [random, versions] = [new Random(seed), new VersionStore()];
   const index = new RevisionIndex(versions);
   const anyRevision = () => 1024 * random.pick([1, 2, 5, 6]) + random.pick([-2, -1, 0, 1, 2, 500]);
   let list: { ref: number; revision: number }[] = [];
@@ -47,7 +47,7 @@ test.for([1, 2, 3])('finds what a sorted list has, across pages and gaps (seed %
 });
 
 test('sorts a page once, and only if it is needed and its changes came out of order', () => {
-  const versions = new Versions();
+  const versions = new VersionStore();
   const index = new RevisionIndex(versions);
   for (const revision of [5, 5, 6, 2000, 1999, 1998]) index.add(revision, versions.addDeletion(revision));
   index.dropBefore(2);
@@ -58,14 +58,14 @@ test('sorts a page once, and only if it is needed and its changes came out of or
 });
 
 test('refuses to replace a change that it does not have', () => {
-  const versions = new Versions();
+  const versions = new VersionStore();
   const index = new RevisionIndex(versions);
   index.add(5, versions.addDeletion(5));
   expect(() => index.replace(versions.addDeletion(5), null)).toThrow('not in the index');
 });
 
 test('replacing the changes of a large revision in order does not search from its start each time', () => {
-  const versions = new Versions();
+  const versions = new VersionStore();
   const index = new RevisionIndex(versions);
   const refs = times(2000, () => versions.addDeletion(5));
   for (const ref of refs) index.add(5, ref);

@@ -5,7 +5,7 @@
  * A page holds the changes of 1,024 consecutive revisions. A snapshot brings its versions key by key, so loading one only
  * appends each to its page, and a page is sorted when it is first needed.
  */
-import { asVersionRef, type VersionRef, type Versions } from './versions.ts';
+import { asVersionRef, type VersionRef, type VersionStore } from './versions.ts';
 
 const PAGE_REVISIONS = 1024;
 const GROWTH = 1.25;
@@ -26,12 +26,12 @@ export class RevisionIndex {
   size = 0;
   /** How many changes have been sorted so far, for callers that limit their work. */
   sorted = 0;
-  readonly #versions: Versions;
+  readonly #versions: VersionStore;
   readonly #pages = new Map<number, Page>();
   /** Where the last search in each revision ended. The sweeper goes by ascending key, and so does a large deletion. */
   readonly #lastFound = new Map<number, number>();
 
-  constructor(versions: Versions) {
+  constructor(versions: VersionStore) {
     this.#versions = versions;
   }
 
@@ -71,15 +71,15 @@ export class RevisionIndex {
     return count;
   }
 
-  /** Calls `look` with each change in these revisions, in order, until it returns false. It leaves out `skip` changes of `from`. */
-  forEach(from: number, upTo: number, look: (ref: VersionRef, revision: number) => boolean, skip = 0): void {
+  /** Calls `visit` with each change in these revisions, in order, until it returns false. It leaves out `skip` changes of `from`. */
+  forEach(from: number, upTo: number, visit: (ref: VersionRef, revision: number) => boolean, skip = 0): void {
     for (let number = pageOf(from); number <= pageOf(upTo); number++) {
       const page = this.#pages.get(number);
       if (page === undefined) continue;
       for (let at = this.#placeOf(page, from) + (number === pageOf(from) ? skip : 0); at < page.length; at++) {
         const ref = refAt(page, at);
         const revision = this.#versions.revision(ref);
-        if (revision > upTo || !look(ref, revision)) return;
+        if (revision > upTo || !visit(ref, revision)) return;
       }
     }
   }

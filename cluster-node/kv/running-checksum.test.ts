@@ -1,24 +1,24 @@
 import { expect, it } from 'vitest';
 import { PutRequest } from '../shared/contract/etcd/rpc.ts';
-import { encodeCommand, type Operation } from './command.ts';
+import { encodeCommand, type KvOperation } from './command.ts';
 import { KeyValueMachine } from './machine.ts';
 import { changesHashIn } from './running-checksum.ts';
 import { MAX_BOOTS_PER_ORIGIN } from './sessions.ts';
 
-const put = (value: string): Operation => ({
+const put = (value: string): KvOperation => ({
   kind: 'put',
   request: PutRequest.create({ key: Buffer.from('owner'), value: Buffer.from(value) }),
 });
-const grant = (ID: bigint): Operation => ({ kind: 'leaseGrant', request: { ID, TTL: 60n } });
-const revoke = (ID: bigint): Operation => ({ kind: 'leaseRevoke', request: { ID } });
+const grant = (ID: bigint): KvOperation => ({ kind: 'leaseGrant', request: { ID, TTL: 60n } });
+const revoke = (ID: bigint): KvOperation => ({ kind: 'leaseRevoke', request: { ID } });
 
-function apply(machine: KeyValueMachine, operation: Operation, { boot = 2 ** 47, sequence = 0 } = {}): void {
+function apply(machine: KeyValueMachine, operation: KvOperation, { boot = 2 ** 47, sequence = 0 } = {}): void {
   const slot = machine.appliedUpTo + 1;
   const request = { origin: 1, boot, sequence: sequence || slot };
   machine.apply(slot, encodeCommand({ request, acknowledgedBelow: Math.max(0, request.sequence - 2) }, operation));
 }
 
-function after(...operations: Operation[]): KeyValueMachine {
+function after(...operations: KvOperation[]): KeyValueMachine {
   const machine = new KeyValueMachine();
   for (const operation of operations) apply(machine, operation);
   return machine;

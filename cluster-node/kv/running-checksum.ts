@@ -17,7 +17,7 @@ export function changesHashIn(checksum: number): number {
 }
 
 /** A hash of 32 bits after one more whole number of up to 53 bits. */
-export function mixed(hash: number, number: number): number {
+export function mixHash(hash: number, number: number): number {
   const low = Math.imul(hash ^ number, 0x9e3779b1);
   const both = Math.imul(low ^ (low >>> 15) ^ (number / 2 ** 32), 0x85ebca6b);
   return both ^ (both >>> 13);

@@ -1,7 +1,7 @@
 /** Visits the keys of ranges in steps. The ranges of one transaction share a step, so many short ones end it too. */
 import type { KeyText } from './ordered-map.ts';
-import { STEP, type Steps } from './steps.ts';
-import type { KeyRange, Store } from './store.ts';
+import { KEYS_PER_WORK_STEP, type WorkSteps } from './steps.ts';
+import type { KeyRange, MvccStore } from './store.ts';
 import type { VersionRef } from './versions.ts';
 
 /** Comparing this many bytes of values takes as long as visiting a key. */
@@ -9,12 +9,12 @@ export const BYTES_PER_VISIT = 512;
 /** Finding a range takes as long as this many visits. */
 const VISITS_TO_FIND = 8;
 
-export class Scanner {
-  readonly store: Store;
+export class KeyScanner {
+  readonly store: MvccStore;
   /** In this step. */
   #visits = 0;
 
-  constructor(store: Store) {
+  constructor(store: MvccStore) {
     this.store = store;
   }
 
@@ -24,13 +24,13 @@ export class Scanner {
   }
 
   /**
-   * Whether `look` returns true for the newest version of every key, deleted ones too. It gets `NO_VERSION` for a single
+   * Whether `onVersion` returns true for the newest version of every key, deleted ones too. It gets `NO_VERSION` for a single
    * key that is missing, and must keep no ref.
    */
-  *every(range: KeyRange, look: (newest: VersionRef) => boolean): Steps<boolean> {
+  *every(range: KeyRange, onVersion: (newest: VersionRef) => boolean): WorkSteps<boolean> {
     const at = { next: null as KeyText | null, isMet: true };
     const visit = (newest: VersionRef, key: KeyText) => {
-      if (this.#visits++ < STEP) return (at.isMet = look(newest));
+      if (this.#visits++ < KEYS_PER_WORK_STEP) return (at.isMet = onVersion(newest));
       at.next = key;
       return false;
     };
@@ -39,7 +39,7 @@ export class Scanner {
       const from = at.next;
       at.next = null;
       this.store.forEachIn(range, visit, from);
-      if (this.#visits > STEP) {
+      if (this.#visits > KEYS_PER_WORK_STEP) {
         this.#visits = 0;
         yield;
       }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Random } from '../shared/basics/random.ts';
-import { MAX_BOOTS_PER_ORIGIN, Sessions } from './sessions.ts';
+import { MAX_BOOTS_PER_ORIGIN, ClientSessions } from './sessions.ts';
 
 const envelope = (sequence: number, acknowledgedBelow = 0, boot = 1) => ({
   request: { origin: 1, boot, sequence },
@@ -8,7 +8,7 @@ const envelope = (sequence: number, acknowledgedBelow = 0, boot = 1) => ({
 });
 
 test('a request is admitted once, in whatever order requests come', () => {
-  const sessions = new Sessions();
+  const sessions = new ClientSessions();
   expect([3, 1, 2, 3, 1, 2, 4].map((sequence) => sessions.admit(envelope(sequence)))).toEqual([
     true,
     true,
@@ -21,7 +21,7 @@ test('a request is admitted once, in whatever order requests come', () => {
 });
 
 test('what its origin has finished is never admitted again, even if it was never seen', () => {
-  const sessions = new Sessions();
+  const sessions = new ClientSessions();
   expect(sessions.admit(envelope(10, 9))).toBe(true);
   expect(sessions.admit(envelope(8, 1))).toBe(false);
   expect(sessions.admit(envelope(9, 1))).toBe(true);
@@ -29,7 +29,7 @@ test('what its origin has finished is never admitted again, even if it was never
 });
 
 test('another life of the origin counts anew, and a late command of an earlier life does not end it', () => {
-  const sessions = new Sessions();
+  const sessions = new ClientSessions();
   expect(sessions.admit(envelope(5, 5, 1))).toBe(true);
   expect(sessions.admit(envelope(1, 1, 2))).toBe(true);
   expect(sessions.admit(envelope(6, 5, 1))).toBe(true);
@@ -38,7 +38,7 @@ test('another life of the origin counts anew, and a late command of an earlier l
 });
 
 test('a life in use outlives any number of others', () => {
-  const sessions = new Sessions();
+  const sessions = new ClientSessions();
   for (let boot = 2; boot < 500; boot++) {
     expect(sessions.admit(envelope(boot, 0, 1))).toBe(true);
     sessions.admit(envelope(1, 0, boot));
@@ -47,7 +47,7 @@ test('a life in use outlives any number of others', () => {
 });
 
 test('the least recently used boot is forgotten only beyond the limit', () => {
-  const sessions = new Sessions();
+  const sessions = new ClientSessions();
   const boots = () => sessions.states().map(({ boot }) => boot);
   for (let boot = 1; boot <= MAX_BOOTS_PER_ORIGIN; boot++) sessions.admit(envelope(1, 0, boot));
   expect(sessions.admit(envelope(1, 0, 1))).toBe(false);
@@ -58,7 +58,7 @@ test('the least recently used boot is forgotten only beyond the limit', () => {
 test.for([1, 2])('admits each request once and stores only unfinished ones, across restores (seed %i)', (seed) => {
   const random = new Random(seed);
   const origins = [1, 2, 10].map((origin) => ({ origin, boot: 7, floor: 0, applied: new Float64Array() }));
-  let sessions = new Sessions();
+  let sessions = new ClientSessions();
   for (let step = 0; step < 400; step++) {
     const model = origins.at(-1 - step) ?? random.pick(origins);
     const acknowledgedBelow = Math.max(0, model.floor + random.pick([-300, -1, 0, 0, 0, 1, 300]));
@@ -72,7 +72,7 @@ test.for([1, 2])('admits each request once and stores only unfinished ones, acro
     if (step % 10 !== 9) continue;
     expect(sessions.states()).toEqual(origins);
     const { checksum } = sessions;
-    sessions = new Sessions();
+    sessions = new ClientSessions();
     for (const state of origins) sessions.restore(state);
     expect(sessions.checksum).toBe(checksum);
   }

@@ -9,8 +9,8 @@
 import { NumberMap } from '../shared/basics/number-map.ts';
 import { type Barrier, BARRIER_ORIGIN } from '../shared/contract/cluster/barrier.ts';
 import type { RequestId } from '../shared/contract/cluster/peer.ts';
-import type { Envelope } from './command.ts';
-import { mixed } from './running-checksum.ts';
+import type { CommandEnvelope } from './command.ts';
+import { mixHash } from './running-checksum.ts';
 
 interface Session {
   readonly boot: number;
@@ -41,13 +41,13 @@ export interface SessionState {
 /** Boots remembered per origin. A command from an older boot can no longer be in flight. */
 export const MAX_BOOTS_PER_ORIGIN = 64;
 
-export class Sessions {
+export class ClientSessions {
   /** It covers how far each session has come, so that every new request changes it. Read-only outside this class. */
   checksum = 0;
   readonly #byOrigin = new Map<number, Origin>();
 
   /** True the first time that this request is seen, false from then on. */
-  admit({ request, acknowledgedBelow }: Envelope): boolean {
+  admit({ request, acknowledgedBelow }: CommandEnvelope): boolean {
     const session = this.#use(request);
     if (acknowledgedBelow > session.floor) finishBelow(session, acknowledgedBelow);
     this.#reach(session, Math.max(request.sequence, session.floor));
@@ -111,7 +111,7 @@ export class Sessions {
 }
 
 function newSession(origin: number, boot: number): Session {
-  return { boot, floor: 0, applied: new NumberMap<true>(), reach: 0, weight: mixed(origin, boot) | 1 };
+  return { boot, floor: 0, applied: new NumberMap<true>(), reach: 0, weight: mixHash(origin, boot) | 1 };
 }
 
 /**

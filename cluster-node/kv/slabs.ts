@@ -5,11 +5,11 @@
  * A small store has small slabs. A larger one has large slabs, because the C library returns only large blocks to the
  * system. Only the filled part of a large slab takes memory, and only that is counted.
  */
-import { MAPPED_BYTES } from '../storage/sizes.ts';
+import { MMAP_THRESHOLD_BYTES } from '../storage/sizes.ts';
 
 const ALIGNMENT = 8;
 const SLAB_BYTES = 256 * 1024;
-const PLACES_PER_SLAB = MAPPED_BYTES / ALIGNMENT;
+const PLACES_PER_SLAB = MMAP_THRESHOLD_BYTES / ALIGNMENT;
 /** Up to this, new slabs are small. They are few, so that references stay small integers. */
 const SMALL_STORE = { slabs: 64, bytes: 16 * 1024 * 1024 };
 /** In a small store, larger records get a slab of their own, so that little of a slab is wasted. */
@@ -18,7 +18,7 @@ const MAX_SHARED_BYTES = SLAB_BYTES / 8;
 const GAP_RATIO = 1 / 8;
 
 /** While a state is being built, the runtime offers large slabs whose pages are there already. */
-export const readySlabs: { take: (() => Buffer | undefined) | null } = { take: null };
+export const preallocatedSlabs: { take: (() => Buffer | undefined) | null } = { take: null };
 
 interface Slab {
   /** `bytes` and `numbers` cover all of it. Asking them for it is a slow call into the runtime. */
@@ -40,7 +40,7 @@ interface EmptySlab {
   readonly reader: number;
 }
 
-export class Slabs {
+export class SlabAllocator {
   /** Number of records. */
   count = 0;
   /** Total size of all slabs. */
@@ -63,7 +63,7 @@ export class Slabs {
     return this.#slabs[numberOf(ref)] as Slab;
   }
 
-  /** `bytes` must be `aligned`. */
+  /** `bytes` must be `alignedSize`. */
   allocate(bytes: number): number {
     this.count += 1;
     this.#usedBytes += bytes;
@@ -134,11 +134,11 @@ export class Slabs {
   }
 
   #place(bytes: number): number {
-    if (bytes > MAX_SHARED_BYTES && this.#room < MAPPED_BYTES && this.#isSmall)
+    if (bytes > MAX_SHARED_BYTES && this.#room < MMAP_THRESHOLD_BYTES && this.#isSmall)
       return this.#newSlab(bytes) * PLACES_PER_SLAB;
     if (this.#end + bytes > this.#room) {
       const isSmall = this.#isSmall && bytes <= MAX_SHARED_BYTES;
-      this.#fill(this.#newSlab(isSmall ? SLAB_BYTES : Math.max(MAPPED_BYTES, bytes)));
+      this.#fill(this.#newSlab(isSmall ? SLAB_BYTES : Math.max(MMAP_THRESHOLD_BYTES, bytes)));
     }
     this.#end += bytes;
     return this.#filling * PLACES_PER_SLAB + (this.#end - bytes) / ALIGNMENT;
@@ -158,8 +158,8 @@ export class Slabs {
   }
 
   #newSlab(length: number): number {
-    const isLarge = length === MAPPED_BYTES;
-    const bytes = (isLarge ? readySlabs.take?.() : undefined) ?? Buffer.allocUnsafeSlow(length);
+    const isLarge = length === MMAP_THRESHOLD_BYTES;
+    const bytes = (isLarge ? preallocatedSlabs.take?.() : undefined) ?? Buffer.allocUnsafeSlow(length);
     const numbers = new DataView(bytes.buffer, bytes.byteOffset, length);
     const slab = { memory: bytes.buffer, bytes, numbers, isLarge, countedBytes: 0, usedBytes: 0, isLeaving: false };
     if (!isLarge) this.#count(slab, length);
@@ -191,7 +191,7 @@ export class Slabs {
   }
 }
 
-export function aligned(bytes: number): number {
+export function alignedSize(bytes: number): number {
   return Math.ceil(bytes / ALIGNMENT) * ALIGNMENT;
 }
 
@@ -199,6 +199,6 @@ function numberOf(ref: number): number {
   return Math.floor(ref / PLACES_PER_SLAB);
 }
 
-export function offsetOf(ref: number): number {
+export function slabOffsetOf(ref: number): number {
   return (ref - numberOf(ref) * PLACES_PER_SLAB) * ALIGNMENT;
 }

@@ -3,43 +3,43 @@
  */
 import { crc32 } from 'node:zlib';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
-import { type Frame, frameOf, safeIntegerAt } from '../storage/log/record.ts';
+import { type ByteView, byteViewOf, safeIntegerAt } from '../storage/log/record.ts';
 import { readSafeInteger as u64 } from '../storage/safe-integer.ts';
 import { adminContentSchema } from './admin/admin-change.ts';
 import type { AdminState } from './admin/admin-state.ts';
 import { type KeyText, keyText } from './ordered-map.ts';
-import { MAX_BOOTS_PER_ORIGIN, type Sessions } from './sessions.ts';
+import { MAX_BOOTS_PER_ORIGIN, type ClientSessions } from './sessions.ts';
 import {
   ADMIN_SNAPSHOT_FORMAT,
-  DELETION_BYTES,
-  END_BYTES,
-  HEADER_BYTES,
-  LEASE_BYTES,
+  DELETION_RECORD_BYTES,
+  END_RECORD_BYTES,
+  SNAPSHOT_HEADER_BYTES,
+  LEASE_RECORD_BYTES,
   MAX_RECORD_BYTES,
   MAX_SEQUENCES_PER_RECORD,
-  PAIR_BYTES,
+  PAIR_RECORD_BYTES,
   RECORD_HEADER_BYTES,
   recordKind,
-  SESSION_BYTES,
+  SESSION_RECORD_BYTES,
   SNAPSHOT_FORMAT,
   SnapshotFormatError,
   STAMPED_SNAPSHOT_FORMAT,
 } from '../shared/formats/snapshot-format.ts';
 import type { SnapshotSchedule } from './snapshot-schedule.ts';
 import { StampReader } from './snapshot-stamps.ts';
-import type { Store } from './store.ts';
+import type { MvccStore } from './store.ts';
 import { type NewVersion, NO_VERSION, type VersionRef } from './versions.ts';
 
 /** Empty parts of a machine, to be filled. */
 export interface MachineParts {
-  readonly store: Store;
-  readonly sessions: Sessions;
+  readonly store: MvccStore;
+  readonly sessions: ClientSessions;
   readonly schedule: SnapshotSchedule;
   readonly admin: AdminState;
 }
 
 /** Fills the parts and returns the slot. Throws SnapshotFormatError, and whatever reading the chunks throws. */
-export async function restoreParts(
+export async function restoreMachineParts(
   parts: MachineParts,
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): Promise<Slot> {
@@ -82,7 +82,7 @@ class Builder {
   #session: { origin: number; boot: number; floor: number; last: number } | null = null;
   #bootsOfOrigin = new Set<number>();
   /** null: the format has none. */
-  #adminPieces: Buffer[] | null = null;
+  #adminChunks: Buffer[] | null = null;
   /** null: the format has no stamps. */
   #stamps: StampReader | null = null;
   #key: Uint8Array | null = null;
@@ -99,7 +99,7 @@ class Builder {
   take(bytes: Buffer): number {
     let at = 0;
     let summed = 0;
-    const frame = frameOf(bytes);
+    const frame = byteViewOf(bytes);
     const { buffer, byteOffset } = bytes;
     this.neededBytes = RECORD_HEADER_BYTES;
     while (bytes.length - at >= RECORD_HEADER_BYTES) {
@@ -120,8 +120,12 @@ class Builder {
         this.#refuse('the header is not the first record', at);
       // Nearly all records are pairs, so those are read in place.
       const flaw =
-        kind === recordKind.pair && length >= PAIR_BYTES
-          ? this.#pair(frame, start, new Uint8Array(buffer, byteOffset + start + PAIR_BYTES, length - PAIR_BYTES))
+        kind === recordKind.pair && length >= PAIR_RECORD_BYTES
+          ? this.#pair(
+              frame,
+              start,
+              new Uint8Array(buffer, byteOffset + start + PAIR_RECORD_BYTES, length - PAIR_RECORD_BYTES),
+            )
           : this.#flawOf(kind, bytes.subarray(start, start + length));
       if (flaw !== null) this.#refuse(flaw, at);
       at = start + length;
@@ -149,8 +153,8 @@ class Builder {
       case recordKind.lease:
         return this.#lease(payload);
       case recordKind.admin:
-        if (this.#adminPieces === null || this.#key !== null) return 'users and roles are out of place';
-        this.#adminPieces.push(Buffer.from(payload));
+        if (this.#adminChunks === null || this.#key !== null) return 'users and roles are out of place';
+        this.#adminChunks.push(Buffer.from(payload));
         return null;
       case recordKind.key:
         return this.#startKey(payload);
@@ -172,10 +176,10 @@ class Builder {
   #header(payload: Buffer): string | null {
     if (payload.length < 4) return 'the header is too short';
     const format = payload.readUInt32LE(0);
-    if (format === ADMIN_SNAPSHOT_FORMAT || format === STAMPED_SNAPSHOT_FORMAT) this.#adminPieces = [];
+    if (format === ADMIN_SNAPSHOT_FORMAT || format === STAMPED_SNAPSHOT_FORMAT) this.#adminChunks = [];
     else if (format !== SNAPSHOT_FORMAT)
       return `it has format ${format}, and this version of Synod reads formats ${SNAPSHOT_FORMAT} to ${STAMPED_SNAPSHOT_FORMAT}`;
-    if (payload.length !== HEADER_BYTES) return 'the header has a wrong length';
+    if (payload.length !== SNAPSHOT_HEADER_BYTES) return 'the header has a wrong length';
     const slot = u64(payload, 4);
     const revision = u64(payload, 12);
     const compacted = u64(payload, 20);
@@ -197,7 +201,7 @@ class Builder {
   }
 
   #startSession(payload: Buffer): string | null {
-    if (payload.length !== SESSION_BYTES || this.#key !== null) return 'a session is out of place';
+    if (payload.length !== SESSION_RECORD_BYTES || this.#key !== null) return 'a session is out of place';
     const origin = payload.readUInt16LE(0);
     const boot = u64(payload, 2);
     const floor = u64(payload, 10);
@@ -227,7 +231,7 @@ class Builder {
   }
 
   #lease(payload: Buffer): string | null {
-    if (payload.length !== LEASE_BYTES || this.#key !== null) return 'a lease is out of place';
+    if (payload.length !== LEASE_RECORD_BYTES || this.#key !== null) return 'a lease is out of place';
     const { leases } = this.#parts.store;
     const id = payload.readBigInt64LE(0);
     const ttl = u64(payload, 8);
@@ -250,7 +254,7 @@ class Builder {
     return null;
   }
 
-  #pair(frame: Frame, at: number, value: Uint8Array): string | null {
+  #pair(frame: ByteView, at: number, value: Uint8Array): string | null {
     const revision = safeIntegerAt(frame, at);
     const createRevision = safeIntegerAt(frame, at + 8);
     const version = safeIntegerAt(frame, at + 16);
@@ -261,7 +265,7 @@ class Builder {
   }
 
   #deletion(payload: Buffer): string | null {
-    if (payload.length !== DELETION_BYTES) return 'a deletion has a wrong length';
+    if (payload.length !== DELETION_RECORD_BYTES) return 'a deletion has a wrong length';
     const key = this.#key ?? nothing;
     return this.#version({ revision: u64(payload, 0), createRevision: 0, version: 0, lease: 0n, key, value: nothing });
   }
@@ -287,14 +291,14 @@ class Builder {
   }
 
   #end(payload: Buffer): string | null {
-    if (payload.length !== END_BYTES) return 'the end has a wrong length';
+    if (payload.length !== END_RECORD_BYTES) return 'the end has a wrong length';
     if (this.#key !== null && this.#newer === null) return 'a key has no versions';
     if (payload.readUInt32LE(16) !== this.#crc) return 'the checksum of the stream does not match';
     if (u64(payload, 0) !== this.#keys || u64(payload, 8) !== this.#versions) return 'keys or versions are missing';
     if (this.#stamps?.isWhole === false) return 'the stamps have no end';
     this.#isEnded = true;
-    if (this.#stamps !== null && this.#adminPieces?.length === 0) return null;
-    return this.#adminPieces && this.#admin(Buffer.concat(this.#adminPieces));
+    if (this.#stamps !== null && this.#adminChunks?.length === 0) return null;
+    return this.#adminChunks && this.#admin(Buffer.concat(this.#adminChunks));
   }
 
   #admin(text: Buffer): string | null {

@@ -10,21 +10,21 @@
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 
 /** Nodes compare the hash of their changes (`KeyValueMachine.stateHash`) at multiples of it; most snapshots fall on them too. */
-export const AGREED_SLOT_INTERVAL = 1024;
+export const HASH_CHECK_SLOT_INTERVAL = 1024;
 
 /** Executing one slot takes at least as long as loading this many bytes of a snapshot. */
 const SLOT_COST_BYTES = 512;
 /** The shortest distance of the snapshots in between. Values of 256 bytes or more fill the rule of bytes first. */
-const MIN_SLOTS_BETWEEN = 128 * AGREED_SLOT_INTERVAL;
+const MIN_SLOTS_BETWEEN = 128 * HASH_CHECK_SLOT_INTERVAL;
 /** Their shortest distance in bytes of the log. Only entries above 256 KiB reach it before an agreed slot. */
 const MIN_BYTES_BETWEEN = 256 * 1024 * 1024;
 
 /** Extra snapshots: their shortest and longest distance in slots, and what they may write for each slot. */
-const EXTRA = { minSlots: 16 * AGREED_SLOT_INTERVAL, maxSlots: 64 * AGREED_SLOT_INTERVAL, bytesPerSlot: 256 };
+const EXTRA = { minSlots: 16 * HASH_CHECK_SLOT_INTERVAL, maxSlots: 64 * HASH_CHECK_SLOT_INTERVAL, bytesPerSlot: 256 };
 
 /** The same on all nodes of a cluster. */
 export interface SnapshotRule {
-  /** A multiple of AGREED_SLOT_INTERVAL; snapshots fall on its multiples. */
+  /** A multiple of HASH_CHECK_SLOT_INTERVAL; snapshots fall on its multiples. */
   readonly slotInterval: number;
   /**
    * Minimum bytes applied since the last snapshot. At least half of the machine's size at that snapshot is required
@@ -36,7 +36,7 @@ export interface SnapshotRule {
 }
 
 export const defaultSnapshotRule: SnapshotRule = {
-  slotInterval: AGREED_SLOT_INTERVAL,
+  slotInterval: HASH_CHECK_SLOT_INTERVAL,
   minBytes: 32 * 1024 * 1024,
   maxSlots: 1_048_576,
 };

@@ -1,14 +1,19 @@
 /** The stamps in a snapshot (formats/snapshot-format.ts). Their records are the same however a node has paged them. */
 import type { AuthorText } from '../shared/contract/clients/stamp.ts';
-import { CLOCK_BYTES, MAX_STAMPS_PER_RECORD, recordKind, STAMP_BYTES } from '../shared/formats/snapshot-format.ts';
-import { frameOf, putSafeInteger, safeIntegerAt } from '../storage/log/record.ts';
+import {
+  CLOCK_RECORD_BYTES,
+  MAX_STAMPS_PER_RECORD,
+  recordKind,
+  STAMP_BYTES,
+} from '../shared/formats/snapshot-format.ts';
+import { byteViewOf, putSafeInteger, safeIntegerAt } from '../storage/log/record.ts';
 import { readSafeInteger } from '../storage/safe-integer.ts';
-import type { StampView, Stamps } from './stamps.ts';
-import type { Steps } from './steps.ts';
+import type { StampView, RevisionStamps } from './stamps.ts';
+import type { WorkSteps } from './steps.ts';
 
 /** Takes a step for each page. `write` must copy the payload. */
-export function* writeStamps(view: StampView, write: (kind: number, payload: Uint8Array) => void): Steps<void> {
-  const record = frameOf(Buffer.allocUnsafe(MAX_STAMPS_PER_RECORD * STAMP_BYTES));
+export function* writeStamps(view: StampView, write: (kind: number, payload: Uint8Array) => void): WorkSteps<void> {
+  const record = byteViewOf(Buffer.allocUnsafe(MAX_STAMPS_PER_RECORD * STAMP_BYTES));
   const numbers = new Map<AuthorText, number>();
   let length = 0;
   const endRecord = () => {
@@ -34,18 +39,18 @@ export function* writeStamps(view: StampView, write: (kind: number, payload: Uin
   }
   if (length > 0) endRecord();
   putSafeInteger(record, 0, view.lastUnixMs);
-  write(recordKind.clock, record.bytes.subarray(0, CLOCK_BYTES));
+  write(recordKind.clock, record.bytes.subarray(0, CLOCK_RECORD_BYTES));
 }
 
 /** Each method consumes a record, or returns what is wrong with it. */
 export class StampReader {
   isWhole = false;
-  readonly #stamps: Stamps;
+  readonly #stamps: RevisionStamps;
   readonly #revision: number;
   #authors: AuthorText[] = [];
 
   /** `revision` is that of the snapshot. */
-  constructor(stamps: Stamps, revision: number) {
+  constructor(stamps: RevisionStamps, revision: number) {
     this.#stamps = stamps;
     this.#revision = revision;
   }
@@ -60,7 +65,7 @@ export class StampReader {
   #addStamps(payload: Buffer): string | null {
     if (payload.length % STAMP_BYTES !== 0) return 'stamps have a wrong length';
     const stamps = this.#stamps;
-    const frame = frameOf(payload);
+    const frame = byteViewOf(payload);
     for (let at = 0; at < payload.length; at += STAMP_BYTES) {
       const revision = safeIntegerAt(frame, at);
       const atUnixMs = safeIntegerAt(frame, at + 8);
@@ -74,7 +79,7 @@ export class StampReader {
   }
 
   #end(payload: Buffer): string | null {
-    const lastUnixMs = payload.length === CLOCK_BYTES ? readSafeInteger(payload, 0) : 0;
+    const lastUnixMs = payload.length === CLOCK_RECORD_BYTES ? readSafeInteger(payload, 0) : 0;
     if (!(lastUnixMs >= Math.max(1, this.#stamps.lastUnixMs))) return 'the last time contradicts the stamps';
     this.#stamps.restoreLastTime(lastUnixMs);
     this.isWhole = true;

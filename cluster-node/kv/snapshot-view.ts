@@ -4,22 +4,22 @@
  */
 import { crc32 } from 'node:zlib';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
-import { type Frame, frameOf, putSafeInteger } from '../storage/log/record.ts';
+import { type ByteView, byteViewOf, putSafeInteger } from '../storage/log/record.ts';
 import type { AdminContent } from './admin/admin-change.ts';
 import type { Lease } from './leases.ts';
 import type { KeyText } from './ordered-map.ts';
 import type { SessionState } from './sessions.ts';
 import {
   ADMIN_SNAPSHOT_FORMAT,
-  DELETION_BYTES,
-  END_BYTES,
-  HEADER_BYTES,
-  LEASE_BYTES,
+  DELETION_RECORD_BYTES,
+  END_RECORD_BYTES,
+  SNAPSHOT_HEADER_BYTES,
+  LEASE_RECORD_BYTES,
   MAX_SEQUENCES_PER_RECORD,
-  PAIR_BYTES,
+  PAIR_RECORD_BYTES,
   RECORD_HEADER_BYTES,
   recordKind,
-  SESSION_BYTES,
+  SESSION_RECORD_BYTES,
   SNAPSHOT_FORMAT,
   STAMPED_SNAPSHOT_FORMAT,
 } from '../shared/formats/snapshot-format.ts';
@@ -27,7 +27,7 @@ import type { SnapshotScheduleState } from './snapshot-schedule.ts';
 import { writeStamps } from './snapshot-stamps.ts';
 import type { StampView } from './stamps.ts';
 import type { StoreView } from './store.ts';
-import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
+import { NO_VERSION, type VersionRef, type VersionStore } from './versions.ts';
 
 export const MAX_CHUNK_BYTES = 64 * 1024;
 /** Limit on the versions examined per chunk: if many keys are newer than the view, there is little to write. */
@@ -77,16 +77,16 @@ export class MachineSnapshot {
         yield* out.full();
       }
       for (const { id, ttl, renewedAt } of this.#leases) {
-        out.record(recordKind.lease, LEASE_BYTES).i64(id).u64(ttl).u64(renewedAt);
+        out.record(recordKind.lease, LEASE_RECORD_BYTES).i64(id).u64(ttl).u64(renewedAt);
         if (out.hasFull) yield* out.full();
       }
-      if (this.#admin !== null) writeAdmin(out, this.#admin);
+      if (this.#admin !== null) writeAdminState(out, this.#admin);
       const written = yield* this.#keys(out);
       if (this.#stamps !== null)
         for (const _ of writeStamps(this.#stamps, (kind, payload) => out.record(kind, payload.length).bytes(payload)))
           yield* out.rest();
       const crc = out.crc();
-      out.record(recordKind.end, END_BYTES).u64(written.keys).u64(written.versions).u32(crc);
+      out.record(recordKind.end, END_RECORD_BYTES).u64(written.keys).u64(written.versions).u32(crc);
       yield* out.rest();
     } finally {
       this.close();
@@ -108,7 +108,7 @@ export class MachineSnapshot {
     const { lastDueSlot, bytesThen, bytesSince } = this.#schedule;
     const unstamped = this.#admin === null ? SNAPSHOT_FORMAT : ADMIN_SNAPSHOT_FORMAT;
     const format = this.#stamps === null ? unstamped : STAMPED_SNAPSHOT_FORMAT;
-    out.record(recordKind.header, HEADER_BYTES).u32(format).u64(this.slot).u64(revision);
+    out.record(recordKind.header, SNAPSHOT_HEADER_BYTES).u32(format).u64(this.slot).u64(revision);
     out
       .u64(compactedUpTo + 1)
       .u32(hash)
@@ -121,12 +121,12 @@ export class MachineSnapshot {
   *#keys(out: ChunkWriter): Generator<Uint8Array, { keys: number; versions: number }, void> {
     const { versions, revision, compactedUpTo } = this.#view;
     const written = { keys: 0, versions: 0 };
-    let looked = 0;
+    let visited = 0;
     const next = this.#view.walk();
     for (let at = next(); at !== null; at = next()) {
       let isFirst = true;
       for (let ref = at.value; ref !== NO_VERSION; ref = versions.previous(ref)) {
-        if (++looked % MAX_VERSIONS_PER_CHUNK === 0) yield* out.rest();
+        if (++visited % MAX_VERSIONS_PER_CHUNK === 0) yield* out.rest();
         if (versions.revision(ref) > revision) continue;
         if (!versions.isKept(ref, compactedUpTo)) break;
         if (isFirst) {
@@ -146,7 +146,7 @@ export class MachineSnapshot {
 }
 
 function writeSession(out: ChunkWriter, { origin, boot, floor, applied }: SessionState): void {
-  out.record(recordKind.session, SESSION_BYTES).u16(origin).u64(boot).u64(floor);
+  out.record(recordKind.session, SESSION_RECORD_BYTES).u16(origin).u64(boot).u64(floor);
   for (let at = 0; at < applied.length; at += MAX_SEQUENCES_PER_RECORD) {
     const part = applied.subarray(at, at + MAX_SEQUENCES_PER_RECORD);
     out.record(recordKind.sequences, part.length * 8);
@@ -154,11 +154,11 @@ function writeSession(out: ChunkWriter, { origin, boot, floor, applied }: Sessio
   }
 }
 
-export function writeAdmin(out: ChunkWriter, content: AdminContent): void {
+export function writeAdminState(out: ChunkWriter, content: AdminContent): void {
   const text = Buffer.from(JSON.stringify(content));
   for (let at = 0; at < text.length; at += MAX_CHUNK_BYTES) {
-    const piece = text.subarray(at, at + MAX_CHUNK_BYTES);
-    out.record(recordKind.admin, piece.length).bytes(piece);
+    const chunk = text.subarray(at, at + MAX_CHUNK_BYTES);
+    out.record(recordKind.admin, chunk.length).bytes(chunk);
   }
 }
 
@@ -167,16 +167,16 @@ function writeKey(out: ChunkWriter, key: KeyText): void {
   out.record(recordKind.key, bytes.length).bytes(bytes);
 }
 
-function writeVersion(out: ChunkWriter, versions: Versions, ref: VersionRef): void {
+function writeVersion(out: ChunkWriter, versions: VersionStore, ref: VersionRef): void {
   if (versions.isDeletion(ref)) {
-    out.record(recordKind.deletion, DELETION_BYTES).u64(versions.revision(ref));
+    out.record(recordKind.deletion, DELETION_RECORD_BYTES).u64(versions.revision(ref));
     return;
   }
   out.pair(versions, ref);
 }
 
 export class ChunkWriter {
-  #chunk: Frame = frameOf(Buffer.allocUnsafeSlow(MAX_CHUNK_BYTES));
+  #chunk: ByteView = byteViewOf(Buffer.allocUnsafeSlow(MAX_CHUNK_BYTES));
   #length = 0;
   #full: Uint8Array[] = [];
   #spare: Buffer[] = [];
@@ -216,10 +216,10 @@ export class ChunkWriter {
   }
 
   /** Nearly all records are pairs, so this one is written in one go. */
-  pair(versions: Versions, ref: VersionRef): void {
+  pair(versions: VersionStore, ref: VersionRef): void {
     const value = versions.value(ref);
-    this.record(recordKind.pair, PAIR_BYTES + value.length);
-    const at = this.#reserve(PAIR_BYTES);
+    this.record(recordKind.pair, PAIR_RECORD_BYTES + value.length);
+    const at = this.#reserve(PAIR_RECORD_BYTES);
     const chunk = this.#chunk;
     putSafeInteger(chunk, at, versions.revision(ref));
     putSafeInteger(chunk, at + 8, versions.createRevision(ref));
@@ -277,7 +277,7 @@ export class ChunkWriter {
     const chunk = this.#chunk.bytes.subarray(0, this.#length);
     this.#crc = crc32(chunk, this.#crc);
     this.#full.push(chunk);
-    this.#chunk = frameOf(this.#spare.pop() ?? Buffer.allocUnsafeSlow(MAX_CHUNK_BYTES));
+    this.#chunk = byteViewOf(this.#spare.pop() ?? Buffer.allocUnsafeSlow(MAX_CHUNK_BYTES));
     this.#length = 0;
   }
 }

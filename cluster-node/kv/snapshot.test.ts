@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import * as pb from '../shared/contract/etcd/rpc.ts';
-import { encodeCommand, type Operation } from './command.ts';
+import { encodeCommand, type KvOperation } from './command.ts';
 import { KeyValueMachine } from './machine.ts';
 import { SnapshotFormatError } from '../shared/formats/snapshot-format.ts';
 import type { SnapshotRule } from './snapshot-schedule.ts';
@@ -48,7 +48,7 @@ class History {
     return Uint8Array.of(...Array.from({ length: 1 + this.#random(2) }, () => 250 + this.#random(6)));
   }
 
-  #operation(machine: KeyValueMachine): Operation {
+  #operation(machine: KeyValueMachine): KvOperation {
     if (this.#random(8) === 0) return this.#leaseOperation(machine);
     const dice = this.#random(60);
     const put = () =>
@@ -90,7 +90,7 @@ class History {
     return BigInt(this.#random(12) - 6);
   }
 
-  #leaseOperation(machine: KeyValueMachine): Operation {
+  #leaseOperation(machine: KeyValueMachine): KvOperation {
     const id = this.#lease();
     const renewedAt = machine.leases.get(id)?.renewedAt ?? 1;
     switch (this.#random(5)) {
@@ -187,25 +187,25 @@ test.each([1, 2, 3, 4, 5, 6])(
 );
 
 describe('a view', () => {
-  function filled(keys: number): { machine: KeyValueMachine; run: (operation: Operation) => void } {
+  function filled(keys: number): { machine: KeyValueMachine; run: (operation: KvOperation) => void } {
     const machine = new KeyValueMachine();
     let sequence = 0;
-    const run = (operation: Operation) => {
+    const run = (operation: KvOperation) => {
       const request = { origin: 1, boot: 1, sequence: ++sequence };
       machine.apply(machine.appliedUpTo + 1, encodeCommand({ request, acknowledgedBelow: sequence }, operation));
     };
     for (let key = 0; key < keys; key++) run(putOf(`key ${key}`));
     return { machine, run };
   }
-  const putOf = (key: string, value = 'value'): Operation => ({
+  const putOf = (key: string, value = 'value'): KvOperation => ({
     kind: 'put',
     request: pb.PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }),
   });
-  const deleteAll: Operation = {
+  const deleteAll: KvOperation = {
     kind: 'deleteRange',
     request: { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0), prevKv: false },
   };
-  const compactAt = (revision: number): Operation => ({
+  const compactAt = (revision: number): KvOperation => ({
     kind: 'compact',
     request: { revision: BigInt(revision), physical: true },
   });
@@ -330,7 +330,7 @@ test('a snapshot is due by bytes, by half of what the last one held, and by slot
   const due: number[] = [];
   const put = (slot: number, valueBytes: number) => {
     const request = { origin: 1, boot: 1, sequence: slot };
-    const operation: Operation = {
+    const operation: KvOperation = {
       kind: 'put',
       request: pb.PutRequest.create({ key: Buffer.from(`key ${slot}`), value: new Uint8Array(valueBytes) }),
     };

@@ -1,13 +1,13 @@
 /** Stamps by ascending revision, in pages outside the JavaScript heap. A stamp takes ten bytes. */
 import type { AuthorText } from '../shared/contract/clients/stamp.ts';
 
-export const PAGE_STAMPS = 4096;
+export const STAMPS_PER_PAGE = 4096;
 const STAMP_BYTES = 10;
 const MAX_OFFSET = 2 ** 32 - 1;
 /** What a page's list of authors takes for each, and what a text takes besides its characters. */
 const AUTHOR_BYTES = 8;
 const TEXT_BYTES = 32;
-const MOST_SHARED_AUTHORS = 16_384;
+const MAX_SHARED_AUTHORS = 16_384;
 
 /** Invariant: the first `length` stamps never change, so a copy of a page may share its arrays. */
 export interface StampPage {
@@ -23,12 +23,13 @@ export interface StampPage {
   authorNumbers: Uint16Array;
 }
 
-export const revisionOf = (page: StampPage, at: number) => page.firstRevision + (page.revisions[at] as number);
-export const timeAt = (page: StampPage, at: number) => page.firstUnixMs + (page.times[at] as number);
-export const authorAt = (page: StampPage, at: number) => page.authors[page.authorNumbers[at] as number] as AuthorText;
+export const stampRevisionOf = (page: StampPage, at: number) => page.firstRevision + (page.revisions[at] as number);
+export const stampTimeAt = (page: StampPage, at: number) => page.firstUnixMs + (page.times[at] as number);
+export const stampAuthorAt = (page: StampPage, at: number) =>
+  page.authors[page.authorNumbers[at] as number] as AuthorText;
 
 /** The last index below `length` for which the test holds, or -1. It must hold for all earlier ones too. */
-export function lastWhere(length: number, holds: (at: number) => boolean): number {
+export function lastIndexWhere(length: number, holds: (at: number) => boolean): number {
   let low = 0;
   for (let high = length; low < high; ) {
     const middle = (low + high) >>> 1;
@@ -39,16 +40,16 @@ export function lastWhere(length: number, holds: (at: number) => boolean): numbe
 }
 
 /** The index of the last page that begins at or before the revision, or -1. */
-export function pageUpTo(pages: readonly StampPage[], revision: number): number {
-  return lastWhere(pages.length, (at) => (pages[at] as StampPage).firstRevision <= revision);
+export function stampPageIndex(pages: readonly StampPage[], revision: number): number {
+  return lastIndexWhere(pages.length, (at) => (pages[at] as StampPage).firstRevision <= revision);
 }
 
 /** The index of the revision's stamp, or -1. */
-export function placeIn(page: StampPage, revision: number): number {
+export function stampIndexIn(page: StampPage, revision: number): number {
   const offset = revision - page.firstRevision;
   // Pages of the history have every revision.
   if (offset < page.length && page.revisions[offset] === offset) return offset;
-  const at = lastWhere(page.length, (one) => (page.revisions[one] as number) <= offset);
+  const at = lastIndexWhere(page.length, (one) => (page.revisions[one] as number) <= offset);
   return page.revisions[at] === offset ? at : -1;
 }
 
@@ -81,7 +82,7 @@ export class StampPages {
     const page = this.#open;
     this.#open = null;
     this.#numbers.clear();
-    if (page === null || page.length === PAGE_STAMPS) return;
+    if (page === null || page.length === STAMPS_PER_PAGE) return;
     page.revisions = page.revisions.slice(0, page.length);
     page.times = page.times.slice(0, page.length);
     page.authorNumbers = page.authorNumbers.slice(0, page.length);
@@ -89,7 +90,7 @@ export class StampPages {
 
   #pageFor(revision: number, atUnixMs: number): StampPage {
     const open = this.#open;
-    if (open !== null && open.length < PAGE_STAMPS)
+    if (open !== null && open.length < STAMPS_PER_PAGE)
       if (Math.max(revision - open.firstRevision, atUnixMs - open.firstUnixMs) <= MAX_OFFSET) return open;
     this.endPage();
     this.#open = {
@@ -98,9 +99,9 @@ export class StampPages {
       authors: [],
       length: 0,
       bytes: 0,
-      revisions: new Uint32Array(PAGE_STAMPS),
-      times: new Uint32Array(PAGE_STAMPS),
-      authorNumbers: new Uint16Array(PAGE_STAMPS),
+      revisions: new Uint32Array(STAMPS_PER_PAGE),
+      times: new Uint32Array(STAMPS_PER_PAGE),
+      authorNumbers: new Uint16Array(STAMPS_PER_PAGE),
     };
     this.list.push(this.#open);
     return this.#open;
@@ -109,7 +110,7 @@ export class StampPages {
   #addAuthor(page: StampPage, author: AuthorText): number {
     const shared = sharedAuthors.get(author);
     if (shared === undefined) {
-      if (sharedAuthors.size === MOST_SHARED_AUTHORS) sharedAuthors.clear();
+      if (sharedAuthors.size === MAX_SHARED_AUTHORS) sharedAuthors.clear();
       sharedAuthors.set(author, author);
     }
     page.bytes += AUTHOR_BYTES + (shared === undefined ? TEXT_BYTES + author.length : 0);

@@ -2,23 +2,23 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { Random } from '../shared/basics/random.ts';
 import * as pb from '../shared/contract/etcd/rpc.ts';
-import { CommandFormatError, decodeCommand, encodeCommand, type Operation } from './command.ts';
+import { CommandFormatError, decodeCommand, encodeCommand, type KvOperation } from './command.ts';
 import { KeyValueMachine } from './machine.ts';
-import { PAGE_STAMPS } from './stamp-pages.ts';
+import { STAMPS_PER_PAGE } from './stamp-pages.ts';
 import type { StoredStamp } from './stamps.ts';
 
-const put = (key: string): Operation => ({ kind: 'put', request: pb.PutRequest.create({ key: Buffer.from(key) }) });
-const remove = (key: string): Operation => ({
+const put = (key: string): KvOperation => ({ kind: 'put', request: pb.PutRequest.create({ key: Buffer.from(key) }) });
+const remove = (key: string): KvOperation => ({
   kind: 'deleteRange',
   request: pb.DeleteRangeRequest.create({ key: Buffer.from(key) }),
 });
-const compact = (to: number): Operation => ({ kind: 'compact', request: { revision: BigInt(to), physical: false } });
-const clock = (wrongUnixMs: number): Operation => ({ kind: 'clock', request: { wrongUnixMs } });
+const compact = (to: number): KvOperation => ({ kind: 'compact', request: { revision: BigInt(to), physical: false } });
+const clock = (wrongUnixMs: number): KvOperation => ({ kind: 'clock', request: { wrongUnixMs } });
 
-function commandOf(sequence: number, operation: Operation, stamp?: StoredStamp): Uint8Array {
+function commandOf(sequence: number, operation: KvOperation, stamp?: StoredStamp): Uint8Array {
   return encodeCommand({ request: { origin: 1, boot: 1, sequence }, acknowledgedBelow: sequence, stamp }, operation);
 }
-function run(machine: KeyValueMachine, operation: Operation, atUnixMs?: number, author = 'ann'): void {
+function run(machine: KeyValueMachine, operation: KvOperation, atUnixMs?: number, author = 'ann'): void {
   const slot = machine.appliedUpTo + 1;
   machine.apply(slot, commandOf(slot, operation, atUnixMs === undefined ? undefined : { atUnixMs, author }));
 }
@@ -84,7 +84,7 @@ test('a time gives a revision only where the history proves it', () => {
 test('a present value keeps its stamp through compaction and a restore that raises the revision', async () => {
   const machine = new KeyValueMachine();
   run(machine, put('old'), 1000, 'bob');
-  for (let at = 0; at < 3 * PAGE_STAMPS; at++) run(machine, put('busy'), 2000 + at);
+  for (let at = 0; at < 3 * STAMPS_PER_PAGE; at++) run(machine, put('busy'), 2000 + at);
   const before = machine.stamps.of(2);
   run(machine, compact(machine.revision), 99_000);
   sweepAll(machine);

@@ -8,27 +8,27 @@
 import type { InspectionAnswer } from '../shared/contract/clients/inspection.ts';
 import type { AuthorText } from '../shared/contract/clients/stamp.ts';
 import {
-  authorAt,
-  lastWhere,
-  pageUpTo,
-  placeIn,
-  revisionOf,
+  stampAuthorAt,
+  lastIndexWhere,
+  stampPageIndex,
+  stampIndexIn,
+  stampRevisionOf,
   type StampPage,
   StampPages,
-  timeAt,
+  stampTimeAt,
 } from './stamp-pages.ts';
-import type { Steps } from './steps.ts';
+import type { WorkSteps } from './steps.ts';
 
 export interface StoredStamp {
   readonly atUnixMs: number;
   readonly author: AuthorText;
 }
 
-export type RevisionAt = InspectionAnswer<'RevisionAt'>;
+export type RevisionAtResult = InspectionAnswer<'RevisionAt'>;
 
 const NO_AUTHOR: AuthorText = '';
 
-export class Stamps {
+export class RevisionStamps {
   /** No later stamp has an earlier time. 0: nothing was ever stamped. Read-only outside this class. */
   lastUnixMs = 0;
   /** The last revision that has a time. Read-only outside this class. */
@@ -47,14 +47,14 @@ export class Stamps {
   /** null: not recorded. Ask only for revisions of the history, or of versions that exist. */
   of(revision: number): StoredStamp | null {
     const pages = this.#pages.list;
-    const page = pages[pageUpTo(pages, revision)];
-    const at = page === undefined ? -1 : placeIn(page, revision);
-    if (page === undefined || at === -1 || authorAt(page, at) === NO_AUTHOR) return null;
-    return { atUnixMs: timeAt(page, at), author: authorAt(page, at) };
+    const page = pages[stampPageIndex(pages, revision)];
+    const at = page === undefined ? -1 : stampIndexIn(page, revision);
+    if (page === undefined || at === -1 || stampAuthorAt(page, at) === NO_AUTHOR) return null;
+    return { atUnixMs: stampTimeAt(page, at), author: stampAuthorAt(page, at) };
   }
 
   /** The revision that the store had at that time. Stamps before the history are left out, because nodes drop them at different times. */
-  revisionAt(unixMs: number, store: { readonly revision: number; readonly compactedUpTo: number }): RevisionAt {
+  revisionAt(unixMs: number, store: { readonly revision: number; readonly compactedUpTo: number }): RevisionAtResult {
     const { last, next } = this.#around((stamp) => stamp.revision < store.compactedUpTo || stamp.atUnixMs <= unixMs);
     if (last === null || last.revision < store.compactedUpTo)
       return { kind: 'tooEarly', earliestUnixMs: next?.atUnixMs ?? null };
@@ -79,12 +79,16 @@ export class Stamps {
   /** Lowers all later times to this one. */
   setBack(unixMs: number): void {
     const pages = this.#pages.list;
-    const kept = lastWhere(pages.length - 1, (at) => (pages[at + 1] as StampPage).firstUnixMs <= unixMs) + 1;
+    const kept = lastIndexWhere(pages.length - 1, (at) => (pages[at + 1] as StampPage).firstUnixMs <= unixMs) + 1;
     this.lastUnixMs = Math.max(unixMs, 1);
     this.#pages = new StampPages(pages.slice(0, kept));
     for (const page of pages.slice(kept))
       for (let at = 0; at < page.length; at++)
-        this.#pages.append(revisionOf(page, at), Math.min(timeAt(page, at), this.lastUnixMs), authorAt(page, at));
+        this.#pages.append(
+          stampRevisionOf(page, at),
+          Math.min(stampTimeAt(page, at), this.lastUnixMs),
+          stampAuthorAt(page, at),
+        );
   }
 
   /** The stamps as they are now, while more are added. Those before `compactedUpTo` count only if they are marked. */
@@ -94,7 +98,7 @@ export class Stamps {
   }
 
   /** Begins to free the stamps before `compactedUpTo`. Mark those that are still needed in `view`, then run `steps`. */
-  beginTrim(compactedUpTo: number): { readonly view: StampView; readonly steps: Steps<void> } {
+  beginTrim(compactedUpTo: number): { readonly view: StampView; readonly steps: WorkSteps<void> } {
     const view = this.openView(compactedUpTo);
     return { view, steps: this.#trim(view, this.#pages) };
   }
@@ -104,8 +108,8 @@ export class Stamps {
     this.lastUnixMs = unixMs;
   }
 
-  *#trim(view: StampView, pages: StampPages): Steps<void> {
-    const count = Math.max(0, pageUpTo(view.pages, view.compactedUpTo));
+  *#trim(view: StampView, pages: StampPages): WorkSteps<void> {
+    const count = Math.max(0, stampPageIndex(view.pages, view.compactedUpTo));
     const kept = new StampPages();
     for (let number = 0; number < count; number++) {
       view.forEachIn(number, (revision, atUnixMs, author) => kept.append(revision, atUnixMs, author));
@@ -122,10 +126,10 @@ export class Stamps {
     const entry = (number: number, at: number): Entry | null => {
       const page = pages[number];
       if (page === undefined || at >= page.length) return null;
-      return { revision: revisionOf(page, at), atUnixMs: timeAt(page, at), author: authorAt(page, at) };
+      return { revision: stampRevisionOf(page, at), atUnixMs: stampTimeAt(page, at), author: stampAuthorAt(page, at) };
     };
-    const number = lastWhere(pages.length, (one) => holds(entry(one, 0) as Entry));
-    const at = lastWhere(pages[number]?.length ?? 0, (one) => holds(entry(number, one) as Entry));
+    const number = lastIndexWhere(pages.length, (one) => holds(entry(one, 0) as Entry));
+    const at = lastIndexWhere(pages[number]?.length ?? 0, (one) => holds(entry(number, one) as Entry));
     return { last: entry(number, at), next: entry(number, at + 1) ?? entry(number + 1, 0) };
   }
 }
@@ -147,20 +151,21 @@ export class StampView {
 
   /** A version of this revision exists. */
   mark(revision: number): void {
-    const number = revision < this.compactedUpTo ? pageUpTo(this.pages, revision) : -1;
+    const number = revision < this.compactedUpTo ? stampPageIndex(this.pages, revision) : -1;
     if (number === -1) return;
     const page = this.pages[number] as StampPage;
-    const at = placeIn(page, revision);
+    const at = stampIndexIn(page, revision);
     if (at !== -1) (this.#marks[number] ??= new Uint8Array(page.length))[at] = 1;
   }
 
-  /** Calls `look` with the stamps of one page that count. */
-  forEachIn(number: number, look: (revision: number, atUnixMs: number, author: AuthorText) => void): void {
+  /** Calls `visit` with the stamps of one page that count. */
+  forEachIn(number: number, visit: (revision: number, atUnixMs: number, author: AuthorText) => void): void {
     const page = this.pages[number] as StampPage;
     const marks = this.#marks[number];
     for (let at = 0; at < page.length; at++) {
-      const revision = revisionOf(page, at);
-      if (revision >= this.compactedUpTo || marks?.[at] === 1) look(revision, timeAt(page, at), authorAt(page, at));
+      const revision = stampRevisionOf(page, at);
+      if (revision >= this.compactedUpTo || marks?.[at] === 1)
+        visit(revision, stampTimeAt(page, at), stampAuthorAt(page, at));
     }
   }
 }

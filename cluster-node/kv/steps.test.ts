@@ -3,28 +3,28 @@ import { expect, test } from 'vitest';
 import { Random } from '../shared/basics/random.ts';
 import * as pb from '../shared/contract/etcd/rpc.ts';
 import { bytes, op, span, times, txnOf } from './machine-under-test.ts';
-import { answerBytes, range, select } from './range.ts';
-import { Scanner } from './scan.ts';
-import { atOnce, leastInSteps, STEP, type Steps, sortedInSteps } from './steps.ts';
-import { Store } from './store.ts';
-import { evaluate, transact } from './transaction.ts';
-import { checkWork } from './txn-work.ts';
+import { rangeResponseBytes, executeRange, selectRange } from './range.ts';
+import { KeyScanner } from './scan.ts';
+import { runToCompletion, minInSteps, KEYS_PER_WORK_STEP, type WorkSteps, sortedInSteps } from './steps.ts';
+import { MvccStore } from './store.ts';
+import { evaluateCompares, executeTxn } from './transaction.ts';
+import { checkTxnCost } from './txn-work.ts';
 
-const KEYS = 2 * STEP;
+const KEYS = 2 * KEYS_PER_WORK_STEP;
 const all = span('k', 'l');
 const keyOf = (at: number) => `k${10_000 + at}`;
 const read = (options: Partial<pb.RangeRequest> = {}) => pb.RangeRequest.create({ ...all, ...options });
-const execute = (store: Store, success: pb.RequestOp[]) => transact(store, txnOf({ success }), () => null);
+const execute = (store: MvccStore, success: pb.RequestOp[]) => executeTxn(store, txnOf({ success }), () => null);
 
-function counted<Result>(work: Steps<Result>): { pauses: number; result: Result } {
+function counted<Result>(work: WorkSteps<Result>): { pauses: number; result: Result } {
   for (let pauses = 0; ; pauses++) {
     const step = work.next();
     if (step.done) return { pauses, result: step.value };
   }
 }
 
-function filled(keys = KEYS, value = bytes('')): Store {
-  const store = new Store();
+function filled(keys = KEYS, value = bytes('')): MvccStore {
+  const store = new MvccStore();
   store.leases.grant({ id: 1n, ttl: 9, renewedAt: 1 });
   for (let at = 0; at < keys; at++) store.put({ key: bytes(keyOf(at)), value, lease: 1n });
   store.commit();
@@ -39,31 +39,33 @@ test('sorting in steps is stable, and pauses after each run of 512 and each merg
   const expected = items.toSorted(byRank);
   const { pauses, result } = counted(sortedInSteps(items, byRank));
   expect([pauses, JSON.stringify(result)]).toEqual([15 + 4, JSON.stringify(expected)]);
-  expect(counted(leastInSteps(items, byRank))).toEqual({ pauses: 1, result: expected.slice(0, 1) });
+  expect(counted(minInSteps(items, byRank))).toEqual({ pauses: 1, result: expected.slice(0, 1) });
 });
 
 test('a read selects 1,024 keys in a step, and returns or measures 4,096', () => {
   const store = filled();
-  const { pauses, result } = counted(range(store, read()));
+  const { pauses, result } = counted(executeRange(store, read()));
   const keys = result.kind === 'range' ? result.response.kvs.map(({ key }) => key) : [];
   expect([pauses, Buffer.concat(keys).toString()]).toEqual([7 + 1, times(KEYS, keyOf).join('')]);
-  expect(counted(answerBytes(store, read()))).toEqual({ pauses: 7 + 1, result: KEYS * (64 + 6) });
-  expect(counted(range(store, read({ limit: 1n, sortTarget: pb.RangeRequest_SortTarget.MOD }))).pauses).toBe(7 + 1);
+  expect(counted(rangeResponseBytes(store, read()))).toEqual({ pauses: 7 + 1, result: KEYS * (64 + 6) });
+  expect(counted(executeRange(store, read({ limit: 1n, sortTarget: pb.RangeRequest_SortTarget.MOD }))).pauses).toBe(
+    7 + 1,
+  );
 });
 
 test('a read with a limit keeps one more version than it returns, and stops there if the count is known', () => {
   const kept: number[] = [];
   const selecting = { now: 2, count: KEYS, onKept: (refs: number) => void kept.push(refs) };
-  const selection = counted(select(filled(), read({ limit: 1500n }), selecting));
+  const selection = counted(selectRange(filled(), read({ limit: 1500n }), selecting));
   expect(selection).toMatchObject({ pauses: 1, result: { more: true, count: KEYS } });
   expect(kept).toEqual([1024, 477]);
 });
 
 test('counting keys that have changed since the revision takes steps', () => {
   const store = filled();
-  atOnce(store.deleteRange(all));
+  runToCompletion(store.deleteRange(all));
   store.commit();
-  const { pauses, result } = counted(select(store, read({ countOnly: true }), { now: 2 }));
+  const { pauses, result } = counted(selectRange(store, read({ countOnly: true }), { now: 2 }));
   expect(result.count).toBe(KEYS);
   expect(pauses).toBeGreaterThan(KEYS / 1024);
 });
@@ -93,11 +95,11 @@ test.for<[string, number, pb.RequestOp]>([
 
 test('compares pause by the number of keys, of ranges and of compared bytes', () => {
   const { VALUE, MOD } = pb.Compare_CompareTarget;
-  const pauses = (store: Store, parts: Partial<pb.Compare>, count = 1) => {
+  const pauses = (store: MvccStore, parts: Partial<pb.Compare>, count = 1) => {
     const compare = times(count, () =>
       pb.Compare.create({ ...all, result: pb.Compare_CompareResult.GREATER, ...parts }),
     );
-    return counted(evaluate(new Scanner(store), txnOf({ compare }), 2)).pauses;
+    return counted(evaluateCompares(new KeyScanner(store), txnOf({ compare }), 2)).pauses;
   };
   const large = filled(10, Buffer.alloc(2 ** 19));
   expect([VALUE, MOD].map((target) => pauses(large, { target }))).toEqual([2, 0]);
@@ -105,11 +107,14 @@ test('compares pause by the number of keys, of ranges and of compared bytes', ()
 });
 
 test('the check for too much work pauses in long histories', () => {
-  const store = new Store();
-  for (let version = 0; version < STEP; version++) {
+  const store = new MvccStore();
+  for (let version = 0; version < KEYS_PER_WORK_STEP; version++) {
     store.put({ key: bytes('h'), value: bytes(''), lease: 0n });
     store.commit();
   }
   const reads = times(5, () => op.range({ ...span('h'), revision: 1n }));
-  expect(counted(checkWork(store, txnOf({ success: [op.put('a'), ...reads] })))).toEqual({ pauses: 5, result: null });
+  expect(counted(checkTxnCost(store, txnOf({ success: [op.put('a'), ...reads] })))).toEqual({
+    pauses: 5,
+    result: null,
+  });
 });

@@ -1,10 +1,10 @@
 /** Long work in short steps. Whoever runs the steps may do other work between two of them. */
-export type Steps<Result> = Generator<void, Result, void>;
+export type WorkSteps<Result> = Generator<void, Result, void>;
 
 /** Keys, or comparisons, in one step: about half a millisecond. */
-export const STEP = 4096;
+export const KEYS_PER_WORK_STEP = 4096;
 
-export function atOnce<Result>(steps: Steps<Result>): Result {
+export function runToCompletion<Result>(steps: WorkSteps<Result>): Result {
   for (;;) {
     const step = steps.next();
     if (step.done) return step.value;
@@ -12,11 +12,11 @@ export function atOnce<Result>(steps: Steps<Result>): Result {
 }
 
 /** The first item of the stable order, or none. */
-export function* leastInSteps<T>(items: readonly T[], compare: (a: T, b: T) => number): Steps<T[]> {
+export function* minInSteps<T>(items: readonly T[], compare: (a: T, b: T) => number): WorkSteps<T[]> {
   let least = 0;
   for (let at = 1; at < items.length; at++) {
     if (compare(items[at] as T, items[least] as T) < 0) least = at;
-    if (at % STEP === 0) yield;
+    if (at % KEYS_PER_WORK_STEP === 0) yield;
   }
   return items.slice(least, least + 1);
 }
@@ -24,7 +24,7 @@ export function* leastInSteps<T>(items: readonly T[], compare: (a: T, b: T) => n
 const RUN = 512;
 
 /** A stable merge sort. */
-export function* sortedInSteps<T>(items: readonly T[], compare: (a: T, b: T) => number): Steps<T[]> {
+export function* sortedInSteps<T>(items: readonly T[], compare: (a: T, b: T) => number): WorkSteps<T[]> {
   if (items.length <= RUN) return items.toSorted(compare);
   const middle = items.length >>> 1;
   const left = yield* sortedInSteps(items.slice(0, middle), compare);
@@ -35,7 +35,7 @@ export function* sortedInSteps<T>(items: readonly T[], compare: (a: T, b: T) => 
     const isLeft =
       atRight === right.length || (atLeft < left.length && compare(left[atLeft] as T, right[atRight] as T) <= 0);
     merged.push((isLeft ? left[atLeft++] : right[atRight++]) as T);
-    if (merged.length % STEP === 0) yield;
+    if (merged.length % KEYS_PER_WORK_STEP === 0) yield;
   }
   return merged;
 }

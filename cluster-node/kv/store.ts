@@ -8,15 +8,15 @@
  * A long transaction runs in steps. Readers between two steps see nothing of it, because its versions are above the
  * revision at which they read.
  */
-import { hashAfter } from './change-hash.ts';
-import { type Held, heldBy } from './held.ts';
+import { hashAfterChange } from './change-hash.ts';
+import { type StoreMemoryUsage, memoryUsageOf } from './held.ts';
 import { Leases } from './leases.ts';
 import { type KeyText, keyText, type MapEntry, OrderedMap } from './ordered-map.ts';
 import { RevisionIndex } from './revision-index.ts';
-import { Stamps, type StoredStamp } from './stamps.ts';
-import { type Steps, sortedInSteps } from './steps.ts';
-import { Sweeper } from './sweeper.ts';
-import { type NewVersion, NO_VERSION, type VersionRef, Versions } from './versions.ts';
+import { RevisionStamps, type StoredStamp } from './stamps.ts';
+import { type WorkSteps, sortedInSteps } from './steps.ts';
+import { CompactionSweeper } from './sweeper.ts';
+import { type NewVersion, NO_VERSION, type VersionRef, VersionStore } from './versions.ts';
 
 /** [key, rangeEnd) in etcd's notation: an empty end means the one key, "\0" means from the key on. */
 export interface KeyRange {
@@ -24,13 +24,13 @@ export interface KeyRange {
   readonly rangeEnd: Uint8Array;
 }
 
-export function isFromKeyOn(rangeEnd: Uint8Array): boolean {
+export function isOpenEndedRange(rangeEnd: Uint8Array): boolean {
   return rangeEnd.length === 1 && rangeEnd[0] === 0;
 }
 
 /** For a range of more than one key. null: it has no end. */
-export function endOf({ rangeEnd }: KeyRange): KeyText | null {
-  return isFromKeyOn(rangeEnd) ? null : keyText(rangeEnd);
+export function keyRangeEnd({ rangeEnd }: KeyRange): KeyText | null {
+  return isOpenEndedRange(rangeEnd) ? null : keyText(rangeEnd);
 }
 
 /** What a store holds apart from the versions themselves. */
@@ -44,7 +44,7 @@ export interface StoreState {
 
 /** The store as it was when the view was opened, while the store keeps changing. */
 export interface StoreView extends StoreState {
-  readonly versions: Versions;
+  readonly versions: VersionStore;
   /** All keys, ascending, each with its newest version, which may be newer than the view; see OrderedMap.walk. */
   walk(): () => MapEntry<VersionRef> | null;
   /** Until it is closed, no version that the view can see is freed, and the refs that it returned stay valid. */
@@ -57,16 +57,16 @@ export const VERSION_OVERHEAD_BYTES = 48;
 const CHANGES_PER_STEP = 1024;
 const BYTES_PER_CHANGE = 1024;
 
-export class Store {
+export class MvccStore {
   /** Resolves the refs that `latest` and `someExisting` return, which are valid until the next `sweep`. */
-  readonly versions = new Versions();
+  readonly versions = new VersionStore();
   /** It includes the changes of the open transaction. Read-only outside the store. */
   readonly byRevision = new RevisionIndex(this.versions);
   readonly leases = new Leases();
-  readonly stamps = new Stamps();
+  readonly stamps = new RevisionStamps();
   /** The newest version of each key. */
   readonly #keys = new OrderedMap<VersionRef>(this.versions);
-  readonly #sweeper = new Sweeper(this.#keys, this);
+  readonly #sweeper = new CompactionSweeper(this.#keys, this);
   readonly #views = new Set<StoreView>();
   #revision = 1;
   #compactedUpTo = -1;
@@ -99,8 +99,8 @@ export class Store {
     return this.#hash;
   }
   /** Current memory usage, which depends on the progress of `sweep`. */
-  get held(): Held {
-    return heldBy(this.#keys, this);
+  get held(): StoreMemoryUsage {
+    return memoryUsageOf(this.#keys, this);
   }
   /** The total size of all versions, as an estimate that is the same on every node: see `compact`. */
   get storedBytes(): number {
@@ -130,12 +130,12 @@ export class Store {
   ): KeyText | null {
     let left = at.atMost;
     let next: KeyText | null = null;
-    const look = (newest: VersionRef, key: KeyText) => {
+    const visit = (newest: VersionRef, key: KeyText) => {
       if (left-- > 0) this.#collect(newest, at.revision, found);
       else next = key;
       return next === null;
     };
-    this.forEachIn(range, look, at.from);
+    this.forEachIn(range, visit, at.from);
     return next;
   }
 
@@ -153,16 +153,16 @@ export class Store {
     if (ref !== NO_VERSION && !this.versions.isDeletion(ref)) found.push(ref);
   }
 
-  /** Calls `look` with the newest version of each key, until it returns false. `from` null: from the first key on. */
-  forEachIn(range: KeyRange, look: (newest: VersionRef, key: KeyText) => unknown, from: KeyText | null = null): void {
+  /** Calls `visit` with the newest version of each key, until it returns false. `from` null: from the first key on. */
+  forEachIn(range: KeyRange, visit: (newest: VersionRef, key: KeyText) => unknown, from: KeyText | null = null): void {
     const text = from ?? keyText(range.key);
-    if (range.rangeEnd.length === 0) look(this.#keys.get(text) ?? NO_VERSION, text);
-    else this.#keys.forEachIn(text, endOf(range), look);
+    if (range.rangeEnd.length === 0) visit(this.#keys.get(text) ?? NO_VERSION, text);
+    else this.#keys.forEachIn(text, keyRangeEnd(range), visit);
   }
 
-  /** Calls `look` with the newest version of each key from `from` on, also of deleted keys, until it returns false. */
-  forEachFrom(from: KeyText, look: (newest: VersionRef, key: KeyText) => boolean): void {
-    this.#keys.forEachIn(from, null, look);
+  /** Calls `visit` with the newest version of each key from `from` on, also of deleted keys, until it returns false. */
+  forEachFrom(from: KeyText, visit: (newest: VersionRef, key: KeyText) => boolean): void {
+    this.#keys.forEachIn(from, null, visit);
   }
 
   /** Each key with its size and that of its value; `key` is null for a deleted one. The store may change between steps. */
@@ -186,10 +186,10 @@ export class Store {
   }
 
   /** Deletes the keys that exist in the range; returns their number. `onDeleted` hears each pair, by ascending key. */
-  *deleteRange(range: KeyRange, onDeleted?: (pair: VersionRef) => void): Steps<number> {
+  *deleteRange(range: KeyRange, onDeleted?: (pair: VersionRef) => void): WorkSteps<number> {
     const before = this.#changes;
     let next: KeyText | null = null;
-    const look = (newest: VersionRef, key: KeyText) => {
+    const visit = (newest: VersionRef, key: KeyText) => {
       if (this.endsStep()) next = key;
       else if (newest === NO_VERSION || this.versions.isDeletion(newest)) this.#work++;
       else {
@@ -201,13 +201,13 @@ export class Store {
     for (; ; yield) {
       const from = next;
       next = null;
-      this.forEachIn(range, look, from);
+      this.forEachIn(range, visit, from);
       if (next === null) return this.#changes - before;
     }
   }
 
   /** Removes the lease, and deletes the keys attached to it in ascending order. */
-  *endLease(id: bigint): Steps<void> {
+  *endLease(id: bigint): WorkSteps<void> {
     const keys: KeyText[] = [];
     for (const key of this.leases.remove(id)) {
       keys.push(key);
@@ -272,7 +272,7 @@ export class Store {
     return this.#sweeper.step(horizon, maxVersions);
   }
 
-  /** For an offline copy without open views: see `Sweeper.sweepAll`. `upTo` must be compacted. */
+  /** For an offline copy without open views: see `CompactionSweeper.sweepAll`. `upTo` must be compacted. */
   sweepAll(upTo: number, isSpared: ((key: KeyText) => boolean) | null): void {
     this.#sweeper.sweepAll(upTo, isSpared);
   }
@@ -365,6 +365,6 @@ export class Store {
     this.#changes++;
     this.#work += 1 + (versions.keyBytes(pair) + versions.valueBytes(pair)) / BYTES_PER_CHANGE;
     this.byRevision.add(this.#revision + 1, change);
-    this.#hash = hashAfter(this.#hash, versions, { change, pair });
+    this.#hash = hashAfterChange(this.#hash, versions, { change, pair });
   }
 }

@@ -6,8 +6,8 @@
  */
 import type { KeyText, MapEntry, OrderedMap } from './ordered-map.ts';
 import type { RevisionIndex } from './revision-index.ts';
-import type { Stamps } from './stamps.ts';
-import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
+import type { RevisionStamps } from './stamps.ts';
+import { NO_VERSION, type VersionRef, type VersionStore } from './versions.ts';
 
 /**
  * The position of a pass over all keys: `newer` is the version after `version`, `NO_VERSION` when that was the newest.
@@ -25,13 +25,13 @@ const BYTES_PER_VERSION = 1024;
 /** Trimming a page of stamps counts as examining so many versions. */
 const VERSIONS_PER_PAGE = 512;
 
-export class Sweeper {
+export class CompactionSweeper {
   readonly #keys: OrderedMap<VersionRef>;
-  readonly #versions: Versions;
+  readonly #versions: VersionStore;
   readonly #index: RevisionIndex;
-  readonly #stamps: Stamps;
+  readonly #stamps: RevisionStamps;
   /** That of the last dropping pass. */
-  #trim: ReturnType<Stamps['beginTrim']> | null = null;
+  #trim: ReturnType<RevisionStamps['beginTrim']> | null = null;
   /** The versions dropped by a compaction at this revision have been freed, apart from the pass in progress. */
   #sweptUpTo = -1;
   #pass: 'none' | 'dropping' | 'moving' = 'none';
@@ -43,7 +43,10 @@ export class Sweeper {
   #left = 0;
   #isSpared: ((key: KeyText) => boolean) | null = null;
 
-  constructor(keys: OrderedMap<VersionRef>, store: { versions: Versions; byRevision: RevisionIndex; stamps: Stamps }) {
+  constructor(
+    keys: OrderedMap<VersionRef>,
+    store: { versions: VersionStore; byRevision: RevisionIndex; stamps: RevisionStamps },
+  ) {
     this.#index = store.byRevision;
     this.#stamps = store.stamps;
     this.#keys = keys;

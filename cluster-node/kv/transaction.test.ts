@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { Compare, RangeRequest, type RequestOp, type TxnRequest } from '../shared/contract/etcd/rpc.ts';
 import { KeyValueMachine } from './machine.ts';
 import { batch, bytes, op, run, span, times, txnOf } from './machine-under-test.ts';
-import { hasPut, isConditionalPut, isReadOnly, isSerializable, responseBytes } from './transaction.ts';
+import { hasPut, isConditionalPut, isReadOnlyTxn, isSerializable, responseBytes } from './transaction.ts';
 
 const range = (serializable: boolean): RequestOp => ({
   request: { $case: 'requestRange', value: { ...RangeRequest.decode(new Uint8Array(0)), serializable } },
@@ -15,7 +15,7 @@ it.each([
   ['one linearizable range', txn([range(false)]), false],
   ['a linearizable range in the other branch', txn([range(true)], [range(false)]), false],
 ])('a transaction with %s may be answered from old state: %s', (_name, request, expected) => {
-  expect(isReadOnly(request)).toBe(true);
+  expect(isReadOnlyTxn(request)).toBe(true);
   expect(isSerializable(request)).toBe(expected);
 });
 
@@ -27,7 +27,7 @@ it.for([
 ])('$name is found in either branch and at any depth', ({ operation, readsOnly, puts }) => {
   const ops = [range(true), operation];
   for (const request of [txn(ops), txn([], ops), txn([op.txn({ failure: [op.txn({ success: ops })] })])])
-    expect([isReadOnly(request), hasPut(request), isSerializable(request)]).toEqual([readsOnly, puts, false]);
+    expect([isReadOnlyTxn(request), hasPut(request), isSerializable(request)]).toEqual([readsOnly, puts, false]);
 });
 
 it('the size of a response counts keys and values, and 64 bytes for each pair and each response', () => {

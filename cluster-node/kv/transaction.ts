@@ -21,37 +21,37 @@ import {
 } from '../shared/contract/etcd/rpc.ts';
 import { type EtcdError, etcdErrors } from './errors.ts';
 import {
-  type Admit,
-  answerBytes,
-  bytesOf,
+  type AdmitResponse,
+  rangeResponseBytes,
+  versionsBytes,
   compareBigints,
   pairsBytes,
-  type Readable,
-  range,
+  type ReadableRevisions,
+  executeRange,
   revisionError,
   revisionHeader,
 } from './range.ts';
-import { BYTES_PER_VISIT, Scanner } from './scan.ts';
-import type { Steps } from './steps.ts';
-import type { Store } from './store.ts';
-import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
+import { BYTES_PER_VISIT, KeyScanner } from './scan.ts';
+import type { WorkSteps } from './steps.ts';
+import type { MvccStore } from './store.ts';
+import { NO_VERSION, type VersionRef, type VersionStore } from './versions.ts';
 
 /** The outcome of a transaction's compares and, in the order of the branch taken, of the transactions nested in it. */
-export interface Path {
+export interface TxnPath {
   readonly succeeded: boolean;
   readonly ops: readonly RequestOp[];
-  readonly nested: readonly Path[];
+  readonly nested: readonly TxnPath[];
 }
 
 const nothing = new Uint8Array(0);
 const everyKey = RangeRequest.create();
 
-export function isReadOnly({ success, failure }: TxnRequest): boolean {
+export function isReadOnlyTxn({ success, failure }: TxnRequest): boolean {
   return success.every(onlyReads) && failure.every(onlyReads);
 }
 
 function onlyReads({ request: op }: RequestOp): boolean {
-  return op?.$case === 'requestRange' || (op?.$case === 'requestTxn' && isReadOnly(op.value));
+  return op?.$case === 'requestRange' || (op?.$case === 'requestTxn' && isReadOnlyTxn(op.value));
 }
 
 /** Whether it may put anything, in whichever branch. */
@@ -74,17 +74,17 @@ export function isConditionalPut({ compare, success, failure }: TxnRequest): boo
 }
 
 /**
- * The result of `transact` for a conditional put that succeeds, without the cost of steps. In every other case it changes
+ * The result of `executeTxn` for a conditional put that succeeds, without the cost of steps. In every other case it changes
  * nothing and returns null.
  */
-export function tryConditionalPut(store: Store, request: TxnRequest): TxnResponse | null {
+export function tryConditionalPut(store: MvccStore, request: TxnRequest): TxnResponse | null {
   if (!isConditionalPut(request)) return null;
   const compare = request.compare[0] as Compare;
   const op = request.success[0]?.request;
   if (op?.$case !== 'requestPut' || op.value.prevKv || compare.target === Target.VALUE) return null;
   const order = comparatorOf(store.versions, compare)(store.latest(compare.key));
   if (!satisfies(compare.result, order) || putError(store, op.value) !== null) return null;
-  const value = put(store, op.value);
+  const value = executePut(store, op.value);
   return { header: value.header, succeeded: true, responses: [{ response: { $case: 'responsePut', value } }] };
 }
 
@@ -121,14 +121,14 @@ function pairsIn(response: Exclude<AnyResponse, TxnResponse>): readonly KeyValue
 
 export type AnyResponse = PutResponse | DeleteRangeResponse | RangeResponse | TxnResponse | CompactionResponse;
 
-export function putError(store: Store, request: PutRequest): EtcdError | null {
+export function putError(store: MvccStore, request: PutRequest): EtcdError | null {
   if (request.lease !== 0n && store.leases.get(request.lease) === undefined) return etcdErrors.leaseNotFound;
   if (!request.ignoreValue && !request.ignoreLease) return null;
   return store.latest(request.key) === NO_VERSION ? etcdErrors.keyNotFound : null;
 }
 
 /** The request must have been checked, including by `putError`. Leaves the transaction open. */
-export function put(store: Store, request: PutRequest): PutResponse {
+export function executePut(store: MvccStore, request: PutRequest): PutResponse {
   const isAskedFor = request.prevKv || request.ignoreValue || request.ignoreLease;
   const latest = isAskedFor ? store.latest(request.key) : NO_VERSION;
   const previous = latest === NO_VERSION ? undefined : store.versions.pair(latest);
@@ -141,12 +141,12 @@ export function put(store: Store, request: PutRequest): PutResponse {
 }
 
 /** The size of the pairs that a deletion will return. */
-export function* deletionBytes(store: Store, { key, rangeEnd, prevKv }: DeleteRangeRequest): Steps<number> {
-  return prevKv ? yield* answerBytes(store, { ...everyKey, key, rangeEnd }) : 0;
+export function* deletionBytes(store: MvccStore, { key, rangeEnd, prevKv }: DeleteRangeRequest): WorkSteps<number> {
+  return prevKv ? yield* rangeResponseBytes(store, { ...everyKey, key, rangeEnd }) : 0;
 }
 
 /** Leaves the transaction open. */
-export function* deleteRange(store: Store, request: DeleteRangeRequest): Steps<DeleteRangeResponse> {
+export function* deleteRange(store: MvccStore, request: DeleteRangeRequest): WorkSteps<DeleteRangeResponse> {
   const prevKvs: KeyValue[] = [];
   const keep = (pair: VersionRef) => prevKvs.push(store.versions.pair(pair));
   const deleted = yield* store.deleteRange(request, request.prevKv ? keep : undefined);
@@ -157,13 +157,13 @@ export function* deleteRange(store: Store, request: DeleteRangeRequest): Steps<D
  * The request must have been checked. Leaves the transaction open if it succeeds, and changes nothing if it fails.
  * `admit` is called once, before anything is executed, with the total size of all reads.
  */
-export function* transact(
-  store: Store,
+export function* executeTxn(
+  store: MvccStore,
   request: TxnRequest,
-  admit: Admit,
-): Steps<TxnResponse | { readonly error: EtcdError }> {
-  const path = yield* evaluate(new Scanner(store), request, store.revision);
-  const ops = opsOf(path);
+  admit: AdmitResponse,
+): WorkSteps<TxnResponse | { readonly error: EtcdError }> {
+  const path = yield* evaluateCompares(new KeyScanner(store), request, store.revision);
+  const ops = opsOfPath(path);
   // Puts anywhere in the path are checked before ranges, as etcd does: it decides which of two errors a client sees.
   const error = putsError(store, ops) ?? rangesError(store, ops) ?? admit(yield* readBytes(store, ops));
   if (error) return { error };
@@ -172,17 +172,17 @@ export function* transact(
 }
 
 /** If the store changes between two steps, a view must keep the revision readable. */
-export function* evaluate(scanner: Scanner, request: TxnRequest, revision: number): Steps<Path> {
+export function* evaluateCompares(scanner: KeyScanner, request: TxnRequest, revision: number): WorkSteps<TxnPath> {
   let succeeded = true;
   for (const compare of request.compare) succeeded &&= yield* holds(scanner, compare, revision);
   const ops = succeeded ? request.success : request.failure;
-  const nested: Path[] = [];
+  const nested: TxnPath[] = [];
   for (const { request: op } of ops)
-    if (op?.$case === 'requestTxn') nested.push(yield* evaluate(scanner, op.value, revision));
+    if (op?.$case === 'requestTxn') nested.push(yield* evaluateCompares(scanner, op.value, revision));
   return { succeeded, ops, nested };
 }
 
-function putsError(store: Store, ops: readonly RequestOp[]): EtcdError | null {
+function putsError(store: MvccStore, ops: readonly RequestOp[]): EtcdError | null {
   for (const { request } of ops) {
     const error = request?.$case === 'requestPut' ? putError(store, request.value) : null;
     if (error) return error;
@@ -190,7 +190,7 @@ function putsError(store: Store, ops: readonly RequestOp[]): EtcdError | null {
   return null;
 }
 
-export function rangesError(readable: Readable, ops: readonly RequestOp[]): EtcdError | null {
+export function rangesError(readable: ReadableRevisions, ops: readonly RequestOp[]): EtcdError | null {
   for (const { request } of ops) {
     const error = request?.$case === 'requestRange' ? revisionError(readable, request.value.revision) : null;
     if (error) return error;
@@ -199,15 +199,15 @@ export function rangesError(readable: Readable, ops: readonly RequestOp[]): Etcd
 }
 
 /** Measured on the store before the transaction, so its own puts are not included. */
-function* readBytes(store: Store, ops: readonly RequestOp[]): Steps<number> {
+function* readBytes(store: MvccStore, ops: readonly RequestOp[]): WorkSteps<number> {
   let bytes = 0;
   for (const { request } of ops) {
-    if (request?.$case === 'requestRange') bytes += yield* answerBytes(store, request.value);
+    if (request?.$case === 'requestRange') bytes += yield* rangeResponseBytes(store, request.value);
     if (request?.$case === 'requestDeleteRange') bytes += yield* deletionBytes(store, request.value);
     if (store.endsStep(1) || isScan(request)) yield;
     if (request?.$case === 'requestPut' && request.value.prevKv) {
       const latest = store.latest(request.value.key);
-      if (latest !== NO_VERSION) bytes += bytesOf(store.versions, [latest], false);
+      if (latest !== NO_VERSION) bytes += versionsBytes(store.versions, [latest], false);
     }
   }
   return bytes;
@@ -220,26 +220,26 @@ function isScan(op: RequestOp['request']): boolean {
 }
 
 /** The operations of the branches taken, each list before those nested in it. */
-export function opsOf({ ops, nested }: Path, found: RequestOp[] = []): RequestOp[] {
+export function opsOfPath({ ops, nested }: TxnPath, found: RequestOp[] = []): RequestOp[] {
   for (const op of ops) found.push(op);
-  for (const path of nested) opsOf(path, found);
+  for (const path of nested) opsOfPath(path, found);
   return found;
 }
 
-function* execute(store: Store, path: Path): Steps<TxnResponse> {
+function* execute(store: MvccStore, path: TxnPath): WorkSteps<TxnResponse> {
   const responses: ResponseOp[] = [];
   let nested = 0;
   for (const { request } of path.ops) {
     if (store.endsStep(1) || isScan(request)) yield;
     switch (request?.$case) {
       case 'requestRange': {
-        const result = yield* range(store, request.value);
+        const result = yield* executeRange(store, request.value);
         if (result.kind === 'error') throw new Error(`a checked range failed: ${result.error.message}`);
         responses.push({ response: { $case: 'responseRange', value: result.response } });
         break;
       }
       case 'requestPut':
-        responses.push({ response: { $case: 'responsePut', value: put(store, request.value) } });
+        responses.push({ response: { $case: 'responsePut', value: executePut(store, request.value) } });
         break;
       case 'requestDeleteRange':
         responses.push({ response: { $case: 'responseDeleteRange', value: yield* deleteRange(store, request.value) } });
@@ -258,7 +258,7 @@ function* execute(store: Store, path: Path): Steps<TxnResponse> {
 }
 
 /** Must hold for every key of the range. A missing key counts as zeros, but its value never compares. */
-function* holds(scanner: Scanner, compare: Compare, revision: number): Steps<boolean> {
+function* holds(scanner: KeyScanner, compare: Compare, revision: number): WorkSteps<boolean> {
   const { versions } = scanner.store;
   const orderOf = comparatorOf(versions, compare);
   const isOfValue = compare.target === Target.VALUE;
@@ -293,7 +293,7 @@ function satisfies(result: Comparison, order: number): boolean {
  * nothing per version, since there may be a million. An operand that is absent, or has a different target than the
  * compare, counts as zero.
  */
-function comparatorOf(versions: Versions, { target, targetUnion: operand }: Compare): (ref: VersionRef) => number {
+function comparatorOf(versions: VersionStore, { target, targetUnion: operand }: Compare): (ref: VersionRef) => number {
   const toNumber = (numberOf: (ref: VersionRef) => number, wanted: bigint) => {
     // Values beyond 2^53 are rounded, but no field of a version is that large.
     const number = Number(wanted);

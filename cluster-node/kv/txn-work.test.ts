@@ -3,7 +3,7 @@ import * as pb from '../shared/contract/etcd/rpc.ts';
 import { grpcCode } from './errors.ts';
 import { KeyValueMachine } from './machine.ts';
 import { batch, op, run, span, times, txnOf } from './machine-under-test.ts';
-import { atOnce } from './steps.ts';
+import { runToCompletion } from './steps.ts';
 
 const { MOD, VALUE } = pb.RangeRequest_SortTarget;
 const many = span('k', 'l');
@@ -26,7 +26,7 @@ const puts = times(900, (at) => op.put(`${'zpa'[at % 3]}${at}`));
 /** Operations on single keys, which do not count. */
 const free = [op.range(span('k1')), op.delete(span('k2')), op.txn({ compare: [pb.Compare.create(span('k3'))] })];
 const check = (machine: KeyValueMachine, parts: Partial<pb.TxnRequest>) =>
-  atOnce(machine.checkWork(txnOf(parts)))?.code;
+  runToCompletion(machine.checkWork(txnOf(parts)))?.code;
 
 test.for<[string, number, pb.RequestOp]>([
   ['a range', 500, op.range(many)],

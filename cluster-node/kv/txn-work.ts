@@ -3,15 +3,15 @@
  * the next one, and thousands of ranges over a large store would keep all later changes waiting for minutes.
  */
 import { RangeRequest_SortTarget as Target, type RangeRequest, type TxnRequest } from '../shared/contract/etcd/rpc.ts';
-import { endOf } from './admin/key-set.ts';
-import { textOf } from './admin/rights.ts';
+import { textRangeEnd } from './admin/key-set.ts';
+import { keyRangeAsText } from './admin/rights.ts';
 import { type EtcdError, grpcCode } from './errors.ts';
 import { type KeyText, keyText, lowerBound } from './ordered-map.ts';
-import { bytesOf } from './range.ts';
-import { BYTES_PER_VISIT, Scanner } from './scan.ts';
-import type { Steps } from './steps.ts';
-import type { KeyRange, Store } from './store.ts';
-import { isReadOnly } from './transaction.ts';
+import { versionsBytes } from './range.ts';
+import { BYTES_PER_VISIT, KeyScanner } from './scan.ts';
+import type { WorkSteps } from './steps.ts';
+import type { KeyRange, MvccStore } from './store.ts';
+import { isReadOnlyTxn } from './transaction.ts';
 import { NO_VERSION } from './versions.ts';
 
 /** A transaction may visit each version of the store this many times, and `EXTRA_VISITS` more versions. */
@@ -36,13 +36,13 @@ interface Parts {
 }
 
 /** Both branches count. Its own work is bounded by the same limit. The store may change between its steps. */
-export function* checkWork(store: Store, request: TxnRequest): Steps<EtcdError | null> {
-  const { scans, puts } = partsOf(request, { scans: [], puts: [], isReadOnly: isReadOnly(request) });
+export function* checkTxnCost(store: MvccStore, request: TxnRequest): WorkSteps<EtcdError | null> {
+  const { scans, puts } = partsOf(request, { scans: [], puts: [], isReadOnly: isReadOnlyTxn(request) });
   if (scans.length <= VISITS_PER_VERSION && scans.every(({ sortTarget = Target.KEY }) => sortTarget === Target.KEY))
     return null;
   puts.sort();
   let left = VISITS_PER_VERSION * store.held.versions + EXTRA_VISITS;
-  const scanner = new Scanner(store);
+  const scanner = new KeyScanner(store);
   for (const scan of scans) {
     left -= yield* visitsOf(scanner, scan, puts);
     if (left < 0) return tooMuchWork;
@@ -50,20 +50,20 @@ export function* checkWork(store: Store, request: TxnRequest): Steps<EtcdError |
   return null;
 }
 
-function* visitsOf(scanner: Scanner, scan: Scan, sortedPuts: readonly KeyText[]): Steps<number> {
+function* visitsOf(scanner: KeyScanner, scan: Scan, sortedPuts: readonly KeyText[]): WorkSteps<number> {
   const { versions } = scanner.store;
   const { revision: asked = 0n, sortTarget = Target.KEY, limit } = scan;
   const revision = asked > 0n ? Number(asked) : Number.POSITIVE_INFINITY;
-  const text = textOf(scan);
+  const text = keyRangeAsText(scan);
   // The transaction's own puts count too.
-  let visits = Math.max(0, lowerBound(sortedPuts, endOf(text)) - lowerBound(sortedPuts, text.key));
+  let visits = Math.max(0, lowerBound(sortedPuts, textRangeEnd(text)) - lowerBound(sortedPuts, text.key));
   yield* scanner.every(scan, (newest) => {
     let [ref, newer] = [newest, 0];
     for (; ref !== NO_VERSION && versions.revision(ref) > revision; ref = versions.previous(ref)) newer++;
     scanner.spend(newer);
     visits += 1 + newer;
     if (sortTarget === Target.VALUE && ref !== NO_VERSION && !versions.isDeletion(ref))
-      visits += bytesOf(versions, [ref], false) / BYTES_PER_VISIT;
+      visits += versionsBytes(versions, [ref], false) / BYTES_PER_VISIT;
     return true;
   });
   return sortTarget === Target.KEY || limit === 1n ? visits : VISITS_TO_SORT * visits;

@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest';
-import { atOnce } from './steps.ts';
-import { Store } from './store.ts';
+import { runToCompletion } from './steps.ts';
+import { MvccStore } from './store.ts';
 
 const SLAB_BYTES = 256 * 1024;
 const everything = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
-function put(store: Store, key: string, bytes: number): void {
+function put(store: MvccStore, key: string, bytes: number): void {
   store.put({ key: Buffer.from(key), value: Buffer.alloc(bytes, key), lease: 0n });
   store.commit();
 }
 
-function sweepAll(store: Store): void {
+function sweepAll(store: MvccStore): void {
   while (store.sweep(1000));
 }
 
-function read(store: Store, revision = store.revision): string[] {
+function read(store: MvccStore, revision = store.revision): string[] {
   const found: number[] = [];
   store.someExisting(everything, { revision, atMost: Infinity, from: null }, found);
   return found.map((ref) => {
@@ -24,7 +24,7 @@ function read(store: Store, revision = store.revision): string[] {
 }
 
 test('what a compaction drops gives its memory back, also where single versions stay in every slab', () => {
-  const store = new Store();
+  const store = new MvccStore();
   // 3000 versions of 1 KB, one in fifty of which is the only one of its key.
   for (let number = 0; number < 3000; number++) put(store, number % 50 === 0 ? `lone ${number}` : 'often', 1000);
   expect(store.held.versions).toBe(3000);
@@ -47,7 +47,7 @@ test('what a compaction drops gives its memory back, also where single versions 
 });
 
 test('a view keeps what it sees, and only that: others that come and go do not hold it back', () => {
-  const store = new Store();
+  const store = new MvccStore();
   const fill = () => {
     for (let number = 0; number < 1000; number++) put(store, `key ${number % 10}`, 1000);
     store.compact(store.revision);
@@ -72,10 +72,10 @@ test('a view keeps what it sees, and only that: others that come and go do not h
 });
 
 test('a store that is emptied again and again takes no more than one that is full', () => {
-  const store = new Store();
+  const store = new MvccStore();
   for (let round = 0; round < 50; round++) {
     for (let number = 0; number < 8; number++) put(store, `key ${number}`, 30_000);
-    atOnce(store.deleteRange(everything));
+    runToCompletion(store.deleteRange(everything));
     store.commit();
     // Alone in a slab of its own.
     put(store, 'large', 40_000);
@@ -87,7 +87,7 @@ test('a store that is emptied again and again takes no more than one that is ful
 });
 
 test('what a view has come by can be read until it is closed, though it was moved and dropped', () => {
-  const store = new Store();
+  const store = new MvccStore();
   for (let number = 0; number < 3000; number++) put(store, number % 50 === 0 ? `lone ${number}` : 'often', 1000);
   store.compact(store.revision);
   const view = store.openView();
@@ -106,7 +106,7 @@ test('what a view has come by can be read until it is closed, though it was move
 });
 
 test('large values have slabs of their own, which go with them', () => {
-  const store = new Store();
+  const store = new MvccStore();
   put(store, 'large', 1_000_000);
   put(store, 'small', 10);
   put(store, 'large', 500_000);
@@ -119,9 +119,9 @@ test('large values have slabs of their own, which go with them', () => {
 });
 
 test('deleting every third key frees memory, and needs little more meanwhile', () => {
-  const store = new Store();
+  const store = new MvccStore();
   for (let number = 0; number < 18_000; number++) put(store, `${number % 3} ${(number * 7919) % 18_000}`, 1000);
-  atOnce(store.deleteRange({ key: Buffer.from('0'), rangeEnd: Buffer.from('1') }));
+  runToCompletion(store.deleteRange({ key: Buffer.from('0'), rangeEnd: Buffer.from('1') }));
   store.compact(store.commit());
   const before = read(store);
   const full = store.held.versionBytes;
@@ -142,7 +142,7 @@ test('versions read the same on both sides of each limit of the short head', () 
   ] as const;
   for (const [keyBytes, valueBytes] of sizes)
     for (const lease of [0n, -1n, 1n << 32n]) {
-      const store = new Store();
+      const store = new MvccStore();
       store.restoreState({ revision: 2 ** 32 - 3, compactedUpTo: -1, hash: 0, storedBytes: 0 });
       store.leases.grant({ id: lease, ttl: 1, renewedAt: 1 });
       const change = { key: Buffer.alloc(keyBytes, 'key'), value: Buffer.alloc(valueBytes, 'value'), lease };
@@ -162,20 +162,20 @@ test('versions read the same on both sides of each limit of the short head', () 
 });
 
 test('a small version costs 24 bytes besides key and value', () => {
-  const store = new Store();
+  const store = new MvccStore();
   put(store, 'sixteen letters.', 256);
   expect(store.held.versionBytes - store.held.unusedBytes).toBe(24 + 16 + 256);
 });
 
 test('a large store counts what it has filled, and closes the gaps in its large slabs in short steps', () => {
-  const store = new Store();
+  const store = new MvccStore();
   for (let number = 0; number < 500; number++) put(store, `${number % 2} ${number}`, 100_000);
   const full = store.held.versionBytes;
   expect(full / 50_000_000).toBeCloseTo(1, 1);
   const memoryOfLast = () => store.versions.value(store.latest(Buffer.from('1 499'))).buffer;
   const last = memoryOfLast();
   expect(last.byteLength).toBe(32 * 2 ** 20);
-  atOnce(store.deleteRange({ key: Buffer.from('0'), rangeEnd: Buffer.from('1') }));
+  runToCompletion(store.deleteRange({ key: Buffer.from('0'), rangeEnd: Buffer.from('1') }));
   store.compact(store.commit());
   const before = read(store);
   let steps = 0;

@@ -17,10 +17,10 @@
  */
 import type { KeyValue } from '../shared/contract/etcd/kv.ts';
 import type { KeyText } from './ordered-map.ts';
-import { aligned, offsetOf, Slabs } from './slabs.ts';
+import { alignedSize, slabOffsetOf, SlabAllocator } from './slabs.ts';
 
 /**
- * A version's position. Valid until `Versions.drop` or, for a reader that was open then, until that reader is closed.
+ * A version's position. Valid until `VersionStore.drop` or, for a reader that was open then, until that reader is closed.
  */
 export type VersionRef = number;
 /** The predecessor of a key's first version, and of the oldest one that a compaction kept. */
@@ -71,17 +71,17 @@ export interface VersionHead extends Omit<NewVersion, 'key' | 'value'> {
 
 const nothing = new Uint8Array(0);
 
-export class Versions {
-  readonly slabs = new Slabs();
+export class VersionStore {
+  readonly slabs = new SlabAllocator();
 
   /** Copies the bytes. The new version has no predecessor yet. */
   add({ revision, createRevision, version, lease, key, value }: NewVersion): VersionRef {
     const length = key.length + value.length;
     const isShort = lease === 0n && revision <= MAX_SHORT_REVISION && length <= MAX_SHORT_LENGTH;
     const headBytes = isShort ? SHORT_HEAD_BYTES : LONG_HEAD_BYTES;
-    const ref = this.slabs.allocate(aligned(headBytes + length));
+    const ref = this.slabs.allocate(alignedSize(headBytes + length));
     const { bytes, numbers } = this.slabs.of(ref);
-    const at = offsetOf(ref);
+    const at = slabOffsetOf(ref);
     numbers.setFloat64(at + PREVIOUS, NO_VERSION, true);
     if (isShort) {
       numbers.setUint16(at + KEY_BYTES, key.length, true);
@@ -116,15 +116,15 @@ export class Versions {
   copy(ref: VersionRef): VersionRef {
     const length = this.#recordBytes(ref);
     const copy = this.slabs.allocate(length);
-    const at = offsetOf(ref);
-    this.slabs.of(ref).bytes.copy(this.slabs.of(copy).bytes, offsetOf(copy), at, at + length);
+    const at = slabOffsetOf(ref);
+    this.slabs.of(ref).bytes.copy(this.slabs.of(copy).bytes, slabOffsetOf(copy), at, at + length);
     return copy;
   }
 
   /** Finds the record once. Until V8 has optimized the caller, this is much cheaper than reading each field by itself. */
   head(ref: VersionRef): VersionHead {
     const { memory, numbers } = this.slabs.of(ref);
-    const at = offsetOf(ref);
+    const at = slabOffsetOf(ref);
     const isShort = !isLong(numbers, at);
     return {
       memory,
@@ -157,19 +157,19 @@ export class Versions {
 
   lease(ref: VersionRef): bigint {
     const { numbers } = this.slabs.of(ref);
-    const at = offsetOf(ref);
+    const at = slabOffsetOf(ref);
     return isLong(numbers, at) ? numbers.getBigInt64(at + LEASE, true) : 0n;
   }
 
   hasLease(ref: VersionRef): boolean {
     const { numbers } = this.slabs.of(ref);
-    const at = offsetOf(ref);
+    const at = slabOffsetOf(ref);
     return isLong(numbers, at) && (numbers.getUint32(at + LEASE) !== 0 || numbers.getUint32(at + LEASE + 4) !== 0);
   }
 
   keyBytes(ref: VersionRef): number {
     const { numbers } = this.slabs.of(ref);
-    const at = offsetOf(ref);
+    const at = slabOffsetOf(ref);
     return isLong(numbers, at)
       ? numbers.getUint32(at + KEY_BYTES, true) & ~LONG
       : numbers.getUint16(at + KEY_BYTES, true);
@@ -177,18 +177,18 @@ export class Versions {
 
   valueBytes(ref: VersionRef): number {
     const { numbers } = this.slabs.of(ref);
-    const at = offsetOf(ref);
+    const at = slabOffsetOf(ref);
     return isLong(numbers, at)
       ? numbers.getUint32(at + LONG_VALUE_BYTES, true)
       : numbers.getUint16(at + SHORT_VALUE_BYTES, true);
   }
 
   previous(ref: VersionRef): VersionRef {
-    return asVersionRef(this.slabs.of(ref).numbers.getFloat64(offsetOf(ref) + PREVIOUS, true));
+    return asVersionRef(this.slabs.of(ref).numbers.getFloat64(slabOffsetOf(ref) + PREVIOUS, true));
   }
 
   setPrevious(ref: VersionRef, previous: VersionRef): void {
-    this.slabs.of(ref).numbers.setFloat64(offsetOf(ref) + PREVIOUS, previous, true);
+    this.slabs.of(ref).numbers.setFloat64(slabOffsetOf(ref) + PREVIOUS, previous, true);
   }
 
   /** Makes a pair the next change after `previous`, also a pair, so that both have the same create revision. */
@@ -230,7 +230,7 @@ export class Versions {
   /** Like `changedKey(ref).startsWith(prefix)`, for millions of versions: it makes no string. */
   changedKeyStartsWith(ref: VersionRef, prefix: KeyText): boolean {
     const { bytes, numbers } = this.slabs.of(ref);
-    const at = offsetOf(ref);
+    const at = slabOffsetOf(ref);
     const isShort = !isLong(numbers, at);
     const length = isShort ? numbers.getUint16(at + KEY_BYTES, true) : this.keyBytes(ref);
     // Only a deletion has no key of its own.
@@ -253,7 +253,7 @@ export class Versions {
 
   /** Where the key begins in the version's slab. The value follows it. */
   keyOffset(ref: VersionRef): number {
-    return offsetOf(ref) + this.#headBytes(ref);
+    return slabOffsetOf(ref) + this.#headBytes(ref);
   }
 
   /** The newest version that is not after `revision`. */
@@ -276,23 +276,23 @@ export class Versions {
 
   #counter(ref: VersionRef, field: number): number {
     const { numbers } = this.slabs.of(ref);
-    const at = offsetOf(ref);
+    const at = slabOffsetOf(ref);
     return isLong(numbers, at) ? numbers.getFloat64(at + 2 * field, true) : numbers.getUint32(at + field, true);
   }
 
   #setCounter(ref: VersionRef, field: number, value: number): void {
     const { numbers } = this.slabs.of(ref);
-    const at = offsetOf(ref);
+    const at = slabOffsetOf(ref);
     if (isLong(numbers, at)) numbers.setFloat64(at + 2 * field, value, true);
     else numbers.setUint32(at + field, value, true);
   }
 
   #headBytes(ref: VersionRef): number {
-    return isLong(this.slabs.of(ref).numbers, offsetOf(ref)) ? LONG_HEAD_BYTES : SHORT_HEAD_BYTES;
+    return isLong(this.slabs.of(ref).numbers, slabOffsetOf(ref)) ? LONG_HEAD_BYTES : SHORT_HEAD_BYTES;
   }
 
   #recordBytes(ref: VersionRef): number {
-    return aligned(this.#headBytes(ref) + this.keyBytes(ref) + this.valueBytes(ref));
+    return alignedSize(this.#headBytes(ref) + this.keyBytes(ref) + this.valueBytes(ref));
   }
 
   #part(ref: VersionRef, from: number, length: number): Uint8Array {

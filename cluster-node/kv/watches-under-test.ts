@@ -1,10 +1,10 @@
 /** A store with its watches, whose turns the test runs, and a watcher that records what it gets. */
 import type { KeyChange } from './key-change.ts';
 import { KeyValueMachine } from './machine.ts';
-import { atOnce } from './steps.ts';
-import type { KeyRange, Store } from './store.ts';
-import type { Versions } from './versions.ts';
-import { type Watcher, Watches } from './watches.ts';
+import { runToCompletion } from './steps.ts';
+import type { KeyRange, MvccStore } from './store.ts';
+import type { VersionStore } from './versions.ts';
+import { type Watcher, WatchRegistry } from './watches.ts';
 
 export const prefix = (text: string) => ({ key: Buffer.from(`${text}/`), rangeEnd: Buffer.from(`${text}0`) });
 export const keysOf = (text: string, count: number) =>
@@ -30,7 +30,7 @@ export class Client implements Watcher {
     return this.stream.room > 0;
   }
 
-  tell(changes: readonly KeyChange[], versions: Versions, crowd: number): boolean {
+  tell(changes: readonly KeyChange[], versions: VersionStore, crowd: number): boolean {
     this.onTell();
     if (this.isRefusing) return false;
     this.crowds.push(crowd);
@@ -54,21 +54,21 @@ export class Node {
   /** Each reading of the clock advances it so far. By default, a turn has time for one step. */
   stepMs = 1;
   readonly tasks: { readonly delayMs: number; readonly run: () => void }[] = [];
-  readonly watches = new Watches({
+  readonly watches = new WatchRegistry({
     history: () => this.store,
     nowMs: () => (this.#nowMs += this.stepMs),
     later: (delayMs, run) => void this.tasks.push({ delayMs, run }),
   });
 
-  get store(): Store {
-    return this.#machine.history as Store;
+  get store(): MvccStore {
+    return this.#machine.history as MvccStore;
   }
 
   /** One transaction. Returns its revision. */
   change(puts: readonly string[], { bytes = 0, deleted }: { bytes?: number; deleted?: KeyRange } = {}): number {
     const value = Buffer.alloc(bytes);
     for (const key of puts) this.store.put({ key: Buffer.from(key), value, lease: 0n });
-    if (deleted) atOnce(this.store.deleteRange(deleted));
+    if (deleted) runToCompletion(this.store.deleteRange(deleted));
     this.store.commit();
     this.watches.onApplied();
     return this.store.revision;
@@ -94,8 +94,8 @@ export class Node {
     return client;
   }
 
-  work(turns = Infinity): void {
-    for (let turn = 0; turn < turns && this.tasks.length > 0; turn++) this.tasks.shift()?.run();
+  work(slices = Infinity): void {
+    for (let slice = 0; slice < slices && this.tasks.length > 0; slice++) this.tasks.shift()?.run();
   }
 
   /** Takes one delivery at a time, until none comes. */

@@ -7,24 +7,24 @@
  * A watcher that is behind waits in its stream's queue, where it costs nothing, until the stream has room. If its range is
  * small and has changed little, its keys are then read directly. Otherwise it joins a cursor that reads by revision.
  */
-import { type Cursor, Cursors } from './cursors.ts';
-import { changesByKey, changesByRevision, endOfPiece, type KeyChange, type KeyHistory } from './key-change.ts';
+import { type WatchCursor, WatchCursors } from './cursors.ts';
+import { changesByKey, changesByRevision, endOfEventBatch, type KeyChange, type KeyHistory } from './key-change.ts';
 import { keyText } from './ordered-map.ts';
 import { RangeIndex, type TextRange } from './range-index.ts';
-import { isFromKeyOn, type KeyRange } from './store.ts';
-import type { Versions } from './versions.ts';
+import { isOpenEndedRange, type KeyRange } from './store.ts';
+import type { VersionStore } from './versions.ts';
 
 export interface Watcher {
   readonly range: KeyRange;
   /** Watchers with the same stream have the same `hasRoom`. By default a watcher is its own stream. */
   readonly stream?: object;
-  /** Whether it can take more now. Call `Watches.resume` when this becomes true again. */
+  /** Whether it can take more now. Call `WatchRegistry.resume` when this becomes true again. */
   readonly hasRoom: boolean;
   /**
    * Delivers whole revisions in order; the changes must be read at once. Returns false to refuse them now; they are
    * delivered again later. Watchers of the same keys get the same list, one after the other; `crowd` is their number.
    */
-  tell(changes: readonly KeyChange[], versions: Versions, crowd: number): boolean;
+  tell(changes: readonly KeyChange[], versions: VersionStore, crowd: number): boolean;
   /** It has received everything up to now. */
   onInStep(): void;
   /** Its next revision is compacted, or (null) a single revision is too large to deliver. It receives nothing more. */
@@ -57,26 +57,26 @@ const CHANGES_PER_STEP = 2048;
 /** Limits on reading a watcher's keys directly. A try that fails must cost much less than reading what was missed. */
 const BY_KEY = { maxChanges: 256, minVisits: 32, maxVisits: 16_384, missedPerVisit: 4 };
 /** After catching up for this long, the node attends to its other work. */
-const TURN_MS = 0.5;
+const SLICE_MS = 0.5;
 /** To gain on busy writers, a turn goes on until it has read this many revisions for each new one, or for so long. */
 const GAINING = { readPerWritten: 2, maxMs: 10 };
 /** Wait before retrying a watcher that had room and still refused. */
 const PAUSE_MS = 100;
 
-export class Watches {
+export class WatchRegistry {
   readonly #parts: WatchParts;
   readonly #places = new Map<Watcher, Registration>();
   /** Invariant: each watcher is in exactly one of these four. */
   readonly #inStep = new RangeIndex<Registration>();
-  readonly #cursors = new Cursors<Registration>();
+  readonly #cursors = new WatchCursors<Registration>();
   readonly #queueOfStream = new Map<object, Set<Registration>>();
   readonly #paused = new Set<Registration>();
   /** The streams that have a queue and may have room, in the order in which they are served. */
   readonly #readyStreams = new Set<object>();
   #history: KeyHistory | null = null;
   /** The watchers in step have received everything up to this revision. */
-  #toldUpTo = 0;
-  #isTurnDue = false;
+  #reportedUpTo = 0;
+  #isSliceDue = false;
   /** Revisions that the cursors must still read in the turn that is due. */
   #owedRevisions = 0;
 
@@ -99,7 +99,7 @@ export class Watches {
     this.onApplied();
     const { key, rangeEnd } = watcher.range;
     const text = keyText(key);
-    const end = rangeEnd.length === 0 ? text : isFromKeyOn(rangeEnd) ? null : keyText(rangeEnd);
+    const end = rangeEnd.length === 0 ? text : isOpenEndedRange(rangeEnd) ? null : keyText(rangeEnd);
     const stream = watcher.stream ?? watcher;
     const history = this.#history ?? this.#follow(this.#parts.history());
     const place = {
@@ -108,7 +108,7 @@ export class Watches {
       from: text,
       end,
       next: from,
-      isBehind: from <= this.#toldUpTo,
+      isBehind: from <= this.#reportedUpTo,
       needsCursor: false,
     };
     this.#places.set(watcher, place);
@@ -129,15 +129,15 @@ export class Watches {
   /** Whether it has begun and has received everything up to now. */
   isUpToDate(watcher: Watcher): boolean {
     const place = this.#places.get(watcher);
-    if (place === undefined || this.#toldUpTo !== this.#history?.revision) return false;
-    return !place.isBehind && place.next <= this.#toldUpTo + 1;
+    if (place === undefined || this.#reportedUpTo !== this.#history?.revision) return false;
+    return !place.isBehind && place.next <= this.#reportedUpTo + 1;
   }
 
   /** Call this when the stream's watchers can take more again. */
   resume(stream: object): void {
     if (!this.#queueOfStream.has(stream)) return;
     this.#readyStreams.add(stream);
-    this.#turnSoon();
+    this.#scheduleSlice();
   }
 
   /** Call this in the same turn in which slots were executed or the machine was replaced. */
@@ -145,20 +145,20 @@ export class Watches {
     const before = this.#history;
     if (before === null) return;
     const history = this.#parts.history();
-    const from = this.#toldUpTo + 1;
+    const from = this.#reportedUpTo + 1;
     const upTo = history.revision;
     if (history === before && upTo < from) return;
     this.#follow(history);
     if (history !== before || from < history.byRevision.keptFrom || isTooMuch(history, from, upTo))
       return this.#startOver(from);
-    if (this.#isTurnDue) this.#owedRevisions += GAINING.readPerWritten * (upTo - from + 1);
+    if (this.#isSliceDue) this.#owedRevisions += GAINING.readPerWritten * (upTo - from + 1);
     const { byGroup } = changesByRevision(history, this.#inStep, { from, upTo, isOneStep: false });
     for (const [{ members }, changes] of byGroup) this.#tell(members, changes, history.versions);
   }
 
   #follow(history: KeyHistory): KeyHistory {
     this.#history = history;
-    this.#toldUpTo = history.revision;
+    this.#reportedUpTo = history.revision;
     return history;
   }
 
@@ -170,21 +170,21 @@ export class Watches {
     for (const place of this.#places.values()) {
       if (place.isBehind) continue;
       place.next = Math.max(place.next, from);
-      if (place.next > this.#toldUpTo) continue;
+      if (place.next > this.#reportedUpTo) continue;
       this.#detach(place);
       this.#enqueue(place);
     }
   }
 
   /** Delivers the changes piece by piece. A watcher that stops taking them is removed from `places`, and waits. */
-  #tell(places: Set<Registration>, changes: readonly KeyChange[], versions: Versions): void {
+  #tell(places: Set<Registration>, changes: readonly KeyChange[], versions: VersionStore): void {
     const crowd = places.size;
     for (let at = 0; at < changes.length && places.size > 0; ) {
-      const piece = changes.slice(at, endOfPiece(changes, at, versions));
-      at += piece.length;
+      const chunk = changes.slice(at, endOfEventBatch(changes, at, versions));
+      at += chunk.length;
       for (const place of places) {
         const { watcher, next } = place;
-        const own = (piece[0] as KeyChange).revision >= next ? piece : piece.filter(({ revision }) => revision >= next);
+        const own = (chunk[0] as KeyChange).revision >= next ? chunk : chunk.filter(({ revision }) => revision >= next);
         if (own[0] === undefined || (watcher.hasRoom && watcher.tell(own, versions, crowd))) continue;
         // A cursor lets a crowd share the encoding of its events.
         place.needsCursor ||= crowd > 1;
@@ -224,25 +224,25 @@ export class Watches {
     if (queue?.delete(place) && queue.size === 0) this.#queueOfStream.delete(place.stream);
   }
 
-  #turnSoon(): void {
-    if (this.#isTurnDue) return;
-    this.#isTurnDue = true;
+  #scheduleSlice(): void {
+    if (this.#isSliceDue) return;
+    this.#isSliceDue = true;
     this.#parts.later(0, () => {
-      this.#isTurnDue = false;
+      this.#isSliceDue = false;
       this.onApplied();
       this.#repeat(() => this.#admitNext());
       this.#repeat(
         () => this.#advanceNext(),
-        () => (this.#owedRevisions > 0 ? GAINING.maxMs : TURN_MS),
+        () => (this.#owedRevisions > 0 ? GAINING.maxMs : SLICE_MS),
       );
       this.#owedRevisions = 0;
     });
   }
 
   /** Repeats the step until it finds nothing to do, or this turn's time is used. */
-  #repeat(step: () => boolean, allowedMs = () => TURN_MS): void {
+  #repeat(step: () => boolean, allowedMs = () => SLICE_MS): void {
     const beganMs = this.#parts.nowMs();
-    while (step()) if (this.#parts.nowMs() - beganMs >= allowedMs()) return this.#turnSoon();
+    while (step()) if (this.#parts.nowMs() - beganMs >= allowedMs()) return this.#scheduleSlice();
   }
 
   #admitNext(): boolean {
@@ -263,7 +263,7 @@ export class Watches {
     if (changes === null) {
       place.needsCursor = true;
       this.#cursors.add(place, place.next);
-      return this.#turnSoon();
+      return this.#scheduleSlice();
     }
     const taking = new Set([place]);
     this.#tell(taking, changes, history.versions);
@@ -289,7 +289,7 @@ export class Watches {
   }
 
   /** Like `#tellHugeRevision`, returns the last revision that it has read. */
-  #tellStep(cursor: Cursor<Registration>, history: KeyHistory): number {
+  #tellStep(cursor: WatchCursor<Registration>, history: KeyHistory): number {
     const from = cursor.next;
     let upTo = Math.min(history.revision, this.#cursors.limitOf(cursor) - 1, from + CHANGES_PER_STEP - 1);
     while (upTo > from && history.byRevision.count(from, upTo, CHANGES_PER_STEP) > CHANGES_PER_STEP)
@@ -300,7 +300,7 @@ export class Watches {
   }
 
   /** One revision may delete millions of keys. Each range reads only its own part of it. */
-  #tellHugeRevision({ next, ranges }: Cursor<Registration>, history: KeyHistory): number {
+  #tellHugeRevision({ next, ranges }: WatchCursor<Registration>, history: KeyHistory): number {
     const limits = { from: next, upTo: next, maxChanges: MAX_CHANGES_AT_ONCE, maxVisits: Infinity };
     for (const { members } of ranges.groups()) {
       const [first] = members;

@@ -39,19 +39,21 @@ async function main(argv: readonly string[]): Promise<number> {
     case 'backup':
       return (await import('../services/backups/jobs.ts')).runBackupJob();
     case 'send':
-      return (await import('../services/backups/sender.ts')).runSender();
+      return (await import('../services/backups/sender.ts')).runBackupSender();
     case 'maintenance':
       return (await import('../programs/maintenance/command.ts')).runMaintenance(rest);
     case 'drives':
-      return (await import('../monitoring/hardware/drives-command.ts')).runDrives(rest);
+      return (await import('../monitoring/hardware/drives-command.ts')).runDrivesCommand(rest);
     case 'inspect':
       return inspect(rest);
     case 'salvage':
       return forEngine(command, async () => (await import('../programs/inspect/salvage/command.ts')).runSalvage(rest));
     case 'replay':
-      return forEngine(command, async () => (await import('../programs/inspect/replay/command.ts')).runReplay());
+      return forEngine(command, async () => (await import('../programs/inspect/replay/command.ts')).runReplayCommand());
     case 'history':
-      return forEngine(command, async () => (await import('../programs/inspect/replay/command.ts')).runHistory());
+      return forEngine(command, async () =>
+        (await import('../programs/inspect/replay/command.ts')).runHistoryCommand(),
+      );
     case 'version':
     case '--version':
       process.stdout.write(`${VERSION}\n`);

@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { exitReasonOf, restartIsFutile } from '../shared/contract/common/exit-codes.ts';
+import { exitReasonOf, noRestartExitCodes } from '../shared/contract/common/exit-codes.ts';
 import { systemErrorOf } from '../shared/contract/common/system-error.ts';
-import { type Exit, exitForDisk, exitForStart } from './exits.ts';
+import { type ExitStatus, exitForDiskError, exitForStartError } from './exits.ts';
 import { ListenError } from '../server/net/listen.ts';
 import { DataMismatchError } from '../storage/errors.ts';
 
 const failure = (code: string) => Object.assign(new Error(code), { code });
-const reasonOf = ({ code }: Exit) => exitReasonOf({ code, signal: null });
+const reasonOf = ({ code }: ExitStatus) => exitReasonOf({ code, signal: null });
 
 function dataFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'synod-exits-'));
@@ -27,24 +27,24 @@ test.for([
 ] as const)('%s passes, however often it comes, and does not count against the disk', ([code, reason]) => {
   const folder = dataFolder();
   const exits = [
-    exitForDisk(folder, failure(code)),
-    exitForDisk(folder, failure(code)),
-    exitForStart(folder, failure(code)),
-    exitForStart(folder, new DataMismatchError('cannot be looked at', { cause: failure(code) })),
+    exitForDiskError(folder, failure(code)),
+    exitForDiskError(folder, failure(code)),
+    exitForStartError(folder, failure(code)),
+    exitForStartError(folder, new DataMismatchError('cannot be looked at', { cause: failure(code) })),
   ];
   expect(exits.map(reasonOf)).toEqual([reason, reason, reason, reason]);
-  expect(exits.filter((exit) => restartIsFutile.has(exit.code))).toEqual([]);
-  expect(reasonOf(exitForDisk(folder, failure('EIO')))).toBe('diskFailed');
+  expect(exits.filter((exit) => noRestartExitCodes.has(exit.code))).toEqual([]);
+  expect(reasonOf(exitForDiskError(folder, failure('EIO')))).toBe('diskFailed');
 });
 
 test('a disk error is final the second time, or if it cannot be noted', () => {
   const folder = dataFolder();
-  const exits = [folder, folder, join(folder, 'gone')].map((dataDir) => exitForStart(dataDir, failure('EIO')));
+  const exits = [folder, folder, join(folder, 'gone')].map((dataDir) => exitForStartError(dataDir, failure('EIO')));
   expect(exits.map(reasonOf)).toEqual(['diskFailed', 'diskStoodDown', 'diskStoodDown']);
 });
 
 test('a port that is denied is no matter of the data folder, and its error keeps the address', () => {
   const error = new ListenError('', { cause: Object.assign(failure('EACCES'), { address: '::1', port: 443 }) });
-  expect(reasonOf(exitForStart('/data', error))).toBe('portUnavailable');
+  expect(reasonOf(exitForStartError('/data', error))).toBe('portUnavailable');
   expect(systemErrorOf(error)).toEqual({ code: 'EACCES', address: '[::1]:443' });
 });

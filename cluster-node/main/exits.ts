@@ -13,25 +13,25 @@ import {
   DataMismatchError,
   isNoSpace,
   isOutOfDescriptors,
-  isReadOnly,
+  isReadOnlyError,
 } from '../storage/errors.ts';
 import { SupersededError } from '../storage/superseded.ts';
-import { isDenied, systemErrorOf } from '../shared/contract/common/system-error.ts';
+import { isPermissionDenied, systemErrorOf } from '../shared/contract/common/system-error.ts';
 
-export interface Exit {
+export interface ExitStatus {
   readonly code: NodeExitCode;
   /** The last line of the node's log. */
   readonly text: string;
 }
 
-export function exitForConfig(error: ConfigError): NodeExitCode {
+export function exitForConfigError(error: ConfigError): NodeExitCode {
   const { cause } = error;
   const isKey = cause instanceof KeyUnreadableError;
   if (isOutOfDescriptors(isKey ? cause.cause : cause)) return nodeExitCodes.outOfDescriptors;
   return isKey ? nodeExitCodes.keyUnreadable : nodeExitCodes.badConfig;
 }
 
-export function exitForViolation({ message }: InvariantError): Exit {
+export function exitForViolation({ message }: InvariantError): ExitStatus {
   return {
     code: nodeExitCodes.invariantViolated,
     text:
@@ -40,16 +40,17 @@ export function exitForViolation({ message }: InvariantError): Exit {
   };
 }
 
-export function exitForStart(dataDir: string, error: unknown): Exit {
-  if ((error as NodeJS.ErrnoException).code === 'EIO') return exitForDisk(dataDir, error);
+export function exitForStartError(dataDir: string, error: unknown): ExitStatus {
+  if ((error as NodeJS.ErrnoException).code === 'EIO') return exitForDiskError(dataDir, error);
   const text = `the node cannot start: ${(error as Error).message}`;
-  if (error instanceof AdminSocketError && isDenied(systemErrorOf(error))) return { code: codeOf(error), text };
+  if (error instanceof AdminSocketError && isPermissionDenied(systemErrorOf(error)))
+    return { code: codeOf(error), text };
   const passing = passingExit(dataDir, error) ?? passingExit(dataDir, (error as Error).cause);
   return passing === null ? { code: codeOf(error), text } : { ...passing, text: `${text}; ${passing.text}` };
 }
 
 /** After a disk error nobody knows what is on disk. One restart may read and check the log again; the next error keeps the node down. */
-export function exitForDisk(dataDir: string, error: unknown): Exit {
+export function exitForDiskError(dataDir: string, error: unknown): ExitStatus {
   const passing = passingExit(dataDir, error);
   if (passing !== null) return passing;
   const what = `reading or writing the log in ${dataDir} failed`;
@@ -62,7 +63,7 @@ export function exitForDisk(dataDir: string, error: unknown): Exit {
     if (error instanceof InjectedDiskError || !noteDiskFailure(dataDir, Date.now())) return once;
   } catch (cause) {
     // A file system that finds damage fails the write in progress, and then turns read-only.
-    const readOnly = isReadOnly(cause) ? passingExit(dataDir, cause) : null;
+    const readOnly = isReadOnlyError(cause) ? passingExit(dataDir, cause) : null;
     if (readOnly !== null) return readOnly;
   }
   return {
@@ -74,7 +75,7 @@ export function exitForDisk(dataDir: string, error: unknown): Exit {
 }
 
 /** null: the error is not one that says nothing against the data. */
-function passingExit(dataDir: string, error: unknown): Exit | null {
+function passingExit(dataDir: string, error: unknown): ExitStatus | null {
   if (isNoSpace(error))
     return {
       code: nodeExitCodes.diskFull,
@@ -85,12 +86,12 @@ function passingExit(dataDir: string, error: unknown): Exit | null {
       code: nodeExitCodes.outOfDescriptors,
       text: 'no file descriptor is left; raise the limit on open files (LimitNOFILE, ulimit -n, fs.file-max)',
     };
-  if (isDenied(systemErrorOf(error)))
+  if (isPermissionDenied(systemErrorOf(error)))
     return {
       code: nodeExitCodes.accessDenied,
       text: `the user who runs the node needs permission to read and write all of ${dataDir}, and to enter its parent directories (chown, chmod)`,
     };
-  if (!isReadOnly(error)) return null;
+  if (!isReadOnlyError(error)) return null;
   return {
     code: nodeExitCodes.diskReadOnly,
     text: `the file system of ${dataDir} is read-only; see dmesg, check the file system (fsck) and mount it read-write`,

@@ -11,11 +11,11 @@ import { listenForMetrics } from '../server/api/plain/metrics-listener.ts';
 import { VERSION } from '../shared/basics/version.ts';
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import { metricsListenerOf } from '../shared/contract/cluster/cluster-settings.ts';
-import type { NodeGlance } from '../shared/contract/calls/sample.ts';
-import { explainListen } from '../server/net/listen.ts';
+import type { BriefNodeSample } from '../shared/contract/calls/sample.ts';
+import { explainListenError } from '../server/net/listen.ts';
 import { createLoop } from './node-loop.ts';
 import type { NodeParts } from './node-parts.ts';
-import type { CoreEvent, Input } from '../paxos/interface.ts';
+import type { CoreEvent, CoreInput } from '../paxos/interface.ts';
 import { LinkFilter } from '../server/peer/link-filter.ts';
 import type { RecorderSampler } from '../monitoring/recorder/sampler.ts';
 import { adminHandlers } from '../server/admin/admin-handlers.ts';
@@ -23,8 +23,8 @@ import { createCore } from '../server/birth/create-core.ts';
 import { ClientPort } from '../server/clients/client-port.ts';
 import type { PendingCalls } from '../server/clients/pending.ts';
 import type { ServingGate } from '../server/clients/serving-gate.ts';
-import { ServingWatch } from '../server/clients/serving-watch.ts';
-import { DescriptorWatch } from '../server/events/descriptor-watch.ts';
+import { ServingMonitor } from '../server/clients/serving-watch.ts';
+import { DescriptorMonitor } from '../server/events/descriptor-watch.ts';
 import { NodeFaults } from '../server/admin/node-faults.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
 import { LogDisk } from '../server/loop/log-disk.ts';
@@ -33,25 +33,25 @@ import { Ticker } from '../server/loop/ticker.ts';
 import { bestSuccessor, Handover } from '../server/members/handover.ts';
 import { LeaderPlacement } from '../server/members/leader-placement.ts';
 import { MemberChanges } from '../server/members/member-changes.ts';
-import { Reconfiguring } from '../server/members/reconfiguring.ts';
-import { Revocations } from '../server/members/revocations.ts';
-import { FileGuard } from '../server/state/file-guard.ts';
+import { Reconfigurer } from '../server/members/reconfiguring.ts';
+import { CertificateRevocations } from '../server/members/revocations.ts';
+import { DataFileGuard } from '../server/state/file-guard.ts';
 import type { ReplicaCheck } from '../server/state/replica-check.ts';
 import type { InstalledState } from '../server/state/snapshots.ts';
 import { isNearQuota, reclaimAtStart, reclaimOnTick } from '../server/state/reclaim.ts';
 import { SnapshotRequests } from '../server/state/snapshot-requests.ts';
-import { StateKeeper } from '../server/state/state-keeper.ts';
-import { HealthWatch } from '../server/telemetry/health-watch.ts';
-import { MemoryWatch } from '../server/telemetry/memory-watch.ts';
+import { StateManager } from '../server/state/state-keeper.ts';
+import { HealthMonitor } from '../server/telemetry/health-watch.ts';
+import { MemoryMonitor } from '../server/telemetry/memory-watch.ts';
 import { WarmUp } from '../server/warm-up/warm-up.ts';
-import { shortageOf } from '../monitoring/metrics/cgroup-pressure.ts';
-import { nodeGlance } from '../server/telemetry/sample.ts';
+import { cgroupShortageOf } from '../monitoring/metrics/cgroup-pressure.ts';
+import { briefNodeSample } from '../server/telemetry/sample.ts';
 import { startBackups } from './start-backups.ts';
-import { startGate } from './start-gate.ts';
+import { startServingGate } from './start-gate.ts';
 import { startRecording } from './start-recording.ts';
-import { startSharing } from './start-sharing.ts';
-import { startTurns } from './start-turns.ts';
-import { hasServed } from '../shared/contract/cluster/generation.ts';
+import { startFairSharing } from './start-sharing.ts';
+import { startMaintenanceLock } from './start-turns.ts';
+import { generationHasServed } from '../shared/contract/cluster/generation.ts';
 import { residentBytes } from '../server/process/resident-bytes.ts';
 
 const HANDOVER_ON_STOP_MS = 1000;
@@ -73,29 +73,29 @@ export class SynodNode {
   /** Identifies this run of the node. */
   readonly #boot = randomInt(1, 2 ** 48 - 1);
   readonly #parts: NodeParts;
-  readonly #memory: MemoryWatch;
+  readonly #memory: MemoryMonitor;
   readonly #faults: NodeFaults;
   readonly #logDisk: LogDisk;
   readonly #check: ReplicaCheck;
   readonly #gate: ServingGate;
   readonly #links: PeerLinks;
-  readonly #state: StateKeeper;
+  readonly #state: StateManager;
   readonly #pending: PendingCalls;
   readonly #loop: CoreLoop;
-  readonly #files: FileGuard;
-  readonly #descriptors: DescriptorWatch;
-  readonly #health: HealthWatch;
+  readonly #files: DataFileGuard;
+  readonly #descriptors: DescriptorMonitor;
+  readonly #health: HealthMonitor;
   readonly #handover: Handover;
   readonly #placement: LeaderPlacement;
   readonly #port: ClientPort;
   readonly #clients: ClientServer;
-  readonly #reconfiguring: Reconfiguring;
-  readonly #serving: ServingWatch;
+  readonly #reconfiguring: Reconfigurer;
+  readonly #serving: ServingMonitor;
   readonly #sampler: RecorderSampler;
   readonly #alerts: NodeAlerts;
   readonly #backups: ReturnType<typeof startBackups>;
-  readonly #turns: ReturnType<typeof startTurns>;
-  readonly #sharing: ReturnType<typeof startSharing>;
+  readonly #locks: ReturnType<typeof startMaintenanceLock>;
+  readonly #sharing: ReturnType<typeof startFairSharing>;
   readonly #ticker: Ticker;
   #closeMetrics: (() => void) | null = null;
   #isStopping = false;
@@ -105,8 +105,8 @@ export class SynodNode {
     const { config, self } = loaded;
     this.#parts = parts;
     // The parts below give inputs to the core's loop, which is built after them because it carries out its effects with them.
-    const submit = (input: Input) => this.#loop.submit(input);
-    this.#memory = new MemoryWatch({
+    const submit = (input: CoreInput) => this.#loop.submit(input);
+    this.#memory = new MemoryMonitor({
       quotaBytes: config.quotaBytes,
       onChange: (isShort, text) => alarms[isShort ? 'raise' : 'clear']({ kind: 'memoryShort', text }),
     });
@@ -122,14 +122,14 @@ export class SynodNode {
     });
     this.#logDisk = new LogDisk({ ...parts, dataDir: loaded.dataDir });
     const later = { links: () => this.#links, loop: () => this.#loop, port: () => this.#port };
-    const { check, gate, pending } = startGate(parts, later);
+    const { check, gate, pending } = startServingGate(parts, later);
     [this.#check, this.#gate, this.#pending] = [check, gate, pending];
     this.#links = new PeerLinks({
       ...parts,
       check,
       self,
       tls: loaded.peerTls,
-      revocations: new Revocations({ ...loaded, logger: parts.logger }),
+      revocations: new CertificateRevocations({ ...loaded, logger: parts.logger }),
       promised: recovered.core.promised,
       filter,
       logDisk: this.#logDisk,
@@ -138,10 +138,10 @@ export class SynodNode {
       submit,
       onBackupConnection: (socket) => (this.#backups ? this.#backups.serve(socket) : socket.destroy()),
       onSuperseded: (generationId) => this.#onSuperseded(generationId),
-      hasServed: () => hasServed(this.#loop.status().decidedUpTo, loaded.seed),
+      hasServed: () => generationHasServed(this.#loop.status().decidedUpTo, loaded.seed),
       onMemberCall: (from, call) => {
         if ('id' in call) memberChanges.onCall(from, call);
-        else if ('maintenance' in call) this.#turns.hear(from, call.maintenance);
+        else if ('maintenance' in call) this.#locks.hear(from, call.maintenance);
         else if ('sharing' in call) this.#sharing.onReport(from, call.sharing);
         else if ('leaseAges' in call || 'leaseGrace' in call) this.#port.leases.hear(call);
         else if ('grantors' in call) this.#port.grantors.hear(from, call.grantors);
@@ -155,7 +155,7 @@ export class SynodNode {
       machine: () => this.#state.machine,
       serveSnapshot: (from, socket) => void snapshotRequests.serve(from, socket),
     });
-    this.#state = new StateKeeper(recovered.machine, {
+    this.#state = new StateManager(recovered.machine, {
       ...parts,
       check,
       hasOlderMember: () => this.#links.hasOlderMember,
@@ -184,17 +184,16 @@ export class SynodNode {
       onLagging: (member, fromSlot) => snapshotRequests.onLagging(member, fromSlot),
       onApplied: (slot) => this.#port.onApplied(slot),
       // If the file was cut short, ending would lose the only copy, which is in memory.
-      onEntryDamaged: (damage) =>
-        void this.#files.lookAgain().then((wasLost) => wasLost || parts.onEntryDamaged(damage)),
+      onEntryDamaged: (damage) => void this.#files.recheck().then((wasLost) => wasLost || parts.onEntryDamaged(damage)),
     });
-    this.#files = new FileGuard({
+    this.#files = new DataFileGuard({
       ...parts,
       dataDir: loaded.dataDir,
       state: () => this.#stateNow(),
       acceptedAbove: (slot) => core.acceptedAbove(slot),
       onDurable: (upTo) => submit({ kind: 'durable', upTo }),
     });
-    this.#health = new HealthWatch(this.#ticker.shortestMs, (health) => {
+    this.#health = new HealthMonitor(this.#ticker.shortestMs, (health) => {
       this.#placement.health = health;
       submit({ kind: 'health', health });
     });
@@ -214,9 +213,9 @@ export class SynodNode {
       handover: this.#handover,
       send: (to, call) => this.#links.sendCall(to, call),
       hasFault: () => this.#faults.list().length > 0,
-      isStrained: () => this.#isStopping || this.#memory.isShort || this.#turns.holder === self.memberSlot,
+      isStrained: () => this.#isStopping || this.#memory.isShort || this.#locks.holder === self.memberSlot,
     });
-    this.#reconfiguring = new Reconfiguring(following);
+    this.#reconfiguring = new Reconfigurer(following);
     const stepDown = () => this.#handOverToBest(config.electionTimeoutMs + HANDOVER_ON_STOP_MS);
     const memberChanges: MemberChanges = new MemberChanges({
       ...following,
@@ -243,22 +242,28 @@ export class SynodNode {
       metricSources: () => ({ host: parts.host, probes: this.#serving.report().probes, loaded }),
     });
     this.#clients = createClientServer(this.#port, loaded.clientTls, clientBoundsOf(config));
-    this.#descriptors = new DescriptorWatch(this.#clients.listener, alarms);
-    this.#sharing = startSharing(parts, { sharing: this.#clients.sharing, loop: this.#loop, links: this.#links });
-    this.#serving = new ServingWatch({ ...parts, status: following.status, limits: this.#clients.sharing.limits });
+    this.#descriptors = new DescriptorMonitor(this.#clients.listener, alarms);
+    this.#sharing = startFairSharing(parts, { sharing: this.#clients.sharing, loop: this.#loop, links: this.#links });
+    this.#serving = new ServingMonitor({ ...parts, status: following.status, limits: this.#clients.sharing.limits });
     this.#sampler = startRecording(parts, { boot: this.#boot, port: this.#port }, () => ({
       core: this.#loop.status(),
       ...this.#port.takeFigures(),
       dataBytes: parts.storage.dataBytes,
       deletableBackupBytes: this.#backups?.deletableBytes ?? 0,
-      inMaintenance: this.#turns.holder,
+      inMaintenance: this.#locks.holder,
       isDiskFull: this.#logDisk.isFull,
       isMemoryShort: this.#memory.isShort,
       cgroupMemoryRatio: this.#memory.cgroupRatio,
       serving: this.#serving.report(),
     }));
     const glance = () => this.#glance();
-    this.#turns = startTurns(parts, { port: this.#port, loop: this.#loop, links: this.#links, glance, stepDown });
+    this.#locks = startMaintenanceLock(parts, {
+      port: this.#port,
+      loop: this.#loop,
+      links: this.#links,
+      glance,
+      stepDown,
+    });
     this.#alerts = new NodeAlerts({ ...parts, glance, links: this.#links, clients: this.#clients });
     this.#backups = startBackups(parts, { port: this.#port, loop: this.#loop, links: this.#links, gate, filter });
     parts.diskEvents.on('durable', (upTo, tookMs) => {
@@ -280,9 +285,9 @@ export class SynodNode {
     await reclaimAtStart(this.#state.machine, this.#memory, performance.now());
     this.#check.open(performance.now());
     this.#links.expectAt(this.#state.machine.admin.places);
-    await explainListen({ purpose: 'peer', host: peer, port: peerPort }, this.#links.transport.open(peer));
+    await explainListenError({ purpose: 'peer', host: peer, port: peerPort }, this.#links.transport.open(peer));
     const listening = this.#clients.listen({ host, port: clientPort }).then(() => undefined);
-    await explainListen({ purpose: 'client', host, port: clientPort }, listening);
+    await explainListenError({ purpose: 'client', host, port: clientPort }, listening);
     await this.#clients
       .listenLocally(this.#parts.loaded.apiSocket)
       .catch((err: unknown) => logger.warn({ err }, 'the client API has no unix socket'));
@@ -302,7 +307,7 @@ export class SynodNode {
         ...this.#parts,
         boot: this.#boot,
         alerts: this.#alerts,
-        turns: this.#turns,
+        locks: this.#locks,
         sharing: this.#sharing,
         faults: this.#faults,
         handover: this.#handover,
@@ -344,7 +349,7 @@ export class SynodNode {
     // A stalled disk would keep the log from closing.
     this.#faults.close();
     // Files lost in the last second would be missed at the next start.
-    await Promise.race([this.#files.lookAgain(), sleep(REWRITE_ON_STOP_MS, null, { ref: false })]);
+    await Promise.race([this.#files.recheck(), sleep(REWRITE_ON_STOP_MS, null, { ref: false })]);
     await Promise.all([this.#clients.close(0), this.#links.transport.close(), snapshots.close(), disks.close()]);
     await Promise.all([largeWrites.close(), logNotes.close()]);
     await storage.close();
@@ -361,16 +366,16 @@ export class SynodNode {
       disconnectRemovedMembers: (nowMs) => this.#links.reach(nowMs),
       reportRevocations: (nowMs) => this.#links.reportRevocations(nowMs),
       placeLeader: (nowMs) => this.#placement.tick(nowMs),
-      reportMaintenance: (nowMs) => this.#turns.tick(nowMs),
+      reportMaintenance: (nowMs) => this.#locks.tick(nowMs),
       reportSharing: (nowMs) => this.#sharing.report(nowMs),
-      noteLargeWrites: () => largeWrites.look(this.#state.machine),
-      checkDataFiles: () => this.#files.look(),
+      noteLargeWrites: () => largeWrites.poll(this.#state.machine),
+      checkDataFiles: () => this.#files.poll(),
       checkDescriptors: () => this.#descriptors.check(),
       takeSnapshots: (nowMs) => {
         snapshots.retry(() => this.#stateNow(), nowMs);
         if (this.#loop.leaderBallot > 0) pauses.tick(this.#state, snapshots, nowMs);
       },
-      reloadDuties: () => duties.loaded.then(() => duties.look()),
+      reloadDuties: () => duties.loaded.then(() => duties.poll()),
       scheduleBackups: () => this.#backups?.schedule(),
       expireAlarms: (nowMs) => alarms.tick(nowMs),
       // A reading that hangs must not delay the other readings.
@@ -400,9 +405,9 @@ export class SynodNode {
     this.#parts.onSuperseded(generationId);
   }
 
-  #glance(): NodeGlance {
-    return nodeGlance({
-      readShortage: () => shortageOf(process.pid),
+  #glance(): BriefNodeSample {
+    return briefNodeSample({
+      readShortage: () => cgroupShortageOf(process.pid),
       ...this.#parts,
       self: this.#parts.loaded.self,
       version: VERSION,
@@ -419,7 +424,7 @@ export class SynodNode {
       quotaBytes: this.#memory.quotaBytes,
       backups: this.#backups?.report(),
       serving: this.#serving.report(),
-      maintenance: this.#turns.turn,
+      maintenance: this.#locks.turn,
       leaderSite: this.#placement.report(),
     });
   }
@@ -430,7 +435,7 @@ export class SynodNode {
     const status = this.#loop.status();
     const target = bestSuccessor(status, this.#parts.loaded.config.electionTimeoutMs, {
       isPreferred: (member) => this.#placement.isInSite(member),
-      inMaintenance: this.#turns.holder,
+      inMaintenance: this.#locks.holder,
     });
     if (status.role === 'leader' && target !== undefined) await this.#handover.to(target, timeoutMs);
   }

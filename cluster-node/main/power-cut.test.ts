@@ -9,22 +9,22 @@ import { temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import type { Alert } from '../services/alerts/alert.ts';
 import { AlertThread } from '../services/alerts/alert-thread.ts';
 import type { NamedMember } from '../services/alerts/report.ts';
-import { mapFigures, nodeFigures } from '../shared/contract/calls/recording.ts';
-import type { NodeGlance } from '../shared/contract/calls/sample.ts';
-import { DeviceWatch } from '../monitoring/hardware/devices/device-watch.ts';
-import { DriveWatch } from '../monitoring/hardware/drive-watch.ts';
+import { mapMetrics, nodeMetricAggregations } from '../shared/contract/calls/recording.ts';
+import type { BriefNodeSample } from '../shared/contract/calls/sample.ts';
+import { DeviceMonitor } from '../monitoring/hardware/devices/device-watch.ts';
+import { DriveMonitor } from '../monitoring/hardware/drive-watch.ts';
 import { writeSeedFile } from '../programs/inspect/seed-file.ts';
 import { KeyValueMachine } from '../kv/machine.ts';
 import { noteDiskExit } from '../monitoring/recorder/disk-exits.ts';
-import { filePath, recorderFolder } from '../monitoring/recorder/format.ts';
-import { Recorder } from '../monitoring/recorder/recorder.ts';
+import { trackFilePath, recorderFolder } from '../monitoring/recorder/format.ts';
+import { FlightRecorder } from '../monitoring/recorder/recorder.ts';
 import { TrackWriter } from '../monitoring/recorder/track-writer.ts';
 import { KnownDisks } from '../server/members/known-disks.ts';
-import { Revocations } from '../server/members/revocations.ts';
+import { CertificateRevocations } from '../server/members/revocations.ts';
 import { LargeWrites } from '../server/state/large-writes.ts';
-import { LogNotes } from '../server/state/log-notes.ts';
+import { LogComparisonFiles } from '../server/state/log-notes.ts';
 import { enterQuarantine, leaveQuarantine } from '../server/state/quarantine.ts';
-import { openTurnNote } from './start-turns.ts';
+import { openMaintenanceLockFile } from './start-turns.ts';
 
 const logger = pino({ enabled: false });
 const quarantine = { trustedUpTo: 5, reason: 'differs', count: 1, isOver: false };
@@ -39,23 +39,27 @@ const writers: Record<string, (root: string) => unknown> = {
   },
   'a revoked certificate': (dataDir) => {
     const certificates = { revoked: [{ serial: '0A', issuer: null }], revoke: () => true };
-    return new Revocations({ dataDir, logger, certificates }).hear({
+    return new CertificateRevocations({ dataDir, logger, certificates }).hear({
       kind: 'memberCall',
       json: JSON.stringify(certificates),
     });
   },
   'the note of a large write': (root) => {
     const writes = new LargeWrites(root, logger);
-    writes.look({ hasExecutedLarge: true });
+    writes.poll({ hasExecutedLarge: true });
     return writes.close();
   },
   'the slot at which the log differs': (root) => {
-    const notes = new LogNotes(root, logger);
+    const notes = new LogComparisonFiles(root, logger);
     notes.saveOddAt(7);
     return notes.close();
   },
   'the maintenance lock': (root) =>
-    openTurnNote(root, { logger, isMember: () => true }).grant({ turnId: 't', nodeId: 'n', remainingMs: 60_000 }),
+    openMaintenanceLockFile(root, { logger, isMember: () => true }).grant({
+      turnId: 't',
+      nodeId: 'n',
+      remainingMs: 60_000,
+    }),
   'a seed file': (root) => writeSeedFile(new KeyValueMachine().snapshot(), join(root, 'seed')),
   'an exit after a disk failure': (root) =>
     noteDiskExit(join(root, 'exits'), { exitReason: 'diskFailed', systemError: undefined, atUnixMs: 1 }),
@@ -66,10 +70,10 @@ const writers: Record<string, (root: string) => unknown> = {
     await track.write({ sync: true });
   },
   'an accepted drive baseline': (root) =>
-    new DriveWatch({ source: null, keptPath: join(root, 'drives'), nowMs: () => 0 }).accept({}),
+    new DriveMonitor({ source: null, keptPath: join(root, 'drives'), nowMs: () => 0 }).accept({}),
   'an accepted set of devices': (root) => {
     const sources = { sys: root, proc: root, run: root, ask: async () => '' };
-    return new DeviceWatch({ dataDir: root, keptPath: join(root, 'devices'), sources }).accept();
+    return new DeviceMonitor({ dataDir: root, keptPath: join(root, 'devices'), sources }).accept();
   },
 };
 
@@ -92,11 +96,13 @@ test('an expired quarantine does not come back', async () => {
 test('the flight record is durable after ten seconds of samples', async () => {
   const dataDir = temporaryDisk();
   const read = () =>
-    (['events', 'seconds'] as const).map((track) => readFileSync(filePath(recorderFolder(dataDir), track, 1), 'utf8'));
+    (['events', 'seconds'] as const).map((track) =>
+      readFileSync(trackFilePath(recorderFolder(dataDir), track, 1), 'utf8'),
+    );
   const run = await record<string[] | null>(dataDir, null, async (acknowledge) => {
-    const recorder = new Recorder({ dataDir, logger });
+    const recorder = new FlightRecorder({ dataDir, logger });
     await recorder.begin();
-    recorder.sample({ ...mapFigures(nodeFigures, () => 1), spanMs: 10_000, peers: [] });
+    recorder.sample({ ...mapMetrics(nodeMetricAggregations, () => 1), spanMs: 10_000, peers: [] });
     await recorder.written();
     acknowledge(read());
   });
@@ -126,7 +132,7 @@ test('a change to the list of alerts survives', async () => {
     told: {},
   };
   const self: NamedMember = { memberSlot: 1, nodeId: 'n-test0001', name: 'one', address: '127.0.0.1', role: 'voter' };
-  const glance: Partial<NodeGlance> = { believedLeader: 1, peers: [], activeAlarms: [], faults: [] };
+  const glance: Partial<BriefNodeSample> = { believedLeader: 1, peers: [], activeAlarms: [], faults: [] };
   await expectDurable(temporaryDisk(), (root) => {
     const data = {
       cluster: { clusterId: 'c-test0001', name: 'test' },
@@ -135,7 +141,7 @@ test('a change to the list of alerts survives', async () => {
       keptPath: join(root, 'alerts'),
     };
     const thread = new AlertThread(data, JSON.stringify([expired]), () => undefined);
-    thread.take({ kind: 'look', glance: glance as NodeGlance, members: [self] });
+    thread.take({ kind: 'look', glance: glance as BriefNodeSample, members: [self] });
     return thread.keep();
   });
 });

@@ -2,24 +2,24 @@
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
-import { lendDigest } from '../shared/basics/digest.ts';
+import { setNativeCrc32 } from '../shared/basics/digest.ts';
 import { handleViolations } from '../shared/basics/invariant.ts';
 import { exitReasonOf, type NodeExitCode, nodeExitCodes } from '../shared/contract/common/exit-codes.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
-import { Downtime } from '../programs/supervisor/downtime.ts';
+import { DowntimeFault } from '../programs/supervisor/downtime.ts';
 import { diskExitsPathOf, noteDiskExit } from '../monitoring/recorder/disk-exits.ts';
 import { InjectedDiskError } from '../storage/disk-gate.ts';
 import { downtimePathOf } from '../programs/supervisor/downtime-note.ts';
 import { startNode } from './start-node.ts';
-import { type Exit, exitForConfig, exitForDisk, exitForStart, exitForViolation } from './exits.ts';
+import { type ExitStatus, exitForConfigError, exitForDiskError, exitForStartError, exitForViolation } from './exits.ts';
 import { tuneCompilers, tuneHeap } from '../server/process/v8-tuning.ts';
 import { createLogger } from '../server/process/logger.ts';
 import { ConfigError, type LoadedConfig, loadConfig } from '../server/birth/load-config.ts';
-import { rehearseElections } from '../server/birth/rehearsal.ts';
+import { warmUpElections } from '../server/birth/rehearsal.ts';
 import { serviceManagerOf } from '../server/process/service-manager.ts';
 import { VERSION } from '../shared/basics/version.ts';
 import { type SystemError, systemErrorOf } from '../shared/contract/common/system-error.ts';
-import type { FatalLine } from '../programs/supervisor/fatal-line.ts';
+import type { FatalLogLine } from '../programs/supervisor/fatal-line.ts';
 
 /** The real election and the clients that have waited come first. */
 const REHEARSE_AFTER_MS = 1500;
@@ -27,7 +27,7 @@ const REHEARSE_AFTER_MS = 1500;
 /** Resolves with the exit code once the node has stopped on request. When the node cannot continue, this ends the process itself. */
 export async function runNode(configPath: string): Promise<number> {
   process.umask(0o077);
-  lendDigest(crc32);
+  setNativeCrc32(crc32);
   tuneHeap();
   const logger = createLogger();
   // Node would print these as plain text. Experimental calls are no news: the runtime is shipped with the program.
@@ -40,10 +40,10 @@ export async function runNode(configPath: string): Promise<number> {
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     logger.fatal(
-      { exitCode: exitForConfig(error), systemError: systemErrorOf(error) } satisfies FatalLine,
+      { exitCode: exitForConfigError(error), systemError: systemErrorOf(error) } satisfies FatalLogLine,
       error.message,
     );
-    return exitForConfig(error);
+    return exitForConfigError(error);
   }
   const { config, self } = loaded;
   const nodeLogger = logger.child({ nodeId: config.nodeId, node: self.name });
@@ -53,7 +53,7 @@ export async function runNode(configPath: string): Promise<number> {
     nodeLogger.fatal({ exitCode: code, systemError, err: error }, message);
     process.exit(code);
   };
-  const endWith = ({ code, text }: Exit, error: unknown) => end(code, error, text);
+  const endWith = ({ code, text }: ExitStatus, error: unknown) => end(code, error, text);
   handleViolations((error) => endWith(exitForViolation(error), error));
   process.on('uncaughtException', (error) =>
     end(nodeExitCodes.crashed, error, 'the node hit a bug and is stopping as a precaution'),
@@ -66,8 +66,8 @@ export async function runNode(configPath: string): Promise<number> {
   const serviceManager = serviceManagerOf(process.env, nodeLogger);
   let doing = 'it is initializing';
   serviceManager.starting(() => doing);
-  const downtime = new Downtime({
-    notePath: downtimePathOf(loaded.birthPath),
+  const downtime = new DowntimeFault({
+    notePath: downtimePathOf(loaded.firstStartPath),
     supervisorSocket: process.env['NOTIFY_SOCKET'] ? null : join(dirname(configPath), nodeLayout.supervisorSocket),
     logger: nodeLogger,
   });
@@ -80,10 +80,10 @@ export async function runNode(configPath: string): Promise<number> {
     },
     onTicked: () => serviceManager.alive(performance.now()),
     onDiskFailed: (error: unknown) => {
-      const exit = exitForDisk(loaded.dataDir, error);
+      const exit = exitForDiskError(loaded.dataDir, error);
       const exitReason = exitReasonOf({ code: exit.code, signal: null });
       if (!(error instanceof InjectedDiskError))
-        noteDiskExit(diskExitsPathOf(loaded.birthPath), {
+        noteDiskExit(diskExitsPathOf(loaded.firstStartPath), {
           exitReason,
           systemError: systemErrorOf(error),
           atUnixMs: Date.now(),
@@ -99,7 +99,7 @@ export async function runNode(configPath: string): Promise<number> {
   const starting = downtime
     .waitOut(hooks.onProgress)
     .then(() => startNode(loaded, hooks))
-    .catch((error: unknown) => endWith(exitForStart(loaded.dataDir, error), error));
+    .catch((error: unknown) => endWith(exitForStartError(loaded.dataDir, error), error));
   // An interrupted start leaves no more behind than a crash does, and the next start handles that.
   const node = await Promise.race([starting, stopAsked.then(() => null)]);
   if (node !== null) {
@@ -107,7 +107,7 @@ export async function runNode(configPath: string): Promise<number> {
     serviceManager.ready();
     void downtime.crashWhenDue();
     sleep(REHEARSE_AFTER_MS, null, { ref: false })
-      .then(rehearseElections)
+      .then(warmUpElections)
       .catch((error: unknown) => nodeLogger.warn({ err: error }, 'the rehearsal of an election failed'));
     node.warmUp.run().then(
       (outcome) => nodeLogger.info(outcome, 'the warm-up has ended'),

@@ -1,5 +1,5 @@
 /** Gives the scheduled backups what they need of a running node. */
-import { settled } from '../server/api/settled.ts';
+import { waitUntilApplied } from '../server/api/settled.ts';
 import type { ClientPort } from '../server/clients/client-port.ts';
 import type { ServingGate } from '../server/clients/serving-gate.ts';
 import { snapshotSource } from '../server/clients/snapshot-source.ts';
@@ -36,7 +36,7 @@ export function startBackups(parts: NodeParts, running: Running): NodeBackups | 
     !filter.dropsFrom(member);
   const catchUp = async () => {
     await port.readBarrier(READ_BARRIER_MS);
-    await settled(port, READ_BARRIER_MS);
+    await waitUntilApplied(port, READ_BARRIER_MS);
   };
   const backups = new NodeBackups({
     ...parts,
@@ -74,7 +74,7 @@ function logSourceOf(
 ): LogSource {
   const nowUnixMs = () => port.stamper.unixMs();
   const applied = async () => {
-    await settled(port, READ_BARRIER_MS);
+    await waitUntilApplied(port, READ_BARRIER_MS);
     const { appliedUpTo: slot, revision, checksum } = port.machine;
     return { slot, revision, checksum };
   };
@@ -82,7 +82,7 @@ function logSourceOf(
     log: storage,
     nowUnixMs,
     tell: (to, shipping) => links.sendCall(to, { shipping }),
-    keep: (wish) => trimmer.keep(wish),
+    keep: (retention) => trimmer.keep(retention),
     keptBytes: () => trimmer.keptBytes,
     standing: () => {
       const { role, believedLeader, quorumConnected } = loop.status();

@@ -8,14 +8,14 @@ import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
 import { ReplicaCheck } from '../server/state/replica-check.ts';
 
-/** These are built afterwards, from what `startGate` returns. */
+/** These are built afterwards, from what `startServingGate` returns. */
 interface LaterParts {
   readonly links: () => PeerLinks;
   readonly loop: () => CoreLoop;
   readonly port: () => ClientPort;
 }
 
-export function startGate(parts: NodeParts, { links, loop, port }: LaterParts) {
+export function startServingGate(parts: NodeParts, { links, loop, port }: LaterParts) {
   const { loaded, recovered, eventLog, audit } = parts;
   const check: ReplicaCheck = new ReplicaCheck({
     ...parts,
@@ -23,7 +23,7 @@ export function startGate(parts: NodeParts, { links, loop, port }: LaterParts) {
     ...loaded.config,
     self: loaded.self.memberSlot,
     links,
-    onChange: () => gate.look(),
+    onChange: () => gate.poll(),
     // Nobody may read a state that is known to be wrong.
     onDiverged: (text) => {
       eventLog.record(alarmEvent({ kind: 'stateDiffers', text: `${text}; it will stop and rebuild its state` }));

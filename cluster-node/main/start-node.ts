@@ -13,40 +13,40 @@ import { firstConfiguration } from '../shared/contract/cluster/configuration.ts'
 import { generationIdOf } from '../shared/contract/cluster/generation.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import { storageTools } from '../monitoring/hardware/devices/storage-tools.ts';
-import { KERNEL } from '../monitoring/metrics/kernel-files.ts';
+import { KERNEL_ROOTS } from '../monitoring/metrics/kernel-files.ts';
 import { SynodNode } from './node.ts';
 import { driveSource } from '../monitoring/hardware/drive-source.ts';
-import { HostWatch } from '../monitoring/hardware/host-watch.ts';
+import { HostMonitor } from '../monitoring/hardware/host-watch.ts';
 import type { NodeParts } from './node-parts.ts';
-import { helloOf } from '../server/peer/codec.ts';
-import { Recorder } from '../monitoring/recorder/recorder.ts';
-import { DutiesWatch } from '../server/birth/duties-watch.ts';
+import { createHelloFrame } from '../server/peer/codec.ts';
+import { FlightRecorder } from '../monitoring/recorder/recorder.ts';
+import { DutiesMonitor } from '../server/birth/duties-watch.ts';
 import { revisionAgesFile } from '../server/clients/revision-ages.ts';
-import { AddressWatch } from '../server/events/address-watch.ts';
+import { AddressMonitor } from '../server/events/address-watch.ts';
 import { Alarms } from '../server/events/alarms.ts';
 import { PeriodicWork } from '../server/process/periodic-work.ts';
 import type { DiskEvents } from '../server/events/disk-events.ts';
 import { EventLog } from '../server/events/event-log.ts';
 import { KnownDisks } from '../server/members/known-disks.ts';
 import type { LoadedConfig } from '../server/birth/load-config.ts';
-import { Membership } from '../server/members/membership.ts';
-import { GrantorFile } from '../server/state/grantor-file.ts';
+import { NodeMembership } from '../server/members/membership.ts';
+import { LeaseGrantorFile } from '../server/state/grantor-file.ts';
 import { LargeWrites } from '../server/state/large-writes.ts';
-import { checkLate } from '../server/state/late-check.ts';
-import { LogNotes } from '../server/state/log-notes.ts';
+import { runDeferredLogCheck } from '../server/state/late-check.ts';
+import { LogComparisonFiles } from '../server/state/log-notes.ts';
 import { LogTrimmer } from '../server/state/log-trimmer.ts';
-import { PauseSnapshots } from '../server/state/pause-snapshots.ts';
+import { IdleSnapshots } from '../server/state/pause-snapshots.ts';
 import { enterQuarantine } from '../server/state/quarantine.ts';
 import { recoverNode, WholeLogNeededError } from '../server/birth/recover.ts';
 import { StateAudit } from '../server/state/state-audit.ts';
 import { waitForLog } from '../server/state/wait-for-log.ts';
 import { NodeMeters } from '../server/telemetry/sample.ts';
-import { plantSeed, refuseLessThanSeed } from '../server/birth/seed.ts';
-import { type InstalledState, Snapshots } from '../server/state/snapshots.ts';
+import { installSeedSnapshot, assertSeedApplied } from '../server/birth/seed.ts';
+import { type InstalledState, SnapshotManager } from '../server/state/snapshots.ts';
 import { type EntryDamagedError, isNoSpace, LogClosedError } from '../storage/errors.ts';
-import { dropFetched, newestSnapshotSlot, openSnapshotStore } from '../storage/snapshot-store.ts';
+import { deletePartialSnapshots, newestSnapshotSlot, openSnapshotStore } from '../storage/snapshot-store.ts';
 import { openStorage, type StorageOptions } from '../storage/storage.ts';
-import { noteSuperseded, refuseSuperseded, SupersededError } from '../storage/superseded.ts';
+import { markSuperseded, refuseSuperseded, SupersededError } from '../storage/superseded.ts';
 import type { SystemError } from '../shared/contract/common/system-error.ts';
 
 const FETCH_AGAIN_MS = 1000;
@@ -81,7 +81,7 @@ export async function startNode(loaded: LoadedConfig, hooks: ProcessHooks): Prom
   try {
     return await start(loaded, hooks, periodic);
   } catch (error) {
-    if (isNoSpace(error)) await dropFetched(loaded.dataDir).catch(() => undefined);
+    if (isNoSpace(error)) await deletePartialSnapshots(loaded.dataDir).catch(() => undefined);
     throw error;
   } finally {
     clearInterval(ticks);
@@ -89,17 +89,17 @@ export async function startNode(loaded: LoadedConfig, hooks: ProcessHooks): Prom
 }
 
 async function start(loaded: LoadedConfig, hooks: ProcessHooks, periodic: PeriodicWork): Promise<SynodNode> {
-  const { config, self, dataDir, birthPath } = loaded;
+  const { config, self, dataDir, firstStartPath } = loaded;
   const { logger, onDiskFailed } = hooks;
   await refuseSuperseded(dataDir, generationIdOf(config));
   const meters = new NodeMeters();
-  const membership = new Membership(firstConfiguration(config.members), {
+  const membership = new NodeMembership(firstConfiguration(config.members), {
     named: loaded.contacts,
     contacts: config.contacts,
   });
   const eventLog = new EventLog({ logger, meters, nameOf: (member) => membership.nameOf(member) });
   const alarms = new Alarms(eventLog);
-  const addresses = new AddressWatch([self.address, loaded.listen.peer, loaded.listen.client], alarms);
+  const addresses = new AddressMonitor([self.address, loaded.listen.peer, loaded.listen.client], alarms);
   periodic.add({
     reloadCertificates: () => reloadCertificates(loaded, { alarms, logger }),
     checkAddresses: () => addresses.check(),
@@ -107,7 +107,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks, periodic: Period
   const diskEvents: DiskEvents = new EventEmitter();
   const folder: StorageOptions = {
     dataDir,
-    birthPath,
+    firstStartPath,
     identity: { clusterId: generationIdOf(config), nodeId: config.nodeId, memberSlot: self.memberSlot },
     events: {
       onDurable: (upTo, tookMs) => void diskEvents.emit('durable', upTo, tookMs),
@@ -116,7 +116,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks, periodic: Period
     },
   };
   let storage = await openStorage({ ...folder, snapshotSlot: await newestSnapshotSlot(dataDir) });
-  const recorder = new Recorder({ dataDir, logger });
+  const recorder = new FlightRecorder({ dataDir, logger });
   await recorder.begin();
   process.once('exit', (exitCode) => recorder.end(exitCode, hooks.fatalError?.()));
   let doing = '';
@@ -145,10 +145,10 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks, periodic: Period
     const devices = {
       dataDir: loaded.dataDir,
       keptPath: loaded.devicesPath,
-      sources: { ...KERNEL, ask: storageTools() },
+      sources: { ...KERNEL_ROOTS, ask: storageTools() },
     };
     const revisionAges = revisionAgesFile({
-      path: join(dirname(birthPath), nodeLayout.compaction),
+      path: join(dirname(firstStartPath), nodeLayout.compaction),
       generationId: generationIdOf(config),
       nowUnixMs: Date.now,
       logger,
@@ -158,7 +158,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks, periodic: Period
       revisionAges,
       crashes,
       periodic,
-      host: new HostWatch({ ...drives, devices, recorder, logger }),
+      host: new HostMonitor({ ...drives, devices, recorder, logger }),
     });
   } catch (error) {
     await Promise.all([storage.close(), admin.close()]);
@@ -177,7 +177,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks, periodic: Period
 /** Begins before the state is read, because a node that waits for a peer's snapshot may need new certificates for that. */
 function reloadCertificates({ certificates }: LoadedConfig, { alarms, logger }: Pick<NodeParts, 'alarms' | 'logger'>) {
   const kind = 'certificatesUnusable';
-  return certificates.look({
+  return certificates.poll({
     onUsable: (isNew) => {
       if (isNew) logger.info(certificates.loaded, 'loaded new certificates');
       alarms.clear({ kind, text: 'its certificate files are usable again' });
@@ -220,14 +220,14 @@ async function prepare(
   });
   const audit = new StateAudit(self.memberSlot);
   const { incarnation } = storage.superblock;
-  const hello = helloOf(self, { clusterId, incarnation, log: storage });
+  const hello = createHelloFrame(self, { clusterId, incarnation, log: storage });
   const disks = await KnownDisks.open(dataDir, (error) =>
     logger.error({ err: error }, 'cannot read or write the record of peer disks'),
   );
   const { work } = first.meters;
   const trimmer = new LogTrimmer(storage, config.snapshotRule);
-  const snapshots = new Snapshots({
-    grantors: new GrantorFile(dataDir, clusterId, logger),
+  const snapshots = new SnapshotManager({
+    grantors: new LeaseGrantorFile(dataDir, clusterId, logger),
     work,
     store,
     hello,
@@ -241,8 +241,8 @@ async function prepare(
     waitForLog: waitForLog(storage, config.heartbeatMs),
     trim: (slot) => trimmer.trim(slot),
   });
-  await plantSeed({ loaded, storage, store, work, onProgress: progress });
-  const logNotes = new LogNotes(dataDir, logger);
+  await installSeedSnapshot({ loaded, storage, store, work, onProgress: progress });
+  const logNotes = new LogComparisonFiles(dataDir, logger);
   const recovered = await recoverNode({
     logNotes,
     work,
@@ -255,7 +255,7 @@ async function prepare(
     onProgress: progress,
   });
   work.current = null;
-  refuseLessThanSeed(loaded.seed, recovered.machine.appliedUpTo);
+  assertSeedApplied(loaded.seed, recovered.machine.appliedUpTo);
   membership.change(
     { configuration: recovered.configuration, fromSlot: recovered.configurationFrom },
     performance.now(),
@@ -268,27 +268,27 @@ async function prepare(
   const onSuperseded = (generationId: string) => {
     // Without the note the node can be started again, and then stands down when it next meets that peer.
     const end = () => hooks.onSuperseded(new SupersededError(generationId));
-    void noteSuperseded(dataDir, generationId).then(end, end);
+    void markSuperseded(dataDir, generationId).then(end, end);
   };
   const { newestSlot } = snapshots;
   const pause = () => sleep(CHECK_AFTER_MS, undefined, { ref: false }).then(() => snapshots.fetchEnded());
   if (newestSlot > 0)
-    void checkLate(newestSlot, { ...first, store, snapshots, pause, onStateDiverged }).catch(
+    void runDeferredLogCheck(newestSlot, { ...first, store, snapshots, pause, onStateDiverged }).catch(
       (error: unknown) => error instanceof LogClosedError || hooks.onDiskFailed(error),
     );
   const largeWrites = new LargeWrites(dataDir, logger);
-  largeWrites.look(recovered.machine);
-  const duties = new DutiesWatch(loaded.dutiesPath, logger);
+  largeWrites.poll(recovered.machine);
+  const duties = new DutiesMonitor(loaded.dutiesPath, logger);
   void duties.start();
   const endings = { onStateDiverged, onSuperseded, onEntryDamaged };
-  const pauses = new PauseSnapshots(storage);
+  const pauses = new IdleSnapshots(storage);
   const notes = { disks, largeWrites, logNotes, trimmer };
   return { ...first, ...endings, ...notes, recovered, snapshots, pauses, audit, duties, hello, onTicked, downtime };
 }
 
 /** The log is useless without the state before it, so this asks the peers until one gives a snapshot. */
 async function fetchUntilDone(
-  snapshots: Snapshots,
+  snapshots: SnapshotManager,
   minSlot: Slot,
   onTrouble: (text: string) => void,
 ): Promise<InstalledState> {

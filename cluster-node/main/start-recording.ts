@@ -1,9 +1,9 @@
 /** Gives the flight recorder a running node's events and samples. */
-import { stampOf } from '../server/api/inspection/stamps.ts';
+import { revisionStampOf } from '../server/api/inspection/stamps.ts';
 import type { NodePort } from '../server/api/port.ts';
 import type { NodeParts } from './node-parts.ts';
-import { GrowthWatch } from '../monitoring/growth/growth-watch.ts';
-import { DeletionWatch } from '../monitoring/recorder/deletion-watch.ts';
+import { GrowthMonitor } from '../monitoring/growth/growth-watch.ts';
+import { DeletionMonitor } from '../monitoring/recorder/deletion-watch.ts';
 import { RecorderSampler, type SamplerParts } from '../monitoring/recorder/sampler.ts';
 
 interface Running {
@@ -11,19 +11,19 @@ interface Running {
   readonly port: Pick<NodePort, 'machine'>;
 }
 
-export function startRecording(parts: NodeParts, { boot, port }: Running, look: SamplerParts['look']): RecorderSampler {
+export function startRecording(parts: NodeParts, { boot, port }: Running, poll: SamplerParts['poll']): RecorderSampler {
   const { recorder, eventLog, meters, loaded } = parts;
   eventLog.follow((event) => {
     // The recorder stamps each line itself.
-    const { atUnixMs: _, ...told } = event;
-    recorder.event({ ...told, boot });
+    const { atUnixMs: _, ...reported } = event;
+    recorder.event({ ...reported, boot });
   });
-  const deletions = new DeletionWatch((revision) => stampOf(port, revision));
+  const deletions = new DeletionMonitor((revision) => revisionStampOf(port, revision));
   const events: SamplerParts['events'] = (nowMs) => {
     const found = deletions.observe(port.machine, nowMs);
     return found ? [{ kind: 'massDeletion', text: `saw ${found.deletion.keys} keys deleted`, ...found }] : [];
   };
-  const growth = new GrowthWatch(loaded.config.autoCompaction);
+  const growth = new GrowthMonitor(loaded.config.autoCompaction);
   growth
     .load(loaded.dataDir, performance.now())
     .catch((err: unknown) => parts.logger.warn({ err }, 'cannot read earlier growth from the flight record'));
@@ -31,5 +31,5 @@ export function startRecording(parts: NodeParts, { boot, port }: Running, look: 
     const diskBytes = recorder.host.space?.totalBytes ?? null;
     meters.growth = growth.take({ ...measured, diskBytes }, nowMs);
   };
-  return new RecorderSampler({ ...parts, tally: meters.tally, look, events, onSample, self: loaded.self.memberSlot });
+  return new RecorderSampler({ ...parts, tally: meters.tally, poll, events, onSample, self: loaded.self.memberSlot });
 }

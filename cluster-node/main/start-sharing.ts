@@ -2,13 +2,13 @@
 import { dirname, join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import type { FairSharing } from '../server/api/fair-sharing.ts';
-import { SharingExchange } from '../server/clients/sharing-exchange.ts';
+import { FairSharingExchange } from '../server/clients/sharing-exchange.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import { writeFileDurably } from '../storage/files.ts';
 import type { NodeParts } from './node-parts.ts';
-import { textAt } from './start-turns.ts';
+import { readTextOrNull } from './start-turns.ts';
 
 interface Running {
   readonly sharing: FairSharing;
@@ -16,14 +16,14 @@ interface Running {
   readonly links: Pick<PeerLinks, 'isConnected' | 'sendCall'>;
 }
 
-export function startSharing({ loaded, logger, diskEvents }: NodeParts, { sharing, loop, links }: Running) {
-  const path = join(dirname(loaded.birthPath), nodeLayout.clientLimits);
+export function startFairSharing({ loaded, logger, diskEvents }: NodeParts, { sharing, loop, links }: Running) {
+  const path = join(dirname(loaded.firstStartPath), nodeLayout.clientLimits);
   let usage = performance.eventLoopUtilization();
-  const exchange = new SharingExchange({
+  const exchange = new FairSharingExchange({
     sharing,
     peers: () => loop.status().peers.filter(({ member }) => links.isConnected(member)),
     send: (member, report) => links.sendCall(member, { sharing: report }),
-    stored: textAt(path),
+    stored: readTextOrNull(path),
     write: (text) => {
       logger.info({ count: sharing.limits.active().length }, 'the limits on clients have changed');
       return writeFileDurably(path, Buffer.from(text)).catch((err: unknown) => {

@@ -5,9 +5,9 @@ import { dirname, join } from 'node:path';
 import type { NodePort } from '../server/api/port.ts';
 import { DISK_HANGS_AFTER_MS } from '../shared/contract/common/conditions.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
-import type { NodeGlance } from '../shared/contract/calls/sample.ts';
-import { ANSWER_WITHIN_MS, TurnKeeper } from '../programs/maintenance/turn-keeper.ts';
-import { TurnNote, type TurnNoteParts } from '../programs/maintenance/turn-note.ts';
+import type { BriefNodeSample } from '../shared/contract/calls/sample.ts';
+import { LOCK_REPLY_TIMEOUT_MS, MaintenanceLockManager } from '../programs/maintenance/turn-keeper.ts';
+import { MaintenanceLockFile, type MaintenanceLockFileParts } from '../programs/maintenance/turn-note.ts';
 import type { NodeParts } from './node-parts.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
@@ -17,17 +17,20 @@ interface Running {
   readonly port: Pick<NodePort, 'readBarrier'>;
   readonly loop: Pick<CoreLoop, 'status'>;
   readonly links: PeerLinks;
-  readonly glance: () => NodeGlance;
+  readonly glance: () => BriefNodeSample;
   readonly stepDown: () => Promise<void>;
 }
 
-export function startTurns({ loaded, membership, logger, eventLog }: NodeParts, running: Running): TurnKeeper {
+export function startMaintenanceLock(
+  { loaded, membership, logger, eventLog }: NodeParts,
+  running: Running,
+): MaintenanceLockManager {
   const { loop, links } = running;
-  const note = openTurnNote(dirname(loaded.birthPath), {
+  const note = openMaintenanceLockFile(dirname(loaded.firstStartPath), {
     logger,
     isMember: (nodeId) => membership.members.some((member) => member.nodeId === nodeId),
   });
-  return new TurnKeeper({
+  return new MaintenanceLockManager({
     cluster: loaded.config.clusterName,
     self: loaded.self,
     note,
@@ -44,13 +47,13 @@ export function startTurns({ loaded, membership, logger, eventLog }: NodeParts, 
   });
 }
 
-export function openTurnNote(
+export function openMaintenanceLockFile(
   nodeDir: string,
-  { logger, isMember }: Pick<NodeParts, 'logger'> & Pick<TurnNoteParts, 'isMember'>,
-): TurnNote {
+  { logger, isMember }: Pick<NodeParts, 'logger'> & Pick<MaintenanceLockFileParts, 'isMember'>,
+): MaintenanceLockFile {
   const path = join(nodeDir, nodeLayout.maintenance);
-  return new TurnNote({
-    kept: textAt(path),
+  return new MaintenanceLockFile({
+    kept: readTextOrNull(path),
     write: (text) =>
       writeFileDurably(path, Buffer.from(text)).catch((err: unknown) => {
         logger.warn({ err }, 'cannot store the maintenance lock');
@@ -64,12 +67,12 @@ export function openTurnNote(
 
 /** A linearizable read proves that the node has a leader with a quorum, and has executed all that was decided. */
 async function works({ port, glance }: Running, isStop: boolean): Promise<boolean> {
-  await port.readBarrier((ANSWER_WITHIN_MS * 2) / 3);
+  await port.readBarrier((LOCK_REPLY_TIMEOUT_MS * 2) / 3);
   const { votes, faultySlots, faults, writePendingMs = 0 } = glance();
   return votes && faultySlots === 0 && (isStop || faults.length === 0) && writePendingMs < DISK_HANGS_AFTER_MS;
 }
 
-export function textAt(path: string): string | null {
+export function readTextOrNull(path: string): string | null {
   try {
     return readFileSync(path, 'utf8');
   } catch {

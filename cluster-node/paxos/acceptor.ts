@@ -3,12 +3,17 @@
  * accepted without a gap under the leader's ballot, because one cumulative acknowledgement is cheaper than one per
  * slot.
  */
-import { violated } from '../shared/basics/invariant.ts';
+import { reportViolation } from '../shared/basics/invariant.ts';
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
-import { type Accept, type Entry, MORE_ON_REQUEST, type Prepare } from '../shared/contract/cluster/peer.ts';
-import { AnswerSizes } from './answer-sizes.ts';
-import type { Membership } from './membership.ts';
-import type { Outbox } from './outbox.ts';
+import {
+  type AcceptMessage,
+  type PaxosEntry,
+  MORE_PAGES_MARKER,
+  type PrepareMessage,
+} from '../shared/contract/cluster/peer.ts';
+import { ResponseSizeLimiter } from './answer-sizes.ts';
+import type { CoreMembership } from './membership.ts';
+import type { EffectOutbox } from './outbox.ts';
 import type { Peers } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
@@ -37,10 +42,10 @@ const WINDOWS_AHEAD = 4;
 const BYTES_AHEAD = 2;
 
 interface Parts {
-  readonly out: Outbox;
+  readonly out: EffectOutbox;
   readonly log: ReplicaLog;
   readonly rules: PaxosRules;
-  readonly membership: Membership;
+  readonly membership: CoreMembership;
   readonly peers: Peers;
   readonly maxBatchBytes: number;
   readonly heartbeatMs: number;
@@ -61,12 +66,12 @@ export class Acceptor {
   #acknowledgedUpTo: Slot = 0;
   /** Pending advances of `durableUpTo`, in order: it becomes `upTo` once `record` is on disk. */
   #marks: { readonly record: number; readonly upTo: Slot }[] = [];
-  readonly #answerSizes: AnswerSizes;
+  readonly #answerSizes: ResponseSizeLimiter;
   #parts: Parts;
 
   constructor(parts: Parts, promised: Ballot) {
     this.#parts = parts;
-    this.#answerSizes = new AnswerSizes(parts, MAX_BATCHES_AT_ONCE);
+    this.#answerSizes = new ResponseSizeLimiter(parts, MAX_BATCHES_AT_ONCE);
     this.promised = promised;
   }
 
@@ -82,19 +87,19 @@ export class Acceptor {
    * for the acceptor to respond"). A candidate from an ended configuration is refused at once: it could propose nothing
    * before learning of the end, and a removed one would raise promises needlessly.
    */
-  mayPromise({ ballot, configId }: Prepare): boolean {
+  mayPromise({ ballot, configId }: PrepareMessage): boolean {
     return configId >= this.#parts.membership.configId && ballot >= this.promised;
   }
 
   /** Phase 1b. */
-  onPrepare(from: MemberSlot, message: Prepare): void {
+  onPrepare(from: MemberSlot, message: PrepareMessage): void {
     if (!this.mayPromise(message)) return this.#refuse(from, message.ballot);
     if (message.ballot > this.promised) this.raise(message.ballot);
     this.#sendPromise(from, message);
   }
 
   /** Phase 2b for everything in the message. Returns false when it was refused. */
-  onAccept(from: MemberSlot, message: Accept): boolean {
+  onAccept(from: MemberSlot, message: AcceptMessage): boolean {
     if (!this.#parts.rules.mayAccept(this.promised, message.ballot)) {
       this.#refuse(from, message.ballot);
       return false;
@@ -110,7 +115,7 @@ export class Acceptor {
   }
 
   /** Whether all of the message's entries are within the slot and byte limits. */
-  hasRoomFor({ entries }: Accept): boolean {
+  hasRoomFor({ entries }: AcceptMessage): boolean {
     return (entries.at(-1)?.slot ?? 0) <= this.#takenUpTo();
   }
 
@@ -121,10 +126,11 @@ export class Acceptor {
   }
 
   /** Accepts entries proposed under `ballot`; true if any was new. The caller has checked the promise. */
-  accept(ballot: Ballot, entries: readonly Entry[]): boolean {
+  accept(ballot: Ballot, entries: readonly PaxosEntry[]): boolean {
     const { log, out } = this.#parts;
     const { promised } = this;
-    if (ballot !== promised) violated('entries are accepted only under the promised ballot', { ballot, promised });
+    if (ballot !== promised)
+      reportViolation('entries are accepted only under the promised ballot', { ballot, promised });
     let isNews = false;
     if (this.countedBallot !== ballot) this.#countFrom(ballot);
     for (const entry of entries) {
@@ -142,13 +148,13 @@ export class Acceptor {
    * An entry reported as decided was chosen under its own ballot or a lower one, which binds every higher one. So this is
    * false unless a disk has forgotten what it confirmed.
    */
-  contradicts(chosen: Entry): boolean {
+  contradicts(chosen: PaxosEntry): boolean {
     const known = this.#parts.log.get(chosen.slot);
     return known !== undefined && known.ballot >= chosen.ballot && known.digest !== chosen.digest;
   }
 
   /** Stores a value that is known to be chosen, under the ballot that the peer reported. */
-  keepChosen(entry: Entry): void {
+  keepChosen(entry: PaxosEntry): void {
     const { log, out, rules } = this.#parts;
     const known = log.get(entry.slot);
     if (!rules.mustKeepLearned(known, entry)) return;
@@ -164,7 +170,7 @@ export class Acceptor {
     while (rules.countsAsAccepted(log.get(upTo + 1), log.isLost(upTo + 1), this.countedBallot)) upTo += 1;
     if (upTo === this.receivedUpTo) return;
     const { acceptedUpTo } = log;
-    if (upTo > acceptedUpTo) violated('only accepted slots are counted', { upTo, acceptedUpTo });
+    if (upTo > acceptedUpTo) reportViolation('only accepted slots are counted', { upTo, acceptedUpTo });
     this.receivedUpTo = upTo;
     if (out.durableUpTo >= out.lastRecord) this.durableUpTo = upTo;
     else this.#marks.push({ record: out.lastRecord, upTo });
@@ -220,7 +226,7 @@ export class Acceptor {
   }
 
   /** Sends, in pages, as much as can arrive in time. The candidate then requests the rest. */
-  #sendPromise(to: MemberSlot, { ballot, fromSlot }: Prepare): void {
+  #sendPromise(to: MemberSlot, { ballot, fromSlot }: PrepareMessage): void {
     const { log, out, maxBatchBytes } = this.#parts;
     const isNear = fromSlot >= log.startSlot && log.decidedUpTo - fromSlot < DECIDED_SLOTS_IN_PROMISE;
     let coversFrom = fromSlot;
@@ -236,7 +242,7 @@ export class Acceptor {
       // Each page lists the faulty slots that it skips. If this node repaired one and restarted before the last page,
       // the slot would otherwise look empty. The last page lists all of them, since releases before 0.5.0 read only that.
       const faulty = last ? log.faulty() : log.faulty(coversFrom, lastSlot);
-      const page = last || room > 0 ? at : MORE_ON_REQUEST;
+      const page = last || room > 0 ? at : MORE_PAGES_MARKER;
       out.sendDurable(to, { kind: 'promise', ballot, fromSlot: coversFrom, page, last, entries, faulty, decidedUpTo });
       coversFrom = readFrom = lastSlot + 1;
     }
@@ -247,7 +253,7 @@ export class Acceptor {
     out.send(to, { kind: 'nack', ballot, promised: this.promised, configId: membership.configId });
   }
 
-  #isIntact(from: MemberSlot, entry: Entry): boolean {
+  #isIntact(from: MemberSlot, entry: PaxosEntry): boolean {
     if (this.#parts.rules.isIntact(entry)) return true;
     this.#parts.out.event({ kind: 'digestMismatch', from, slot: entry.slot });
     return false;

@@ -1,18 +1,23 @@
 import { expect, it } from 'vitest';
 import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
-import { AnswerSizes } from './answer-sizes.ts';
-import { Delays } from './delays.ts';
-import { Membership } from './membership.ts';
-import { type Peer, Peers } from './peers.ts';
+import { ResponseSizeLimiter } from './answer-sizes.ts';
+import { AdaptiveElectionTimeout } from './delays.ts';
+import { CoreMembership } from './membership.ts';
+import { type PeerState, Peers } from './peers.ts';
 import { PAXOS_RULES } from './rules.ts';
 
 const HEARTBEAT_MS = 50;
 
 /** The size in KiB of the sixth answer to a member with these heartbeat round trips, if each answer takes `tookMs`. */
 function sizeAfter(roundTripsMs: readonly number[], tookMs: number): number {
-  const membership = new Membership(1, firstConfiguration([1, 2].map(exampleMember)), PAXOS_RULES);
-  const peers = new Peers({ membership, rules: PAXOS_RULES, heartbeatMs: 50, delays: new Delays(300) });
+  const membership = new CoreMembership(1, firstConfiguration([1, 2].map(exampleMember)), PAXOS_RULES);
+  const peers = new Peers({
+    membership,
+    rules: PAXOS_RULES,
+    heartbeatMs: 50,
+    delays: new AdaptiveElectionTimeout(300),
+  });
   for (const [round, roundTripMs] of roundTripsMs.entries()) {
     const sequence = peers.nextRound(round * HEARTBEAT_MS);
     const reply = {
@@ -22,9 +27,9 @@ function sizeAfter(roundTripsMs: readonly number[], tookMs: number): number {
       confirms: false,
       decidedUpTo: 0,
     } as const;
-    peers.onReply(peers.get(2) as Peer, reply, round * HEARTBEAT_MS + roundTripMs);
+    peers.onReply(peers.get(2) as PeerState, reply, round * HEARTBEAT_MS + roundTripMs);
   }
-  const sizes = new AnswerSizes({ maxBatchBytes: 1024, heartbeatMs: HEARTBEAT_MS, peers }, 1);
+  const sizes = new ResponseSizeLimiter({ maxBatchBytes: 1024, heartbeatMs: HEARTBEAT_MS, peers }, 1);
   return [1, 2, 3, 4, 5, 6].map((slot) => sizes.next(2, slot, slot * tookMs)).at(-1) as number;
 }
 
@@ -42,7 +47,10 @@ it.each([
   { member: 'sends heartbeats but receives none', unansweredMs: 120, slots: [1, 2, 3], size: 64 },
   { member: 'repeats its request', unansweredMs: 0, slots: [1, 1, 1], size: 64 },
 ])('sends answers of $size KiB to a late member that $member', ({ unansweredMs, slots, size }) => {
-  const peer = { latencyMs: 1, repliedAtMs: 0, heartbeatAtMs: unansweredMs } as Peer;
-  const sizes = new AnswerSizes({ maxBatchBytes: 1024, heartbeatMs: HEARTBEAT_MS, peers: { get: () => peer } }, 1);
+  const peer = { latencyMs: 1, repliedAtMs: 0, heartbeatAtMs: unansweredMs } as PeerState;
+  const sizes = new ResponseSizeLimiter(
+    { maxBatchBytes: 1024, heartbeatMs: HEARTBEAT_MS, peers: { get: () => peer } },
+    1,
+  );
   expect(slots.map((slot, at) => sizes.next(2, slot, at * 150)).at(-1)).toBe(size);
 });

@@ -27,7 +27,7 @@ interface Answer {
   readonly maxBytes: number;
 }
 
-export class AnswerSizes {
+export class ResponseSizeLimiter {
   #last = new Map<MemberSlot, Answer>();
   readonly #limits: Limits;
   readonly #largestBytes: number;

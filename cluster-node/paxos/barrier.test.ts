@@ -1,9 +1,9 @@
 /** A deposed leader's leftover entries are never applied after a later leader's new writes. */
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../shared/basics/digest.ts';
+import { crc32Of } from '../shared/basics/digest.ts';
 import { type Ballot, ballotOf, type MemberSlot, type Slot } from '../shared/contract/cluster/ballot.ts';
 import { decodeBarrier, encodeBarrier } from '../shared/contract/cluster/barrier.ts';
-import type { Entry } from '../shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../shared/contract/cluster/peer.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
 import {
@@ -20,13 +20,13 @@ import {
 } from '../programs/simulator/under-test/lone-core.ts';
 import { PAXOS_RULES } from './rules.ts';
 
-function barrier(slot: Slot, ballot: Ballot, acceptedUnder = ballot): Entry {
+function barrier(slot: Slot, ballot: Ballot, acceptedUnder = ballot): PaxosEntry {
   const value = encodeBarrier({ generationKey: 0, ballot });
-  return { slot, ballot: acceptedUnder, value, digest: digestOf(value) };
+  return { slot, ballot: acceptedUnder, value, digest: crc32Of(value) };
 }
 
 /** The proposals of a candidate that gets this report. Its own barrier is left out. */
-function recovered(candidate: LoneCore, reported: readonly Entry[] = []): string[] {
+function recovered(candidate: LoneCore, reported: readonly PaxosEntry[] = []): string[] {
   const { written } = candidate.campaign().promise(2, { entries: reported });
   return written.slice(0, -1);
 }

@@ -5,9 +5,14 @@
  * responses" (Paxos Made Simple, section 2.2), here for the whole suffix of the log at once.
  */
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
-import { type Entry, type FaultySlot, MORE_ON_REQUEST, type PromiseMessage } from '../shared/contract/cluster/peer.ts';
-import type { Membership } from './membership.ts';
-import type { Outbox } from './outbox.ts';
+import {
+  type PaxosEntry,
+  type FaultySlot,
+  MORE_PAGES_MARKER,
+  type PromiseMessage,
+} from '../shared/contract/cluster/peer.ts';
+import type { CoreMembership } from './membership.ts';
+import type { EffectOutbox } from './outbox.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
 
@@ -25,10 +30,10 @@ const PAGE_PATIENCE_HEARTBEATS = 4;
 const MAX_PAGING_TIMEOUTS = 3;
 
 interface Parts {
-  readonly out: Outbox;
+  readonly out: EffectOutbox;
   readonly log: ReplicaLog;
   readonly rules: PaxosRules;
-  readonly membership: Membership;
+  readonly membership: CoreMembership;
   readonly heartbeatMs: number;
   readonly maxBatchBytes: number;
 }
@@ -60,7 +65,7 @@ export class Candidacy {
   #pagedAtMs = Number.NEGATIVE_INFINITY;
   #questions = new Map<MemberSlot, Question>();
   #reports = new Map<MemberSlot, Report>();
-  #reported = new Map<Slot, Entry>();
+  #reported = new Map<Slot, PaxosEntry>();
   #parts: Parts;
 
   /** Call right after this node's promise to itself was queued for the disk. */
@@ -144,7 +149,7 @@ export class Candidacy {
     this.#pagedAtMs = nowMs;
     // A late answer to a request that was repeated must not start a second chain of requests.
     if (fromSlot !== this.#questions.get(from)?.fromSlot) return;
-    if (page === MORE_ON_REQUEST) this.#ask(from);
+    if (page === MORE_PAGES_MARKER) this.#ask(from);
     else this.#questions.set(from, { fromSlot: this.#nextSlot(from), atMs: nowMs });
   }
 
@@ -191,12 +196,12 @@ export class Candidacy {
    * or a barrier shows that it is a leftover. A stop entry ends the list: anything accepted after it belongs to another
    * configuration or was never chosen.
    */
-  proposals(): Entry[] {
+  proposals(): PaxosEntry[] {
     const { log, rules } = this.#parts;
     let { barrier } = log;
     let upTo = log.acceptedUpTo;
     for (const slot of this.#reported.keys()) upTo = Math.max(upTo, slot);
-    const entries: Entry[] = [];
+    const entries: PaxosEntry[] = [];
     for (let slot = log.decidedUpTo + 1; slot <= upTo; slot++) {
       const bound = this.#bound(slot);
       const { value, digest } = bound === undefined || rules.isLeftover(bound, barrier) ? NO_OP : bound;
@@ -207,12 +212,12 @@ export class Candidacy {
     return entries;
   }
 
-  #isStop({ value }: Pick<Entry, 'value'>): boolean {
+  #isStop({ value }: Pick<PaxosEntry, 'value'>): boolean {
     const { membership, rules } = this.#parts;
     return rules.isLast(membership.successorIn(value) !== null);
   }
 
-  #merge(from: MemberSlot, entries: readonly Entry[]): boolean {
+  #merge(from: MemberSlot, entries: readonly PaxosEntry[]): boolean {
     const news = entries.filter((entry) => !this.#isOwn(entry));
     const broken = news.find((entry) => !this.#parts.rules.isIntact(entry));
     if (broken !== undefined) {
@@ -230,13 +235,13 @@ export class Candidacy {
    * A ballot has one value per slot, so a reported entry can be skipped if this node accepted one under the same
    * ballot.
    */
-  #isOwn({ slot, ballot }: Entry): boolean {
+  #isOwn({ slot, ballot }: PaxosEntry): boolean {
     const { log, rules } = this.#parts;
     return rules.ownReport(log.get(slot))?.ballot === ballot;
   }
 
   /** The entry that must be proposed in this slot, given the other members' reports and this node's own acceptance. */
-  #bound(slot: Slot): Entry | undefined {
+  #bound(slot: Slot): PaxosEntry | undefined {
     const { log, rules } = this.#parts;
     const own = rules.ownReport(log.get(slot));
     const reported = this.#reported.get(slot);
@@ -270,7 +275,7 @@ export class Candidacy {
 }
 
 /** The first entry that is more than `MAX_GAP_SLOTS` above the previous one. */
-function afterAbsurdGap({ entries }: PromiseMessage, coveredUpTo: Slot): Entry | undefined {
+function afterAbsurdGap({ entries }: PromiseMessage, coveredUpTo: Slot): PaxosEntry | undefined {
   let last = coveredUpTo;
   return entries.find(({ slot }) => {
     const isAbsurd = slot - last > MAX_GAP_SLOTS;

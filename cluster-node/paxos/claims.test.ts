@@ -1,7 +1,7 @@
 /** Claims that peers make about slots: how far a node trusts them, and how far it passes them on. */
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../shared/basics/digest.ts';
-import type { Entry } from '../shared/contract/cluster/peer.ts';
+import { crc32Of } from '../shared/basics/digest.ts';
+import type { PaxosEntry } from '../shared/contract/cluster/peer.ts';
 import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
 import { ELECTION_TIMEOUT_MS } from '../programs/simulator/under-test/stepped-cluster.ts';
 
@@ -19,9 +19,9 @@ function led(bounds: { maxUndecidedBytes?: number } = {}): {
   return { cluster, leader, others: [1, 2, 3].filter((member) => member !== leader) as [number, number] };
 }
 
-function entryAt(slot: number, ballot: number): Entry {
+function entryAt(slot: number, ballot: number): PaxosEntry {
   const value = Buffer.from(`value ${slot}`);
-  return { slot, ballot, value, digest: digestOf(value) };
+  return { slot, ballot, value, digest: crc32Of(value) };
 }
 
 function boast(decidedUpTo: number) {
@@ -91,7 +91,7 @@ describe('a promise that tells of a slot absurdly far away', () => {
     });
     const ballot = cluster.status(candidate).promised;
     const page = { fromSlot: 1, page: 0, last: true, faulty: [], decidedUpTo: 0 } as const;
-    const promise = (from: number, entries: Entry[]) =>
+    const promise = (from: number, entries: PaxosEntry[]) =>
       cluster.give(candidate, { kind: 'message', from, message: { kind: 'promise', ballot, ...page, entries } });
     promise(liar, [entryAt(1, 1), entryAt(1e7, 1)]);
     expect(cluster.status(candidate).role).toBe('candidate');

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../shared/basics/digest.ts';
+import { crc32Of } from '../shared/basics/digest.ts';
 import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
 import type { PeerMessage } from '../shared/contract/cluster/peer.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import { textOf } from '../programs/simulator/under-test/lone-core.ts';
 import { PaxosCore } from './core.ts';
-import type { CoreOptions, Effect, RecoveredState } from './interface.ts';
+import type { CoreOptions, CoreEffect, RecoveredState } from './interface.ts';
 
 const OPTIONS: CoreOptions = {
   self: 1,
@@ -17,12 +17,12 @@ const OPTIONS: CoreOptions = {
   maxBatchBytes: 1024,
 };
 
-function sends(effects: Effect[]): { to: number; message: PeerMessage; afterDurable: number }[] {
+function sends(effects: CoreEffect[]): { to: number; message: PeerMessage; afterDurable: number }[] {
   return effects.filter((effect) => effect.kind === 'send');
 }
 
 const HEALTHY = { syncMs: 0, loopLagMs: 0, isDiskFull: false };
-const ENTRY = { slot: 1, ballot: 1026, value: Buffer.from('x'), digest: digestOf(Buffer.from('x')) };
+const ENTRY = { slot: 1, ballot: 1026, value: Buffer.from('x'), digest: crc32Of(Buffer.from('x')) };
 
 describe('an acceptor, by the sentences of Paxos Made Simple', () => {
   it('"responds to the request with a promise not to accept any more proposals numbered less than n"', () => {
@@ -192,7 +192,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
       },
       500,
     );
-    const higher = { slot: 1, ballot: 5, value: Buffer.from('higher'), digest: digestOf(Buffer.from('higher')) };
+    const higher = { slot: 1, ballot: 5, value: Buffer.from('higher'), digest: crc32Of(Buffer.from('higher')) };
     const effects = core.step(
       { kind: 'message', from: 3, message: promise(ballot, [higher, { ...ENTRY, slot: 3 }]) },
       500,
@@ -204,7 +204,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
 
   it('counts itself among the responses: its own value binds when its ballot is the higher one, and only then', () => {
     const value = Buffer.from('own');
-    const own = { slot: 1, ballot: 2051, value, digest: digestOf(value) };
+    const own = { slot: 1, ballot: 2051, value, digest: crc32Of(value) };
     for (const [reportedBallot, wins] of [
       [1026, 'own'],
       [3074, 'x'],
@@ -385,7 +385,7 @@ describe('client requests', () => {
     core.step({ kind: 'abandon', request: { origin: 1, boot: 1, sequence: 1 } }, nowMs);
     const request = { origin: 1, boot: 1, sequence: 2 };
     core.step({ kind: 'propose', request, value: Buffer.from('second') }, nowMs);
-    const refusals: Effect[] = [];
+    const refusals: CoreEffect[] = [];
     for (const endMs = nowMs + 5 * OPTIONS.electionTimeoutMs; nowMs < endMs; nowMs += 10)
       refusals.push(...core.step({ kind: 'tick' }, nowMs).filter((effect) => effect.kind === 'refuse'));
     expect(refusals).toEqual([{ kind: 'refuse', request, reason: 'busy' }]);

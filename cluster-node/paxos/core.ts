@@ -10,39 +10,45 @@
  */
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Configuration } from '../shared/contract/cluster/configuration.ts';
-import type { Accept, Entry, Heartbeat, HeartbeatReply, PeerMessage } from '../shared/contract/cluster/peer.ts';
+import type {
+  AcceptMessage,
+  PaxosEntry,
+  Heartbeat,
+  HeartbeatReply,
+  PeerMessage,
+} from '../shared/contract/cluster/peer.ts';
 import { Acceptor } from './acceptor.ts';
-import { Delays } from './delays.ts';
+import { AdaptiveElectionTimeout } from './delays.ts';
 import { Election } from './election.ts';
 import { HealthComparison } from './health-comparison.ts';
 import {
   type CoreOptions,
   type CoreStatus,
   DEFAULT_UNDECIDED_BYTES,
-  type Effect,
-  type Input,
+  type CoreEffect,
+  type CoreInput,
   type RecoveredState,
 } from './interface.ts';
 import { Jitter } from './jitter.ts';
-import { Lag } from './lag.ts';
+import { LagTracker } from './lag.ts';
 import { Learner } from './learner.ts';
-import { Membership } from './membership.ts';
-import { Outbox } from './outbox.ts';
-import { type Peer, Peers } from './peers.ts';
+import { CoreMembership } from './membership.ts';
+import { EffectOutbox } from './outbox.ts';
+import { type PeerState, Peers } from './peers.ts';
 import { Proposer } from './proposer.ts';
-import { Pulse } from './pulse.ts';
+import { HeartbeatClock } from './pulse.ts';
 import { ClientReads, ReadConfirmation } from './reads.ts';
 import { ReplicaLog } from './replica-log.ts';
 import { ClientRequests } from './requests.ts';
 import { PAXOS_RULES, type PaxosRules } from './rules.ts';
-import { statusOf } from './status.ts';
+import { coreStatusOf } from './status.ts';
 
 const CATCH_UP_RETRY_HEARTBEATS = 4;
 
 export class PaxosCore {
   readonly #options: CoreOptions;
-  readonly #membership: Membership;
-  readonly #out: Outbox;
+  readonly #membership: CoreMembership;
+  readonly #out: EffectOutbox;
   readonly #log: ReplicaLog;
   readonly #health: HealthComparison;
   readonly #peers: Peers;
@@ -53,27 +59,27 @@ export class PaxosCore {
   readonly #reads: ClientReads;
   readonly #confirmation: ReadConfirmation;
   readonly #proposer: Proposer;
-  readonly #lag: Lag;
-  readonly #pulse: Pulse;
+  readonly #lag: LagTracker;
+  readonly #pulse: HeartbeatClock;
   /**
    * `recovered` is null for a node that has never run. `rules` are for the simulator's negative controls; leave them out.
    * Throws RangeError when the configuration's quorums need not intersect.
    */
   constructor(options: CoreOptions, recovered: RecoveredState | null, rules: PaxosRules = PAXOS_RULES) {
     const promised = recovered?.promised ?? 0;
-    const out = new Outbox(rules, promised);
+    const out = new EffectOutbox(rules, promised);
     this.#out = out;
     const { self, heartbeatMs, maxBatchBytes, maxUndecidedSlots } = options;
     const maxUndecidedBytes = options.maxUndecidedBytes ?? DEFAULT_UNDECIDED_BYTES;
     this.#options = options;
-    const membership = new Membership(self, options.configuration, rules);
+    const membership = new CoreMembership(self, options.configuration, rules);
     this.#membership = membership;
     const log = new ReplicaLog(recovered, options);
     this.#log = log;
-    const delays = new Delays(options.electionTimeoutMs);
+    const delays = new AdaptiveElectionTimeout(options.electionTimeoutMs);
     const peers = new Peers({ membership, rules, delays, heartbeatMs });
     this.#peers = peers;
-    this.#pulse = new Pulse({ options, delays, peers, log });
+    this.#pulse = new HeartbeatClock({ options, delays, peers, log });
     const bounds = { maxBatchBytes, maxUndecidedSlots, maxUndecidedBytes, heartbeatMs };
     this.#acceptor = new Acceptor({ out, log, rules, membership, peers, ...bounds }, promised);
     this.#health = new HealthComparison({ out, peers, membership, options });
@@ -91,8 +97,8 @@ export class PaxosCore {
       onDecided: (entry) => this.#onDecided(entry),
     });
     const obstacle = () => this.#learner.obstacle;
-    this.#lag = new Lag({ out, log, peers, membership, election: this.#election, obstacle });
-    const next = (turn: number) => this.#election.route(this.#acceptor.promised, turn);
+    this.#lag = new LagTracker({ out, log, peers, membership, election: this.#election, obstacle });
+    const next = (attempt: number) => this.#election.route(this.#acceptor.promised, attempt);
     const propose = (...what: Parameters<Proposer['propose']>) => this.#proposer.propose(...what);
     this.#requests = new ClientRequests({ out, options, route: { propose, next } });
     const register = (...read: Parameters<Proposer['registerRead']>) => this.#proposer.registerRead(...read);
@@ -125,7 +131,7 @@ export class PaxosCore {
   }
 
   /** Takes one input at `nowMs` (monotonic) and returns the effects to carry out, in order. `isGathering`: see Outbox. */
-  step(input: Input, nowMs: number, isGathering = false): Effect[] {
+  step(input: CoreInput, nowMs: number, isGathering = false): CoreEffect[] {
     this.#out.begin(nowMs);
     this.#out.isGathering = isGathering;
     const recordBefore = this.#out.lastRecord;
@@ -157,14 +163,14 @@ export class PaxosCore {
   }
 
   /** What the acceptor holds above a slot that is applied; null while the disk has lost some of that. */
-  acceptedAbove(slot: Slot): Entry[] | null {
+  acceptedAbove(slot: Slot): PaxosEntry[] | null {
     const log = this.#log;
     if (log.lostSlots > 0) return null;
     return log.page({ fromSlot: slot + 1, upToSlot: log.acceptedUpTo, maxBytes: Number.POSITIVE_INFINITY });
   }
 
   status(nowMs: number): CoreStatus {
-    return statusOf({
+    return coreStatusOf({
       nowMs,
       log: this.#log,
       peers: this.#peers,
@@ -181,7 +187,7 @@ export class PaxosCore {
     });
   }
 
-  #take(input: Input): void {
+  #take(input: CoreInput): void {
     switch (input.kind) {
       case 'tick':
         return this.#onTick();
@@ -224,7 +230,7 @@ export class PaxosCore {
     }
   }
 
-  #onMessage(peer: Peer, message: PeerMessage): void {
+  #onMessage(peer: PeerState, message: PeerMessage): void {
     const from = peer.member;
     switch (message.kind) {
       case 'prepare':
@@ -266,7 +272,7 @@ export class PaxosCore {
     this.#pulse.wake();
   }
 
-  #onSnapshotInstalled({ slot, configuration, barrier, restFrom }: Input & { kind: 'snapshotInstalled' }): void {
+  #onSnapshotInstalled({ slot, configuration, barrier, restFrom }: CoreInput & { kind: 'snapshotInstalled' }): void {
     if (!this.#learner.onSnapshotInstalled(slot, barrier)) return;
     if (configuration.configId > this.#membership.configId) this.#enter(configuration, slot);
     this.#proposer.endBySnapshot();
@@ -297,7 +303,7 @@ export class PaxosCore {
     this.#proposer.excuse(lateMs);
   }
 
-  #onDecided(entry: Entry): void {
+  #onDecided(entry: PaxosEntry): void {
     this.#proposer.leadership?.onDecided(entry);
     this.#requests.onDecided(entry);
     const next = this.#membership.successorIn(entry.value);
@@ -322,7 +328,7 @@ export class PaxosCore {
     if (this.#election.hasNewView || this.#confirmation.needsRound()) this.#sendHeartbeats();
   }
 
-  #onAccept(from: MemberSlot, message: Accept): void {
+  #onAccept(from: MemberSlot, message: AcceptMessage): void {
     // Apply the decision notice first: that makes room for the new entries.
     if (!this.#acceptor.hasRoomFor(message)) this.#learner.onNotice(message.ballot, message.decidedUpTo);
     if (!this.#acceptor.onAccept(from, message)) return;
@@ -332,7 +338,7 @@ export class PaxosCore {
     this.#learner.askIfStuck(from);
   }
 
-  #onHeartbeat(peer: Peer, message: Heartbeat): void {
+  #onHeartbeat(peer: PeerState, message: Heartbeat): void {
     const { promised } = this.#acceptor;
     this.#peers.onHeartbeat(peer, message, this.#out.nowMs);
     // Ignore the promises of a member of an earlier configuration: it no longer counts in any quorum.
@@ -350,7 +356,7 @@ export class PaxosCore {
     this.#out.send(peer.member, { kind: 'heartbeatReply', sequence, promised, decidedUpTo, confirms });
   }
 
-  #onHeartbeatReply(peer: Peer, message: HeartbeatReply): void {
+  #onHeartbeatReply(peer: PeerState, message: HeartbeatReply): void {
     this.#peers.onReply(peer, message, this.#out.nowMs);
     if (this.#peers.isStranger(peer)) return;
     this.#proposer.onForeignPromise(message.promised);

@@ -6,14 +6,14 @@
 
 const TIMEOUT_PER_DELAY = 4;
 /** About what etcd always waits. A longer delay is an outage, and says nothing about how the hosts usually run. */
-const LONGEST_MS = 1500;
+const MAX_MS = 1500;
 const REMEMBERED_MS = 30_000;
 /** Limits how many delays are remembered. */
 const APART_MS = 200;
 /** For its first rounds of heartbeats a process is slow on any host. */
 const STARTING_ROUNDS = 40;
 
-export class Delays {
+export class AdaptiveElectionTimeout {
   timeoutMs: number;
   readonly #configuredMs: number;
   /** In the order in which they ended. */
@@ -25,7 +25,7 @@ export class Delays {
 
   /** Something has happened now, `ms` later than it should have. `rounds`: the age of the youngest node involved. */
   note(ms: number, nowMs: number, rounds: number): void {
-    if (rounds < STARTING_ROUNDS || ms * TIMEOUT_PER_DELAY <= this.#configuredMs || ms > LONGEST_MS) return;
+    if (rounds < STARTING_ROUNDS || ms * TIMEOUT_PER_DELAY <= this.#configuredMs || ms > MAX_MS) return;
     const last = this.#seen.at(-1);
     // One stall shows in the tick and in the heartbeats of every peer.
     if (last !== undefined && nowMs - last.atMs < Math.max(ms, APART_MS)) last.ms = Math.max(last.ms, ms);
@@ -42,6 +42,6 @@ export class Delays {
 
   #derive(): void {
     const [, secondMs = 0] = this.#seen.map(({ ms }) => ms).sort((left, right) => right - left);
-    this.timeoutMs = Math.max(this.#configuredMs, Math.min(LONGEST_MS, secondMs * TIMEOUT_PER_DELAY));
+    this.timeoutMs = Math.max(this.#configuredMs, Math.min(MAX_MS, secondMs * TIMEOUT_PER_DELAY));
   }
 }

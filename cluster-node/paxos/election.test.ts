@@ -141,7 +141,7 @@ describe('a follower', () => {
 
   it('routes to its leader, else to a peer that leads, else through each relay in turn', () => {
     const { election, connect, hear } = setUp();
-    const routes = () => [0, 1].map((turn) => election.route(0, turn));
+    const routes = () => [0, 1].map((attempt) => election.route(0, attempt));
     hear(2, { believedLeader: 2 });
     connect(3, { believedLeader: 1 });
     expect(routes()).toEqual([0, 0]);

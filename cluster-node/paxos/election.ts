@@ -8,12 +8,12 @@
  * and longer after each failure, so that two proposers cannot duel forever.
  */
 import { type Ballot, ballotMemberSlot, type MemberSlot, type Slot } from '../shared/contract/cluster/ballot.ts';
-import type { Prepare } from '../shared/contract/cluster/peer.ts';
-import type { Delays } from './delays.ts';
+import type { PrepareMessage } from '../shared/contract/cluster/peer.ts';
+import type { AdaptiveElectionTimeout } from './delays.ts';
 import type { CoreOptions } from './interface.ts';
 import type { Jitter } from './jitter.ts';
-import type { Outbox } from './outbox.ts';
-import type { Peer, Peers } from './peers.ts';
+import type { EffectOutbox } from './outbox.ts';
+import type { PeerState, Peers } from './peers.ts';
 
 const MAX_BACK_OFF_DOUBLINGS = 4;
 /** Each direction has its own connection, so a dead member's last messages may come this long after the break. */
@@ -32,11 +32,11 @@ const BEHIND_PENALTY_HEARTBEATS = 2;
 const IMPAIRED_PENALTY_HEARTBEATS = 6;
 
 interface Parts {
-  readonly out: Outbox;
+  readonly out: EffectOutbox;
   readonly peers: Peers;
   readonly options: CoreOptions;
   readonly jitter: Jitter;
-  readonly delays: Delays;
+  readonly delays: AdaptiveElectionTimeout;
 }
 
 export class Election {
@@ -112,7 +112,7 @@ export class Election {
    * Another node is campaigning: give it time to succeed. A long report takes many prepares, and on a lossy link some
    * get lost. The longer it has taken, the longer this node waits before it discards that work with a higher ballot.
    */
-  onPrepare({ ballot, fromSlot }: Prepare): void {
+  onPrepare({ ballot, fromSlot }: PrepareMessage): void {
     const { out, options } = this.#parts;
     if (this.#firstPrepare?.ballot !== ballot) this.#firstPrepare = { ballot, fromSlot, atMs: out.nowMs };
     const reportingMs = fromSlot > this.#firstPrepare.fromSlot ? out.nowMs - this.#firstPrepare.atMs : 0;
@@ -158,7 +158,7 @@ export class Election {
   }
 
   /** A rival needs as long as this node does. One whose disk is stuck is not waited for. */
-  #isRivalsTurn(): boolean {
+  #shouldYieldToRival(): boolean {
     const { out, peers } = this.#parts;
     const rival = peers.get(ballotMemberSlot(this.highestSeen));
     if (rival === undefined || rival.health.isDiskFull || rival.health.syncMs > this.#slowMs) return false;
@@ -173,7 +173,7 @@ export class Election {
    * The connection to a member broke: wait for one or two more heartbeats, not for the whole timeout. A live member has
    * reconnected and been heard by then, so a false alarm changes nothing.
    */
-  onLinkDown(peer: Peer): void {
+  onLinkDown(peer: PeerState): void {
     const { out, options, jitter, delays, peers } = this.#parts;
     const patienceMs = (this.leader === options.self ? peers.roundMs : options.heartbeatMs) * (1 + jitter.draw());
     const heardAtMs = out.nowMs - delays.timeoutMs + patienceMs;
@@ -191,7 +191,7 @@ export class Election {
     }
     if (out.nowMs < this.#dueAtMs) return false;
     const isNeeded = peers.isQuorumConnected(out.nowMs) && peers.contentPeer(out.nowMs) === undefined;
-    if (isNeeded && !this.#isRivalsTurn()) return true;
+    if (isNeeded && !this.#shouldYieldToRival()) return true;
     // Not allowed yet. Draw a new delay, or all nodes that wait for the same condition would start at the same moment.
     this.#dueAtMs = out.nowMs + options.heartbeatMs * jitter.draw();
     return false;
@@ -199,19 +199,19 @@ export class Election {
 
   /**
    * Where a client request goes from here: to the believed leader if it can be reached both ways, else to a peer that
-   * is content with a leader and may reach it; 0 when nobody is known. Each `turn` of a request picks a different
+   * is content with a leader and may reach it; 0 when nobody is known. Each `attempt` of a request picks a different
    * relay, since a content peer may be unable to forward the request or return the answer.
    */
-  route(promised: Ballot, turn: number): MemberSlot {
+  route(promised: Ballot, attempt: number): MemberSlot {
     const { out, peers } = this.#parts;
     const leader = this.isContent(promised) ? peers.get(this.leader) : undefined;
     if (leader !== undefined && peers.isConnected(leader, out.nowMs)) return leader.member;
     const relays = peers.all.filter((peer) => this.#mayRelay(peer));
-    const relay = relays.find((peer) => peer.believedLeader === peer.member) ?? relays[turn % relays.length];
+    const relay = relays.find((peer) => peer.believedLeader === peer.member) ?? relays[attempt % relays.length];
     return relay?.member ?? leader?.member ?? 0;
   }
 
-  #mayRelay(peer: Peer): boolean {
+  #mayRelay(peer: PeerState): boolean {
     const { out, peers, options } = this.#parts;
     return peer.believedLeader !== 0 && peer.believedLeader !== options.self && peers.isConnected(peer, out.nowMs);
   }

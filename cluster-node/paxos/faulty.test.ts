@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../shared/basics/digest.ts';
+import { crc32Of } from '../shared/basics/digest.ts';
 import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
-import type { Entry, PeerMessage } from '../shared/contract/cluster/peer.ts';
+import type { PaxosEntry, PeerMessage } from '../shared/contract/cluster/peer.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
 import type { RecoveredState } from './interface.ts';
 
-function entry(slot: number, ballot: number, text: string): Entry {
+function entry(slot: number, ballot: number, text: string): PaxosEntry {
   const value = Buffer.from(text);
-  return { slot, ballot, value, digest: digestOf(value) };
+  return { slot, ballot, value, digest: crc32Of(value) };
 }
 
 /** The recovered state of a node that had promised ballot 2051 (round 2 of member 3) and decided nothing. */
@@ -129,7 +129,7 @@ describe('a slot whose accepted value the disk lost', () => {
     cluster.restart(damaged, (state) => ({
       ...state,
       decidedUpTo: 2,
-      accepted: [4, 6].map((slot) => cluster.disk(damaged).entry(slot) as Entry),
+      accepted: [4, 6].map((slot) => cluster.disk(damaged).entry(slot) as PaxosEntry),
       faulty: [3, 5].map((slot) => ({ slot, ballot: null })),
     }));
     expect(cluster.status(damaged).faultySlots).toBe(2);
@@ -160,7 +160,7 @@ describe('a learner', () => {
     cluster.isolate(sleeper);
     for (let i = 1; i <= 20; i++) cluster.propose(leader, `v${i}`, i);
     for (const damaged of [leader, other]) {
-      const lost = cluster.disk(damaged).entry(damaged === leader ? 3 : 7) as Entry;
+      const lost = cluster.disk(damaged).entry(damaged === leader ? 3 : 7) as PaxosEntry;
       cluster.disk(damaged).entries[lost.slot] = undefined;
     }
     cluster.cut.clear();

@@ -1,12 +1,12 @@
 /** The leader's view of one other member: what it was sent, what it acknowledged, and when to resend. */
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
-import type { Accepted } from '../shared/contract/cluster/peer.ts';
-import { type Parcel, SendWindow, type WindowLimits } from './send-window.ts';
+import type { AcceptedMessage } from '../shared/contract/cluster/peer.ts';
+import { type InFlightMessage, SendWindow, type WindowLimits } from './send-window.ts';
 
 const PATIENCE_HEARTBEATS = 2;
 const MAX_PATIENCE_DOUBLINGS = 2;
 
-export class Follower {
+export class FollowerProgress {
   /** The last slot with a request forwarded by this member, which is notified of the decision at once. */
   awaitsUpTo: Slot = 0;
   durableUpTo: Slot = 0;
@@ -15,7 +15,7 @@ export class Follower {
   sentUpTo: Slot;
   readonly #window: SendWindow;
   /** Unacknowledged accepts, in slot order. */
-  #underWay: { readonly upTo: Slot; readonly parcel: Parcel }[] = [];
+  #inFlight: { readonly upTo: Slot; readonly parcel: InFlightMessage }[] = [];
   /** Since when the leader has been waiting for an answer that shows progress. */
   #owesSinceMs: number;
   #failures = 0;
@@ -34,12 +34,12 @@ export class Follower {
   }
 
   onSent(upTo: Slot, bytes: number, nowMs: number): void {
-    if (this.#underWay.length === 0) this.#owesSinceMs = nowMs;
+    if (this.#inFlight.length === 0) this.#owesSinceMs = nowMs;
     this.sentUpTo = upTo;
-    this.#underWay.push({ upTo, parcel: this.#window.send(bytes, nowMs) });
+    this.#inFlight.push({ upTo, parcel: this.#window.send(bytes, nowMs) });
   }
 
-  onAccepted({ durableUpTo, receivedUpTo }: Accepted, nowMs: number): void {
+  onAccepted({ durableUpTo, receivedUpTo }: AcceptedMessage, nowMs: number): void {
     if (receivedUpTo > this.receivedUpTo || durableUpTo > this.durableUpTo) {
       this.#owesSinceMs = nowMs;
       this.#failures = 0;
@@ -48,12 +48,12 @@ export class Follower {
     this.receivedUpTo = Math.max(this.receivedUpTo, receivedUpTo);
     this.sentUpTo = Math.max(this.sentUpTo, this.receivedUpTo);
     let answered = 0;
-    for (const { upTo, parcel } of this.#underWay) {
+    for (const { upTo, parcel } of this.#inFlight) {
       if (upTo > this.receivedUpTo) break;
       this.#window.onAnswered(parcel, nowMs);
       answered += 1;
     }
-    if (answered > 0) this.#underWay.splice(0, answered);
+    if (answered > 0) this.#inFlight.splice(0, answered);
   }
 
   /** Whether its answer is so late that the missing entries should be resent. */
@@ -71,7 +71,7 @@ export class Follower {
     this.#owesSinceMs = nowMs;
     this.receivedUpTo = this.durableUpTo;
     this.sentUpTo = this.durableUpTo;
-    this.#underWay = [];
+    this.#inFlight = [];
     this.#window.onLost(nowMs);
   }
 }

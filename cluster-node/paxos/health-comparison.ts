@@ -6,9 +6,9 @@
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import type { NodeHealth } from '../shared/contract/cluster/peer.ts';
 import type { CoreOptions } from './interface.ts';
-import type { Membership } from './membership.ts';
-import type { Outbox } from './outbox.ts';
-import type { Peer, Peers } from './peers.ts';
+import type { CoreMembership } from './membership.ts';
+import type { EffectOutbox } from './outbox.ts';
+import type { PeerState, Peers } from './peers.ts';
 
 /** A figure is much worse when it is this many times as high, */
 const WORSE_RATIO = 5;
@@ -23,7 +23,7 @@ const QUIET_TIMEOUTS = 40;
 /** The same for a full disk, with which a node cannot lead: it asks the same node again sooner, and another one at once. */
 const QUIET_TIMEOUTS_DISK_FULL = 4;
 
-export const UNMEASURED: NodeHealth = { syncMs: 0, loopLagMs: 0, isDiskFull: false };
+export const UNMEASURED_HEALTH: NodeHealth = { syncMs: 0, loopLagMs: 0, isDiskFull: false };
 
 export interface HandOver {
   readonly target: MemberSlot;
@@ -31,15 +31,15 @@ export interface HandOver {
 }
 
 interface Parts {
-  readonly out: Outbox;
+  readonly out: EffectOutbox;
   readonly peers: Peers;
-  readonly membership: Membership;
+  readonly membership: CoreMembership;
   readonly options: CoreOptions;
 }
 
 export class HealthComparison {
   /** This node's own figures. */
-  own: NodeHealth = UNMEASURED;
+  own: NodeHealth = UNMEASURED_HEALTH;
   #worseRounds = 0;
   #last = { target: 0, atMs: Number.NEGATIVE_INFINITY };
   #parts: Parts;
@@ -84,10 +84,10 @@ export class HealthComparison {
   /** The fastest connected voter that is much better than this node in one figure and not much worse in the other. */
   #better(): HandOver | null {
     const { out, peers, membership } = this.#parts;
-    let best: { readonly peer: Peer; readonly reason: HandOver['reason'] } | null = null;
+    let best: { readonly peer: PeerState; readonly reason: HandOver['reason'] } | null = null;
     for (const peer of peers.all) {
       if (peer.health.isDiskFull || membership.roleOf(peer.member) !== 'voter') continue;
-      const reason = whyWorse(this.own, peer.health);
+      const reason = handOverReason(this.own, peer.health);
       if (reason === null || !peers.isConnected(peer, out.nowMs)) continue;
       if (best === null || slowness(peer.health) < slowness(best.peer.health)) best = { peer, reason };
     }
@@ -96,7 +96,7 @@ export class HealthComparison {
 }
 
 /** Why a leader with the health `own` would hand over to one with `other`. null: it would not. */
-export function whyWorse(own: NodeHealth, other: NodeHealth): HandOver['reason'] | null {
+export function handOverReason(own: NodeHealth, other: NodeHealth): HandOver['reason'] | null {
   if (own.isDiskFull) return 'diskFull';
   if (hasWorseDisk(own, other) && !hasWorseLoop(other, own)) return 'slowDisk';
   if (hasWorseLoop(own, other) && !hasWorseDisk(other, own)) return 'slowLoop';

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import { coreParts } from '../programs/simulator/under-test/core-parts.ts';
 import { HEALTHY, range, voters } from '../programs/simulator/under-test/lone-core.ts';
-import { HealthComparison, whyWorse } from './health-comparison.ts';
+import { HealthComparison, handOverReason } from './health-comparison.ts';
 
 const health = (syncMs: number, loopLagMs = 1) => ({ ...HEALTHY, syncMs, loopLagMs });
 const FULL = { ...health(1), isDiskFull: true };
@@ -17,7 +17,7 @@ it.for([
   [health(99), health(1, 999), null],
   [health(1, 999), health(99), null],
 ] as const)('compares %j with %j: %s', ([own, other, reason]) => {
-  expect(whyWorse(own, other)).toBe(reason);
+  expect(handOverReason(own, other)).toBe(reason);
 });
 
 it('expects an election to wait for the slowest disk of the fastest connected quorum', () => {

@@ -8,7 +8,7 @@
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Barrier } from '../shared/contract/cluster/barrier.ts';
 import type { ChangeRefusal, Configuration, ConfigurationChange } from '../shared/contract/cluster/configuration.ts';
-import type { Entry, FaultySlot, NodeHealth, PeerMessage, RequestId } from '../shared/contract/cluster/peer.ts';
+import type { PaxosEntry, FaultySlot, NodeHealth, PeerMessage, RequestId } from '../shared/contract/cluster/peer.ts';
 
 export const DEFAULT_UNDECIDED_BYTES = 64 * 1024 * 1024;
 
@@ -60,7 +60,7 @@ export interface RecoveredState {
   readonly promised: Ballot;
   readonly decidedUpTo: Slot;
   /** The highest accepted entry of every slot that is on disk from `decidedUpTo + 1` on, ascending. */
-  readonly accepted: readonly Entry[];
+  readonly accepted: readonly PaxosEntry[];
   /** Slots above `decidedUpTo` in which something was accepted that the disk has lost. Never counted as empty. */
   readonly faulty: readonly FaultySlot[];
 }
@@ -70,11 +70,11 @@ export interface RecoveredState {
  */
 export type DurableRecord =
   | { readonly kind: 'promised'; readonly ballot: Ballot }
-  | { readonly kind: 'accepted'; readonly entry: Entry }
+  | { readonly kind: 'accepted'; readonly entry: PaxosEntry }
   /** Knowledge, not a vote: may be lost in a crash without harm, so only snapshots wait for it. Entries up to it, or a snapshot, are on disk. */
   | { readonly kind: 'decided'; readonly upTo: Slot };
 
-export type Input =
+export type CoreInput =
   /** Drives every timer; five times a heartbeat interval, but not needed before `PaxosCore.restsUntilMs`. */
   | { readonly kind: 'tick' }
   | { readonly kind: 'message'; readonly from: MemberSlot; readonly message: PeerMessage }
@@ -107,7 +107,7 @@ export type Input =
       readonly kind: 'logRead';
       readonly to: MemberSlot;
       readonly fromSlot: Slot;
-      readonly entries: readonly Entry[];
+      readonly entries: readonly PaxosEntry[];
       readonly snapshotSlot: Slot;
     }
   /**
@@ -134,11 +134,11 @@ export type Input =
   /** This node's own health measurements; sent once a second or when they change significantly. */
   | { readonly kind: 'health'; readonly health: NodeHealth };
 
-export type Effect =
+export type CoreEffect =
   | { readonly kind: 'send'; readonly to: MemberSlot; readonly message: PeerMessage; readonly afterDurable: number }
   | { readonly kind: 'persist'; readonly sequence: number; readonly record: DurableRecord }
   /** Decided, in slot order, each slot once per process run; execute and report with `applied`. */
-  | { readonly kind: 'deliver'; readonly entry: Entry }
+  | { readonly kind: 'deliver'; readonly entry: PaxosEntry }
   /** All earlier slots are applied, and nothing more is proposed until `fill`, which must follow at once. */
   | { readonly kind: 'slotReserved'; readonly request: RequestId; readonly slot: Slot }
   /** A linearizable read may be answered once applied ≥ readSlot. */

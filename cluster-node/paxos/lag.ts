@@ -4,24 +4,24 @@
  */
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Election } from './election.ts';
-import type { Membership } from './membership.ts';
-import type { Outbox } from './outbox.ts';
+import type { CoreMembership } from './membership.ts';
+import type { EffectOutbox } from './outbox.ts';
 import type { Peers } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 
 const ROUNDS_TO_BE_BEHIND = 10;
 
 interface Parts {
-  readonly out: Outbox;
+  readonly out: EffectOutbox;
   readonly log: ReplicaLog;
   readonly peers: Peers;
-  readonly membership: Membership;
+  readonly membership: CoreMembership;
   readonly election: Pick<Election, 'leader'>;
   /** A description of what blocks catch-up, if that is more than waiting for a peer's answer. */
   readonly obstacle: () => string | null;
 }
 
-export class Lag {
+export class LagTracker {
   #stillRounds = 0;
   #decidedUpTo: Slot = 0;
   #parts: Parts;

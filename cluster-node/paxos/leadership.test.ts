@@ -14,7 +14,7 @@ import {
   slotsOf,
   voters,
 } from '../programs/simulator/under-test/lone-core.ts';
-import { Follower } from './follower.ts';
+import { FollowerProgress } from './follower.ts';
 
 describe('a leader decides a slot', () => {
   it('when a quorum has it on disk, counting itself like any other', () => {
@@ -159,10 +159,10 @@ describe('batches', () => {
 describe('the account of a follower', () => {
   const answer = (durableUpTo: number, receivedUpTo: number) =>
     ({ kind: 'accepted', ballot: LOW, durableUpTo, receivedUpTo }) as const;
-  const overdueAt = (follower: Follower) => range(0, 3000).find((ms) => follower.isOverdue(ms));
+  const overdueAt = (follower: FollowerProgress) => range(0, 3000).find((ms) => follower.isOverdue(ms));
 
   it('ignores late answers, and frees the window for what has arrived', () => {
-    const follower = new Follower(OPTIONS, 0, 0);
+    const follower = new FollowerProgress(OPTIONS, 0, 0);
     const { roomBytes } = follower;
     for (const upTo of [2, 4]) follower.onSent(upTo, 100, 0);
     for (const message of [answer(1, 2), answer(0, 1)]) follower.onAccepted(message, 0);
@@ -180,7 +180,7 @@ describe('the account of a follower', () => {
   ] as const)(
     'doubles its patience twice, until %i durable and %i received slots are progress',
     ([durable, received, atMs]) => {
-      const follower = new Follower(OPTIONS, 0, 0);
+      const follower = new FollowerProgress(OPTIONS, 0, 0);
       for (const upTo of [1, 2]) follower.onSent(upTo, 1, upTo * 10);
       expect(overdueAt(follower)).toBe(110);
       for (const expected of [1200, 1400, 1400]) {

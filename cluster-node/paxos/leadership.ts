@@ -5,26 +5,26 @@
  * writing run in parallel; this node counts itself only for what is durable, like every other acceptor.
  */
 
-import { digestOf } from '../shared/basics/digest.ts';
-import { violated } from '../shared/basics/invariant.ts';
+import { crc32Of } from '../shared/basics/digest.ts';
+import { reportViolation } from '../shared/basics/invariant.ts';
 import { NumberMap } from '../shared/basics/number-map.ts';
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import { type Configuration, encodeConfiguration } from '../shared/contract/cluster/configuration.ts';
-import type { Accept, Accepted, Entry, RequestId } from '../shared/contract/cluster/peer.ts';
+import type { AcceptMessage, AcceptedMessage, PaxosEntry, RequestId } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
-import { Follower } from './follower.ts';
+import { FollowerProgress } from './follower.ts';
 import { type CoreOptions, TICKS_PER_HEARTBEAT } from './interface.ts';
 import type { Learner } from './learner.ts';
-import type { Membership } from './membership.ts';
-import type { Outbox } from './outbox.ts';
+import type { CoreMembership } from './membership.ts';
+import type { EffectOutbox } from './outbox.ts';
 import type { Peers } from './peers.ts';
 import type { QuorumSystem } from './quorum.ts';
 import { ENTRY_OVERHEAD_BYTES, type ReplicaLog } from './replica-log.ts';
-import { Reservations } from './reservations.ts';
+import { SlotReservations } from './reservations.ts';
 import type { PaxosRules } from './rules.ts';
-import { MESSAGE_BYTES } from './send-window.ts';
-import { Takeover } from './takeover.ts';
-import { isFull } from './undecided-limits.ts';
+import { MESSAGE_OVERHEAD_BYTES } from './send-window.ts';
+import { LeaderTakeover } from './takeover.ts';
+import { exceedsUndecidedLimit } from './undecided-limits.ts';
 
 /** Maximum number of slots in one accept, whatever their size. */
 const MAX_BATCH_SLOTS = 2048;
@@ -32,12 +32,12 @@ const MAX_BATCH_SLOTS = 2048;
 const SMALL_BATCH_BYTES = 32 * 1024;
 
 interface Parts {
-  readonly out: Outbox;
+  readonly out: EffectOutbox;
   readonly log: ReplicaLog;
   readonly acceptor: Acceptor;
   readonly learner: Learner;
   readonly peers: Peers;
-  readonly membership: Membership;
+  readonly membership: CoreMembership;
   readonly rules: PaxosRules;
   readonly options: CoreOptions;
 }
@@ -53,11 +53,11 @@ interface Proposal {
 const RESERVED: Proposal = { isStop: false, value: new Uint8Array(0), digest: 0 };
 
 export class Leadership {
-  readonly reservations: Reservations;
+  readonly reservations: SlotReservations;
   readonly ballot: Ballot;
   /** The configuration that this leadership belongs to; its quorums apply until that configuration ends. */
   readonly configId: number;
-  readonly takeover: Takeover;
+  readonly takeover: LeaderTakeover;
   /** While a transfer is under way nothing new is proposed. */
   isPaused = false;
   #proposedUpTo: Slot;
@@ -76,19 +76,19 @@ export class Leadership {
    */
   #known = new NumberMap<true>();
   #gatheredBytes = 0;
-  #followers = new Map<MemberSlot, Follower>();
+  #followers = new Map<MemberSlot, FollowerProgress>();
   #parts: Parts;
 
-  constructor(parts: Parts, ballot: Ballot, recovered: readonly Entry[]) {
+  constructor(parts: Parts, ballot: Ballot, recovered: readonly PaxosEntry[]) {
     this.#parts = parts;
     this.ballot = ballot;
-    this.reservations = new Reservations(parts.out);
+    this.reservations = new SlotReservations(parts.out);
     this.configId = parts.membership.configId;
     this.#quorums = parts.membership.quorums;
     this.#proposedUpTo = parts.log.decidedUpTo;
-    this.takeover = new Takeover(parts, ballot, recovered);
+    this.takeover = new LeaderTakeover(parts, ballot, recovered);
     for (const { member } of parts.peers.all)
-      this.#followers.set(member, new Follower(parts.options, parts.log.decidedUpTo, parts.out.nowMs));
+      this.#followers.set(member, new FollowerProgress(parts.options, parts.log.decidedUpTo, parts.out.nowMs));
     this.#hasStop = this.#isStopped = this.takeover.endsWithStop;
     parts.acceptor.accept(ballot, []);
     for (const { digest } of recovered) this.#known.set(digest, true);
@@ -97,10 +97,10 @@ export class Leadership {
 
   /** The number of slots that are queued or proposed but not decided. */
   get undecidedSlots(): number {
-    return this.#underWaySlots + this.takeover.unproposedSlots + this.#gathered.length;
+    return this.#inFlightSlots + this.takeover.unproposedSlots + this.#gathered.length;
   }
 
-  get #underWaySlots(): number {
+  get #inFlightSlots(): number {
     return this.#proposedUpTo - this.#parts.log.decidedUpTo;
   }
 
@@ -131,11 +131,11 @@ export class Leadership {
 
   fill(request: RequestId, value: Uint8Array): void {
     if (this.#gathered[0] !== RESERVED || !this.reservations.isOffered(request, this.#proposedUpTo + 1)) return;
-    this.#gathered[0] = { value, digest: digestOf(value), isStop: false };
+    this.#gathered[0] = { value, digest: crc32Of(value), isStop: false };
     this.#gatheredBytes += value.length;
   }
 
-  onDecided({ digest }: Entry): void {
+  onDecided({ digest }: PaxosEntry): void {
     if (this.#known.size > 0) this.#known.delete(digest);
   }
 
@@ -150,10 +150,10 @@ export class Leadership {
    */
   stop(next: Configuration): void {
     if (this.#hasStop || this.isPaused)
-      violated('a configuration ends once, and not during a transfer', { configId: this.configId });
+      reportViolation('a configuration ends once, and not during a transfer', { configId: this.configId });
     const value = encodeConfiguration(next);
     this.#hasStop = true;
-    this.#gather({ value, digest: digestOf(value), isStop: true });
+    this.#gather({ value, digest: crc32Of(value), isStop: true });
     this.flush();
   }
 
@@ -166,7 +166,7 @@ export class Leadership {
 
   /** Proposes the next batch, unless the previous one is still on its way or more is about to come. Returns whether anything was sent. */
   flush(): boolean {
-    if (this.isPaused || this.#parts.out.isGathering || this.#isBatchUnderWay()) return false;
+    if (this.isPaused || this.#parts.out.isGathering || this.#isBatchInFlight()) return false;
     const entries = this.takeover.unproposedSlots > 0 ? this.#takeFromTakeover() : this.#takeBatch();
     if (entries.length === 0) return false;
     this.#sendBatch(entries);
@@ -177,12 +177,12 @@ export class Leadership {
    * Whether the answer counts slots as decided that phase 1 did not show. Either a later leader has decided them, or a disk of
    * the quorum has forgotten them. After a stop entry, the next configuration may have decided them.
    */
-  isOvertaken({ ballot, receivedUpTo }: Accepted): boolean {
+  isOvertaken({ ballot, receivedUpTo }: AcceptedMessage): boolean {
     const knownUpTo = Math.max(this.#proposedUpTo, this.takeover.recoveredUpTo);
     return ballot === this.ballot && !this.#hasStop && receivedUpTo > knownUpTo;
   }
 
-  onAccepted(from: MemberSlot, message: Accepted): void {
+  onAccepted(from: MemberSlot, message: AcceptedMessage): void {
     const follower = this.#followers.get(from);
     if (follower === undefined || !this.#parts.rules.isAnswer(message.ballot, this.ballot)) return;
     follower.onAccepted(message, this.#parts.out.nowMs);
@@ -247,7 +247,7 @@ export class Leadership {
    * Sends the entries that the follower was not sent yet, as far as its window allows. Returns whether anything was
    * sent.
    */
-  #sendRest(member: MemberSlot, follower: Follower): boolean {
+  #sendRest(member: MemberSlot, follower: FollowerProgress): boolean {
     const { out, options, log } = this.#parts;
     let isSent = false;
     for (let room = follower.roomBytes; room > 0; room = follower.roomBytes) {
@@ -272,7 +272,7 @@ export class Leadership {
 
   #isFull(value?: Uint8Array): boolean {
     const { log, options } = this.#parts;
-    return isFull(options, this.undecidedSlots, log.undecidedBytes + this.#gatheredBytes, value);
+    return exceedsUndecidedLimit(options, this.undecidedSlots, log.undecidedBytes + this.#gatheredBytes, value);
   }
 
   #gather(proposal: Proposal): void {
@@ -281,7 +281,7 @@ export class Leadership {
     this.#gatheredBytes += proposal.value.length;
   }
 
-  #isBatchUnderWay(): boolean {
+  #isBatchInFlight(): boolean {
     const { out, log } = this.#parts;
     if (log.decidedUpTo >= this.#proposedUpTo) return false;
     return out.durableUpTo < this.#batchRecord || this.#isWorthWaiting();
@@ -300,12 +300,12 @@ export class Leadership {
    * Stays within the same limit as new proposals: after disk damage, phase 1 may recover more than acceptors take at
    * once.
    */
-  #takeFromTakeover(): readonly Entry[] {
-    return this.takeover.take(Math.min(MAX_BATCH_SLOTS, this.#parts.options.maxUndecidedSlots - this.#underWaySlots));
+  #takeFromTakeover(): readonly PaxosEntry[] {
+    return this.takeover.take(Math.min(MAX_BATCH_SLOTS, this.#parts.options.maxUndecidedSlots - this.#inFlightSlots));
   }
 
-  #takeBatch(): Entry[] {
-    const entries: Entry[] = [];
+  #takeBatch(): PaxosEntry[] {
+    const entries: PaxosEntry[] = [];
     if (this.#gathered.length === 0 || !this.takeover.allowsNewValues) return entries;
     let bytes = 0;
     if (this.#gathered[0] === RESERVED && !this.#isStopped && this.#parts.log.appliedUpTo === this.#proposedUpTo)
@@ -323,11 +323,12 @@ export class Leadership {
     return entries;
   }
 
-  #sendBatch(entries: readonly Entry[]): void {
+  #sendBatch(entries: readonly PaxosEntry[]): void {
     const { acceptor, out, peers } = this.#parts;
     const before = this.#proposedUpTo;
     const slot = entries[0]?.slot ?? 0;
-    if (slot !== before + 1) violated('a leader proposes each slot once, in order', { slot, proposedUpTo: before });
+    if (slot !== before + 1)
+      reportViolation('a leader proposes each slot once, in order', { slot, proposedUpTo: before });
     this.#proposedUpTo += entries.length;
     acceptor.accept(this.ballot, entries);
     this.#batchRecord = out.lastRecord;
@@ -346,18 +347,18 @@ export class Leadership {
     }
   }
 
-  #sendAccept(to: MemberSlot, entries: readonly Entry[]): void {
+  #sendAccept(to: MemberSlot, entries: readonly PaxosEntry[]): void {
     this.#parts.out.send(to, this.#acceptOf(entries));
   }
 
-  #acceptOf(entries: readonly Entry[]): Accept {
+  #acceptOf(entries: readonly PaxosEntry[]): AcceptMessage {
     return { kind: 'accept', ballot: this.ballot, entries, decidedUpTo: this.#parts.log.decidedUpTo };
   }
 }
 
 /** The size of an accept on the wire. Small values and no-ops take far more than their own length. */
-function bytesOf(entries: readonly Entry[]): number {
-  let bytes = MESSAGE_BYTES;
+function bytesOf(entries: readonly PaxosEntry[]): number {
+  let bytes = MESSAGE_OVERHEAD_BYTES;
   for (const { value } of entries) bytes += ENTRY_OVERHEAD_BYTES + value.length;
   return bytes;
 }

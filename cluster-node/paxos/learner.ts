@@ -5,15 +5,15 @@
  * ballot (one value per ballot and slot); anything else is fetched, one page at a time, so that a node far behind neither
  * floods its peers nor is flooded.
  */
-import { violated } from '../shared/basics/invariant.ts';
+import { reportViolation } from '../shared/basics/invariant.ts';
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Barrier } from '../shared/contract/cluster/barrier.ts';
-import type { CatchUpEntries, Entry } from '../shared/contract/cluster/peer.ts';
+import type { CatchUpEntries, PaxosEntry } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
-import { AnswerSizes } from './answer-sizes.ts';
-import type { Input } from './interface.ts';
-import type { Outbox } from './outbox.ts';
-import type { Peer, Peers } from './peers.ts';
+import { ResponseSizeLimiter } from './answer-sizes.ts';
+import type { CoreInput } from './interface.ts';
+import type { EffectOutbox } from './outbox.ts';
+import type { PeerState, Peers } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
 
@@ -23,10 +23,10 @@ import type { PaxosRules } from './rules.ts';
 const SNAPSHOT_PATIENCE_RETRIES = 600;
 const MAX_PATIENCE_DOUBLINGS = 2;
 
-type LogRead = Extract<Input, { kind: 'logRead' }>;
+type LogRead = Extract<CoreInput, { kind: 'logRead' }>;
 
 interface Parts {
-  readonly out: Outbox;
+  readonly out: EffectOutbox;
   readonly log: ReplicaLog;
   readonly rules: PaxosRules;
   readonly acceptor: Acceptor;
@@ -38,7 +38,7 @@ interface Parts {
    * doubles.
    */
   readonly retryMs: number;
-  readonly onDecided: (entry: Entry) => void;
+  readonly onDecided: (entry: PaxosEntry) => void;
 }
 
 interface Question {
@@ -67,12 +67,12 @@ export class Learner {
   #failedFrom: MemberSlot = 0;
   /** Peers for which the runtime reads its log, and since when. */
   #reading = new Map<MemberSlot, number>();
-  readonly #answerSizes: AnswerSizes;
+  readonly #answerSizes: ResponseSizeLimiter;
   #parts: Parts;
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    this.#answerSizes = new AnswerSizes(parts, 1);
+    this.#answerSizes = new ResponseSizeLimiter(parts, 1);
     this.#decidedAtLastRound = parts.log.decidedUpTo;
   }
 
@@ -100,7 +100,7 @@ export class Learner {
     while (log.decidedUpTo < upTo) {
       const next = log.get(log.decidedUpTo + 1);
       if (next === undefined)
-        return violated('a leader holds every entry that it decides', { slot: log.decidedUpTo + 1 });
+        return reportViolation('a leader holds every entry that it decides', { slot: log.decidedUpTo + 1 });
       this.#decide(next);
     }
   }
@@ -108,7 +108,7 @@ export class Learner {
   /**
    * Learns consecutive decided entries; skips known ones, stops at a hole or at a value that fails its digest check.
    */
-  learn(from: MemberSlot, entries: readonly Entry[]): void {
+  learn(from: MemberSlot, entries: readonly PaxosEntry[]): void {
     const { log, out, acceptor, rules } = this.#parts;
     for (const entry of entries) {
       if (entry.slot <= log.decidedUpTo) continue;
@@ -246,16 +246,16 @@ export class Learner {
   }
 
   /** The most advanced peer, if it knows more than this node; not the one that just failed if there is another. */
-  #source(): Peer | undefined {
+  #source(): PeerState | undefined {
     const { log, peers, out } = this.#parts;
     const best = peers.mostDecided(out.nowMs);
     if (best === undefined || best.decidedUpTo <= log.decidedUpTo) return undefined;
     if (best.member !== this.#failedFrom) return best;
-    const isOther = (peer: Peer) => peer !== best && peer.decidedUpTo > log.decidedUpTo;
+    const isOther = (peer: PeerState) => peer !== best && peer.decidedUpTo > log.decidedUpTo;
     return peers.all.find((peer) => isOther(peer) && peers.isConnected(peer, out.nowMs)) ?? best;
   }
 
-  #decide(entry: Entry): void {
+  #decide(entry: PaxosEntry): void {
     this.#parts.log.decide(entry.slot);
     this.#parts.out.emit({ kind: 'deliver', entry });
     this.#parts.onDecided(entry);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../shared/basics/digest.ts';
+import { crc32Of } from '../shared/basics/digest.ts';
 import { encodeConfiguration } from '../shared/contract/cluster/configuration.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
@@ -94,7 +94,7 @@ describe('a stop entry', () => {
     expect(cluster.change(leader, ADD_FOURTH)).toBeNull();
     cluster.run(HEARTBEAT_MS);
     // Its ballot is not below the barrier's, or it would become a no-op and never be decided.
-    const stale = { slot: 5, ballot: cluster.status(leader).leaderBallot, value, digest: digestOf(value) };
+    const stale = { slot: 5, ballot: cluster.status(leader).leaderBallot, value, digest: crc32Of(value) };
     for (const member of [1, 2, 3]) cluster.stop(member);
     for (const member of [1, 2, 3])
       cluster.restart(member, (state) => ({ ...state, accepted: [...state.accepted, stale] }));

@@ -2,14 +2,14 @@
  * Collects the effects of one step, numbers the records to persist, and tracks which are durable. "Now" is the time
  * given to the step: the core has no other clock.
  */
-import { violated } from '../shared/basics/invariant.ts';
+import { reportViolation } from '../shared/basics/invariant.ts';
 import type { Ballot, MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import type { PeerMessage } from '../shared/contract/cluster/peer.ts';
-import type { CoreEvent, DurableRecord, Effect } from './interface.ts';
+import type { CoreEvent, DurableRecord, CoreEffect } from './interface.ts';
 import type { PaxosRules } from './rules.ts';
 import { VoteAudit } from './vote-audit.ts';
 
-export class Outbox {
+export class EffectOutbox {
   /** Monotonic milliseconds of the step in progress. */
   nowMs = 0;
   /** Every record with sequence ≤ this is on disk. */
@@ -19,7 +19,7 @@ export class Outbox {
   /** Another proposal follows this step at once, so no batch leaves yet. */
   isGathering = false;
   readonly audit: VoteAudit;
-  #effects: Effect[] = [];
+  #effects: CoreEffect[] = [];
   #rules: PaxosRules;
 
   constructor(rules: PaxosRules, promised: Ballot) {
@@ -33,7 +33,7 @@ export class Outbox {
     this.#effects = [];
   }
 
-  take(): Effect[] {
+  take(): CoreEffect[] {
     return this.#effects;
   }
 
@@ -45,7 +45,7 @@ export class Outbox {
 
   onDurable(record: number): void {
     const { lastRecord } = this;
-    if (record > lastRecord) violated('only written records become durable', { record, lastRecord });
+    if (record > lastRecord) reportViolation('only written records become durable', { record, lastRecord });
     this.durableUpTo = Math.max(this.durableUpTo, record);
   }
 
@@ -63,7 +63,7 @@ export class Outbox {
     this.#effects.push({ kind: 'send', to, message, afterDurable });
   }
 
-  emit(effect: Effect): void {
+  emit(effect: CoreEffect): void {
     this.#effects.push(effect);
   }
 

@@ -4,6 +4,6 @@ import type { CoreOptions } from './interface.ts';
 const GIVE_BACK_AFTER_TIMEOUTS = 4;
 
 /** Milliseconds after which a request that found no leader is refused. */
-export function patienceMs({ electionTimeoutMs }: CoreOptions): number {
+export function noLeaderTimeoutMs({ electionTimeoutMs }: CoreOptions): number {
   return GIVE_BACK_AFTER_TIMEOUTS * electionTimeoutMs;
 }

@@ -8,11 +8,11 @@
  */
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Heartbeat, HeartbeatReply, NodeHealth } from '../shared/contract/cluster/peer.ts';
-import type { Delays } from './delays.ts';
-import type { Membership } from './membership.ts';
+import type { AdaptiveElectionTimeout } from './delays.ts';
+import type { CoreMembership } from './membership.ts';
 import type { PaxosRules } from './rules.ts';
 
-export interface Peer {
+export interface PeerState {
   readonly member: MemberSlot;
   /**
    * When the last message arrived from it; null before the first. The next two are the same for heartbeats and replies.
@@ -49,22 +49,22 @@ const LATENCY_RISE = 1 / 50;
 const MAX_STRANGERS = 16;
 
 interface Parts {
-  readonly membership: Membership;
+  readonly membership: CoreMembership;
   readonly rules: PaxosRules;
   /** A member not heard from for their timeout is not connected. */
-  readonly delays: Delays;
+  readonly delays: AdaptiveElectionTimeout;
   readonly heartbeatMs: number;
 }
 
 export class Peers {
   /** The members of the configuration in force here, without this node. */
-  all: readonly Peer[] = [];
+  all: readonly PeerState[] = [];
   /** Counts this node's heartbeat rounds. */
   sequence = 0;
   /** The time between rounds (`pulse.ts`). Members become idle together, so it is also expected of theirs. */
   roundMs: number;
-  #strangers: Peer[] = [];
-  #byMember = new Map<MemberSlot, Peer>();
+  #strangers: PeerState[] = [];
+  #byMember = new Map<MemberSlot, PeerState>();
   #sentAtMs = new Float64Array(SENT_TIMES_KEPT);
   #parts: Parts;
 
@@ -84,7 +84,7 @@ export class Peers {
     this.#forgetOldStrangers();
   }
 
-  get(member: MemberSlot): Peer | undefined {
+  get(member: MemberSlot): PeerState | undefined {
     return this.#byMember.get(member);
   }
 
@@ -93,12 +93,12 @@ export class Peers {
     if (peer !== undefined) peer.hasLocalReaders = hasLocalReaders;
   }
 
-  isStranger(peer: Peer): boolean {
+  isStranger(peer: PeerState): boolean {
     return this.#parts.membership.roleOf(peer.member) === null;
   }
 
   /** Records a message from this node, and adds it as a stranger if it is unknown. */
-  meet(member: MemberSlot, nowMs: number): Peer {
+  meet(member: MemberSlot, nowMs: number): PeerState {
     let peer = this.#byMember.get(member);
     if (peer === undefined) {
       peer = unheard(member);
@@ -114,7 +114,7 @@ export class Peers {
    * The recipients of heartbeats: the members, and strangers that are still heard and are in another configuration. If
    * this node is not a member (any more, or yet), it sends only to nodes that it hears.
    */
-  addressees(nowMs: number): readonly Peer[] {
+  addressees(nowMs: number): readonly PeerState[] {
     const { self, configId } = this.#parts.membership;
     const isMember = this.#parts.membership.roleOf(self) !== null;
     if (isMember && this.#strangers.length === 0) return this.all;
@@ -129,7 +129,7 @@ export class Peers {
     return this.sequence;
   }
 
-  onHeartbeat(peer: Peer, message: Heartbeat, nowMs: number): void {
+  onHeartbeat(peer: PeerState, message: Heartbeat, nowMs: number): void {
     const { delays, membership } = this.#parts;
     // After a gap in the sequence the peer was cut off or has restarted, which is no delay.
     if (message.sequence === peer.nextSequence && membership.isVoter(peer.member))
@@ -145,7 +145,7 @@ export class Peers {
     peer.decidedUpTo = message.decidedUpTo;
   }
 
-  onReply(peer: Peer, message: HeartbeatReply, nowMs: number): void {
+  onReply(peer: PeerState, message: HeartbeatReply, nowMs: number): void {
     // A sequence higher than any sent dates from before this node's restart; a very old one says nothing about the
     // present.
     if (message.sequence > this.sequence || this.sequence - message.sequence >= SENT_TIMES_KEPT) return;
@@ -170,11 +170,11 @@ export class Peers {
     }
   }
 
-  isHeard(peer: Peer, nowMs: number): boolean {
+  isHeard(peer: PeerState, nowMs: number): boolean {
     return peer.heartbeatAtMs !== null && nowMs - peer.heartbeatAtMs < this.#parts.delays.timeoutMs;
   }
 
-  isConnected(peer: Peer, nowMs: number): boolean {
+  isConnected(peer: PeerState, nowMs: number): boolean {
     return this.isHeard(peer, nowMs) && this.#isAnswering(peer, nowMs);
   }
 
@@ -196,7 +196,7 @@ export class Peers {
   }
 
   /** A voter heard now that says it is content with a leader other than this node. */
-  contentPeer(nowMs: number): Peer | undefined {
+  contentPeer(nowMs: number): PeerState | undefined {
     const { self } = this.#parts.membership;
     return this.all.find(
       (peer) =>
@@ -208,8 +208,8 @@ export class Peers {
   }
 
   /** The reachable peer that knows the most decided slots. A peer is reachable if it answers or sends anything by itself. */
-  mostDecided(nowMs: number): Peer | undefined {
-    let best: Peer | undefined;
+  mostDecided(nowMs: number): PeerState | undefined {
+    let best: PeerState | undefined;
     for (const peer of this.#byMember.values()) {
       if (best !== undefined && peer.decidedUpTo <= best.decidedUpTo) continue;
       if (this.#isAnswering(peer, nowMs) || (this.isStranger(peer) && this.isHeard(peer, nowMs))) best = peer;
@@ -228,7 +228,7 @@ export class Peers {
     return Math.max(claims[1] ?? 0, this.all.find(({ member }) => member === leader)?.decidedUpTo ?? 0);
   }
 
-  #isAnswering(peer: Peer, nowMs: number): boolean {
+  #isAnswering(peer: PeerState, nowMs: number): boolean {
     return peer.repliedAtMs !== null && nowMs - peer.repliedAtMs < this.#parts.delays.timeoutMs;
   }
 
@@ -239,7 +239,7 @@ export class Peers {
   }
 }
 
-function unheard(member: MemberSlot): Peer {
+function unheard(member: MemberSlot): PeerState {
   return {
     member,
     heardAtMs: null,

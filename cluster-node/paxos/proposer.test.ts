@@ -77,8 +77,8 @@ describe.for(['campaign', 'lead'] as const)('a node that has begun to %s', (begi
 
   it('announces that it has no leader, and waits a heartbeat after a defeat', () => {
     const node = new LoneCore()[begin]();
-    const told = node.hear(2, nack(node.ballot, HIGH)).sent('heartbeat', 2);
-    expect(told).toMatchObject(begin === 'lead' ? [{ believedLeader: 0, leaderBallot: 0 }] : []);
+    const reported = node.hear(2, nack(node.ballot, HIGH)).sent('heartbeat', 2);
+    expect(reported).toMatchObject(begin === 'lead' ? [{ believedLeader: 0, leaderBallot: 0 }] : []);
     expect(node.run(50, [2]).events).toEqual([]);
     expect(node.run(110, [2]).events).toMatchObject([{ kind: 'electionStarted' }]);
   });

@@ -5,10 +5,10 @@
  * one configuration at most: the node that leads when a stop entry is decided continues in the next configuration with
  * a ballot and a phase 1 of its own.
  */
-import { violated } from '../shared/basics/invariant.ts';
+import { reportViolation } from '../shared/basics/invariant.ts';
 import { type Ballot, ballotMemberSlot, type MemberSlot, type Slot } from '../shared/contract/cluster/ballot.ts';
 import type { ChangeRefusal, ConfigurationChange } from '../shared/contract/cluster/configuration.ts';
-import type { Accepted, Nack, PromiseMessage, RequestId } from '../shared/contract/cluster/peer.ts';
+import type { AcceptedMessage, Nack, PromiseMessage, RequestId } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { Candidacy } from './candidacy.ts';
 import type { Election } from './election.ts';
@@ -16,20 +16,20 @@ import type { HealthComparison } from './health-comparison.ts';
 import type { CoreOptions, CoreStatus } from './interface.ts';
 import { Leadership } from './leadership.ts';
 import type { Learner } from './learner.ts';
-import type { Membership } from './membership.ts';
-import type { Outbox } from './outbox.ts';
+import type { CoreMembership } from './membership.ts';
+import type { EffectOutbox } from './outbox.ts';
 import type { Peers } from './peers.ts';
 import type { ReadConfirmation } from './reads.ts';
-import { planChange } from './reconfiguration.ts';
+import { planReconfiguration } from './reconfiguration.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
-import { Transfer } from './transfer.ts';
+import { LeadershipTransfer } from './transfer.ts';
 
 interface Parts {
-  readonly out: Outbox;
+  readonly out: EffectOutbox;
   readonly log: ReplicaLog;
   readonly rules: PaxosRules;
-  readonly membership: Membership;
+  readonly membership: CoreMembership;
   readonly options: CoreOptions;
   readonly acceptor: Acceptor;
   readonly learner: Learner;
@@ -46,7 +46,7 @@ export class Proposer {
   /** The slot that blocked this node's last campaign: no report showed the value that may have been chosen there. */
   hiddenSlot: Slot | null = null;
   #candidacy: Candidacy | null = null;
-  #transfer: Transfer | null = null;
+  #transfer: LeadershipTransfer | null = null;
   /** The change requested at this node, until its stop entry is decided. */
   #change: ConfigurationChange | null = null;
   #parts: Parts;
@@ -132,7 +132,7 @@ export class Proposer {
   }
 
   /** An overtaken leader would fill decided slots with other values. It steps down, and learns them like any follower. */
-  onAccepted(from: MemberSlot, message: Accepted): void {
+  onAccepted(from: MemberSlot, message: AcceptedMessage): void {
     if (this.leadership?.isOvertaken(message)) this.#stepDown('higherBallot');
     this.leadership?.onAccepted(from, message);
   }
@@ -178,7 +178,7 @@ export class Proposer {
       return refuse('the target is not another voter of the cluster');
     if (!peers.isConnected(peer, out.nowMs)) return refuse('the target is not connected');
     if (peer.health.isDiskFull) return refuse("the target's disk is full");
-    this.#transfer = new Transfer({ out, options, leadership }, target);
+    this.#transfer = new LeadershipTransfer({ out, options, leadership }, target);
   }
 
   onReconfigureAsked(change: ConfigurationChange): void {
@@ -197,7 +197,7 @@ export class Proposer {
     if (leadership.isStopping) return refuse('busy', 'another change is in progress');
     if (log.decidedUpTo < leadership.takeover.recoveredUpTo)
       return refuse('busy', 'this leader has not yet decided the slots left by earlier leaders: try again in a moment');
-    const plan = planChange(membership.configuration, change, {
+    const plan = planReconfiguration(membership.configuration, change, {
       leader: options.self,
       isPresent: (member) => peers.isPresent(member, out.nowMs),
       decidedUpTo: log.decidedUpTo,
@@ -238,7 +238,8 @@ export class Proposer {
   #campaign(reason: 'noLeader' | 'transfer' | 'reconfigured'): void {
     const { out, log, rules, membership, election, acceptor, options } = this.#parts;
     const ballot = rules.nextBallot(Math.max(election.highestSeen, acceptor.promised, log.barrier), options.self);
-    if (ballotMemberSlot(ballot) !== options.self) violated('a node campaigns only with its own ballots', { ballot });
+    if (ballotMemberSlot(ballot) !== options.self)
+      reportViolation('a node campaigns only with its own ballots', { ballot });
     acceptor.raise(ballot);
     election.sawBallot(ballot);
     election.forget();
@@ -258,7 +259,7 @@ export class Proposer {
     const handOver = this.#parts.health.onLeaderRound();
     if (handOver === null) return;
     out.event({ kind: 'handingOver', ...handOver });
-    this.#transfer = new Transfer({ out, options, leadership }, handOver.target);
+    this.#transfer = new LeadershipTransfer({ out, options, leadership }, handOver.target);
   }
 
   #giveUp(): void {

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { coreParts } from '../programs/simulator/under-test/core-parts.ts';
 import { entry, LOW } from '../programs/simulator/under-test/lone-core.ts';
-import { Delays } from './delays.ts';
-import { Pulse } from './pulse.ts';
+import { AdaptiveElectionTimeout } from './delays.ts';
+import { HeartbeatClock } from './pulse.ts';
 
 function setUp(electionTimeoutMs = 300) {
   const parts = coreParts({ electionTimeoutMs });
-  const pulse = new Pulse(parts);
+  const pulse = new HeartbeatClock(parts);
   /** Returns the interval after these rounds. */
   const rounds = (count: number, { answering = [2, 3], leader = 1, lateMs = 0 } = {}) => {
     for (let round = 0; round < count; round++) {
@@ -87,13 +87,13 @@ describe('the election timeout', () => {
     { seen: [1500, 1500], apartMs: 2000, timeoutMs: 1500 },
     { seen: [1501, 1501], apartMs: 2000, timeoutMs: 500 },
   ])('is $timeoutMs ms after the delays $seen, $apartMs ms apart', ({ seen, apartMs, timeoutMs }) => {
-    const delays = new Delays(500);
+    const delays = new AdaptiveElectionTimeout(500);
     for (const [at, ms] of seen.entries()) delays.note(ms, 1000 + at * apartMs, 40);
     expect(delays.timeoutMs).toBe(timeoutMs);
   });
 
   it('forgets each delay after 30 seconds', () => {
-    const delays = new Delays(500);
+    const delays = new AdaptiveElectionTimeout(500);
     for (const [at, ms] of [300, 250, 200].entries()) delays.note(ms, 1000 * (at + 1), 40);
     for (const [nowMs, timeoutMs] of [
       [30_999, 1000],

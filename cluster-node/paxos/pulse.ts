@@ -4,7 +4,7 @@
  * follower begins its round when the leader's heartbeat arrives, so it replies and sends its own in one wake-up.
  */
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
-import type { Delays } from './delays.ts';
+import type { AdaptiveElectionTimeout } from './delays.ts';
 import type { CoreOptions } from './interface.ts';
 import type { Peers } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
@@ -19,12 +19,12 @@ const LEAST_ROUNDS_PER_TIMEOUT = 3;
 
 interface Parts {
   readonly options: CoreOptions;
-  readonly delays: Delays;
+  readonly delays: AdaptiveElectionTimeout;
   readonly peers: Peers;
   readonly log: ReplicaLog;
 }
 
-export class Pulse {
+export class HeartbeatClock {
   #round = { atMs: Number.NEGATIVE_INFINITY, acceptedUpTo: 0 };
   #quietRounds = 0;
   /** A tick comes by then, unless this node stands still. */

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { digestOf } from '../shared/basics/digest.ts';
+import { crc32Of } from '../shared/basics/digest.ts';
 import { encodeConfiguration, firstConfiguration } from '../shared/contract/cluster/configuration.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import { PaxosCore } from './core.ts';
-import type { Effect } from './interface.ts';
+import type { CoreEffect } from './interface.ts';
 import { PAXOS_RULES } from './rules.ts';
 
 const HASTY = { ...PAXOS_RULES, readSlot: (decidedUpTo: number) => decidedUpTo };
@@ -19,7 +19,7 @@ test.each([
     slot: at + 1,
     ballot: 1025,
     value,
-    digest: digestOf(value),
+    digest: crc32Of(value),
   }));
   const options = { self: 1, configuration, heartbeatMs: 50, electionTimeoutMs: 500, seed: 1 };
   const limits = { maxUndecidedSlots: 64, maxBatchBytes: 65536, memorySlots: 64 };
@@ -30,7 +30,7 @@ test.each([
   );
   let nowMs = 0;
   let written = 0;
-  const note = (effects: readonly Effect[]) => {
+  const note = (effects: readonly CoreEffect[]) => {
     for (const effect of effects) if (effect.kind === 'persist') written = effect.sequence;
     return effects.flatMap((effect) => (effect.kind === 'readReady' ? effect.readSlot : []));
   };

@@ -9,12 +9,12 @@ import { NumberMap } from '../shared/basics/number-map.ts';
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { ReadIndexReply, ReadIndexRequest, RequestId } from '../shared/contract/cluster/peer.ts';
 import type { CoreOptions } from './interface.ts';
-import type { Outbox } from './outbox.ts';
-import { patienceMs } from './patience.ts';
+import type { EffectOutbox } from './outbox.ts';
+import { noLeaderTimeoutMs } from './patience.ts';
 import type { Peers } from './peers.ts';
 import type { QuorumSystem } from './quorum.ts';
 import type { PaxosRules } from './rules.ts';
-import { MESSAGE_BYTES, type Parcel, SendWindow } from './send-window.ts';
+import { MESSAGE_OVERHEAD_BYTES, type InFlightMessage, SendWindow } from './send-window.ts';
 
 const MAX_HOPS = 2;
 
@@ -90,7 +90,7 @@ export interface ReadRoute {
   /** Registers the read here if this node leads; false when it does not. */
   register(request: RequestId, replyTo: MemberSlot): boolean;
   /** Same as `ProposalRoute.next`. */
-  next(turn: number): MemberSlot;
+  next(attempt: number): MemberSlot;
   /** Whether messages travel both ways; true for this node itself. */
   isConnected(member: MemberSlot): boolean;
 }
@@ -102,11 +102,11 @@ interface PendingRead {
   attempts: number;
   retryAtMs: number;
   /** Its share of the send window to the leader, held until it is answered. */
-  parcel: Parcel | null;
+  parcel: InFlightMessage | null;
 }
 
 interface OriginParts {
-  readonly out: Outbox;
+  readonly out: EffectOutbox;
   readonly options: CoreOptions;
   readonly route: ReadRoute;
 }
@@ -153,7 +153,7 @@ export class ClientReads {
 
   onRound(): void {
     const { out, options } = this.#parts;
-    const giveBackBeforeMs = out.nowMs - patienceMs(options);
+    const giveBackBeforeMs = out.nowMs - noLeaderTimeoutMs(options);
     for (const pending of this.#bySequence.values()) {
       if (pending.routedAtMs <= giveBackBeforeMs) {
         this.#remove(pending.request.sequence);
@@ -197,7 +197,7 @@ export class ClientReads {
       pending.retryAtMs = out.nowMs + options.heartbeatMs;
       return;
     }
-    pending.parcel ??= this.#questions.send(MESSAGE_BYTES, out.nowMs);
+    pending.parcel ??= this.#questions.send(MESSAGE_OVERHEAD_BYTES, out.nowMs);
     out.send(next, { kind: 'readIndexRequest', request: pending.request, hops: 0 });
   }
 

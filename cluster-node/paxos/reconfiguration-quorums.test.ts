@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { quorumSizesOf, votersOf } from '../shared/contract/cluster/configuration.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import { range, voters } from '../programs/simulator/under-test/lone-core.ts';
-import { planChange } from './reconfiguration.ts';
+import { planReconfiguration } from './reconfiguration.ts';
 
 type Configuration = ReturnType<typeof voters>;
 const ALL_PRESENT = { leader: 1, isPresent: () => true, decidedUpTo: 0, durableUpTo: () => 0 };
@@ -42,7 +42,7 @@ describe.for(range(1, 5))('every configuration of %i voters and a learner', (cou
     for (const now of valid)
       for (const quorumSizes of sizes) {
         const configuration = { ...now, configId: 2, quorumSizes };
-        expect(planChange(now, { kind: 'setQuorums', quorumSizes }, ALL_PRESENT)).toMatchObject(
+        expect(planReconfiguration(now, { kind: 'setQuorums', quorumSizes }, ALL_PRESENT)).toMatchObject(
           intersect(now, configuration) ? { configuration } : { refusal: 'unsafe' },
         );
       }
@@ -56,7 +56,7 @@ describe.for(range(1, 5))('every configuration of %i voters and a learner', (cou
     ] as const;
     for (const now of valid)
       for (const [change, left] of changes) {
-        const plan = planChange(now, change, ALL_PRESENT);
+        const plan = planReconfiguration(now, change, ALL_PRESENT);
         // A voter that is a quorum by itself cannot leave.
         const isPossible = left >= count || Math.min(...Object.values(quorumSizesOf(now))) > 1;
         expect(plan.kind).toBe(isPossible ? 'next' : 'refused');

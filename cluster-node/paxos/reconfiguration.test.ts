@@ -5,22 +5,27 @@ import {
   firstConfiguration,
   votersOf,
 } from '../shared/contract/cluster/configuration.ts';
-import { changeRefusalIn } from '../shared/contract/calls/earlier-releases.ts';
+import { parseChangeRefusal } from '../shared/contract/calls/earlier-releases.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
-import { type LeaderView, MAX_PROMOTION_LAG_SLOTS, type Plan, planChange } from './reconfiguration.ts';
+import {
+  type LeaderView,
+  MAX_PROMOTION_LAG_SLOTS,
+  type ReconfigurationPlan,
+  planReconfiguration,
+} from './reconfiguration.ts';
 
 const THREE = firstConfiguration([1, 2, 3].map(exampleMember));
 const { memberSlot: _, ...NEW_MEMBER } = exampleMember(4);
 const FINE: LeaderView = { leader: 1, isPresent: () => true, decidedUpTo: 1000, durableUpTo: () => 1000 };
 
 function next(now: Configuration, change: ConfigurationChange, around: Partial<LeaderView> = {}): Configuration {
-  const plan = planChange(now, change, { ...FINE, ...around });
+  const plan = planReconfiguration(now, change, { ...FINE, ...around });
   if (plan.kind === 'refused') throw new Error(plan.reason);
   return plan.configuration;
 }
 
 function refusal(now: Configuration, change: ConfigurationChange, around: Partial<LeaderView> = {}): string {
-  const plan: Plan = planChange(now, change, { ...FINE, ...around });
+  const plan: ReconfigurationPlan = planReconfiguration(now, change, { ...FINE, ...around });
   return plan.kind === 'refused' ? plan.reason : 'not refused';
 }
 
@@ -123,8 +128,10 @@ it.each([{ isPresent: () => false }, { durableUpTo: () => 0 }])(
   'tells that a learner is not ready, also to a node of an earlier release, which reads the words',
   (around) => {
     const promotion = { kind: 'promote', memberSlot: 4 } as const;
-    expect(planChange(withLearner, promotion, { ...FINE, ...around })).toMatchObject({ refusal: 'learnerNotReady' });
-    expect(changeRefusalIn(refusal(withLearner, promotion, around))).toBe('learnerNotReady');
-    expect(planChange(withFour, promotion, { ...FINE, ...around })).toMatchObject({ refusal: 'invalid' });
+    expect(planReconfiguration(withLearner, promotion, { ...FINE, ...around })).toMatchObject({
+      refusal: 'learnerNotReady',
+    });
+    expect(parseChangeRefusal(refusal(withLearner, promotion, around))).toBe('learnerNotReady');
+    expect(planReconfiguration(withFour, promotion, { ...FINE, ...around })).toMatchObject({ refusal: 'invalid' });
   },
 );

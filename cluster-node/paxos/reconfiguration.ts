@@ -30,14 +30,18 @@ export interface LeaderView {
   durableUpTo(member: MemberSlot): Slot;
 }
 
-export type Plan =
+export type ReconfigurationPlan =
   | { readonly kind: 'next'; readonly configuration: Configuration }
   | { readonly kind: 'refused'; readonly refusal: ChangeRefusal; readonly reason: string };
 
-const refused = (refusal: ChangeRefusal, reason: string): Plan => ({ kind: 'refused', refusal, reason });
+const refused = (refusal: ChangeRefusal, reason: string): ReconfigurationPlan => ({ kind: 'refused', refusal, reason });
 
 /** The configuration that this change leads to, or the reason why it must not be made now. */
-export function planChange(now: Configuration, change: ConfigurationChange, around: LeaderView): Plan {
+export function planReconfiguration(
+  now: Configuration,
+  change: ConfigurationChange,
+  around: LeaderView,
+): ReconfigurationPlan {
   const obstacle = obstacleTo(now, change, around);
   if (obstacle !== null) return refused('invalid', obstacle);
   const learner = now.members.find(({ memberSlot }) => change.kind === 'promote' && memberSlot === change.memberSlot);

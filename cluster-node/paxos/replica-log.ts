@@ -4,11 +4,11 @@
  * because peers that are a little behind ask for them; older ones are read from disk by the runtime.
  */
 
-import { violated } from '../shared/basics/invariant.ts';
+import { reportViolation } from '../shared/basics/invariant.ts';
 import { NumberMap } from '../shared/basics/number-map.ts';
 import type { Ballot, Slot } from '../shared/contract/cluster/ballot.ts';
 import { type Barrier, decodeBarrier } from '../shared/contract/cluster/barrier.ts';
-import type { Entry, FaultySlot } from '../shared/contract/cluster/peer.ts';
+import type { PaxosEntry, FaultySlot } from '../shared/contract/cluster/peer.ts';
 import type { CoreOptions, RecoveredState } from './interface.ts';
 
 const DEFAULT_WINDOW_SLOTS = 4096;
@@ -31,7 +31,7 @@ export class ReplicaLog {
   /** The highest ballot of this generation's decided barriers; 0: there is none. */
   barrier: Ballot = 0;
   readonly #generationKey: number;
-  #entries = new NumberMap<Entry>();
+  #entries = new NumberMap<PaxosEntry>();
   /** Undecided slots in which something was accepted that the disk lost, with a ballot that is not below the lost one's. */
   #lost = new Map<Slot, Ballot>();
   /** Total size of the values in undecided slots. */
@@ -71,17 +71,17 @@ export class ReplicaLog {
     return found.sort((left, right) => left.slot - right.slot);
   }
 
-  get(slot: Slot): Entry | undefined {
+  get(slot: Slot): PaxosEntry | undefined {
     return this.#entries.get(slot);
   }
 
-  put(entry: Entry): void {
+  put(entry: PaxosEntry): void {
     const { slot, ballot } = entry;
     const { decidedUpTo } = this;
-    if (slot <= decidedUpTo) violated('a chosen value never changes', { slot, ballot, decidedUpTo });
+    if (slot <= decidedUpTo) reportViolation('a chosen value never changes', { slot, ballot, decidedUpTo });
     const replaced = this.#entries.get(slot);
     if (replaced !== undefined && ballot < replaced.ballot)
-      violated('the accepted ballot of a slot never decreases', { slot, ballot, accepted: replaced.ballot });
+      reportViolation('the accepted ballot of a slot never decreases', { slot, ballot, accepted: replaced.ballot });
     const growth = entry.value.length - (replaced?.value.length ?? 0);
     this.#entries.set(slot, entry);
     this.#bytes += growth;
@@ -94,9 +94,9 @@ export class ReplicaLog {
   /** The next slot is decided, and its value is here. */
   decide(slot: Slot): void {
     const { decidedUpTo } = this;
-    if (slot !== decidedUpTo + 1) violated('slots are decided in order', { slot, decidedUpTo });
+    if (slot !== decidedUpTo + 1) reportViolation('slots are decided in order', { slot, decidedUpTo });
     const entry = this.#entries.get(slot);
-    if (entry === undefined) violated('a decided value is in the log', { slot });
+    if (entry === undefined) reportViolation('a decided value is in the log', { slot });
     this.decidedUpTo = slot;
     this.undecidedBytes -= entry?.value.length ?? 0;
     if (entry !== undefined) this.#noteBarrier(decodeBarrier(entry.value));
@@ -107,7 +107,7 @@ export class ReplicaLog {
   /** Everything up to `slot` is decided and applied, as a snapshot says, and its entries are not here; later ones stay. */
   skipTo(slot: Slot, barrier: Barrier | null): void {
     const { decidedUpTo } = this;
-    if (slot < decidedUpTo) violated('the decided slot never decreases', { slot, decidedUpTo });
+    if (slot < decidedUpTo) reportViolation('the decided slot never decreases', { slot, decidedUpTo });
     for (const entry of this.#entries.values()) {
       if (entry.slot > slot) break;
       this.#bytes -= entry.value.length;
@@ -123,8 +123,8 @@ export class ReplicaLog {
   }
 
   /** Entries of [fromSlot, upToSlot] that exist, ascending, up to `maxBytes`; at least one if any. */
-  page(range: { fromSlot: Slot; upToSlot: Slot; maxBytes: number }): Entry[] {
-    const entries: Entry[] = [];
+  page(range: { fromSlot: Slot; upToSlot: Slot; maxBytes: number }): PaxosEntry[] {
+    const entries: PaxosEntry[] = [];
     let bytes = 0;
     for (let slot = range.fromSlot; slot <= range.upToSlot; slot++) {
       const entry = this.#entries.get(slot);
@@ -139,7 +139,7 @@ export class ReplicaLog {
   /** Records the applied slot and evicts old entries beyond the window. */
   applied(upTo: Slot): void {
     const { decidedUpTo } = this;
-    if (upTo > decidedUpTo) violated('only decided slots are applied', { upTo, decidedUpTo });
+    if (upTo > decidedUpTo) reportViolation('only decided slots are applied', { upTo, decidedUpTo });
     if (upTo > this.appliedUpTo) this.appliedUpTo = upTo;
     while (this.startSlot <= this.appliedUpTo && this.#isOverWindow()) {
       const oldest = this.#entries.get(this.startSlot);

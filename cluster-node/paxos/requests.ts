@@ -4,16 +4,16 @@
  * request once, so proposing it twice is safe and losing it is not.
  */
 
-import { digestOf } from '../shared/basics/digest.ts';
+import { crc32Of } from '../shared/basics/digest.ts';
 import { NumberMap } from '../shared/basics/number-map.ts';
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import { isConfigurationValue } from '../shared/contract/cluster/configuration.ts';
-import type { Entry, Forward, ForwardRefused, RequestId } from '../shared/contract/cluster/peer.ts';
+import type { PaxosEntry, ForwardMessage, ForwardRefused, RequestId } from '../shared/contract/cluster/peer.ts';
 import type { CoreOptions } from './interface.ts';
-import type { Outbox } from './outbox.ts';
-import { patienceMs } from './patience.ts';
-import { MESSAGE_BYTES, type Parcel, SendWindow } from './send-window.ts';
-import { isFull } from './undecided-limits.ts';
+import type { EffectOutbox } from './outbox.ts';
+import { noLeaderTimeoutMs } from './patience.ts';
+import { MESSAGE_OVERHEAD_BYTES, type InFlightMessage, SendWindow } from './send-window.ts';
+import { exceedsUndecidedLimit } from './undecided-limits.ts';
 
 const MAX_HOPS = 2;
 /** A value this many times smaller than the average pending one adds little to a full send window. */
@@ -25,8 +25,8 @@ const SYNCS_PER_WRITE = 4;
 export interface ProposalRoute {
   /** Proposes a value that came through `origin`; 'notLeader' when this node does not lead. */
   propose(value: Uint8Array, digest: number, origin: MemberSlot): 'proposed' | 'busy' | 'notLeader';
-  /** The member to forward to, another one for each `turn` where there is a choice; 0 when nobody is known. */
-  next(turn: number): MemberSlot;
+  /** The member to forward to, another one for each `attempt` where there is a choice; 0 when nobody is known. */
+  next(attempt: number): MemberSlot;
 }
 
 interface Pending {
@@ -43,11 +43,11 @@ interface Pending {
   /** Why the last attempt to send it failed; reported to the client if it can never be sent. */
   obstacle: 'busy' | 'noLeader';
   /** Its share of the send window, held from when it is forwarded until it is decided. */
-  parcel: Parcel | null;
+  parcel: InFlightMessage | null;
 }
 
 interface Parts {
-  readonly out: Outbox;
+  readonly out: EffectOutbox;
   readonly options: CoreOptions;
   readonly route: ProposalRoute;
 }
@@ -78,11 +78,11 @@ export class ClientRequests {
   add(request: RequestId, value: Uint8Array, waitMs = 0): void {
     if (isConfigurationValue(value)) throw new RangeError('a client request must not be a configuration');
     const { out, options } = this.#parts;
-    if (isFull(options, this.#bySequence.size, this.#bytes, value)) {
+    if (exceedsUndecidedLimit(options, this.#bySequence.size, this.#bytes, value)) {
       out.emit({ kind: 'refuse', request, reason: 'busy' });
       return;
     }
-    const digest = digestOf(value);
+    const digest = crc32Of(value);
     const pending: Pending = {
       request,
       value,
@@ -112,7 +112,7 @@ export class ClientRequests {
     out.emit({ kind: 'refuse', request, reason: route.next(0) === 0 ? pending.obstacle : 'busy' });
   }
 
-  onDecided(entry: Entry): void {
+  onDecided(entry: PaxosEntry): void {
     const pending = this.#byDigest.get(entry.digest)?.find((candidate) => haveSameBytes(candidate.value, entry.value));
     if (pending === undefined) return;
     this.#remove(pending);
@@ -151,12 +151,12 @@ export class ClientRequests {
   onRound(quorumSyncMs: number): void {
     this.#diskDelayMs = quorumSyncMs > this.#parts.options.heartbeatMs ? SYNCS_PER_WRITE * quorumSyncMs : 0;
     const { out, options, route } = this.#parts;
-    const giveBackBeforeMs = out.nowMs - patienceMs(options);
+    const giveBackBeforeMs = out.nowMs - noLeaderTimeoutMs(options);
     // A request that only waits for room in the send window will get it eventually, so it is not stuck.
-    const hasWay = route.next(0) !== 0;
+    const hasRoute = route.next(0) !== 0;
     for (const pending of this.#bySequence.values()) {
       if (out.nowMs >= pending.retryAtMs) this.#dispatch(pending);
-      if (hasWay && pending.retryAtMs === Number.POSITIVE_INFINITY) pending.stuckSinceMs = out.nowMs;
+      if (hasRoute && pending.retryAtMs === Number.POSITIVE_INFINITY) pending.stuckSinceMs = out.nowMs;
       if (pending.attempts > 0 || pending.stuckSinceMs > giveBackBeforeMs) continue;
       if (pending.obstacle === 'noLeader' && out.nowMs < pending.waitsUntilMs) continue;
       this.#remove(pending);
@@ -166,12 +166,12 @@ export class ClientRequests {
   }
 
   /** A peer's client request: proposed if this node leads, else passed on. */
-  onForward(from: MemberSlot, message: Forward): void {
+  onForward(from: MemberSlot, message: ForwardMessage): void {
     const { out, route } = this.#parts;
     const { request, value, hops } = message;
     // A correct node never forwards one: `add` rejects it.
     if (isConfigurationValue(value)) return;
-    const outcome = route.propose(value, digestOf(value), request.origin);
+    const outcome = route.propose(value, crc32Of(value), request.origin);
     if (outcome === 'proposed') return;
     if (outcome === 'busy') return out.send(from, { kind: 'forwardRefused', request, reason: 'busy' });
     const next = hops < MAX_HOPS ? route.next(request.sequence + hops) : 0;
@@ -203,7 +203,7 @@ export class ClientRequests {
       if (next === 0) return;
       if (pending.parcel === null && this.#forwards.roomBytes === 0 && !this.#skipsWindow(value))
         return this.#waitForRoom(pending);
-      pending.parcel ??= this.#forwards.send(value.length + MESSAGE_BYTES, out.nowMs);
+      pending.parcel ??= this.#forwards.send(value.length + MESSAGE_OVERHEAD_BYTES, out.nowMs);
       out.send(next, { kind: 'forward', request, value, hops: 0 });
     }
     // A leader keeps what it proposed; only a forwarded request can get lost without a change of leader.
@@ -214,7 +214,7 @@ export class ClientRequests {
 
   /** Otherwise each large value ahead of it would cost it one pass through the leader's whole backlog. */
   #skipsWindow(value: Uint8Array): boolean {
-    const isSmall = (value.length + MESSAGE_BYTES) * SMALL_RATIO * this.count < this.#bytes;
+    const isSmall = (value.length + MESSAGE_OVERHEAD_BYTES) * SMALL_RATIO * this.count < this.#bytes;
     return isSmall || this.#parts.options.isUrgent?.(value) === true;
   }
 

@@ -7,14 +7,14 @@
  */
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { RequestId } from '../shared/contract/cluster/peer.ts';
-import type { Outbox } from './outbox.ts';
+import type { EffectOutbox } from './outbox.ts';
 
-export class Reservations {
-  readonly #out: Outbox;
+export class SlotReservations {
+  readonly #out: EffectOutbox;
   readonly #waiting: RequestId[] = [];
   #offered: { readonly request: RequestId; readonly slot: Slot } | null = null;
 
-  constructor(out: Outbox) {
+  constructor(out: EffectOutbox) {
     this.#out = out;
   }
 

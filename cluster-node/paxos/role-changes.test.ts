@@ -68,8 +68,8 @@ describe('a candidate', () => {
   it('announces its ballot at once, and gives up when it hears a later leader', () => {
     const node = new LoneCore({ promised: LOW });
     node.run(10, [2], LEADING);
-    const told = node.hear(2, { kind: 'transferLeadership', ballot: LOW }).sent('heartbeat', 3);
-    expect(told).toMatchObject([{ believedLeader: 0, promised: node.ballot }]);
+    const reported = node.hear(2, { kind: 'transferLeadership', ballot: LOW }).sent('heartbeat', 3);
+    expect(reported).toMatchObject([{ believedLeader: 0, promised: node.ballot }]);
     node.hear(9, heartbeat({ believedLeader: 9, leaderBallot: HIGH, configId: 2 }));
     expect(node.status).toMatchObject({ role: 'follower', believedLeader: 9 });
   });

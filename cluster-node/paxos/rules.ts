@@ -6,11 +6,11 @@
  * Elections, batching, resending and routing are not here: they are about progress alone.
  */
 
-import { digestOf } from '../shared/basics/digest.ts';
+import { crc32Of } from '../shared/basics/digest.ts';
 import { type Ballot, type MemberSlot, nextBallot, type Slot } from '../shared/contract/cluster/ballot.ts';
 import { decodeBarrier } from '../shared/contract/cluster/barrier.ts';
 import { type Configuration, type QuorumSizes, votersOf } from '../shared/contract/cluster/configuration.ts';
-import type { Entry, HeartbeatReply, PeerMessage } from '../shared/contract/cluster/peer.ts';
+import type { PaxosEntry, HeartbeatReply, PeerMessage } from '../shared/contract/cluster/peer.ts';
 import { type QuorumSystem, quorumsOf } from './quorum.ts';
 
 export interface PaxosRules {
@@ -27,14 +27,14 @@ export interface PaxosRules {
   /** P1b: "An acceptor can accept a proposal numbered n iff it has not responded to a prepare request having a number greater than n." */
   mayAccept(promised: Ballot, ballot: Ballot): boolean;
   /** P2c: of the accepted proposals for one slot, the one that binds a new proposer: "the highest-numbered proposal". */
-  binding(known: Entry | undefined, reported: Entry): Entry | undefined;
+  binding(known: PaxosEntry | undefined, reported: PaxosEntry): PaxosEntry | undefined;
   /** "Different proposers choose their numbers from disjoint sets of numbers", and each one a higher number every time. */
   nextBallot(above: Ballot, self: MemberSlot): Ballot;
   /** "An acceptor must remember": the messages that may only leave once what they report is on disk. */
   waitsForDisk(kind: PeerMessage['kind']): boolean;
 
   /** A proposer is an acceptor too: what it accepted itself counts among the reports. */
-  ownReport(own: Entry | undefined): Entry | undefined;
+  ownReport(own: PaxosEntry | undefined): PaxosEntry | undefined;
   /** A report comes in pages. A page that leaves a gap after the slots covered so far is ignored. */
   isNextPage(coveredUpTo: Slot, pageFrom: Slot): boolean;
   /** Slots that a report omits because they are decided must be learned before anything is proposed. */
@@ -58,20 +58,20 @@ export interface PaxosRules {
    * The ballot below which this entry rules out later slots; 0 if it is no barrier. That is the ballot in its value: a
    * leader that only proposes a barrier again may have recovered chosen values after it.
    */
-  barrierBallot(entry: Entry): Ballot;
+  barrierBallot(entry: PaxosEntry): Ballot;
   /**
    * Whether the binding entry of a slot after a barrier cannot have been chosen. The barrier's leader found the slot empty
    * in phase 1, so no lower ballot can choose a value there, and a value chosen under a higher one would be binding.
    */
-  isLeftover(entry: Pick<Entry, 'ballot'>, barrier: Ballot): boolean;
+  isLeftover(entry: Pick<PaxosEntry, 'ballot'>, barrier: Ballot): boolean;
 
   /** A value is accepted and learned only as it was proposed. */
-  isIntact(entry: Entry): boolean;
+  isIntact(entry: PaxosEntry): boolean;
   /**
    * Whether an acceptor's cumulative count under `ballot` advances over a slot. A lost slot does not count, even if an
    * older entry remains.
    */
-  countsAsAccepted(entry: Entry | undefined, isLost: boolean, ballot: Ballot): boolean;
+  countsAsAccepted(entry: PaxosEntry | undefined, isLost: boolean, ballot: Ballot): boolean;
   /** Decided slots count as accepted, which is true only for the leader whose ballot is promised: others may propose otherwise. */
   mayAcknowledge(ballots: { readonly leader: Ballot; readonly promised: Ballot; readonly counted: Ballot }): boolean;
   /** The leader counts its own acceptances like the others': only once they are durable. */
@@ -85,9 +85,9 @@ export interface PaxosRules {
    * Everything that counts as accepted must be on disk, so a value learned from a peer is written like an accepted one,
    * unless it is already stored under at least that ballot.
    */
-  mustKeepLearned(known: Entry | undefined, learned: Entry): boolean;
+  mustKeepLearned(known: PaxosEntry | undefined, learned: PaxosEntry): boolean;
   /** "Decided up to d under ballot b" says something about a slot only if the value here was accepted under b. */
-  noticeProves(noticeBallot: Ballot, entry: Entry): boolean;
+  noticeProves(noticeBallot: Ballot, entry: PaxosEntry): boolean;
   /** A snapshot never takes back what is decided here. */
   mayInstall(snapshotSlot: Slot, decidedUpTo: Slot): boolean;
 
@@ -130,7 +130,7 @@ export const PAXOS_RULES: PaxosRules = {
   barrierBallot: ({ value }) => decodeBarrier(value)?.ballot ?? 0,
   isLeftover: ({ ballot }, barrier) => ballot < barrier,
 
-  isIntact: (entry) => digestOf(entry.value) === entry.digest,
+  isIntact: (entry) => crc32Of(entry.value) === entry.digest,
   countsAsAccepted: (entry, isLost, ballot) => entry?.ballot === ballot && !isLost,
   mayAcknowledge: ({ leader, promised, counted }) => leader === promised && leader === counted,
   ownCount: (durableUpTo) => durableUpTo,

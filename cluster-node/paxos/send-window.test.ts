@@ -5,7 +5,7 @@ import { SendWindow } from './send-window.ts';
 const LIMITS = { maxBatchBytes: 64 * 1024, heartbeatMs: 50 };
 
 /** Fills the window and acknowledges all of it after `tookMs`; returns the bytes sent. */
-function turn(window: SendWindow, { fromMs, tookMs }: { fromMs: number; tookMs: number }): number {
+function attempt(window: SendWindow, { fromMs, tookMs }: { fromMs: number; tookMs: number }): number {
   const bytes = window.roomBytes;
   const parcels = [window.send(bytes / 2, fromMs), window.send(bytes / 2, fromMs)];
   expect(window.roomBytes).toBe(0);
@@ -16,9 +16,9 @@ function turn(window: SendWindow, { fromMs, tookMs }: { fromMs: number; tookMs: 
 describe('a window', () => {
   it('doubles while it is answered in time, up to its bound, and halves once for all that was late together', () => {
     const window = new SendWindow(LIMITS);
-    const sizes = [0, 1, 2, 3, 4, 5].map((at) => turn(window, { fromMs: at * 1000, tookMs: 100 }) / 1024);
+    const sizes = [0, 1, 2, 3, 4, 5].map((at) => attempt(window, { fromMs: at * 1000, tookMs: 100 }) / 1024);
     expect(sizes).toEqual([16, 32, 64, 128, 256, 256]);
-    const late = [6, 7, 8, 9, 10, 11].map((at) => turn(window, { fromMs: at * 1000, tookMs: 101 }) / 1024);
+    const late = [6, 7, 8, 9, 10, 11].map((at) => attempt(window, { fromMs: at * 1000, tookMs: 101 }) / 1024);
     expect(late).toEqual([256, 128, 64, 32, 16, 16]);
   });
 

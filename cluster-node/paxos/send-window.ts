@@ -6,12 +6,12 @@
 
 /** Multiples of `maxBatchBytes`. */
 const LEAST = 1 / 4;
-const LARGEST = 4;
+const MAX_WINDOW = 4;
 /** A few packets never hold anything up. */
 const LEAST_BYTES = 4096;
 const IN_TIME_HEARTBEATS = 2;
 /** Approximate bytes of a message besides its values. */
-export const MESSAGE_BYTES = 64;
+export const MESSAGE_OVERHEAD_BYTES = 64;
 
 export interface WindowLimits {
   readonly maxBatchBytes: number;
@@ -19,7 +19,7 @@ export interface WindowLimits {
 }
 
 /** Something sent and not yet answered. */
-export interface Parcel {
+export interface InFlightMessage {
   readonly bytes: number;
   readonly atMs: number;
   /** The window was at least half full once this was sent. A lighter load says nothing about the right window size. */
@@ -28,7 +28,7 @@ export interface Parcel {
 
 export class SendWindow {
   #bytes: number;
-  #underWayBytes = 0;
+  #inFlightBytes = 0;
   #resizedAtMs = Number.NEGATIVE_INFINITY;
   readonly #limits: WindowLimits;
 
@@ -39,18 +39,18 @@ export class SendWindow {
 
   /** How many bytes may be sent now; 0 while half of it or more is in flight, so that pages do not get ever smaller. */
   get roomBytes(): number {
-    const room = this.#bytes - this.#underWayBytes;
+    const room = this.#bytes - this.#inFlightBytes;
     return room * 2 > this.#bytes ? room : 0;
   }
 
-  send(bytes: number, nowMs: number): Parcel {
-    this.#underWayBytes += bytes;
-    return { bytes, atMs: nowMs, isTelling: this.#underWayBytes * 2 >= this.#bytes };
+  send(bytes: number, nowMs: number): InFlightMessage {
+    this.#inFlightBytes += bytes;
+    return { bytes, atMs: nowMs, isTelling: this.#inFlightBytes * 2 >= this.#bytes };
   }
 
   /** `excusedMs`: a further delay that a smaller window would not avoid. */
-  onAnswered({ bytes, atMs, isTelling }: Parcel, nowMs: number, excusedMs = 0): void {
-    this.#underWayBytes -= bytes;
+  onAnswered({ bytes, atMs, isTelling }: InFlightMessage, nowMs: number, excusedMs = 0): void {
+    this.#inFlightBytes -= bytes;
     // Resize only once for all parcels that were in flight together.
     if (!isTelling || atMs < this.#resizedAtMs) return;
     this.#resize(nowMs - atMs - excusedMs <= IN_TIME_HEARTBEATS * this.#limits.heartbeatMs ? 2 : 1 / 2, nowMs);
@@ -58,14 +58,14 @@ export class SendWindow {
 
   /** Treats everything in flight as lost. */
   onLost(nowMs: number): void {
-    this.#underWayBytes = 0;
+    this.#inFlightBytes = 0;
     this.#resize(1 / 2, nowMs);
   }
 
   #resize(factor: number, nowMs: number): void {
     const { maxBatchBytes } = this.#limits;
     this.#resizedAtMs = nowMs;
-    const bytes = Math.min(LARGEST * maxBatchBytes, this.#bytes * factor);
+    const bytes = Math.min(MAX_WINDOW * maxBatchBytes, this.#bytes * factor);
     this.#bytes = Math.max(LEAST_BYTES, LEAST * maxBatchBytes, bytes);
   }
 }

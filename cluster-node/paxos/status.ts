@@ -19,11 +19,11 @@ interface Observed
   readonly hiddenSlot: Slot | null;
 }
 
-export function statusOf(observed: Observed): CoreStatus {
-  const { nowMs, log, peers, election, promised, hiddenSlot: _, ...told } = observed;
+export function coreStatusOf(observed: Observed): CoreStatus {
+  const { nowMs, log, peers, election, promised, hiddenSlot: _, ...reported } = observed;
   const isContent = election.isContent(promised);
   return {
-    ...told,
+    ...reported,
     believedLeader: isContent ? election.leader : 0,
     promised,
     decidedUpTo: log.decidedUpTo,

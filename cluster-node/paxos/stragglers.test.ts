@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Entry } from '../shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../shared/contract/cluster/peer.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
 import { ELECTION_TIMEOUT_MS, TICK_MS } from '../programs/simulator/under-test/stepped-cluster.ts';
@@ -173,7 +173,7 @@ describe('a node that missed changes', () => {
     const message = {
       kind: 'catchUpEntries',
       fromSlot: 3,
-      entries: [stop as Entry],
+      entries: [stop as PaxosEntry],
       decidedUpTo: 3,
       snapshotSlot: 0,
     } as const;

@@ -2,28 +2,28 @@
  * What a new leader proposes before any new value: the entries that phase 1 found, and then its barrier. Once the barrier
  * is decided, every proposal of an earlier leader has been decided or never will be.
  */
-import { digestOf } from '../shared/basics/digest.ts';
+import { crc32Of } from '../shared/basics/digest.ts';
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import { encodeBarrier } from '../shared/contract/cluster/barrier.ts';
-import { hasServed } from '../shared/contract/cluster/generation.ts';
-import type { Entry } from '../shared/contract/cluster/peer.ts';
+import { generationHasServed } from '../shared/contract/cluster/generation.ts';
+import type { PaxosEntry } from '../shared/contract/cluster/peer.ts';
 import type { CoreOptions } from './interface.ts';
-import type { Membership } from './membership.ts';
-import type { Outbox } from './outbox.ts';
+import type { CoreMembership } from './membership.ts';
+import type { EffectOutbox } from './outbox.ts';
 import type { Peers } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
 
 interface Parts {
-  readonly out: Outbox;
+  readonly out: EffectOutbox;
   readonly log: ReplicaLog;
   readonly peers: Peers;
-  readonly membership: Membership;
+  readonly membership: CoreMembership;
   readonly rules: PaxosRules;
   readonly options: CoreOptions;
 }
 
-export class Takeover {
+export class LeaderTakeover {
   /** Phase 1 found accepted values up to here; earlier leaders may have answered clients for any of them. */
   readonly recoveredUpTo: Slot;
   /**
@@ -32,12 +32,12 @@ export class Takeover {
    */
   readonly endsWithStop: boolean;
   readonly #ballot: Ballot;
-  #unproposed: readonly Entry[];
+  #unproposed: readonly PaxosEntry[];
   /** 0 until the barrier is queued. */
   #barrierSlot: Slot = 0;
   readonly #parts: Parts;
 
-  constructor(parts: Parts, ballot: Ballot, recovered: readonly Entry[]) {
+  constructor(parts: Parts, ballot: Ballot, recovered: readonly PaxosEntry[]) {
     this.#parts = parts;
     this.#ballot = ballot;
     this.#unproposed = recovered;
@@ -67,7 +67,7 @@ export class Takeover {
    */
   queueIdleBarrier(): void {
     const { out, peers, membership, options } = this.#parts;
-    if (this.#barrierSlot > 0 || !hasServed(this.recoveredUpTo, { slot: options.seedSlot ?? 0 })) return;
+    if (this.#barrierSlot > 0 || !generationHasServed(this.recoveredUpTo, { slot: options.seedSlot ?? 0 })) return;
     const isKnownNotAhead = (voter: MemberSlot) =>
       peers.isPresent(voter, out.nowMs) && (peers.get(voter)?.decidedUpTo ?? 0) <= this.recoveredUpTo;
     if (membership.quorums.members.every(isKnownNotAhead)) this.queueBarrier();
@@ -80,11 +80,11 @@ export class Takeover {
     const ballot = this.#ballot;
     const value = encodeBarrier({ generationKey: options.generationKey ?? 0, ballot });
     this.#barrierSlot = this.recoveredUpTo + 1;
-    this.#unproposed = [...this.#unproposed, { slot: this.#barrierSlot, ballot, value, digest: digestOf(value) }];
+    this.#unproposed = [...this.#unproposed, { slot: this.#barrierSlot, ballot, value, digest: crc32Of(value) }];
   }
 
   /** Removes the next batch from the queue. */
-  take(maxSlots: number): readonly Entry[] {
+  take(maxSlots: number): readonly PaxosEntry[] {
     let bytes = 0;
     let count = 0;
     for (const { value } of this.#unproposed) {

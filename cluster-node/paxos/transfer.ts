@@ -6,15 +6,15 @@
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import type { CoreOptions } from './interface.ts';
 import type { Leadership } from './leadership.ts';
-import type { Outbox } from './outbox.ts';
+import type { EffectOutbox } from './outbox.ts';
 
 interface Parts {
-  readonly out: Outbox;
+  readonly out: EffectOutbox;
   readonly options: CoreOptions;
   readonly leadership: Leadership;
 }
 
-export class Transfer {
+export class LeadershipTransfer {
   readonly target: MemberSlot;
   #deadlineMs: number;
   #sentAtMs: number | null = null;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../shared/basics/digest.ts';
-import type { Entry } from '../shared/contract/cluster/peer.ts';
+import { crc32Of } from '../shared/basics/digest.ts';
+import type { PaxosEntry } from '../shared/contract/cluster/peer.ts';
 import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
 import { ReplicaLog } from './replica-log.ts';
 
@@ -59,9 +59,9 @@ describe('the bound of undecided values in bytes', () => {
 });
 
 describe('a log', () => {
-  const entry = (slot: number, ballot: number, bytes: number): Entry => {
+  const entry = (slot: number, ballot: number, bytes: number): PaxosEntry => {
     const value = new Uint8Array(bytes);
-    return { slot, ballot, value, digest: digestOf(value) };
+    return { slot, ballot, value, digest: crc32Of(value) };
   };
 
   it('knows how many bytes are undecided, whatever takes their place or skips them', () => {

@@ -4,7 +4,7 @@ import { type CoreOptions, DEFAULT_UNDECIDED_BYTES } from './interface.ts';
 const URGENT_RATIO = 1.25;
 
 /** Whether a leader or an origin that holds this many undecided slots and bytes must refuse the value. */
-export function isFull(options: CoreOptions, slots: number, bytes: number, value?: Uint8Array): boolean {
+export function exceedsUndecidedLimit(options: CoreOptions, slots: number, bytes: number, value?: Uint8Array): boolean {
   const { maxUndecidedSlots, maxUndecidedBytes = DEFAULT_UNDECIDED_BYTES } = options;
   if (slots < maxUndecidedSlots && bytes < maxUndecidedBytes) return false;
   if (value === undefined || !options.isUrgent?.(value)) return true;

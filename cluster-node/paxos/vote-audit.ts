@@ -3,7 +3,7 @@
  * account and uses neither `rules.ts` nor the acceptor's counters, so a mistake there stops the node before a peer can
  * rely on it. Each check takes constant time.
  */
-import { violated } from '../shared/basics/invariant.ts';
+import { reportViolation } from '../shared/basics/invariant.ts';
 import type { Ballot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { PeerMessage } from '../shared/contract/cluster/peer.ts';
 import type { DurableRecord } from './interface.ts';
@@ -24,12 +24,13 @@ export class VoteAudit {
     const promised = this.#promised;
     if (record.kind === 'promised') {
       const { ballot } = record;
-      if (ballot <= promised) violated('the promised ballot only increases', { ballot, promised });
+      if (ballot <= promised) reportViolation('the promised ballot only increases', { ballot, promised });
       this.#promised = ballot;
       this.#promiseRecord = sequence;
     } else if (record.kind === 'accepted') {
       const { slot, ballot } = record.entry;
-      if (ballot > promised) violated('no accepted ballot exceeds the promised ballot', { slot, ballot, promised });
+      if (ballot > promised)
+        reportViolation('no accepted ballot exceeds the promised ballot', { slot, ballot, promised });
       this.#acceptRecord = sequence;
       this.#acceptedSlot = slot;
     }
@@ -44,7 +45,7 @@ export class VoteAudit {
         const { ballot } = message;
         const record = this.#promiseRecord;
         if (record > durableRecord)
-          violated('a ballot is durable before it is used', { ballot, record, durableRecord });
+          reportViolation('a ballot is durable before it is used', { ballot, record, durableRecord });
         return this.#checkBallot(ballot);
       }
       case 'accepted':
@@ -57,11 +58,12 @@ export class VoteAudit {
   onCounted(upTo: Slot, durableRecord: number): void {
     const record = this.#acceptRecord;
     if (record > durableRecord && this.#acceptedSlot <= upTo)
-      violated('only durable entries are acknowledged', { slot: this.#acceptedSlot, record, durableRecord });
+      reportViolation('only durable entries are acknowledged', { slot: this.#acceptedSlot, record, durableRecord });
   }
 
   #checkBallot(ballot: Ballot): void {
     const promised = this.#promised;
-    if (ballot !== promised) violated('a node proposes and votes only under its promised ballot', { ballot, promised });
+    if (ballot !== promised)
+      reportViolation('a node proposes and votes only under its promised ballot', { ballot, promised });
   }
 }

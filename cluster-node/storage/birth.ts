@@ -4,15 +4,15 @@
  */
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
-import { DataDamagedError, WHEN_REPLACED } from './errors.ts';
+import { DataDamagedError, REPLACE_NODE_NOTE } from './errors.ts';
 import { writeFileDurably } from './files.ts';
 import type { Superblock } from './superblock.ts';
 
-const birthSchema = z.object({ nodeId: z.string(), incarnation: z.string(), bornAtUnixMs: z.number() });
-export type Birth = z.infer<typeof birthSchema>;
+const firstStartRecordSchema = z.object({ nodeId: z.string(), incarnation: z.string(), bornAtUnixMs: z.number() });
+export type FirstStartRecord = z.infer<typeof firstStartRecordSchema>;
 
 /** null for a node that never ran. Throws DataDamagedError when the note cannot be parsed. */
-export async function readBirth(path: string): Promise<Birth | null> {
+export async function readFirstStart(path: string): Promise<FirstStartRecord | null> {
   let text: string;
   try {
     text = await readFile(path, 'utf8');
@@ -21,10 +21,10 @@ export async function readBirth(path: string): Promise<Birth | null> {
     throw error;
   }
   try {
-    return birthSchema.parse(JSON.parse(text));
+    return firstStartRecordSchema.parse(JSON.parse(text));
   } catch (cause) {
     throw new DataDamagedError(
-      `${path} records when this node first ran, but cannot be read; replace the node: ${WHEN_REPLACED}`,
+      `${path} records when this node first ran, but cannot be read; replace the node: ${REPLACE_NODE_NOTE}`,
       {
         cause,
       },
@@ -32,21 +32,21 @@ export async function readBirth(path: string): Promise<Birth | null> {
   }
 }
 
-export function writeBirth(path: string, { nodeId, incarnation, createdAtUnixMs }: Superblock): Promise<void> {
-  const birth: Birth = { nodeId, incarnation, bornAtUnixMs: createdAtUnixMs };
-  return writeFileDurably(path, Buffer.from(`${JSON.stringify(birth)}\n`));
+export function writeFirstStart(path: string, { nodeId, incarnation, createdAtUnixMs }: Superblock): Promise<void> {
+  const firstStart: FirstStartRecord = { nodeId, incarnation, bornAtUnixMs: createdAtUnixMs };
+  return writeFileDurably(path, Buffer.from(`${JSON.stringify(firstStart)}\n`));
 }
 
 /**
  * Throws DataDamagedError when the data folder is not the one that the node first started with; `found` is its
  * superblock.
  */
-export function checkBirth(birth: Birth, dataDir: string, found: Superblock | null): void {
-  if (found?.incarnation === birth.incarnation) return;
-  const when = new Date(birth.bornAtUnixMs).toISOString();
+export function checkFirstStart(firstStart: FirstStartRecord, dataDir: string, found: Superblock | null): void {
+  if (found?.incarnation === firstStart.incarnation) return;
+  const when = new Date(firstStart.bornAtUnixMs).toISOString();
   const what = found === null ? 'has no superblock' : 'holds data from a different incarnation';
   throw new DataDamagedError(
-    `node ${birth.nodeId} has run since ${when}, but ${dataDir} ${what}: its Paxos promises are lost and it must not vote. ` +
-      `Put the data directory back if it was moved (never an older copy of it); otherwise replace the node: ${WHEN_REPLACED}.`,
+    `node ${firstStart.nodeId} has run since ${when}, but ${dataDir} ${what}: its Paxos promises are lost and it must not vote. ` +
+      `Put the data directory back if it was moved (never an older copy of it); otherwise replace the node: ${REPLACE_NODE_NOTE}.`,
   );
 }

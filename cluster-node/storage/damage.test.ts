@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { inspectData, ownerOf } from '../programs/inspect/inspect.ts';
+import { inspectData, dataFolderOwnerPid } from '../programs/inspect/inspect.ts';
 import { noteDiskFailure } from './disk-failures.ts';
 import { randomFrom } from './log/log-under-test.ts';
 import { accepted, endOfLog, entry, offsetsOf, open, openSmall, readAll, segmentPaths } from './storage-under-test.ts';
@@ -224,7 +224,7 @@ test('inspect lists records, changes nothing, and says why a folder refuses', as
   await write({ kind: 'promised', ballot: 2049 }, accepted(1, 2049, 'one'), { kind: 'decided', upTo: 1 });
   const whileOpen = await inspectData(dataDir, { from: 1, upTo: 4 });
   expect(whileOpen.records.map(({ kind }) => kind)).toEqual(['head', 'promised', 'accepted', 'decided']);
-  expect(ownerOf(dataDir)).toBe(process.pid);
+  expect(dataFolderOwnerPid(dataDir)).toBe(process.pid);
   await storage.close();
   const path = segmentPaths(dataDir)[0] as string;
   const before = readFileSync(path);

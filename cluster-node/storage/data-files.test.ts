@@ -14,7 +14,7 @@ import { failOnce, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { DataLockedError } from './errors.ts';
 import { lockDataFolder } from './lock.ts';
 import { segmentFile } from './log/commands.ts';
-import { decodeMark } from './log/mark.ts';
+import { decodeSyncMark } from './log/mark.ts';
 import { saltOf } from './log/record.ts';
 import { accepted, entry, openSmall } from './storage-under-test.ts';
 
@@ -43,9 +43,9 @@ test('each small file is missed, and is written again', async () => {
     const { syncedUpTo } = storage;
     await storage.files.rewriteSmallFiles();
     expect([await lost(), existsSync(at(file))]).toEqual([[], true]);
-    expect(decodeMark(readFileSync(at('synced')), saltOf(storage.superblock.incarnation))?.upTo).toBeGreaterThanOrEqual(
-      syncedUpTo,
-    );
+    expect(
+      decodeSyncMark(readFileSync(at('synced')), saltOf(storage.superblock.incarnation))?.upTo,
+    ).toBeGreaterThanOrEqual(syncedUpTo);
     expect(() => lockDataFolder(dataDir)).toThrow(DataLockedError);
   }
   expect(storage.files.isSmall(at(segmentFile(1)))).toBe(false);

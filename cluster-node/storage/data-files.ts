@@ -1,14 +1,14 @@
 /** The files without which a node cannot start: finds those that were lost while it runs, and writes the small ones again. */
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeBirth } from './birth.ts';
+import { writeFirstStart } from './birth.ts';
 import { DataMismatchError } from './errors.ts';
 import type { FileLock } from './file-lock.ts';
-import { FileWatch, type LostFile, statOf, type WatchedFile } from './file-watch.ts';
+import { FileMonitor, type LostFile, statOf, type WatchedFile } from './file-watch.ts';
 import { makeFolder, syncFolder, writeFileDurably } from './files.ts';
 import { lockDataFolder } from './lock.ts';
-import { LOG_FOLDER, MARK_FILE, segmentFile } from './log/commands.ts';
-import { newMark } from './log/mark.ts';
+import { LOG_FOLDER, SYNC_MARK_FILE, segmentFile } from './log/commands.ts';
+import { newSyncMark } from './log/mark.ts';
 import { saltOf } from './log/record.ts';
 import type { LogDriver } from './log-driver.ts';
 import { SNAPSHOT_FOLDER } from './snapshot-store.ts';
@@ -16,7 +16,7 @@ import { type Superblock, writeSuperblock } from './superblock.ts';
 
 interface DataFilesParts {
   readonly dataDir: string;
-  readonly birthPath: string;
+  readonly firstStartPath: string;
   readonly superblock: Superblock;
   readonly driver: LogDriver;
   /** Released by `close`. */
@@ -25,7 +25,7 @@ interface DataFilesParts {
 
 export class DataFiles {
   readonly #parts: DataFilesParts;
-  readonly #watch = new FileWatch();
+  readonly #watch = new FileMonitor();
   /** Held open, to tell a data folder that was deleted from one that was moved or unmounted. */
   #folder: FileHandle;
   #lock: FileLock | null;
@@ -75,17 +75,20 @@ export class DataFiles {
    * elsewhere, DataLockedError, or the system's error.
    */
   async rewriteSmallFiles(): Promise<void> {
-    const { dataDir, birthPath, superblock, driver } = this.#parts;
+    const { dataDir, firstStartPath, superblock, driver } = this.#parts;
     await this.#regainFolder();
     for (const name of [LOG_FOLDER, SNAPSHOT_FOLDER]) await makeFolder(join(dataDir, name));
     this.#lock?.release();
     this.#lock = null;
     this.#lock = lockDataFolder(dataDir);
     const { syncedUpTo } = driver.planner;
-    await writeFileDurably(join(dataDir, MARK_FILE), Buffer.from(newMark(saltOf(superblock.incarnation), syncedUpTo)));
+    await writeFileDurably(
+      join(dataDir, SYNC_MARK_FILE),
+      Buffer.from(newSyncMark(saltOf(superblock.incarnation), syncedUpTo)),
+    );
     driver.onMarkReplaced(syncedUpTo);
     await writeSuperblock(join(dataDir, 'superblock'), superblock);
-    await writeBirth(birthPath, superblock);
+    await writeFirstStart(firstStartPath, superblock);
     await this.#watch.accept(this.#smallFiles());
   }
 
@@ -115,12 +118,12 @@ export class DataFiles {
   }
 
   #smallFiles(): WatchedFile[] {
-    const { dataDir, birthPath } = this.#parts;
+    const { dataDir, firstStartPath } = this.#parts;
     return [
-      { path: birthPath },
+      { path: firstStartPath },
       { path: join(dataDir, 'superblock') },
       { path: join(dataDir, 'lock') },
-      { path: join(dataDir, MARK_FILE), isInUse: true },
+      { path: join(dataDir, SYNC_MARK_FILE), isInUse: true },
     ];
   }
 

@@ -3,7 +3,7 @@
 /** Runs before a write. It delays the write by waiting, and fails it by throwing. */
 type Obstacle = () => Promise<void>;
 
-export class DiskGate {
+export class DiskFaultGate {
   readonly #obstacles = new Set<Obstacle>();
 
   get isOpen(): boolean {

@@ -8,7 +8,7 @@
  * bundle.
  */
 import { Worker } from 'node:worker_threads';
-import { violated } from '../shared/basics/invariant.ts';
+import { reportViolation } from '../shared/basics/invariant.ts';
 
 /** Int32 cells of the shared control block. The write's duration follows them as a float64. */
 const cells = { asked: 0, answered: 1, memory: 2, length: 3, offset: 4, failed: 5, told: 6 } as const;
@@ -16,12 +16,12 @@ const CONTROL_BYTES = 40;
 const TOOK_AT = 32;
 const KNOWN_MEMORIES = 16;
 
-type Told =
+type ThreadRequest =
   | { readonly kind: 'memory'; readonly id: number; readonly bytes: Uint8Array }
   | { readonly kind: 'open'; readonly path: string; readonly flags: number }
   | { readonly kind: 'close' };
 
-interface ToldFailure {
+interface ThreadFailure {
   readonly message: string;
   readonly code: string | undefined;
 }
@@ -64,7 +64,7 @@ export class DiskThread {
     this.#flags = flags;
     const workerData: ThreadData = { control: this.#control, cells, tookAt: TOOK_AT };
     this.#worker = new Worker(`(${threadMain.toString()})()`, { eval: true, workerData, name: 'synod-log' });
-    this.#worker.on('message', ({ message, code }: ToldFailure) => {
+    this.#worker.on('message', ({ message, code }: ThreadFailure) => {
       this.#failure = Object.assign(new Error(message), code === undefined ? {} : { code });
     });
     this.#ended = new Promise((resolve) => this.#worker.once('exit', () => resolve()));
@@ -77,7 +77,7 @@ export class DiskThread {
    * `isAwaited` is false, the promise does not settle until `attend` is called.
    */
   async write({ file, offset, bytes }: SyncedWrite, isAwaited = true): Promise<number> {
-    if (this.#isWriting) violated('the log has one write in flight', { offset });
+    if (this.#isWriting) reportViolation('the log has one write in flight', { offset });
     if (this.#file !== file) {
       this.#tell({ kind: 'open', path: `${this.#folder}/${file}`, flags: this.#flags });
       this.#file = file;
@@ -111,8 +111,8 @@ export class DiskThread {
     await this.#ended;
   }
 
-  #tell(told: Told): void {
-    this.#worker.postMessage(told);
+  #tell(message: ThreadRequest): void {
+    this.#worker.postMessage(message);
     Atomics.add(this.#cells, cells.told, 1);
   }
 
@@ -178,12 +178,12 @@ function threadMain(): void {
     for (;;) {
       const received = parentPort === null ? undefined : receiveMessageOnPort(parentPort);
       if (received === undefined) return true;
-      const told = received.message as Told;
-      if (told.kind === 'close') return false;
-      if (told.kind === 'memory') memories.set(told.id, told.bytes);
+      const message = received.message as ThreadRequest;
+      if (message.kind === 'close') return false;
+      if (message.kind === 'memory') memories.set(message.id, message.bytes);
       else {
         close();
-        file = fs.openSync(told.path, told.flags);
+        file = fs.openSync(message.path, message.flags);
       }
     }
   };
@@ -205,9 +205,9 @@ function threadMain(): void {
     shared[cell.failed] = 0;
     const startedMs = performance.now();
     try {
-      const told = Atomics.load(shared, cell.told);
-      if (told !== heard && !listen()) break;
-      heard = told;
+      const message = Atomics.load(shared, cell.told);
+      if (message !== heard && !listen()) break;
+      heard = message;
       write();
     } catch (error) {
       // An Error object loses its `code` when it is sent between threads.

@@ -1,7 +1,7 @@
 /** Why a node's data folder cannot be used. Each says what to do next, because an operator reads it in the node's log. */
 
 /** Follows "replace the node". */
-export const WHEN_REPLACED = 'the other nodes have its data, and the new node can use the same host';
+export const REPLACE_NODE_NOTE = 'the other nodes have its data, and the new node can use the same host';
 
 /** Data that was synced once fails its check. Continuing without it could break promises. */
 export class DataDamagedError extends Error {
@@ -29,8 +29,8 @@ const hasCode =
 export const isNoSpace = hasCode('ENOSPC', 'EDQUOT');
 /** This process or the whole host has none left. Only opening fails so; nothing on disk is in doubt. */
 export const isOutOfDescriptors = hasCode('EMFILE', 'ENFILE');
-export const isReadOnly = hasCode('EROFS');
-export const isMissing = hasCode('ENOENT', 'ENOTDIR');
+export const isReadOnlyError = hasCode('EROFS');
+export const isNotFoundError = hasCode('ENOENT', 'ENOTDIR');
 
 /** A snapshot could not be written or fetched. Earlier snapshots and the log are untouched: try again later. */
 export class SnapshotFailedError extends Error {

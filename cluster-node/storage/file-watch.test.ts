@@ -2,14 +2,14 @@ import { renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { failOnce, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
-import { FileWatch, type WatchedFile } from './file-watch.ts';
+import { FileMonitor, type WatchedFile } from './file-watch.ts';
 
 let path: string;
-let watch: FileWatch;
+let watch: FileMonitor;
 beforeEach(() => {
   path = join(temporaryDisk(), 'file');
   writeFileSync(path, 'abc');
-  watch = new FileWatch();
+  watch = new FileMonitor();
 });
 
 const lossOf = async (file: Partial<WatchedFile> = {}) => (await watch.lost([{ path, ...file }]))[0]?.how ?? 'intact';

@@ -4,7 +4,7 @@
  */
 import type { Stats } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
-import { isMissing } from './errors.ts';
+import { isNotFoundError } from './errors.ts';
 import { readFully } from './files.ts';
 
 /** A record's header, which has a checksum and so is never all zeros. */
@@ -24,7 +24,7 @@ export interface LostFile {
 }
 
 /** Where a durable write began. */
-export interface WrittenPlace {
+export interface WriteLocation {
   readonly path: string;
   readonly offset: number;
 }
@@ -35,9 +35,9 @@ interface Sighting {
   readonly isInUse: boolean;
 }
 
-export class FileWatch {
+export class FileMonitor {
   #seen = new Map<string, Sighting>();
-  #witness: (WrittenPlace & { readonly bytes: Buffer }) | null = null;
+  #witness: (WriteLocation & { readonly bytes: Buffer }) | null = null;
 
   /** Accepts these files as they are now, also missing ones: the start has dealt with what was lost before it. */
   async accept(files: readonly WatchedFile[]): Promise<void> {
@@ -71,7 +71,7 @@ export class FileWatch {
    * An older copy that is written over a file in use keeps its inode and size. So this reads back the newest write,
    * and the one that was the newest at the call before. Throws the system's error.
    */
-  async overwritten(newest: WrittenPlace): Promise<LostFile[]> {
+  async overwritten(newest: WriteLocation): Promise<LostFile[]> {
     const before = this.#witness;
     if (before !== null && !before.bytes.equals(await bytesAt(before))) {
       this.#witness = null;
@@ -102,19 +102,19 @@ function lossOf(file: WatchedFile, before: Sighting | undefined, now: Stats | nu
 /** null: there is no such file. */
 export function statOf(path: string): Promise<Stats | null> {
   return stat(path).catch((error: unknown) => {
-    if (isMissing(error)) return null;
+    if (isNotFoundError(error)) return null;
     throw error;
   });
 }
 
 /** Zeros where the file is missing or too short. */
-async function bytesAt({ path, offset }: WrittenPlace): Promise<Buffer> {
+async function bytesAt({ path, offset }: WriteLocation): Promise<Buffer> {
   const bytes = Buffer.alloc(WITNESS_BYTES);
   try {
     const handle = await open(path, 'r');
     await readFully(handle, bytes, offset).finally(() => handle.close());
   } catch (error) {
-    if (!isMissing(error)) throw error;
+    if (!isNotFoundError(error)) throw error;
   }
   return bytes;
 }

@@ -68,8 +68,8 @@ export async function replaceFile(
   const temporary = `${path}.tmp`;
   const handle = await open(temporary, 'w', mode);
   try {
-    const pieces = typeof contents === 'string' || Buffer.isBuffer(contents) ? [contents] : contents;
-    for (const piece of pieces) await handle.writeFile(piece);
+    const chunks = typeof contents === 'string' || Buffer.isBuffer(contents) ? [contents] : contents;
+    for (const chunk of chunks) await handle.writeFile(chunk);
     if (isDurable) await handle.sync();
   } finally {
     await handle.close();

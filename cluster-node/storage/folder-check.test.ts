@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { failOnce, intercept, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
-import { checkDataFolder, checkKind, checkKinds } from './folder-check.ts';
+import { checkDataFolder, checkFileType, checkFileTypes } from './folder-check.ts';
 import { segmentFile } from './log/commands.ts';
 
 let root: string;
@@ -35,7 +35,7 @@ test.for([
 test.for(['log', 'snapshots', '.'])('%s must be a directory', (name) => {
   rmSync(at(name), { recursive: true, force: true });
   writeFileSync(at(name), '');
-  expect(() => checkKinds(root)).toThrow('is a file where a directory should be');
+  expect(() => checkFileTypes(root)).toThrow('is a file where a directory should be');
 });
 
 test('unknown names and vanished files are ignored', () => {
@@ -49,7 +49,7 @@ test('unknown names and vanished files are ignored', () => {
     mkdirSync(at(name), { recursive: true });
   expect(check).not.toThrow();
   const restore = intercept('readdir', root, () => ['superblock']);
-  expect(() => checkKinds(root)).not.toThrow();
+  expect(() => checkFileTypes(root)).not.toThrow();
   restore();
 });
 
@@ -63,8 +63,8 @@ test('a small file may have up to 1 MiB', () => {
 test('a socket, a device and a dangling link are refused', () => {
   const server = createServer().listen(at('s'));
   onTestFinished(() => void server.close());
-  expect(() => checkKind(at('s'), 'file')).toThrow('is a socket');
-  expect(() => checkKind('/dev/null', 'file')).toThrow('is a device');
+  expect(() => checkFileType(at('s'), 'file')).toThrow('is a socket');
+  expect(() => checkFileType('/dev/null', 'file')).toThrow('is a device');
   symlinkSync(at('nowhere'), at('synced'));
   expect(check).toThrow(mismatch('ENOENT'));
 });
@@ -79,5 +79,5 @@ test('missing permissions and a read-only file system keep their error code', ()
   void failOnce('stat', root, 'EACCES');
   expect(check).toThrow(/^EACCES/);
   void failOnce('stat', 'absent', 'EIO');
-  expect(() => checkKind(at('absent'), 'file')).toThrow(mismatch('EIO'));
+  expect(() => checkFileType(at('absent'), 'file')).toThrow(mismatch('EIO'));
 });

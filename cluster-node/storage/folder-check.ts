@@ -4,24 +4,24 @@
  */
 import { accessSync, constants, lstatSync, readdirSync, type Stats, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { DataMismatchError, isReadOnly } from './errors.ts';
-import { LOG_FOLDER, MARK_FILE, segmentOf } from './log/commands.ts';
+import { DataMismatchError, isReadOnlyError } from './errors.ts';
+import { LOG_FOLDER, SYNC_MARK_FILE, parseSegmentNumber } from './log/commands.ts';
 import { KNOWN_DISKS_FILE } from '../shared/contract/host/host-layout.ts';
 import {
   CHECKSUMS_FILE,
-  DIFFERING_FILE,
+  DIVERGED_PEERS_FILE,
   LARGE_WRITES_FILE,
   LATEST_DISKS_FILE,
-  ODD_FILE,
+  DIVERGED_SLOT_FILE,
   QUARANTINE_FILE,
   WATCHED_PORTS_FILE,
 } from './notes.ts';
-import { isDenied, systemErrorOf } from '../shared/contract/common/system-error.ts';
+import { isPermissionDenied, systemErrorOf } from '../shared/contract/common/system-error.ts';
 
 const FOLDERS = new Set([LOG_FOLDER, 'snapshots']);
 const FILES = new Set([
   'superblock',
-  MARK_FILE,
+  SYNC_MARK_FILE,
   'disk-failed',
   'lock',
   'lock-owner',
@@ -29,19 +29,19 @@ const FILES = new Set([
   KNOWN_DISKS_FILE,
   LARGE_WRITES_FILE,
   LATEST_DISKS_FILE,
-  DIFFERING_FILE,
-  ODD_FILE,
+  DIVERGED_PEERS_FILE,
+  DIVERGED_SLOT_FILE,
   QUARANTINE_FILE,
   WATCHED_PORTS_FILE,
 ]);
 /** Size limit for these files, which are read whole; a node writes far less into any of them. */
-const MOST_FILE_BYTES = 1 << 20;
+const MAX_FILE_BYTES = 1 << 20;
 const SNAPSHOT_NAME = /\.(snapshot|incoming)$|^writing\.tmp$/;
 
-/** Throws DataMismatchError, with the path and what to do. `birthPath` is outside the folder. */
-export function checkDataFolder(dataDir: string, birthPath: string): void {
-  checkKinds(dataDir, check);
-  for (const path of [birthPath, `${birthPath}.tmp`])
+/** Throws DataMismatchError, with the path and what to do. `firstStartPath` is outside the folder. */
+export function checkDataFolder(dataDir: string, firstStartPath: string): void {
+  checkFileTypes(dataDir, check);
+  for (const path of [firstStartPath, `${firstStartPath}.tmp`])
     if (statSync(path, { throwIfNoEntry: false }) !== undefined) check(path, 'file');
 }
 
@@ -51,7 +51,7 @@ type Check = (path: string, expected: 'file' | 'folder') => void;
  * The same check without requiring write permission. Entries that vanish meanwhile, as under a running node, are
  * skipped.
  */
-export function checkKinds(dataDir: string, check: Check = checkKind): void {
+export function checkFileTypes(dataDir: string, check: Check = checkFileType): void {
   check(dataDir, 'folder');
   for (const name of readdirSync(dataDir)) {
     if (FOLDERS.has(name)) check(join(dataDir, name), 'folder');
@@ -61,7 +61,7 @@ export function checkKinds(dataDir: string, check: Check = checkKind): void {
     }
   }
   for (const name of namesIn(join(dataDir, LOG_FOLDER)))
-    if (segmentOf(name) !== null) check(join(dataDir, LOG_FOLDER, name), 'file');
+    if (parseSegmentNumber(name) !== null) check(join(dataDir, LOG_FOLDER, name), 'file');
   for (const name of namesIn(join(dataDir, 'snapshots')))
     if (SNAPSHOT_NAME.test(name)) check(join(dataDir, 'snapshots', name), 'file');
 }
@@ -75,7 +75,7 @@ function namesIn(folder: string): string[] {
   return statSync(folder, { throwIfNoEntry: false }) === undefined ? [] : readdirSync(folder);
 }
 
-export function checkKind(path: string, expected: 'file' | 'folder'): void {
+export function checkFileType(path: string, expected: 'file' | 'folder'): void {
   const found = statOf(path);
   if (found === null) return;
   if (expected === 'file' ? !found.isFile() : !found.isDirectory())
@@ -87,19 +87,19 @@ export function checkKind(path: string, expected: 'file' | 'folder'): void {
 
 function checkSize(path: string): void {
   const bytes = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-  if (bytes > MOST_FILE_BYTES)
+  if (bytes > MAX_FILE_BYTES)
     throw new DataMismatchError(
-      `${path} has ${bytes} bytes, and no node writes more than ${MOST_FILE_BYTES} into it. Move it away, put the right file back if ` +
+      `${path} has ${bytes} bytes, and no node writes more than ${MAX_FILE_BYTES} into it. Move it away, put the right file back if ` +
         'there was one, and start the node again.',
     );
 }
 
 function check(path: string, expected: 'file' | 'folder'): void {
-  checkKind(path, expected);
+  checkFileType(path, expected);
   try {
     accessSync(path, constants.R_OK | constants.W_OK | (expected === 'folder' ? constants.X_OK : 0));
   } catch (cause) {
-    if (isReadOnly(cause)) throw cause;
+    if (isReadOnlyError(cause)) throw cause;
     throw new DataMismatchError(
       `${path} cannot be read and written by user ${process.getuid?.() ?? 'of this process'} (${(cause as Error).message})`,
       { cause },
@@ -112,7 +112,7 @@ function statOf(path: string): Stats | null {
   try {
     return statSync(path);
   } catch (cause) {
-    if (isDenied(systemErrorOf(cause))) throw cause;
+    if (isPermissionDenied(systemErrorOf(cause))) throw cause;
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
     if (isMissing && lstatSync(path, { throwIfNoEntry: false }) === undefined) return null;
     throw new DataMismatchError(

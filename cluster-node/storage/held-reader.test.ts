@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { flip } from '../../test/fixtures/data-folder.ts';
 import { encodeConfiguration, firstConfiguration } from '../shared/contract/cluster/configuration.ts';
-import { digestOf } from '../shared/basics/digest.ts';
+import { crc32Of } from '../shared/basics/digest.ts';
 import { accepted, offsetsOf, open, segmentPaths } from './storage-under-test.ts';
 
 let root: string;
@@ -20,7 +20,7 @@ const address = { memberSlot: 1, nodeId: 'n-test0001', name: 'a', address: '127.
 test('tells values by kind, holes, and what was accepted again under a higher ballot', async () => {
   const { storage, write } = await open(dataDir);
   const stop = encodeConfiguration(firstConfiguration([address]));
-  const stopEntry = { slot: 3, ballot: 1025, value: stop, digest: digestOf(stop) };
+  const stopEntry = { slot: 3, ballot: 1025, value: stop, digest: crc32Of(stop) };
   await write(accepted(1, 1025, 'one'), accepted(2, 1025, ''), { kind: 'accepted', entry: stopEntry });
   await write(accepted(6, 1025, 'six'), accepted(6, 2049, 'other'));
   expect(await storage.held.window({ fromSlot: 1, upToSlot: 9 })).toMatchObject([

@@ -4,11 +4,11 @@
  * reader that serves peers.
  */
 import type { Ballot, Slot } from '../shared/contract/cluster/ballot.ts';
-import { type HeldSlot, kindOfValue } from '../shared/contract/cluster/held-slots.ts';
-import type { Entry, FaultySlot } from '../shared/contract/cluster/peer.ts';
+import { type StoredSlot, kindOfValue } from '../shared/contract/cluster/held-slots.ts';
+import type { PaxosEntry, FaultySlot } from '../shared/contract/cluster/peer.ts';
 import type { EntryIndex, EntryLocation } from './log/entry-index.ts';
-import { frameOf, isPayloadIntact, RECORD_HEADER_BYTES, recordBytes } from './log/record.ts';
-import { entryAt } from './log/scan.ts';
+import { byteViewOf, isPayloadIntact, RECORD_HEADER_BYTES, recordBytes } from './log/record.ts';
+import { readLogEntry } from './log/scan.ts';
 import { SegmentReader } from './segment-reader.ts';
 
 /** With MAX_WINDOW_SLOTS it bounds what one window reads. */
@@ -16,9 +16,9 @@ const READ_BYTES = 16 * 1024;
 /** Longer values are checked only when their slot is asked for by itself. */
 const CHECKED_BYTES = 4 * 1024;
 
-type Faulty = Extract<HeldSlot, { state: 'faulty' }>;
+type Faulty = Extract<StoredSlot, { state: 'faulty' }>;
 
-export class HeldReader {
+export class StoredSlotReader {
   readonly #index: EntryIndex;
   readonly #salt: number;
   readonly #segments: SegmentReader;
@@ -44,16 +44,16 @@ export class HeldReader {
   }
 
   /** Both bounds are inclusive. The result is ascending and omits empty and trimmed slots. */
-  window({ fromSlot, upToSlot }: { readonly fromSlot: Slot; readonly upToSlot: Slot }): Promise<HeldSlot[]> {
-    return this.#inTurn(async () => {
+  window({ fromSlot, upToSlot }: { readonly fromSlot: Slot; readonly upToSlot: Slot }): Promise<StoredSlot[]> {
+    return this.#serially(async () => {
       await this.#reach(fromSlot);
       // Locate all entries before reading, so that an entry written meanwhile is not looked up in stale buffered bytes.
       const found = [];
       for (let slot = Math.max(fromSlot, this.#index.firstSlot); slot <= upToSlot; slot++)
         found.push({ slot, place: this.#index.find(slot) });
-      const held: HeldSlot[] = [];
+      const held: StoredSlot[] = [];
       for (const { slot, place } of found) {
-        const what = place === null ? this.#lostIn(slot) : await this.#look(slot, place);
+        const what = place === null ? this.#lostIn(slot) : await this.#poll(slot, place);
         if (what !== null) held.push(what);
       }
       return held;
@@ -61,15 +61,15 @@ export class HeldReader {
   }
 
   /** The whole entry, verified; null if the slot is empty or trimmed. */
-  entry(slot: Slot): Promise<Entry | Faulty | null> {
-    return this.#inTurn(async () => {
+  entry(slot: Slot): Promise<PaxosEntry | Faulty | null> {
+    return this.#serially(async () => {
       await this.#reach(slot);
       const place = this.#index.find(slot);
       if (place === null) return slot < this.#index.firstSlot ? null : this.#lostIn(slot);
       return this.#unlessTrimmed(slot, async () => {
         const header = await this.#segments.header(slot, place);
         const record = header && (await this.#segments.bytes(place, recordBytes(header.payloadBytes)));
-        return (record && entryAt(record, 0, this.#salt)) ?? faulty(slot, header?.ballot ?? null);
+        return (record && readLogEntry(record, 0, this.#salt)) ?? faulty(slot, header?.ballot ?? null);
       });
     });
   }
@@ -91,21 +91,22 @@ export class HeldReader {
     await this.#last;
   }
 
-  #inTurn<T>(read: () => Promise<T>): Promise<T> {
+  #serially<T>(read: () => Promise<T>): Promise<T> {
     // An open file would hold the space of a segment that is removed meanwhile, and the next request may be hours away.
     const result = this.#last.then(read).finally(() => this.#segments.close());
     this.#last = result.catch(() => undefined);
     return result;
   }
 
-  #look(slot: Slot, place: EntryLocation): Promise<HeldSlot | null> {
+  #poll(slot: Slot, place: EntryLocation): Promise<StoredSlot | null> {
     return this.#unlessTrimmed(slot, async () => {
       const header = await this.#segments.header(slot, place);
       if (header === null) return faulty(slot, null);
       const { ballot, digest, payloadBytes } = header;
       const isChecked = payloadBytes <= CHECKED_BYTES;
       const record = await this.#segments.bytes(place, RECORD_HEADER_BYTES + (isChecked ? payloadBytes : 1));
-      if (record === null || (isChecked && !isPayloadIntact(frameOf(record), 0, header))) return faulty(slot, ballot);
+      if (record === null || (isChecked && !isPayloadIntact(byteViewOf(record), 0, header)))
+        return faulty(slot, ballot);
       const kind = kindOfValue(record.subarray(RECORD_HEADER_BYTES));
       return { slot, state: 'value', ballot, digest, kind, valueBytes: payloadBytes };
     });

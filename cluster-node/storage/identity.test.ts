@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { failOnce, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
-import { readBirth } from './birth.ts';
+import { readFirstStart } from './birth.ts';
 import { noteDiskFailure } from './disk-failures.ts';
 import { DataDamagedError } from './errors.ts';
 import { takeFileLock } from './file-lock.ts';
@@ -13,7 +13,7 @@ import { segmentsIn } from './open-log.ts';
 import { accepted, open, openSmall, segmentPaths } from './storage-under-test.ts';
 import { superblockCopies } from '../shared/formats/superblock-format.ts';
 import { readSuperblock, type Superblock, writeSuperblock } from './superblock.ts';
-import { checkSupersededNote, refuseSuperseded } from './superseded.ts';
+import { checkSupersededMarker, refuseSuperseded } from './superseded.ts';
 
 let root: string;
 beforeEach(() => {
@@ -101,7 +101,7 @@ test('a file in the place of the data directory, and a damaged birth note, are r
   writeFileSync(at('file'), '{}');
   for (const name of ['file', 'file/data'])
     await expect(openSmall(at(name))).rejects.toThrow(caused('DataMismatchError'));
-  await expect(readBirth(at('file'))).rejects.toThrow(caused('DataDamagedError'));
+  await expect(readFirstStart(at('file'))).rejects.toThrow(caused('DataDamagedError'));
 });
 
 test('only the owner can read the data', async () => {
@@ -132,7 +132,7 @@ test('a directory has one user at a time, who is named', () => {
 });
 
 test('the fence names the later generation', () => {
-  expect(() => checkSupersededNote('c-test0001/3/1000\n', 'c-test0001')).toThrow('generation 3');
+  expect(() => checkSupersededMarker('c-test0001/3/1000\n', 'c-test0001')).toThrow('generation 3');
 });
 
 test.for([

@@ -5,9 +5,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { failOnce, intercept, systemError, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { InjectedDiskError } from './disk-gate.ts';
 import { LogClosedError } from './errors.ts';
-import { MARK_FILE, segmentFile } from './log/commands.ts';
+import { SYNC_MARK_FILE, segmentFile } from './log/commands.ts';
 import { EntryIndex } from './log/entry-index.ts';
-import { decodeMark, newMark } from './log/mark.ts';
+import { decodeSyncMark, newSyncMark } from './log/mark.ts';
 import { emptyPosition } from './log/position.ts';
 import { LogDriver } from './log-driver.ts';
 import { accepted, smallSizes } from './storage-under-test.ts';
@@ -20,7 +20,7 @@ function start() {
   const at = (file: string) => join(dataDir, file);
   mkdirSync(at('log'));
   writeFileSync(at(segmentFile(1)), Buffer.alloc(smallSizes.segmentBytes));
-  writeFileSync(at(MARK_FILE), newMark(0));
+  writeFileSync(at(SYNC_MARK_FILE), newSyncMark(0));
   const events: string[] = [];
   const durations: number[] = [];
   const driver = new LogDriver({
@@ -51,7 +51,7 @@ function start() {
       driver.flush();
     },
     seen: (event: string) => expect.poll(() => events, { interval: 5 }).toContain(event),
-    mark: () => decodeMark(readFileSync(at(MARK_FILE)), 0)?.upTo,
+    mark: () => decodeSyncMark(readFileSync(at(SYNC_MARK_FILE)), 0)?.upTo,
     /** Whether the driver would report a pending write in an hour, and then with the right duration. */
     isPending: (sinceMs: number) => {
       const nowMs = performance.now();
@@ -70,7 +70,7 @@ test('a write is reported once, and a head and the mark follow by themselves', a
   await expect.poll(() => mark() === 3 && !driver.planner.needsVouching).toBe(true);
   expect([events, driver.lastWrite?.file, isPending(sinceMs)]).toEqual([['durable 1'], segmentFile(1), false]);
   expect(durations[0]).toBeGreaterThan(0);
-  writeFileSync(at(MARK_FILE), newMark(0));
+  writeFileSync(at(SYNC_MARK_FILE), newSyncMark(0));
   driver.onMarkReplaced(0);
   await expect.poll(mark).toBe(3);
 });
@@ -188,14 +188,18 @@ test('closing gives up on a full disk, and tells those who wait', async () => {
 
 test('a missing segment is created and reported once, but a missing mark is left alone', async () => {
   const { driver, write, seen, at } = start();
-  for (const file of [segmentFile(1), MARK_FILE]) rmSync(at(file));
+  for (const file of [segmentFile(1), SYNC_MARK_FILE]) rmSync(at(file));
   let attempts = 0;
-  intercept('openFileHandle', MARK_FILE, (real, args) => {
+  intercept('openFileHandle', SYNC_MARK_FILE, (real, args) => {
     attempts++;
     return real(...args);
   });
   write(1);
   await seen('durable 1');
   await expect.poll(() => attempts).toBeGreaterThan(1);
-  expect([driver.takeMissed(), driver.takeMissed(), existsSync(at(MARK_FILE))]).toEqual([[segmentFile(1)], [], false]);
+  expect([driver.takeMissed(), driver.takeMissed(), existsSync(at(SYNC_MARK_FILE))]).toEqual([
+    [segmentFile(1)],
+    [],
+    false,
+  ]);
 });

@@ -10,9 +10,9 @@ import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DiskGate } from './disk-gate.ts';
+import { DiskFaultGate } from './disk-gate.ts';
 import { DiskThread } from './disk-thread.ts';
-import { isMissing, isNoSpace, isOutOfDescriptors, LogClosedError } from './errors.ts';
+import { isNotFoundError, isNoSpace, isOutOfDescriptors, LogClosedError } from './errors.ts';
 import { createZeroed, removeDurably, writeFully } from './files.ts';
 import type { DiskCommand, LogLane } from './log/commands.ts';
 import type { EntryIndex } from './log/entry-index.ts';
@@ -48,7 +48,7 @@ interface Waiter {
 
 export class LogDriver {
   readonly planner: LogPlanner;
-  readonly gate = new DiskGate();
+  readonly gate = new DiskFaultGate();
   /** Where the last batch that is on disk begins. */
   lastWrite: { readonly file: string; readonly offset: number } | null = null;
   /** Segments that were not there to be written. */
@@ -203,9 +203,9 @@ export class LogDriver {
         if (command.lane === 'log' || command.kind === 'create') this.#resume();
         return tookMs ?? performance.now() - startedMs;
       } catch (error) {
-        if (!isMissing(error) && !isNoSpace(error) && !isOutOfDescriptors(error)) throw error;
+        if (!isNotFoundError(error) && !isNoSpace(error) && !isOutOfDescriptors(error)) throw error;
         if (this.#isClosing) throw GIVEN_UP;
-        if (isMissing(error)) await this.#onMissing(command);
+        if (isNotFoundError(error)) await this.#onMissing(command);
         else if (command.lane === 'log' || this.planner.waitsForSegment) this.#stall(error);
         await sleep(RETRY_MS);
       }

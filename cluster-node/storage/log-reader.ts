@@ -1,12 +1,12 @@
 /** Reads decided entries back from the log, for peers that fell far behind and for the replay at start. */
 import { join } from 'node:path';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
-import type { Entry } from '../shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../shared/contract/cluster/peer.ts';
 import { EntryDamagedError, LogTrimmedError } from './errors.ts';
 import { segmentFile } from './log/commands.ts';
 import type { EntryIndex } from './log/entry-index.ts';
 import { isPayloadIntact, RECORD_HEADER_BYTES, recordBytes } from './log/record.ts';
-import { acceptedAt, SegmentReader } from './segment-reader.ts';
+import { acceptedHeaderAt, SegmentReader } from './segment-reader.ts';
 
 /** Consecutive entries are usually adjacent on disk, so one read serves many. */
 const WINDOW_BYTES = 256 * 1024;
@@ -32,7 +32,7 @@ export class LogReader {
    * one is damaged, this throws EntryDamagedError. Throws LogTrimmedError for a slot below the log's first. Values
    * share the buffer of one read, so copy those that you keep. With `memory`, the result is what one read into it holds.
    */
-  readEntries(fromSlot: Slot, maxBytes: number, memory?: Buffer): Promise<Entry[]> {
+  readEntries(fromSlot: Slot, maxBytes: number, memory?: Buffer): Promise<PaxosEntry[]> {
     const result = this.#last.then(() => this.#readEntries(fromSlot, maxBytes, memory));
     this.#last = result.catch(() => undefined);
     return result;
@@ -43,11 +43,11 @@ export class LogReader {
     await this.#segments.close();
   }
 
-  async #readEntries(fromSlot: Slot, maxBytes: number, memory?: Buffer): Promise<Entry[]> {
+  async #readEntries(fromSlot: Slot, maxBytes: number, memory?: Buffer): Promise<PaxosEntry[]> {
     const { firstSlot } = this.#index;
     this.#segments.forget();
     if (fromSlot < firstSlot) throw new LogTrimmedError(fromSlot, firstSlot);
-    const entries: Entry[] = [];
+    const entries: PaxosEntry[] = [];
     let bytes = 0;
     for (let slot = fromSlot; slot <= this.#index.decidedUpTo; slot++) {
       const known = this.#known(slot);
@@ -73,7 +73,7 @@ export class LogReader {
   }
 
   /** The slot's segment may be removed during the read; the error is then meaningless. */
-  async #readUnlessTrimmed(slot: Slot, memory?: Buffer): Promise<Entry | null> {
+  async #readUnlessTrimmed(slot: Slot, memory?: Buffer): Promise<PaxosEntry | null> {
     try {
       return await this.#read(slot, memory);
     } catch (error) {
@@ -83,13 +83,13 @@ export class LogReader {
   }
 
   /** The entry from the last read's buffer, which saves an `await` per entry; null if it is not there intact. */
-  #known(slot: Slot): Entry | null {
+  #known(slot: Slot): PaxosEntry | null {
     const place = this.#index.find(slot);
     const { window } = this.#segments;
     if (place === null || window === null || window.segment !== place.segment || window.start > place.offset)
       return null;
     const at = place.offset - window.start;
-    const header = acceptedAt(window.frame, at, { slot, place, salt: this.#salt });
+    const header = acceptedHeaderAt(window.frame, at, { slot, place, salt: this.#salt });
     if (header === null || !isPayloadIntact(window.frame, at, header)) return null;
     const start = at + RECORD_HEADER_BYTES;
     const value = window.frame.bytes.subarray(start, start + header.payloadBytes);
@@ -97,7 +97,7 @@ export class LogReader {
   }
 
   /** null if the entry is missing or fails its check. */
-  async #read(slot: Slot, memory?: Buffer): Promise<Entry | null> {
+  async #read(slot: Slot, memory?: Buffer): Promise<PaxosEntry | null> {
     const place = this.#index.find(slot);
     if (place === null) return null;
     if (memory !== undefined) await this.#segments.bytes(place, RECORD_HEADER_BYTES, memory);

@@ -16,9 +16,9 @@ export const LATEST_DISKS_FILE = 'known-disks.latest';
 /** The running checksums of the slots before the newest snapshot. */
 export const CHECKSUMS_FILE = 'checksums';
 /** The slot at which this node's log was found to differ from the majority's. */
-export const ODD_FILE = 'differs-at';
+export const DIVERGED_SLOT_FILE = 'differs-at';
 /** The members whose logs were found to differ from this node's: a line "MEMBER SLOT" for each. */
-export const DIFFERING_FILE = 'differs-from';
+export const DIVERGED_PEERS_FILE = 'differs-from';
 
 const knownDiskSchema = z.object({
   /** The incarnation that the member had when it first connected. */

@@ -2,17 +2,17 @@
 import { open, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
-import { DataDamagedError, WHEN_REPLACED } from './errors.ts';
+import { DataDamagedError, REPLACE_NODE_NOTE } from './errors.ts';
 import { readInto, removeDurably, syncFolder, writeFully } from './files.ts';
-import { LOG_FOLDER, MARK_FILE, segmentFile, segmentOf } from './log/commands.ts';
-import { decodeMark, type Mark } from './log/mark.ts';
-import { type RecoveredLog, recoverLog, type Settle } from './log/scan.ts';
-import { recoverUnsealed, type Sealed, type SealedFiles } from './log/sealed.ts';
+import { LOG_FOLDER, SYNC_MARK_FILE, segmentFile, parseSegmentNumber } from './log/commands.ts';
+import { decodeSyncMark, type SyncMark } from './log/mark.ts';
+import { type RecoveredLog, recoverLog, type LogRepair } from './log/scan.ts';
+import { recoverUnsealed, type SealedSegments, type SealedFiles } from './log/sealed.ts';
 
 export interface OpenedLog {
   readonly log: RecoveredLog;
   /** null: no segment was skipped. */
-  readonly sealed: Sealed | null;
+  readonly sealed: SealedSegments | null;
 }
 
 /** For a folder that has a superblock. Throws DataDamagedError if a vote may be lost, and changes nothing then. */
@@ -35,17 +35,17 @@ export async function openLog(
   return opened;
 }
 
-async function readMark(dataDir: string, salt: number): Promise<Mark> {
-  const path = join(dataDir, MARK_FILE);
+async function readMark(dataDir: string, salt: number): Promise<SyncMark> {
+  const path = join(dataDir, SYNC_MARK_FILE);
   const file = await readFile(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return null;
     throw error;
   });
-  const mark = file && decodeMark(file, salt);
+  const mark = file && decodeSyncMark(file, salt);
   if (mark !== null) return mark;
   throw new DataDamagedError(
     `${path} ${file === null ? 'is missing' : 'is damaged'}: it records how far the log reached, and without it lost promises ` +
-      `cannot be detected. Replace the node: ${WHEN_REPLACED}.`,
+      `cannot be detected. Replace the node: ${REPLACE_NODE_NOTE}.`,
   );
 }
 
@@ -54,7 +54,7 @@ export async function segmentsIn(dataDir: string): Promise<number[]> {
     if (error.code === 'ENOENT') return [];
     throw error;
   });
-  return names.map(segmentOf).filter((segment) => segment !== null);
+  return names.map(parseSegmentNumber).filter((segment) => segment !== null);
 }
 
 function amnesiac(dataDir: string, { amnesia, damages }: RecoveredLog): DataDamagedError {
@@ -62,7 +62,7 @@ function amnesiac(dataDir: string, { amnesia, damages }: RecoveredLog): DataDama
   const where = places.length > 0 ? ` (${places.join('; ')})` : '';
   return new DataDamagedError(
     `${dataDir} has lost this node's Paxos promises: ${amnesia}${where}. The node stays down so that it breaks no promise; ` +
-      `replace it: ${WHEN_REPLACED}. \`synod-node inspect\` shows what is damaged.`,
+      `replace it: ${REPLACE_NODE_NOTE}. \`synod-node inspect\` shows what is damaged.`,
   );
 }
 
@@ -79,7 +79,7 @@ async function settle(dataDir: string, log: RecoveredLog): Promise<void> {
   await removeDurably(log.settle.remove.map((file) => join(dataDir, file)));
 }
 
-async function settleSegment(dataDir: string, { file, offset, zeroBytes, sizeBytes }: Settle): Promise<void> {
+async function settleSegment(dataDir: string, { file, offset, zeroBytes, sizeBytes }: LogRepair): Promise<void> {
   const handle = await open(join(dataDir, file), 'r+');
   try {
     const { size } = await handle.stat();

@@ -3,28 +3,28 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { record } from '../../test/fixtures/power-cut/recording.ts';
 import { temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
-import { checkBirth, readBirth } from './birth.ts';
+import { checkFirstStart, readFirstStart } from './birth.ts';
 import { createZeroed } from './files.ts';
 import { segmentFile } from './log/commands.ts';
 import { damageAlarms } from './log/damage.ts';
 import { saltOf } from './log/record.ts';
-import { entryAt } from './log/scan.ts';
+import { readLogEntry } from './log/scan.ts';
 import { openLog } from './open-log.ts';
 import { accepted, entry, open, smallSizes } from './storage-under-test.ts';
 import { readSuperblock } from './superblock.ts';
 
 let root: string;
 let dataDir: string;
-let birthPath: string;
+let firstStartPath: string;
 beforeEach(() => {
   root = temporaryDisk();
   // Not side by side, or the sync for one would cover the other.
   dataDir = join(root, 'volume/synod/data');
-  birthPath = join(root, 'node/born.json');
+  firstStartPath = join(root, 'node/born.json');
   mkdirSync(join(root, 'node'));
 });
 
-const start = () => open(dataDir, 0, { birthPath, sizes: smallSizes });
+const start = () => open(dataDir, 0, { firstStartPath, sizes: smallSizes });
 /** Two of these fill a segment. */
 const textOf = (slot: number) => `value ${slot} `.padEnd(1400, '.');
 const vote = (slot: number) => accepted(slot, 1024 + slot, textOf(slot));
@@ -32,8 +32,8 @@ const vote = (slot: number) => accepted(slot, 1024 + slot, textOf(slot));
 /** What a start reads, without the cost of a thread. null: it would be a first start. Throws if it would be refused. */
 async function recover() {
   const superblock = await readSuperblock(join(dataDir, 'superblock'));
-  const birth = await readBirth(birthPath);
-  if (birth !== null) checkBirth(birth, dataDir, superblock);
+  const firstStart = await readFirstStart(firstStartPath);
+  if (firstStart !== null) checkFirstStart(firstStart, dataDir, superblock);
   if (superblock === null) return null;
   return (await openLog(dataDir, { salt: saltOf(superblock.incarnation), snapshotSlot: 0, ...smallSizes })).log;
 }
@@ -55,7 +55,7 @@ async function expectVotes({ upTo, baseSlot = 0, mark = 0 }: Acknowledged): Prom
   for (let slot = log.baseSlot + 1; slot <= upTo; slot++) {
     const place = log.index.find(slot);
     const found =
-      place && entryAt(readFileSync(join(dataDir, segmentFile(place.segment))), place.offset, log.position.salt);
+      place && readLogEntry(readFileSync(join(dataDir, segmentFile(place.segment))), place.offset, log.position.salt);
     expect(found?.digest, `slot ${slot}`).toBe(entry(slot, 0, textOf(slot)).digest);
   }
 }
@@ -79,7 +79,7 @@ test('a first start either leaves a complete identity, or counts as not having h
   const run = await record(root, { upTo: 0 }, firstStart);
   await run.cutEverywhere(recover);
   await run.cutAtEnd(expectVotes);
-  await run.cutAtEnd(async () => expect(await readBirth(birthPath)).not.toBeNull());
+  await run.cutAtEnd(async () => expect(await readFirstStart(firstStartPath)).not.toBeNull());
 });
 
 test('a first start that was killed can be repeated, and then survives a power cut', async () => {

@@ -6,15 +6,15 @@ import { temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { SUPERSEDED_FILE } from '../shared/contract/cluster/salvage.ts';
 import { noteDiskFailure } from './disk-failures.ts';
 import { replaceFile, replaceFileSync } from './files.ts';
-import { noteSuperseded, refuseSuperseded, SupersededError } from './superseded.ts';
+import { markSuperseded, refuseSuperseded, SupersededError } from './superseded.ts';
 
 test('a node that was fenced stays fenced', async () => {
   const root = temporaryDisk();
   const later = 'c-test0001/2/1000';
   const run = await record(root, false, async (acknowledge) => {
-    await noteSuperseded(root, later);
+    await markSuperseded(root, later);
     acknowledge(true);
-    await noteSuperseded(root, later);
+    await markSuperseded(root, later);
   });
   await run.cutEverywhere(async (isFenced) => {
     await refuseSuperseded(root, later);

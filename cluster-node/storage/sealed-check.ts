@@ -3,34 +3,34 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
-import { isMissing, isOutOfDescriptors, LogClosedError } from './errors.ts';
+import { isNotFoundError, isOutOfDescriptors, LogClosedError } from './errors.ts';
 import { readFully } from './files.ts';
 import { segmentFile } from './log/commands.ts';
-import type { Damage } from './log/damage.ts';
+import type { LogDamage } from './log/damage.ts';
 import type { EntryIndex } from './log/entry-index.ts';
-import { checkSealed, type Sealed } from './log/sealed.ts';
+import { checkSealedSegments, type SealedSegments } from './log/sealed.ts';
 import type { LogDriver } from './log-driver.ts';
-import { MAPPED_BYTES } from './sizes.ts';
+import { MMAP_THRESHOLD_BYTES } from './sizes.ts';
 
 const RETRY_MS = 500;
 
-interface SealedCheckParts {
+interface SealedSegmentCheckParts {
   readonly dataDir: string;
   /** null: the start has read everything. */
-  readonly sealed: Sealed | null;
+  readonly sealed: SealedSegments | null;
   readonly index: EntryIndex;
   readonly driver: Pick<LogDriver, 'planner'>;
 }
 
-export class SealedCheck {
+export class SealedSegmentCheck {
   /** Entries up to this slot may be missing from the index; 0 once the check is done. */
   upTo: Slot;
-  damages: readonly Damage[] = [];
-  readonly #parts: SealedCheckParts;
+  damages: readonly LogDamage[] = [];
+  readonly #parts: SealedSegmentCheckParts;
   #running: Promise<void> | null = null;
   #isClosed = false;
 
-  constructor(parts: SealedCheckParts) {
+  constructor(parts: SealedSegmentCheckParts) {
     this.#parts = parts;
     this.upTo = parts.sealed?.seal.acceptedUpTo ?? 0;
   }
@@ -53,8 +53,8 @@ export class SealedCheck {
   async #check(): Promise<void> {
     const { sealed, index, driver } = this.#parts;
     if (sealed === null) return;
-    const memory = Buffer.allocUnsafeSlow(MAPPED_BYTES);
-    const steps = checkSealed(sealed, index);
+    const memory = Buffer.allocUnsafeSlow(MMAP_THRESHOLD_BYTES);
+    const steps = checkSealedSegments(sealed, index);
     let step = steps.next();
     while (!step.done) step = steps.next(await (step.value === null ? nextTurn(null) : this.#read(step.value, memory)));
     // The log may have been trimmed meanwhile.
@@ -69,7 +69,7 @@ export class SealedCheck {
         const handle = await open(join(this.#parts.dataDir, segmentFile(segment)), 'r');
         return memory.subarray(0, await readFully(handle, memory, 0).finally(() => handle.close()));
       } catch (error) {
-        if (isMissing(error)) return null;
+        if (isNotFoundError(error)) return null;
         if (!isOutOfDescriptors(error)) throw error;
       }
     throw new LogClosedError();

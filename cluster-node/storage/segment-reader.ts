@@ -7,13 +7,13 @@ import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { readFully } from './files.ts';
 import { segmentFile } from './log/commands.ts';
 import type { EntryLocation } from './log/entry-index.ts';
-import { type Frame, frameOf, headerAt, RECORD_HEADER_BYTES, type RecordHeader } from './log/record.ts';
+import { type ByteView, byteViewOf, readRecordHeader, RECORD_HEADER_BYTES, type RecordHeader } from './log/record.ts';
 
 /** The bytes of the last read, from offset `start` in the segment. */
 export interface ReadWindow {
   readonly segment: number;
   readonly start: number;
-  readonly frame: Frame;
+  readonly frame: ByteView;
 }
 
 export class SegmentReader {
@@ -48,14 +48,14 @@ export class SegmentReader {
       return known.frame.bytes.subarray(offset - known.start, offset - known.start + length);
     const bytes = memory && memory.length >= length ? memory : Buffer.allocUnsafe(Math.max(this.#windowBytes, length));
     const read = await readFully(await this.#handle(segment), bytes, offset);
-    this.#window = { segment, start: offset, frame: frameOf(new Uint8Array(bytes.buffer, bytes.byteOffset, read)) };
+    this.#window = { segment, start: offset, frame: byteViewOf(new Uint8Array(bytes.buffer, bytes.byteOffset, read)) };
     return read < length ? null : bytes.subarray(0, length);
   }
 
   /** Header of the accepted record of this slot; null when it is missing or damaged. */
   async header(slot: Slot, place: EntryLocation): Promise<RecordHeader | null> {
     const bytes = await this.bytes(place, RECORD_HEADER_BYTES);
-    return bytes && acceptedAt(frameOf(bytes), 0, { slot, place, salt: this.#salt });
+    return bytes && acceptedHeaderAt(byteViewOf(bytes), 0, { slot, place, salt: this.#salt });
   }
 
   /**
@@ -83,12 +83,12 @@ export class SegmentReader {
 }
 
 /** The header at `at`, if it is that of the accepted record that the index refers to. */
-export function acceptedAt(
-  frame: Frame,
+export function acceptedHeaderAt(
+  frame: ByteView,
   at: number,
   { slot, place, salt }: { readonly slot: Slot; readonly place: EntryLocation; readonly salt: number },
 ): RecordHeader | null {
-  const header = headerAt(frame, at, salt);
+  const header = readRecordHeader(frame, at, salt);
   if (header?.kind !== 'accepted' || header.slot !== slot) return null;
   return header.segment === place.segment && header.offset === place.offset ? header : null;
 }

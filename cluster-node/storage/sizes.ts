@@ -1,7 +1,7 @@
 import type { LogSizes } from './log/position.ts';
 
 /** Sizes of a real node's log; tests use smaller ones. */
-export const productSizes: LogSizes = { segmentBytes: 16 * 1024 * 1024, batchBytes: 512 * 1024 };
+export const productionLogSizes: LogSizes = { segmentBytes: 16 * 1024 * 1024, batchBytes: 512 * 1024 };
 
 /** glibc maps blocks of this size by themselves, and so returns them to the system. Untouched pages cost nothing. */
-export const MAPPED_BYTES = 32 * 1024 * 1024;
+export const MMAP_THRESHOLD_BYTES = 32 * 1024 * 1024;

@@ -6,7 +6,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { failOnce, intercept, reportFreeBytes, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { DataDamagedError } from './errors.ts';
 import {
-  dropFetched,
+  deletePartialSnapshots,
   newestSnapshotSlot,
   openSnapshotStore,
   type SnapshotStore,
@@ -109,7 +109,7 @@ test('making room deletes partial files and ends a fetch, but keeps snapshots', 
   const { offered, file } = await offer();
   await take(1);
   const restarted = await openSnapshotStore({ dataDir, clusterId: 'c' });
-  for (const makeRoom of [() => dropFetched(dataDir), () => restarted.makeRoom()]) {
+  for (const makeRoom of [() => deletePartialSnapshots(dataDir), () => restarted.makeRoom()]) {
     await (await store.receive(offered)).close();
     await makeRoom();
     expect(names()).toEqual([basename(store.pathOf(1))]);

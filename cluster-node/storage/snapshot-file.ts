@@ -26,7 +26,7 @@ const CHUNK_BYTES = 64 * 1024;
 const CHUNK_HEADER_BYTES = 8;
 const CHUNK_ROOM = CHUNK_HEADER_BYTES + CHUNK_BYTES;
 /** Bytes per read. */
-const PIECE_BYTES = 16 * CHUNK_ROOM;
+const PART_BYTES = 16 * CHUNK_ROOM;
 /** Bytes per write: a write costs the same whether it is large or small. */
 const BLOCK_BYTES = 16 * CHUNK_ROOM;
 const TRAILER_BYTES = 48;
@@ -185,7 +185,7 @@ export async function* readSnapshotFile(
 class ReadAhead {
   readonly #handle: FileHandle;
   readonly #options: ReadOptions;
-  #piece: { start: number; bytes: Buffer; isLast: boolean } = { start: 0, bytes: Buffer.alloc(0), isLast: false };
+  #chunk: { start: number; bytes: Buffer; isLast: boolean } = { start: 0, bytes: Buffer.alloc(0), isLast: false };
   #next: { readonly start: number; readonly bytes: Promise<Buffer> };
 
   constructor(handle: FileHandle, start: number, options: ReadOptions) {
@@ -196,26 +196,26 @@ class ReadAhead {
 
   /** Enough bytes for one chunk, from `offset` on; fewer only at the end of the file. */
   async at(offset: number): Promise<Buffer> {
-    const { start, bytes, isLast } = this.#piece;
+    const { start, bytes, isLast } = this.#chunk;
     if (offset + CHUNK_ROOM > start + bytes.length && !isLast) {
       // Chunks that are not full do not end where a piece does.
       if (this.#next.start !== offset) this.#next = this.#read(offset);
       const fresh = await this.#next.bytes;
-      this.#piece = { start: offset, bytes: fresh, isLast: fresh.length < PIECE_BYTES };
-      const spare = this.#options.reusesMemory && bytes.length === PIECE_BYTES ? bytes : undefined;
-      if (!this.#piece.isLast) this.#next = this.#read(offset + PIECE_BYTES, spare);
+      this.#chunk = { start: offset, bytes: fresh, isLast: fresh.length < PART_BYTES };
+      const spare = this.#options.reusesMemory && bytes.length === PART_BYTES ? bytes : undefined;
+      if (!this.#chunk.isLast) this.#next = this.#read(offset + PART_BYTES, spare);
     }
-    const from = offset - this.#piece.start;
-    return this.#piece.bytes.subarray(from, from + CHUNK_ROOM);
+    const from = offset - this.#chunk.start;
+    return this.#chunk.bytes.subarray(from, from + CHUNK_ROOM);
   }
 
   #read(
     start: number,
-    piece: Buffer = Buffer.allocUnsafeSlow(PIECE_BYTES),
+    chunk: Buffer = Buffer.allocUnsafeSlow(PART_BYTES),
   ): { readonly start: number; readonly bytes: Promise<Buffer> } {
-    const bytes = Promise.resolve(this.#options.arrived?.(start + PIECE_BYTES))
-      .then(() => readFully(this.#handle, piece, start))
-      .then((length) => piece.subarray(0, length));
+    const bytes = Promise.resolve(this.#options.arrived?.(start + PART_BYTES))
+      .then(() => readFully(this.#handle, chunk, start))
+      .then((length) => chunk.subarray(0, length));
     // A failure surfaces only if somebody awaits these bytes.
     bytes.catch(() => undefined);
     return { start, bytes };

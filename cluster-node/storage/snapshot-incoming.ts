@@ -16,7 +16,7 @@ export interface OfferedSnapshot {
 /** Unsynced data stays in the page cache, where too much of it could delay the log's sync. */
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
 
-export const LOG_NEEDS_ROOM = 'the log needs the disk space; free some space';
+export const LOG_NEEDS_ROOM_MESSAGE = 'the log needs the disk space; free some space';
 
 export class IncomingSnapshot {
   readonly offered: OfferedSnapshot;
@@ -92,7 +92,7 @@ export class IncomingSnapshot {
         this.#unsyncedBytes = 0;
       }
     } catch (cause) {
-      if (this.#givenUpBecause === null && isNoSpace(cause)) await this.abandon(LOG_NEEDS_ROOM);
+      if (this.#givenUpBecause === null && isNoSpace(cause)) await this.abandon(LOG_NEEDS_ROOM_MESSAGE);
       // Undo a partial write, since the file is append-only.
       else await this.#handle.truncate(offset).catch(() => undefined);
       const text = `a snapshot from a peer cannot be written to ${this.#partial}, ${this.#availability()}`;

@@ -21,11 +21,11 @@ const open = (more: { bytesPerSecond?: number } = {}) => openSnapshotStore({ dat
 const folder = () => join(dataDir, 'snapshots');
 const fileOf = (slot: number) => join(folder(), `${String(slot).padStart(16, '0')}.snapshot`);
 
-function* pieces(bytes: Buffer, size: number): Generator<Uint8Array> {
+function* chunks(bytes: Buffer, size: number): Generator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
 }
 const writeAt = (store: SnapshotStore, slot: number, size = 10_000) =>
-  store.write({ slot, configuration, chunks: pieces(machineAt(slot), size) });
+  store.write({ slot, configuration, chunks: chunks(machineAt(slot), size) });
 async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   const parts: Uint8Array[] = [];
   for await (const chunk of chunks) parts.push(Buffer.from(chunk));

@@ -24,9 +24,9 @@ import {
   type SnapshotInfo,
   verifySnapshotFile,
 } from './snapshot-file.ts';
-import { IncomingSnapshot, LOG_NEEDS_ROOM, type OfferedSnapshot } from './snapshot-incoming.ts';
-import { productSizes } from './sizes.ts';
-import { WritePace } from './write-pace.ts';
+import { IncomingSnapshot, LOG_NEEDS_ROOM_MESSAGE, type OfferedSnapshot } from './snapshot-incoming.ts';
+import { productionLogSizes } from './sizes.ts';
+import { WriteThrottle } from './write-pace.ts';
 
 export const SNAPSHOT_FOLDER = 'snapshots';
 const KEPT = 2;
@@ -96,13 +96,13 @@ export async function newestSnapshotSlot(dataDir: string): Promise<Slot> {
 }
 
 /** For a start that ran out of space: deletes partly fetched snapshots, so that the next start has room. */
-export function dropFetched(dataDir: string): Promise<void> {
+export function deletePartialSnapshots(dataDir: string): Promise<void> {
   return dropIncoming(join(dataDir, SNAPSHOT_FOLDER));
 }
 
-async function dropIncoming(folder: string, isInTheWay: (name: string) => boolean = () => true): Promise<void> {
+async function dropIncoming(folder: string, isBlocking: (name: string) => boolean = () => true): Promise<void> {
   for (const name of await readdir(folder))
-    if (name.endsWith('.incoming') && isInTheWay(name)) await rm(join(folder, name), { force: true });
+    if (name.endsWith('.incoming') && isBlocking(name)) await rm(join(folder, name), { force: true });
 }
 
 export class SnapshotStore {
@@ -121,7 +121,7 @@ export class SnapshotStore {
     this.#clusterId = options.clusterId;
     this.#onSynced = options.onSynced;
     this.#bytesPerSecond = options.bytesPerSecond ?? DEFAULT_BYTES_PER_SECOND;
-    this.#reservedBytes = options.reservedBytes ?? 2 * productSizes.segmentBytes;
+    this.#reservedBytes = options.reservedBytes ?? 2 * productionLogSizes.segmentBytes;
   }
 
   /** Slots of all snapshot files, newest first; the files may be damaged. */
@@ -146,7 +146,7 @@ export class SnapshotStore {
     this.#isWriting = true;
     const temporary = join(this.#folder, TEMPORARY);
     try {
-      const pace = new WritePace(this.#bytesPerSecond, wanted);
+      const pace = new WriteThrottle(this.#bytesPerSecond, wanted);
       await pace.wrote(afterBytes);
       signal?.throwIfAborted();
       if (neededBytes !== undefined && (await this.#freeBytes()) < neededBytes + this.#reservedBytes)
@@ -265,7 +265,7 @@ export class SnapshotStore {
     const free = await this.#freeBytes();
     const needed = fileBytes - incoming.offset + this.#reservedBytes;
     if (free < needed) {
-      await incoming.abandon(LOG_NEEDS_ROOM);
+      await incoming.abandon(LOG_NEEDS_ROOM_MESSAGE);
       throw new SnapshotFailedError(
         `the snapshot of slot ${slot} needs ${needed} bytes in addition to the log, and ${this.#folder} has ${free}; free some space`,
       );
@@ -275,7 +275,7 @@ export class SnapshotStore {
 
   /** Frees space for the log by deleting any partly fetched snapshot, even during the fetch. */
   async makeRoom(): Promise<void> {
-    await this.#incoming?.abandon(LOG_NEEDS_ROOM);
+    await this.#incoming?.abandon(LOG_NEEDS_ROOM_MESSAGE);
     await dropIncoming(this.#folder);
   }
 
@@ -296,7 +296,7 @@ export class SnapshotStore {
   async #fill(
     path: string,
     encoder: SnapshotEncoder,
-    { chunks, pace, hurry, signal }: SnapshotToWrite & { readonly pace: WritePace },
+    { chunks, pace, hurry, signal }: SnapshotToWrite & { readonly pace: WriteThrottle },
   ): Promise<SnapshotInfo> {
     const handle = await open(path, 'w', 0o600);
     try {

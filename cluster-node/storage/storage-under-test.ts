@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import type { Entry } from '../shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../shared/contract/cluster/peer.ts';
 import type { DurableRecord } from '../paxos/interface.ts';
-import { segmentOf } from './log/commands.ts';
+import { parseSegmentNumber } from './log/commands.ts';
 import { openStorage, type Storage, type StorageOptions } from './storage.ts';
 
 const identity = { clusterId: 'c-test0001', nodeId: 'n-test0001', memberSlot: 1 };
@@ -19,7 +19,7 @@ export async function open(dataDir: string, snapshotSlot = 0, options: Partial<S
   let sequence = 0;
   const storage = await openStorage({
     dataDir,
-    birthPath: `${dataDir}-born.json`,
+    firstStartPath: `${dataDir}-born.json`,
     identity,
     snapshotSlot,
     events: {
@@ -48,7 +48,7 @@ export async function open(dataDir: string, snapshotSlot = 0, options: Partial<S
 
 export const openSmall = (dataDir: string, snapshotSlot = 0) => open(dataDir, snapshotSlot, { sizes: smallSizes });
 
-export function entry(slot: number, ballot: number, text: string): Entry {
+export function entry(slot: number, ballot: number, text: string): PaxosEntry {
   const value = new Uint8Array(Buffer.from(text));
   return { slot, ballot, value, digest: crc32(value) };
 }
@@ -57,8 +57,8 @@ export const accepted = (slot: number, ballot: number, text: string): DurableRec
   entry: entry(slot, ballot, text),
 });
 
-export async function readAll(storage: Storage, maxBytes: number): Promise<Entry[]> {
-  const entries: Entry[] = [];
+export async function readAll(storage: Storage, maxBytes: number): Promise<PaxosEntry[]> {
+  const entries: PaxosEntry[] = [];
   for (;;) {
     const page = await storage.readEntries(entries.length + 1, maxBytes);
     if (page.length === 0) return entries;
@@ -80,7 +80,7 @@ export function endOfLog(dataDir: string): number {
 export function segmentPaths(dataDir: string): string[] {
   const logDir = join(dataDir, 'log');
   return readdirSync(logDir)
-    .filter((name) => segmentOf(name) !== null)
+    .filter((name) => parseSegmentNumber(name) !== null)
     .sort()
     .map((name) => join(logDir, name));
 }

@@ -13,13 +13,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { Entry } from '../shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../shared/contract/cluster/peer.ts';
 import { DataDamagedError, LogClosedError } from './errors.ts';
-import { productSizes } from './sizes.ts';
+import { productionLogSizes } from './sizes.ts';
 import { accepted, entry, open, readAll, segmentPaths } from './storage-under-test.ts';
 import { writeSuperblock } from './superblock.ts';
 
-const SEGMENT_BYTES = productSizes.segmentBytes;
+const SEGMENT_BYTES = productionLogSizes.segmentBytes;
 
 let root: string;
 let dataDir: string;
@@ -37,10 +37,10 @@ test('a node that has run takes no emptied or other data folder for a first star
   await expect(open(dataDir)).rejects.toThrow(/has run since 2.*data has no superblock: its Paxos promises are lost/);
   mkdirSync(join(dataDir, 'log'), { recursive: true });
   await expect(open(dataDir)).rejects.toThrow(DataDamagedError);
-  const birth = readFileSync(join(root, 'data-born.json'));
+  const firstStart = readFileSync(join(root, 'data-born.json'));
   rmSync(join(root, 'data-born.json'));
   await (await open(dataDir)).storage.close();
-  writeFileSync(join(root, 'data-born.json'), birth);
+  writeFileSync(join(root, 'data-born.json'), firstStart);
   await expect(open(dataDir)).rejects.toThrow(/holds data from a different incarnation/);
   rmSync(dataDir, { recursive: true });
   renameSync(join(root, 'away'), dataDir);
@@ -48,7 +48,7 @@ test('a node that has run takes no emptied or other data folder for a first star
   rmSync(join(root, 'data-born.json'));
   const again = await open(dataDir);
   expect(again.storage.recovered.promised).toBe(1025);
-  expect(readFileSync(join(root, 'data-born.json'))).toEqual(birth);
+  expect(readFileSync(join(root, 'data-born.json'))).toEqual(firstStart);
   await again.storage.close();
 });
 
@@ -84,7 +84,8 @@ test('entries are read back across segments, in pages, also while more are writt
       upTo: slot + 19,
     });
   expect(storage.dataBytes).toBe(SEGMENT_BYTES * 3);
-  const digestsOf = (list: readonly Entry[]) => list.map(({ slot, value, digest }) => [slot, crc32(value), digest]);
+  const digestsOf = (list: readonly PaxosEntry[]) =>
+    list.map(({ slot, value, digest }) => [slot, crc32(value), digest]);
   const entries = await readAll(storage, 1_000_000);
   expect(entries.map(({ slot }) => slot)).toEqual(Array.from({ length: 400 }, (_, index) => index + 1));
   expect(digestsOf(entries).every(([, computed, digest]) => computed === digest)).toBe(true);

@@ -13,39 +13,39 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
-import type { Entry } from '../shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../shared/contract/cluster/peer.ts';
 import type { RecoveredState } from '../paxos/interface.ts';
-import { checkBirth, readBirth, writeBirth } from './birth.ts';
+import { checkFirstStart, readFirstStart, writeFirstStart } from './birth.ts';
 import { DataFiles } from './data-files.ts';
-import { DataDamagedError, DataMismatchError, WHEN_REPLACED } from './errors.ts';
+import { DataDamagedError, DataMismatchError, REPLACE_NODE_NOTE } from './errors.ts';
 import { checkDataFolder } from './folder-check.ts';
 import { createZeroed, syncAncestors, syncFolder, writeFileDurably } from './files.ts';
-import { HeldReader } from './held-reader.ts';
+import { StoredSlotReader } from './held-reader.ts';
 import { lockDataFolder } from './lock.ts';
-import { LOG_FOLDER, MARK_FILE, segmentFile } from './log/commands.ts';
-import type { Damage } from './log/damage.ts';
-import { newMark } from './log/mark.ts';
+import { LOG_FOLDER, SYNC_MARK_FILE, segmentFile } from './log/commands.ts';
+import type { LogDamage } from './log/damage.ts';
+import { newSyncMark } from './log/mark.ts';
 import type { AppendedRecord } from './log/planner.ts';
 import type { LogSizes } from './log/position.ts';
 import { saltOf } from './log/record.ts';
 import type { RecoveredLog } from './log/scan.ts';
-import { endOfUse } from './log/segment-scan.ts';
+import { endOfUsedBytes } from './log/segment-scan.ts';
 import { LogDriver, type LogEvents } from './log-driver.ts';
 import { LogReader } from './log-reader.ts';
 import { type OpenedLog, openLog, segmentsIn } from './open-log.ts';
-import { SealedCheck } from './sealed-check.ts';
-import { productSizes } from './sizes.ts';
+import { SealedSegmentCheck } from './sealed-check.ts';
+import { productionLogSizes } from './sizes.ts';
 import { checkIdentity, readSuperblock, STORAGE_FORMAT, type Superblock, writeSuperblock } from './superblock.ts';
 
 export interface StorageOptions {
   readonly dataDir: string;
   /** The note that this node has run, outside `dataDir`. */
-  readonly birthPath: string;
+  readonly firstStartPath: string;
   readonly identity: Pick<Superblock, 'clusterId' | 'nodeId' | 'memberSlot'>;
   readonly events: LogEvents;
   /** Segments that a snapshot of this slot covers are left to `Storage.sealed`. */
   readonly snapshotSlot?: Slot;
-  /** Default: `productSizes`. A log must always be opened with the same segment size. */
+  /** Default: `productionLogSizes`. A log must always be opened with the same segment size. */
   readonly sizes?: LogSizes;
 }
 
@@ -54,7 +54,7 @@ export interface StorageOptions {
  * system's error (ENOSPC, EACCES, EIO).
  */
 export async function openStorage(options: StorageOptions): Promise<Storage> {
-  const { dataDir, birthPath, events, snapshotSlot = 0, sizes = productSizes } = options;
+  const { dataDir, firstStartPath, events, snapshotSlot = 0, sizes = productionLogSizes } = options;
   await mkdir(dataDir, { recursive: true, mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST' && error.code !== 'ENOTDIR') throw error;
     throw new DataMismatchError(
@@ -63,14 +63,14 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
       { cause: error },
     );
   });
-  checkDataFolder(dataDir, birthPath);
+  checkDataFolder(dataDir, firstStartPath);
   const lock = lockDataFolder(dataDir);
   try {
     const superblock = await openIdentity(options, sizes);
     const { log, sealed } = await openLog(dataDir, { salt: saltOf(superblock.incarnation), snapshotSlot, ...sizes });
     const { position, index } = log;
     const driver = new LogDriver({ dataDir, events, position, index, ...sizes });
-    const files = await DataFiles.open({ dataDir, birthPath, superblock, driver, lock });
+    const files = await DataFiles.open({ dataDir, firstStartPath, superblock, driver, lock });
     return new Storage({ dataDir, superblock, files, driver, log, sealed });
   } catch (error) {
     lock.release();
@@ -81,8 +81,8 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
 export class Storage {
   readonly superblock: Superblock;
   readonly recovered: RecoveredState;
-  readonly sealed: SealedCheck;
-  readonly #damagesAtStart: readonly Damage[];
+  readonly sealed: SealedSegmentCheck;
+  readonly #damagesAtStart: readonly LogDamage[];
   /** Size of the torn tail found at start; it had never been synced. */
   readonly droppedBytes: number;
   /** Number of the last record found at start. */
@@ -91,7 +91,7 @@ export class Storage {
   readonly #driver: LogDriver;
   readonly #reader: LogReader;
   /** Reads the log for display. */
-  readonly held: HeldReader;
+  readonly held: StoredSlotReader;
   readonly #index: RecoveredLog['index'];
   #baseSlot: Slot;
   #votedUpTo: number;
@@ -111,7 +111,7 @@ export class Storage {
     this.superblock = parts.superblock;
     this.recovered = { promised, decidedUpTo, accepted, faulty };
     this.#damagesAtStart = parts.log.damages;
-    this.sealed = new SealedCheck({ ...parts, index });
+    this.sealed = new SealedSegmentCheck({ ...parts, index });
     this.droppedBytes = parts.log.droppedBytes;
     this.foundUpTo = this.#votedUpTo = position.nextNumber - 1;
     this.files = parts.files;
@@ -120,11 +120,11 @@ export class Storage {
     this.#baseSlot = parts.log.baseSlot;
     const place = { dataDir: parts.dataDir, index, salt: position.salt };
     this.#reader = new LogReader(place);
-    this.held = new HeldReader({ ...place, faulty, reach: (slot) => this.sealed.reach(slot) });
+    this.held = new StoredSlotReader({ ...place, faulty, reach: (slot) => this.sealed.reach(slot) });
   }
 
   /** Damage to the log found at startup, or by the check after it; empty if there is none. */
-  get damages(): readonly Damage[] {
+  get damages(): readonly LogDamage[] {
     return [...this.sealed.damages, ...this.#damagesAtStart];
   }
 
@@ -221,7 +221,7 @@ export class Storage {
   }
 
   /** See LogReader.readEntries. */
-  async readEntries(fromSlot: Slot, maxBytes: number, memory?: Buffer): Promise<Entry[]> {
+  async readEntries(fromSlot: Slot, maxBytes: number, memory?: Buffer): Promise<PaxosEntry[]> {
     if (fromSlot >= this.firstSlot && fromSlot <= this.sealed.upTo) await this.sealed.run();
     return this.#reader.readEntries(fromSlot, maxBytes, memory);
   }
@@ -248,7 +248,7 @@ export class Storage {
   }
 
   /** Begins a log that needs none of the present files, with these accepted entries. Returns its first segment. */
-  beginAnew(entries: readonly Entry[]): number {
+  beginAnew(entries: readonly PaxosEntry[]): number {
     const segment = this.#driver.planner.beginAnew();
     this.files.forget();
     // The core has numbered these records when it first made them.
@@ -281,18 +281,21 @@ export class Storage {
  * Returns the folder's superblock. A folder without one is initialized for this node, provided that nothing was ever
  * logged there.
  */
-async function openIdentity({ dataDir, birthPath, identity }: StorageOptions, sizes: LogSizes): Promise<Superblock> {
+async function openIdentity(
+  { dataDir, firstStartPath, identity }: StorageOptions,
+  sizes: LogSizes,
+): Promise<Superblock> {
   const path = join(dataDir, 'superblock');
   const logDir = join(dataDir, LOG_FOLDER);
   const found = await readSuperblock(path);
   if (found !== null) checkIdentity(path, found, identity);
-  const birth = await readBirth(birthPath);
-  if (birth !== null) checkBirth(birth, dataDir, found);
+  const firstStart = await readFirstStart(firstStartPath);
+  if (firstStart !== null) checkFirstStart(firstStart, dataDir, found);
   if (found !== null) {
-    if (birth !== null) return found;
+    if (firstStart !== null) return found;
     // The first start was interrupted before the note, and perhaps before the superblock's name was durable.
     await syncFolder(dataDir);
-    await writeBirth(birthPath, found);
+    await writeFirstStart(firstStartPath, found);
     return found;
   }
   await syncAncestors(dataDir);
@@ -300,7 +303,7 @@ async function openIdentity({ dataDir, birthPath, identity }: StorageOptions, si
   await discardUnfinishedStart(dataDir);
   const incarnation = randomBytes(8).toString('hex');
   await createZeroed(join(dataDir, segmentFile(1)), sizes.segmentBytes);
-  await writeFileDurably(join(dataDir, MARK_FILE), Buffer.from(newMark(saltOf(incarnation))));
+  await writeFileDurably(join(dataDir, SYNC_MARK_FILE), Buffer.from(newSyncMark(saltOf(incarnation))));
   const superblock: Superblock = {
     formatVersion: STORAGE_FORMAT,
     ...identity,
@@ -308,7 +311,7 @@ async function openIdentity({ dataDir, birthPath, identity }: StorageOptions, si
     createdAtUnixMs: Date.now(),
   };
   await writeSuperblock(path, superblock);
-  await writeBirth(birthPath, superblock);
+  await writeFirstStart(firstStartPath, superblock);
   return superblock;
 }
 
@@ -319,9 +322,9 @@ async function openIdentity({ dataDir, birthPath, identity }: StorageOptions, si
 async function discardUnfinishedStart(dataDir: string): Promise<void> {
   const logDir = join(dataDir, LOG_FOLDER);
   for (const segment of await segmentsIn(dataDir))
-    if (endOfUse(await readFile(join(dataDir, segmentFile(segment))), 0) > 0)
+    if (endOfUsedBytes(await readFile(join(dataDir, segmentFile(segment))), 0) > 0)
       throw new DataDamagedError(
-        `${logDir} has records but the superblock is gone; this node must not vote. Replace it: ${WHEN_REPLACED}.`,
+        `${logDir} has records but the superblock is gone; this node must not vote. Replace it: ${REPLACE_NODE_NOTE}.`,
       );
   for (const segment of await segmentsIn(dataDir)) await rm(join(dataDir, segmentFile(segment)));
 }

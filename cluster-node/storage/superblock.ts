@@ -1,8 +1,8 @@
 /** Identifies the node that owns this log. It is written once, at the node's first start, and never changed. */
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
-import { agreedCopy, encodeSuperblock } from '../shared/formats/superblock-format.ts';
-import { DataDamagedError, DataMismatchError, WHEN_REPLACED } from './errors.ts';
+import { agreedSuperblockCopy, encodeSuperblock } from '../shared/formats/superblock-format.ts';
+import { DataDamagedError, DataMismatchError, REPLACE_NODE_NOTE } from './errors.ts';
 import { writeFileDurably } from './files.ts';
 
 export const STORAGE_FORMAT = 2;
@@ -33,10 +33,10 @@ export async function readSuperblock(path: string): Promise<Superblock | null> {
 
 /** `path` is named in errors. Throws DataDamagedError when no two copies agree, DataMismatchError for another format. */
 export function decodeSuperblock(path: string, file: Buffer): Superblock {
-  const agreed = agreedCopy(file);
+  const agreed = agreedSuperblockCopy(file);
   if (agreed === null)
     throw new DataDamagedError(
-      `${path}: fewer than two of the four copies agree; this node must not vote from this disk. Replace the node: ${WHEN_REPLACED}.`,
+      `${path}: fewer than two of the four copies agree; this node must not vote from this disk. Replace the node: ${REPLACE_NODE_NOTE}.`,
     );
   return parse(path, agreed);
 }
@@ -61,11 +61,11 @@ function parse(path: string, text: string): Superblock {
   const format = z.object({ formatVersion: z.number() }).safeParse(found).data?.formatVersion;
   if (format === STORAGE_FORMAT)
     throw new DataMismatchError(
-      `${path} is not in a format that this version of Synod writes: ${parsed.error.message}. Replace the node: ${WHEN_REPLACED}.`,
+      `${path} is not in a format that this version of Synod writes: ${parsed.error.message}. Replace the node: ${REPLACE_NODE_NOTE}.`,
       { cause: parsed.error },
     );
   throw new DataMismatchError(
     `${path}: the data directory has format ${format ?? 'unknown'}, and this version of Synod reads only format ${STORAGE_FORMAT}; nothing ` +
-      `was changed. Run the version of Synod that wrote it, or replace the node: ${WHEN_REPLACED}.`,
+      `was changed. Run the version of Synod that wrote it, or replace the node: ${REPLACE_NODE_NOTE}.`,
   );
 }

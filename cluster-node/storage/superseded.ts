@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseGenerationId, supersedes } from '../shared/contract/cluster/generation.ts';
+import { parseGenerationId, isLaterGeneration } from '../shared/contract/cluster/generation.ts';
 import { SUPERSEDED_FILE } from '../shared/contract/cluster/salvage.ts';
 import { writeFileDurably } from './files.ts';
 
@@ -20,7 +20,7 @@ export class SupersededError extends Error {
 }
 
 /** Durable when it resolves. */
-export function noteSuperseded(dataDir: string, generationId: string): Promise<void> {
+export function markSuperseded(dataDir: string, generationId: string): Promise<void> {
   return writeFileDurably(join(dataDir, SUPERSEDED_FILE), Buffer.from(`${generationId}\n`));
 }
 
@@ -31,10 +31,10 @@ export async function refuseSuperseded(dataDir: string, own: string): Promise<vo
     if (['ENOENT', 'ENOTDIR', 'EACCES'].includes(error.code ?? '')) return null;
     throw error;
   });
-  checkSupersededNote(text, own);
+  checkSupersededMarker(text, own);
 }
 
 /** Likewise for the text of the note. null: there is none. */
-export function checkSupersededNote(text: string | null, own: string): void {
-  if (text !== null && supersedes(text.trim(), own)) throw new SupersededError(text.trim());
+export function checkSupersededMarker(text: string | null, own: string): void {
+  if (text !== null && isLaterGeneration(text.trim(), own)) throw new SupersededError(text.trim());
 }

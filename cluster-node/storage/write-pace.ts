@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const MAX_ARREARS_MS = 100;
 
 /** Sleeps after each write to keep the rate within the limit. */
-export class WritePace {
+export class WriteThrottle {
   readonly #bytesPerMs: number;
   readonly #hurry: AbortSignal | undefined;
   readonly #interrupted: AbortSignal;

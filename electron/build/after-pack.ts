@@ -7,7 +7,7 @@ import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type AfterPackContext, Arch } from 'electron-builder';
 import { runtimeResources } from '../cli/resources.ts';
-import { Runtimes } from '../engine/changes/install/host/runtimes.ts';
+import { HostRuntimes } from '../engine/changes/install/host/runtimes.ts';
 import { hostRuntimes } from '../engine/state/computer/host-runtime.ts';
 import { nodeTarget } from '../engine/state/computer/system.ts';
 import { failureOf } from '../engine/state/failures/failure.ts';
@@ -28,7 +28,7 @@ export default async function afterPack(context: AfterPackContext): Promise<void
 /** `distDir`: the folder in the application that has the command line. */
 export async function addRuntimes(distDir: string, target: { platform: string; architecture: string }): Promise<void> {
   const { platform, architecture } = target;
-  const runtimes = new Runtimes(runtimeResources(join(import.meta.dirname, '../../dist')));
+  const runtimes = new HostRuntimes(runtimeResources(join(import.meta.dirname, '../../dist')));
   const ownNode = join(distDir, 'runtime/bin', platform === 'win32' ? 'node.exe' : 'node');
   const isHostsRuntime = platform === 'linux' && architecture in hostRuntimes;
   if (!isHostsRuntime) copyProgram(nodeOfThisBuild(`${platform}-${architecture}`), ownNode);

@@ -22,10 +22,10 @@ import { createProgram } from '../cli/program.ts';
 import { clusterFileJsonSchema } from '../contract/cluster-file-format.ts';
 import { replaceFileSync } from '../engine/state/computer/private-files.ts';
 import { NOTICES_FILE, NOTICES_MODULE } from '../shared/notices.ts';
-import { lazyConstants } from './lazy-constants.ts';
+import { lazyConstantsPlugin } from './lazy-constants.ts';
 import { bundledByEsbuild, bundledByVite } from './notices/bundled-files.ts';
 import { collectNotices, formatNotices } from './notices/notices.ts';
-import { plainFields } from './plain-fields.ts';
+import { plainFieldsPlugin } from './plain-fields.ts';
 import { refuseTestCode } from './refuse-test-code.ts';
 import { freshnessFile, sourcesDigest } from './sources.js';
 
@@ -85,7 +85,7 @@ const commandLine: BuildOptions = {
   entryPoints: { synod: 'electron/cli/main.ts', names: 'electron/cli/names.ts' },
   outdir: 'dist/cli',
   splitting: true,
-  plugins: [refuseTestCode(root), lazyConstants(root)],
+  plugins: [refuseTestCode(root), lazyConstantsPlugin(root)],
 };
 
 const cjs = (entry: string, outfile: string): BuildOptions => ({
@@ -99,7 +99,7 @@ const cjs = (entry: string, outfile: string): BuildOptions => ({
 const nodeProgram: BuildOptions = {
   ...cjs('cluster-node/main/cli.ts', 'dist/node/synod-node.cjs'),
   banner: { js: "'use strict';\nconst { Buffer, performance } = globalThis;" },
-  plugins: [refuseTestCode(root), plainFields],
+  plugins: [refuseTestCode(root), plainFieldsPlugin],
   // The loader runs it as a script, which has only `require`.
   supported: { 'dynamic-import': false },
 };

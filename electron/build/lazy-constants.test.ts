@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { runInNewContext } from 'node:vm';
 import { build } from 'esbuild';
 import { expect, it, onTestFinished } from 'vitest';
-import { lazyConstants } from './lazy-constants.ts';
+import { lazyConstantsPlugin } from './lazy-constants.ts';
 
 /** What the program logs, and the modules of Node that it loads, in order. */
 async function run(main: string, contract = ''): Promise<unknown[]> {
@@ -15,7 +15,7 @@ async function run(main: string, contract = ''): Promise<unknown[]> {
   writeFileSync(join(root, 'electron/contract/again.ts'), "export { a as c } from './a.ts';");
   const entry = join(root, 'electron/main.ts');
   writeFileSync(entry, main);
-  const plugins = [lazyConstants(root)];
+  const plugins = [lazyConstantsPlugin(root)];
   const { outputFiles } = await build({
     entryPoints: [entry],
     bundle: true,

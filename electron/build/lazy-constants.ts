@@ -37,7 +37,7 @@ interface Module {
   readonly lazyExports: Set<string>;
 }
 
-export function lazyConstants(root: string): Plugin {
+export function lazyConstantsPlugin(root: string): Plugin {
   const modules = new Map<string, Module>();
   const nameOf = (path: string) => relative(root, path).replaceAll(sep, '/');
   const moduleAt = (path: string): Module => {

@@ -12,7 +12,7 @@ import { type ESTree, parseSync, Visitor } from 'vite';
 const REQUEST_PATH =
   /[\\/]cluster-node[\\/](paxos|kv|storage|shared[\\/]basics|server[\\/](api|clients|loop|peer|telemetry))[\\/].*\.ts$/;
 
-export const plainFields: Plugin = {
+export const plainFieldsPlugin: Plugin = {
   name: 'plain-fields',
   setup(build) {
     build.onLoad({ filter: REQUEST_PATH }, async ({ path }) => ({

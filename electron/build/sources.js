@@ -33,7 +33,7 @@ export function sourcesDigest(root) {
 export const freshnessFile = (root) => join(root, 'dist/.sources');
 
 /** @param {string} root */
-export function isFresh(root) {
+export function isBuildFresh(root) {
   try {
     return readFileSync(freshnessFile(root), 'utf8') === sourcesDigest(root);
   } catch {

@@ -3,11 +3,11 @@ import type { Action } from '../contract/actions.ts';
 import { consequenceOf } from '../engine/changes/actions/consequence.ts';
 import { type Example, nodeIdOf, observedExample } from '../engine/monitoring/status/observed-under-test.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { actAll } from './act.ts';
+import { runActions } from './act.ts';
 import { print } from './output.ts';
 
 vi.mock('./output.ts');
-vi.mock('./follow.ts', () => ({ follow: async () => ({}) }));
+vi.mock('./follow.ts', () => ({ followOperation: async () => ({}) }));
 
 /** Pauses nodes 2 and 3, as a script without `--yes` does. */
 function pauseTwo(example: Example, given = {}) {
@@ -16,7 +16,7 @@ function pauseTwo(example: Example, given = {}) {
   const pauses = [2, 3].map(
     (slot): Action => ({ kind: 'pause', clusterId: 'c-00000001', nodeId: nodeIdOf(slot), ttlMs: 5000 }),
   );
-  return { run, done: actAll({ actions: { preview, run } } as unknown as EngineClient, pauses, given) };
+  return { run, done: runActions({ actions: { preview, run } } as unknown as EngineClient, pauses, given) };
 }
 
 it.each<[string, Example]>([

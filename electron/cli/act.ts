@@ -1,9 +1,9 @@
-import type { Action, Consequence } from '../contract/actions.ts';
+import type { Action, ActionConsequence } from '../contract/actions.ts';
 import type { Operation } from '../contract/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { agree, checkRefusals, type Consent, noteSteps } from './consent.ts';
-import { note } from './context.ts';
-import { follow } from './follow.ts';
+import { requireConsent, checkRefusals, type ConsentOptions, printSteps } from './consent.ts';
+import { printNote } from './context.ts';
+import { followOperation } from './follow.ts';
 
 /** Released scripts run these without `--yes`, even if writes stop. */
 const SCRIPTS_MAY = new Set<Action['kind']>([
@@ -25,25 +25,25 @@ const SCRIPTS_MAY = new Set<Action['kind']>([
  * for confirmation first. `shown`: the facts from before a question that the command has asked itself. Throws
  * CommandFailure, or UsageError if nobody confirms.
  */
-export async function act(
+export async function runAction(
   client: EngineClient,
   action: Action,
-  given: Consent & { readonly shown?: Consequence['consent']; readonly why?: string | undefined },
+  given: ConsentOptions & { readonly shown?: ActionConsequence['consent']; readonly why?: string | undefined },
 ): Promise<Operation> {
   const consequence = await client.actions.preview(action);
   checkRefusals(consequence);
-  noteSteps(given, stepsIn(consequence));
-  for (const warning of consequence.warnings) note(`  note: ${warning}`);
+  printSteps(given, stepLinesOf(consequence));
+  for (const warning of consequence.warnings) printNote(`  note: ${warning}`);
   await agreeIfWritesStop(given, consequence, SCRIPTS_MAY.has(action.kind));
   const { operationId } = await client.actions.run({
     ...action,
     why: given.why,
     consent: given.shown ?? consequence.consent,
   });
-  return follow(client, operationId);
+  return followOperation(client, operationId);
 }
 
-export function stepsIn({ runs }: Pick<Consequence, 'runs'>): string[] {
+export function stepLinesOf({ runs }: Pick<ActionConsequence, 'runs'>): string[] {
   return runs.map(({ host, what }) => `${host}: ${what}`);
 }
 
@@ -51,7 +51,11 @@ export function stepsIn({ runs }: Pick<Consequence, 'runs'>): string[] {
  * Runs actions one after the other. Pauses of several nodes are checked and confirmed together first, so that a refusal
  * leaves no node paused.
  */
-export async function actAll(client: EngineClient, actions: readonly Action[], given: Consent): Promise<Operation[]> {
+export async function runActions(
+  client: EngineClient,
+  actions: readonly Action[],
+  given: ConsentOptions,
+): Promise<Operation[]> {
   const pauses = actions.filter((action) => action.kind === 'pause');
   const [first, second] = pauses;
   let consent = given;
@@ -64,20 +68,20 @@ export async function actAll(client: EngineClient, actions: readonly Action[], g
     if (await agreeIfWritesStop(given, together, false)) consent = { yes: true };
   }
   const operations: Operation[] = [];
-  for (const action of actions) operations.push(await act(client, action, consent));
+  for (const action of actions) operations.push(await runAction(client, action, consent));
   return operations;
 }
 
 /** Returns whether there was something to confirm. */
 async function agreeIfWritesStop(
-  given: Consent,
-  { before, after }: Consequence,
+  given: ConsentOptions,
+  { before, after }: ActionConsequence,
   scriptsMay: boolean,
 ): Promise<boolean> {
   if (before.writable === false || after.writable === true) return false;
-  await agree(given, {
+  await requireConsent(given, {
     what: `Writes ${after.writable === null ? 'may stop' : 'stop'}.`,
-    way: scriptsMay ? 'warning' : 'question',
+    mode: scriptsMay ? 'warning' : 'question',
   });
   return true;
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { again, asCalled, commandLine } from './again.ts';
+import { rerunCommand, withActualCommandName, commandLine } from './again.ts';
 
 it.each([
   ['adds an option', 'kv put a 2', { '--seen': '4' }, 'synod kv put a 2 --seen 4'],
@@ -10,16 +10,18 @@ it.each([
   ['puts the state folder first', 'kv del a --state=x --yes', { '--yes': true }, 'synod --state=x kv del a --yes'],
   ['puts a state folder in two words first', 'kv del a --state x', { '--yes': true }, 'synod --state x kv del a --yes'],
 ] as const)('%s', (_name, typed, others, next) => {
-  expect(again(others, typed.split(' '))).toBe(next);
+  expect(rerunCommand(others, typed.split(' '))).toBe(next);
 });
 
 it('quotes words for the shell', () => {
-  expect(again({ '--confirm': "it's" }, ['kv', 'del', 'a b'])).toBe(`synod kv del 'a b' --confirm 'it'\\''s'`);
+  expect(rerunCommand({ '--confirm': "it's" }, ['kv', 'del', 'a b'])).toBe(`synod kv del 'a b' --confirm 'it'\\''s'`);
 });
 
 it('leaves an option out', () => {
-  expect(again({ '--seen': null }, ['kv', 'put', 'a', '--seen=3'])).toBe('synod kv put a');
-  expect(again({ '--seen': null, '--yes': false }, ['kv', 'put', '--seen', '3', '--yes', 'a'])).toBe('synod kv put a');
+  expect(rerunCommand({ '--seen': null }, ['kv', 'put', 'a', '--seen=3'])).toBe('synod kv put a');
+  expect(rerunCommand({ '--seen': null, '--yes': false }, ['kv', 'put', '--seen', '3', '--yes', 'a'])).toBe(
+    'synod kv put a',
+  );
 });
 
 it.each([
@@ -30,20 +32,20 @@ it.each([
     "See them: synod --state '/srv/my synod data' fault list, or synod --state '/srv/my synod data' kv list.",
   ],
   [['--state=x', 'host'], 'See them: synod --state=x fault list, or synod --state=x kv list.'],
-])('adds the state folder of %j to suggested commands', (typed, told) => {
-  expect(asCalled('See them: synod fault list, or synod kv list.', typed)).toBe(told);
-  expect(asCalled(told, typed)).toBe(told);
+])('adds the state folder of %j to suggested commands', (typed, reported) => {
+  expect(withActualCommandName('See them: synod fault list, or synod kv list.', typed)).toBe(reported);
+  expect(withActualCommandName(reported, typed)).toBe(reported);
 });
 
 it('leaves a complete command unchanged', () => {
   const typed = ['host', 'remove', 'a', '--gone', '--state', 'dir'];
-  const told = `To confirm: ${again({ '--yes': true }, typed)}`;
-  expect(told).toBe('To confirm: synod --state dir host remove a --gone --yes');
-  expect(asCalled(told, typed)).toBe(told);
+  const reported = `To confirm: ${rerunCommand({ '--yes': true }, typed)}`;
+  expect(reported).toBe('To confirm: synod --state dir host remove a --gone --yes');
+  expect(withActualCommandName(reported, typed)).toBe(reported);
 });
 
 it('leaves a quoted word with an apostrophe unchanged', () => {
   const typed = ['--state', "Ann's synod state"];
   const hint = `To see it: ${commandLine(['cluster', 'status'], typed)}`;
-  expect(asCalled(hint, typed)).toBe(hint);
+  expect(withActualCommandName(hint, typed)).toBe(hint);
 });

@@ -6,24 +6,24 @@ import { shellQuote } from '../engine/hosts/ssh/basics/shell-command.ts';
  * Options that replace the typed ones. A text is the value, and null removes the option with its value. true adds a flag
  * without a value, and false removes it.
  */
-export type OtherOptions = Readonly<Record<`--${string}`, string | boolean | null>>;
+export type OptionOverrides = Readonly<Record<`--${string}`, string | boolean | null>>;
 
 /** How `synod` was called. In a checkout without `npm link`, it is only available as an npm script. */
 const script = process.env['npm_lifecycle_event'];
 const isOwnStart = (script === 'start' || script === 'demo') && process.env['npm_package_name'] === 'synod';
 const program = script === 'synod' || isOwnStart ? 'npm run synod --' : 'synod';
 
-export function again(others: OtherOptions, typed: readonly string[] = process.argv.slice(2)): string {
+export function rerunCommand(others: OptionOverrides, typed: readonly string[] = process.argv.slice(2)): string {
   const added = Object.entries(others).flatMap(([name, value]) => {
     if (value === null || value === false) return [];
-    return value === true ? [name] : option(name, value);
+    return value === true ? [name] : optionWords(name, value);
   });
   // Words after "--" are never options.
   const end = typed.includes('--') ? typed.indexOf('--') : typed.length;
   const options = typed.slice(0, end);
   const state = stateIn(options);
   const kept = options.filter((word, at) => {
-    const before = others[(options[at - 1] ?? '') as keyof OtherOptions];
+    const before = others[(options[at - 1] ?? '') as keyof OptionOverrides];
     const isValue = typeof before === 'string' || before === null;
     const isState = at >= state.at && at < state.at + state.words.length;
     return !isState && !isValue && !Object.hasOwn(others, word.split('=')[0] ?? '');
@@ -37,13 +37,13 @@ export function commandLine(words: readonly string[], typed: readonly string[] =
 }
 
 /** An option with its value, or nothing without a value. A value that resembles an option is attached with `=`. */
-export function option(name: string, value: string | undefined): string[] {
+export function optionWords(name: string, value: string | undefined): string[] {
   if (value === undefined) return [];
   return /^-./s.test(value) ? [`${name}=${value}`] : [name, value];
 }
 
 /** A command's last argument and its options. An argument that resembles an option goes after `--`. */
-export function argumentWith(argument: string, options: readonly string[]): string[] {
+export function argumentWithOptions(argument: string, options: readonly string[]): string[] {
   return argument.startsWith('-') ? [...options, '--', argument] : [argument, ...options];
 }
 
@@ -58,7 +58,7 @@ function stateIn(typed: readonly string[]): { readonly at: number; readonly word
 const QUOTED_OR_COMMAND = /(?<=\s)'[^']*'(?:\\''[^']*')*(?=[\s)]|$)|(?<![\w/.-])synod (?=[a-z])/g;
 
 /** Replaces each `synod …` in a text by a command that can be copied and run here. */
-export function asCalled(text: string, typed?: readonly string[]): string {
+export function withActualCommandName(text: string, typed?: readonly string[]): string {
   return text.replace(QUOTED_OR_COMMAND, (found) => (found.startsWith("'") ? found : `${commandLine([], typed)} `));
 }
 

@@ -3,12 +3,12 @@ import { existsSync } from 'node:fs';
 import { readBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
 import { type S3Login, s3LoginSchema } from '../contract/scheduled-backups.ts';
 import { isLocalPath } from '../shared/local-paths.ts';
-import type { Values } from './command.ts';
+import type { OptionValues } from './command.ts';
 import { UsageError } from './context.ts';
-import { waitingFor } from './follow.ts';
+import { withWaitIndicator } from './follow.ts';
 import { localPath } from './local-path.ts';
-import { parsed } from './options.ts';
-import type { ReadingClient } from './reading-client.ts';
+import { parseOrThrow } from './options.ts';
+import type { ReadOnlyClient } from './reading-client.ts';
 import { readAuthorities, readSecretFile, secretFromStdin } from './text-input.ts';
 
 export const s3Options = {
@@ -25,11 +25,11 @@ export const sourceOptions = {
 
 async function tokenIn(file: string): Promise<string> {
   const option = '--s3-session-token-file';
-  return parsed(s3LoginSchema.shape.sessionToken.unwrap(), await readSecretFile(file, option), option);
+  return parseOrThrow(s3LoginSchema.shape.sessionToken.unwrap(), await readSecretFile(file, option), option);
 }
 
 /** Only the parts that were given. */
-export async function s3PartsOf(given: Values<typeof s3Options>): Promise<Partial<S3Login>> {
+export async function s3PartsOf(given: OptionValues<typeof s3Options>): Promise<Partial<S3Login>> {
   const { s3AccessKey, s3SecretStdin, s3SessionTokenFile, s3Region, s3Ca } = given;
   return {
     ...(s3AccessKey !== undefined && { accessKey: s3AccessKey }),
@@ -41,36 +41,36 @@ export async function s3PartsOf(given: Values<typeof s3Options>): Promise<Partia
 }
 
 /** undefined: none was given. Throws UsageError. */
-export async function s3LoginOf(given: Values<typeof s3Options>): Promise<S3Login | undefined> {
+export async function s3LoginOf(given: OptionValues<typeof s3Options>): Promise<S3Login | undefined> {
   const parts = await s3PartsOf(given);
   if (Object.keys(parts).length === 0) return undefined;
   if (parts.accessKey === undefined || parts.secretKey === undefined)
     throw new UsageError('S3 credentials require both --s3-access-key and --s3-secret-stdin');
-  return parsed(s3LoginSchema, parts, 'the S3 credentials');
+  return parseOrThrow(s3LoginSchema, parts, 'the S3 credentials');
 }
 
-export async function identityOf({ identity }: { readonly identity?: string }): Promise<string | undefined> {
+export async function readAgeIdentity({ identity }: { readonly identity?: string }): Promise<string | undefined> {
   return identity === undefined ? undefined : await readSecretFile(identity, '--identity');
 }
 
-export async function secretsOf(given: Values<typeof sourceOptions>) {
-  return { identity: await identityOf(given), login: await s3LoginOf(given) };
+export async function readBackupSecrets(given: OptionValues<typeof sourceOptions>) {
+  return { identity: await readAgeIdentity(given), login: await s3LoginOf(given) };
 }
 
 /** A path on this computer becomes absolute. What exists here counts first. */
-export function locationOf(typed: string): string {
+export function resolveBackupLocation(typed: string): string {
   const isElsewhere = /^[a-z0-9-]+:\//.test(typed) || readBackupName(typed) !== null;
   return isElsewhere && !existsSync(typed) ? typed : localPath(typed);
 }
 
 /** Returns the path of the backup as a plain file on this computer. */
 export async function openBackup(
-  client: ReadingClient,
+  client: ReadOnlyClient,
   typed: string,
-  given: Values<typeof sourceOptions>,
+  given: OptionValues<typeof sourceOptions>,
 ): Promise<string> {
-  const from = locationOf(typed);
+  const from = resolveBackupLocation(typed);
   if (isLocalPath(from) && given.identity === undefined) return from;
-  const request = { from, ...(await secretsOf(given)) };
-  return (await waitingFor('fetching the backup', client.backups.open(request))).path;
+  const request = { from, ...(await readBackupSecrets(given)) };
+  return (await withWaitIndicator('fetching the backup', client.backups.open(request))).path;
 }

@@ -1,5 +1,5 @@
 /** Runs work that the command line sends to the engine in batches: undo, import, export and lease revocation. */
-import { keepTelling } from './follow.ts';
+import { showProgress } from './follow.ts';
 import { onFirstInterrupt } from './signals.ts';
 
 /** Returns the result of the last batch that ran, or null. Ctrl-C stops after the running batch. */
@@ -24,7 +24,7 @@ export async function* withProgress<T>(
   describe: (last: T | null) => string | undefined,
 ): AsyncGenerator<T> {
   let last: T | null = null;
-  const stopTelling = keepTelling(() => {
+  const stopTelling = showProgress(() => {
     const line = describe(last);
     return line === undefined ? [] : [`  ${line}`];
   });

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { HostView } from '../contract/model.ts';
-import { type ClusterOptions, refuseDifferences, requestOf } from './cluster-options.ts';
+import { type ClusterOptions, refuseDifferences, clusterRequestOf } from './cluster-options.ts';
 import { UsageError } from './context.ts';
 
 const fleet = { hosts: ['a', 'b', 'c'].map((name) => ({ hostId: `h-${name}`, name }) as HostView) };
-const foldersFor = (...dataDir: string[]) => requestOf(fleet, 'orders', { hosts: 'a,b', dataDir }).dataFolders;
+const foldersFor = (...dataDir: string[]) => clusterRequestOf(fleet, 'orders', { hosts: 'a,b', dataDir }).dataFolders;
 
 test("a host's own folder counts before the one for all, in either order", () => {
   expect(foldersFor('a=/fast', '/slow')).toEqual({ 'h-a': '/fast', 'h-b': '/slow' });

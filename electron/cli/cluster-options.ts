@@ -1,7 +1,7 @@
 /** The options that describe a cluster and its settings. For one that exists, they must describe it as it is. */
 import { isDeepStrictEqual } from 'node:util';
 import { InvalidArgumentError, Option } from 'commander';
-import { listed } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterRequest } from '../contract/clusters.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import { type ClusterView, folderSchema, type HostView } from '../contract/model.ts';
@@ -19,10 +19,10 @@ import {
 import { clientCasIn } from '../engine/state/certificates/client-trust.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { commandLine } from './again.ts';
-import type { Values } from './command.ts';
-import { note, refuseEarlierEngine, UsageError } from './context.ts';
+import type { OptionValues } from './command.ts';
+import { printNote, refuseEarlierEngine, UsageError } from './context.ts';
 import { findHost, parseName } from './find.ts';
-import { commaList, parsed, portNumber, repeated } from './options.ts';
+import { commaListOption, parseOrThrow, portOption, repeatedOption } from './options.ts';
 import { readCertificateFiles } from './text-input.ts';
 
 /** Its value is the change that it asks for. */
@@ -40,7 +40,7 @@ function settingOption(name: SettingName) {
 export const settingOptions = Object.fromEntries(
   settingNames.map((name) => [settingTexts[name].flag, settingOption(name)]),
 ) as Record<SettingFlag, ReturnType<typeof settingOption>>;
-type SettingOptions = Values<typeof settingOptions>;
+type SettingOptions = OptionValues<typeof settingOptions>;
 
 export function settingsChangeOf(given: SettingOptions): SettingsChange {
   const keys = Object.values(settingTexts).map(({ flag }) => new Option(flag).attributeName() as keyof SettingOptions);
@@ -57,30 +57,30 @@ function otherSettings(settings: ClusterSettings = {}, given: SettingOptions): R
 }
 
 export const newClusterOptions = {
-  '--hosts <hosts>': commaList('hosts that will run the nodes of a new cluster'),
+  '--hosts <hosts>': commaListOption('hosts that will run the nodes of a new cluster'),
   '--place <home|system>':
     "where to install the nodes: home is the SSH user's home directory, and system uses system directories and requires root (default: home)",
-  '--data-dir <[host=]dir>': repeated(
+  '--data-dir <[host=]dir>': repeatedOption(
     'directory in which the nodes store their data; use HOST=DIR to set it for only one host',
   ),
-  '--peer-port <port>': portNumber('port for traffic between nodes'),
-  '--client-port <port>': portNumber('port for client connections'),
+  '--peer-port <port>': portOption('port for traffic between nodes'),
+  '--client-port <port>': portOption('port for client connections'),
   '--ca <name>': 'intermediate CA (from "synod ca list") that signs the certificates that nodes present to clients',
-  '--client-ca <file>': repeated('also accept client certificates issued by this CA'),
+  '--client-ca <file>': repeatedOption('also accept client certificates issued by this CA'),
   ...settingOptions,
 };
-export type ClusterOptions = Values<typeof newClusterOptions>;
+export type ClusterOptions = OptionValues<typeof newClusterOptions>;
 
 type Fleet = Pick<FleetSnapshot, 'hosts'>;
 
 /** The request for a new cluster. Throws UsageError. */
-export async function newCluster(fleet: Fleet, name: string, given: ClusterOptions): Promise<ClusterRequest> {
-  const request = requestOf(fleet, name, given);
+export async function newClusterRequest(fleet: Fleet, name: string, given: ClusterOptions): Promise<ClusterRequest> {
+  const request = clusterRequestOf(fleet, name, given);
   return given.clientCa ? { ...request, clientCas: await readCertificateFiles(given.clientCa) } : request;
 }
 
 /** Without what is in files. Throws UsageError. */
-export function requestOf(fleet: Fleet, name: string, given: ClusterOptions): ClusterRequest {
+export function clusterRequestOf(fleet: Fleet, name: string, given: ClusterOptions): ClusterRequest {
   if (given.hosts === undefined)
     throw new UsageError(`there is no cluster ${name} yet. Select its hosts with --hosts a,b,c`);
   const hosts = given.hosts.split(',').map((host) => findHost(fleet, host.trim()));
@@ -102,7 +102,8 @@ function foldersOf(fleet: Fleet, hosts: readonly HostView[], texts: readonly str
     const host = at === -1 ? null : findHost(fleet, text.slice(0, at));
     if (host !== null && !hosts.includes(host))
       throw new UsageError(`--data-dir ${text}: ${host.name} is not one of the cluster's hosts, ${namesOf(hosts)}`);
-    if (chosen.has(host)) note(`warning: --data-dir was given twice for ${host?.name ?? 'all hosts'}; using ${folder}`);
+    if (chosen.has(host))
+      printNote(`warning: --data-dir was given twice for ${host?.name ?? 'all hosts'}; using ${folder}`);
     chosen.set(host, folder);
   }
   return Object.fromEntries(
@@ -113,7 +114,7 @@ function foldersOf(fleet: Fleet, hosts: readonly HostView[], texts: readonly str
   );
 }
 
-export const parseFolder = (text: string) => parsed(folderSchema, text.replace(/\/+$/, ''), `--data-dir ${text}`);
+export const parseFolder = (text: string) => parseOrThrow(folderSchema, text.replace(/\/+$/, ''), `--data-dir ${text}`);
 
 type Existing = Pick<ClusterView, 'name' | 'place' | 'lifecycle' | 'settings'> & {
   readonly nodes: readonly Pick<
@@ -126,7 +127,7 @@ type Existing = Pick<ClusterView, 'name' | 'place' | 'lifecycle' | 'settings'> &
 export function refuseDifferences(fleet: Fleet, cluster: Existing, given: ClusterOptions): void {
   const { name, nodes, place } = cluster;
   const hosts = nodes.map(({ hostId }) => findHost(fleet, hostId));
-  const wanted = requestOf(fleet, name, { hosts: hosts.map((host) => host.name).join(), place, ...given });
+  const wanted = clusterRequestOf(fleet, name, { hosts: hosts.map((host) => host.name).join(), place, ...given });
   const run = (verb: string, ...words: string[]) => commandLine(['cluster', verb, name, ...words]);
   const added = wanted.hostIds.map((hostId) => findHost(fleet, hostId)).filter((host) => !hosts.includes(host));
   const differences = added.map(
@@ -171,7 +172,7 @@ export function refuseDifferences(fleet: Fleet, cluster: Existing, given: Cluste
     throw new UsageError(`the cluster "${name}" exists, and these options do not change it.`, differences);
 }
 
-const namesOf = (hosts: readonly HostView[]): string => listed(hosts.map(({ name }) => name));
+const namesOf = (hosts: readonly HostView[]): string => formatList(hosts.map(({ name }) => name));
 
 /** An engine of an earlier release would create the cluster without them. Throws UsageError. */
 export function refuseIgnoredCas(client: EngineClient, given: ClusterOptions): void {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { type Command, Help, type Option } from 'commander';
 import { expect, it } from 'vitest';
 import { createProgram } from './program.ts';
-import { topics } from './topics.ts';
+import { helpTopics } from './topics.ts';
 
 const PAGE = join(import.meta.dirname, '../../docs/reference/command-line.md');
 /** Everything from this heading on is generated. */
@@ -73,7 +73,7 @@ it('docs/reference/command-line.md has the help of every command', async () => {
     fenced(aligned(shared)),
     '## Every command',
     ...program.commands.flatMap((one) => [`### synod ${pathOf(one)}`, fenced([allOf(one).map(entryOf).join('\n\n')])]),
-    ...Object.entries(topics).flatMap(([name, text]) => [`### synod help ${name}`, fenced([text])]),
+    ...Object.entries(helpTopics).flatMap(([name, text]) => [`### synod help ${name}`, fenced([text])]),
   ];
   const [written] = readFileSync(PAGE, 'utf8').split(GENERATED);
   await expect(`${written}${GENERATED}\n${generated.join('\n\n')}\n`).toMatchFileSnapshot(PAGE);

@@ -7,16 +7,16 @@ import { Argument, type Command, Option } from 'commander';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import {
   type GlobalOptions,
-  note,
+  printNote,
   OnlyShown,
   planExitCodes,
   withEngine,
-  withEngineAnew,
+  withEngineCreatingState,
   withEngineToRead,
 } from './context.ts';
 import { storedCluster } from './find.ts';
 import { relaxClusterArgument } from './grammar/cluster-argument.ts';
-import type { ReadingClient } from './reading-client.ts';
+import type { ReadOnlyClient } from './reading-client.ts';
 
 /** An argument or option. Where its help says all, that text stands in its place. */
 interface Input {
@@ -48,7 +48,7 @@ type NameOf<Flag> = Flag extends `--${infer N} ${string}`
     : never;
 
 /** The values of these options. */
-export type Values<O> = {
+export type OptionValues<O> = {
   readonly [F in keyof O as O[F] extends Always ? NameOf<F> : never]: ValueOf<O[F]>;
 } & {
   readonly [F in keyof O as O[F] extends Always ? never : NameOf<F>]?: F extends `${string}>` ? ValueOf<O[F]> : boolean;
@@ -66,7 +66,7 @@ type Arguments<Usage, A> = Usage extends `${infer First} ${infer Rest}`
         : unknown;
 
 /** `flags`: the command's own options that were typed, such as "--yes". */
-export type Given<O> = Values<O> & GlobalOptions & { readonly flags: readonly string[] };
+export type CommandArgs<O> = OptionValues<O> & GlobalOptions & { readonly flags: readonly string[] };
 
 /** The engine's client, by what happens if the state folder is missing. */
 interface Clients {
@@ -75,7 +75,7 @@ interface Clients {
   /** The folder is created, for what may be the first command of a fleet. */
   anew: EngineClient;
   /** An empty folder is read and thrown away. */
-  reading: ReadingClient;
+  reading: ReadOnlyClient;
   /** The command needs no engine, or opens it itself. */
   none: undefined;
 }
@@ -101,31 +101,36 @@ export function command<
     /** See `EngineUse`. */
     readonly isOnDemand?: boolean;
     /** Checks and reads input before the engine starts. */
-    readonly prepare?: (given: Arguments<Usage, A> & Given<O>) => Prepared | Promise<Prepared>;
-    readonly run: (given: Arguments<Usage, A> & Given<O>, client: Clients[E], prepared: Prepared) => unknown;
+    readonly prepare?: (given: Arguments<Usage, A> & CommandArgs<O>) => Prepared | Promise<Prepared>;
+    readonly run: (given: Arguments<Usage, A> & CommandArgs<O>, client: Clients[E], prepared: Prepared) => unknown;
   },
 ): Entry {
   return (program) => {
     const [path = '', ...args] = usage.split(/ (?=[<[])/);
-    const added = group(path, spec.about, spec.notes)(program);
+    const added = commandGroup(path, spec.about, spec.notes)(program);
     for (const one of args.map((text) => new Argument(text)))
       added.addArgument(described(one, spec.args?.[one.name()]));
     for (const [flags, input] of Object.entries<Inputs[string]>(spec.options ?? {}))
       added.addOption(described(new Option(flags), input));
     relaxClusterArgument(added);
     added.action(async () => {
-      const given = givenTo(added) as Arguments<Usage, A> & Given<O>;
+      const given = givenTo(added) as Arguments<Usage, A> & CommandArgs<O>;
       const prepared = (await spec.prepare?.(given)) as Prepared;
-      const run = async (client?: ReadingClient) => {
+      const run = async (client?: ReadOnlyClient) => {
         if (client !== undefined && args[0] === '<cluster>' && added.processedArgs[0] === undefined)
           Object.assign(given, { cluster: (await storedCluster(client, undefined)).name });
         await spec.run(given, client as Clients[E], prepared);
       };
-      const engines = { existing: withEngine, anew: withEngineAnew, reading: withEngineToRead, none: () => run() };
+      const engines = {
+        existing: withEngine,
+        anew: withEngineCreatingState,
+        reading: withEngineToRead,
+        none: () => run(),
+      };
       await engines[spec.engine ?? 'existing']({ ...given, isOnDemand: spec.isOnDemand }, run).catch(
         (error: unknown) => {
           if (!(error instanceof OnlyShown)) throw error;
-          note(error.message);
+          printNote(error.message);
           process.exitCode = planExitCodes.pending;
         },
       );
@@ -134,7 +139,7 @@ export function command<
 }
 
 /** A word that further commands follow, such as "auth user". It must be added before them. */
-export function group(path: string, about: string, notes?: string) {
+export function commandGroup(path: string, about: string, notes?: string) {
   return (program: Command): Command => {
     const added = path.split(' ').reduce((above, word) => subcommand(above, word) ?? above.command(word), program);
     if (notes !== undefined) added.addHelpText('after', `\n${notes.trim()}`);

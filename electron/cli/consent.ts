@@ -4,11 +4,19 @@ import { consentToRestarts } from '../contract/consent.ts';
 import { describeDowngrade } from '../contract/downgrade.ts';
 import type { ClusterView, Failure } from '../contract/model.ts';
 import { hasRestarts } from '../contract/plan.ts';
-import type { StepsOrder } from '../contract/planned-steps.ts';
-import type { Preview } from '../contract/preview.ts';
+import type { PlannedStepsRequest } from '../contract/planned-steps.ts';
+import type { ChangePreview } from '../contract/preview.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { again, type OtherOptions } from './again.ts';
-import { CommandFailure, Declined, type GlobalOptions, note, OnlyShown, printResult, UsageError } from './context.ts';
+import { rerunCommand, type OptionOverrides } from './again.ts';
+import {
+  CommandFailure,
+  Declined,
+  type GlobalOptions,
+  printNote,
+  OnlyShown,
+  printResult,
+  UsageError,
+} from './context.ts';
 import { hintsFor } from './hints.ts';
 import { indented } from './lines.ts';
 import { confirm, confirmName, isAtTerminal } from './terminal.ts';
@@ -21,9 +29,9 @@ const flags = {
   allowDowngrade: '--allow-downgrade',
 } as const;
 
-export type Consent = GlobalOptions & { readonly [_ in keyof typeof flags]?: string | boolean | undefined };
+export type ConsentOptions = GlobalOptions & { readonly [_ in keyof typeof flags]?: string | boolean | undefined };
 
-interface Way {
+interface Mode {
   /** The options that give consent. */
   readonly by: readonly [keyof typeof flags, ...(keyof typeof flags)[]];
   /** What happens without them in a script. All but `warn` end the command with exit code 2. */
@@ -35,7 +43,7 @@ interface Way {
 }
 
 /** They differ because scripts rely on each as it was released. */
-const ways = {
+const modes = {
   question: { by: ['yes', 'confirm'], otherwise: 'refuse', lead: 'To confirm' },
   warning: { by: ['yes', 'confirm'], otherwise: 'warn' },
   commands: { by: ['allowCommands'], otherwise: 'refuse', lead: 'To allow them' },
@@ -48,10 +56,10 @@ const ways = {
   // A line that is missing from a file deletes a node, so `--yes` is not enough.
   deletingFile: { by: ['confirm'], otherwise: 'show' },
   hostWithNodes: { by: ['confirm'], otherwise: 'refuse', lead: 'To remove it from this console only' },
-} as const satisfies Record<string, Way>;
+} as const satisfies Record<string, Mode>;
 
-export interface Matter {
-  readonly way?: keyof typeof ways;
+export interface ConsentRequest {
+  readonly mode?: keyof typeof modes;
   /** What will happen, as a sentence. */
   readonly what?: string;
   /** The names of what is deleted. A person types each, and `--confirm` must have them all. */
@@ -61,84 +69,92 @@ export interface Matter {
   /** Prints the change. Called only if no option gives consent. */
   readonly show?: () => void;
   /** Options that make the advised command do what was shown. */
-  readonly pinned?: OtherOptions;
+  readonly pinned?: OptionOverrides;
 }
 
 /** Whether an option gives consent. */
-export function isAgreed(given: Consent, { way = 'question', names = [] }: Matter = {}): boolean {
+export function hasConsent(given: ConsentOptions, { mode = 'question', names = [] }: ConsentRequest = {}): boolean {
   const confirmed = String(given.confirm).split(',');
   const hasAll = names.every((name) => confirmed.some((one) => one.trim() === name));
-  return ways[way].by.some((option) => given[option] && (option !== 'confirm' || hasAll));
+  return modes[mode].by.some((option) => given[option] && (option !== 'confirm' || hasAll));
 }
 
 /** Returns if the change may run. Otherwise throws UsageError or OnlyShown, with the command that gives consent. */
-export async function agree(given: Consent, matter: Matter): Promise<void> {
-  if (isAgreed(given, matter)) return;
-  const { way = 'question', what, names = [], pinned } = matter;
-  const { by, otherwise, neverAsks, lead = 'Nothing was changed. To run it' }: Way = ways[way];
+export async function requireConsent(given: ConsentOptions, matter: ConsentRequest): Promise<void> {
+  if (hasConsent(given, matter)) return;
+  const { mode = 'question', what, names = [], pinned } = matter;
+  const { by, otherwise, neverAsks, lead = 'Nothing was changed. To run it' }: Mode = modes[mode];
   matter.show?.();
   // With --json, what was shown is the command's one result.
   const asks = !neverAsks && !(otherwise === 'show' && given.json) && isAtTerminal();
   if (asks && (await saysYes(matter))) return;
-  const consent: OtherOptions =
+  const consent: OptionOverrides =
     names.length > 0 && by.includes('confirm') ? { '--confirm': names.join() } : { [flags[by[0]]]: true };
-  const advice = `${lead}: ${again({ ...pinned, ...consent })}`;
+  const advice = `${lead}: ${rerunCommand({ ...pinned, ...consent })}`;
   if (otherwise === 'show') throw new OnlyShown(advice);
   if (asks) throw new Declined();
   if (otherwise === 'refuse') throw new UsageError(`${what} ${advice}`);
-  note(`warning: ${what} Use --yes to avoid this warning.`);
+  printNote(`warning: ${what} Use --yes to avoid this warning.`);
 }
 
-async function saysYes({ what = '', names = [], question }: Matter): Promise<boolean> {
+async function saysYes({ what = '', names = [], question }: ConsentRequest): Promise<boolean> {
   if (question !== undefined || names.length === 0) return confirm(question ?? `${what} Do it?`.trimStart());
   for (const name of names) if (!(await confirmName(what, name))) return false;
   return true;
 }
 
 /** Refuses a wrong name in `--confirm`, even if no confirmation is needed. Throws UsageError. */
-export function refuseOtherName({ confirm }: Consent, name: string): void {
+export function checkConfirmedName({ confirm }: ConsentOptions, name: string): void {
   if (confirm !== undefined && confirm !== name)
     throw new UsageError(`--confirm "${confirm}" does not match "${name}". Nothing was changed.`);
 }
 
-/** Like `agree`, for a change with steps. `more`: lines after them. Throws CommandFailure with all refusals. */
-export async function agreeToPreview(
-  given: Consent,
-  preview: Preview,
-  { more = [], refusalsAdvise = false, ...rest }: Matter & { more?: readonly string[]; refusalsAdvise?: boolean } = {},
+/** Like `requireConsent`, for a change with steps. `more`: lines after them. Throws CommandFailure with all refusals. */
+export async function confirmPreview(
+  given: ConsentOptions,
+  preview: ChangePreview,
+  {
+    more = [],
+    refusalsAdvise = false,
+    ...rest
+  }: ConsentRequest & { more?: readonly string[]; refusalsAdvise?: boolean } = {},
 ): Promise<void> {
   const { title, runs, warnings, refusals } = preview;
   const advice = refusalsAdvise && { nextStep: 'Nothing was changed.' };
   checkRefusals(preview, { message: `${title}: ${refusals.join(' ')}`, step: 'preview', ...advice });
   const notes = [...warnings.map((warning) => `note: ${warning}`), ...hintsFor(preview)];
-  const lines = () => [`${title}:`, numbered(runs), more, notes];
-  const matter: Matter = { way: 'preview', show: () => printResult(given, { preview }, lines), ...rest };
-  if (isAgreed(given, matter)) note(...indented(notes));
-  await agree(given, matter);
+  const lines = () => [`${title}:`, numberedLines(runs), more, notes];
+  const matter: ConsentRequest = { mode: 'preview', show: () => printResult(given, { preview }, lines), ...rest };
+  if (hasConsent(given, matter)) printNote(...indented(notes));
+  await requireConsent(given, matter);
 }
 
-export function numbered(runs: readonly string[] = []): string[] {
+export function numberedLines(runs: readonly string[] = []): string[] {
   return runs.map((line, at) => `  ${at + 1}. ${line}`);
 }
 
-export const readsSteps = (given: Consent) => !given.json && !isAgreed(given);
+export const shouldPrintSteps = (given: ConsentOptions) => !given.json && !hasConsent(given);
 
 /** For a command whose result is not its preview. Prints nothing with `--json`, or if an option gives consent. */
-export function noteSteps(given: Consent, runs: readonly string[] = []): void {
-  if (readsSteps(given) && runs.length > 0) note(...numbered(runs));
+export function printSteps(given: ConsentOptions, runs: readonly string[] = []): void {
+  if (shouldPrintSteps(given) && runs.length > 0) printNote(...numberedLines(runs));
 }
 
-/** Like `noteSteps`. The change's own call reports a wrong order, and a console of an earlier release shows no steps. */
-export async function notePlannedSteps(given: Consent, client: EngineClient, order: StepsOrder): Promise<void> {
-  if (!readsSteps(given)) return;
+/** Like `printSteps`. The change's own call reports a wrong order, and a console of an earlier release shows no steps. */
+export async function printPlannedSteps(
+  given: ConsentOptions,
+  client: EngineClient,
+  order: PlannedStepsRequest,
+): Promise<void> {
+  if (!shouldPrintSteps(given)) return;
   const { runs, warnings = [] } = (await client.plans.steps(order).catch(() => null)) ?? {};
-  noteSteps(given, runs);
-  for (const warning of warnings) note(`  note: ${warning}`);
+  printSteps(given, runs);
+  for (const warning of warnings) printNote(`  note: ${warning}`);
 }
 
 /** Throws CommandFailure if there are any. */
 export function checkRefusals(
-  { refusals, remedies, failure }: Pick<Preview, 'refusals' | 'remedies' | 'failure'>,
+  { refusals, remedies, failure }: Pick<ChangePreview, 'refusals' | 'remedies' | 'failure'>,
   facts?: Partial<Failure>,
 ): void {
   if (refusals.length === 0) return;
@@ -148,30 +164,30 @@ export function checkRefusals(
 }
 
 /** Asks before all nodes are restarted one by one, if there are only one or two voters: then writes stop. */
-export async function agreeToRestarts(given: Consent, cluster: ClusterView): Promise<void> {
+export async function confirmRestarts(given: ConsentOptions, cluster: ClusterView): Promise<void> {
   const voters = votersOf(cluster);
   if (voters > 2) return;
   const what = `Writes stop while nodes restart: ${cluster.name} has ${voters === 1 ? 'one voter' : 'two voters'}.`;
-  await agree(given, { what, way: 'warning' });
+  await requireConsent(given, { what, mode: 'warning' });
 }
 
 /** Names what the plan of an existing cluster costs clients or data, asks unless that is agreed, and returns the consent. */
-export async function agreeToPlan(given: Consent, cluster: ClusterView, plan: ClusterPlan) {
-  if (hasRestarts(plan)) await agreeToRestarts(given, cluster);
+export async function confirmPlan(given: ConsentOptions, cluster: ClusterView, plan: ClusterPlan) {
+  if (hasRestarts(plan)) await confirmRestarts(given, cluster);
   const costs = plan.stopsWrites ? plan.warnings : (plan.losses ?? []);
   // A plan's hash covers its settings, but not how many nodes work.
-  if (given.yes || (given.plan && !plan.stopsWrites)) note(...costs.map((cost) => `  note: ${cost}`));
-  else if (costs.length > 0) await agree(given, { what: costs.join(' ') });
+  if (given.yes || (given.plan && !plan.stopsWrites)) printNote(...costs.map((cost) => `  note: ${cost}`));
+  else if (costs.length > 0) await requireConsent(given, { what: costs.join(' ') });
   return consentToRestarts(cluster, plan);
 }
 
 /** Asks if the preview names a downgrade, and returns what the call accepts. No other consent covers it. */
-export async function agreeToDowngrade(
-  given: Consent,
-  { downgrade }: Pick<Preview, 'downgrade'>,
-  pinned: OtherOptions = {},
+export async function confirmDowngrade(
+  given: ConsentOptions,
+  { downgrade }: Pick<ChangePreview, 'downgrade'>,
+  pinned: OptionOverrides = {},
 ) {
-  if (downgrade) await agree(given, { way: 'downgrade', what: describeDowngrade(downgrade), pinned });
+  if (downgrade) await requireConsent(given, { mode: 'downgrade', what: describeDowngrade(downgrade), pinned });
   return downgrade;
 }
 

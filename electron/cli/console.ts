@@ -2,19 +2,19 @@
 import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import type { Engine } from '../engine/engine.ts';
-import { addressOfRunning, holdEngine } from '../serve/engine-socket.ts';
+import { addressOfRunningConsole, holdEngine } from '../serve/engine-socket.ts';
 import { joinOrOpen } from '../serve/join-or-open.ts';
 import { relayToEngine } from '../serve/relay.ts';
-import { type Admit, admitTo, type ConsoleServer, serveConsole } from '../serve/serve.ts';
+import { type AdmitBrowser, browserAdmitter, type ConsoleServer, serveConsole } from '../serve/serve.ts';
 import { openEngineSocket } from '../serve/socket-server.ts';
 import { commandLine } from './again.ts';
-import { type GlobalOptions, note, noteNewFolder, printResult, UsageError } from './context.ts';
+import { type GlobalOptions, printNote, printNewFolderNotice, printResult, UsageError } from './context.ts';
 import { openElectronWindow } from './electron-window.ts';
 import { distDir, openEngine, shareUntilClosed } from './engine.ts';
-import { linesOf } from './lines.ts';
+import { splitLines } from './lines.ts';
 import { openAppWindow } from './open-window.ts';
 import { loadResources } from './resources.ts';
-import { interrupted } from './signals.ts';
+import { waitForInterrupt } from './signals.ts';
 import { resolveStateDir } from './state-dir.ts';
 
 interface RunningConsole {
@@ -30,7 +30,7 @@ interface RunningConsole {
  */
 const LITTLE_MEMORY = ['--min-semi-space-size=1', '--max-semi-space-size=1', '--heap-growing-percent=20'];
 
-function serveOn(port: number, stateDir: string, engine: Engine | Admit): Promise<ConsoleServer> {
+function serveOn(port: number, stateDir: string, engine: Engine | AdmitBrowser): Promise<ConsoleServer> {
   const command = commandLine(['serve', '--state', stateDir], []);
   return serveConsole({ engine, appDir: join(distDir, 'app'), port, command });
 }
@@ -55,7 +55,7 @@ export async function runDemoConsole(stateDir: string): Promise<Omit<RunningCons
 
 /** The engine behind a console: its own or another program's. */
 interface Backing {
-  readonly admit: Admit;
+  readonly admit: AdmitBrowser;
   readonly close: () => void | Promise<void>;
 }
 
@@ -73,7 +73,7 @@ function backingOf(stateDir: string, newUrl: () => string | null, onEnd: () => v
         await engine.close();
         throw error;
       });
-      return { admit: admitTo(engine), close: shareUntilClosed(engine, socket, null) };
+      return { admit: browserAdmitter(engine), close: shareUntilClosed(engine, socket, null) };
     },
   );
 }
@@ -108,17 +108,17 @@ const HOW_TO_OPEN = 'Open this address in a browser. It works only once. Ctrl-C 
 /** Prints the address and serves the console until Ctrl-C. */
 export async function serveUntilInterrupted(options: GlobalOptions, port: number): Promise<void> {
   const stateDir = resolveStateDir(options.state);
-  const running = await addressOfRunning(stateDir);
+  const running = await addressOfRunningConsole(stateDir);
   if (running !== null) {
     if (port !== 0 && new URL(running).port !== String(port))
       throw new UsageError(
         `the console is already running on port ${new URL(running).port}. Stop it first, or omit --port`,
       );
     printResult(options, { url: running }, () => running);
-    note('The console is already running. This address opens it again.');
+    printNote('The console is already running. This address opens it again.');
     return;
   }
-  noteNewFolder(stateDir);
+  printNewFolderNotice(stateDir);
   const console = await runConsole(stateDir, port);
   await Promise.race([showAddress(console.server, options), console.failed]).finally(console.close);
 }
@@ -126,32 +126,32 @@ export async function serveUntilInterrupted(options: GlobalOptions, port: number
 /** Opens the console in Electron, else in a browser window, else prints its address. */
 export async function openConsole(options: GlobalOptions, { inBrowser = false } = {}): Promise<void> {
   const stateDir = resolveStateDir(options.state);
-  noteNewFolder(stateDir);
+  printNewFolderNotice(stateDir);
   const sayOpen = () =>
-    note('The console is open. To stop it, close its window or press Ctrl-C. The clusters keep running.');
+    printNote('The console is open. To stop it, close its window or press Ctrl-C. The clusters keep running.');
   // No address: serving one would take the engine from a late window, and with it the keyring.
-  const offerBrowser = () => note('To use a browser instead, press Ctrl-C and run: synod start --browser');
+  const offerBrowser = () => printNote('To use a browser instead, press Ctrl-C and run: synod start --browser');
   const electron = inBrowser ? null : await openElectronWindow(stateDir, distDir, { onDrawn: sayOpen, offerBrowser });
-  void interrupted().then(() => electron?.close());
+  void waitForInterrupt().then(() => electron?.close());
   const ended = await electron?.ended;
   if (ended !== undefined && 'exitCode' in ended) {
     process.exitCode = ended.exitCode;
     return;
   }
-  if (ended !== undefined) note(...linesOf(ended.obstacle), 'The console opens in a browser window instead.');
+  if (ended !== undefined) printNote(...splitLines(ended.obstacle), 'The console opens in a browser window instead.');
   const console = await runConsole(stateDir, 0);
   // The printed address is the window's own, so no unused token stays in the terminal.
   const url = console.server.newUrl();
   const window = openAppWindow(url, () => {
     sayOpen();
-    note(`If you see no window, open this address in any browser: ${url}`);
+    printNote(`If you see no window, open this address in any browser: ${url}`);
   });
   const shown = window.ended.then(async (obstacle) => {
     if (obstacle === null) return;
-    note(obstacle);
+    printNote(obstacle);
     await showAddress(console.server, options);
   });
-  await Promise.race([shown, interrupted(), console.failed]).finally(async () => {
+  await Promise.race([shown, waitForInterrupt(), console.failed]).finally(async () => {
     window.close();
     await console.close();
   });
@@ -164,14 +164,14 @@ export async function showBundle(
 ): Promise<void> {
   const command = commandLine(['incident', 'open', 'FILE'], []);
   const server = await serveConsole({ engine: null, bundle, appDir: join(distDir, 'app'), port: 0, command });
-  const stopped = interrupted();
-  const sayOpen = () => note('The bundle is open. To quit, close its window or press Ctrl-C.');
+  const stopped = waitForInterrupt();
+  const sayOpen = () => printNote('The bundle is open. To quit, close its window or press Ctrl-C.');
   const window = hasWindow ? openAppWindow(server.newUrl(), sayOpen) : null;
   const obstacle = window === null ? '' : await Promise.race([window.ended, stopped.then(() => null)]);
   window?.close();
   if (obstacle !== null) {
     onAddress(server.newUrl());
-    note(`${obstacle} Open this address in a browser. It works only once. To quit, press Ctrl-C.`.trim());
+    printNote(`${obstacle} Open this address in a browser. It works only once. To quit, press Ctrl-C.`.trim());
     await stopped;
   }
   await server.close();
@@ -180,6 +180,6 @@ export async function showBundle(
 async function showAddress(server: ConsoleServer, options: GlobalOptions): Promise<void> {
   const url = server.newUrl();
   printResult(options, { url }, () => url);
-  note(HOW_TO_OPEN);
-  await interrupted();
+  printNote(HOW_TO_OPEN);
+  await waitForInterrupt();
 }

@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { ORPCError } from '@orpc/client';
 import { expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { FailureError } from '../engine/state/failures/failure.ts';
-import { failureIn, noteFailure, UsageError, withEngine, type withEngineToRead } from './context.ts';
+import { toCliFailure, printFailure, UsageError, withEngine, type withEngineToRead } from './context.ts';
 
 it('keeps a failure and its known remedies if a later release adds a kind of remedy', () => {
   const { failure } = new FailureError({ kind: 'refused', message: 'No.', host: 'db1', nextStep: 'Remove it.' });
   const data = { ...failure, remedies: [{ kind: 'later' }, { kind: 'removeLab' }] };
-  expect(failureIn(new ORPCError('FAILED', { message: 'No.', data }))).toEqual({
+  expect(toCliFailure(new ORPCError('FAILED', { message: 'No.', data }))).toEqual({
     ...failure,
     nextStep: expect.stringMatching(/^Remove it\.\nTo remove the lab: synod .*lab down$/),
     remedies: [{ kind: 'removeLab' }],
@@ -18,7 +18,7 @@ it('keeps a failure and its known remedies if a later release adds a kind of rem
 it('indents the lines of a log in a message, and writes their control characters out', () => {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   onTestFinished(() => write.mockRestore());
-  noteFailure(new FailureError({ kind: 'refused', message: 'did not start\nno\x1b data', nextStep: 'Look.' }).failure);
+  printFailure(new FailureError({ kind: 'refused', message: 'did not start\nno\x1b data', nextStep: 'Look.' }).failure);
   expect(write.mock.calls.map(([text]) => text).join('')).toContain('synod: did not start\n       no\\x1b data\n');
 });
 

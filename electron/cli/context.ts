@@ -10,13 +10,13 @@ import { type Failure, failureSchema, type HostView } from '../contract/model.ts
 import { remedySchema } from '../contract/remedies.ts';
 import { type FailureFacts, failureOf } from '../engine/state/failures/failure.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { again, asCalled, type OtherOptions } from './again.ts';
-import type { AnyEngine } from './engine.ts';
+import { rerunCommand, withActualCommandName, type OptionOverrides } from './again.ts';
+import type { EngineHandle } from './engine.ts';
 import { withHints } from './hints.ts';
-import { type Lines, labelled } from './lines.ts';
+import { type OutputLines, labelledLines } from './lines.ts';
 import { print, printJson } from './output.ts';
 import { answerPrompts } from './prompts.ts';
-import type { ReadingClient } from './reading-client.ts';
+import type { ReadOnlyClient } from './reading-client.ts';
 import { wasInterrupted } from './signals.ts';
 import { isUnknownFolder, resolveStateDir } from './state-dir.ts';
 import { isAtTerminal } from './terminal.ts';
@@ -72,8 +72,8 @@ export class CommandFailure extends Error {
 export class Interrupted extends CommandFailure {}
 
 /** How Ctrl-C stops an operation, by engine client. */
-const stopping = new WeakMap<EngineClient, AnyEngine['stop']>();
-export const stopOf = (client: EngineClient): AnyEngine['stop'] | undefined => stopping.get(client);
+const stopping = new WeakMap<EngineClient, EngineHandle['stop']>();
+export const engineStopOf = (client: EngineClient): EngineHandle['stop'] | undefined => stopping.get(client);
 
 const earlier = new WeakSet<EngineClient>();
 
@@ -84,10 +84,10 @@ export function refuseEarlierEngine(client: EngineClient, options: Record<string
     throw new UsageError(`the running console is an earlier release that does not support ${given}; close it first`);
 }
 
-const repeating = new WeakMap<EngineClient, OtherOptions>();
+const repeating = new WeakMap<EngineClient, OptionOverrides>();
 
 /** From now on, the command can be repeated safely only with these options. */
-export function repeatWith(client: EngineClient, options: OtherOptions): void {
+export function setRerunOptions(client: EngineClient, options: OptionOverrides): void {
   repeating.set(client, options);
 }
 
@@ -124,12 +124,12 @@ export async function withEngine<T>(
 /** Like `withEngine`, but reads a missing state folder as an empty one. That one is thrown away, so `work` cannot write. */
 export async function withEngineToRead<T>(
   given: EngineUse,
-  work: (client: ReadingClient) => Promise<T>,
+  work: (client: ReadOnlyClient) => Promise<T>,
   { isRepeatable = false } = {},
 ): Promise<T> {
   const stateDir = resolveStateDir(given.state);
   if (!isUnknownFolder(stateDir)) return await withEngineOf(stateDir, work, { ...given, isRepeatable });
-  note(`The ${missing(stateDir)}`);
+  printNote(`The ${missing(stateDir)}`);
   const empty = mkdtempSync(join(tmpdir(), 'synod-'));
   try {
     return await withEngineOf(empty, work, { ...given, isRepeatable });
@@ -139,17 +139,20 @@ export async function withEngineToRead<T>(
 }
 
 /** Like `withEngine`, but creates a missing state folder. For commands that may be the first in a new fleet. */
-export async function withEngineAnew<T>(given: EngineUse, work: (client: EngineClient) => Promise<T>): Promise<T> {
+export async function withEngineCreatingState<T>(
+  given: EngineUse,
+  work: (client: EngineClient) => Promise<T>,
+): Promise<T> {
   const stateDir = resolveStateDir(given.state);
-  noteNewFolder(stateDir);
+  printNewFolderNotice(stateDir);
   return await withEngineOf(stateDir, work, { ...given, isRepeatable: false });
 }
 
-export function noteNewFolder(stateDir: string): void {
-  if (isUnknownFolder(stateDir)) note(`Creating the state directory ${stateDir}. It has no hosts yet.`);
+export function printNewFolderNotice(stateDir: string): void {
+  if (isUnknownFolder(stateDir)) printNote(`Creating the state directory ${stateDir}. It has no hosts yet.`);
 }
 
-const MOST_ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 
 async function withEngineOf<T>(
   stateDir: string,
@@ -170,9 +173,9 @@ async function withEngineOf<T>(
       return await answering(client, work);
     } catch (error) {
       if (!isOver() || error instanceof OnlyShown) throw error;
-      if (!isRepeatable || attempt === MOST_ATTEMPTS || wasInterrupted())
+      if (!isRepeatable || attempt === MAX_ATTEMPTS || wasInterrupted())
         throw engineEnded(isOfCommand, repeating.get(client) ?? {});
-      note('The Synod process that this command was using has exited. Starting again.');
+      printNote('The Synod process that this command was using has exited. Starting again.');
     } finally {
       await close();
     }
@@ -197,35 +200,35 @@ export async function provideSudoPassword(
 }
 
 /** Replaces the transport's error message. */
-function engineEnded(isOfCommand: boolean, options: OtherOptions): CommandFailure {
+function engineEnded(isOfCommand: boolean, options: OptionOverrides): CommandFailure {
   return new CommandFailure({
     kind: 'consoleEnded',
     message: isOfCommand
       ? 'This command was using the process of another Synod command, which has exited.'
       : 'The console that this command was using has stopped.',
-    nextStep: `Run the command again. It does not need the ${isOfCommand ? 'other command' : 'console'}: ${again(options)}`,
+    nextStep: `Run the command again. It does not need the ${isOfCommand ? 'other command' : 'console'}: ${rerunCommand(options)}`,
   });
 }
 
 /** A result is `ok` unless it says otherwise. Then the exit code is 1. */
-export function printResult(options: GlobalOptions, result: object, lines: () => Lines): void {
+export function printResult(options: GlobalOptions, result: object, lines: () => OutputLines): void {
   const whole = { ok: true, ...result };
   if (!whole.ok) process.exitCode = 1;
   if (options.json) printJson(whole);
   else print(lines());
 }
 
-export function note(...lines: string[]): void {
+export function printNote(...lines: string[]): void {
   print(
-    lines.map((line) => asCalled(line)),
+    lines.map((line) => withActualCommandName(line)),
     'stderr',
   );
 }
 
 /** Turns any error into a failure. Commands in its next step can be copied and run. */
-export function failureIn(error: unknown): Failure {
+export function toCliFailure(error: unknown): Failure {
   const failure = thrownFailure(error);
-  return { ...failure, nextStep: withHints({ ...failure, nextStep: asCalled(failure.nextStep) }) };
+  return { ...failure, nextStep: withHints({ ...failure, nextStep: withActualCommandName(failure.nextStep) }) };
 }
 
 function thrownFailure(error: unknown): Failure {
@@ -243,7 +246,7 @@ function withKnownRemedies(data: unknown): unknown {
   return { ...data, remedies: data.remedies.filter((remedy) => remedySchema.safeParse(remedy).success) };
 }
 
-export function noteFailure({ message, host, step, command, exitCode, stderr, nextStep }: Failure): void {
+export function printFailure({ message, host, step, command, exitCode, stderr, nextStep }: Failure): void {
   const details = Object.entries({
     host,
     step,
@@ -252,8 +255,8 @@ export function noteFailure({ message, host, step, command, exitCode, stderr, ne
     stderr: stderr?.trim(),
     next: nextStep,
   });
-  note(
-    ...labelled('synod: ', message),
-    ...details.flatMap(([name, text]) => (text == null ? [] : labelled(`  ${name}:`.padEnd(13), String(text)))),
+  printNote(
+    ...labelledLines('synod: ', message),
+    ...details.flatMap(([name, text]) => (text == null ? [] : labelledLines(`  ${name}:`.padEnd(13), String(text)))),
   );
 }

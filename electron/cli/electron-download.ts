@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cacheDir } from '../engine/state/computer/folders.ts';
 import { makePrivateFolder } from '../engine/state/computer/private-files.ts';
-import { note } from './context.ts';
-import { LATE_AFTER_MS } from './electron-line.ts';
-import { keepTelling } from './follow.ts';
+import { printNote } from './context.ts';
+import { WINDOW_LATE_AFTER_MS } from './electron-line.ts';
+import { showProgress } from './follow.ts';
 import { wasSignalled } from './signals.ts';
 
 /** A download that receives nothing for this long has failed. */
@@ -19,18 +19,18 @@ export async function downloadElectron(packageDir: string, offerBrowser: () => v
   const [installer, marker] = [join(packageDir, 'install.js'), join(cacheDir(), 'electron-download-failed')];
   const failedAtMs = existsSync(marker) ? Number(readFileSync(marker, 'utf8')) : 0;
   if (!existsSync(installer) || Date.now() - failedAtMs < RETRY_AFTER_MS) return;
-  note('Downloading Electron (once, about 110 MB) …');
-  const late = setTimeout(offerBrowser, LATE_AFTER_MS);
+  printNote('Downloading Electron (once, about 110 MB) …');
+  const late = setTimeout(offerBrowser, WINDOW_LATE_AFTER_MS);
   if (await install(installer).finally(() => clearTimeout(late))) return;
   // Ctrl-C also ends the installer, which does not mean that the download would have failed.
   if (wasSignalled()) return;
-  note('Electron could not be downloaded, so the console opens in a browser window.');
+  printNote('Electron could not be downloaded, so the console opens in a browser window.');
   try {
     makePrivateFolder(cacheDir());
     writeFileSync(marker, String(Date.now()));
-    note(`Synod will try again tomorrow, or when you delete ${marker}.`);
+    printNote(`Synod will try again tomorrow, or when you delete ${marker}.`);
   } catch {
-    note('Synod will try again the next time it starts.');
+    printNote('Synod will try again the next time it starts.');
   }
 }
 
@@ -50,7 +50,7 @@ async function install(installer: string): Promise<boolean> {
     bytes = Math.max(bytes, ...sizes);
     if (performance.now() - progressedAtMs >= STALLED_AFTER_MS) child.kill();
   }, 1000);
-  const stopTelling = keepTelling(() => [`  ${Math.floor(bytes / 1e6)} MB received`]);
+  const stopTelling = showProgress(() => [`  ${Math.floor(bytes / 1e6)} MB received`]);
   const cleanUp = () => {
     child.kill();
     clearInterval(watching);

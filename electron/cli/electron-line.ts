@@ -1,16 +1,16 @@
 /** Shared by the command line and the desktop application that it starts. */
 
 /** A switch of the application: a command reads its reports, and restarts it. */
-export const STARTED_BY_COMMAND = 'synod-command-waits';
+export const STARTED_BY_COMMAND_SWITCH = 'synod-command-waits';
 /** A switch of the application: the start before this one drew nothing. */
-export const WITHOUT_DRIVER = 'synod-without-driver';
+export const NO_GPU_DRIVER_SWITCH = 'synod-without-driver';
 
 /** Lines on the application's standard output. An exit code would be lost when Electron crashes while it exits. */
-export const REPORTS = {
+export const WINDOW_REPORTS = {
   drawn: 'synod:drawn',
   blank: 'synod:blank',
   quit: 'synod:quit',
 } as const;
 
 /** Without a window after this time, Synod offers the browser. It still waits for the window. */
-export const LATE_AFTER_MS = 8000;
+export const WINDOW_LATE_AFTER_MS = 8000;

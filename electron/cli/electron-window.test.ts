@@ -2,15 +2,15 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { LATE_AFTER_MS, REPORTS, WITHOUT_DRIVER } from './electron-line.ts';
+import { WINDOW_LATE_AFTER_MS, WINDOW_REPORTS, NO_GPU_DRIVER_SWITCH } from './electron-line.ts';
 import { openElectronWindow } from './electron-window.ts';
 import { openAppWindow } from './open-window.ts';
 
 let folder = '';
-let told: string[] = [];
+let reported: string[] = [];
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'synod-window-'));
-  told = [];
+  reported = [];
   vi.stubEnv('DISPLAY', ':0');
   vi.stubEnv('ELECTRON_OVERRIDE_DIST_PATH', folder);
   vi.spyOn(process.stderr, 'write').mockReturnValue(true);
@@ -26,7 +26,7 @@ afterEach(() => {
 /** A shell script plays Electron. */
 async function open(script: string) {
   writeFileSync(join(folder, 'electron'), `#!/bin/sh\ncd '${folder}'\n${script}`, { mode: 0o755 });
-  const events = { onDrawn: () => told.push('drawn'), offerBrowser: () => told.push('offer') };
+  const events = { onDrawn: () => reported.push('drawn'), offerBrowser: () => reported.push('offer') };
   const window = await openElectronWindow(folder, join(folder, 'dist'), events);
   if (window === null) throw new Error('nothing was started');
   return window;
@@ -41,23 +41,26 @@ async function whenWaiting(): Promise<void> {
 }
 
 describe('the desktop application of a command', { timeout: 30_000 }, () => {
-  it.each(['exit 0', 'exit 1', `echo ${REPORTS.blank}; exit`])('is awaited when it is closed: %s', async (end) => {
-    const window = await open(`trap 'echo quit >>notes; ${end}' TERM; ${WAIT}`);
-    await whenWaiting();
-    await window.close();
-    expect(notes()).toBe('quit\n');
-    expect(await window.ended).toEqual({ exitCode: 0 });
-  });
+  it.each(['exit 0', 'exit 1', `echo ${WINDOW_REPORTS.blank}; exit`])(
+    'is awaited when it is closed: %s',
+    async (end) => {
+      const window = await open(`trap 'echo quit >>notes; ${end}' TERM; ${WAIT}`);
+      await whenWaiting();
+      await window.close();
+      expect(notes()).toBe('quit\n');
+      expect(await window.ended).toEqual({ exitCode: 0 });
+    },
+  );
 
   it('may come long after the browser was offered', async () => {
-    const window = await open(`${WAIT}; echo ${REPORTS.drawn}`);
+    const window = await open(`${WAIT}; echo ${WINDOW_REPORTS.drawn}`);
     await whenWaiting();
-    vi.advanceTimersByTime(LATE_AFTER_MS);
-    expect(told).toEqual(['offer']);
+    vi.advanceTimersByTime(WINDOW_LATE_AFTER_MS);
+    expect(reported).toEqual(['offer']);
     vi.advanceTimersByTime(600_000);
     goOn();
     expect(await window.ended).toEqual({ exitCode: 0 });
-    expect(told).toEqual(['offer', 'drawn']);
+    expect(reported).toEqual(['offer', 'drawn']);
   });
 
   it('has not started if it dies without a window, however late', async () => {
@@ -74,15 +77,15 @@ describe('the desktop application of a command', { timeout: 30_000 }, () => {
     void window.close();
     vi.advanceTimersByTime(10_000);
     expect(await window.ended).toEqual({ exitCode: 0 });
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
   });
 
   it('restarts without the driver and quits, although it crashes at each exit', async () => {
     const window =
-      await open(`case "$*" in *--${WITHOUT_DRIVER}*) echo ${REPORTS.drawn};; *) echo ${REPORTS.blank};; esac
-      echo ${REPORTS.quit}; kill -9 $$`);
+      await open(`case "$*" in *--${NO_GPU_DRIVER_SWITCH}*) echo ${WINDOW_REPORTS.drawn};; *) echo ${WINDOW_REPORTS.blank};; esac
+      echo ${WINDOW_REPORTS.quit}; kill -9 $$`);
     expect(await window.ended).toEqual({ exitCode: 0 });
-    expect(told).toEqual(['drawn']);
+    expect(reported).toEqual(['drawn']);
   });
 
   it.each([

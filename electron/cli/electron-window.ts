@@ -7,13 +7,18 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { installedPackage } from '../build/installed.js';
-import { packagedWindow } from '../engine/state/computer/programs.ts';
-import { desktop } from '../engine/state/computer/system.ts';
-import { note } from './context.ts';
+import { packagedWindowPath } from '../engine/state/computer/programs.ts';
+import { desktopConventions } from '../engine/state/computer/system.ts';
+import { printNote } from './context.ts';
 import { downloadElectron } from './electron-download.ts';
-import { LATE_AFTER_MS, REPORTS, STARTED_BY_COMMAND, WITHOUT_DRIVER } from './electron-line.ts';
+import {
+  WINDOW_LATE_AFTER_MS,
+  WINDOW_REPORTS,
+  STARTED_BY_COMMAND_SWITCH,
+  NO_GPU_DRIVER_SWITCH,
+} from './electron-line.ts';
 import { print } from './output.ts';
-import { OWN_NODE_VARIABLE } from './resources.ts';
+import { NODE_BINARY_VARIABLE } from './resources.ts';
 
 /** If the application fails within this time, or before it has drawn its window, it counts as not started. */
 const STARTING_MS = 15_000;
@@ -45,19 +50,24 @@ export async function openElectronWindow(
   distDir: string,
   events: WindowEvents,
 ): Promise<ElectronWindow | null> {
-  if (!desktop.hasDisplay()) return null;
+  if (!desktopConventions.hasDisplay()) return null;
   const found = await findWindow(distDir, events);
   if (found === null) return null;
   const { binary } = found;
-  const words = [...found.words, ...desktop.displaySwitches(), `--synod-state=${stateDir}`, `--${STARTED_BY_COMMAND}`];
-  const env = { ...process.env, [OWN_NODE_VARIABLE]: process.execPath };
+  const words = [
+    ...found.words,
+    ...desktopConventions.displaySwitches(),
+    `--synod-state=${stateDir}`,
+    `--${STARTED_BY_COMMAND_SWITCH}`,
+  ];
+  const env = { ...process.env, [NODE_BINARY_VARIABLE]: process.execPath };
   let child: Application | null = null;
   let isClosed = false;
   let isDrawn = false;
   const late = setTimeout(() => {
-    note('No window has appeared yet. Synod keeps waiting for it.');
+    printNote('No window has appeared yet. Synod keeps waiting for it.');
     events.offerBrowser();
-  }, LATE_AFTER_MS);
+  }, WINDOW_LATE_AFTER_MS);
   const run = async (switches: readonly string[]): ElectronWindow['ended'] => {
     const startedAtMs = performance.now();
     try {
@@ -71,21 +81,21 @@ export async function openElectronWindow(
     let isBlank = false;
     let hasQuit = false;
     createInterface(child.stdout).on('line', (line) => {
-      if (line === REPORTS.drawn) {
+      if (line === WINDOW_REPORTS.drawn) {
         isDrawn = true;
         clearTimeout(late);
         events.onDrawn();
-      } else if (line === REPORTS.blank) {
+      } else if (line === WINDOW_REPORTS.blank) {
         isBlank = true;
         if (child !== null) killIfStuck(child, QUITTING_MS.withoutWindow);
-      } else if (line === REPORTS.quit) hasQuit = true;
+      } else if (line === WINDOW_REPORTS.quit) hasQuit = true;
       else print(line);
     });
     const { exitCode, said } = await endOf(child);
-    if (isBlank && !isClosed) return run([`--${WITHOUT_DRIVER}`]);
+    if (isBlank && !isClosed) return run([`--${NO_GPU_DRIVER_SWITCH}`]);
     if (isClosed || hasQuit || exitCode === 0) return { exitCode: 0 };
     if (isDrawn && performance.now() - startedAtMs > STARTING_MS) return { exitCode: exitCode ?? 1 };
-    return { obstacle: obstacleIn(said, join(binary, '../chrome-sandbox')) };
+    return { obstacle: diagnoseElectronFailure(said, join(binary, '../chrome-sandbox')) };
   };
   const ended = run([]).finally(() => clearTimeout(late));
   const close = async () => {
@@ -100,7 +110,7 @@ export async function openElectronWindow(
 async function findWindow(distDir: string, { offerBrowser }: WindowEvents) {
   const appDir = dirname(distDir);
   if (existsSync(join(appDir, 'app.asar')))
-    return { binary: packagedWindow(distDir), words: [], folder: dirname(appDir) };
+    return { binary: packagedWindowPath(distDir), words: [], folder: dirname(appDir) };
   const folder = installedPackage(appDir, 'electron') ?? join(appDir, 'node_modules/electron');
   if (electronBinary(folder) === null) await downloadElectron(folder, offerBrowser);
   const binary = electronBinary(folder);
@@ -134,7 +144,7 @@ async function endOf(child: Application): Promise<{ exitCode: number | null; sai
 }
 
 /** Finds out from its output why Electron did not start. */
-export function obstacleIn(said: string, sandboxHelper: string): string {
+export function diagnoseElectronFailure(said: string, sandboxHelper: string): string {
   if (/no usable sandbox|SUID sandbox helper|Failed to move to new namespace/i.test(said))
     return [
       'Electron cannot start its sandbox: this system does not allow unprivileged user namespaces (the default since Ubuntu 24.04).',

@@ -7,11 +7,11 @@ import { fileURLToPath } from 'node:url';
 import { createRouterClient } from '@orpc/server';
 import type { Engine } from '../engine/engine.ts';
 import { keyringOrMemory } from '../engine/hosts/registry/keyring.ts';
-import { type Caller, onBehalfOf } from '../engine/state/computer/caller.ts';
+import { type EngineCaller, onBehalfOf } from '../engine/state/computer/caller.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { joinOrOpen } from '../serve/join-or-open.ts';
 import { type EngineSocket, engineSocketPath, openEngineSocket } from '../serve/socket-server.ts';
-import { hasLauncher, hostEngine, whenRunning } from './launcher.ts';
+import { hasLauncher, registerSharedEngine, waitUntilResumed } from './launcher.ts';
 import { loadResources } from './resources.ts';
 import { catchSignals, wasSignalled } from './signals.ts';
 
@@ -35,20 +35,20 @@ export async function openEngine(stateDir: string, { isDemo = false, isOnDemand 
 }
 
 /** Like a process that is stopped, a suspended command makes no call and sees no answer. */
-export function localClient(engine: Engine, caller?: Caller): EngineClient {
+export function localClient(engine: Engine, caller?: EngineCaller): EngineClient {
   return createRouterClient(engine.router, {
     context: {},
     interceptors: [
       async (call) => {
         const next = () => call.next();
-        await whenRunning();
-        return (caller ? onBehalfOf(caller, async () => next()) : Promise.resolve(next())).finally(whenRunning);
+        await waitUntilResumed();
+        return (caller ? onBehalfOf(caller, async () => next()) : Promise.resolve(next())).finally(waitUntilResumed);
       },
     ],
   });
 }
 
-export interface AnyEngine {
+export interface EngineHandle {
   readonly client: EngineClient;
   readonly close: () => void | Promise<void>;
   /** Stops an operation at a point from which it can continue. null: it continues in a console. */
@@ -61,8 +61,8 @@ export interface AnyEngine {
 
 export function joinOrOpenEngine(
   stateDir: string,
-  needs: Pick<Caller, 'canAnswer' | 'isOnDemand'>,
-): Promise<AnyEngine> {
+  needs: Pick<EngineCaller, 'canAnswer' | 'isOnDemand'>,
+): Promise<EngineHandle> {
   const caller = { isConsole: false, ...needs, environment: process.env };
   return joinOrOpen(
     () => join(stateDir, caller),
@@ -70,7 +70,7 @@ export function joinOrOpenEngine(
   );
 }
 
-async function join(stateDir: string, caller: Caller): Promise<AnyEngine | null> {
+async function join(stateDir: string, caller: EngineCaller): Promise<EngineHandle | null> {
   if (!existsSync(engineSocketPath(stateDir))) return null;
   const { connectToEngine } = await import('../serve/engine-socket.ts');
   const joined = await connectToEngine(stateDir, caller);
@@ -81,7 +81,7 @@ async function join(stateDir: string, caller: Caller): Promise<AnyEngine | null>
   };
 }
 
-async function open(stateDir: string, caller: Caller): Promise<AnyEngine> {
+async function open(stateDir: string, caller: EngineCaller): Promise<EngineHandle> {
   const engine = await openEngine(stateDir, { isOnDemand: caller.isOnDemand ?? false });
   engine.callers.admit(caller);
   // A folder that cannot hold a socket still serves one command after the other.
@@ -98,7 +98,7 @@ async function open(stateDir: string, caller: Caller): Promise<AnyEngine> {
 export function shareUntilClosed(
   engine: Engine,
   socket: EngineSocket | null,
-  caller: Caller | null,
+  caller: EngineCaller | null,
 ): () => Promise<void> {
   const { callers } = engine;
   let stopped: Promise<unknown> | undefined;
@@ -115,7 +115,7 @@ export function shareUntilClosed(
     if (caller !== null) callers.dismiss(caller);
     stopHosting();
   };
-  const stopHosting = hostEngine({ hasGuests, leave: () => (closed ??= closeAfter(true)) });
+  const stopHosting = registerSharedEngine({ hasGuests, leave: () => (closed ??= closeAfter(true)) });
   catchSignals();
   return async () => {
     // Without a launcher this process is the command, so it must end when it is told to.

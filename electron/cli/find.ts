@@ -1,12 +1,12 @@
 /** Finds hosts, clusters and nodes by name or id. Each function throws UsageError, which lists the existing names. */
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import { type ClusterView, type HostView, type NodeView, nameSchema } from '../contract/model.ts';
-import { note, UsageError } from './context.ts';
-import { parsed } from './options.ts';
-import type { ReadingClient } from './reading-client.ts';
+import { printNote, UsageError } from './context.ts';
+import { parseOrThrow } from './options.ts';
+import type { ReadOnlyClient } from './reading-client.ts';
 
 /** Checks a new name. */
-export const parseName = (text: string): string => parsed(nameSchema, text, `the name "${text}" is not valid`);
+export const parseName = (text: string): string => parseOrThrow(nameSchema, text, `the name "${text}" is not valid`);
 
 export function findHost({ hosts }: Pick<FleetSnapshot, 'hosts'>, nameOrId: string): HostView {
   const found = hosts.find((host) => host.hostId === nameOrId || host.name === nameOrId);
@@ -29,21 +29,21 @@ export function findCluster(fleet: FleetSnapshot, nameOrId: string | undefined):
 }
 
 /** The cluster as its hosts have it on record, without waiting for observations of its nodes. */
-export async function storedCluster(client: ReadingClient, nameOrId: string | undefined): Promise<ClusterView> {
+export async function storedCluster(client: ReadOnlyClient, nameOrId: string | undefined): Promise<ClusterView> {
   const { clusterId } = findCluster(await client.fleet.get(), nameOrId);
-  return findCluster(await followedFleet(client, clusterId), clusterId);
+  return findCluster(await refreshedFleet(client, clusterId), clusterId);
 }
 
 /** The fleet after this cluster's hosts were asked for a newer record. null: those of all clusters. */
-export async function followedFleet(client: ReadingClient, follow: string | null): Promise<FleetSnapshot> {
+export async function refreshedFleet(client: ReadOnlyClient, follow: string | null): Promise<FleetSnapshot> {
   const { fromMemory = [], ...fleet } = await client.fleet.get({ follow });
   for (const { name } of fleet.clusters.filter(({ clusterId }) => fromMemory.includes(clusterId)))
-    note(`No host of ${name} has answered, so its configuration is from this console's memory.`);
+    printNote(`No host of ${name} has answered, so its configuration is from this console's memory.`);
   return fleet;
 }
 
 /** The ids of the clusters to which these clusters, nodes or hosts belong. Removed members count too. */
-export function clustersWith({ clusters, hosts }: FleetSnapshot, ids: readonly string[]): string[] {
+export function clusterIdsContaining({ clusters, hosts }: FleetSnapshot, ids: readonly string[]): string[] {
   const all = new Set([...ids, ...hosts.flatMap(({ hostId, nodeIds }) => (ids.includes(hostId) ? nodeIds : []))]);
   return clusters
     .filter(

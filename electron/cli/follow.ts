@@ -1,12 +1,12 @@
 import type { Operation, OperationStep } from '../contract/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { again, commandLine } from './again.ts';
-import { CommandFailure, type GlobalOptions, Interrupted, note, printResult, stopOf } from './context.ts';
+import { rerunCommand, commandLine } from './again.ts';
+import { CommandFailure, type GlobalOptions, Interrupted, printNote, printResult, engineStopOf } from './context.ts';
 import { hintsFor } from './hints.ts';
-import { linesOf } from './lines.ts';
-import { clearLive, isTerminal, showLive } from './output.ts';
+import { splitLines } from './lines.ts';
+import { clearLiveLines, isTerminal, showLiveLines } from './output.ts';
 import { interrupt, onFirstInterrupt, wasInterrupted } from './signals.ts';
-import { isAsking } from './terminal.ts';
+import { isPromptOpen } from './terminal.ts';
 
 /** How often progress is redrawn at a terminal. */
 const REDRAWN_MS = 500;
@@ -17,11 +17,11 @@ const SAID_AGAIN_MS = 15_000;
  * Follows an operation to its end and prints its steps on stderr. Throws CommandFailure unless it succeeds; an unknown
  * outcome counts as failure. `goOn`: the command that continues the operation after Ctrl-C. `stop`: what Ctrl-C does.
  */
-export async function follow(
+export async function followOperation(
   client: EngineClient,
   operationId: string,
-  goOn = again({}),
-  stop = stopOf(client),
+  goOn = rerunCommand({}),
+  stop = engineStopOf(client),
 ): Promise<Operation> {
   const said = new Map<string, string>();
   let last: Operation | null = null;
@@ -35,19 +35,19 @@ export async function follow(
         .map(whereOf)
         .join(', ') ?? '';
     if (!stop) return left.abort();
-    note('Stopping at a point from which the operation can be resumed. Press Ctrl-C again to exit immediately.');
+    printNote('Stopping at a point from which the operation can be resumed. Press Ctrl-C again to exit immediately.');
     // If the engine has gone, following the operation fails too, and says so.
     stop(operationId).catch(() => {});
   };
   // Long-running commands handle Ctrl-C themselves.
   const stopListening = stop === undefined ? null : onFirstInterrupt(onInterrupt);
-  const stopTelling = keepTelling(
+  const stopTelling = showProgress(
     () => last?.steps.filter(({ state }) => state === 'running').map(describeRunning) ?? [],
   );
   try {
     for await (const operation of await client.operations.watch({ operationId }, { signal: left.signal })) {
       last = operation;
-      for (const step of operation.steps) sayChange(said, step);
+      for (const step of operation.steps) describeChange(said, step);
     }
   } catch (error) {
     if (!left.signal.aborted) throw error;
@@ -58,7 +58,7 @@ export async function follow(
   if (left.signal.aborted) throw goesOn(last);
   const ended = last ?? (await client.operations.get({ operationId }));
   if (ended.state === 'succeeded') return ended;
-  if (wasInterrupted()) throw stoppedBy(ended, { during, goOn });
+  if (wasInterrupted()) throw interruptionOf(ended, { during, goOn });
   throw new CommandFailure(
     ended.failure ?? {
       kind: 'unknownOutcome',
@@ -74,13 +74,13 @@ export function printOutcome(given: GlobalOptions, operation: Operation, more?: 
 }
 
 /** Follows an operation to its end, and prints its outcome. */
-export async function finish(
+export async function followAndPrint(
   given: GlobalOptions,
   client: EngineClient,
   started: Promise<{ operationId: string }>,
   more?: object,
 ): Promise<void> {
-  printOutcome(given, await follow(client, (await started).operationId), more);
+  printOutcome(given, await followOperation(client, (await started).operationId), more);
 }
 
 function goesOn(operation: Operation | null): Interrupted {
@@ -94,17 +94,17 @@ function goesOn(operation: Operation | null): Interrupted {
 }
 
 /** The failure after Ctrl-C. Includes the engine's message, unless that only says that the operation was stopped. */
-export function stoppedBy(
+export function interruptionOf(
   { title, failure }: Operation,
   { during, goOn }: { during: string; goOn: string },
 ): Interrupted {
-  const isTold = failure !== null && failure.kind !== 'aborted';
+  const isReported = failure !== null && failure.kind !== 'aborted';
   return new Interrupted({
     ...failure,
     // The command that was running did not fail, and it may be a script of many lines.
-    ...(!isTold && { command: null }),
+    ...(!isReported && { command: null }),
     kind: 'interrupted',
-    message: `"${title}" was stopped${during === '' ? '' : ` during ${during}`}.${isTold ? ` ${failure.message}` : ''}`,
+    message: `"${title}" was stopped${during === '' ? '' : ` during ${during}`}.${isReported ? ` ${failure.message}` : ''}`,
     nextStep: `Completed steps are kept. To continue: ${goOn}`,
     remedies: undefined,
   });
@@ -113,29 +113,29 @@ export function stoppedBy(
 const whereOf = ({ host, step }: OperationStep): string => (host === null ? `"${step}"` : `"${step}" on ${host}`);
 
 /** Shows what the command is waiting for, and for how long. */
-export async function waitingFor<T>(what: string, work: Promise<T>): Promise<T> {
+export async function withWaitIndicator<T>(what: string, work: Promise<T>): Promise<T> {
   const startedAtMs = performance.now();
-  const stopTelling = keepTelling(() => [
+  const stopTelling = showProgress(() => [
     `  ${Math.round((performance.now() - startedAtMs) / 1000)} s so far: ${what}`,
   ]);
   return await work.finally(stopTelling);
 }
 
 /** Shows progress: redrawn at a terminal, else as occasional lines. Stops when the returned function is called. */
-export function keepTelling(lines: () => readonly string[]): () => void {
+export function showProgress(lines: () => readonly string[]): () => void {
   const isLive = isTerminal('stderr');
   const tell = (): void => {
-    if (!isLive) note(...lines());
-    else if (!isAsking()) showLive(lines());
+    if (!isLive) printNote(...lines());
+    else if (!isPromptOpen()) showLiveLines(lines());
   };
   const ticking = setInterval(tell, isLive ? REDRAWN_MS : SAID_AGAIN_MS);
   return () => {
     clearInterval(ticking);
-    clearLive();
+    clearLiveLines();
   };
 }
 
-function sayChange(said: Map<string, string>, step: OperationStep): void {
+function describeChange(said: Map<string, string>, step: OperationStep): void {
   const key = `${step.hostId ?? ''}/${step.step}`;
   if (step.state === 'pending' || said.get(key) === step.state) return;
   said.set(key, step.state);
@@ -143,8 +143,8 @@ function sayChange(said: Map<string, string>, step: OperationStep): void {
   const tookMs =
     step.startedAtUnixMs !== null && step.endedAtUnixMs !== null ? step.endedAtUnixMs - step.startedAtUnixMs : null;
   const took = tookMs === null ? '' : ` (${(tookMs / 1000).toFixed(1)} s)`;
-  const detail = step.detail === null ? '' : `, ${linesOf(step.detail).join(' · ')}`;
-  note(`${nameOf(step)}: ${step.state}${detail}${took}`);
+  const detail = step.detail === null ? '' : `, ${splitLines(step.detail).join(' · ')}`;
+  printNote(`${nameOf(step)}: ${step.state}${detail}${took}`);
 }
 
 const nameOf = ({ host, step }: OperationStep): string => `  ${(host ?? 'cluster').padEnd(10)} ${step}`;

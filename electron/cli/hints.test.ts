@@ -1,13 +1,13 @@
 import { execFileSync } from 'node:child_process';
 import type { Command } from 'commander';
 import { expect, it } from 'vitest';
-import { clientName, selectorsOf } from '../../cluster-node/shared/contract/clients/client-calls.ts';
+import { clientName, clientSelectorsOf } from '../../cluster-node/shared/contract/clients/client-calls.ts';
 import { clientSelectorSchema } from '../../cluster-node/shared/contract/clients/client-limits.ts';
 import { type Remedy, remedySchema } from '../contract/remedies.ts';
-import { again, asCalled } from './again.ts';
-import { respell } from './grammar/spellings.ts';
+import { rerunCommand, withActualCommandName } from './again.ts';
+import { normalizeCommand } from './grammar/spellings.ts';
 import { hintsFor, withHints } from './hints.ts';
-import { rendered } from './lines.ts';
+import { renderLines } from './lines.ts';
 import { createProgram } from './program.ts';
 
 const typed = ['cluster', 'backup', 'orders', '--to', 'my file'];
@@ -72,7 +72,7 @@ it('notices a command that the parser refuses', async () => {
 
 /** The arguments that a shell makes of a command as it is printed. */
 function argumentsOf(command: string): string[] {
-  const script = `synod() { printf '%s\\0' "$@"; }; ${rendered(asCalled(command, ['--state', 'dir'])).join()}`;
+  const script = `synod() { printf '%s\\0' "$@"; }; ${renderLines(withActualCommandName(command, ['--state', 'dir'])).join()}`;
   return execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1);
 }
 
@@ -92,14 +92,14 @@ it.each([
   for (const kind of ['limitClient', 'unlimitClient', 'revokeLeases'] as const)
     for (const client of [user, clientName(who)]) {
       const [hint = ''] = hintsFor({ remedies: [{ kind, client, cluster: 'orders' }] }, []);
-      const confirmed = again({ '--yes': true }, argumentsOf(hint.slice(hint.indexOf('synod'))));
+      const confirmed = rerunCommand({ '--yes': true }, argumentsOf(hint.slice(hint.indexOf('synod'))));
       const program = createProgram('', { writeErr: () => {} });
-      const { words, command } = respell(program, argumentsOf(confirmed));
+      const { words, command } = normalizeCommand(program, argumentsOf(confirmed));
       command.action(() => {});
       await program.parseAsync(words, { from: 'user' });
       const options = command.optsWithGlobals<{ by: string }>();
       const [selector = options.by] = command.args;
       expect(options).toMatchObject({ yes: true, cluster: 'orders', state: 'dir' });
-      expect(selectorsOf(who)).toContain(clientSelectorSchema.parse(selector.trim()));
+      expect(clientSelectorsOf(who)).toContain(clientSelectorSchema.parse(selector.trim()));
     }
 });

@@ -1,26 +1,26 @@
 /** Commands that people can copy, for the remedies that the engine recommends and for some kinds of failures. */
 import { typableSelector } from '../../cluster-node/shared/contract/clients/client-limits.ts';
-import { USUAL_REVISION_BUMP } from '../contract/backup.ts';
+import { DEFAULT_REVISION_BUMP } from '../contract/backup.ts';
 import type { Failure } from '../contract/model.ts';
 import type { Remedy } from '../contract/remedies.ts';
 import type { ReseedCommand } from '../contract/reseed-command.ts';
 import { settingTexts } from '../contract/settings.ts';
-import { again, argumentWith, commandLine, type OtherOptions, option } from './again.ts';
+import { rerunCommand, argumentWithOptions, commandLine, type OptionOverrides, optionWords } from './again.ts';
 
 /** A short lead, then either the words of a command, or options that are added to the typed command. */
-type Hint = readonly [lead: string, command: string[] | OtherOptions];
+type Hint = readonly [lead: string, command: string[] | OptionOverrides];
 
 /** A remedy with placeholders for the names that it lacks. */
 type Names = Remedy & Readonly<Record<'cluster' | 'node' | 'host', string>>;
 
 function wordsOf(command: ReseedCommand, cluster: string): string[] {
   if (command.kind === 'recover')
-    return ['cluster', 'recover', cluster, ...option('--without', command.without.join() || undefined)];
+    return ['cluster', 'recover', cluster, ...optionWords('--without', command.without.join() || undefined)];
   if (command.kind === 'undoRestore')
     return ['cluster', 'undo-restore', cluster, '--generation', String(command.generation)];
-  const bump = command.revisionBump === USUAL_REVISION_BUMP ? undefined : String(command.revisionBump);
-  const options = ['--into', cluster, ...option('--bump-revision', bump)];
-  if (command.revision === undefined) return ['cluster', 'restore', ...argumentWith(command.file, options)];
+  const bump = command.revisionBump === DEFAULT_REVISION_BUMP ? undefined : String(command.revisionBump);
+  const options = ['--into', cluster, ...optionWords('--bump-revision', bump)];
+  if (command.revision === undefined) return ['cluster', 'restore', ...argumentWithOptions(command.file, options)];
   return ['cluster', 'restore', '--revision', String(command.revision), ...options];
 }
 
@@ -45,15 +45,15 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   showChanges: ({ cluster }) => ['To list the changes', ['kv', 'changes', '--cluster', cluster]],
   limitClient: ({ cluster, client = 'CLIENT', rate = 0 }) => [
     rate === 0 ? 'To block the client' : 'To limit the client',
-    ['clients', 'limit', ...argumentWith(client, ['--rate', String(rate), '--ttl', '1h', '--cluster', cluster])],
+    ['clients', 'limit', ...argumentWithOptions(client, ['--rate', String(rate), '--ttl', '1h', '--cluster', cluster])],
   ],
   unlimitClient: ({ cluster, client = 'CLIENT' }) => [
     'To remove the limit',
-    ['clients', 'limit', ...argumentWith(client, ['--off', '--cluster', cluster])],
+    ['clients', 'limit', ...argumentWithOptions(client, ['--off', '--cluster', cluster])],
   ],
   revokeLeases: ({ cluster, client }) => [
     'To revoke its leases',
-    ['lease', 'revoke', ...option('--by', client ?? 'CLIENT'), '--cluster', cluster],
+    ['lease', 'revoke', ...optionWords('--by', client ?? 'CLIENT'), '--cluster', cluster],
   ],
   showLog: ({ cluster, node }) => ['To see the log', ['node', 'log', node, '--cluster', cluster]],
   showPlan: ({ cluster }) => ['To see the plan', ['cluster', 'plan', cluster]],
@@ -83,7 +83,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
       'FILE',
       '--as-known-by',
       node,
-      ...option('--generation', generation?.toString()),
+      ...optionWords('--generation', generation?.toString()),
     ],
   ],
   scheduleBackups: ({ cluster }) => ['To turn them on', ['cluster', 'configure', cluster, '--backup-every', '6h']],
@@ -109,8 +109,8 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
       'adopt',
       '--host',
       host,
-      ...option('--cluster', cluster === NO_CLUSTER ? undefined : cluster),
-      ...option('--authority', authority),
+      ...optionWords('--cluster', cluster === NO_CLUSTER ? undefined : cluster),
+      ...optionWords('--authority', authority),
     ],
   ],
   exportKeys: ({ cluster }) => [
@@ -145,12 +145,12 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   ],
   addNode: ({ cluster, host, folder }) => [
     'To add the node',
-    ['cluster', 'add-node', cluster, host, ...option('--data-dir', folder)],
+    ['cluster', 'add-node', cluster, host, ...optionWords('--data-dir', folder)],
   ],
   removeNode: ({ cluster, node }) => ['To remove the node', ['cluster', 'remove-node', cluster, node]],
   replaceNode: ({ cluster, node, host, folder }) => [
     'To replace the node',
-    ['cluster', 'replace-node', cluster, node, host, ...option('--data-dir', folder)],
+    ['cluster', 'replace-node', cluster, node, host, ...optionWords('--data-dir', folder)],
   ],
   replaceWithOtherPorts: ({ cluster, node, host }) => [
     'To replace the node',
@@ -158,7 +158,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   ],
   moveNode: ({ cluster, node, folder }) => [
     'To move the node',
-    ['cluster', 'move-node', cluster, node, ...option('--data-dir', folder)],
+    ['cluster', 'move-node', cluster, node, ...optionWords('--data-dir', folder)],
   ],
   startNode: ({ cluster, node }) => ['To start the node', ['node', 'start', node, '--cluster', cluster]],
   restartNode: ({ cluster, node }) => ['To restart the node', ['node', 'restart', node, '--cluster', cluster]],
@@ -192,7 +192,7 @@ const byFailure: Readonly<Partial<Record<Failure['kind'], Hint>>> = {
 };
 
 function lineOf([lead, command]: Hint, typed?: readonly string[]): string {
-  return `${lead}: ${Array.isArray(command) ? commandLine(command, typed) : again(command, typed)}`;
+  return `${lead}: ${Array.isArray(command) ? commandLine(command, typed) : rerunCommand(command, typed)}`;
 }
 
 /** One line for each remedy, without repetitions. */

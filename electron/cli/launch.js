@@ -6,7 +6,7 @@
  */
 import { createRequire } from 'node:module';
 import { installedPackage } from '../build/installed.js';
-import { LAUNCHER_VARIABLE, LINE_FD, TOLD } from './launcher-line.js';
+import { LAUNCHER_VARIABLE, LAUNCHER_PIPE_FD, LAUNCHER_EVENTS } from './launcher-line.js';
 
 // Every command waits for this file. An `import` of one of Node's modules would also load all of its optional parts.
 const require = createRequire(import.meta.url);
@@ -161,10 +161,10 @@ async function prepare({ build: wantsBuild }) {
   if (!isCheckout) return;
   if (!isInstalled()) await withLock(() => isInstalled() || install());
   if (!wantsBuild) return;
-  const { isFresh } = await import('../build/sources.js');
-  if (isFresh(root)) return;
+  const { isBuildFresh } = await import('../build/sources.js');
+  if (isBuildFresh(root)) return;
   await withLock(async () => {
-    if (isFresh(root)) return;
+    if (isBuildFresh(root)) return;
     say('building (under a minute)');
     await run(runtime(), [join(root, 'electron/build/build.ts')], 'See the messages above.');
   });
@@ -200,14 +200,14 @@ function handOverCommand(words) {
   if (process.platform === 'win32') return void handOver(script);
   const detached = !hasTerminal();
   const options = { stdio: [0, 1, 2, 'pipe'], detached, env: { [LAUNCHER_VARIABLE]: detached ? 'own' : 'shared' } };
-  const line = handOver(script, options, () => line.write(TOLD.interrupted)).stdio[LINE_FD];
+  const line = handOver(script, options, () => line.write(LAUNCHER_EVENTS.interrupted)).stdio[LAUNCHER_PIPE_FD];
   line.on('error', () => {});
   line.on('data', (exitCode) => process.exit(Number(exitCode)));
   process.once('SIGTSTP', function suspend() {
-    line.write(TOLD.suspended);
+    line.write(LAUNCHER_EVENTS.suspended);
     // There is no listener now, so this returns when the shell continues the job.
     process.kill(process.pid, 'SIGTSTP');
-    line.write(TOLD.continued);
+    line.write(LAUNCHER_EVENTS.continued);
     process.once('SIGTSTP', suspend);
   });
 }

@@ -1,9 +1,9 @@
 /** The pipe between the launcher and the command. The command sends only its exit code, if its process stays. */
 
-export const LINE_FD = 3;
+export const LAUNCHER_PIPE_FD = 3;
 
 /** Set if there is such a pipe: `own` if the command has its own process group, else `shared`. */
 export const LAUNCHER_VARIABLE = 'SYNOD_LAUNCHER';
 
 /** What has happened to the launcher, as one character. */
-export const TOLD = { interrupted: 'i', suspended: 's', continued: 'c' };
+export const LAUNCHER_EVENTS = { interrupted: 'i', suspended: 's', continued: 'c' };

@@ -5,7 +5,7 @@
 import { closeSync, openSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { devNull } from 'node:os';
-import { LAUNCHER_VARIABLE, LINE_FD, TOLD } from './launcher-line.js';
+import { LAUNCHER_VARIABLE, LAUNCHER_PIPE_FD, LAUNCHER_EVENTS } from './launcher-line.js';
 import { holdOutput, releaseOutput } from './output.ts';
 
 /** An engine in this process. */
@@ -27,7 +27,7 @@ export const commandEnded: AbortSignal = ended.signal;
 export const hasLauncher = (): boolean => line !== null;
 
 /** Resolves at once, after Ctrl-Z when the command is continued, and never after its end. */
-export async function whenRunning(): Promise<void> {
+export async function waitUntilResumed(): Promise<void> {
   await held?.promise;
 }
 
@@ -36,18 +36,21 @@ export function connectToLauncher(onCtrlC: () => void): void {
   const group = process.env[LAUNCHER_VARIABLE];
   if (group === undefined) return;
   delete process.env[LAUNCHER_VARIABLE];
-  line = new Socket({ fd: LINE_FD }).setEncoding('utf8').unref();
-  line.on('data', (told: string) => {
+  line = new Socket({ fd: LAUNCHER_PIPE_FD }).setEncoding('utf8').unref();
+  line.on('data', (reported: string) => {
     if (commandEnded.aborted) return;
-    for (const one of told) {
-      if (one === TOLD.interrupted) onCtrlC();
-      else if (one === TOLD.suspended) hold();
+    for (const one of reported) {
+      if (one === LAUNCHER_EVENTS.interrupted) onCtrlC();
+      else if (one === LAUNCHER_EVENTS.suspended) hold();
       else resume();
     }
   });
   line.on('error', () => {});
   // The launcher was killed. That is meant for the command.
-  line.on('close', () => endForOthers(1) || process.kill(group === 'own' ? -process.pid : process.pid, 'SIGKILL'));
+  line.on(
+    'close',
+    () => detachIfEngineShared(1) || process.kill(group === 'own' ? -process.pid : process.pid, 'SIGKILL'),
+  );
 }
 
 function hold(): void {
@@ -68,7 +71,7 @@ function resume(): void {
 const ignore = (): void => {};
 
 /** Until the returned function is called, Ctrl-Z suspends the command but not this process. */
-export function hostEngine(engine: HostedEngine): () => void {
+export function registerSharedEngine(engine: HostedEngine): () => void {
   if (line === null) return ignore;
   hosted = engine;
   process.on('SIGTSTP', ignore);
@@ -78,13 +81,13 @@ export function hostEngine(engine: HostedEngine): () => void {
   };
 }
 
-export const isHosting = (): boolean => hosted !== null;
+export const ownsSharedEngine = (): boolean => hosted !== null;
 
 /**
  * If others use the engine, lets the launcher exit with this code and returns true. This process then has no terminal
  * and no pipes, and exits after the last of them.
  */
-export function endForOthers(exitCode: number): boolean {
+export function detachIfEngineShared(exitCode: number): boolean {
   if (commandEnded.aborted) return true;
   if (hosted?.hasGuests() !== true) return false;
   hold();

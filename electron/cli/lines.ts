@@ -12,19 +12,19 @@ export interface ColouredLine {
   readonly parts: readonly { readonly text: string; readonly colour?: Colour | undefined }[];
 }
 
-export type Lines = string | ColouredLine | readonly Lines[];
+export type OutputLines = string | ColouredLine | readonly OutputLines[];
 
 /** node:util omits colours if NO_COLOR is set or stdout is no terminal. */
-export function rendered(lines: Lines): string[] {
+export function renderLines(lines: OutputLines): string[] {
   if (typeof lines === 'string') return [printable(lines)];
-  if (!('parts' in lines)) return lines.flatMap(rendered);
+  if (!('parts' in lines)) return lines.flatMap(renderLines);
   return [
     lines.parts.map(({ text, colour }) => (colour ? styleText(colour, printable(text)) : printable(text))).join(''),
   ];
 }
 
 /** For a text that stands alone and is meant to have several lines, such as help or a file. */
-export function linesOf(text: string): string[] {
+export function splitLines(text: string): string[] {
   return text
     .replace(/\r?\n$/, '')
     .replaceAll('\t', '  ')
@@ -32,12 +32,12 @@ export function linesOf(text: string): string[] {
 }
 
 /** A text of several lines after a label. All of them are indented, so that none passes for an entry of its own. */
-export function labelled(label: string, text: string): string[] {
-  return linesOf(text).map((line, at) => (at === 0 ? label : ' '.repeat(label.length)) + line);
+export function labelledLines(label: string, text: string): string[] {
+  return splitLines(text).map((line, at) => (at === 0 ? label : ' '.repeat(label.length)) + line);
 }
 
 /** Puts an empty line between the parts. */
-export function paragraphs(parts: readonly Lines[]): Lines[] {
+export function paragraphs(parts: readonly OutputLines[]): OutputLines[] {
   return parts.flatMap((part, at) => (at === 0 ? [part] : ['', part]));
 }
 

@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
-import { authOf } from './commands/host-login.ts';
+import { hostAuthOf } from './commands/host-login.ts';
 import { resolveStateDir } from './state-dir.ts';
 
 it.each([
@@ -10,6 +10,6 @@ it.each([
   ['keys/id', resolve('keys/id')],
   ['/etc/~/key', '/etc/~/key'],
 ])('resolves %s to %s', (typed, path) => {
-  expect(authOf({ key: typed })).toEqual({ kind: 'key', path });
+  expect(hostAuthOf({ key: typed })).toEqual({ kind: 'key', path });
   expect(resolveStateDir(typed)).toBe(path);
 });

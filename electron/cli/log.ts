@@ -10,7 +10,7 @@ export function engineLog(): Logger {
   const asked = process.env['SYNOD_LOG'];
   const options = { level: asked ?? 'warn', base: null };
   if (asked === undefined && isTerminal('stderr'))
-    return pino(options, { write: (line) => print(plainLine(line), 'stderr') });
+    return pino(options, { write: (line) => print(formatLogLine(line), 'stderr') });
   const streamWrite = (line: string) => `${printableJson(line.trimEnd())}\n`;
   return pino({ ...options, hooks: { streamWrite } }, pino.destination({ dest: 2, sync: true }));
 }
@@ -23,7 +23,7 @@ interface LogLine {
 }
 
 /** "synod: db1: agent lost: it said nothing for 10 s" */
-export function plainLine(line: string): string {
+export function formatLogLine(line: string): string {
   const { msg, host, err, failure } = JSON.parse(line) as LogLine;
   const why = err?.message ?? (typeof failure === 'string' ? failure : undefined);
   return ['synod', host, msg, why].filter((part) => part !== undefined).join(': ');

@@ -1,23 +1,23 @@
 /** The `synod` command. It uses the same engine and contract as the console. */
 import { CommanderError } from 'commander';
 import { installValidationMessages } from '../../cluster-node/shared/contract/common/validation-messages.ts';
-import { asCalled } from './again.ts';
+import { withActualCommandName } from './again.ts';
 import {
   CommandFailure,
   Declined,
-  failureIn,
+  toCliFailure,
   type GlobalOptions,
   Interrupted,
-  note,
-  noteFailure,
+  printNote,
+  printFailure,
   planExitCodes,
   UsageError,
 } from './context.ts';
-import { pathOf, respell } from './grammar/spellings.ts';
+import { commandPathOf, normalizeCommand } from './grammar/spellings.ts';
 import { suggestionFor } from './grammar/suggestions.ts';
-import { connectToLauncher, endForOthers, whenRunning } from './launcher.ts';
-import { linesOf } from './lines.ts';
-import { flushOutput, outliveOutput, outputGone, print, printJson } from './output.ts';
+import { connectToLauncher, detachIfEngineShared, waitUntilResumed } from './launcher.ts';
+import { splitLines } from './lines.ts';
+import { flushOutput, tolerateClosedOutput, stdoutClosed, print, printJson } from './output.ts';
 import { createProgram } from './program.ts';
 import { endAsInterrupted, launcherGotCtrlC, wasInterrupted } from './signals.ts';
 import { parserError } from './wrong-use.ts';
@@ -26,8 +26,8 @@ import { parserError } from './wrong-use.ts';
 declare const __SYNOD_VERSION__: string;
 
 const program = createProgram(__SYNOD_VERSION__, {
-  writeOut: (text) => (isJson() ? (helpText += text) : print(linesOf(text))),
-  writeErr: (text) => print(linesOf(text), 'stderr'),
+  writeOut: (text) => (isJson() ? (helpText += text) : print(splitLines(text))),
+  writeErr: (text) => print(splitLines(text), 'stderr'),
   outputError: (text, write) => write(parserError(text)),
 });
 let helpText = '';
@@ -35,12 +35,12 @@ let helpText = '';
 let isPlan = false;
 
 installValidationMessages();
-outliveOutput();
+tolerateClosedOutput();
 connectToLauncher(launcherGotCtrlC);
 
 try {
-  const line = respell(program, process.argv.slice(2));
-  isPlan = ['cluster plan', 'cluster apply'].includes(pathOf(line.command).join(' '));
+  const line = normalizeCommand(program, process.argv.slice(2));
+  isPlan = ['cluster plan', 'cluster apply'].includes(commandPathOf(line.command).join(' '));
   const suggestion = suggestionFor(program, line);
   if (suggestion !== null) line.command.error(suggestion);
   // Commands that are printed for the user to repeat are made from these words.
@@ -50,10 +50,10 @@ try {
   process.exitCode = report(error);
 }
 if (helpText !== '') printJson({ ok: true, text: helpText.trimEnd() });
-await whenRunning();
+await waitUntilResumed();
 await flushOutput();
 if (wasInterrupted()) endAsInterrupted();
-else endForOthers(Number(process.exitCode ?? 0));
+else detachIfEngineShared(Number(process.exitCode ?? 0));
 
 /** If the command line cannot be parsed, no options are set, so the arguments are searched. */
 function isJson(): boolean {
@@ -64,12 +64,12 @@ function isJson(): boolean {
 function report(error: unknown): number {
   const wrongUse = isPlan ? planExitCodes.wrongUse : 2;
   const refuse = (kind: 'usage' | 'interrupted', text: string, details: readonly string[] = []): void => {
-    const message = asCalled(text);
+    const message = withActualCommandName(text);
     const nextStep = kind === 'usage' ? 'Correct the command, then run it again.' : 'Run the command again.';
     const { failure } = new CommandFailure({ kind, message: [message, ...details].join('\n'), nextStep });
     if (isJson()) printJson({ ok: false, error: failure });
     // Commander has already printed its errors.
-    if (!(error instanceof CommanderError)) note(`synod: ${message}`, ...details.map((line) => `  ${line}`));
+    if (!(error instanceof CommanderError)) printNote(`synod: ${message}`, ...details.map((line) => `  ${line}`));
   };
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return 0;
@@ -84,10 +84,10 @@ function report(error: unknown): number {
     refuse('usage', error.message, error.details);
     return error instanceof Declined ? 2 : wrongUse;
   }
-  if (outputGone.aborted && error === outputGone.reason) return Number(process.exitCode ?? 0);
-  const failure = failureIn(error);
+  if (stdoutClosed.aborted && error === stdoutClosed.reason) return Number(process.exitCode ?? 0);
+  const failure = toCliFailure(error);
   if (isJson()) printJson({ ok: false, error: failure });
-  noteFailure(failure);
+  printFailure(failure);
   // Input that the contract rejects was typed wrongly.
   if (failure.kind === 'badInput') return wrongUse;
   return isPlan && failure.kind === 'planRefused' ? planExitCodes.refused : 1;

@@ -1,23 +1,26 @@
 import { expect, test } from 'vitest';
 import { hintsFor } from './hints.ts';
-import { sourceOf, targetOf } from './moment.ts';
+import { replaySourceOf, restoreTargetOf } from './moment.ts';
 
 test('a moment is a time in the past, a revision or the latest', () => {
-  expect(targetOf({ at: '2020-01-31T14:02:30.250Z' })).toEqual({ kind: 'time', atUnixMs: 1_580_479_350_250 });
-  expect([targetOf({ at: 'Latest' }), targetOf({ revision: 7 }), targetOf({})]).toEqual([
+  expect(restoreTargetOf({ at: '2020-01-31T14:02:30.250Z' })).toEqual({ kind: 'time', atUnixMs: 1_580_479_350_250 });
+  expect([restoreTargetOf({ at: 'Latest' }), restoreTargetOf({ revision: 7 }), restoreTargetOf({})]).toEqual([
     { kind: 'latest' },
     { kind: 'revision', revision: 7 },
     null,
   ]);
-  expect(() => targetOf({ at: '2999-01-01 00:00' })).toThrow('in the future');
-  expect(() => targetOf({ at: 'soon' })).toThrow('not a time');
+  expect(() => restoreTargetOf({ at: '2999-01-01 00:00' })).toThrow('in the future');
+  expect(() => restoreTargetOf({ at: 'soon' })).toThrow('not a time');
 });
 
 test('the argument is a store or a cluster, and no backup file', () => {
-  expect(sourceOf('db4:/mnt/backups', { cluster: 'orders' })).toEqual({ from: 'db4:/mnt/backups', cluster: 'orders' });
-  expect(sourceOf(import.meta.dirname, {})).toEqual({ from: import.meta.dirname });
-  expect(sourceOf('orders', {})).toEqual({ cluster: 'orders' });
-  expect(() => sourceOf(import.meta.filename, {})).toThrow('only one point in time');
+  expect(replaySourceOf('db4:/mnt/backups', { cluster: 'orders' })).toEqual({
+    from: 'db4:/mnt/backups',
+    cluster: 'orders',
+  });
+  expect(replaySourceOf(import.meta.dirname, {})).toEqual({ from: import.meta.dirname });
+  expect(replaySourceOf('orders', {})).toEqual({ cluster: 'orders' });
+  expect(() => replaySourceOf(import.meta.filename, {})).toThrow('only one point in time');
 });
 
 test('the hints name revisions in place of the time that was typed', () => {

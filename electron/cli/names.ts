@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { outliveOutput, print } from './output.ts';
+import { tolerateClosedOutput, print } from './output.ts';
 import { resolveStateDir } from './state-dir.ts';
 
 const questions: Readonly<Record<string, string>> = {
@@ -19,7 +19,7 @@ const [kinds = '', word = '', ...words] = process.argv.slice(2);
 const stateAt = words.indexOf('--state');
 const path = join(resolveStateDir(stateAt === -1 ? undefined : words[stateAt + 1]), 'fleet.db');
 // Errors are ignored: pressing Tab must print names or nothing.
-outliveOutput();
+tolerateClosedOutput();
 try {
   if (existsSync(path)) complete(new DatabaseSync(path, { readOnly: true, timeout: 200 }));
 } catch {}

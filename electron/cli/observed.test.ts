@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ClusterView, Failure, FaultView, HostView, NodeView } from '../contract/model.ts';
-import { hasReported, obstaclesIn } from './observed.ts';
+import { hasReported, monitoringProblems } from './observed.ts';
 
 it('names the cluster in the next step, once for all hosts that need it', () => {
   const hosts = ['db1', 'db2'].map((hostId) => {
@@ -12,7 +12,7 @@ it('names the cluster in the next step, once for all hosts that need it', () => 
     return { hostId, name: hostId, nodeIds: ['n'], reachability: { state: 'reachable', failure } } as HostView;
   });
   const clusters = [{ name: 'orders', nodes: hosts.map(({ hostId }) => ({ hostId })) } as ClusterView];
-  expect(obstaclesIn({ hosts, clusters })).toEqual([
+  expect(monitoringProblems({ hosts, clusters })).toEqual([
     '  note: db1: the agent ended.',
     '  note: db2: the agent ended.',
     '  next: Apply it.',
@@ -26,7 +26,7 @@ it('says why a host with nodes cannot be reached, and leaves out hosts without n
     { name: 'db1', nodeIds: ['n'], reachability },
     { name: 'db2', nodeIds: [], reachability },
   ] as HostView[];
-  expect(obstaclesIn({ hosts, clusters: [] })).toEqual(['  note: db1: no route.', '  next: Check the address.']);
+  expect(monitoringProblems({ hosts, clusters: [] })).toEqual(['  note: db1: no route.', '  next: Check the address.']);
 });
 
 it('waits until the engine has the details of the faults on a node that answers', () => {

@@ -1,15 +1,15 @@
 /** The fleet with current observations. An engine that has just started must first connect to the hosts. */
-import { Patience } from '../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../cluster-node/shared/basics/patience.ts';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import { wholes } from '../contract/changes.ts';
+import { fromJsonDiffs } from '../contract/changes.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, FaultView, HostView, NodeView } from '../contract/model.ts';
-import { note } from './context.ts';
-import { clustersWith, findCluster, findHost, followedFleet } from './find.ts';
+import { printNote } from './context.ts';
+import { clusterIdsContaining, findCluster, findHost, refreshedFleet } from './find.ts';
 import { hintsFor } from './hints.ts';
-import { labelled } from './lines.ts';
-import type { ReadingClient } from './reading-client.ts';
-import { isAsking } from './terminal.ts';
+import { labelledLines } from './lines.ts';
+import type { ReadOnlyClient } from './reading-client.ts';
+import { isPromptOpen } from './terminal.ts';
 
 /** Time for connecting and logging in. After that, the engine says when it gives up an agent. */
 const PATIENCE_MS = 30_000;
@@ -22,35 +22,35 @@ const TICK_MS = 500;
 /**
  * The fleet after each host with a node has answered or failed. Anything not seen after `PATIENCE_MS` stays unknown.
  */
-export async function observedFleet(client: ReadingClient): Promise<FleetSnapshot> {
+export async function observedFleet(client: ReadOnlyClient): Promise<FleetSnapshot> {
   return await whenHeard(client, null);
 }
 
 /** Waits only for the hosts of one cluster. `undefined`: the only cluster. Throws UsageError. */
-export async function observedCluster(client: ReadingClient, nameOrId: string | undefined): Promise<ClusterView> {
+export async function observedCluster(client: ReadOnlyClient, nameOrId: string | undefined): Promise<ClusterView> {
   const { clusterId } = findCluster(await client.fleet.get(), nameOrId);
   return findCluster(await whenHeard(client, { clusterIds: [clusterId] }), clusterId);
 }
 
 /** Waits only for the clusters that have a node on one of these hosts. Throws UsageError. */
-export async function observedHosts(client: ReadingClient, namesOrIds: readonly string[]): Promise<FleetSnapshot> {
+export async function observedHosts(client: ReadOnlyClient, namesOrIds: readonly string[]): Promise<FleetSnapshot> {
   const stored = await client.fleet.get();
   const hasNodes = (text: string) =>
     stored.hosts.some(({ hostId, name, nodeIds }) => [hostId, name].includes(text) && nodeIds.length > 0);
   // Another console may have added a spare host to any cluster.
   const fleet = namesOrIds.every(hasNodes) ? stored : await client.fleet.get({ follow: null });
   const hostIds = namesOrIds.map((text) => findHost(fleet, text).hostId);
-  return await whenHeard(client, { clusterIds: clustersWith(fleet, hostIds), hostIds });
+  return await whenHeard(client, { clusterIds: clusterIdsContaining(fleet, hostIds), hostIds });
 }
 
 /** `undefined`: all clusters. Throws UsageError. */
-export async function observedClusters(client: ReadingClient, nameOrId: string | undefined): Promise<ClusterView[]> {
+export async function observedClusters(client: ReadOnlyClient, nameOrId: string | undefined): Promise<ClusterView[]> {
   if (nameOrId !== undefined) return [await observedCluster(client, nameOrId)];
   return (await observedFleet(client)).clusters;
 }
 
 /** Like `observedClusters`, after the engine's own probes of the client ports have a result. */
-export async function probedClusters(client: ReadingClient, nameOrId: string | undefined): Promise<ClusterView[]> {
+export async function probedClusters(client: ReadOnlyClient, nameOrId: string | undefined): Promise<ClusterView[]> {
   const observed = await observedClusters(client, nameOrId);
   // An engine of an earlier release makes no probes.
   if (!observed.some(({ clients }) => clients !== undefined)) return observed;
@@ -100,7 +100,7 @@ export function hasReported({ nodeId, observedAtUnixMs, sample }: NodeView, faul
 }
 
 /** Hosts whose nodes cannot be monitored, with what to do. Hosts with the same next step share it. */
-export function obstaclesIn({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | 'clusters'>): string[] {
+export function monitoringProblems({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | 'clusters'>): string[] {
   const found = hosts.flatMap(({ hostId, name, nodeIds, reachability }) => {
     const { failure } = reachability;
     if (failure === null || nodeIds.length === 0) return [];
@@ -115,7 +115,7 @@ export function obstaclesIn({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | '
   });
   return [...Map.groupBy(found, ({ nextStep }) => nextStep)].flatMap(([nextStep, all]) => [
     ...all.map(({ message }) => `  note: ${message}`),
-    ...labelled('  next: ', nextStep),
+    ...labelledLines('  next: ', nextStep),
   ]);
 }
 
@@ -134,17 +134,17 @@ function narrowed(fleet: FleetSnapshot, scope: Scope, { withLeaving = false } = 
 }
 
 /** Reads the clusters' records first. */
-async function whenHeard(client: ReadingClient, scope: Scope): Promise<FleetSnapshot> {
+async function whenHeard(client: ReadOnlyClient, scope: Scope): Promise<FleetSnapshot> {
   const followed = scope?.clusterIds ?? [null];
   const answers = await Promise.all(followed.map((follow) => client.fleet.get({ follow })));
   let heard = await waitForHosts(client, answers.at(-1) ?? (await client.fleet.get()), scope);
   // Slow hosts have answered by now.
   for (const follow of followed.filter((_, at) => answers[at]?.fromMemory?.length))
-    heard = await followedFleet(client, follow);
+    heard = await refreshedFleet(client, follow);
   return heard;
 }
 
-async function waitForHosts(client: ReadingClient, first: FleetSnapshot, scope: Scope): Promise<FleetSnapshot> {
+async function waitForHosts(client: ReadOnlyClient, first: FleetSnapshot, scope: Scope): Promise<FleetSnapshot> {
   const silentHosts = silence();
   const missingIn = (fleet: FleetSnapshot) => silentHosts(narrowed(fleet, scope));
   let latest = first;
@@ -153,22 +153,23 @@ async function waitForHosts(client: ReadingClient, first: FleetSnapshot, scope: 
       .map(({ name }) => name)
       .join(', ');
   const patience = new AbortController();
-  const isSlow = () => isAsking() || missingIn(latest).some(({ reachability }) => reachability.state === 'reachable');
-  const limit = new Patience(PATIENCE_MS, () => patience.abort(), { isSlow });
+  const isSlow = () =>
+    isPromptOpen() || missingIn(latest).some(({ reachability }) => reachability.state === 'reachable');
+  const limit = new ProgressTimeout(PATIENCE_MS, () => patience.abort(), { isSlow });
   let waitedMs = 0;
   let said = '';
   const ticking = setInterval(() => {
     // Time in which the person types a password does not count.
-    if (isAsking()) return;
+    if (isPromptOpen()) return;
     waitedMs += TICK_MS;
-    if (waitedMs > QUIET_MS && said !== names()) note(`Waiting for ${(said = names())}.`);
+    if (waitedMs > QUIET_MS && said !== names()) printNote(`Waiting for ${(said = names())}.`);
   }, TICK_MS);
   try {
     const changes = await client.fleet.changes(undefined, { signal: patience.signal });
-    for await (const snapshot of wholes<FleetSnapshot>(changes)) {
+    for await (const snapshot of fromJsonDiffs<FleetSnapshot>(changes)) {
       latest = snapshot;
       if (missingIn(latest).length > 0) continue;
-      note(...obstaclesIn(narrowed(latest, scope, { withLeaving: true })));
+      printNote(...monitoringProblems(narrowed(latest, scope, { withLeaving: true })));
       return latest;
     }
   } catch (error) {
@@ -177,7 +178,7 @@ async function waitForHosts(client: ReadingClient, first: FleetSnapshot, scope: 
     clearInterval(ticking);
     limit.stop();
   }
-  note(
+  printNote(
     `${names()} did not respond within ${formatDuration(Math.max(PATIENCE_MS, waitedMs))}. The state there is unknown.`,
   );
   return latest;

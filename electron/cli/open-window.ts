@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findBrowser } from '../engine/state/computer/programs.ts';
-import { desktop } from '../engine/state/computer/system.ts';
+import { desktopConventions } from '../engine/state/computer/system.ts';
 import { wasSignalled } from './signals.ts';
 
 export interface AppWindow {
@@ -27,13 +27,18 @@ const noWindow = (reason: string): AppWindow => ({ ended: Promise.resolve(reason
 
 /** `SYNOD_BROWSER` selects a different Chromium-based browser. */
 export function openAppWindow(url: string, onStarted: () => void): AppWindow {
-  if (!desktop.hasDisplay()) return noWindow('There is no display.');
+  if (!desktopConventions.hasDisplay()) return noWindow('There is no display.');
   const browser = process.env['SYNOD_BROWSER'] ?? findBrowser();
   if (browser === null) return noWindow('No Chromium-based browser was found.');
   // Chromium's sandbox does not work as root, and must not be disabled.
   if (process.getuid?.() === 0) return noWindow('Synod does not start a browser as root.');
   const profile = mkdtempSync(join(tmpdir(), 'synod-window-'));
-  const words = [`--app=${url}`, `--user-data-dir=${profile}`, ...windowOptions, ...desktop.displaySwitches()];
+  const words = [
+    `--app=${url}`,
+    `--user-data-dir=${profile}`,
+    ...windowOptions,
+    ...desktopConventions.displaySwitches(),
+  ];
   const child = spawn(browser, words, { stdio: 'ignore' }).once('spawn', onStarted);
   const ended = failureOf(child).finally(() => rmSync(profile, { recursive: true, force: true, maxRetries: 5 }));
   return { ended, close: () => void child.kill() };

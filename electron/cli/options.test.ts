@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { Command } from 'commander';
 import { expect, it, test } from 'vitest';
 import { UsageError } from './context.ts';
-import { checkOptionValues, collect, joinByComma, parseFingerprint, periodOf } from './options.ts';
+import { checkOptionValues, collectValues, joinByComma, parseFingerprint, periodFromOptions } from './options.ts';
 
 function parsed(line: readonly string[]) {
   const said: string[] = [];
@@ -11,7 +11,7 @@ function parsed(line: readonly string[]) {
     .command('run')
     .option('--name <name>')
     .option('--why <text>')
-    .option('--link <pair>', '', collect)
+    .option('--link <pair>', '', collectValues)
     .option('--hosts <hosts>', '', joinByComma);
   checkOptionValues(program, (text) => said.push(text));
   program.parse(['run', ...line], { from: 'user' });
@@ -36,7 +36,7 @@ test('an empty value is refused, unless it is free text', () => {
 });
 
 const at = (hour: number, minute: number) => new Date(2026, 5, 10, hour, minute).getTime();
-const period = (from: string, to = 'now') => Object.values(periodOf({ from, to }, at(14, 5)));
+const period = (from: string, to = 'now') => Object.values(periodFromOptions({ from, to }, at(14, 5)));
 
 it('reads ages, times of the day and dates', () => {
   expect(period('15m')).toEqual([at(13, 50), at(14, 5)]);

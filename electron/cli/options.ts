@@ -3,9 +3,9 @@ import { type Command, InvalidArgumentError } from 'commander';
 import type * as z from 'zod';
 import { readFingerprint } from '../contract/fingerprint.ts';
 import { type Period, periodNotice } from '../contract/period.ts';
-import { type Bounds, readDuration, type Unreadable } from '../contract/quantities.ts';
-import { readEnd, readTime } from '../shared/times.ts';
-import { note, UsageError } from './context.ts';
+import { type Bounds, readDuration, type ParseFailure } from '../contract/quantities.ts';
+import { readPeriodEnd, readTime } from '../shared/times.ts';
+import { printNote, UsageError } from './context.ts';
 
 export const clusterOption = { '--cluster <cluster>': 'cluster to use; optional if there is only one cluster' };
 export const whyOption = { '--why <text>': 'reason to record in the audit log' };
@@ -26,7 +26,7 @@ export function consentOptions<What extends string>(what: What) {
 }
 
 /** For options that can be repeated: collects all values. */
-export function collect(value: string, before: string[] = []): string[] {
+export function collectValues(value: string, before: string[] = []): string[] {
   return [...before, value];
 }
 
@@ -35,15 +35,15 @@ export function joinByComma(value: string, before?: string): string {
   return before === undefined ? value : `${before},${value}`;
 }
 
-export const repeated = (about: string) => ({ about: `${about}; repeatable`, parse: collect });
-export const commaList = (about: string) => ({ about: `${about}; comma-separated`, parse: joinByComma });
-export const required = (about: string) => ({ about, isRequired: true as const });
-export const portNumber = (about: string) => ({ about, parse: wholeNumber(1, 65535) });
+export const repeatedOption = (about: string) => ({ about: `${about}; repeatable`, parse: collectValues });
+export const commaListOption = (about: string) => ({ about: `${about}; comma-separated`, parse: joinByComma });
+export const requiredOption = (about: string) => ({ about, isRequired: true as const });
+export const portOption = (about: string) => ({ about, parse: integerParser(1, 65535) });
 
 export const passphraseOption = { '--passphrase-stdin': 'read the passphrase from stdin' };
-export const outOption = { '--out <file>': required('output file, which must not exist yet') };
+export const outOption = { '--out <file>': requiredOption('output file, which must not exist yet') };
 
-export function wholeNumber(min: number, max: number): (text: string) => number {
+export function integerParser(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
     if (!Number.isInteger(value) || value < min || value > max)
@@ -53,17 +53,18 @@ export function wholeNumber(min: number, max: number): (text: string) => number 
 }
 
 /** The value that was read, or commander's error with the cause. */
-export function accepted(value: number | Unreadable): number {
+export function valueOrThrow(value: number | ParseFailure): number {
   if (typeof value === 'number') return value;
   throw new InvalidArgumentError(`${value.message}.`);
 }
 
 /** A duration in whole milliseconds. */
-export const duration = (bounds: Bounds) => (text: string) => accepted(readDuration(text, { ...bounds, step: 1 }));
+export const durationParser = (bounds: Bounds) => (text: string) =>
+  valueOrThrow(readDuration(text, { ...bounds, step: 1 }));
 
 /** A duration in whole milliseconds, which is also what a number without a unit means. */
-export function milliseconds({ min, max }: { min: number; max: number }): (text: string) => number {
-  return (text) => accepted(readDuration(text, { bare: 'ms', min, max, step: 1 }));
+export function millisecondsParser({ min, max }: { min: number; max: number }): (text: string) => number {
+  return (text) => valueOrThrow(readDuration(text, { bare: 'ms', min, max, step: 1 }));
 }
 
 /** The parser of an option with a host key's fingerprint. */
@@ -74,7 +75,7 @@ export function parseFingerprint(typed: string): string {
 }
 
 /** Throws UsageError. */
-export function parsed<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
+export function parseOrThrow<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
   const result = schema.safeParse(value);
   if (result.success) return result.data;
   throw new UsageError(`${what}: ${result.error.issues[0]?.message}`);
@@ -90,8 +91,8 @@ export const periodOptions = (since: string) => ({
 type PeriodOptions = Readonly<Record<'from' | 'to', string>>;
 
 /** Throws UsageError. */
-export function periodOf({ from, to }: PeriodOptions, nowUnixMs = Date.now()): Period {
-  const [fromUnixMs, toUnixMs] = [readTime(from, { nowUnixMs }), readEnd(from, to, { nowUnixMs })];
+export function periodFromOptions({ from, to }: PeriodOptions, nowUnixMs = Date.now()): Period {
+  const [fromUnixMs, toUnixMs] = [readTime(from, { nowUnixMs }), readPeriodEnd(from, to, { nowUnixMs })];
   if (typeof fromUnixMs !== 'number') throw new UsageError(`--from ${from}: ${fromUnixMs.message}`);
   if (typeof toUnixMs !== 'number') throw new UsageError(`--to ${to}: ${toUnixMs.message}`);
   if (fromUnixMs > toUnixMs) throw new UsageError('--from (or --since) must not be later than --to (or --until)');
@@ -99,18 +100,18 @@ export function periodOf({ from, to }: PeriodOptions, nowUnixMs = Date.now()): P
 }
 
 /** The moment that an option names. Throws UsageError. */
-export function timeOf(flag: string, text: string): number {
+export function parseTimeOption(flag: string, text: string): number {
   const unixMs = readTime(text, { nowUnixMs: Date.now() });
   if (typeof unixMs === 'number') return unixMs;
   throw new UsageError(`${flag} ${text}: ${unixMs.message}`);
 }
 
-/** Like `periodOf`, for the history of samples. Says so if the history cannot hold all of it. */
-export function keptPeriodOf(given: PeriodOptions): Period {
+/** Like `periodFromOptions`, for the history of samples. Says so if the history cannot hold all of it. */
+export function historyPeriodFromOptions(given: PeriodOptions): Period {
   const nowUnixMs = Date.now();
-  const period = periodOf(given, nowUnixMs);
+  const period = periodFromOptions(given, nowUnixMs);
   const notice = periodNotice(period, nowUnixMs);
-  if (notice !== null) note(notice);
+  if (notice !== null) printNote(notice);
   return period;
 }
 
@@ -123,7 +124,7 @@ const FREE_TEXT = /<(text|words)>$/;
  */
 export function checkOptionValues(command: Command, warn: (text: string) => void): void {
   for (const option of command.options.filter(({ required }) => required)) {
-    const takesOne = option.parseArg !== collect && option.parseArg !== joinByComma;
+    const takesOne = option.parseArg !== collectValues && option.parseArg !== joinByComma;
     let isGiven = false;
     command.on(`option:${option.name()}`, (value: unknown) => {
       if (value === '' && !FREE_TEXT.test(option.flags)) throw new UsageError(`${option.long} has an empty value`);

@@ -1,8 +1,8 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { note, noteFailure, printResult } from './context.ts';
+import { printNote, printFailure, printResult } from './context.ts';
 import { engineLog } from './log.ts';
-import { clearLive, printData, printScreen, showLive } from './output.ts';
-import { tell } from './terminal.ts';
+import { clearLiveLines, printData, printScreen, showLiveLines } from './output.ts';
+import { printPromptLines } from './terminal.ts';
 
 const FOREIGN = 'a\x1b[2J\x07\r\x7f\x9b\u202e\u2028\nforged';
 const AS_TEXT = String.raw`a\x1b[2J\x07\r\x7f\u009b\u202e\u2028\nforged`;
@@ -20,18 +20,18 @@ async function written(work: () => unknown, { isTTY = true } = {}): Promise<stri
 
 it.for([
   ['a result', () => printResult({}, {}, () => [[FOREIGN]]), `${AS_TEXT}\n`],
-  ['a note', () => note(FOREIGN), `${AS_TEXT}\n`],
-  ['a question', () => tell(FOREIGN), `${AS_TEXT}\n`],
+  ['a note', () => printNote(FOREIGN), `${AS_TEXT}\n`],
+  ['a question', () => printPromptLines(FOREIGN), `${AS_TEXT}\n`],
   ['the log', () => engineLog().warn(FOREIGN), `synod: ${AS_TEXT}\n`],
   ['a screen', () => printScreen([FOREIGN]), `\x1b[H${AS_TEXT}\x1b[K\n\x1b[J`],
-  ['progress', () => [showLive([FOREIGN]), clearLive()], `${AS_TEXT}\n\x1b[1A\x1b[J`],
+  ['progress', () => [showLiveLines([FOREIGN]), clearLiveLines()], `${AS_TEXT}\n\x1b[1A\x1b[J`],
 ] as const)('prints foreign text in %s as one line of text', async ([, work, expected]) => {
   expect(await written(work)).toBe(expected);
 });
 
 it('leaves the letters of all scripts, joined emoji and backslashes as they are', async () => {
   const text = 'Prüfung שלום 数据 👩\u200d💻 a\\x00';
-  expect(await written(() => note(text))).toBe(`${text}\n`);
+  expect(await written(() => printNote(text))).toBe(`${text}\n`);
 });
 
 it('prints JSON that has the same value, without control characters', async () => {
@@ -50,7 +50,7 @@ it("indents every line of a host's error output", async () => {
     exitCode: 1,
   } as const;
   const stderr = '\x1b[31mdenied\r\n  next:      run this\n';
-  expect(await written(() => noteFailure({ ...failure, stderr, nextStep: 'Wait.' }))).toBe(`synod: No.
+  expect(await written(() => printFailure({ ...failure, stderr, nextStep: 'Wait.' }))).toBe(`synod: No.
   host:      db1
   exit code: 1
   stderr:    \\x1b[31mdenied

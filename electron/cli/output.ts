@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { Socket } from 'node:net';
 import { printableJson } from '../../cluster-node/shared/basics/printable.ts';
-import { type Lines, linesOf, rendered } from './lines.ts';
+import { type OutputLines, splitLines, renderLines } from './lines.ts';
 
 const HOME = '\x1b[H';
 const CLEAR_LINE = '\x1b[K';
@@ -21,9 +21,9 @@ export const stdoutColumns = (): number => (process.stdout.isTTY ? process.stdou
 
 const joined = (lines: readonly string[], end = '\n'): string => lines.map((line) => line + end).join('');
 
-export function print(lines: Lines, stream: Stream = 'stdout'): void {
-  clearLive();
-  if (!isReleased) process[stream].write(joined(rendered(lines)));
+export function print(lines: OutputLines, stream: Stream = 'stdout'): void {
+  clearLiveLines();
+  if (!isReleased) process[stream].write(joined(renderLines(lines)));
 }
 
 export function printJson(value: unknown): void {
@@ -33,30 +33,30 @@ export function printJson(value: unknown): void {
 /** Data for a file or a program, which gets its exact bytes. A terminal gets it as text. */
 export async function printData(data: string | Buffer): Promise<void> {
   if (isReleased) return;
-  if (isTerminal('stdout')) print(linesOf(data.toString()));
+  if (isTerminal('stdout')) print(splitLines(data.toString()));
   else if (!process.stdout.write(data)) await once(process.stdout, 'drain');
 }
 
 /** Replaces all that the terminal shows. */
-export function printScreen(lines: Lines): void {
-  if (!isHeld) process.stdout.write(HOME + joined(rendered(lines), `${CLEAR_LINE}\n`) + CLEAR_BELOW);
+export function printScreen(lines: OutputLines): void {
+  if (!isHeld) process.stdout.write(HOME + joined(renderLines(lines), `${CLEAR_LINE}\n`) + CLEAR_BELOW);
 }
 
 /** Lines of progress at the bottom of the terminal. */
 let liveLines = 0;
 
-export function clearLive(): void {
+export function clearLiveLines(): void {
   if (liveLines > 0) process.stderr.write(`\x1b[${liveLines}A${CLEAR_BELOW}`);
   liveLines = 0;
 }
 
 /** Replaces the lines of progress. Each one is cut to the width of the terminal, so that it never wraps. */
-export function showLive(lines: readonly string[]): void {
+export function showLiveLines(lines: readonly string[]): void {
   if (isHeld) return;
   // Some terminals report 0.
   const columns = process.stderr.columns || 80;
-  const seen = rendered(lines.slice(0, (process.stderr.rows || 24) - 2));
-  clearLive();
+  const seen = renderLines(lines.slice(0, (process.stderr.rows || 24) - 2));
+  clearLiveLines();
   process.stderr.write(joined(seen.map((line) => line.slice(0, columns - 1))));
   liveLines = seen.length;
 }
@@ -88,12 +88,12 @@ export function releaseOutput(): void {
 const gone = new AbortController();
 
 /** Aborts when stdout can no longer be written. The reason is the error. */
-export const outputGone: AbortSignal = gone.signal;
+export const stdoutClosed: AbortSignal = gone.signal;
 
 /** When stdout or stderr is closed, a command that changes something continues to its end; one that only prints stops. */
-export function outliveOutput(): void {
+export function tolerateClosedOutput(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (outputGone.aborted) return;
+    if (stdoutClosed.aborted) return;
     gone.abort(error);
     // EPIPE is no failure: the reader, such as `head`, has read enough.
     if (error.code === 'EPIPE') return;

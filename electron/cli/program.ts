@@ -1,6 +1,6 @@
 /** All commands and options of `synod`. Each file in `commands/` has some. */
 import { Command, type OutputConfiguration } from 'commander';
-import { group } from './command.ts';
+import { commandGroup } from './command.ts';
 import { adoptCommands } from './commands/adopt.ts';
 import { alertCommands } from './commands/alert.ts';
 import { authCommands } from './commands/auth.ts';
@@ -34,22 +34,22 @@ import { restoreCommands } from './commands/restore.ts';
 import { slotsCommand } from './commands/slots.ts';
 import { statusCommands } from './commands/status.ts';
 import { whatIfCommands } from './commands/what-if.ts';
-import { type GlobalOptions, keepSudoPassword, note, UsageError } from './context.ts';
+import { type GlobalOptions, keepSudoPassword, printNote, UsageError } from './context.ts';
 import { addOverview } from './grammar/overview.ts';
 import { checkOptionValues } from './options.ts';
 import { secretFromStdin } from './text-input.ts';
-import { sayUsageAfterErrors } from './wrong-use.ts';
+import { showUsageAfterErrors } from './wrong-use.ts';
 
 /** In the order of each group's help. */
 const commands = [
   consoleCommands,
-  group('host', 'manage the hosts of the fleet'),
+  commandGroup('host', 'manage the hosts of the fleet'),
   loginCommands,
   importCommand,
   hostCommands,
   checkCommand,
   healthCommand,
-  group('cluster', 'create, change and inspect clusters'),
+  commandGroup('cluster', 'create, change and inspect clusters'),
   planCommands,
   clusterFileCommand,
   statusCommands,
@@ -112,7 +112,7 @@ export function createProgram(version: string, output: OutputConfiguration): Com
   });
   for (const add of [...commands, ...helpCommands(program)]) add(program);
   addOverview(program);
-  checkOptionValues(program, note);
-  sayUsageAfterErrors(program);
+  checkOptionValues(program, printNote);
+  showUsageAfterErrors(program);
   return program;
 }

@@ -1,8 +1,8 @@
 /** Passes questions of logins and sudo to the person at the terminal. */
 import type { Prompt } from '../contract/login.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { type Lines, labelled } from './lines.ts';
-import { ask, inTurn, tell } from './terminal.ts';
+import { type OutputLines, labelledLines } from './lines.ts';
+import { askUser, withPromptLock, printPromptLines } from './terminal.ts';
 
 /** Runs until `signal` aborts. A question that was answered elsewhere or is no longer needed is withdrawn. */
 export async function answerPrompts(client: EngineClient, signal: AbortSignal): Promise<void> {
@@ -17,11 +17,11 @@ export async function answerPrompts(client: EngineClient, signal: AbortSignal): 
         asked.set(prompt.promptId, question);
         const wanted = AbortSignal.any([signal, question.signal]);
         // If the answer does not arrive, the engine's question ends by its own timeout.
-        inTurn(() => answer(client, prompt, wanted)).catch(() => {});
+        withPromptLock(() => answer(client, prompt, wanted)).catch(() => {});
       }
     }
   } finally {
-    await inTurn(async () => {});
+    await withPromptLock(async () => {});
   }
 }
 
@@ -32,25 +32,25 @@ async function answer(client: EngineClient, prompt: Prompt, signal: AbortSignal)
 }
 
 async function isToBeKept(signal: AbortSignal): Promise<boolean> {
-  const kept = await ask({ text: "Save it in this computer's keyring? [y/N] ", echo: true, signal });
+  const kept = await askUser({ text: "Save it in this computer's keyring? [y/N] ", echo: true, signal });
   return /^y(es)?$/i.test(kept?.trim() ?? '');
 }
 
 /** null: the person declined. */
 async function answersTo(prompt: Prompt, signal: AbortSignal): Promise<string[] | null> {
   if (signal.aborted) return null;
-  if (prompt.wasWrong) tell('The answer was not accepted.');
-  if (prompt.title !== '') tell(labelled(`${prompt.host}: `, prompt.title));
+  if (prompt.wasWrong) printPromptLines('The answer was not accepted.');
+  if (prompt.title !== '') printPromptLines(labelledLines(`${prompt.host}: `, prompt.title));
   const answers: string[] = [];
   for (const { text, echo } of prompt.fields) {
-    const given = await ask({ text: labelOf(prompt, text), echo, signal });
+    const given = await askUser({ text: labelOf(prompt, text), echo, signal });
     if (given === null) return null;
     answers.push(given);
   }
   return answers;
 }
 
-function labelOf({ kind, host, about }: Prompt, text: string): Lines {
-  if (kind === 'questions') return labelled(`${host}: `, text);
+function labelOf({ kind, host, about }: Prompt, text: string): OutputLines {
+  if (kind === 'questions') return labelledLines(`${host}: `, text);
   return kind === 'sudo' ? `${text} of ${about} for sudo: ` : `${text} of ${about}: `;
 }

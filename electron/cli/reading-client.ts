@@ -8,7 +8,7 @@ type Only<Group extends keyof EngineClient, Call extends keyof EngineClient[Grou
   readonly [_ in Group]: Pick<EngineClient[Group], Call>;
 };
 
-export type ReadingClient = Only<'audit', 'list'> &
+export type ReadOnlyClient = Only<'audit', 'list'> &
   // `save` writes a file of the user's, and what `open` fetches lasts only as long as the engine.
   Only<'backups', 'list' | 'scheduled' | 'stored' | 'open' | 'verify' | 'save'> &
   Only<'cas', 'list'> &

@@ -5,16 +5,16 @@ import { utcTime } from '../../cluster-node/shared/contract/common/wording.ts';
 import { readBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
 import { describeRehearsal, type LastRehearsals } from '../contract/rehearsal.ts';
 import { isLocalPath } from '../shared/local-paths.ts';
-import { locationOf, secretsOf, type sourceOptions } from './backup-source.ts';
-import type { Given } from './command.ts';
+import { resolveBackupLocation, readBackupSecrets, type sourceOptions } from './backup-source.ts';
+import type { CommandArgs } from './command.ts';
 import { printResult } from './context.ts';
 import { followReplay } from './moment.ts';
 import { observedCluster, observedFleet } from './observed.ts';
-import type { ReadingClient } from './reading-client.ts';
+import type { ReadOnlyClient } from './reading-client.ts';
 
 /** false: it names a single backup, or a local path that is no directory. */
-export function isDestination(typed: string): boolean {
-  const location = locationOf(typed);
+export function isBackupDestination(typed: string): boolean {
+  const location = resolveBackupLocation(typed);
   if (!isLocalPath(location)) return readBackupName(basename(location)) === null;
   try {
     return statSync(location).isDirectory();
@@ -23,12 +23,16 @@ export function isDestination(typed: string): boolean {
   }
 }
 
-export async function rehearse(
-  client: ReadingClient,
-  given: Given<typeof sourceOptions> & { file?: string; cluster?: string },
+export async function runRestoreRehearsal(
+  client: ReadOnlyClient,
+  given: CommandArgs<typeof sourceOptions> & { file?: string; cluster?: string },
 ): Promise<void> {
   const { file, cluster } = given;
-  const request = { cluster, from: file === undefined ? undefined : locationOf(file), ...(await secretsOf(given)) };
+  const request = {
+    cluster,
+    from: file === undefined ? undefined : resolveBackupLocation(file),
+    ...(await readBackupSecrets(given)),
+  };
   // The engine compares the result with what the nodes report.
   if (file === undefined) request.cluster = (await observedCluster(client, cluster)).name;
   else await observedFleet(client);

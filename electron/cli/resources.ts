@@ -6,13 +6,13 @@ import { installedPackage } from '../build/installed.js';
 import type { EngineResources } from '../engine/engine.ts';
 import { cacheDir } from '../engine/state/computer/folders.ts';
 import { HOST_RUNTIME_VERSION, hostRuntimes } from '../engine/state/computer/host-runtime.ts';
-import { executable } from '../engine/state/computer/programs.ts';
+import { executableName } from '../engine/state/computer/programs.ts';
 import { nodeTarget } from '../engine/state/computer/system.ts';
 
 const buildRecordSchema = z.object({ nodeBundle: z.object({ version: z.string() }) });
 
 /** `synod start` tells the window with it which Node to use, where no package has brought one. */
-export const OWN_NODE_VARIABLE = 'SYNOD_NODE';
+export const NODE_BINARY_VARIABLE = 'SYNOD_NODE';
 
 /** `distDir`: `dist/`, or the folder of the packaged application. Throws if the build is incomplete. */
 export function loadResources(distDir: string): EngineResources {
@@ -49,8 +49,8 @@ export function runtimeResources(distDir: string) {
 /** A Node that runs on this computer. Electron's own program is none, because it refuses to run scripts. */
 function ownNode(distDir: string): string {
   if (process.versions['electron'] === undefined) return process.execPath;
-  const packaged = join(distDir, 'runtime/bin', executable('node'));
+  const packaged = join(distDir, 'runtime/bin', executableName('node'));
   if (existsSync(packaged)) return packaged;
   const installed = installedPackage(dirname(distDir), `node-${nodeTarget}`);
-  return installed === null ? (process.env[OWN_NODE_VARIABLE] ?? 'node') : join(installed, 'bin/node');
+  return installed === null ? (process.env[NODE_BINARY_VARIABLE] ?? 'node') : join(installed, 'bin/node');
 }

@@ -1,8 +1,8 @@
 import { afterEach, expect, it, vi } from 'vitest';
 
 /** A process whose engine has guests, so that an end is recorded instead of carried out. */
-const endForOthers = vi.hoisted(() => vi.fn((_exitCode: number) => true));
-vi.mock('./launcher.ts', () => ({ endForOthers }));
+const detachIfEngineShared = vi.hoisted(() => vi.fn((_exitCode: number) => true));
+vi.mock('./launcher.ts', () => ({ detachIfEngineShared }));
 
 afterEach(() => void vi.useRealTimers().restoreAllMocks().resetAllMocks().resetModules());
 
@@ -32,9 +32,9 @@ it('counts one Ctrl-C once, however late it is passed on, and ends at the second
   send('SIGINT');
   vi.runAllTimers();
   launcherGotCtrlC();
-  expect([handle.mock.calls, endForOthers.mock.calls]).toEqual([[['SIGINT']], []]);
+  expect([handle.mock.calls, detachIfEngineShared.mock.calls]).toEqual([[['SIGINT']], []]);
   send('SIGINT');
-  expect(endForOthers.mock.calls).toEqual([[130]]);
+  expect(detachIfEngineShared.mock.calls).toEqual([[130]]);
 });
 
 it.each([
@@ -46,14 +46,14 @@ it.each([
     send(one);
     vi.runAllTimers();
   }
-  expect([handle.mock.calls, endForOthers.mock.calls]).toEqual([[[signal]], []]);
+  expect([handle.mock.calls, detachIfEngineShared.mock.calls]).toEqual([[[signal]], []]);
   endAsInterrupted();
-  expect(endForOthers.mock.calls).toEqual([[exitCode]]);
+  expect(detachIfEngineShared.mock.calls).toEqual([[exitCode]]);
 });
 
 it('ends at once if nothing has to be stopped', async () => {
   const { send, stopListening } = await interruptible();
   stopListening();
   send('SIGTERM');
-  expect(endForOthers.mock.calls).toEqual([[143]]);
+  expect(detachIfEngineShared.mock.calls).toEqual([[143]]);
 });

@@ -3,7 +3,7 @@
  * them it may stop in order, and only another Ctrl-C ends it at once.
  */
 import { constants } from 'node:os';
-import { endForOthers } from './launcher.ts';
+import { detachIfEngineShared } from './launcher.ts';
 
 type Ending = 'SIGINT' | 'SIGTERM' | 'SIGHUP';
 
@@ -26,7 +26,7 @@ function take(signal: Ending): void {
 }
 
 /** One key press may arrive by several ways, however late. Each way counts for itself, and the highest count is true. */
-function wayOfCtrlC(): () => void {
+function ctrlCSource(): () => void {
   let count = 0;
   let isSamePress = false;
   return () => {
@@ -41,10 +41,10 @@ function wayOfCtrlC(): () => void {
   };
 }
 
-export const launcherGotCtrlC = wayOfCtrlC();
+export const launcherGotCtrlC = ctrlCSource();
 
 const listeners = Object.entries({
-  SIGINT: wayOfCtrlC(),
+  SIGINT: ctrlCSource(),
   SIGTERM: () => take('SIGTERM'),
   SIGHUP: () => take('SIGHUP'),
 });
@@ -57,7 +57,7 @@ export function catchSignals(): void {
 
 /** Ends by the signal, so that shells and scripts see that the command was interrupted. */
 function endBy(signal: Ending): void {
-  if (endForOthers(128 + constants.signals[signal])) return;
+  if (detachIfEngineShared(128 + constants.signals[signal])) return;
   for (const [name, listener] of listeners) process.off(name, listener);
   process.kill(process.pid, signal);
 }
@@ -88,7 +88,7 @@ export function onFirstInterrupt(handle: (signal: Ending) => void): () => void {
 }
 
 /** Resolves with the next signal. Later ones are ignored. */
-export function interrupted(): Promise<Ending> {
+export function waitForInterrupt(): Promise<Ending> {
   endsByItself = true;
   return new Promise((resolve) => onFirstInterrupt(resolve));
 }

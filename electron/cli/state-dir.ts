@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { usualStateDir } from '../engine/state/computer/folders.ts';
+import { defaultStateDir } from '../engine/state/computer/folders.ts';
 import { localPath } from './local-path.ts';
 
 /**
@@ -8,10 +8,10 @@ import { localPath } from './local-path.ts';
  */
 export function resolveStateDir(given: string | undefined): string {
   const asked = given ?? process.env['SYNOD_STATE'];
-  return asked ? localPath(asked) : usualStateDir();
+  return asked ? localPath(asked) : defaultStateDir();
 }
 
 /** Whether the user named a state folder that does not exist. Usually that is a typing error. */
 export function isUnknownFolder(stateDir: string): boolean {
-  return stateDir !== usualStateDir() && !existsSync(stateDir);
+  return stateDir !== defaultStateDir() && !existsSync(stateDir);
 }

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import type { ClusterView } from '../contract/model.ts';
-import { waysOut } from './stopped.ts';
+import { recoveryHints } from './stopped.ts';
 
 const remedies: ClusterView['health']['remedies'] = [
   { kind: 'startNode', cluster: 'orders', node: 'node-1' },
   { kind: 'healFaults', cluster: 'orders' },
 ];
-const waysAt = (level: ClusterView['health']['level']) =>
-  waysOut(
+const routesAt = (level: ClusterView['health']['level']) =>
+  recoveryHints(
     {
       name: 'orders',
       health: { level, headline: '', detail: '' },
@@ -17,12 +17,12 @@ const waysAt = (level: ClusterView['health']['level']) =>
   );
 
 it('offers to start nodes and to heal faults if writes have stopped', () => {
-  expect(waysAt('bad')).toEqual([
+  expect(routesAt('bad')).toEqual([
     'To start the node: synod node start node-1 --cluster orders',
     'To heal all faults: synod fault heal --cluster orders',
   ]);
 });
 
 it('leaves alone what an operator did on purpose while writes work', () => {
-  expect(waysAt('warn')).toEqual([]);
+  expect(routesAt('warn')).toEqual([]);
 });

@@ -6,12 +6,12 @@ import { hintsFor } from './hints.ts';
 type Stopped = Pick<ClusterView, 'name' | 'health' | 'wayOut' | 'hasLostMajority'>;
 
 /** One line for each command. */
-export function waysOut(cluster: Stopped, typed?: readonly string[]): string[] {
+export function recoveryHints(cluster: Stopped, typed?: readonly string[]): string[] {
   const { health, wayOut = health } = cluster;
-  return [...(health.level === 'bad' ? hintsFor(wayOut, typed) : []), ...wayToRecover(cluster, typed)];
+  return [...(health.level === 'bad' ? hintsFor(wayOut, typed) : []), ...recoverCommandHint(cluster, typed)];
 }
 
-export function wayToRecover({ name, hasLostMajority }: Stopped, typed?: readonly string[]): string[] {
+export function recoverCommandHint({ name, hasLostMajority }: Stopped, typed?: readonly string[]): string[] {
   return hasLostMajority
     ? [`if the other nodes are permanently lost: ${commandLine(['cluster', 'recover', name], typed)}`]
     : [];

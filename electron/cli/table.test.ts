@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { rendered } from './lines.ts';
-import { grid } from './table.ts';
+import { renderLines } from './lines.ts';
+import { formatGrid } from './table.ts';
 
-const table = (...given: Parameters<typeof grid>) => rendered(grid(...given)).join('\n');
+const table = (...given: Parameters<typeof formatGrid>) => renderLines(formatGrid(...given)).join('\n');
 
 const checks = [
   ['disk', 'warn', 'vda: turns', 'A sync waits for the platter; a solid-state disk is several times faster.'],

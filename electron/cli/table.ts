@@ -1,6 +1,6 @@
-import type { Cell, Columns } from '../contract/tables.ts';
+import type { TableCell, Columns } from '../contract/tables.ts';
 import { printable } from '../../cluster-node/shared/basics/printable.ts';
-import { type Colour, type Lines } from './lines.ts';
+import { type Colour, type OutputLines } from './lines.ts';
 import { stdoutColumns } from './output.ts';
 
 const GAP = '  ';
@@ -13,16 +13,20 @@ const colours: readonly (readonly [RegExp, Colour])[] = [
 ];
 
 /** null: there are no rows. */
-export function table<Row>(rows: readonly Row[], columns: Columns<Row>): Lines | null {
+export function table<Row>(rows: readonly Row[], columns: Columns<Row>): OutputLines | null {
   const cells = rows.map((row) => Object.values(columns).map((cellOf) => cellOf(row)));
-  return rows.length === 0 ? null : grid(Object.keys(columns), cells);
+  return rows.length === 0 ? null : formatGrid(Object.keys(columns), cells);
 }
 
 /**
  * Formats rows as aligned columns. `null` is shown as "unknown". If the terminal is too narrow, long texts wrap within
  * their column, but words are never split, because they may be paths to copy.
  */
-export function grid(headers: readonly string[], rows: readonly (readonly Cell[])[], columns = stdoutColumns()): Lines {
+export function formatGrid(
+  headers: readonly string[],
+  rows: readonly (readonly TableCell[])[],
+  columns = stdoutColumns(),
+): OutputLines {
   const cells = rows.map((row) => row.map((cell) => (cell === null ? 'unknown' : printable(String(cell)))));
   const widths = fit([headers, ...cells], columns);
   const isJudged = headers.map((header) => judged.has(header));

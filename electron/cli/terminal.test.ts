@@ -1,14 +1,14 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { clearLive, showLive } from './output.ts';
-import { tell } from './terminal.ts';
+import { clearLiveLines, showLiveLines } from './output.ts';
+import { printPromptLines } from './terminal.ts';
 
 afterEach(() => void vi.unstubAllGlobals());
 
 it('removes the progress lines before a line that must stay', () => {
   const written: string[] = [];
   vi.stubGlobal('process', { ...process, stderr: { isTTY: true, write: (text: string) => written.push(text) } });
-  showLive(['db1 Run: 12 s so far']);
-  tell('The answer was not accepted.');
-  clearLive();
+  showLiveLines(['db1 Run: 12 s so far']);
+  printPromptLines('The answer was not accepted.');
+  clearLiveLines();
   expect(written).toEqual(['db1 Run: 12 s so far\n', '\x1b[1A\x1b[J', 'The answer was not accepted.\n']);
 });

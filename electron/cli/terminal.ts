@@ -7,15 +7,15 @@ import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { WriteStream } from 'node:tty';
-import { ownJob } from '../engine/state/computer/programs.ts';
-import { commandEnded, isHosting, whenRunning } from './launcher.ts';
-import { type Lines, rendered } from './lines.ts';
-import { clearLive } from './output.ts';
+import { ownShellJob } from '../engine/state/computer/programs.ts';
+import { commandEnded, ownsSharedEngine, waitUntilResumed } from './launcher.ts';
+import { type OutputLines, renderLines } from './lines.ts';
+import { clearLiveLines } from './output.ts';
 import { endAsInterrupted, interrupt, onFirstInterrupt, wasInterrupted } from './signals.ts';
 
-export interface Question {
+export interface TerminalQuestion {
   /** The answer is typed after the last line. */
-  readonly text: Lines;
+  readonly text: OutputLines;
   /** false: a secret, which is not shown. */
   readonly echo: boolean;
   /** Withdraws the question. */
@@ -27,7 +27,7 @@ const UNWIND_MS = 3000;
 const FOREGROUND_POLL_MS = 100;
 
 /** Only one question is asked at a time. Others wait. */
-let lastTurn: Promise<unknown> = Promise.resolve();
+let lastPrompt: Promise<unknown> = Promise.resolve();
 let asking = false;
 
 /** Whether a person can see and answer questions. */
@@ -60,7 +60,7 @@ function openTerminal(): WriteStream | null {
  * from the terminal.
  */
 function wasTyped(): boolean {
-  const now = ownJob();
+  const now = ownShellJob();
   if (now === null) return false;
   const { parent, group, foreground } = now;
   return group === foreground && (group === process.pid || group === parent);
@@ -68,37 +68,37 @@ function wasTyped(): boolean {
 
 /** The system stops a background job that asks. That would stop the engine too, so only the launcher is stopped. */
 async function inForeground(): Promise<void> {
-  await whenRunning();
-  while (isHosting()) {
-    const now = ownJob();
+  await waitUntilResumed();
+  while (ownsSharedEngine()) {
+    const now = ownShellJob();
     if (now === null || now.group === now.foreground || now.foreground < 0) return;
     process.kill(now.parent, 'SIGTSTP');
     await pause(FOREGROUND_POLL_MS);
-    await whenRunning();
+    await waitUntilResumed();
   }
 }
 
 /** Prints lines that belong to a question. */
-export function tell(lines: Lines): void {
+export function printPromptLines(lines: OutputLines): void {
   // Otherwise the question, which clears the progress lines above it, would erase these lines.
-  clearLive();
-  for (const line of rendered(lines)) screen()?.write(`${line}\n`);
+  clearLiveLines();
+  for (const line of renderLines(lines)) screen()?.write(`${line}\n`);
 }
 
 /** Whether a question is open. */
-export function isAsking(): boolean {
+export function isPromptOpen(): boolean {
   return asking;
 }
 
 /** Asks questions that belong together, without other questions in between. */
-export async function inTurn<T>(ask: () => Promise<T>): Promise<T> {
-  const turn = lastTurn.then(ask);
-  lastTurn = turn.catch(() => {});
-  return await turn;
+export async function withPromptLock<T>(ask: () => Promise<T>): Promise<T> {
+  const queue = lastPrompt.then(ask);
+  lastPrompt = queue.catch(() => {});
+  return await queue;
 }
 
-/** null: no answer (Ctrl-D, Ctrl-C, no terminal, or `signal` aborted). Call it within `inTurn`. */
-export async function ask({ text, echo, signal }: Question): Promise<string | null> {
+/** null: no answer (Ctrl-D, Ctrl-C, no terminal, or `signal` aborted). Call it within `withPromptLock`. */
+export async function askUser({ text, echo, signal }: TerminalQuestion): Promise<string | null> {
   const output = isAtTerminal() ? screen() : null;
   if (output !== null) await inForeground();
   if (output === null || wasInterrupted() || signal?.aborted === true) return null;
@@ -113,9 +113,9 @@ export async function ask({ text, echo, signal }: Question): Promise<string | nu
     isOpen = false;
     reader.close();
   };
-  const lines = rendered(text);
+  const lines = renderLines(text);
   const lastLine = lines.pop() ?? '';
-  tell(lines);
+  printPromptLines(lines);
   if (!echo) output.write(lastLine);
   asking = true;
   const onInterrupt = (): void => {
@@ -143,16 +143,16 @@ export async function ask({ text, echo, signal }: Question): Promise<string | nu
   stopListening();
   stop();
   process.stdin.off('error', stop);
-  await whenRunning();
+  await waitUntilResumed();
   if (!echo || answer === null) output.write('\n');
   return answer;
 }
 
 /** Asks until the answer is yes or no. No answer counts as no. */
-export async function confirm(question: string, above: Lines = []): Promise<boolean> {
-  return await inTurn(async () => {
-    for (let text: Lines = [above, `${question} [yes/no] `]; ; text = 'Type yes or no: ') {
-      const answer = (await ask({ text, echo: true }))?.trim().toLowerCase();
+export async function confirm(question: string, above: OutputLines = []): Promise<boolean> {
+  return await withPromptLock(async () => {
+    for (let text: OutputLines = [above, `${question} [yes/no] `]; ; text = 'Type yes or no: ') {
+      const answer = (await askUser({ text, echo: true }))?.trim().toLowerCase();
       if (answer === undefined || answer === 'no' || answer === 'n') return false;
       if (answer === 'yes' || answer === 'y') return true;
     }
@@ -161,8 +161,8 @@ export async function confirm(question: string, above: Lines = []): Promise<bool
 
 /** Asks the person to type `name`. true: the answer matches. */
 export async function confirmName(what: string, name: string): Promise<boolean> {
-  const answer = await inTurn(() => ask({ text: [what, `Type ${name} to confirm: `], echo: true }));
+  const answer = await withPromptLock(() => askUser({ text: [what, `Type ${name} to confirm: `], echo: true }));
   const typed = answer?.trim() ?? '';
-  if (typed !== '' && typed !== name) tell(`That is not "${name}".`);
+  if (typed !== '' && typed !== name) printPromptLines(`That is not "${name}".`);
   return typed === name;
 }

@@ -6,7 +6,7 @@ import { readSmallFile, readSmallStream } from '../engine/state/computer/small-f
 import { failureOf } from '../engine/state/failures/failure.ts';
 import { UsageError } from './context.ts';
 import { localPath } from './local-path.ts';
-import { ask, inTurn, isAtTerminal } from './terminal.ts';
+import { askUser, withPromptLock, isAtTerminal } from './terminal.ts';
 
 const sourceOf = (given: string) => (given === '-' ? 'standard input' : given);
 
@@ -22,7 +22,7 @@ export function readBytes(given: string, maxBytes: number, source = sourceOf(giv
 }
 
 /** `what`: such as "a drill file". */
-export async function readText(
+export async function readTextInput(
   given: string,
   { what, maxCharacters }: { what: string; maxCharacters: number },
 ): Promise<{ text: string; source: string }> {
@@ -40,16 +40,16 @@ export async function readSecretFile(given: string, option: string): Promise<str
 
 /** The first line of stdin. At a terminal, asks for it without echo. Throws UsageError if there is none. */
 export async function secretFromStdin(option: string, question: string): Promise<string> {
-  return (await readingsOfSecret(option, question)).secret;
+  return (await readSecretVariants(option, question)).secret;
 }
 
 /** `undecoded`: as earlier releases read it, which took all bytes for UTF-8 and kept a byte order mark. */
-export async function readingsOfSecret(
+export async function readSecretVariants(
   option: string,
   question: string,
 ): Promise<{ secret: string; undecoded?: string }> {
   if (isAtTerminal()) {
-    const secret = await inTurn(() => ask({ text: question, echo: false }));
+    const secret = await withPromptLock(() => askUser({ text: question, echo: false }));
     if (secret) return { secret };
     throw new UsageError(`${option}: nothing was typed`);
   }

@@ -1,5 +1,5 @@
 /** Texts of `synod help TOPIC`. */
-export const topics: Readonly<Record<string, string>> = {
+export const helpTopics: Readonly<Record<string, string>> = {
   'exit-codes': `0   success
 1   the command or a check failed
 2   usage error; nothing was changed

@@ -1,14 +1,14 @@
 /** Adds help to errors of the command-line parser. */
 import type { Command } from 'commander';
-import { examples } from './grammar/overview.ts';
-import { pathOf } from './grammar/spellings.ts';
+import { commandExamples } from './grammar/overview.ts';
+import { commandPathOf } from './grammar/spellings.ts';
 import { printable } from '../../cluster-node/shared/basics/printable.ts';
 
-const MOST_OPTIONS_LISTED = 18;
+const MAX_OPTIONS_LISTED = 18;
 
 /** Prints the usage below each error, with the commands or options to choose from, and examples. */
-export function sayUsageAfterErrors(command: Command): void {
-  const path = pathOf(command);
+export function showUsageAfterErrors(command: Command): void {
+  const path = commandPathOf(command);
   const name = ['synod', ...path].join(' ');
   const options = command.options.filter(({ hidden }) => !hidden).map(({ flags }) => flags);
   const isProgram = command.parent === null;
@@ -16,12 +16,12 @@ export function sayUsageAfterErrors(command: Command): void {
     ['usage', command.createHelp().commandUsage(command)],
     ['purpose', isProgram ? '' : command.description()],
     ['commands', command.commands.map((one) => one.name()).join(', ')],
-    ['options', isProgram || options.length > MOST_OPTIONS_LISTED ? '' : options.join(', ')],
-    ...(isProgram ? [] : (examples[path.join(' ')] ?? [])).map((rest) => ['example', `${name} ${rest}`]),
+    ['options', isProgram || options.length > MAX_OPTIONS_LISTED ? '' : options.join(', ')],
+    ...(isProgram ? [] : (commandExamples[path.join(' ')] ?? [])).map((rest) => ['example', `${name} ${rest}`]),
     ['more', `${name} --help`],
   ];
   command.showHelpAfterError(rows.flatMap(([label, text]) => (text ? `  ${label}: ${text}` : [])).join('\n'));
-  for (const one of command.commands) sayUsageAfterErrors(one);
+  for (const one of command.commands) showUsageAfterErrors(one);
 }
 
 /** The parser quotes what was typed. Only its suggestion is a line of its own. */

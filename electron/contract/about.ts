@@ -1,8 +1,8 @@
 /** The running engine: its version, its state folder and how it was started. */
 import * as z from 'zod';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 
-export const consoleAboutSchema = z.object({
+export const consoleInfoSchema = z.object({
   engineVersion: z.string(),
   /** Absolute path on the engine's computer. */
   stateFolder: z.string(),
@@ -12,8 +12,8 @@ export const consoleAboutSchema = z.object({
   /** It exists only for a trial cluster, which the console then opens. */
   isDemo: z.boolean().optional(),
 });
-export type ConsoleAbout = z.infer<typeof consoleAboutSchema>;
+export type ConsoleInfo = z.infer<typeof consoleInfoSchema>;
 
 export const consoleCalls = {
-  about: call.output(consoleAboutSchema),
+  about: baseCall.output(consoleInfoSchema),
 };

@@ -1,5 +1,5 @@
 /** How engine, command line and console describe permissions and certificates. */
-import type { JudgedCaller, ListedCertificate, Permission, Scope } from './access.ts';
+import type { AffectedCaller, ListedCertificate, Permission, KeyScope } from './access.ts';
 
 export const rightNames: Record<Permission['right'], string> = {
   read: 'read',
@@ -8,7 +8,7 @@ export const rightNames: Record<Permission['right'], string> = {
 };
 
 /** "keys that start with app/" */
-export function scopeName(scope: Scope): string {
+export function scopeName(scope: KeyScope): string {
   if (scope.kind === 'key') return `the key ${scope.key}`;
   if (scope.kind === 'prefix') return scope.key === '' ? 'all keys' : `keys that start with ${scope.key}`;
   return scope.end === null
@@ -24,7 +24,7 @@ export function loginName(hasPassword: boolean | null): string {
   return hasPassword === null ? 'unknown' : hasPassword ? 'password or certificate' : 'certificate only';
 }
 
-export const verdictNames: Record<JudgedCaller['verdict'], string> = {
+export const verdictNames: Record<AffectedCaller['verdict'], string> = {
   refused: 'refused',
   partlyRefused: 'partly refused',
   limited: 'limited',

@@ -1,24 +1,24 @@
 /** Who may use a cluster: its certificates, users and roles, and whether authentication is on. */
 import * as z from 'zod';
 import { clientSchema } from '../../cluster-node/shared/contract/clients/client-calls.ts';
-import { call } from './call.ts';
-import { changeSchema, keySchema, prefixSchema, readingSchema } from './kv.ts';
+import { baseCall } from './call.ts';
+import { keyChangeSchema, keySchema, prefixSchema, readRequestSchema } from './kv.ts';
 import { clusterIdSchema, nameSchema } from './model.ts';
-import { previewSchema } from './preview.ts';
+import { changePreviewSchema } from './preview.ts';
 
 /** The name of the user that authentication needs, and of the role that may do everything. */
-export const ROOT = 'root';
+export const ROOT_NAME = 'root';
 
 /** Keys are in the form of `keyText`. The empty prefix is all keys. A range ends before `end`; null: it has no end. */
-const scopeSchema = z.discriminatedUnion('kind', [
+const keyScopeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('key'), key: keySchema }),
   z.object({ kind: z.literal('prefix'), key: prefixSchema }),
   z.object({ kind: z.literal('range'), key: keySchema, end: keySchema.nullable() }),
 ]);
-export type Scope = z.infer<typeof scopeSchema>;
+export type KeyScope = z.infer<typeof keyScopeSchema>;
 
-export const rights = ['read', 'write', 'readwrite'] as const;
-const permissionSchema = z.object({ right: z.enum(rights), scope: scopeSchema });
+export const accessRights = ['read', 'write', 'readwrite'] as const;
+const permissionSchema = z.object({ right: z.enum(accessRights), scope: keyScopeSchema });
 export type Permission = z.infer<typeof permissionSchema>;
 
 /** What clients have stored may be longer than what can be typed. */
@@ -52,7 +52,7 @@ export const accessChangeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('roleAdd'), role: name, permissions: z.array(permissionSchema).max(100) }),
   z.object({ kind: z.literal('roleDelete'), role: name }),
   z.object({ kind: z.literal('roleGrant'), role: name, permission: permissionSchema }),
-  z.object({ kind: z.literal('roleRevoke'), role: name, scope: scopeSchema }),
+  z.object({ kind: z.literal('roleRevoke'), role: name, scope: keyScopeSchema }),
 ]);
 export type AccessChange = z.infer<typeof accessChangeSchema>;
 
@@ -63,16 +63,16 @@ const callerSchema = z.object({
   verdict: z.enum(['refused', 'partlyRefused', 'limited', 'admitted']),
   reason: z.string(),
 });
-export type JudgedCaller = z.infer<typeof callerSchema>;
+export type AffectedCaller = z.infer<typeof callerSchema>;
 
-const accessPreviewSchema = previewSchema.extend({
+const accessPreviewSchema = changePreviewSchema.extend({
   /** Those who called in the last hour and whom the change concerns, the refused first. */
   callers: z.array(callerSchema),
 });
 export type AccessPreview = z.infer<typeof accessPreviewSchema>;
 
 const questionSchema = z.object({ clusterId: clusterIdSchema, change: accessChangeSchema });
-export type AccessQuestion = z.infer<typeof questionSchema>;
+export type AccessPreviewRequest = z.infer<typeof questionSchema>;
 
 /** bcrypt ignores the rest. */
 const passwordSchema = z
@@ -88,12 +88,12 @@ export function needsPassword(change: AccessChange): boolean {
 
 /** The password is not part of the change, which is shown and recorded. */
 const orderSchema = questionSchema
-  .extend({ password: passwordSchema.nullable(), why: changeSchema.shape.why })
+  .extend({ password: passwordSchema.nullable(), why: keyChangeSchema.shape.why })
   .refine(
     ({ change, password }) => needsPassword(change) === (password !== null),
     'a password is required if the change sets a password, and is not allowed otherwise',
   );
-export type AccessOrder = z.infer<typeof orderSchema>;
+export type AccessChangeRequest = z.infer<typeof orderSchema>;
 
 const certificateSchema = z.object({
   /** `peer` and `server`: a node's, for the other nodes and for clients. `operator`: for clients without a user. */
@@ -109,11 +109,11 @@ const certificateSchema = z.object({
 export type ListedCertificate = z.infer<typeof certificateSchema>;
 
 export const accessCalls = {
-  get: call.input(readingSchema.omit({ revision: true })).output(accessStateSchema),
+  get: baseCall.input(readRequestSchema.omit({ revision: true })).output(accessStateSchema),
   /** Changes nothing. */
-  preview: call.input(questionSchema).output(accessPreviewSchema),
+  preview: baseCall.input(questionSchema).output(accessPreviewSchema),
   /** Refused like the preview. A failure says which steps were made. `changeUnknown`: one more may have been made. */
-  change: call.input(orderSchema).output(z.object({ outcome: z.string() })),
+  change: baseCall.input(orderSchema).output(z.object({ outcome: z.string() })),
   /** The files on the engine's computer. It needs no node. */
-  certificates: call.input(z.object({ clusterId: clusterIdSchema })).output(z.array(certificateSchema)),
+  certificates: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.array(certificateSchema)),
 };

@@ -7,11 +7,11 @@ import {
   settingSchema,
 } from '../../cluster-node/shared/contract/faults/fault.ts';
 import { faultKinds, faultTtl } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { clientsSchema, layerSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
-import { call } from './call.ts';
+import { clientsSchema, faultLayerSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
+import { baseCall } from './call.ts';
 import { consentSchema } from './consent.ts';
 import { clusterIdSchema, faultIdSchema, nodeIdSchema } from './model.ts';
-import { startedSchema } from './operations.ts';
+import { operationStartedSchema } from './operations.ts';
 import { objectionsSchema } from './preview.ts';
 import {
   clientSelectorSchema,
@@ -38,7 +38,7 @@ export const actionSchema = z.discriminatedUnion('kind', [
     nodes: { ...lease, nodeIds },
     cluster: lease,
     /** Without `actsIn`: in the kernel if the kind and the cluster allow it. */
-    clients: { ...lease, nodeIds, clients: clientsSchema.optional(), actsIn: layerSchema.optional() },
+    clients: { ...lease, nodeIds, clients: clientsSchema.optional(), actsIn: faultLayerSchema.optional() },
   }),
   z.object({ kind: z.literal('heal'), clusterId: clusterIdSchema, faultId: faultIdSchema }),
   z.object({ kind: z.literal('healAll'), clusterId: clusterIdSchema }),
@@ -71,12 +71,12 @@ const actionWordsSchema = z.object({
 });
 
 /** An action that makes sense in the cluster's present state. */
-export const offerSchema = actionWordsSchema.extend({
+export const availableActionSchema = actionWordsSchema.extend({
   action: actionSchema,
   /** Synonyms, for the search in the command palette. */
   alias: z.string(),
 });
-export type Offer = z.infer<typeof offerSchema>;
+export type AvailableAction = z.infer<typeof availableActionSchema>;
 
 const quorumFiguresSchema = z.object({
   working: z.number().int(),
@@ -88,7 +88,7 @@ const quorumFiguresSchema = z.object({
 });
 
 /** What an action would do, computed from the latest observations, and again when the action runs. */
-export const consequenceSchema = objectionsSchema.extend({
+export const actionConsequenceSchema = objectionsSchema.extend({
   words: actionWordsSchema,
   /** What it mends, in one sentence. */
   result: z.string().optional(),
@@ -110,22 +110,22 @@ export const consequenceSchema = objectionsSchema.extend({
   /** To be given back with the order. Engines of earlier releases do not report this. */
   consent: consentSchema.optional(),
 });
-export type Consequence = z.infer<typeof consequenceSchema>;
+export type ActionConsequence = z.infer<typeof actionConsequenceSchema>;
 
 export const actionCalls = {
   /** Actions that make sense in the cluster's present state. */
-  offers: call.input(z.object({ clusterId: clusterIdSchema })).output(z.array(offerSchema)),
-  preview: call.input(actionSchema).output(consequenceSchema),
+  offers: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.array(availableActionSchema)),
+  preview: baseCall.input(actionSchema).output(actionConsequenceSchema),
   /**
    * Computes the consequences again, then starts the operation or refuses it with the reason. Without
    * `consent`, any outage is accepted.
    */
-  run: call
+  run: baseCall
     .input(
       z.intersection(
         actionSchema,
         z.object({ why: z.string().max(500).nullable().default(null), consent: consentSchema.optional() }),
       ),
     )
-    .output(startedSchema),
+    .output(operationStartedSchema),
 };

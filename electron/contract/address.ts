@@ -9,7 +9,7 @@ export const addressSchema = z
   .max(253);
 
 /** For typed input only, where people add a user or a port by habit. Stored addresses are not checked again. */
-export const givenAddressSchema = addressSchema
+export const addressInputSchema = addressSchema
   .regex(/^[^\s@/]+$/, 'specify a host name or an IP address without a user or port')
   // Only an IPv6 address has more than one colon.
   .regex(/^([^:]*|[0-9a-f:.]*:[0-9a-f:.]*:.*)$/i, 'specify the port separately')

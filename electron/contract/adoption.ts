@@ -8,10 +8,10 @@ import {
   hostIdSchema,
   nameSchema,
   nodeIdSchema,
-  placeSchema,
+  installModeSchema,
 } from './model.ts';
 
-export const MAX_SEALED_CHARACTERS = 100_000;
+export const MAX_SEALED_KEYS_LENGTH = 100_000;
 
 export const adoptionRequestSchema = z.object({
   /** Hosts to ask first. Other hosts of this fleet that the record names are asked, too. */
@@ -23,10 +23,10 @@ export const adoptionRequestSchema = z.object({
 });
 export type AdoptionRequest = z.infer<typeof adoptionRequestSchema>;
 
-export const adoptionSchema = z.object({
+export const clusterAdoptionSchema = z.object({
   clusterId: clusterIdSchema,
   name: nameSchema,
-  place: placeSchema,
+  place: installModeSchema,
   /** Sequence number and digest of the record. */
   sequence: z.number().int(),
   digest: z.string(),
@@ -62,7 +62,7 @@ export const adoptionSchema = z.object({
   /** Hosts that adopting adds to the fleet. The operator has yet to trust their keys. */
   newHosts: z.array(hostAddressSchema.omit({ auth: true })),
 });
-export type Adoption = z.infer<typeof adoptionSchema>;
+export type ClusterAdoption = z.infer<typeof clusterAdoptionSchema>;
 
 const recordedSchema = z.object({
   sequence: z.number().int(),
@@ -75,7 +75,7 @@ const recordedSchema = z.object({
 });
 
 /** What a cluster's hosts keep for its consoles: the operation lock and the record of the last change. */
-export const sharedRecordSchema = z.object({
+export const sharedClusterRecordSchema = z.object({
   /** Why this console may not change the cluster now. null: no reason found. */
   behind: failureSchema.nullable(),
   /** The operation lock on the first host that has one. null: no lock found. */
@@ -98,16 +98,16 @@ export const sharedRecordSchema = z.object({
   /** Hosts that did not answer, each with the reason. */
   unreached: z.array(z.string()),
 });
-export type SharedRecord = z.infer<typeof sharedRecordSchema>;
+export type SharedClusterRecord = z.infer<typeof sharedClusterRecordSchema>;
 
 /**
  * A console locks a majority of the hosts. Unless a majority has answered, there may be a lock or a newer record that
  * nobody saw.
  */
-export function hasMajorityAnswered({ hosts, unreached }: Pick<SharedRecord, 'hosts' | 'unreached'>): boolean {
+export function hasMajorityAnswered({ hosts, unreached }: Pick<SharedClusterRecord, 'hosts' | 'unreached'>): boolean {
   return isMajority(hosts - unreached.length, hosts);
 }
 
 /** Text of a file that holds a cluster's authority and its private key, encrypted with a passphrase. */
-export const sealedKeysSchema = z.string().min(1).max(MAX_SEALED_CHARACTERS);
+export const sealedKeysSchema = z.string().min(1).max(MAX_SEALED_KEYS_LENGTH);
 export const passphraseSchema = z.string().min(12, 'use a passphrase of at least 12 characters').max(1000);

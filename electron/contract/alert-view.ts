@@ -1,12 +1,12 @@
 /** A cluster's alerts as console and command line show them. This holds no secret. */
 import * as z from 'zod';
 import type { WebhookFormat } from '../../cluster-node/shared/contract/services/alert-settings.ts';
-import { deliveryCauseSchema, firingAlertSchema } from '../../cluster-node/shared/contract/services/alerts.ts';
+import { deliveryFailureCauseSchema, firingAlertSchema } from '../../cluster-node/shared/contract/services/alerts.ts';
 import { proxySchema } from '../../cluster-node/shared/contract/services/outbound.ts';
 
 export const receiverKinds = ['alertmanager', 'webhook', 'mail', 'heartbeat'] as const;
 
-export const formatLabels: Readonly<Record<WebhookFormat, string>> = {
+export const webhookFormatLabels: Readonly<Record<WebhookFormat, string>> = {
   alertmanager: 'Alertmanager, Slack or Mattermost',
   teams: 'Teams',
   discord: 'Discord',
@@ -26,7 +26,7 @@ const alertsViewSchema = z.object({
           node: z.string(),
           sinceUnixMs: z.number(),
           reason: z.string(),
-          cause: deliveryCauseSchema.optional(),
+          cause: deliveryFailureCauseSchema.optional(),
         }),
       ),
     }),

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { recipientsOfMail } from './alerts.ts';
+import { mailRecipientsSchema } from './alerts.ts';
 
 it.for([
   ['Ops <a@x.org>', 'a@x.org'],
@@ -11,4 +11,4 @@ it.for([
   ['ops.x.org, Jane <b@x.org>', undefined],
   ['a@x.org\r\nBcc: b@x.org', undefined],
   [';', undefined],
-])('reads %j as %s', ([text, read]) => expect(recipientsOfMail.safeParse([text]).data?.join(' ')).toBe(read));
+])('reads %j as %s', ([text, read]) => expect(mailRecipientsSchema.safeParse([text]).data?.join(' ')).toBe(read));

@@ -1,15 +1,15 @@
 /** Changes and tests of the alerts that nodes send. Their state is in a cluster's view, under `alerts`. */
 import * as z from 'zod';
 import { authoritiesSchema } from '../../cluster-node/shared/contract/cluster/authorities.ts';
-import { hostAddressSchema, within } from '../../cluster-node/shared/contract/cluster/node-config.ts';
+import { hostAddressSchema, boundedIntSchema } from '../../cluster-node/shared/contract/cluster/node-config.ts';
 import {
   type MailReceiver,
   mailAddressSchema,
   receiverNameSchema,
   webhookFormats,
 } from '../../cluster-node/shared/contract/services/alert-settings.ts';
-import { alertAfterBounds, alertTestSchema } from '../../cluster-node/shared/contract/services/alerts.ts';
-import { call } from './call.ts';
+import { alertDelayBounds, alertTestSchema } from '../../cluster-node/shared/contract/services/alerts.ts';
+import { baseCall } from './call.ts';
 import { clusterIdSchema, hostIdSchema } from './model.ts';
 import { newProxySchema } from './proxy.ts';
 
@@ -52,7 +52,7 @@ export const SMTP_FORMS = 'smtp://HOST[:587] (STARTTLS), smtps://HOST[:465] or s
 type MailServer = Pick<MailReceiver, 'host' | 'port' | 'tls'>;
 
 /** null: it has none of the forms. */
-export function mailServerIn(text: string): MailServer | null {
+export function parseMailServer(text: string): MailServer | null {
   const [, scheme, bracketed, plain, port] = /^([a-z+]+:)\/\/(?:\[([^\]]+)\]|([^:/]+))(?::(\d+))?\/?$/.exec(text) ?? [];
   const known = Object.entries(schemes).find(([name]) => name === scheme)?.[1];
   const host = hostAddressSchema.safeParse(bracketed ?? plain).data;
@@ -67,11 +67,11 @@ export function mailServerText({ host, port, tls }: MailServer): string {
 }
 
 const mailText = z.string().max(10_000);
-export const recipientsOfMail = z
+export const mailRecipientsSchema = z
   .array(mailText)
-  .transform((texts) => mailAddressesIn(texts.join()))
+  .transform((texts) => parseMailAddresses(texts.join()))
   .pipe(z.array(mailAddressSchema).min(1, 'specify a recipient').max(20, 'specify at most 20 recipients'));
-export const senderOfMail = mailText.transform((text) => mailAddressesIn(text).join()).pipe(mailAddressSchema);
+export const mailSenderSchema = mailText.transform((text) => parseMailAddresses(text).join()).pipe(mailAddressSchema);
 
 export const headerNameSchema = z
   .string()
@@ -120,10 +120,10 @@ export const newReceiverSchema = z.discriminatedUnion('kind', [
     .object({
       ...common,
       kind: z.literal('mail'),
-      to: recipientsOfMail,
+      to: mailRecipientsSchema,
       /** Absent: the first of `to`. */
-      from: senderOfMail.optional(),
-      smtp: z.string().refine((text) => mailServerIn(text) !== null, `specify the mail server as ${SMTP_FORMS}`),
+      from: mailSenderSchema.optional(),
+      smtp: z.string().refine((text) => parseMailServer(text) !== null, `specify the mail server as ${SMTP_FORMS}`),
       user: z
         .string()
         .regex(/^[^\p{Cc}]{1,254}$/u, 'specify the user name on a single line')
@@ -134,7 +134,7 @@ export const newReceiverSchema = z.discriminatedUnion('kind', [
       path: ['user'],
       message: 'a login needs both a user and a password',
     })
-    .refine(({ user, smtp }) => user === undefined || mailServerIn(smtp)?.tls !== 'none', {
+    .refine(({ user, smtp }) => user === undefined || parseMailServer(smtp)?.tls !== 'none', {
       path: ['user'],
       message: 'a password is only sent over TLS',
     }),
@@ -145,11 +145,15 @@ export const alertChangeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('add'), receiver: newReceiverSchema }),
   z.object({ kind: z.literal('remove'), name: z.string() }),
   /** `forMs` null ends the silence. `hostId` null: the whole cluster. */
-  z.object({ kind: z.literal('silence'), forMs: within(silenceBounds).nullable(), hostId: hostIdSchema.nullable() }),
+  z.object({
+    kind: z.literal('silence'),
+    forMs: boundedIntSchema(silenceBounds).nullable(),
+    hostId: hostIdSchema.nullable(),
+  }),
   /** What is absent stays. `consoleUrl` null: messages link to the desktop application. */
   z.object({
     kind: z.literal('configure'),
-    afterMs: within(alertAfterBounds).optional(),
+    afterMs: boundedIntSchema(alertDelayBounds).optional(),
     consoleUrl: consoleUrlSchema.nullable().optional(),
   }),
   /** Backups to S3 take it too. null: no proxy. */
@@ -158,16 +162,16 @@ export const alertChangeSchema = z.discriminatedUnion('kind', [
 export type AlertChange = z.infer<typeof alertChangeSchema>;
 
 const testedSchema = alertTestSchema.extend({ node: z.string() });
-export type AlertTested = z.infer<typeof testedSchema>;
+export type AlertTestResult = z.infer<typeof testedSchema>;
 
 const alertRuleSchema = z.object({ kind: z.string(), severity: z.enum(['critical', 'warning']), text: z.string() });
 export type AlertRule = z.infer<typeof alertRuleSchema>;
 
 export const alertCalls = {
   /** What nodes send an alert for. */
-  rules: call.output(z.array(alertRuleSchema)),
+  rules: baseCall.output(z.array(alertRuleSchema)),
   /** Makes all changes at once. The nodes follow without a restart; no quorum is needed. */
-  change: call
+  change: baseCall
     .input(
       z.object({
         clusterId: clusterIdSchema,
@@ -177,7 +181,7 @@ export const alertCalls = {
     )
     .output(z.object({ operationId: z.string() })),
   /** Each node sends a test message to one receiver, or with null to all. */
-  test: call
+  test: baseCall
     .input(z.object({ clusterId: clusterIdSchema, receiver: z.string().nullable() }))
     .output(z.object({ results: z.array(testedSchema) })),
 };
@@ -186,7 +190,7 @@ export const alertCalls = {
  * Reads mail addresses as mail programs copy them.
  * Without names and repetitions. A part that is no address stays as it is, for the caller to refuse.
  */
-function mailAddressesIn(text: string): string[] {
+function parseMailAddresses(text: string): string[] {
   const parts = text
     .replaceAll(QUOTED, '')
     .replaceAll(SURNAME, '')

@@ -1,6 +1,6 @@
 /** The audit log: who changed what, when and why. */
 import * as z from 'zod';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { auditSignatureSchema } from './authors.ts';
 import { stepStateSchema } from './model.ts';
 import { remediesSchema } from './remedies.ts';
@@ -58,7 +58,7 @@ export const auditEntrySchema = z.object({
 });
 export type AuditEntry = z.infer<typeof auditEntrySchema>;
 
-export const auditQuestionSchema = z.object({
+export const auditQuerySchema = z.object({
   limit: z.number().int().min(1).max(10_000),
   /** Finds entries that contain all these words, also in their commands. Ignores case. */
   search: z.string().max(200).default(''),
@@ -69,9 +69,9 @@ export const auditQuestionSchema = z.object({
   isFromCopy: z.boolean().default(false),
 });
 /** The input type: fields with a default are optional. */
-export type AuditQuestion = z.input<typeof auditQuestionSchema>;
+export type AuditQuery = z.input<typeof auditQuerySchema>;
 
 export const auditCalls = {
   /** Newest first. */
-  list: call.input(auditQuestionSchema).output(z.array(auditEntrySchema)),
+  list: baseCall.input(auditQuerySchema).output(z.array(auditEntrySchema)),
 };

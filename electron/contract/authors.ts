@@ -15,6 +15,6 @@ export type NodeStop = z.infer<typeof nodeStopSchema>;
 
 const DOUBTS = { signed: '', unsigned: ' (unsigned)', unverified: ' (unverified: earlier or unknown CA)' };
 
-export function sayAuthor({ who, signature = 'signed' }: z.infer<typeof authorSchema>): string {
+export function describeAuthor({ who, signature = 'signed' }: z.infer<typeof authorSchema>): string {
   return who + DOUBTS[signature];
 }

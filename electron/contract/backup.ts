@@ -1,10 +1,10 @@
 /** Backups of clusters. They are verified and restored as files on the engine's computer. */
 import * as z from 'zod';
 import { recipientsSchema } from '../../cluster-node/shared/contract/services/backups.ts';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { clusterRequestSchema } from './clusters.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
-import { startedSchema } from './operations.ts';
+import { operationStartedSchema } from './operations.ts';
 import { backupChangeSchema, s3LoginSchema, scheduledBackupsSchema } from './scheduled-backups.ts';
 
 /** How a backup was made from an earlier one and the log after it. */
@@ -56,7 +56,7 @@ export const backupContentSchema = z.union([backupManifestSchema, savedSnapshotS
 export type BackupContent = z.infer<typeof backupContentSchema>;
 
 /** Default revision increase in the console and on the command line: more than 11 days at 1,000 writes per second. */
-export const USUAL_REVISION_BUMP = 1_000_000_000;
+export const DEFAULT_REVISION_BUMP = 1_000_000_000;
 export const revisionBumpSchema = z.number().int().min(0).max(1e15);
 
 /** A folder on the engine's computer, for choosing a backup file. */
@@ -120,7 +120,7 @@ export type FetchRequest = z.input<typeof fetchRequestSchema>;
 
 export const backupCalls = {
   /** Writes every acknowledged change to a file on the engine's computer, readable by its user only. */
-  take: call
+  take: baseCall
     .input(
       z.object({
         clusterId: clusterIdSchema,
@@ -139,33 +139,33 @@ export const backupCalls = {
         why: z.string().max(500).nullable(),
       }),
     )
-    .output(startedSchema),
+    .output(operationStartedSchema),
   /** The newest 100 that this console has taken, newest first. null: of all clusters. */
-  list: call.input(z.object({ clusterId: clusterIdSchema.nullable() })).output(z.array(listedBackupSchema)),
+  list: baseCall.input(z.object({ clusterId: clusterIdSchema.nullable() })).output(z.array(listedBackupSchema)),
   /** Lists a folder on the engine's computer. null: the home folder of the user who runs the engine. */
-  browse: call.input(z.object({ folder: localPathSchema.nullable() })).output(localFolderSchema),
+  browse: baseCall.input(z.object({ folder: localPathSchema.nullable() })).output(localFolderSchema),
   /** Reads the whole file and fails if it is damaged or incomplete. */
-  verify: call.input(z.object({ path: localPathSchema })).output(backupContentSchema),
+  verify: baseCall.input(z.object({ path: localPathSchema })).output(backupContentSchema),
   /** Creates a new cluster with the data in the file. Verifies the file before it touches any host. */
-  restore: call
+  restore: baseCall
     .input(restoreRequestSchema)
-    .output(startedSchema.extend({ clusterId: clusterIdSchema, manifest: backupContentSchema })),
+    .output(operationStartedSchema.extend({ clusterId: clusterIdSchema, manifest: backupContentSchema })),
   /** Changes the settings of scheduled backups on the running nodes. */
-  configure: call
+  configure: baseCall
     .input(backupChangeSchema.extend({ clusterId: clusterIdSchema, why: z.string().max(500).nullable() }))
-    .output(startedSchema),
+    .output(operationStartedSchema),
   /** Lets a node take a scheduled backup now, and send it to the store. */
-  test: call.input(z.object({ clusterId: clusterIdSchema })).output(startedSchema),
+  test: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(operationStartedSchema),
   /** Looks on the cluster's hosts and in its store. */
-  scheduled: call.input(z.object({ clusterId: clusterIdSchema })).output(scheduledBackupsSchema),
+  scheduled: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(scheduledBackupsSchema),
   /** Those of all clusters in a URL of S3, in `HOST:/FOLDER`, or in a folder on the engine's computer. */
-  stored: call
+  stored: baseCall
     .input(z.object({ location: fetchRequestSchema.shape.from, login: s3LoginSchema.optional() }))
     .output(scheduledBackupsSchema),
   /** Fetches and decrypts a backup as far as needed. The path is valid for an hour, for verifying and restoring. */
-  open: call.input(fetchRequestSchema).output(z.object({ path: z.string() })),
+  open: baseCall.input(fetchRequestSchema).output(z.object({ path: z.string() })),
   /** Copies a scheduled backup to a new file on the engine's computer. It stays encrypted. */
-  save: call
+  save: baseCall
     .input(fetchRequestSchema.omit({ identity: true }).extend({ to: localPathSchema }))
     .output(z.object({ path: z.string() })),
 };

@@ -4,11 +4,11 @@
  */
 import * as z from 'zod';
 import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
-import { call } from './call.ts';
-import { explanationSchema } from './causes.ts';
+import { baseCall } from './call.ts';
+import { incidentExplanationSchema } from './causes.ts';
 import { downsample } from './downsample.ts';
-import { faultPeriodSchema, markSchema } from './history.ts';
-import { clusterPeriodSchema, happeningsSchema, momentSchema, periodJournalSchema } from './incidents.ts';
+import { faultPeriodSchema, chartMarkSchema } from './history.ts';
+import { clusterPeriodSchema, periodActivitySchema, unixMsSchema, periodJournalSchema } from './incidents.ts';
 import { decodeText } from './text-file.ts';
 
 export const BUNDLE_FORMAT = { format: 'synod-incident', version: 1 } as const;
@@ -16,8 +16,8 @@ export const MAX_PACKED_BYTES = 32 << 20;
 export const MAX_UNPACKED_BYTES = 128 << 20;
 /** The console recurses into attachments to show them. */
 const MAX_BUNDLE_NESTING = 64;
-export const LONGEST_BUNDLE_MS = 24 * 3_600_000;
-export const MOST_EXPLANATIONS = 21;
+export const MAX_BUNDLE_MS = 24 * 3_600_000;
+export const MAX_EXPLANATIONS = 21;
 
 /** `synod incident open` serves the renderer with this query, and the file at this path. */
 export const BUNDLE_PAGE = '?bundle';
@@ -25,28 +25,28 @@ export const BUNDLE_PATH = '/bundle';
 
 const historySchema = z
   .object({
-    atUnixMs: z.array(momentSchema).max(100_000),
+    atUnixMs: z.array(unixMsSchema).max(100_000),
     series: z.record(z.string(), z.array(z.number().nullable())),
   })
   .refine(({ atUnixMs, series }) => Object.values(series).every(({ length }) => length === atUnixMs.length), {
     message: 'each series must have one value for each time',
   });
 
-const bundleSchema = happeningsSchema
+const incidentBundleSchema = periodActivitySchema
   .extend({
     format: z.literal(BUNDLE_FORMAT.format),
     version: z.literal(BUNDLE_FORMAT.version),
-    madeAtUnixMs: momentSchema,
-    fromUnixMs: momentSchema,
-    toUnixMs: momentSchema,
+    madeAtUnixMs: unixMsSchema,
+    fromUnixMs: unixMsSchema,
+    toUnixMs: unixMsSchema,
     keyNames: z.boolean(),
     replaceAddresses: z.boolean(),
     history: historySchema,
-    marks: z.array(markSchema).max(10_000).optional(),
+    marks: z.array(chartMarkSchema).max(10_000).optional(),
     faults: z.array(faultPeriodSchema).max(10_000),
     journal: periodJournalSchema.shape.entries,
     /** The first explains the whole period, the others its incidents. */
-    explanations: z.array(explanationSchema).min(1).max(MOST_EXPLANATIONS),
+    explanations: z.array(incidentExplanationSchema).min(1).max(MAX_EXPLANATIONS),
     /** Versions, plan, and each node's configuration, data folder and recording. They are only shown as text. */
     attachments: z.array(z.object({ name: z.string(), content: z.unknown() })).max(300),
   })
@@ -58,17 +58,17 @@ const bundleSchema = happeningsSchema
         ...explanations.flatMap((one) => [one, one.effect ?? one, ...one.causes.flatMap((cause) => cause.evidence)]),
       ]
         .flatMap(({ fromUnixMs, toUnixMs }) => [fromUnixMs, toUnixMs ?? fromUnixMs])
-        .every((moment) => momentSchema.safeParse(moment).success),
+        .every((time) => unixMsSchema.safeParse(time).success),
     { message: 'a time is out of range' },
   );
-export type Bundle = z.infer<typeof bundleSchema>;
+export type IncidentBundle = z.infer<typeof incidentBundleSchema>;
 
 const headSchema = z.object({ format: z.literal(BUNDLE_FORMAT.format), version: z.number() });
 const GZIP_FIRST_BYTE = '\x1f';
 const NO_BUNDLE = 'The file is not an incident bundle, or it is damaged or incomplete.';
 
 /** Throws an Error that says why the file cannot be opened. */
-export async function readBundle(file: Blob): Promise<Bundle> {
+export async function readBundle(file: Blob): Promise<IncidentBundle> {
   if (file.size > MAX_PACKED_BYTES)
     throw new Error(`The file exceeds the size limit for bundles, ${formatBytes(MAX_PACKED_BYTES)}.`);
   const content = await unpacked(file);
@@ -80,7 +80,7 @@ export async function readBundle(file: Blob): Promise<Bundle> {
     throw new Error(
       `The bundle is damaged: its lists and objects are nested more than ${MAX_BUNDLE_NESTING} levels deep.`,
     );
-  const parsed = bundleSchema.safeParse(content);
+  const parsed = incidentBundleSchema.safeParse(content);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   throw new Error(`The bundle is damaged at "${String(issue?.path[0] ?? 'its times')}": ${issue?.message}.`);
@@ -112,8 +112,8 @@ async function unpacked(file: Blob): Promise<unknown> {
 }
 
 /** Like `history.query`, but reads from a bundle instead of the engine. */
-export function historyIn(
-  { history }: Pick<Bundle, 'history'>,
+export function queryBundleHistory(
+  { history }: Pick<IncidentBundle, 'history'>,
   question: { keys: readonly string[]; fromUnixMs: number; toUnixMs: number; maxPoints: number },
 ) {
   const firstUnixMs = Math.floor(question.fromUnixMs / 1000) * 1000;
@@ -132,5 +132,5 @@ export type BundleRequest = z.infer<typeof bundleRequestSchema>;
 
 export const bundleCalls = {
   /** Changes nothing on any host. `missing` says what it could not get. */
-  export: call.input(bundleRequestSchema).output(z.object({ base64: z.string(), missing: z.array(z.string()) })),
+  export: baseCall.input(bundleRequestSchema).output(z.object({ base64: z.string(), missing: z.array(z.string()) })),
 };

@@ -6,6 +6,6 @@ import { clusterIdSchema, failureSchema } from './model.ts';
 export const awaitedClusterSchema = z.object({ clusterId: clusterIdSchema.optional() }).nullish();
 
 /** Every failed call reports this error, with host, command, cause and next step. */
-export const call = oc.errors({
+export const baseCall = oc.errors({
   FAILED: { message: 'The engine could not complete the request', data: failureSchema },
 });

@@ -3,19 +3,19 @@
  * nodes show to clients. A client CA is only trusted, and only for clients.
  */
 import * as z from 'zod';
-import { revokedSchema } from '../../cluster-node/shared/contract/cluster/trust.ts';
-import { call } from './call.ts';
+import { revokedCertificateSchema } from '../../cluster-node/shared/contract/cluster/trust.ts';
+import { baseCall } from './call.ts';
 import { clusterIdSchema, nameSchema } from './model.ts';
-import { startedSchema } from './operations.ts';
-import { previewSchema } from './preview.ts';
+import { operationStartedSchema } from './operations.ts';
+import { changePreviewSchema } from './preview.ts';
 import { decodeText } from './text-file.ts';
 
 export const CERTIFICATE_FILE_BYTES = 200_000;
-export const CLIENT_CAS_AT_MOST = 20;
+export const MAX_CLIENT_CAS = 20;
 
 /** The text of a file with certificates or a key, as `certificateFileText` gives it. */
 const fileSchema = z.string().max(2 * CERTIFICATE_FILE_BYTES);
-export const certificateFilesSchema = z.array(fileSchema).max(CLIENT_CAS_AT_MOST);
+export const certificateFilesSchema = z.array(fileSchema).max(MAX_CLIENT_CAS);
 
 /** A binary file becomes a PEM block, so that every file travels as text. */
 export function certificateFileText(bytes: Uint8Array): string {
@@ -33,25 +33,25 @@ const intermediateSchema = authoritySchema.extend({ root: z.string() });
 export type IntermediateView = z.infer<typeof intermediateSchema>;
 
 /** `signed` null: its request is not answered yet. */
-const keptCaSchema = z.object({ name: nameSchema, signed: intermediateSchema.nullable() });
-export type KeptCa = z.infer<typeof keptCaSchema>;
+const storedCaSchema = z.object({ name: nameSchema, signed: intermediateSchema.nullable() });
+export type StoredCa = z.infer<typeof storedCaSchema>;
 
-export const revocationSchema = revokedSchema.extend({
+export const revocationSchema = revokedCertificateSchema.extend({
   /** The common name. null: only the number was given. */
   name: z.string().nullable(),
   atUnixMs: z.number(),
 });
 export type Revocation = z.infer<typeof revocationSchema>;
 
-export const issuedSchema = z.object({ name: z.string(), serial: z.string(), untilUnixMs: z.number() });
-export type IssuedCertificate = z.infer<typeof issuedSchema>;
+export const issuedCertificateSchema = z.object({ name: z.string(), serial: z.string(), untilUnixMs: z.number() });
+export type IssuedCertificate = z.infer<typeof issuedCertificateSchema>;
 
 const clusterTrustSchema = z.object({
   /** null: the cluster's own authority signs for the nodes. `name` null: this console keeps no such intermediate. */
   ca: intermediateSchema.extend({ name: nameSchema.nullable(), hasKey: z.boolean() }).nullable(),
   clientCas: z.array(authoritySchema.extend({ certificate: z.string() })),
   /** The client certificates that this console has issued and that nodes admit. `isLatest`: its files are here. */
-  issued: z.array(issuedSchema.extend({ isLatest: z.boolean() })),
+  issued: z.array(issuedCertificateSchema.extend({ isLatest: z.boolean() })),
   revoked: z.array(revocationSchema),
 });
 export type ClusterTrust = z.infer<typeof clusterTrustSchema>;
@@ -67,7 +67,7 @@ export const trustChangeSchema = z.discriminatedUnion('kind', [
 export type TrustChange = z.infer<typeof trustChangeSchema>;
 
 const questionSchema = z.object({ clusterId: clusterIdSchema, change: trustChangeSchema });
-export type TrustQuestion = z.infer<typeof questionSchema>;
+export type TrustChangeRequest = z.infer<typeof questionSchema>;
 
 export const keyTypes = ['ec', 'rsa'] as const;
 const requestSchema = z.object({
@@ -89,17 +89,17 @@ export type CaImport = z.infer<typeof importSchema>;
 const clusterSchema = z.object({ clusterId: clusterIdSchema });
 
 export const caCalls = {
-  list: call.output(z.array(keptCaSchema)),
+  list: baseCall.output(z.array(storedCaSchema)),
   /** Makes a key that stays here, and returns a request (PKCS #10) for it. Asked again, it keeps the key. */
-  request: call.input(requestSchema).output(z.object({ request: z.string() })),
+  request: baseCall.input(requestSchema).output(z.object({ request: z.string() })),
   /** Keeps an intermediate, after a trial of what it signs. */
-  add: call.input(importSchema).output(keptCaSchema),
+  add: baseCall.input(importSchema).output(storedCaSchema),
   /** Deletes it with its key. Clusters that are under it have their own copy. */
-  remove: call.input(z.object({ name: nameSchema })).output(z.void()),
+  remove: baseCall.input(z.object({ name: nameSchema })).output(z.void()),
   /** From this computer's files. It needs no node. */
-  ofCluster: call.input(clusterSchema).output(clusterTrustSchema),
+  ofCluster: baseCall.input(clusterSchema).output(clusterTrustSchema),
   /** Changes nothing. */
-  preview: call.input(questionSchema).output(previewSchema),
+  preview: baseCall.input(questionSchema).output(changePreviewSchema),
   /** Brings the change to the running nodes. It needs no quorum, and leaves out hosts that do not answer. */
-  change: call.input(questionSchema.extend({ why: z.string().max(500).nullable() })).output(startedSchema),
+  change: baseCall.input(questionSchema.extend({ why: z.string().max(500).nullable() })).output(operationStartedSchema),
 };

@@ -3,17 +3,17 @@ import * as z from 'zod';
 import {
   recordedEventSchema,
   recordedSampleSchema,
-  runEndSchema,
+  nodeRunEndSchema,
 } from '../../cluster-node/shared/contract/calls/recording.ts';
-import { shortageSchema } from '../../cluster-node/shared/contract/calls/sample.ts';
+import { resourceShortageSchema } from '../../cluster-node/shared/contract/calls/sample.ts';
 import { probedPathSchema } from '../../cluster-node/shared/contract/clients/probes.ts';
-import { trafficSchema } from '../../cluster-node/shared/contract/clients/traffic.ts';
-import { capacitiesSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { clientTrafficSchema } from '../../cluster-node/shared/contract/clients/traffic.ts';
+import { capacitySettingsSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { alarmSchema } from '../../cluster-node/shared/contract/common/alarms.ts';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
 import { faultPeriodSchema } from './history.ts';
-import { incidentSchema, momentSchema } from './incidents.ts';
+import { incidentSchema, unixMsSchema } from './incidents.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from './model.ts';
 import { remediesSchema } from './remedies.ts';
 
@@ -31,16 +31,16 @@ export const nodeRecordingSchema = z.object({
   samples: z.array(recordedSampleSchema),
   events: z.array(recordedEventSchema),
   /** Who called: one for each five seconds with calls. Only if it was read `withTraffic`. */
-  traffic: z.array(trafficSchema).optional(),
+  traffic: z.array(clientTrafficSchema).optional(),
   readAtUnixMs: z.number(),
   /** How its newest run ended. null: its process was running at `readAtUnixMs`, or it is unknown. */
-  lastRun: runEndSchema.nullable(),
+  lastRun: nodeRunEndSchema.nullable(),
   /** What the console saw of the running process at `readAtUnixMs`. A record that cannot be written lacks this. */
   present: z
     .object({
       /** It does not answer. */
       isSilent: z.boolean(),
-      shortage: shortageSchema.optional(),
+      shortage: resourceShortageSchema.optional(),
       alarms: z.array(alarmSchema),
       writePendingMs: z.number().nullable(),
       /** Only while a write is pending: the status says that the cluster commits. */
@@ -60,11 +60,11 @@ export const nodeRecordingSchema = z.object({
 export type NodeRecording = z.infer<typeof nodeRecordingSchema>;
 
 /** A time in which this console's probes of a client port failed. */
-export const brokenPathSchema = probedPathSchema.extend(period);
-export type BrokenPath = z.infer<typeof brokenPathSchema>;
+export const probeOutageSchema = probedPathSchema.extend(period);
+export type ProbeOutage = z.infer<typeof probeOutageSchema>;
 
 /** Everything that an explanation is computed from, as plain JSON. */
-export const factsSchema = z.object({
+export const incidentFactsSchema = z.object({
   clusterId: clusterIdSchema,
   clusterName: z.string().optional(),
   createdAtUnixMs: z.number().optional(),
@@ -72,7 +72,7 @@ export const factsSchema = z.object({
   certificatesExpireAtUnixMs: z.number().nullable().optional(),
   keys: clusterKeysViewSchema.optional(),
   /** As they were when the facts were gathered. */
-  settings: capacitiesSchema.optional(),
+  settings: capacitySettingsSchema.optional(),
   ...period,
   heartbeatMs: z.number(),
   electionTimeoutMs: z.number(),
@@ -90,13 +90,13 @@ export const factsSchema = z.object({
     }),
   ),
   faults: z.array(faultPeriodSchema),
-  brokenPaths: z.array(brokenPathSchema).optional(),
+  brokenPaths: z.array(probeOutageSchema).optional(),
   /** Known incidents. Only those of this cluster count. */
   incidents: z.array(incidentSchema.pick({ clusterId: true, beganAtUnixMs: true, endedAtUnixMs: true })).optional(),
 });
-export type Facts = z.infer<typeof factsSchema>;
+export type IncidentFacts = z.infer<typeof incidentFactsSchema>;
 
-export const evidenceSchema = z.object({
+export const causeEvidenceSchema = z.object({
   text: z.string(),
   ...period,
   /** Where to look: series of the history, the journal of a node, or the audit log. */
@@ -106,17 +106,17 @@ export const evidenceSchema = z.object({
     z.object({ kind: z.literal('audit') }),
   ]),
 });
-export type Evidence = z.infer<typeof evidenceSchema>;
+export type CauseEvidence = z.infer<typeof causeEvidenceSchema>;
 
 /** `cause` is a name from the table of causes, such as "slowDisk"; `title` is for people. */
 const consideredSchema = z.object({ cause: z.string(), title: z.string(), text: z.string() });
 
-export const findingSchema = consideredSchema.extend({
+export const causeFindingSchema = consideredSchema.extend({
   ...period,
   /** Where the cause lay: both ends for a single link, none for a cause that is no host's fault. */
   nodeIds: z.array(nodeIdSchema),
   hostIds: z.array(hostIdSchema),
-  evidence: z.array(evidenceSchema),
+  evidence: z.array(causeEvidenceSchema),
   // Bundles of earlier releases lack the following fields.
   /** false: it happened in the period, but does not account for what the sentence is about. */
   explains: z.boolean().optional(),
@@ -128,12 +128,12 @@ export const findingSchema = consideredSchema.extend({
   nextStep: z.string().optional(),
   remedies: remediesSchema,
 });
-export type Finding = z.infer<typeof findingSchema>;
+export type CauseFinding = z.infer<typeof causeFindingSchema>;
 
 const measure = z.number().nullable();
 
 /** A recorded signal that left its baseline for a period. It is evidence, and names no cause. */
-const changeSchema = z.object({
+const signalChangeSchema = z.object({
   ...period,
   /** An identifier, such as "tcpRetransmits"; `label` is for people. */
   signal: z.string(),
@@ -151,7 +151,7 @@ const changeSchema = z.object({
   /** Equal steps, oldest first. */
   chart: z.object({ ...period, values: z.array(measure), others: z.array(measure) }),
 });
-export type Change = z.infer<typeof changeSchema>;
+export type SignalChange = z.infer<typeof signalChangeSchema>;
 
 /** Lower bounds, because nodes record only the most affected clients. null: nodes of earlier releases do not count it. */
 const clientExperienceSchema = z.object({
@@ -166,7 +166,7 @@ const clientExperienceSchema = z.object({
 export type ClientExperience = z.infer<typeof clientExperienceSchema>;
 
 /** An explanation in the shape of a post-mortem. */
-const reportSchema = z.object({
+const incidentReportSchema = z.object({
   /** At most twelve words. */
   title: z.string(),
   /** A few words each, for a table. */
@@ -175,30 +175,30 @@ const reportSchema = z.object({
   figures: z.array(z.object({ label: z.string(), value: z.string(), note: z.string() })),
   /** Oldest first, at most ten lines. */
   timeline: z.array(
-    z.object({ atUnixMs: momentSchema, kind: z.enum(['cause', 'effect', 'event', 'recovery']), text: z.string() }),
+    z.object({ atUnixMs: unixMsSchema, kind: z.enum(['cause', 'effect', 'event', 'recovery']), text: z.string() }),
   ),
   /** The series of the charts that prove it. */
   series: z.array(z.string()),
   // Reports of earlier releases lack the following fields.
   /** The strongest first. */
-  changes: z.array(changeSchema).optional(),
+  changes: z.array(signalChangeSchema).optional(),
   /** The most affected first, over the whole period. */
   clients: z.array(clientExperienceSchema).optional(),
 });
-export type Report = z.infer<typeof reportSchema>;
+export type IncidentReport = z.infer<typeof incidentReportSchema>;
 
-export const explanationSchema = z.object({
+export const incidentExplanationSchema = z.object({
   clusterId: clusterIdSchema,
   ...period,
   /** `quiet`: the records cover the period and show nothing wrong. `unknown`: they do not tell. */
   verdict: z.enum(['explained', 'quiet', 'unknown']),
   sentence: z.string(),
   /** Missing for an empty period, and in bundles of earlier releases. */
-  report: reportSchema.optional(),
+  report: incidentReportSchema.optional(),
   /** What clients noticed; null: nothing, as far as recorded. */
-  effect: evidenceSchema.nullable(),
+  effect: causeEvidenceSchema.nullable(),
   /** Most important first. */
-  causes: z.array(findingSchema),
+  causes: z.array(causeFindingSchema),
   /** Causes that were considered, each with the figure that speaks against it. */
   ruledOut: z.array(consideredSchema),
   /** What the figures do not tell, in sentences. */
@@ -206,7 +206,7 @@ export const explanationSchema = z.object({
   /** For the records that could not be read. */
   remedies: remediesSchema,
 });
-export type Explanation = z.infer<typeof explanationSchema>;
+export type IncidentExplanation = z.infer<typeof incidentExplanationSchema>;
 
 function isTimeZone(timeZone: string): boolean {
   try {
@@ -216,23 +216,23 @@ function isTimeZone(timeZone: string): boolean {
   }
 }
 
-const moment = z.number().min(0).max(LATEST_UNIX_MS);
-export const explainQuestionSchema = z
+const time = z.number().min(0).max(LATEST_UNIX_MS);
+export const explainRequestSchema = z
   .object({
     clusterId: clusterIdSchema,
-    fromUnixMs: moment,
-    toUnixMs: moment,
+    fromUnixMs: time,
+    toUnixMs: time,
     /** For the times in sentences. Default: the engine's. */
     timeZone: z.string().max(100).refine(isTimeZone, 'specify a time zone such as Europe/Paris or UTC').optional(),
   })
   .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs <= toUnixMs, {
     message: 'the period must not end before it starts',
   });
-export type ExplainQuestion = z.infer<typeof explainQuestionSchema>;
+export type ExplainRequest = z.infer<typeof explainRequestSchema>;
 
 /** The record of one incident. */
 export const postMortemSchema = z.object({
-  explanation: explanationSchema,
+  explanation: incidentExplanationSchema,
   /** The series of the charts that its evidence refers to. */
   history: z.object({ atUnixMs: z.array(z.number()), series: z.record(z.string(), z.array(z.number().nullable())) }),
 });
@@ -240,9 +240,9 @@ export type PostMortem = z.infer<typeof postMortemSchema>;
 
 export const causeCalls = {
   /** That of a closed incident is stored. null: the flight records cannot explain this incident. */
-  postMortem: call
-    .input(z.object({ incidentId: z.number().int(), timeZone: explainQuestionSchema.shape.timeZone }))
+  postMortem: baseCall
+    .input(z.object({ incidentId: z.number().int(), timeZone: explainRequestSchema.shape.timeZone }))
     .output(postMortemSchema.nullable()),
   /** Reads the flight recorders of the cluster's nodes, running or not. A host that does not answer is named in `notKnown`. */
-  explain: call.input(explainQuestionSchema).output(explanationSchema),
+  explain: baseCall.input(explainRequestSchema).output(incidentExplanationSchema),
 };

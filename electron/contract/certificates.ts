@@ -17,14 +17,14 @@ export const clusterKeysViewSchema = z.object({
 export type ClusterKeysView = z.infer<typeof clusterKeysViewSchema>;
 
 /** How to get the nodes new certificates. During a pause, a plain renewal would go on to drop the old authority. */
-export function wayToRenew(
+export function renewalRemedy(
   cluster: string | undefined,
   keys: Pick<ClusterKeysView, 'replacement'> | null | undefined,
 ): Remedy {
   return { kind: keys?.replacement === 'paused' ? 'replaceAuthority' : 'rotateCertificates', cluster };
 }
 
-export const rotateOrderSchema = z.object({
+export const rotationRequestSchema = z.object({
   /** Also replace the authority. One that has expired is replaced anyway. */
   authority: z.boolean(),
   /** Pause once the nodes trust both authorities. The next call continues. */
@@ -39,4 +39,4 @@ export const rotateOrderSchema = z.object({
   confirmName: z.string().optional(),
   why: z.string().max(500).nullable(),
 });
-export type RotateOrder = z.infer<typeof rotateOrderSchema>;
+export type RotationRequest = z.infer<typeof rotationRequestSchema>;

@@ -1,18 +1,25 @@
 /** Who changed which keys, and when: the history by revision. */
 import * as z from 'zod';
-import { inspections } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { inspectionCalls } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import {
-  bucketSchema,
+  activityBucketSchema,
   changeFilterSchema,
   type ListedChange,
   listedChangeSchema,
 } from '../../cluster-node/shared/contract/clients/key-changes.ts';
-import { authorName, type Stamp } from '../../cluster-node/shared/contract/clients/stamp.ts';
+import { authorName, type RevisionStamp } from '../../cluster-node/shared/contract/clients/stamp.ts';
 import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
-import { call } from './call.ts';
-import { patternsSchema, prefixSchema, readingSchema, readSchema, revisionSchema, unreadSchema } from './kv.ts';
+import { baseCall } from './call.ts';
+import {
+  patternsSchema,
+  prefixSchema,
+  readRequestSchema,
+  readResultSchema,
+  revisionSchema,
+  missingHistorySchema,
+} from './kv.ts';
 
-const sourceSchema = readingSchema.omit({ revision: true });
+const sourceSchema = readRequestSchema.omit({ revision: true });
 const filteredSchema = sourceSchema.extend({
   ...changeFilterSchema.shape,
   prefix: prefixSchema,
@@ -27,48 +34,48 @@ const changesRequestSchema = filteredSchema.extend({
 export type ChangesRequest = z.infer<typeof changesRequestSchema>;
 
 /** Newest first. Keys are in the form of `keyText`. */
-const changeListSchema = readSchema.extend({
-  ...inspections.Changes.answer.omit({ revision: true, appliesPatterns: true }).shape,
-  unread: unreadSchema.optional(),
+const changeListSchema = readResultSchema.extend({
+  ...inspectionCalls.Changes.answer.omit({ revision: true, appliesPatterns: true }).shape,
+  unread: missingHistorySchema.optional(),
 });
 export type ChangeList = z.infer<typeof changeListSchema>;
 
 const activityRequestSchema = filteredSchema.extend({ bucketMs: z.number().int().min(1) });
 export type ActivityRequest = z.infer<typeof activityRequestSchema>;
 
-const activitySchema = readSchema.extend({
+const writeActivitySchema = readResultSchema.extend({
   /** Oldest first, without the empty ones. Each begins at a multiple of `bucketMs`. */
-  buckets: z.array(bucketSchema),
+  buckets: z.array(activityBucketSchema),
   /** The change that deleted the most keys. null: none deleted any. */
   largest: listedChangeSchema.nullable(),
-  unread: unreadSchema.optional(),
+  unread: missingHistorySchema.optional(),
 });
-export type Activity = z.infer<typeof activitySchema>;
+export type WriteActivity = z.infer<typeof writeActivitySchema>;
 
-const momentSchema = sourceSchema.extend({ atUnixMs: z.number().min(0).max(8e15) });
-export type Moment = z.infer<typeof momentSchema>;
+const revisionTimeSchema = sourceSchema.extend({ atUnixMs: z.number().min(0).max(8e15) });
+export type RevisionTime = z.infer<typeof revisionTimeSchema>;
 
 export const changeListCalls = {
-  changes: call.input(changesRequestSchema).output(changeListSchema),
-  activity: call.input(activityRequestSchema).output(activitySchema),
+  changes: baseCall.input(changesRequestSchema).output(changeListSchema),
+  activity: baseCall.input(activityRequestSchema).output(writeActivitySchema),
   /** The revision that the cluster had at a time. Fails with `noSuchRevision` if that is not known. */
-  revisionAt: call.input(momentSchema).output(readSchema),
+  revisionAt: baseCall.input(revisionTimeSchema).output(readResultSchema),
   /** How far the archived log is loaded for a call that is waiting for it. null: none is. */
-  archiveProgress: call
+  archiveProgress: baseCall
     .input(sourceSchema.pick({ clusterId: true }))
     .output(z.object({ text: z.string(), fraction: z.number().nullable() }).nullable()),
 };
 
-export const NONE_IN_THE_REST = 'Nothing matches in the history that could be read.';
+export const NO_MATCH_MESSAGE = 'Nothing matches in the history that could be read.';
 export const NOT_RECORDED = 'not recorded';
 
 /** "1 key", "3,000 keys". */
-export const keyCount = (count: number): string => plural(count, 'key');
+export const formatKeyCount = (count: number): string => plural(count, 'key');
 
 /** "put", "deleted 3,000 keys", "put 2 keys, deleted 1 key". */
 export function changeText({ puts, deletes }: Pick<ListedChange, 'puts' | 'deletes'>): string {
   if (puts + deletes === 1) return puts === 1 ? 'put' : 'deleted';
-  return [puts > 0 && `put ${keyCount(puts)}`, deletes > 0 && `deleted ${keyCount(deletes)}`]
+  return [puts > 0 && `put ${formatKeyCount(puts)}`, deletes > 0 && `deleted ${formatKeyCount(deletes)}`]
     .filter(Boolean)
     .join(', ');
 }
@@ -78,5 +85,7 @@ export function changedKeysText({ prefix, isOneKey }: Pick<ListedChange, 'prefix
   return isOneKey ? prefix : prefix === '' ? 'no common prefix' : `${prefix}…`;
 }
 
-export const byText = (stamp: Stamp | null): string => (stamp === null ? NOT_RECORDED : authorName(stamp.author));
-export const whyText = (stamp: Stamp | null): string => (stamp?.author.kind === 'console' && stamp.author.why) || '';
+export const stampAuthorText = (stamp: RevisionStamp | null): string =>
+  stamp === null ? NOT_RECORDED : authorName(stamp.author);
+export const stampReasonText = (stamp: RevisionStamp | null): string =>
+  (stamp?.author.kind === 'console' && stamp.author.why) || '';

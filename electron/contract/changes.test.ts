@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Change, changeBetween, changed, changeSchema, changesOf, wholes } from './changes.ts';
+import { type JsonDiff, diffJson, applyJsonDiff, jsonDiffSchema, toJsonDiffs, fromJsonDiffs } from './changes.ts';
 
 describe('changes between values', () => {
   const before: { hosts: { id: number; cpu: number | null }[]; version: string; note: string } = {
@@ -35,24 +35,24 @@ describe('changes between values', () => {
     ['a key that is undefined now', { a: 1, b: 2 }, { a: 1, b: undefined }],
     ['a key that every object has', { a: 1 }, { a: 1, toString: 'x' }],
   ])('reproduces the new value with %s', (_what, from, to) => {
-    const change = changeBetween(from, to) as Change;
-    const sent = changeSchema.parse(JSON.parse(JSON.stringify(change)));
-    expect(changed(from, sent)).toEqual(to);
+    const change = diffJson(from, to) as JsonDiff;
+    const sent = jsonDiffSchema.parse(JSON.parse(JSON.stringify(change)));
+    expect(applyJsonDiff(from, sent)).toEqual(to);
   });
 
   it('keeps unchanged parts identical and reports no change for equal values', () => {
     const after = structuredClone(before);
-    expect(changeBetween(before, after)).toBeNull();
+    expect(diffJson(before, after)).toBeNull();
     after.hosts[1] = { id: 2, cpu: 0.3 };
-    const change = changeBetween(before, after) as Change;
+    const change = diffJson(before, after) as JsonDiff;
     expect(change).toEqual({ of: { hosts: { of: { 1: { of: { cpu: { is: 0.3 } } } } } } });
-    const found = changed(before, change) as typeof before;
+    const found = applyJsonDiff(before, change) as typeof before;
     expect(found.hosts[0]).toBe(before.hosts[0]);
     expect(before.hosts[1]?.cpu).toBeNull();
   });
 
   it('sends a group of figures whole when most of them changed', () => {
-    const change = changeBetween({ sync: { p50: 1, p99: 2, max: 9 } }, { sync: { p50: 2, p99: 3, max: 9 } });
+    const change = diffJson({ sync: { p50: 1, p99: 2, max: 9 } }, { sync: { p50: 2, p99: 3, max: 9 } });
     expect(change).toEqual({ of: { sync: { is: { p50: 2, p99: 3, max: 9 } } } });
   });
 
@@ -61,7 +61,7 @@ describe('changes between values', () => {
       yield* [[1], [1], [1, 2], [2]];
     }
     const read: unknown[] = [];
-    for await (const value of wholes<number[]>(changesOf(values()))) read.push(value);
+    for await (const value of fromJsonDiffs<number[]>(toJsonDiffs(values()))) read.push(value);
     expect(read).toEqual([[1], [1, 2], [2]]);
   });
 });

@@ -5,30 +5,30 @@
 import * as z from 'zod';
 
 /** The difference between two JSON values. */
-export type Change =
+export type JsonDiff =
   /** Replaces the whole value. */
   | { readonly is: unknown }
   /** Changes parts of it, by key or index. null removes the key. `length`: the new length of a shortened array. */
-  | { readonly of: Readonly<Record<string, Change | null>>; readonly length?: number | undefined };
+  | { readonly of: Readonly<Record<string, JsonDiff | null>>; readonly length?: number | undefined };
 
-export const changeSchema: z.ZodType<Change> = z.union([
+export const jsonDiffSchema: z.ZodType<JsonDiff> = z.union([
   z.strictObject({ is: z.unknown() }),
   z.strictObject({
-    of: z.record(z.string(), z.union([z.null(), z.lazy(() => changeSchema)])),
+    of: z.record(z.string(), z.union([z.null(), z.lazy(() => jsonDiffSchema)])),
     length: z.number().int().min(0).optional(),
   }),
 ]);
 
 /** Returns null when the values are equal. */
-export function changeBetween(before: unknown, after: unknown): Change | null {
+export function diffJson(before: unknown, after: unknown): JsonDiff | null {
   if (Object.is(before, after)) return null;
   if (!isContainer(before) || !isContainer(after) || Array.isArray(before) !== Array.isArray(after))
     return { is: after };
-  const parts: Record<string, Change | null> = {};
+  const parts: Record<string, JsonDiff | null> = {};
   let isSame = true;
   for (const key of Object.keys(after)) {
     const value = after[key];
-    const part = Object.hasOwn(before, key) ? changeBetween(before[key], value) : { is: value };
+    const part = Object.hasOwn(before, key) ? diffJson(before[key], value) : { is: value };
     // JSON drops undefined, so the reader never sees such a key.
     if (part === null || value === undefined) continue;
     parts[key] = part;
@@ -54,30 +54,30 @@ function isShorterWhole(after: object, parts: object): boolean {
 }
 
 /** Applies `change` to `before` without modifying it. */
-export function changed(before: unknown, change: Change): unknown {
+export function applyJsonDiff(before: unknown, change: JsonDiff): unknown {
   if ('is' in change) return change.is;
   if (!isContainer(before)) throw new TypeError('the change has parts, but the value before it has none');
   const after = (Array.isArray(before) ? before.slice(0, change.length) : { ...before }) as Record<string, unknown>;
   for (const [key, part] of Object.entries(change.of))
     if (part === null) delete after[key];
-    else after[key] = changed(before[key], part);
+    else after[key] = applyJsonDiff(before[key], part);
   return after;
 }
 
 /** The sender's side. */
-export async function* changesOf(values: AsyncIterable<unknown>): AsyncGenerator<Change, void, void> {
+export async function* toJsonDiffs(values: AsyncIterable<unknown>): AsyncGenerator<JsonDiff, void, void> {
   let before: unknown;
   for await (const value of values) {
-    const change = changeBetween(before, value);
+    const change = diffJson(before, value);
     before = value;
     if (change !== null) yield change;
   }
 }
 
 /** The reader's side: yields each value complete. `T` is the type that the sender watches. */
-export async function* wholes<T>(changes: AsyncIterable<Change>): AsyncGenerator<T, void, void> {
+export async function* fromJsonDiffs<T>(changes: AsyncIterable<JsonDiff>): AsyncGenerator<T, void, void> {
   let whole: unknown;
-  for await (const change of changes) yield (whole = changed(whole, change)) as T;
+  for await (const change of changes) yield (whole = applyJsonDiff(whole, change)) as T;
 }
 
 function isContainer(value: unknown): value is Record<string, unknown> {

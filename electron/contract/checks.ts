@@ -25,7 +25,7 @@ export const checkItemSchema = z.object({
 export type CheckItem = z.infer<typeof checkItemSchema>;
 
 /** Whether one host reaches another on a port that the cluster would use. */
-export const checkLinkSchema = z.object({
+export const linkCheckResultSchema = z.object({
   fromHostId: z.string(),
   toHostId: z.string(),
   port: z.number().int(),
@@ -35,4 +35,4 @@ export const checkLinkSchema = z.object({
   /** Median time to connect. null: no connection. */
   roundTripMs: z.number().nullable(),
 });
-export type CheckLink = z.infer<typeof checkLinkSchema>;
+export type LinkCheckResult = z.infer<typeof linkCheckResultSchema>;

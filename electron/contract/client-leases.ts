@@ -1,23 +1,23 @@
 /** Revokes all leases that one client has granted. */
 import * as z from 'zod';
-import { revokeGrantedCall } from '../../cluster-node/shared/contract/clients/console-writes.ts';
-import { grantorFilterSchema, inspections } from '../../cluster-node/shared/contract/clients/inspection.ts';
-import { call } from './call.ts';
-import { changeSchema } from './kv.ts';
+import { revokeClientLeasesCall } from '../../cluster-node/shared/contract/clients/console-writes.ts';
+import { grantorFilterSchema, inspectionCalls } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { baseCall } from './call.ts';
+import { keyChangeSchema } from './kv.ts';
 import { clusterIdSchema } from './model.ts';
-import { previewSchema } from './preview.ts';
+import { changePreviewSchema } from './preview.ts';
 
 const count = z.number().int().min(0);
 
 const questionSchema = grantorFilterSchema.extend({ clusterId: clusterIdSchema });
-export type RevocationQuestion = z.infer<typeof questionSchema>;
+export type RevocationRequest = z.infer<typeof questionSchema>;
 
 /** The consent: what the preview covered, and how many leases had an unknown grantor. */
-const planSchema = revokeGrantedCall.request.extend({ unattributed: count.optional() });
+const planSchema = revokeClientLeasesCall.request.extend({ unattributed: count.optional() });
 
-const revocationPreviewSchema = previewSchema.extend({
+const revocationPreviewSchema = changePreviewSchema.extend({
   plan: planSchema,
-  ...inspections.GrantedLeases.answer.pick({ grantors: true, keyCount: true, keys: true }).shape,
+  ...inspectionCalls.GrantedLeases.answer.pick({ grantors: true, keyCount: true, keys: true }).shape,
 });
 export type RevocationPreview = z.infer<typeof revocationPreviewSchema>;
 
@@ -34,13 +34,13 @@ const progressSchema = z.object({
 export type RevocationProgress = z.infer<typeof progressSchema>;
 
 /** `before`: the answer to the previous step, or null. */
-const stepSchema = changeSchema.omit({ key: true }).extend({ plan: planSchema, before: progressSchema.nullable() });
+const stepSchema = keyChangeSchema.omit({ key: true }).extend({ plan: planSchema, before: progressSchema.nullable() });
 export type RevocationStep = z.infer<typeof stepSchema>;
 
 export const clientLeaseCalls = {
-  previewRevokeBy: call.input(questionSchema).output(revocationPreviewSchema),
-  /** Revokes one batch. It is safe to repeat. The last step fails with `consentOutdated` if previewed leases had to stay. */
-  revokeBy: call.input(stepSchema).output(progressSchema),
+  previewRevokeBy: baseCall.input(questionSchema).output(revocationPreviewSchema),
+  /** Revokes one batch. It is safe to repeat. The last step fails with `consentOutdatedError` if previewed leases had to stay. */
+  revokeBy: baseCall.input(stepSchema).output(progressSchema),
 };
 
 /** Revokes batch after batch. A caller that stops iterating stops the revocation between two batches. */

@@ -1,19 +1,19 @@
 /** Who calls a cluster, and for which keys. Times are on the engine's clock. */
 import * as z from 'zod';
 import { prefixSizesSchema, trafficListsSchema } from '../../cluster-node/shared/contract/clients/traffic.ts';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { clusterIdSchema, nodeIdSchema } from './model.ts';
 
-const moment = z.number().min(0);
+const time = z.number().min(0);
 const periodSchema = z
-  .object({ fromUnixMs: moment, toUnixMs: moment })
+  .object({ fromUnixMs: time, toUnixMs: time })
   .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs <= toUnixMs, 'the period must not end before it starts');
 
 const ofNodes = z.object({ clusterId: clusterIdSchema, /** Default: all. */ nodeId: nodeIdSchema.optional() });
 /** Without a period: about the last minute, as the running nodes count it. With one: from their flight records. */
-const trafficQuestionSchema = ofNodes.extend({ period: periodSchema.optional() });
-export type TrafficQuestion = z.infer<typeof trafficQuestionSchema>;
-export type SizesQuestion = z.infer<typeof ofNodes>;
+const trafficQuerySchema = ofNodes.extend({ period: periodSchema.optional() });
+export type TrafficQuery = z.infer<typeof trafficQuerySchema>;
+export type PrefixSizesQuery = z.infer<typeof ofNodes>;
 
 /** What is missing and why, in sentences. */
 const notKnown = z.array(z.string());
@@ -29,12 +29,12 @@ const trafficReportSchema = trafficListsSchema.extend({
 export type TrafficReport = z.infer<typeof trafficReportSchema>;
 
 /** null: no node could tell. */
-const sizesReportSchema = z.object({ sizes: prefixSizesSchema.nullable(), notKnown });
-export type SizesReport = z.infer<typeof sizesReportSchema>;
+const prefixSizesReportSchema = z.object({ sizes: prefixSizesSchema.nullable(), notKnown });
+export type PrefixSizesReport = z.infer<typeof prefixSizesReportSchema>;
 
 export const clientCalls = {
   /** A node that does not answer is named in `notKnown`. */
-  traffic: call.input(trafficQuestionSchema).output(trafficReportSchema),
+  traffic: baseCall.input(trafficQuerySchema).output(trafficReportSchema),
   /** One node, a follower if possible, goes through all its keys. */
-  sizes: call.input(ofNodes).output(sizesReportSchema),
+  sizes: baseCall.input(ofNodes).output(prefixSizesReportSchema),
 };

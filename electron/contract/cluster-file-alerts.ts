@@ -1,27 +1,29 @@
 /** The section `alerts` of a cluster file. Silences are not in it, because they end by themselves. */
 import * as z from 'zod';
 import {
-  MOST_RECEIVERS,
+  MAX_RECEIVERS,
   receiverNameSchema,
   webhookFormats,
 } from '../../cluster-node/shared/contract/services/alert-settings.ts';
-import { alertAfterBounds } from '../../cluster-node/shared/contract/services/alerts.ts';
+import { alertDelayBounds } from '../../cluster-node/shared/contract/services/alerts.ts';
 import { receiverKinds } from './alert-view.ts';
 import {
   consoleUrlSchema,
   headerNameSchema,
   httpUrlSchema,
-  recipientsOfMail,
+  mailRecipientsSchema,
   SMTP_FORMS,
-  senderOfMail,
+  mailSenderSchema,
 } from './alerts.ts';
 import { readDuration } from './quantities.ts';
 
 /** Stands for the rest of a URL, which may hold a token. */
-export const LEFT_OUT = '/...';
+export const REDACTED_URL_PATH = '/...';
 
 const url = (meaning: string) =>
-  httpUrlSchema.optional().describe(`${meaning} After the host, "${LEFT_OUT}" stands for the secret part of the URL.`);
+  httpUrlSchema
+    .optional()
+    .describe(`${meaning} After the host, "${REDACTED_URL_PATH}" stands for the secret part of the URL.`);
 
 const receiverEntry = z
   .strictObject({
@@ -32,11 +34,11 @@ const receiverEntry = z
     mail: z
       .union([z.array(z.string()), z.string()])
       .transform((written) => [written].flat())
-      .pipe(recipientsOfMail)
+      .pipe(mailRecipientsSchema)
       .optional()
       .describe('Email recipients.'),
     smtp: z.string().optional().describe(`The mail server: ${SMTP_FORMS}.`),
-    from: senderOfMail.optional().describe('Email sender. Default: the first recipient.'),
+    from: mailSenderSchema.optional().describe('Email sender. Default: the first recipient.'),
     user: z.string().optional().describe('User name for the mail server.'),
     'secret-file': z
       .string()
@@ -69,7 +71,7 @@ export const alertEntries = z.strictObject({
   after: z
     .string()
     .transform((text, context) => {
-      const afterMs = readDuration(text, { ...alertAfterBounds, step: 1 });
+      const afterMs = readDuration(text, { ...alertDelayBounds, step: 1 });
       if (typeof afterMs === 'number') return afterMs;
       context.addIssue(afterMs.message);
       return z.NEVER;
@@ -79,7 +81,7 @@ export const alertEntries = z.strictObject({
   'console-url': consoleUrlSchema.optional().describe('URL of the web console that messages link to.'),
   receivers: z
     .array(receiverEntry)
-    .max(MOST_RECEIVERS)
+    .max(MAX_RECEIVERS)
     .optional()
     .describe('Alert receivers. An empty list ([]) removes all receivers.'),
 });

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { authoritiesSchema } from '../../cluster-node/shared/contract/cluster/authorities.ts';
 import {
   folderStoreSchema,
-  type Keep,
+  type Retention,
   recipientsSchema,
   s3StoreSchema,
   SSE_ALGORITHMS,
@@ -16,17 +16,17 @@ import {
   DEFAULT_HEARTBEAT_MS,
   timeoutBounds,
 } from '../../cluster-node/shared/contract/cluster/node-config.ts';
-import { givenAddressSchema } from './address.ts';
-import { CLIENT_CAS_AT_MOST } from './cas.ts';
+import { addressInputSchema } from './address.ts';
+import { MAX_CLIENT_CAS } from './cas.ts';
 import { alertEntries } from './cluster-file-alerts.ts';
 import { readFingerprint } from './fingerprint.ts';
-import { givenNetworkSchema, type NetworkField, networkTexts } from './host-network.ts';
+import { networkInputSchema, type NetworkField, networkTexts } from './host-network.ts';
 import { readLabels } from './labels.ts';
-import { givenJumpsSchema, transportSchema } from './login.ts';
-import { folderSchema, hostAddressSchema, nameSchema, placeSchema } from './model.ts';
+import { jumpHostsInputSchema, transportSchema } from './login.ts';
+import { folderSchema, hostAddressSchema, nameSchema, installModeSchema } from './model.ts';
 import { proxyEntry } from './proxy.ts';
-import { readDuration, type Unreadable } from './quantities.ts';
-import { KEEP_FORMS, readKeep, showKeep } from './scheduled-backups.ts';
+import { readDuration, type ParseFailure } from './quantities.ts';
+import { RETENTION_FORMATS, parseRetention, formatRetention } from './scheduled-backups.ts';
 import {
   type ClusterSettings,
   changedSettings,
@@ -48,8 +48,8 @@ const words = z
   .union([z.string(), z.array(z.string())])
   .transform((given) => (Array.isArray(given) && given.length === 0 ? 'none' : String(given)));
 
-function readBy<T>(read: (text: string) => T | Pick<Unreadable, 'message'>, form: z.ZodType<string> = word) {
-  const isProblem = (value: unknown): value is Pick<Unreadable, 'message'> =>
+function readBy<T>(read: (text: string) => T | Pick<ParseFailure, 'message'>, form: z.ZodType<string> = word) {
+  const isProblem = (value: unknown): value is Pick<ParseFailure, 'message'> =>
     typeof value === 'object' && value !== null && 'message' in value;
   return form.transform((text, context): T => {
     const value = read(text);
@@ -82,7 +82,7 @@ export const networkEntries = {
 
 function networkEntry(field: NetworkField) {
   const { meaning, standard } = networkTexts[field];
-  return givenNetworkSchema.shape[field].describe(`${meaning}. Default: ${standard}.`);
+  return networkInputSchema.shape[field].describe(`${meaning}. Default: ${standard}.`);
 }
 
 const labels = z.record(z.string(), word).transform((given, context) => {
@@ -99,7 +99,7 @@ const labels = z.record(z.string(), word).transform((given, context) => {
 const hostEntry = z
   .strictObject({
     name: nameSchema.describe('Name of the host in the fleet.'),
-    address: givenAddressSchema.optional().describe('Host name or IP address for SSH.'),
+    address: addressInputSchema.optional().describe('Host name or IP address for SSH.'),
     port: port.optional().describe('SSH port.'),
     user: hostAddressSchema.shape.user.optional().describe('Login user.'),
     key: z
@@ -112,7 +112,7 @@ const hostEntry = z
       .describe('Path to the private key. A relative path is resolved from the directory of this file.'),
     login: z.enum(['default', 'agent', 'password']).optional().describe('How to log in if "key" is not set.'),
     alias: z.string().min(1).max(253).optional().describe('Host alias in ~/.ssh/config.'),
-    via: givenJumpsSchema.optional().describe('Jump hosts: [user@]host[:port],… or none or configured.'),
+    via: jumpHostsInputSchema.optional().describe('Jump hosts: [user@]host[:port],… or none or configured.'),
     transport: transportSchema
       .optional()
       .describe("Which SSH client to use: the built-in client or the system's OpenSSH."),
@@ -208,9 +208,11 @@ const hostEntries = z
   });
 
 const backupEntries = z.strictObject({
-  keep: readBy<Keep>((text) => readKeep(text) ?? { message: `specify ${KEEP_FORMS}` })
+  keep: readBy<Retention>((text) => parseRetention(text) ?? { message: `specify ${RETENTION_FORMATS}` })
     .optional()
-    .describe(`Retention: keep one backup per period for this many ${KEEP_FORMS}. Default: ${showKeep()}.`),
+    .describe(
+      `Retention: keep one backup per period for this many ${RETENTION_FORMATS}. Default: ${formatRetention()}.`,
+    ),
   'encrypt-to': recipientsSchema
     .optional()
     .describe('The age public keys to encrypt backups to. An empty list ([]) disables encryption.'),
@@ -255,7 +257,7 @@ const backupEntries = z.strictObject({
 export const clusterFileSchema = z
   .strictObject({
     name: nameSchema.describe('Name of the cluster.'),
-    place: placeSchema
+    place: installModeSchema
       .default('home')
       .describe("Installation mode: the login user's home directory, or system directories. Cannot be changed later."),
     ...nodeEntries,
@@ -264,7 +266,7 @@ export const clusterFileSchema = z
       .describe('The intermediate CA that signs the certificates that nodes present to clients.'),
     'client-cas': z
       .array(z.string().min(1))
-      .max(CLIENT_CAS_AT_MOST)
+      .max(MAX_CLIENT_CAS)
       .optional()
       .describe('Additional CAs to trust for client certificates. Each entry is a file path or a certificate.'),
     hosts: hostEntries.describe(

@@ -1,39 +1,39 @@
 /** Calls that write a cluster as a file, and bring a cluster to what a file says. */
 import * as z from 'zod';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { MAX_CLUSTER_FILE_CHARACTERS } from './cluster-file-format.ts';
 import { clusterPlanSchema } from './clusters.ts';
 import { acceptDowngrade } from './downgrade.ts';
 import { membersPreviewSchema } from './members.ts';
 import { clusterIdSchema, hostViewSchema, nameSchema } from './model.ts';
-import { startedSchema } from './operations.ts';
+import { operationStartedSchema } from './operations.ts';
 import { objectionsSchema } from './preview.ts';
 
-const givenFileSchema = z.object({
+const clusterFileInputSchema = z.object({
   text: z.string().max(MAX_CLUSTER_FILE_CHARACTERS),
   /** Name of the file in messages. */
   source: z.string().max(4096),
   /** The folder on the engine's computer at which relative paths start. Missing: they are refused. */
   folder: z.string().max(4096).optional(),
 });
-export type GivenFile = z.infer<typeof givenFileSchema>;
+export type ClusterFileInput = z.infer<typeof clusterFileInputSchema>;
 
 /** One of the usual changes, with its preview. The quorums assume that the steps before it are done. */
-const fileStepSchema = membersPreviewSchema.pick({ title: true, runs: true, quorums: true, stopsWrites: true });
-export type FileStep = z.infer<typeof fileStepSchema>;
+const clusterFileStepSchema = membersPreviewSchema.pick({ title: true, runs: true, quorums: true, stopsWrites: true });
+export type ClusterFileStep = z.infer<typeof clusterFileStepSchema>;
 
 /** `path`: on the engine's computer. `goesTo`: the server at which the nodes use its secret. */
 const secretFileSchema = z.object({ path: z.string(), goesTo: z.string() });
 export type SecretFile = z.infer<typeof secretFileSchema>;
 
-const filePlanSchema = objectionsSchema.extend({
+const clusterFilePlanSchema = objectionsSchema.extend({
   name: nameSchema,
   /** null: the cluster does not exist yet. */
   clusterId: clusterIdSchema.nullable(),
   /** Hosts that `addHosts` must bring into the fleet first. Only then can the steps on them be checked. */
   newHosts: z.array(z.object({ name: nameSchema, login: z.string(), fingerprint: z.string().nullable() })),
   /** In their order. Without steps and new hosts, there is nothing to do. */
-  steps: z.array(fileStepSchema),
+  steps: z.array(clusterFileStepSchema),
   /** Each file that a secret was read from. */
   secretFiles: z.array(secretFileSchema).optional(),
   /** The changes of files and processes, if the hosts were examined for a step. */
@@ -46,11 +46,11 @@ const filePlanSchema = objectionsSchema.extend({
   /** Identifies the plan. null when there are refusals. */
   hash: z.string().nullable(),
 });
-export type FilePlan = z.infer<typeof filePlanSchema>;
+export type ClusterFilePlan = z.infer<typeof clusterFilePlanSchema>;
 
-export const hasNothingToDo = ({ steps, newHosts }: FilePlan): boolean => steps.length + newHosts.length === 0;
+export const hasNothingToDo = ({ steps, newHosts }: ClusterFilePlan): boolean => steps.length + newHosts.length === 0;
 
-export function describeSecretFiles({ secretFiles = [] }: FilePlan): string[] {
+export function describeSecretFiles({ secretFiles = [] }: ClusterFilePlan): string[] {
   return secretFiles.map(
     ({ path, goesTo }) => `The secret in ${path} is sent to the hosts, which use it for ${goesTo}.`,
   );
@@ -59,19 +59,19 @@ export function describeSecretFiles({ secretFiles = [] }: FilePlan): string[] {
 /** Those that read a file fail with `badClusterFile`. */
 export const clusterFileCalls = {
   /** The wanted state as YAML, without secrets. Contacts no host. */
-  write: call.input(z.object({ clusterId: clusterIdSchema })).output(z.object({ text: z.string() })),
+  write: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.object({ text: z.string() })),
   /** Changes nothing, neither on hosts nor in the fleet. */
-  plan: call.input(givenFileSchema).output(filePlanSchema),
+  plan: baseCall.input(clusterFileInputSchema).output(clusterFilePlanSchema),
   /**
    * Adds the file's hosts that the fleet lacks, and trusts the keys whose fingerprints the file gives. Returns those of
    * them that wait for an answer about their key or login. A host that cannot be reached, or has another key, is not
    * added, and the call fails.
    */
-  addHosts: call.input(givenFileSchema).output(z.object({ waiting: z.array(hostViewSchema) })),
+  addHosts: baseCall.input(clusterFileInputSchema).output(z.object({ waiting: z.array(hostViewSchema) })),
   /** Runs the steps in turn and under one lock, each as an operation of its own. The same file again continues. */
-  apply: call
+  apply: baseCall
     .input(
-      givenFileSchema.extend({
+      clusterFileInputSchema.extend({
         /** The hash of the plan that was shown. Refused if the plan is another one now. */
         plan: z.string().max(64),
         /** Must repeat each name in `deletes`. */
@@ -81,6 +81,6 @@ export const clusterFileCalls = {
         why: z.string().max(500).nullable(),
       }),
     )
-    .output(startedSchema),
+    .output(operationStartedSchema),
 };
-export type FileOrder = z.infer<NonNullable<(typeof clusterFileCalls.apply)['~orpc']['inputSchema']>>;
+export type ApplyFileRequest = z.infer<NonNullable<(typeof clusterFileCalls.apply)['~orpc']['inputSchema']>>;

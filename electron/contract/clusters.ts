@@ -2,28 +2,28 @@
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { timeoutBounds, within } from '../../cluster-node/shared/contract/cluster/node-config.ts';
+import { timeoutBounds, boundedIntSchema } from '../../cluster-node/shared/contract/cluster/node-config.ts';
 import {
   adoptionRequestSchema,
-  adoptionSchema,
+  clusterAdoptionSchema,
   passphraseSchema,
   sealedKeysSchema,
-  sharedRecordSchema,
+  sharedClusterRecordSchema,
 } from './adoption.ts';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { certificateFilesSchema } from './cas.ts';
-import { rotateOrderSchema } from './certificates.ts';
+import { rotationRequestSchema } from './certificates.ts';
 import { consentSchema } from './consent.ts';
 import { acceptDowngrade } from './downgrade.ts';
 import { hostNetworkSchema } from './host-network.ts';
 import { membersChangeSchema, membersPreviewSchema } from './members.ts';
-import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, placeSchema } from './model.ts';
-import { startedSchema } from './operations.ts';
+import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, installModeSchema } from './model.ts';
+import { operationStartedSchema } from './operations.ts';
 import { hostPlanSchema } from './plan.ts';
-import { objectionsSchema, previewSchema } from './preview.ts';
+import { objectionsSchema, changePreviewSchema } from './preview.ts';
 import { seriesBatchSchema } from './series.ts';
 import { settingsChangeSchema } from './settings.ts';
-import { survivalSchema } from './survival.ts';
+import { domainToleranceSchema } from './survival.ts';
 
 export const clusterPlanSchema = objectionsSchema.extend({
   name: nameSchema,
@@ -41,13 +41,13 @@ export const clusterPlanSchema = objectionsSchema.extend({
   /** What will be installed on the hosts, one line each. */
   puts: z.array(z.string()),
   /** With all nodes working. Risks are among the warnings too. Missing: the hosts have no labels. */
-  survival: z.array(survivalSchema).optional(),
+  survival: z.array(domainToleranceSchema).optional(),
   /** Identifies the plan: a hash of the hosts' observed and desired state. null when there are refusals. */
   hash: z.string().nullable(),
   /** Empty when there are refusals. Hosts are changed in parallel, but running nodes are restarted one at a time. */
   hosts: z.array(hostPlanSchema),
   /** Missing when there are refusals, and from engines of earlier releases. */
-  runs: previewSchema.shape.runs.optional(),
+  runs: changePreviewSchema.shape.runs.optional(),
   /** Its restarts may take the quorum although there are three voters or more. The consent must accept that. */
   stopsWrites: z.boolean().optional(),
   /** Number of steps on all hosts. 0: nothing to do. */
@@ -59,8 +59,8 @@ const portSchema = z.number().int().min(1).max(65535).nullable();
 
 export const timeoutsSchema = z
   .object({
-    heartbeatMs: within(timeoutBounds.heartbeatMs),
-    electionTimeoutMs: within(timeoutBounds.electionTimeoutMs),
+    heartbeatMs: boundedIntSchema(timeoutBounds.heartbeatMs),
+    electionTimeoutMs: boundedIntSchema(timeoutBounds.electionTimeoutMs),
   })
   .refine((wanted) => wanted.electionTimeoutMs >= 3 * wanted.heartbeatMs, {
     message: 'the election timeout must be at least three heartbeats',
@@ -72,7 +72,7 @@ export const clusterRequestSchema = z.object({
   /** null: 2380 and 2379, or free ports on lab hosts. */
   peerPort: portSchema,
   clientPort: portSchema,
-  place: placeSchema.default('home'),
+  place: installModeSchema.default('home'),
   /** Data folder for each host that should not use the default one. */
   dataFolders: z.record(hostIdSchema, folderSchema).default({}),
   /** Ports for each host that should not use those above. */
@@ -105,12 +105,14 @@ const consent = consentSchema.optional();
 
 export const clusterCalls = {
   /** Plans a new cluster or changes to an existing one. Changes nothing on any host. */
-  plan: call.input(z.union([clusterRequestSchema, z.object({ clusterId: clusterIdSchema })])).output(clusterPlanSchema),
+  plan: baseCall
+    .input(z.union([clusterRequestSchema, z.object({ clusterId: clusterIdSchema })]))
+    .output(clusterPlanSchema),
   /**
    * Carries out the plan for the cluster of this name. `plan`: the hash of that plan; refused if the hosts or the
    * desired state have changed since. null: whatever needs doing now.
    */
-  apply: call
+  apply: baseCall
     .input(
       z.object({
         name: nameSchema,
@@ -123,25 +125,25 @@ export const clusterCalls = {
         acceptDowngrade,
       }),
     )
-    .output(startedSchema.extend({ clusterId: clusterIdSchema })),
-  create: call.input(clusterRequestSchema).output(startedSchema.extend({ clusterId: clusterIdSchema })),
+    .output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),
+  create: baseCall.input(clusterRequestSchema).output(operationStartedSchema.extend({ clusterId: clusterIdSchema })),
   /** Continues provisioning from the step that failed. */
-  resume: call.input(z.object({ clusterId: clusterIdSchema })).output(startedSchema),
+  resume: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(operationStartedSchema),
   /** Restarts the nodes one at a time, the leader last. Refused while changes are pending. */
-  restart: call
+  restart: baseCall
     .input(z.object({ clusterId: clusterIdSchema, why: z.string().max(500).nullable(), consent }))
-    .output(startedSchema),
+    .output(operationStartedSchema),
   /**
    * Gives the nodes new keys and certificates while they run, and the clients too if theirs are due. It continues a
    * replacement that was interrupted or paused.
    */
-  rotateCertificates: call
-    .input(rotateOrderSchema.extend({ clusterId: clusterIdSchema, consent }))
-    .output(startedSchema),
+  rotateCertificates: baseCall
+    .input(rotationRequestSchema.extend({ clusterId: clusterIdSchema, consent }))
+    .output(operationStartedSchema),
   /** What a change of members would do, or why it is refused, from the latest observations. Changes nothing. */
-  previewMembers: call.input(membersChangeSchema).output(membersPreviewSchema),
+  previewMembers: baseCall.input(membersChangeSchema).output(membersPreviewSchema),
   /** Makes one change of members. The same call again continues an interrupted one. */
-  changeMembers: call
+  changeMembers: baseCall
     .input(
       z.object({
         change: membersChangeSchema,
@@ -152,9 +154,9 @@ export const clusterCalls = {
         why: z.string().max(500).nullable(),
       }),
     )
-    .output(startedSchema),
+    .output(operationStartedSchema),
   /** Sets the desired timeouts and settings. `plan` shows the effect, and `apply` restarts the nodes one at a time. */
-  configure: call.input(configureRequestSchema).output(
+  configure: baseCall.input(configureRequestSchema).output(
     z.object({
       heartbeatMs: z.number().int(),
       electionTimeoutMs: z.number().int(),
@@ -162,36 +164,38 @@ export const clusterCalls = {
     }),
   ),
   /** Endpoints and certificate files for etcd clients. The files are on the engine's computer. With `user`, issues a certificate in that name. */
-  access: call.input(z.object({ clusterId: clusterIdSchema, user: certificateUserSchema.optional() })).output(
+  access: baseCall.input(z.object({ clusterId: clusterIdSchema, user: certificateUserSchema.optional() })).output(
     z.object({
       endpoints: z.array(z.string()),
       tls: z.object({ ca: z.string(), cert: z.string(), key: z.string() }).nullable(),
     }),
   ),
   /** Who is changing the cluster now, and whether this console knows the last change. Changes nothing. */
-  shared: call.input(z.object({ clusterId: clusterIdSchema })).output(sharedRecordSchema),
+  shared: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(sharedClusterRecordSchema),
   /** Shows what `adopt` would take over. Changes nothing in this console or on the hosts. */
-  lookToAdopt: call.input(adoptionRequestSchema).output(adoptionSchema),
+  lookToAdopt: baseCall.input(adoptionRequestSchema).output(clusterAdoptionSchema),
   /**
    * Adds the cluster and its hosts to this fleet. `digest`: of the record that was shown; refused if it has changed.
    * Changes nothing on any host.
    */
-  adopt: call.input(adoptionRequestSchema.extend({ digest: z.string() })).output(adoptionSchema),
+  adopt: baseCall.input(adoptionRequestSchema.extend({ digest: z.string() })).output(clusterAdoptionSchema),
   /** The authority's private key for another console, encrypted with the passphrase. */
-  exportKeys: call
+  exportKeys: baseCall
     .input(z.object({ clusterId: clusterIdSchema, passphrase: passphraseSchema }))
     .output(z.object({ sealed: sealedKeysSchema, authority: z.string() })),
   /** The result of `exportKeys` is in a file now, so this computer no longer has the only copy of that key. */
-  noteKeysSaved: call.input(z.object({ clusterId: clusterIdSchema, authority: z.string().max(200) })).output(z.void()),
+  noteKeysSaved: baseCall
+    .input(z.object({ clusterId: clusterIdSchema, authority: z.string().max(200) }))
+    .output(z.void()),
   /** Works before and after adopting the cluster. */
-  importKeys: call
+  importKeys: baseCall
     .input(z.object({ sealed: sealedKeysSchema, passphrase: z.string().max(1000) }))
     .output(z.object({ clusterId: clusterIdSchema, name: nameSchema, authority: z.string() })),
   /**
    * First the history of the last `windowMs`, then one sample a second. The console itself calls `history.live`; this
    * call is kept for other clients.
    */
-  series: call
+  series: baseCall
     .input(z.object({ clusterId: clusterIdSchema, windowMs: z.number().int().min(60_000).max(3_600_000) }))
     .output(eventIterator(seriesBatchSchema)),
 };

@@ -49,7 +49,7 @@ export const cautionSchema = diagnosisSchema.omit({ level: true }).extend({
 export type Caution = z.infer<typeof cautionSchema>;
 
 /** What Synod itself is doing to a cluster, or has left undone. */
-export const ownChangeSchema = z.object({
+export const managedChangeSchema = z.object({
   state: z.enum(['running', 'blocking', 'interrupted', 'unapplied', 'maintenance']).catch('interrupted'),
   text: z.string(),
   /** The first continues it, or ends the maintenance. `abandonChange` follows where that is possible. */
@@ -57,7 +57,7 @@ export const ownChangeSchema = z.object({
 });
 
 /** What to do first. The first remedy does what the first sentence says. */
-export const wayOutSchema = z.object({
+export const recommendedStepSchema = z.object({
   nextStep: z.string(),
   remedies: remediesSchema,
   /** It is the cluster's `change`. */

@@ -29,7 +29,7 @@ interface Span {
 export function downsample(columns: RawColumns, maxPoints: number, mean = false): Columns {
   const { atUnixMs, series } = columns;
   const length = atUnixMs.length;
-  if (length <= maxPoints) return plain(columns);
+  if (length <= maxPoints) return toColumns(columns);
   const buckets = Math.max(1, Math.floor(maxPoints / 2));
   const spans = Array.from({ length: buckets }, (_, bucket) => {
     const start = Math.floor((bucket * length) / buckets);
@@ -49,7 +49,7 @@ export function downsample(columns: RawColumns, maxPoints: number, mean = false)
 }
 
 /** Returns all rows. */
-export function plain({ atUnixMs, series }: RawColumns): Columns {
+export function toColumns({ atUnixMs, series }: RawColumns): Columns {
   return {
     atUnixMs: [...atUnixMs],
     series: Object.fromEntries([...series].map(([key, values]) => [key, Array.from(values, orNull)])),

@@ -1,8 +1,8 @@
 /** Drills: a sequence of faults while test clients read and write, and conditions that decide whether it passes. */
 import * as z from 'zod';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { clusterIdSchema, operationIdSchema } from './model.ts';
-import { startedSchema } from './operations.ts';
+import { operationStartedSchema } from './operations.ts';
 import { objectionsSchema } from './preview.ts';
 
 export const MAX_SEED = 0xffffffff;
@@ -11,13 +11,13 @@ export const MAX_SIMULATED_NODES = 15;
 export const MAX_REPEATS = 1000;
 
 /** The seed of a repetition. The first one has `index` 0. */
-export const seedAfter = (seed: number, index: number): number => (seed + index) % (MAX_SEED + 1);
+export const seedOfRepetition = (seed: number, index: number): number => (seed + index) % (MAX_SEED + 1);
 
 /** `notInjected`: a step was not done, or had no effect. `unknown`: the figures do not decide. Only `pass` succeeds. */
 const drillVerdictSchema = z.enum(['pass', 'fail', 'aborted', 'notInjected', 'unknown']);
 export type DrillVerdict = z.infer<typeof drillVerdictSchema>;
 
-export const verdictWords: Record<DrillVerdict, string> = {
+export const verdictLabels: Record<DrillVerdict, string> = {
   pass: 'Passed',
   fail: 'Failed',
   aborted: 'Aborted',
@@ -25,10 +25,10 @@ export const verdictWords: Record<DrillVerdict, string> = {
   unknown: 'Unknown',
 };
 
-export const LATE_WRITES =
+export const LATE_WRITES_EXPLANATION =
   'A late write failed at its client, but took effect after a later write to the same key had succeeded. Late writes do not affect the verdict.';
 
-export const holdsWord = (holds: boolean | null): string => (holds === null ? 'unknown' : holds ? 'yes' : 'NO');
+export const expectationLabel = (holds: boolean | null): string => (holds === null ? 'unknown' : holds ? 'yes' : 'NO');
 
 /** What was measured of a cluster. With its timeouts, they turn a limit such as "2 failovers" into a time. */
 export const latenciesSchema = z.object({
@@ -40,7 +40,7 @@ export const latenciesSchema = z.object({
 });
 export type Latencies = z.infer<typeof latenciesSchema>;
 
-export const givenDrillSchema = z.object({
+export const drillInputSchema = z.object({
   text: z.string().max(MAX_DRILL_CHARACTERS),
   /** What messages call the file. */
   source: z.string().max(4096),
@@ -50,9 +50,9 @@ export const givenDrillSchema = z.object({
   /** Those of a preview, so that its limits hold. Default: as they are now. */
   latencies: latenciesSchema.optional(),
 });
-export type GivenDrill = z.infer<typeof givenDrillSchema>;
+export type DrillInput = z.infer<typeof drillInputSchema>;
 
-const drillOrderSchema = givenDrillSchema.extend({
+const drillRequestSchema = drillInputSchema.extend({
   /** Allows steps that leave no quorum. */
   mayStopWrites: z.boolean(),
   /** Must be the cluster's name if a step deletes a node with its data. */
@@ -63,16 +63,16 @@ const drillOrderSchema = givenDrillSchema.extend({
   /** Where commands on this computer run. Default: the home folder. */
   folder: z.string().max(4096).optional(),
 });
-export type DrillOrder = z.infer<typeof drillOrderSchema>;
+export type DrillRequest = z.infer<typeof drillRequestSchema>;
 
-const simulationOrderSchema = givenDrillSchema.omit({ clusterId: true }).extend({
+const simulationRequestSchema = drillInputSchema.omit({ clusterId: true }).extend({
   /** A model of a real cluster, or so many nodes with default settings. */
   on: z.union([
     z.object({ clusterId: clusterIdSchema }),
     z.object({ nodes: z.number().int().min(1).max(MAX_SIMULATED_NODES) }),
   ]),
 });
-export type SimulationOrder = z.infer<typeof simulationOrderSchema>;
+export type SimulationRequest = z.infer<typeof simulationRequestSchema>;
 
 /** `isSaved`: an operator saved it. Otherwise it comes with Synod. */
 export const libraryDrillSchema = z.object({
@@ -144,19 +144,19 @@ const secondSchema = z.object({
   slowestMs: z.number().nullable(),
 });
 
-const shownCallSchema = z.object({
+const counterexampleCallSchema = z.object({
   client: z.string(),
   calledAtMs: z.number(),
   returnedAtMs: z.number(),
   /** The request and its answer. */
   text: z.string(),
 });
-export type ShownCall = z.infer<typeof shownCallSchema>;
+export type CounterexampleCall = z.infer<typeof counterexampleCallSchema>;
 
 /** What is compared between runs of a probe of the application. `longestBadMs` null: it was not measured. */
-export const probeHeadSchema = z.object({ name: z.string(), longestBadMs: z.number().nullable() });
+export const probeSummarySchema = z.object({ name: z.string(), longestBadMs: z.number().nullable() });
 
-const probeFiguresSchema = probeHeadSchema.extend({
+const probeMetricsSchema = probeSummarySchema.extend({
   /** The longest time in which it was bad or could not be asked. */
   longestNotGoodMs: z.number(),
   totalBadMs: z.number(),
@@ -170,15 +170,15 @@ const probeFiguresSchema = probeHeadSchema.extend({
   /** The slowest good answer in each second. 0: there was none. */
   slowestMs: z.array(z.number()),
 });
-export type ProbeFigures = z.infer<typeof probeFiguresSchema>;
+export type ProbeMetrics = z.infer<typeof probeMetricsSchema>;
 
 /** `violations` null: unknown. `first` describes one of them. */
-const checkedSchema = z.object({
+const guaranteeResultSchema = z.object({
   checks: z.number().int(),
   violations: z.number().int().nullable(),
   first: z.string().nullable(),
 });
-export type Checked = z.infer<typeof checkedSchema>;
+export type GuaranteeResult = z.infer<typeof guaranteeResultSchema>;
 
 /** A node's log before its host went down, and after the boot. Both ends are numbers of records. null: unknown. */
 const diskAfterBootSchema = z.object({
@@ -194,7 +194,7 @@ const diskAfterBootSchema = z.object({
 });
 export type DiskAfterBoot = z.infer<typeof diskAfterBootSchema>;
 
-const drillFiguresSchema = z.object({
+const drillMetricsSchema = z.object({
   operations: z.number().int(),
   writes: z.number().int(),
   errors: z.number().int(),
@@ -219,27 +219,27 @@ const drillFiguresSchema = z.object({
   /** Writes of a lock holder that took effect after another client had the lock. null: not measured. */
   staleLockWrites: z.number().int().nullable(),
   /** Events that were missing, repeated, out of order or made up. Missing: watches were not checked. */
-  watches: checkedSchema.optional(),
+  watches: guaranteeResultSchema.optional(),
   /** Leases that ended early. Missing: they were not checked. */
-  leases: checkedSchema.optional(),
+  leases: guaranteeResultSchema.optional(),
   /** The fewest calls that show a violation. Empty: there is none. */
-  counterexample: z.array(shownCallSchema),
+  counterexample: z.array(counterexampleCallSchema),
   seconds: z.array(secondSchema),
   /** Missing in predictions, and in reports of earlier releases. */
-  probes: z.array(probeFiguresSchema).optional(),
+  probes: z.array(probeMetricsSchema).optional(),
   /** Missing: no host went down after a command of the drill. */
   disks: z.array(diskAfterBootSchema).optional(),
 });
-export type DrillFigures = z.infer<typeof drillFiguresSchema>;
+export type DrillMetrics = z.infer<typeof drillMetricsSchema>;
 
 /** `holds` null: unknown. */
-const expectationSchema = z.object({
+const drillExpectationSchema = z.object({
   name: z.string(),
   wanted: z.string(),
   seen: z.string(),
   holds: z.boolean().nullable(),
 });
-export type Expectation = z.infer<typeof expectationSchema>;
+export type DrillExpectation = z.infer<typeof drillExpectationSchema>;
 
 /** The result of a real or simulated run. All its times count from the start of the clients. */
 const drillOutcomeSchema = z.object({
@@ -247,18 +247,18 @@ const drillOutcomeSchema = z.object({
   summary: z.string(),
   steps: z.array(z.object({ step: z.string(), startedAtMs: z.number(), endedAtMs: z.number(), outcome: z.string() })),
   faults: z.array(z.object({ title: z.string(), fromMs: z.number(), toMs: z.number() })),
-  expectations: z.array(expectationSchema),
-  figures: drillFiguresSchema,
+  expectations: z.array(drillExpectationSchema),
+  figures: drillMetricsSchema,
 });
 export type DrillOutcome = z.infer<typeof drillOutcomeSchema>;
 
-export const predictionSchema = drillOutcomeSchema.extend({
+export const drillPredictionSchema = drillOutcomeSchema.extend({
   /** What the simulator assumed, and what it left out. */
   limits: z.array(z.string()),
   /** Every step was played, and the cluster recovered. Missing in reports of earlier releases. */
   isWhole: z.boolean().optional(),
 });
-export type Prediction = z.infer<typeof predictionSchema>;
+export type DrillPrediction = z.infer<typeof drillPredictionSchema>;
 
 /** Names a run, with its verdict. */
 export const drillRunSchema = drillOutcomeSchema.pick({ verdict: true, summary: true }).extend({
@@ -273,7 +273,7 @@ export const drillRunSchema = drillOutcomeSchema.pick({ verdict: true, summary: 
 /** What a list shows of a report. Engines of earlier releases list no figures. */
 const listedRunSchema = drillRunSchema.extend({
   writeGapMs: z.number().optional(),
-  probes: z.array(probeHeadSchema).optional(),
+  probes: z.array(probeSummarySchema).optional(),
 });
 export type DrillRun = z.infer<typeof listedRunSchema>;
 
@@ -292,14 +292,14 @@ export const drillReportSchema = drillRunSchema.extend({
   /** What was checked after the last step. `holds` false: it was not seen. */
   healing: z.array(z.object({ text: z.string(), holds: z.boolean() })),
   /** A text says why there is none. */
-  prediction: z.union([predictionSchema, z.string()]),
+  prediction: z.union([drillPredictionSchema, z.string()]),
   /** The last run of a drill with this name on this cluster. */
   previous: drillRunSchema
     .extend({
       isSameFile: z.boolean(),
-      figures: drillFiguresSchema
+      figures: drillMetricsSchema
         .omit({ seconds: true, counterexample: true })
-        .extend({ probes: z.array(probeHeadSchema).optional() }),
+        .extend({ probes: z.array(probeSummarySchema).optional() }),
     })
     .nullable(),
 });
@@ -329,11 +329,11 @@ const drillPageSchema = z.object({
 });
 export type DrillPage = z.infer<typeof drillPageSchema>;
 
-const liveDrillSchema = drillFiguresSchema.pick({ writes: true, errors: true, writeGapMs: true }).extend({
+const liveDrillSchema = drillMetricsSchema.pick({ writes: true, errors: true, writeGapMs: true }).extend({
   /** Time since the last acknowledged write. */
   gapMs: z.number(),
   /** Those that can be judged before the end, by the figures so far. */
-  expectations: z.array(expectationSchema),
+  expectations: z.array(drillExpectationSchema),
   chart: drillPictureSchema,
   probeCharts: z.array(drillPictureSchema).optional(),
 });
@@ -343,28 +343,28 @@ const ofRun = z.object({ operationId: operationIdSchema });
 
 export const drillCalls = {
   /** The drills that come with Synod, then the saved ones. */
-  list: call.output(z.array(libraryDrillSchema)),
+  list: baseCall.output(z.array(libraryDrillSchema)),
   /** Saves a valid drill under the name in its text. A saved drill of that name is overwritten only with `replace`, or if its text is still `seen`. */
-  save: call
+  save: baseCall
     .input(
-      givenDrillSchema
+      drillInputSchema
         .pick({ text: true, source: true })
-        .extend({ replace: z.boolean(), seen: givenDrillSchema.shape.text.optional() }),
+        .extend({ replace: z.boolean(), seen: drillInputSchema.shape.text.optional() }),
     )
     .output(libraryDrillSchema),
   /** Deletes a saved drill. Its reports stay. */
-  delete: call.input(z.object({ name: z.string().max(500) })).output(libraryDrillSchema),
+  delete: baseCall.input(z.object({ name: z.string().max(500) })).output(libraryDrillSchema),
   /** Asks the hosts for the commands of `run` steps that they hold. The clusters' faults then include them. */
-  findCommands: call.output(z.null()),
-  grammar: call.output(grammarSchema),
-  check: call.input(givenDrillSchema).output(drillPreviewSchema),
-  run: call.input(drillOrderSchema).output(startedSchema),
+  findCommands: baseCall.output(z.null()),
+  grammar: baseCall.output(grammarSchema),
+  check: baseCall.input(drillInputSchema).output(drillPreviewSchema),
+  run: baseCall.input(drillRequestSchema).output(operationStartedSchema),
   /** Runs the drill in the simulator. No host is touched. */
-  simulate: call.input(simulationOrderSchema).output(predictionSchema),
+  simulate: baseCall.input(simulationRequestSchema).output(drillPredictionSchema),
   /** null: its clients do not work now. */
-  live: call.input(ofRun).output(liveDrillSchema.nullable()),
+  live: baseCall.input(ofRun).output(liveDrillSchema.nullable()),
   /** Newest first. Only the last 100 are kept. */
-  reports: call.input(z.object({ clusterId: clusterIdSchema.nullable() })).output(z.array(listedRunSchema)),
-  report: call.input(ofRun).output(drillReportSchema),
-  page: call.input(ofRun).output(drillPageSchema),
+  reports: baseCall.input(z.object({ clusterId: clusterIdSchema.nullable() })).output(z.array(listedRunSchema)),
+  report: baseCall.input(ofRun).output(drillReportSchema),
+  page: baseCall.input(ofRun).output(drillPageSchema),
 };

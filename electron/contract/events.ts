@@ -1,13 +1,13 @@
 /** The timeline of events on clusters, hosts and nodes. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { clusterIdSchema } from './model.ts';
 import { timelineEventSchema } from './timeline-event.ts';
 
 export const eventCalls = {
   /** Newest first. The console itself calls `watch`; this call is kept for other clients. */
-  list: call
+  list: baseCall
     .input(
       z.object({
         clusterId: clusterIdSchema.nullable(),
@@ -17,7 +17,7 @@ export const eventCalls = {
     )
     .output(z.array(timelineEventSchema)),
   /** The last `limit` events, oldest first, then each new one. */
-  watch: call
+  watch: baseCall
     .input(z.object({ clusterId: clusterIdSchema.nullable(), limit: z.number().int().min(0).max(500) }))
     .output(eventIterator(z.array(timelineEventSchema))),
 };

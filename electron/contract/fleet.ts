@@ -1,8 +1,8 @@
 /** All hosts, clusters and recent operations. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { call } from './call.ts';
-import { changeSchema } from './changes.ts';
+import { baseCall } from './call.ts';
+import { jsonDiffSchema } from './changes.ts';
 import { clusterViewSchema, hostViewSchema, operationSchema } from './model.ts';
 
 export const fleetSnapshotSchema = z.object({
@@ -17,14 +17,14 @@ export type FleetSnapshot = z.infer<typeof fleetSnapshotSchema>;
 
 export const fleetCalls = {
   /** The result of `get`, now and after each change, at most every `intervalMs` (default: 250). Read it with `wholes`. */
-  changes: call
+  changes: baseCall
     .input(z.object({ intervalMs: z.number().int().min(250).max(60_000).optional() }).nullish())
-    .output(eventIterator(changeSchema)),
+    .output(eventIterator(jsonDiffSchema)),
   /**
    * `follow`: the name or id of a cluster whose hosts are asked for a newer record first. null: all clusters.
    * `fromMemory`: the ids of those of which no host has answered.
    */
-  get: call
+  get: baseCall
     .input(z.object({ follow: z.string().nullish() }).nullish())
     .output(fleetSnapshotSchema.extend({ fromMemory: z.array(z.string()).optional() })),
 };

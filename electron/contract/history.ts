@@ -1,7 +1,7 @@
 /** Queries for the stored history, and the state of its file. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { seriesKeySchema } from './metrics.ts';
 import { clusterIdSchema, faultIdSchema, faultViewSchema, hostIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 import type { Period } from './period.ts';
@@ -12,7 +12,7 @@ const MAX_SERIES = 2000;
 
 export const historySourceSchema = z.enum(['own', 'prometheus']);
 
-export const historyQuestionSchema = z
+export const historyQuerySchema = z
   .object({
     keys: z.array(seriesKeySchema).min(1).max(MAX_SERIES),
     fromUnixMs: z.number().int().min(0),
@@ -30,7 +30,7 @@ export const historyQuestionSchema = z
   .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs <= toUnixMs, {
     message: 'the period must not end before it starts',
   });
-export type HistoryQuestion = z.infer<typeof historyQuestionSchema>;
+export type HistoryQuery = z.infer<typeof historyQuerySchema>;
 
 export const historyBatchSchema = z.object({
   atUnixMs: z.array(z.number()),
@@ -44,24 +44,24 @@ export const historyBatchSchema = z.object({
 });
 export type HistoryBatch = z.infer<typeof historyBatchSchema>;
 
-export const faultPeriodsQuestionSchema = z.object({
+export const faultPeriodsQuerySchema = z.object({
   clusterId: clusterIdSchema,
   fromUnixMs: z.number().int().min(0),
   toUnixMs: z.number().int().min(0),
 });
-export type FaultPeriodsQuestion = z.infer<typeof faultPeriodsQuestionSchema>;
+export type FaultPeriodsQuery = z.infer<typeof faultPeriodsQuerySchema>;
 
 /** Something that charts name on their time axis. */
-export const markSchema = z.object({
+export const chartMarkSchema = z.object({
   title: z.string(),
   fromUnixMs: z.number(),
   /** null: it may still go on. */
   toUnixMs: z.number().nullable(),
 });
-export type Mark = z.infer<typeof markSchema>;
+export type ChartMark = z.infer<typeof chartMarkSchema>;
 
 /** When a fault was active. Bundles of earlier releases lack its kind and the nodes that held it. */
-export const faultPeriodSchema = markSchema.extend({
+export const faultPeriodSchema = chartMarkSchema.extend({
   faultId: faultIdSchema,
   kind: faultViewSchema.shape.kind.optional().catch(undefined),
   nodeIds: z.array(z.string()).optional(),
@@ -95,31 +95,31 @@ export const prometheusUrlSchema = z
     message: 'specify the address without a user or password',
   });
 
-const tenureSchema = z.object({
+const memberTenureSchema = z.object({
   /** Missing: it was there from the beginning. */
   joinedAtUnixMs: z.number().optional(),
   /** Missing: it is still there. */
   leftAtUnixMs: z.number().optional(),
 });
-export type Tenure = z.infer<typeof tenureSchema>;
+export type MemberTenure = z.infer<typeof memberTenureSchema>;
 
-export function isPresentIn({ joinedAtUnixMs = 0, leftAtUnixMs = Infinity }: Tenure, period: Period): boolean {
+export function isPresentIn({ joinedAtUnixMs = 0, leftAtUnixMs = Infinity }: MemberTenure, period: Period): boolean {
   return joinedAtUnixMs <= period.toUnixMs && leftAtUnixMs >= period.fromUnixMs;
 }
 
 /** A present or former member of a cluster, on its host. */
-export const membershipSchema = tenureSchema.extend({
+export const membershipPeriodSchema = memberTenureSchema.extend({
   memberSlot: z.number().int().min(1).max(1023),
   nodeId: nodeIdSchema,
   name: nameSchema,
   hostId: hostIdSchema,
   hostName: nameSchema,
 });
-export type Membership = z.infer<typeof membershipSchema>;
+export type MembershipPeriod = z.infer<typeof membershipPeriodSchema>;
 
 const coverageSchema = z.object({
   clusterId: clusterIdSchema,
-  members: z.array(membershipSchema),
+  members: z.array(membershipPeriodSchema),
   /** The periods that are still being read from the nodes' flight records. */
   loading: z.array(z.object({ fromUnixMs: z.number(), toUnixMs: z.number() })),
 });
@@ -127,23 +127,23 @@ const coverageSchema = z.object({
 export const historyCatalogueSchema = z.object({
   metrics: z.array(z.object({ kind: z.string(), metric: z.string(), unit: z.string(), help: z.string() })),
   /** Everything that has a history. */
-  subjects: z.array(tenureSchema.extend({ subject: z.string(), kind: z.string(), name: z.string() })),
+  subjects: z.array(memberTenureSchema.extend({ subject: z.string(), kind: z.string(), name: z.string() })),
 });
 export type HistoryCatalogue = z.infer<typeof historyCatalogueSchema>;
 
 export const historyCalls = {
   /** Everything that has a history, and its metrics. */
-  catalogue: call.output(historyCatalogueSchema),
+  catalogue: baseCall.output(historyCatalogueSchema),
   /** For each cluster: who its members were, and which parts of its history have yet to arrive. */
-  coverage: call.output(z.array(coverageSchema)),
-  /** Any period of the last `KEPT_DAYS`, in the finest resolution that is still stored. */
-  query: call.input(historyQuestionSchema).output(historyBatchSchema),
+  coverage: baseCall.output(z.array(coverageSchema)),
+  /** Any period of the last `HISTORY_RETENTION_DAYS`, in the finest resolution that is still stored. */
+  query: baseCall.input(historyQuerySchema).output(historyBatchSchema),
   /** The cluster's faults in a period, oldest first. They are kept for 31 days after their end. */
-  faults: call.input(faultPeriodsQuestionSchema).output(z.array(faultPeriodSchema)),
+  faults: baseCall.input(faultPeriodsQuerySchema).output(z.array(faultPeriodSchema)),
   /** The cluster's latest changes, such as restores, replacements, upgrades and reboots. */
-  marks: call.input(z.object({ clusterId: clusterIdSchema })).output(z.array(markSchema)),
+  marks: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.array(chartMarkSchema)),
   /** Like `clusters.series`, but for any series. */
-  live: call
+  live: baseCall
     .input(
       z.object({
         keys: z.array(seriesKeySchema).min(1).max(MAX_SERIES),
@@ -152,12 +152,12 @@ export const historyCalls = {
     )
     .output(eventIterator(seriesBatchSchema)),
   /** Everything stored for a period, as chunks of OpenMetrics text that end with "# EOF". */
-  export: call
+  export: baseCall
     .input(z.object({ fromUnixMs: z.number().int().min(0), toUnixMs: z.number().int().min(0) }))
     .output(eventIterator(z.string())),
-  status: call.output(historyStatusSchema),
+  status: baseCall.output(historyStatusSchema),
   /** Sets the Prometheus server that scrapes the nodes, after checking that it answers. null: none. */
-  setPrometheus: call
+  setPrometheus: baseCall
     .input(z.object({ url: prometheusUrlSchema.nullable() }))
     .output(z.object({ version: z.string().nullable() })),
 };

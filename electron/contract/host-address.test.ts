@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { givenAddressSchema } from './address.ts';
-import { givenJumpsSchema } from './login.ts';
+import { addressInputSchema } from './address.ts';
+import { jumpHostsInputSchema } from './login.ts';
 
 it.each([
   ['[::1]', '::1'],
@@ -10,7 +10,7 @@ it.each([
   ['10.0.0.11', '10.0.0.11'],
   ['0xdb.example.net', '0xdb.example.net'],
 ])('accepts the address %s', (written, address) => {
-  expect(givenAddressSchema.parse(written)).toBe(address);
+  expect(addressInputSchema.parse(written)).toBe(address);
 });
 
 it.each([
@@ -26,11 +26,11 @@ it.each([
   ['010.77.15', /four numbers from 0 to 255/],
   ['10.77.0.256', /four numbers from 0 to 255/],
 ])('refuses %s and says what to write', (written, reason) => {
-  expect(givenAddressSchema.safeParse(written).error?.issues[0]?.message).toMatch(reason);
+  expect(addressInputSchema.safeParse(written).error?.issues[0]?.message).toMatch(reason);
 });
 
 it('checks the addresses of jump hosts, too', () => {
-  const problemOf = (jumps: string) => givenJumpsSchema.safeParse(jumps).error?.issues[0]?.message ?? null;
+  const problemOf = (jumps: string) => jumpHostsInputSchema.safeParse(jumps).error?.issues[0]?.message ?? null;
   expect(['none', 'gate', 'ops@10.77.0.12:22,[::1]:22', '[fe80::10]'].map(problemOf)).toEqual([null, null, null, null]);
   for (const jumps of ['010.77.0.12', 'gate,ops@010.77.0.12:22', 'ssh://ops@010.77.0.12'])
     expect(problemOf(jumps)).toMatch(/use 10\.77\.0\.12 instead/);
@@ -38,6 +38,6 @@ it('checks the addresses of jump hosts, too', () => {
 
 it('refuses a password in a jump host, and does not repeat it', () => {
   for (const jumps of ['ops:secret@gate', 'first:22,ssh://ops:secret@gate:22'])
-    expect(givenJumpsSchema.safeParse(jumps).error?.message).toMatch(/^(?!.*secret).*without a password/s);
-  expect(givenJumpsSchema.safeParse('first:22,ssh://ops@corp@gate:22').success).toBe(true);
+    expect(jumpHostsInputSchema.safeParse(jumps).error?.message).toMatch(/^(?!.*secret).*without a password/s);
+  expect(jumpHostsInputSchema.safeParse('first:22,ssh://ops@corp@gate:22').success).toBe(true);
 });

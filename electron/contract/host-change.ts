@@ -1,12 +1,12 @@
 /** Changing a host's name, address or login, and the effect on the clusters whose nodes it carries. */
 import * as z from 'zod';
-import { givenAddressSchema } from './address.ts';
-import { call } from './call.ts';
+import { addressInputSchema } from './address.ts';
+import { baseCall } from './call.ts';
 import { consentSchema } from './consent.ts';
 import { networkChangeSchema } from './host-network.ts';
-import { givenJumpsSchema, hostAuthSchema, transportSchema } from './login.ts';
+import { jumpHostsInputSchema, hostAuthSchema, transportSchema } from './login.ts';
 import { hostAddressSchema, hostIdSchema, hostViewSchema, operationIdSchema } from './model.ts';
-import { previewSchema } from './preview.ts';
+import { changePreviewSchema } from './preview.ts';
 import { remediesSchema } from './remedies.ts';
 
 const { name, port, user } = hostAddressSchema.shape;
@@ -15,12 +15,12 @@ export const hostChangeSchema = z.object({
   hostId: hostIdSchema,
   /** Omitted fields stay as they are. */
   name: name.optional(),
-  address: givenAddressSchema.optional(),
+  address: addressInputSchema.optional(),
   port: port.optional(),
   user: user.optional(),
   auth: hostAuthSchema.optional(),
   alias: z.string().min(1).max(253).nullable().optional(),
-  via: givenJumpsSchema.nullable().optional(),
+  via: jumpHostsInputSchema.nullable().optional(),
   transport: transportSchema.optional(),
   ...networkChangeSchema.shape,
   /** Password or passphrase for the new login. The engine keeps it in memory only. */
@@ -32,7 +32,7 @@ export const hostChangeSchema = z.object({
 });
 export type HostChange = z.infer<typeof hostChangeSchema>;
 
-export const hostChangePreviewSchema = previewSchema.extend({
+export const hostChangePreviewSchema = changePreviewSchema.extend({
   /** Writes stop while the change is made. */
   stopsWrites: z.boolean(),
   /** Absent: the engine is of an earlier release. */
@@ -54,7 +54,7 @@ export const hostChangedSchema = z.object({
 /** In the contract's group `hosts`. */
 export const hostChangeCalls = {
   /** What the change would do. Logs in with the new settings, but changes nothing. */
-  previewChange: call.input(hostChangeSchema).output(hostChangePreviewSchema),
+  previewChange: baseCall.input(hostChangeSchema).output(hostChangePreviewSchema),
   /** Refused unless the new settings lead to the same machine. */
-  change: call.input(hostChangeSchema).output(hostChangedSchema),
+  change: baseCall.input(hostChangeSchema).output(hostChangedSchema),
 };

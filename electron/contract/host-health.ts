@@ -1,14 +1,14 @@
 /** Health of a host and its disks. Every level comes with its reasons, and everything unknown is listed. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { type Card, devicesSchema, formatSpeed } from '../../cluster-node/shared/contract/host/devices.ts';
+import { type NetworkCard, devicesSchema, formatSpeed } from '../../cluster-node/shared/contract/host/devices.ts';
 import { driveHealthSchema, hardwareSchema } from '../../cluster-node/shared/contract/host/hardware.ts';
-import { type Neighbour, neighbourSchema } from '../../cluster-node/shared/contract/calls/recording.ts';
+import { type NeighbourProcess, neighbourProcessSchema } from '../../cluster-node/shared/contract/calls/recording.ts';
 import { diskSampleSchema } from '../../cluster-node/shared/contract/calls/sample.ts';
 import { hostReportSchema } from '../../cluster-node/shared/contract/host/host-report.ts';
 import { formatBytes, formatPercent } from '../../cluster-node/shared/contract/common/wording.ts';
-import { call } from './call.ts';
-import { changeSchema } from './changes.ts';
+import { baseCall } from './call.ts';
+import { jsonDiffSchema } from './changes.ts';
 import { healthSchema } from './diagnoses.ts';
 import { hostIdSchema, nodeIdSchema } from './model.ts';
 import type { Columns } from './tables.ts';
@@ -26,7 +26,7 @@ export const healthReasonSchema = z.object({
 });
 export type HealthReason = z.infer<typeof healthReasonSchema>;
 
-export const forecastSchema = z.discriminatedUnion('kind', [
+export const diskForecastSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('fills'),
     fullAtUnixMs: z.number(),
@@ -39,7 +39,7 @@ export const forecastSchema = z.discriminatedUnion('kind', [
   /** No forecast, with the reason. */
   z.object({ kind: z.literal('none'), why: z.string() }),
 ]);
-export type Forecast = z.infer<typeof forecastSchema>;
+export type DiskForecast = z.infer<typeof diskForecastSchema>;
 
 export const hostHealthSummarySchema = z.object({
   hostId: hostIdSchema,
@@ -60,7 +60,7 @@ export type HostHealthSummary = z.infer<typeof hostHealthSummarySchema>;
 export type DriveHealth = z.infer<typeof driveHealthSchema>;
 
 /** What one node finds on the host by itself. */
-const nodeWatchSchema = z.object({
+const hardwareMonitoringSchema = z.object({
   nodeId: nodeIdSchema,
   node: z.string(),
   cluster: z.string(),
@@ -69,9 +69,9 @@ const nodeWatchSchema = z.object({
   /** null: it does not answer, or runs an earlier release. */
   report: hostReportSchema.nullable(),
 });
-export type NodeWatch = z.infer<typeof nodeWatchSchema>;
+export type HardwareMonitoring = z.infer<typeof hardwareMonitoringSchema>;
 
-export function describeWatch({ node, cluster, sendsAlerts, report }: NodeWatch): string {
+export function describeMonitoring({ node, cluster, sendsAlerts, report }: HardwareMonitoring): string {
   const who = `${node} of ${cluster}`;
   if (report === null)
     return `It is unknown what ${who} monitors: the node does not respond or runs an earlier release.`;
@@ -87,7 +87,7 @@ export function describeWatch({ node, cluster, sendsAlerts, report }: NodeWatch)
 }
 
 export const hostHealthSchema = hostHealthSummarySchema.extend({
-  disks: z.array(diskSampleSchema.extend({ forecast: forecastSchema })),
+  disks: z.array(diskSampleSchema.extend({ forecast: diskForecastSchema })),
   hardware: hardwareSchema.nullable(),
   /** null when `hardware` is. */
   hardwareAtUnixMs: z.number().nullable(),
@@ -99,7 +99,7 @@ export const hostHealthSchema = hostHealthSummarySchema.extend({
   devices: z.array(devicesSchema).optional(),
   devicesAtUnixMs: z.number().optional(),
   /** Missing for engines of earlier releases. */
-  watches: z.array(nodeWatchSchema).optional(),
+  watches: z.array(hardwareMonitoringSchema).optional(),
   /** How long each node waits for a sync, compared with its device. */
   syncs: z.array(
     z.object({
@@ -117,7 +117,7 @@ export const hostHealthSchema = hostHealthSummarySchema.extend({
 });
 export type HostHealth = z.infer<typeof hostHealthSchema>;
 
-export const cardColumns: Columns<Card> = {
+export const networkCardColumns: Columns<NetworkCard> = {
   interface: (one) => one.name,
   bond: (one) => one.bond ?? '–',
   link: ({ link, isOutsideAggregator }) => (link === 'down' && isOutsideAggregator ? 'not aggregated' : link),
@@ -128,23 +128,23 @@ export const cardColumns: Columns<Card> = {
   'errors since boot': (one) => one.errors,
 };
 
-export function amountInWords({ resource, amount }: Neighbour): string {
+export function describeProcessUsage({ resource, amount }: NeighbourProcess): string {
   return resource === 'cpu' ? formatPercent(amount) : `${formatBytes(amount)}${resource === 'disk' ? '/s' : ''}`;
 }
 
 export const healthCalls = {
   /** The health of every host. */
-  list: call.output(z.array(hostHealthSummarySchema)),
+  list: baseCall.output(z.array(hostHealthSummarySchema)),
   /** The result of `list`, now and after each change, at most every two seconds. Read it with `wholes`. */
-  changes: call.output(eventIterator(changeSchema)),
+  changes: baseCall.output(eventIterator(jsonDiffSchema)),
   /** One host in detail, with its disks, forecasts and drives. */
-  get: call.input(z.object({ hostId: hostIdSchema })).output(hostHealthSchema),
+  get: baseCall.input(z.object({ hostId: hostIdSchema })).output(hostHealthSchema),
   /** The programs that use most CPU, memory and disk, measured over a second. `unknown`: why there is no list. */
-  busiest: call
+  busiest: baseCall
     .input(z.object({ hostId: hostIdSchema }))
-    .output(z.object({ programs: z.array(neighbourSchema), unknown: z.string().nullable() })),
+    .output(z.object({ programs: z.array(neighbourProcessSchema), unknown: z.string().nullable() })),
   /** Makes the drives' present values the baseline for reported changes, also for the host's nodes. */
-  acceptDrives: call.input(z.object({ hostId: hostIdSchema })).output(
+  acceptDrives: baseCall.input(z.object({ hostId: hostIdSchema })).output(
     z.object({
       drives: z.number().int(),
       /** One sentence for each node that may still compare with the earlier values. */

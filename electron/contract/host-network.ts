@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { isWildcard, type NodeAddresses } from '../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { hostAddressSchema as nodeAddressSchema } from '../../cluster-node/shared/contract/cluster/node-config.ts';
-import { addressSchema, givenAddressSchema } from './address.ts';
+import { addressSchema, addressInputSchema } from './address.ts';
 
 export const hostNetworkSchema = z.object({
   peerAddress: addressSchema.optional(),
@@ -14,26 +14,26 @@ export type HostNetwork = z.infer<typeof hostNetworkSchema>;
 export type NetworkField = keyof HostNetwork;
 export const networkFields = hostNetworkSchema.keyof().options;
 
-const listenSchema = givenAddressSchema
+const listenSchema = addressInputSchema
   .refine((text) => nodeAddressSchema.safeParse(text).success, 'specify one host name or IP address')
   .refine(
     (text) => !text.includes(':') || URL.canParse(`http://[${text}]`),
     'specify a valid IPv6 address without a zone',
   );
-const toldSchema = listenSchema.refine(
+const advertisedSchema = listenSchema.refine(
   (text) => !isWildcard(text),
   'that address can only be used for listening, not for connecting',
 );
 
 /** For typed input. */
-export const givenNetworkSchema = z.object({
-  peerAddress: toldSchema.optional(),
-  clientAddress: toldSchema.optional(),
+export const networkInputSchema = z.object({
+  peerAddress: advertisedSchema.optional(),
+  clientAddress: advertisedSchema.optional(),
   listenPeer: listenSchema.optional(),
   listenClient: listenSchema.optional(),
 });
 
-const shape = givenNetworkSchema.shape;
+const shape = networkInputSchema.shape;
 /** An absent field stays as it is, and null removes it. */
 export const networkChangeSchema = z.object({
   peerAddress: shape.peerAddress.nullish(),

@@ -1,30 +1,30 @@
 /** Calls that add, change, check and remove hosts. */
 import * as z from 'zod';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { hostRemovalPreviewSchema, hostRemovalSchema } from './host-removal.ts';
 import { labelsChangeSchema } from './labels.ts';
-import { configuredHostSchema, givenJumpsSchema, transportSchema } from './login.ts';
-import { failureSchema, givenHostSchema, hostIdSchema, hostViewSchema } from './model.ts';
+import { configuredHostSchema, jumpHostsInputSchema, transportSchema } from './login.ts';
+import { failureSchema, hostInputSchema, hostIdSchema, hostViewSchema } from './model.ts';
 
 export const hostCalls = {
   /** Adds the host and connects to it. If its host key is unknown, it stays `hostKeyUnknown` until `trustKey`. */
-  add: call.input(givenHostSchema).output(hostViewSchema),
+  add: baseCall.input(hostInputSchema).output(hostViewSchema),
   /** `fingerprint` must equal the one that the host offered. */
-  trustKey: call.input(z.object({ hostId: hostIdSchema, fingerprint: z.string() })).output(hostViewSchema),
+  trustKey: baseCall.input(z.object({ hostId: hostIdSchema, fingerprint: z.string() })).output(hostViewSchema),
   /** Reconnects with the new settings; omitted ones stay. `via` null: the jump hosts in the SSH configuration. */
-  setWay: call
+  setWay: baseCall
     .input(
       z.object({
         hostId: hostIdSchema,
         transport: transportSchema.optional(),
-        via: givenJumpsSchema.nullable().optional(),
+        via: jumpHostsInputSchema.nullable().optional(),
       }),
     )
     .output(hostViewSchema),
   /** Contacts no host. A node whose site has changed learns of it with its cluster's next apply. */
-  label: call.input(z.object({ hostId: hostIdSchema, labels: labelsChangeSchema })).output(hostViewSchema),
+  label: baseCall.input(z.object({ hostId: hostIdSchema, labels: labelsChangeSchema })).output(hostViewSchema),
   /** Password or passphrase. The engine keeps it in memory only. */
-  provideSecret: call
+  provideSecret: baseCall
     .input(
       z.object({
         hostId: hostIdSchema,
@@ -36,13 +36,13 @@ export const hostCalls = {
     )
     .output(hostViewSchema),
   /** The SSH configuration's settings for this name. A name that is not in it counts as an address. */
-  resolve: call.input(z.object({ alias: z.string().min(1).max(253) })).output(configuredHostSchema),
+  resolve: baseCall.input(z.object({ alias: z.string().min(1).max(253) })).output(configuredHostSchema),
   /** The hosts in the SSH configuration, without patterns. */
-  listConfigured: call.output(z.array(configuredHostSchema)),
+  listConfigured: baseCall.output(z.array(configuredHostSchema)),
   /** The hosts that `listConfigured` leaves out, because their entry cannot be used. */
-  listUnreadable: call.output(z.array(z.object({ alias: z.string(), failure: failureSchema }))),
+  listUnreadable: baseCall.output(z.array(z.object({ alias: z.string(), failure: failureSchema }))),
   /** Asks the host for its nodes. Changes nothing. */
-  previewRemoval: call.input(z.object({ hostId: hostIdSchema })).output(hostRemovalPreviewSchema),
+  previewRemoval: baseCall.input(z.object({ hostId: hostIdSchema })).output(hostRemovalPreviewSchema),
   /** Refused while the host carries a cluster's node, unless the host is gone for good. */
-  remove: call.input(hostRemovalSchema).output(z.object({ removed: z.boolean() })),
+  remove: baseCall.input(hostRemovalSchema).output(z.object({ removed: z.boolean() })),
 };

@@ -1,8 +1,8 @@
 /** Hosts in an Ansible inventory. Of its variables, only labels, addresses and the SSH login leave the engine, and no password. */
 import * as z from 'zod';
-import { call } from './call.ts';
-import { labelKeySchema, MOST_LABELS } from './labels.ts';
-import { configuredHostSchema, givenJumpsSchema } from './login.ts';
+import { baseCall } from './call.ts';
+import { labelKeySchema, MAX_LABELS } from './labels.ts';
+import { configuredHostSchema, jumpHostsInputSchema } from './login.ts';
 import { failureSchema, hostAddressSchema } from './model.ts';
 
 /** A path on the engine's computer. */
@@ -27,7 +27,7 @@ export function readLabelSources(text: string): Map<string, string> | string {
     if (variable.startsWith('ansible_')) return `${variable} is a built-in Ansible variable and may contain a secret`;
     sources.set(key, variable);
   }
-  return sources.size > MOST_LABELS ? `a host can have at most ${MOST_LABELS} labels` : sources;
+  return sources.size > MAX_LABELS ? `a host can have at most ${MAX_LABELS} labels` : sources;
 }
 
 export const inventoryRequestSchema = z.object({
@@ -41,7 +41,7 @@ export const inventoryRequestSchema = z.object({
   /** These three count instead of the inventory's variables, which are then not read. */
   user: hostAddressSchema.shape.user.optional(),
   keyFile: pathSchema.optional(),
-  via: givenJumpsSchema.optional(),
+  via: jumpHostsInputSchema.optional(),
   /** Variables that become labels, such as "site=datacenter,room". Those named `site` and `rack` do by default. */
   labelFrom: z
     .string()
@@ -78,5 +78,5 @@ export type InventoryView = z.infer<typeof inventoryViewSchema>;
 
 export const inventoryCalls = {
   /** Runs nothing of the inventory, and contacts no host. Fails with `badInventory`. */
-  readInventory: call.input(inventoryRequestSchema).output(inventoryViewSchema),
+  readInventory: baseCall.input(inventoryRequestSchema).output(inventoryViewSchema),
 };

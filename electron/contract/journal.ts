@@ -2,15 +2,15 @@
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { logEntrySchema, MAX_PAGE_LINES } from '../../cluster-node/shared/contract/calls/log-page.ts';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from './model.ts';
 
 /** The logs of all nodes of a cluster, or one host's journal as far as the login may read it. */
-export const journalOfSchema = z.discriminatedUnion('kind', [
+export const journalScopeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('cluster'), clusterId: clusterIdSchema }),
   z.object({ kind: z.literal('host'), hostId: hostIdSchema }),
 ]);
-export type JournalOf = z.infer<typeof journalOfSchema>;
+export type JournalScope = z.infer<typeof journalScopeSchema>;
 
 export const journalEntrySchema = logEntrySchema.extend({
   /** Id of the node or host. */
@@ -53,7 +53,7 @@ const journalCursorSchema = z.object({
 export type JournalCursor = z.infer<typeof journalCursorSchema>;
 
 const journalPageRequestSchema = z.object({
-  of: journalOfSchema,
+  of: journalScopeSchema,
   from: journalCursorSchema,
   take: z.enum(['before', 'after']),
   /** Total for all sources. */
@@ -64,19 +64,19 @@ export type JournalPageRequest = z.infer<typeof journalPageRequestSchema>;
 /**
  * `after`: where an earlier subscription ended, so that no line is lost unnoticed. null: start with the newest lines.
  */
-const journalWatchRequestSchema = z.object({ of: journalOfSchema, after: journalCursorSchema.nullable() });
+const journalWatchRequestSchema = z.object({ of: journalScopeSchema, after: journalCursorSchema.nullable() });
 export type JournalWatchRequest = z.infer<typeof journalWatchRequestSchema>;
 
 export const journalCalls = {
   /** The newest lines, then new ones once a second. */
-  watch: call.input(journalWatchRequestSchema).output(eventIterator(journalBatchSchema)),
+  watch: baseCall.input(journalWatchRequestSchema).output(eventIterator(journalBatchSchema)),
   /** The lines before or after a position. */
-  page: call.input(journalPageRequestSchema).output(journalBatchSchema),
+  page: baseCall.input(journalPageRequestSchema).output(journalBatchSchema),
 } as const;
 
 /** The group `nodes` of the contract. */
 export const nodeCalls = {
-  log: call
+  log: baseCall
     .input(z.object({ nodeId: nodeIdSchema, lines: z.number().int().min(1).max(2000) }))
     .output(z.object({ lines: z.array(z.string()) })),
 };

@@ -1,32 +1,32 @@
 /** The versions of a key. */
 import * as z from 'zod';
 import { keyVersionSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import {
   archiveAccessSchema,
-  changeSchema,
+  keyChangeSchema,
   keyChangedSchema,
   keySchema,
-  readingSchema,
-  readSchema,
+  readRequestSchema,
+  readResultSchema,
   revisionSchema,
-  unreadSchema,
+  missingHistorySchema,
 } from './kv.ts';
 
 /** With a `revision`: the versions up to that one. */
-const versionsRequestSchema = readingSchema.extend({ key: keySchema, limit: z.number().int().min(1).max(1000) });
+const versionsRequestSchema = readRequestSchema.extend({ key: keySchema, limit: z.number().int().min(1).max(1000) });
 export type KeyVersionsRequest = z.infer<typeof versionsRequestSchema>;
 
 /** Newest first. */
-const keyVersionsSchema = readSchema.extend({
+const keyVersionsSchema = readResultSchema.extend({
   versions: z.array(keyVersionSchema),
   hasMore: z.boolean(),
-  unread: unreadSchema.optional(),
+  unread: missingHistorySchema.optional(),
 });
 export type KeyVersions = z.infer<typeof keyVersionsSchema>;
 
 /** A key that does not exist at one of the revisions has no lines there. If at neither, the call fails. */
-const diffRequestSchema = readingSchema
+const diffRequestSchema = readRequestSchema
   .omit({ revision: true })
   .extend({ key: keySchema, from: revisionSchema, to: revisionSchema });
 export type KeyDiffRequest = z.infer<typeof diffRequestSchema>;
@@ -46,12 +46,12 @@ export type ValueDiff = z.infer<typeof valueDiffSchema>;
 export const diffMarks = { same: '  ', removed: '- ', added: '+ ', gap: '… ' } as const;
 
 /** What to say if a difference has no lines. */
-export function withoutLines({ missingAt }: ValueDiff): string {
+export function describeEmptyDiff({ missingAt }: ValueDiff): string {
   if (missingAt === undefined) return 'The values are the same.';
   return `The key does not exist at revision ${missingAt}. At the other revision, its value is empty.`;
 }
 
-const keyRestoreSchema = changeSchema.extend({
+const keyRestoreSchema = keyChangeSchema.extend({
   /** The value that the key had at this revision is written again. */
   revision: revisionSchema,
   /** `modRevision` that the operator saw. 0: the key is deleted. */
@@ -69,8 +69,8 @@ export function leaseWarnings(restored: { lease: string | null }, now: { lease: 
 }
 
 export const keyHistoryCalls = {
-  versions: call.input(versionsRequestSchema).output(keyVersionsSchema),
-  diff: call.input(diffRequestSchema).output(valueDiffSchema),
+  versions: baseCall.input(versionsRequestSchema).output(keyVersionsSchema),
+  diff: baseCall.input(diffRequestSchema).output(valueDiffSchema),
   /** Fails like `put`. The key keeps its present lease, so a deleted key comes back without one. */
-  restore: call.input(keyRestoreSchema).output(keyChangedSchema),
+  restore: baseCall.input(keyRestoreSchema).output(keyChangedSchema),
 };

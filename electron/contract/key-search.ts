@@ -1,19 +1,19 @@
 /** Questions for which a node goes through all keys of a prefix. */
 import * as z from 'zod';
-import { SHOWN_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
-import { call } from './call.ts';
+import { MAX_SHOWN_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { baseCall } from './call.ts';
 import { keyBytes } from './key-text.ts';
-import { prefixSchema, readingSchema, readSchema, revisionSchema } from './kv.ts';
+import { prefixSchema, readRequestSchema, readResultSchema, revisionSchema } from './kv.ts';
 
 /** Written like a key. ASCII letters match in either case. */
 export const searchTextSchema = prefixSchema.refine(
-  (text) => (keyBytes(text)?.length ?? 0) <= SHOWN_BYTES,
+  (text) => (keyBytes(text)?.length ?? 0) <= MAX_SHOWN_BYTES,
   'the search text can be at most 2,048 bytes long',
 );
 /** `next` of the answer before. It is not a key in the form of `keyText`. null: from the beginning. */
 export const cursorSchema = z.base64().nullable();
 
-const keySearchSchema = readingSchema.extend({
+const keySearchSchema = readRequestSchema.extend({
   prefix: prefixSchema,
   text: searchTextSchema,
   /** The text may also be in the value. */
@@ -25,7 +25,7 @@ const keySearchSchema = readingSchema.extend({
 });
 export type KeySearch = z.infer<typeof keySearchSchema>;
 
-const keysFoundSchema = readSchema.extend({
+const keysFoundSchema = readResultSchema.extend({
   /** Sorted. For a deleted key, `version` is 0 and `modRevision` that of its deletion. */
   found: z.array(z.object({ key: z.string(), modRevision: revisionSchema, version: z.number().int() })),
   /** Keys that were looked at for this answer. */
@@ -34,13 +34,13 @@ const keysFoundSchema = readSchema.extend({
 });
 export type KeysFound = z.infer<typeof keysFoundSchema>;
 
-const sizesRequestSchema = readingSchema.extend({ prefix: prefixSchema, delimiter: z.string().min(1).max(8) });
+const sizesRequestSchema = readRequestSchema.extend({ prefix: prefixSchema, delimiter: z.string().min(1).max(8) });
 export type KeySizesRequest = z.infer<typeof sizesRequestSchema>;
 
 /** Bytes of keys and values, without history. */
 const sizeSchema = z.object({ keys: z.number().int(), bytes: z.number().int() });
 export type KeySize = z.infer<typeof sizeSchema>;
-const keySizesSchema = readSchema.extend({
+const keySizesSchema = readResultSchema.extend({
   total: sizeSchema,
   /** The largest folders directly below the prefix, largest first. */
   folders: z.array(sizeSchema.extend({ prefix: z.string() })),
@@ -52,6 +52,6 @@ export type KeySizes = z.infer<typeof keySizesSchema>;
 
 export const keySearchCalls = {
   /** One answer covers up to 100,000 keys, so it may be empty although there is a `next`. */
-  find: call.input(keySearchSchema).output(keysFoundSchema),
-  sizes: call.input(sizesRequestSchema).output(keySizesSchema),
+  find: baseCall.input(keySearchSchema).output(keysFoundSchema),
+  sizes: baseCall.input(sizesRequestSchema).output(keySizesSchema),
 };

@@ -1,25 +1,25 @@
 /** Takes changes of keys back, by new writes. The calls, their steps and their words, for console and command line alike. */
 import * as z from 'zod';
-import { inspections, MOST_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { inspectionCalls, MAX_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import {
   changeFilterSchema,
-  type Fate,
-  leftFates,
+  type UndoOutcome,
+  skippedUndoOutcomes,
   listedChangeSchema,
-  type UndoTallies,
-  undoTalliesSchema,
-  writtenFates,
+  type UndoCounts,
+  undoCountsSchema,
+  writtenUndoOutcomes,
 } from '../../cluster-node/shared/contract/clients/key-changes.ts';
-import { spansSchema } from '../../cluster-node/shared/contract/clients/revision-spans.ts';
-import { call } from './call.ts';
-import { keyCount } from './change-list.ts';
-import { archiveAccessSchema, changeSchema, patternsSchema, prefixSchema, revisionSchema } from './kv.ts';
+import { revisionSpansSchema } from '../../cluster-node/shared/contract/clients/revision-spans.ts';
+import { baseCall } from './call.ts';
+import { formatKeyCount } from './change-list.ts';
+import { archiveAccessSchema, keyChangeSchema, patternsSchema, prefixSchema, revisionSchema } from './kv.ts';
 import { clusterIdSchema } from './model.ts';
-import { previewSchema } from './preview.ts';
+import { changePreviewSchema } from './preview.ts';
 
 const count = z.number().int().min(0);
 
-const undoQuestionSchema = z.object({
+const undoPreviewRequestSchema = z.object({
   clusterId: clusterIdSchema,
   /** Only keys below it are touched. */
   prefix: prefixSchema,
@@ -27,7 +27,7 @@ const undoQuestionSchema = z.object({
   match: patternsSchema.optional(),
   archive: archiveAccessSchema.optional(),
   target: z.discriminatedUnion('kind', [
-    z.object({ kind: z.literal('revisions'), spans: spansSchema.min(1) }),
+    z.object({ kind: z.literal('revisions'), spans: revisionSpansSchema.min(1) }),
     /** The changes after this time that match, up to `seen`. */
     changeFilterSchema
       .pick({ by: true, onlyDeletions: true })
@@ -36,7 +36,7 @@ const undoQuestionSchema = z.object({
   /** The revision of an earlier preview, to go on with that undo. null: now. */
   seen: revisionSchema.nullable(),
 });
-export type UndoQuestion = z.infer<typeof undoQuestionSchema>;
+export type UndoPreviewRequest = z.infer<typeof undoPreviewRequestSchema>;
 
 /** The consent. No key is written that has a version after those of `spans`, and they all are up to `seen`. */
 const undoPlanSchema = z.object({
@@ -44,7 +44,7 @@ const undoPlanSchema = z.object({
   prefix: prefixSchema,
   match: patternsSchema.optional(),
   hidesTestKeys: z.boolean().optional(),
-  spans: spansSchema,
+  spans: revisionSpansSchema,
   seen: revisionSchema,
   /** The number of keys that the preview found to write. */
   total: count,
@@ -53,10 +53,10 @@ const undoPlanSchema = z.object({
 });
 export type UndoPlan = z.infer<typeof undoPlanSchema>;
 
-const undoPreviewSchema = previewSchema.extend({
+const undoPreviewSchema = changePreviewSchema.extend({
   plan: undoPlanSchema,
   /** Keys are in the form of `keyText`. */
-  tallies: undoTalliesSchema,
+  tallies: undoCountsSchema,
   /** What is undone, if it is one revision. */
   change: listedChangeSchema.nullable(),
   /** This console ran an undo after the target's time, which may now be taken back too. */
@@ -73,41 +73,41 @@ const undoProgressSchema = z.object({
   /** Where the next step begins. null: the undo is complete. */
   next: z.base64().nullable(),
   /** The keys before `next`, which were read back. */
-  tallies: undoTalliesSchema,
+  tallies: undoCountsSchema,
   /** The number of keys that this run has written. */
   written: count,
   /** The revisions of this undo, also of earlier runs with the same `seen`. Undoing them takes it back. */
-  revisions: spansSchema,
+  revisions: revisionSpansSchema,
   /** Revisions that belong to it if the rest of their keys do. */
-  undecided: inspections.Undo.answer.shape.undoneAt,
+  undecided: inspectionCalls.Undo.answer.shape.undoneAt,
   /** The revision of the last transaction. null: there was none, or the undo is complete. */
   wroteAt: revisionSchema.nullable(),
   /** The size of the next transaction. */
-  pageBytes: count.max(MOST_PAGE_BYTES),
+  pageBytes: count.max(MAX_PAGE_BYTES),
   /** Where it stands, in a sentence. */
   outcome: z.string(),
 });
 export type UndoProgress = z.infer<typeof undoProgressSchema>;
 
-const undoOrderSchema = changeSchema
+const undoRequestSchema = keyChangeSchema
   .omit({ key: true })
   .extend({ plan: undoPlanSchema, archive: archiveAccessSchema.optional() });
-export type UndoOrder = z.infer<typeof undoOrderSchema>;
+export type UndoRequest = z.infer<typeof undoRequestSchema>;
 /** `before`: the answer to the step before. null: this is the first. */
-const undoStepSchema = undoOrderSchema.extend({ before: undoProgressSchema.nullable() });
+const undoStepSchema = undoRequestSchema.extend({ before: undoProgressSchema.nullable() });
 export type UndoStep = z.infer<typeof undoStepSchema>;
 
 export const keyUndoCalls = {
   /** Fails with `noSuchRevision` if the history does not have the state before. */
-  previewUndo: call.input(undoQuestionSchema).output(undoPreviewSchema),
+  previewUndo: baseCall.input(undoPreviewRequestSchema).output(undoPreviewSchema),
   /** One step, with at most one transaction. It is safe to repeat. A failure says how far the undo got. */
-  undo: call.input(undoStepSchema).output(undoProgressSchema),
+  undo: baseCall.input(undoStepSchema).output(undoProgressSchema),
 };
 
 /** Takes step after step. Whoever stops asking stops the undo between two of them. */
 export async function* runUndo(
   step: (order: UndoStep) => Promise<UndoProgress>,
-  order: UndoOrder,
+  order: UndoRequest,
 ): AsyncGenerator<UndoProgress> {
   for (let before: UndoProgress | null = null; before?.next !== null; ) {
     before = await step({ ...order, before });
@@ -115,29 +115,33 @@ export async function* runUndo(
   }
 }
 
-const sumOf = (tallies: UndoTallies, some: readonly Fate[]) => some.reduce((sum, one) => sum + tallies[one].count, 0);
-export const keysToWrite = (tallies: UndoTallies): number => sumOf(tallies, writtenFates);
-export const keysLeft = (tallies: UndoTallies): number => sumOf(tallies, leftFates);
+const sumOf = (tallies: UndoCounts, some: readonly UndoOutcome[]) =>
+  some.reduce((sum, one) => sum + tallies[one].count, 0);
+export const keysToWrite = (tallies: UndoCounts): number => sumOf(tallies, writtenUndoOutcomes);
+export const skippedKeyCount = (tallies: UndoCounts): number => sumOf(tallies, skippedUndoOutcomes);
 
 /** Why keys are left alone. Each follows "3 keys". */
-export const leftBecause = {
+export const skipReasons = {
   writtenSince: 'written or deleted again since then',
   lock: 'used by a lock or an election',
   liveLease: 'with an active lease',
   deadLease: 'whose lease has expired or was revoked',
   tooLarge: 'too large for a request',
-} as const satisfies Record<(typeof leftFates)[number], string>;
+} as const satisfies Record<(typeof skippedUndoOutcomes)[number], string>;
 
 /** "Left alone: 7 keys written or deleted again since (a, b, c, d, e and 2 more)." One sentence for each reason. */
-export function leftAlone(tallies: UndoTallies): string[] {
-  return leftFates
+export function describeSkippedKeys(tallies: UndoCounts): string[] {
+  return skippedUndoOutcomes
     .filter((fate) => tallies[fate].count > 0)
-    .map((fate) => `Skipped: ${keyCount(tallies[fate].count)} ${leftBecause[fate]} (${examplesOf(tallies[fate])}).`);
+    .map(
+      (fate) =>
+        `Skipped: ${formatKeyCount(tallies[fate].count)} ${skipReasons[fate]} (${formatExampleKeys(tallies[fate])}).`,
+    );
 }
 
 const EXAMPLE_LENGTH = 100;
 
-export function examplesOf({ count: all, keys }: UndoTallies[Fate]): string {
+export function formatExampleKeys({ count: all, keys }: UndoCounts[UndoOutcome]): string {
   const shown = keys.map((key) => (key.length > EXAMPLE_LENGTH ? `${key.slice(0, EXAMPLE_LENGTH)}…` : key));
   return shown.join(', ') + (all > keys.length ? ` and ${(all - keys.length).toLocaleString('en-US')} more` : '');
 }

@@ -6,7 +6,7 @@ import {
   patternProblem,
   TOO_MANY_PATTERNS,
 } from '../../cluster-node/shared/contract/clients/key-selection.ts';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { keyBytes } from './key-text.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 
@@ -33,16 +33,16 @@ export type ArchiveAccess = z.infer<typeof archiveAccessSchema>;
 export const ARCHIVE_SOURCE = 'archive';
 
 /** The parts of the history that a list does not cover. */
-export const unreadSchema = z.object({
+export const missingHistorySchema = z.object({
   reasons: z.array(z.string()),
   /** The archived log may have changes up to this revision, but the call did not allow reading it. */
   archivedUpTo: z.number().optional(),
   needsIdentity: z.boolean().optional(),
 });
-export type Unread = z.infer<typeof unreadSchema>;
+export type MissingHistory = z.infer<typeof missingHistorySchema>;
 
 export const revisionSchema = z.number().int().min(1);
-export const readingSchema = z.object({
+export const readRequestSchema = z.object({
   clusterId: clusterIdSchema,
   /** null: everything acknowledged so far, which takes a majority. A node: that node's own state, which may be old. */
   asKnownBy: nodeIdSchema.nullable(),
@@ -51,9 +51,9 @@ export const readingSchema = z.object({
   archive: archiveAccessSchema.optional(),
 });
 /** The node that answered, and the revision that was read. */
-export const readSchema = z.object({ nodeId: nodeIdSchema, node: nameSchema, revision: revisionSchema });
+export const readResultSchema = z.object({ nodeId: nodeIdSchema, node: nameSchema, revision: revisionSchema });
 
-const keyListRequestSchema = readingSchema.extend({
+const keyListRequestSchema = readRequestSchema.extend({
   prefix: prefixSchema,
   /** Keys that share a prefix up to this text are listed as one folder. null: list every key. */
   delimiter: z.string().min(1).max(8).nullable(),
@@ -71,7 +71,7 @@ const keyEntrySchema = z.discriminatedUnion('kind', [
 ]);
 export type KeyEntry = z.infer<typeof keyEntrySchema>;
 
-const keyListSchema = readSchema.extend({
+const keyListSchema = readResultSchema.extend({
   /** Sorted by key. */
   entries: z.array(keyEntrySchema),
   /** Number of keys with the prefix, from `from` on, including those in folders. */
@@ -81,7 +81,7 @@ const keyListSchema = readSchema.extend({
 });
 export type KeyList = z.infer<typeof keyListSchema>;
 
-const keyReadRequestSchema = readingSchema.extend({
+const keyReadRequestSchema = readRequestSchema.extend({
   key: keySchema,
   /** Longer values are cut off there. */
   valueBytesUpTo: z.number().int().min(0).max(MAX_STORED_BYTES),
@@ -102,21 +102,21 @@ const keyValueSchema = z.object({
 });
 export type KeyValue = z.infer<typeof keyValueSchema>;
 /** `found` null: there is no such key. */
-const keyReadSchema = readSchema.extend({ found: keyValueSchema.nullable() });
+const keyReadSchema = readResultSchema.extend({ found: keyValueSchema.nullable() });
 export type KeyRead = z.infer<typeof keyReadSchema>;
 
-export const changeSchema = z.object({
+export const keyChangeSchema = z.object({
   clusterId: clusterIdSchema,
   key: keySchema,
   why: z.string().max(500).nullable(),
 });
-const keyPutSchema = changeSchema.extend({
+const keyPutSchema = keyChangeSchema.extend({
   value: z.base64().max(Math.ceil(MAX_VALUE_BYTES / 3) * 4, 'a value can be at most 1.5 MiB'),
   /** `modRevision` that the operator saw. 0: there was no such key. */
   seenRevision: z.number().int().min(0),
 });
 export type KeyPut = z.infer<typeof keyPutSchema>;
-const keyDeleteSchema = changeSchema.extend({
+const keyDeleteSchema = keyChangeSchema.extend({
   seenRevision: revisionSchema,
   /** Must repeat the key. */
   confirmKey: z.string(),
@@ -126,12 +126,12 @@ export type KeyDelete = z.infer<typeof keyDeleteSchema>;
 export const keyChangedSchema = z.object({ revision: revisionSchema });
 
 export const kvCalls = {
-  list: call.input(keyListRequestSchema).output(keyListSchema),
-  get: call.input(keyReadRequestSchema).output(keyReadSchema),
+  list: baseCall.input(keyListRequestSchema).output(keyListSchema),
+  get: baseCall.input(keyReadRequestSchema).output(keyReadSchema),
   /**
    * `put` and `delete` change a key only if it is still as the operator saw it, and fail with `changedSince` otherwise.
    * `changeUnknown`: the change may have happened. After any other failure nothing was changed.
    */
-  put: call.input(keyPutSchema).output(keyChangedSchema),
-  delete: call.input(keyDeleteSchema).output(keyChangedSchema),
+  put: baseCall.input(keyPutSchema).output(keyChangedSchema),
+  delete: baseCall.input(keyDeleteSchema).output(keyChangedSchema),
 };

@@ -1,9 +1,9 @@
 /** The lab: SSH hosts on this computer that Synod creates. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { clusterIdSchema } from './model.ts';
-import { startedSchema } from './operations.ts';
+import { operationStartedSchema } from './operations.ts';
 
 export const labStatusSchema = z.object({
   running: z.boolean(),
@@ -17,12 +17,12 @@ export const labStatusSchema = z.object({
 });
 
 export const labCalls = {
-  status: call.output(labStatusSchema),
+  status: baseCall.output(labStatusSchema),
   /** Creates lab hosts, adds them to the fleet and creates a cluster on them. */
-  tryIt: call.input(z.object({ nodes: z.number().int().min(1).max(9) })).output(startedSchema),
-  up: call.input(z.object({ hosts: z.number().int().min(1).max(9) })).output(startedSchema),
+  tryIt: baseCall.input(z.object({ nodes: z.number().int().min(1).max(9) })).output(operationStartedSchema),
+  up: baseCall.input(z.object({ hosts: z.number().int().min(1).max(9) })).output(operationStartedSchema),
   /** Writes and reads a few keys of a lab cluster until the caller cancels or the cluster is destroyed. Yields once, at the start. */
-  load: call.input(z.object({ clusterId: clusterIdSchema })).output(eventIterator(z.null())),
+  load: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(eventIterator(z.null())),
   /** Deletes the lab's hosts with their nodes and data. */
-  down: call.input(z.object({ confirm: z.literal('lab') })).output(startedSchema),
+  down: baseCall.input(z.object({ confirm: z.literal('lab') })).output(operationStartedSchema),
 };

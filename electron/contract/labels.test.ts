@@ -1,9 +1,13 @@
 import { expect, it } from 'vitest';
-import { changedLabels, labelOf, readLabels, showLabels } from './labels.ts';
+import { changedLabels, labelOf, readLabels, formatLabels } from './labels.ts';
 
 it('reads labels in any case, and shows the site first', () => {
   const labels = readLabels(' Feed=A,rack=R1  site=dc-1.east ');
-  expect(typeof labels === 'string' ? labels : showLabels({ labels })).toEqual(['site=dc-1.east', 'rack=r1', 'feed=a']);
+  expect(typeof labels === 'string' ? labels : formatLabels({ labels })).toEqual([
+    'site=dc-1.east',
+    'rack=r1',
+    'feed=a',
+  ]);
 });
 
 const nine = Array.from({ length: 9 }, (_, at) => `k${at}=v`).join();

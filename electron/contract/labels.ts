@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { labelValueSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 
-export const MOST_LABELS = 8;
+export const MAX_LABELS = 8;
 
 export const labelKeySchema = z
   .string()
@@ -13,7 +13,7 @@ export const labelKeySchema = z
 
 export const labelsSchema = z
   .record(labelKeySchema, labelValueSchema)
-  .refine((labels) => Object.keys(labels).length <= MOST_LABELS, `a host can have at most ${MOST_LABELS} labels`);
+  .refine((labels) => Object.keys(labels).length <= MAX_LABELS, `a host can have at most ${MAX_LABELS} labels`);
 export type Labels = z.infer<typeof labelsSchema>;
 
 /** An absent key stays as it is, and null removes it. */
@@ -36,7 +36,7 @@ export function labelKeysOf(all: readonly Labelled[]): string[] {
 }
 
 /** Sorted by value. Those without the label are left out. */
-export function groupedBy<T extends Labelled>(all: readonly T[], key: string): { value: string; members: T[] }[] {
+export function groupByLabel<T extends Labelled>(all: readonly T[], key: string): { value: string; members: T[] }[] {
   return [...Map.groupBy(all, (one) => labelOf(one, key))]
     .flatMap(([value, members]) => (value === undefined ? [] : [{ value, members }]))
     .sort((a, b) => a.value.localeCompare(b.value, 'en', { numeric: true }));
@@ -51,7 +51,7 @@ export function changedLabels(before: Labels | undefined, change: LabelsChange):
 }
 
 /** "site=a", "rack=r1". */
-export function showLabels(one: Labelled): string[] {
+export function formatLabels(one: Labelled): string[] {
   return labelKeysOf([one]).map((key) => `${key}=${labelOf(one, key)}`);
 }
 
@@ -66,5 +66,5 @@ export function readLabels(text: string): Labels | string {
     if ((found.get(key) ?? value) !== value) return `${key} is specified twice`;
     found.set(key, value);
   }
-  return found.size > MOST_LABELS ? `a host can have at most ${MOST_LABELS} labels` : Object.fromEntries(found);
+  return found.size > MAX_LABELS ? `a host can have at most ${MAX_LABELS} labels` : Object.fromEntries(found);
 }

@@ -1,49 +1,49 @@
 /** Leases, and the locks and elections that are built on them. Keys, names and values are in the form of `keyText`. */
 import * as z from 'zod';
-import { revokeUnchangedCall } from '../../cluster-node/shared/contract/clients/console-writes.ts';
+import { revokeIfUnchangedCall } from '../../cluster-node/shared/contract/clients/console-writes.ts';
 import {
   leaseIdSchema,
   leaseSchema,
   type ListedLease,
   lockSchema,
-  SHOWN_PLACES,
+  MAX_SHOWN_WAITERS,
 } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { authorName } from '../../cluster-node/shared/contract/clients/stamp.ts';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { clientLeaseCalls } from './client-leases.ts';
 import { searchTextSchema } from './key-search.ts';
-import { changeSchema, keyChangedSchema, readingSchema, readSchema } from './kv.ts';
+import { keyChangeSchema, keyChangedSchema, readRequestSchema, readResultSchema } from './kv.ts';
 
-export const MOST_LEASE_ROWS = 200;
+export const MAX_LEASE_ROWS = 200;
 
-const nowSchema = readingSchema.omit({ revision: true });
+const nowSchema = readRequestSchema.omit({ revision: true });
 const windowSchema = nowSchema.extend({
   text: searchTextSchema,
   offset: z.number().int().min(0),
-  limit: z.number().int().min(1).max(MOST_LEASE_ROWS),
+  limit: z.number().int().min(1).max(MAX_LEASE_ROWS),
 });
-export type LeaseWindow = z.infer<typeof windowSchema>;
+export type LeasePageRequest = z.infer<typeof windowSchema>;
 /** `total`: all that match, also outside the window. */
-const countedSchema = readSchema.extend({ total: z.number().int() });
+const countedSchema = readResultSchema.extend({ total: z.number().int() });
 
 const leaseListSchema = countedSchema.extend({ leases: z.array(leaseSchema) });
 export type LeaseList = z.infer<typeof leaseListSchema>;
 
-const lockWindowSchema = windowSchema.extend({
+const lockPageRequestSchema = windowSchema.extend({
   /** `text` is the name, and not only a part of it. */
   isWholeName: z.boolean().default(false),
   /** Places of each queue that are listed. */
-  placesUpTo: z.number().int().min(0).max(SHOWN_PLACES),
+  placesUpTo: z.number().int().min(0).max(MAX_SHOWN_WAITERS),
 });
-export type LockWindow = z.infer<typeof lockWindowSchema>;
+export type LockPageRequest = z.infer<typeof lockPageRequestSchema>;
 const lockListSchema = countedSchema.extend({ locks: z.array(lockSchema) });
 export type LockList = z.infer<typeof lockListSchema>;
 
 const leaseRequestSchema = nowSchema.extend({ lease: leaseIdSchema });
 export type LeaseRequest = z.infer<typeof leaseRequestSchema>;
 /** The consent to a revocation: the state that its preview showed. */
-const planSchema = revokeUnchangedCall.request.pick({ generation: true, attachedUpTo: true });
-const leaseReadSchema = readSchema.extend({
+const planSchema = revokeIfUnchangedCall.request.pick({ generation: true, attachedUpTo: true });
+const leaseReadSchema = readResultSchema.extend({
   /** null: there is no such lease. */
   found: leaseSchema.nullable(),
   /** Those that it holds or waits for. */
@@ -53,7 +53,7 @@ const leaseReadSchema = readSchema.extend({
 });
 export type LeaseRead = z.infer<typeof leaseReadSchema>;
 
-const leaseRevokeSchema = changeSchema.omit({ key: true }).extend({
+const leaseRevokeSchema = keyChangeSchema.omit({ key: true }).extend({
   lease: leaseIdSchema,
   /** Must repeat the id. */
   confirmLease: z.string(),
@@ -66,11 +66,11 @@ export const grantorText = ({ grantedBy }: ListedLease): string => (grantedBy ? 
 
 export const leaseCalls = {
   /** In the order in which they were granted, each with one of its keys. `text` is in the id or in a key. */
-  list: call.input(windowSchema).output(leaseListSchema),
-  get: call.input(leaseRequestSchema).output(leaseReadSchema),
-  /** Deletes its keys. `consentOutdated`: it has gained a key since the preview. `changeUnknown`: it may have happened. */
-  revoke: call.input(leaseRevokeSchema).output(keyChangedSchema),
+  list: baseCall.input(windowSchema).output(leaseListSchema),
+  get: baseCall.input(leaseRequestSchema).output(leaseReadSchema),
+  /** Deletes its keys. `consentOutdatedError`: it has gained a key since the preview. `changeUnknown`: it may have happened. */
+  revoke: baseCall.input(leaseRevokeSchema).output(keyChangedSchema),
   ...clientLeaseCalls,
   /** Locks and elections by name. `text` is in the name. */
-  locks: call.input(lockWindowSchema).output(lockListSchema),
+  locks: baseCall.input(lockPageRequestSchema).output(lockListSchema),
 };

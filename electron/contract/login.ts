@@ -13,7 +13,7 @@ export const hostAuthSchema = z.discriminatedUnion('kind', [
 export type HostAuth = z.infer<typeof hostAuthSchema>;
 
 /** [user@]host[:port], separated by commas. The first one is connected to first. */
-export const jumpsSchema = z
+export const jumpHostsSchema = z
   .string()
   .max(1000)
   .regex(
@@ -22,7 +22,7 @@ export const jumpsSchema = z
   );
 
 /** For typed input only. Stored jump hosts are not checked again. */
-export const givenJumpsSchema = jumpsSchema.refine((jumps) => jumpProblem(jumps) === null, {
+export const jumpHostsInputSchema = jumpHostsSchema.refine((jumps) => jumpProblem(jumps) === null, {
   error: ({ input }) => jumpProblem(String(input)) ?? '',
 });
 

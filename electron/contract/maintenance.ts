@@ -1,20 +1,20 @@
 /** Maintenance and reboots of hosts. A cluster's view says who is in maintenance. */
 import * as z from 'zod';
 import {
-  DEFAULT_TURN_MS,
-  turnBounds,
-  turnWaitBounds,
+  DEFAULT_MAINTENANCE_MS,
+  maintenanceBounds,
+  lockWaitBounds,
 } from '../../cluster-node/shared/contract/services/maintenance.ts';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { hostIdSchema, operationIdSchema } from './model.ts';
 
 export const REBOOT_WAIT_MS = 15 * 60_000;
-export const EXIT_WAIT_MS = 60_000;
-export const rebootWaitBounds = { ...turnWaitBounds, min: 10_000 };
+export const MAINTENANCE_EXIT_WAIT_MS = 60_000;
+export const rebootWaitBounds = { ...lockWaitBounds, min: 10_000 };
 
-const within = ({ min, max }: typeof turnBounds) => z.number().int().min(min).max(max);
+const within = ({ min, max }: typeof maintenanceBounds) => z.number().int().min(min).max(max);
 const why = z.string().max(500).nullable().default(null);
-const forMs = within(turnBounds).default(DEFAULT_TURN_MS);
+const forMs = within(maintenanceBounds).default(DEFAULT_MAINTENANCE_MS);
 const started = z.object({ operationId: operationIdSchema });
 
 export const rebootSchema = z.object({
@@ -37,18 +37,23 @@ export const rebootSchema = z.object({
 });
 export type RebootRequest = z.infer<typeof rebootSchema>;
 
-export const enterSchema = z.object({ hostId: hostIdSchema, forMs, waitMs: within(turnWaitBounds).default(0), why });
-export const exitSchema = z.object({
+export const enterMaintenanceSchema = z.object({
+  hostId: hostIdSchema,
+  forMs,
+  waitMs: within(lockWaitBounds).default(0),
+  why,
+});
+export const exitMaintenanceSchema = z.object({
   hostId: hostIdSchema,
   isForced: z.boolean().default(false),
-  waitMs: within(turnWaitBounds).default(EXIT_WAIT_MS),
+  waitMs: within(lockWaitBounds).default(MAINTENANCE_EXIT_WAIT_MS),
   why,
 });
 
 export const maintenanceCalls = {
-  enter: call.input(enterSchema).output(started),
+  enter: baseCall.input(enterMaintenanceSchema).output(started),
   /** Waits until the host's nodes have caught up, unless `isForced`. */
-  exit: call.input(exitSchema).output(started),
+  exit: baseCall.input(exitMaintenanceSchema).output(started),
   /** Continues an unfinished reboot with the same hosts and command. */
-  reboot: call.input(rebootSchema).output(started),
+  reboot: baseCall.input(rebootSchema).output(started),
 };

@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import { consentSchema } from './consent.ts';
 import { clusterIdSchema, folderSchema, hostIdSchema, nodeIdSchema } from './model.ts';
-import { previewSchema } from './preview.ts';
-import { survivalSchema } from './survival.ts';
+import { changePreviewSchema } from './preview.ts';
+import { domainToleranceSchema } from './survival.ts';
 
 const portSchema = z.number().int().min(1).max(65535).nullable();
 /** A new node. null: the engine chooses. */
@@ -32,7 +32,7 @@ export const membersChangeSchema = z.discriminatedUnion('kind', [
 ]);
 export type MembersChange = z.infer<typeof membersChangeSchema>;
 
-const quorumAtSchema = z.object({
+const quorumAtStageSchema = z.object({
   when: z.enum(['now', 'during', 'after']),
   voters: z.number().int(),
   /** Voters needed for writes. */
@@ -42,12 +42,12 @@ const quorumAtSchema = z.object({
   /** How many more may fail. Below 0: writes stop. */
   tolerates: z.number().int(),
 });
-export type QuorumAt = z.infer<typeof quorumAtSchema>;
+export type QuorumAtStage = z.infer<typeof quorumAtStageSchema>;
 
-export const membersPreviewSchema = previewSchema.extend({
-  quorums: z.array(quorumAtSchema),
+export const membersPreviewSchema = changePreviewSchema.extend({
+  quorums: z.array(quorumAtStageSchema),
   /** After the change. Risks are among the warnings too. Missing: the hosts have no labels. */
-  survival: z.array(survivalSchema).optional(),
+  survival: z.array(domainToleranceSchema).optional(),
   /** Writes stop while the change is made, so it requires `acceptOutage`. */
   stopsWrites: z.boolean(),
   /** To be given back with the order. Engines of earlier releases do not report this. */

@@ -155,14 +155,14 @@ export const metrics = {
   },
 } as const satisfies Record<string, Record<string, Metric>>;
 
-export type SubjectKind = keyof typeof metrics;
-export type MetricName<Kind extends SubjectKind = SubjectKind> = Kind extends unknown
+export type MetricSubjectKind = keyof typeof metrics;
+export type MetricName<Kind extends MetricSubjectKind = MetricSubjectKind> = Kind extends unknown
   ? keyof (typeof metrics)[Kind]
   : never;
-export const subjectKinds = Object.keys(metrics) as SubjectKind[];
+export const subjectKinds = Object.keys(metrics) as MetricSubjectKind[];
 
 /** Returns null for an invalid subject. */
-export function subjectKindOf(subject: string): SubjectKind | null {
+export function subjectKindOf(subject: string): MetricSubjectKind | null {
   if (/^h-[a-z0-9]{8}:\//.test(subject)) return 'disk';
   const found = /^([hnc])-[a-z0-9]{8}$/.exec(subject)?.[1];
   if (found === 'h') return 'host';
@@ -171,7 +171,7 @@ export function subjectKindOf(subject: string): SubjectKind | null {
 }
 
 /** In the order of the stored values. */
-export function metricsOf(kind: SubjectKind): readonly (readonly [string, Metric])[] {
+export function metricsOf(kind: MetricSubjectKind): readonly (readonly [string, Metric])[] {
   return Object.entries(metrics[kind]);
 }
 

@@ -11,21 +11,27 @@ import {
 import { clientsViewSchema } from '../../cluster-node/shared/contract/clients/client-service.ts';
 import { exitReasonSchema } from '../../cluster-node/shared/contract/common/exit-codes.ts';
 import { faultKindSchema, linkSchema } from '../../cluster-node/shared/contract/faults/fault.ts';
-import { layerSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
-import { addressSchema, givenAddressSchema } from './address.ts';
+import { faultLayerSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
+import { addressSchema, addressInputSchema } from './address.ts';
 import { alertViewFields } from './alert-view.ts';
 import { nodeStopSchema } from './authors.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
-import { cautionSchema, diagnosisSchema, healthSchema, ownChangeSchema, wayOutSchema } from './diagnoses.ts';
+import {
+  cautionSchema,
+  diagnosisSchema,
+  healthSchema,
+  managedChangeSchema,
+  recommendedStepSchema,
+} from './diagnoses.ts';
 import type { FailureKind } from './failure-kinds.ts';
 import { hostFactsSchema } from './host-facts.ts';
-import { givenNetworkSchema, hostNetworkSchema } from './host-network.ts';
+import { networkInputSchema, hostNetworkSchema } from './host-network.ts';
 import { labelsSchema } from './labels.ts';
-import { givenJumpsSchema, hostAuthSchema, jumpsSchema, transportSchema } from './login.ts';
+import { jumpHostsInputSchema, hostAuthSchema, jumpHostsSchema, transportSchema } from './login.ts';
 import { remediesSchema } from './remedies.ts';
 import { backupsViewSchema } from './scheduled-backups.ts';
-import { configuredSchema } from './settings.ts';
-import { leaderSiteViewSchema, survivalSchema } from './survival.ts';
+import { configuredSettingsSchema } from './settings.ts';
+import { leaderSiteViewSchema, domainToleranceSchema } from './survival.ts';
 
 export type { NodeSample } from '../../cluster-node/shared/contract/calls/sample.ts';
 export { formatBallot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
@@ -45,7 +51,7 @@ export const nameSchema = z
   .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'use up to 32 lower-case letters, digits and hyphens');
 
 /** Where Synod installs on a host: `home`, below the login's home; `system`, in system folders, which needs root. */
-export const placeSchema = z.enum(['home', 'system']);
+export const installModeSchema = z.enum(['home', 'system']);
 const HIDDEN_FOLDER = 'no path component may start with "." or "-", so a hidden directory cannot be used';
 /** An absolute path of plain names without a final slash. */
 export const folderSchema = z
@@ -88,16 +94,16 @@ export const hostAddressSchema = z.object({
   /**
    * Jump hosts, instead of those in the SSH configuration. `none`: connect directly. null: use the SSH configuration.
    */
-  via: jumpsSchema.nullable().default(null),
+  via: jumpHostsSchema.nullable().default(null),
   transport: transportSchema.default('builtin'),
   /** Such as its rack and site. Missing: none. */
   labels: labelsSchema.optional(),
   ...hostNetworkSchema.shape,
 });
-export const givenHostSchema = hostAddressSchema.extend({
-  address: givenAddressSchema,
-  via: givenJumpsSchema.nullable().default(null),
-  ...givenNetworkSchema.shape,
+export const hostInputSchema = hostAddressSchema.extend({
+  address: addressInputSchema,
+  via: jumpHostsInputSchema.nullable().default(null),
+  ...networkInputSchema.shape,
 });
 /** The input type: fields with a default are optional. */
 export type NewHost = z.input<typeof hostAddressSchema>;
@@ -227,7 +233,7 @@ export const faultViewSchema = z.object({
   /** The links that it makes slow or lossy. `delayMs` is the longest delay. */
   impairs: z.object({ links: z.array(linkSchema), delayMs: z.number(), lossRatio: z.number() }).optional(),
   /** Only for faults of packets and of clients. */
-  actsIn: layerSchema.optional(),
+  actsIn: faultLayerSchema.optional(),
   /** Its nodes may serve no client at all. */
   shutsOutClients: z.boolean().optional(),
   /** Such as "node-3 cut off from node-1 and node-2", or the list of links. */
@@ -251,7 +257,7 @@ export const faultViewSchema = z.object({
 export type FaultView = z.infer<typeof faultViewSchema>;
 
 /** Whether a fault may still have an effect. An unknown state counts as yes. */
-export function isHolding(fault: FaultView): boolean {
+export function mayBeActiveFault(fault: FaultView): boolean {
   return (
     fault.state === 'injecting' || fault.state === 'active' || fault.state === 'healing' || fault.state === 'unknown'
   );
@@ -266,11 +272,11 @@ export const clusterViewSchema = z.object({
   generationNumber: z.number().int().optional(),
   /** State of provisioning, not of health. */
   lifecycle: z.enum(['provisioning', 'provisioned', 'incomplete', 'destroying']),
-  place: placeSchema,
+  place: installModeSchema,
   /** Desired timeouts and settings. A change takes effect with the next apply. */
-  ...configuredSchema.shape,
+  ...configuredSettingsSchema.shape,
   /** Set while those wait for an apply. */
-  lastApplied: configuredSchema.required().optional(),
+  lastApplied: configuredSettingsSchema.required().optional(),
   health: healthSchema,
   /** What the headline describes, as keys of the symptoms of incidents. */
   symptomKeys: z.array(z.string()).optional(),
@@ -279,8 +285,8 @@ export const clusterViewSchema = z.object({
   /** The most serious first. Likewise. */
   diagnoses: z.array(diagnosisSchema).optional(),
   /** Missing: there is nothing to do. */
-  wayOut: wayOutSchema.optional(),
-  change: ownChangeSchema.optional(),
+  wayOut: recommendedStepSchema.optional(),
+  change: managedChangeSchema.optional(),
   quorum: z.object({
     voters: z.number().int(),
     size: z.number().int(),
@@ -323,7 +329,7 @@ export const clusterViewSchema = z.object({
   /** What will hurt later: nodes that a logout or a reboot would leave down, alerts that would not arrive. */
   cautions: z.array(cautionSchema).optional(),
   /** With the nodes that work now. The health's level does not count it. Missing: no labels, or no quorum. */
-  survival: z.array(survivalSchema).optional(),
+  survival: z.array(domainToleranceSchema).optional(),
   /** Missing: no site is preferred. */
   leaderSite: leaderSiteViewSchema.optional(),
   /** The node whose host may go down. Missing: none is known. */

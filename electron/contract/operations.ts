@@ -1,18 +1,18 @@
 /** Operations: requests that are followed to their end. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { operationIdSchema, operationSchema } from './model.ts';
 
 /** Result of each call that starts an operation. */
-export const startedSchema = z.object({ operationId: operationIdSchema });
+export const operationStartedSchema = z.object({ operationId: operationIdSchema });
 
 export const operationCalls = {
-  get: call.input(z.object({ operationId: operationIdSchema })).output(operationSchema),
+  get: baseCall.input(z.object({ operationId: operationIdSchema })).output(operationSchema),
   /** The operation, now and after each change, until it ends. */
-  watch: call.input(z.object({ operationId: operationIdSchema })).output(eventIterator(operationSchema)),
+  watch: baseCall.input(z.object({ operationId: operationIdSchema })).output(eventIterator(operationSchema)),
   /**
    * Stops the operation at a point from which it can continue, and returns it once it has stopped. One that has ended stays as it is.
    */
-  stop: call.input(z.object({ operationId: operationIdSchema })).output(operationSchema),
+  stop: baseCall.input(z.object({ operationId: operationIdSchema })).output(operationSchema),
 };

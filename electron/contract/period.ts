@@ -9,8 +9,8 @@ export const HOUR_MS = 3_600_000;
 export const DAY_MS = 86_400_000;
 
 /** The history keeps 13 months. */
-export const KEPT_DAYS = 400;
-const KEPT_MS = KEPT_DAYS * DAY_MS;
+export const HISTORY_RETENTION_DAYS = 400;
+const KEPT_MS = HISTORY_RETENTION_DAYS * DAY_MS;
 /** Clocks differ, and time passes between asking and answering. */
 const DOUBT_MS = 10_000;
 
@@ -19,7 +19,9 @@ export function periodNotice({ fromUnixMs, toUnixMs }: Period, nowUnixMs: number
   const oldestUnixMs = nowUnixMs - KEPT_MS - DOUBT_MS;
   if (fromUnixMs >= toUnixMs) return 'The period is empty: its end is not after its start.';
   if (fromUnixMs > nowUnixMs + DOUBT_MS) return 'The period has not started yet.';
-  if (toUnixMs < oldestUnixMs) return `The period is older than the ${KEPT_DAYS} days for which history is kept.`;
-  if (fromUnixMs < oldestUnixMs) return `The period is limited to the ${KEPT_DAYS} days for which history is kept.`;
+  if (toUnixMs < oldestUnixMs)
+    return `The period is older than the ${HISTORY_RETENTION_DAYS} days for which history is kept.`;
+  if (fromUnixMs < oldestUnixMs)
+    return `The period is limited to the ${HISTORY_RETENTION_DAYS} days for which history is kept.`;
   return toUnixMs > nowUnixMs + DOUBT_MS ? 'The period ends in the future, so it is shown up to now.' : null;
 }

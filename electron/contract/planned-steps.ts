@@ -1,11 +1,11 @@
 /** The preview of the changes that have nothing to show but their steps. */
 import * as z from 'zod';
 import { alertChangeSchema } from './alerts.ts';
-import { call } from './call.ts';
-import { rotateOrderSchema } from './certificates.ts';
-import { enterSchema, exitSchema, rebootSchema } from './maintenance.ts';
+import { baseCall } from './call.ts';
+import { rotationRequestSchema } from './certificates.ts';
+import { enterMaintenanceSchema, exitMaintenanceSchema, rebootSchema } from './maintenance.ts';
 import { clusterIdSchema } from './model.ts';
-import { previewSchema } from './preview.ts';
+import { changePreviewSchema } from './preview.ts';
 import { backupChangeSchema } from './scheduled-backups.ts';
 
 const clusterId = clusterIdSchema;
@@ -15,18 +15,20 @@ const orderSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('deleteSetAside'), clusterId }),
   z.object({ kind: z.literal('alertSettings'), clusterId, changes: z.array(alertChangeSchema).min(1).max(64) }),
   backupChangeSchema.extend({ kind: z.literal('backupSettings'), clusterId }),
-  rotateOrderSchema.omit({ why: true }).extend({ kind: z.literal('rotation'), clusterId }),
-  enterSchema.extend({ kind: z.literal('enterMaintenance') }),
-  exitSchema.extend({ kind: z.literal('endMaintenance') }),
+  rotationRequestSchema.omit({ why: true }).extend({ kind: z.literal('rotation'), clusterId }),
+  enterMaintenanceSchema.extend({ kind: z.literal('enterMaintenance') }),
+  exitMaintenanceSchema.extend({ kind: z.literal('endMaintenance') }),
   rebootSchema.extend({ kind: z.literal('reboot') }),
 ]);
-export type StepsOrder = z.input<typeof orderSchema>;
+export type PlannedStepsRequest = z.input<typeof orderSchema>;
 
 export const planCalls = {
   /** Changes nothing. Only the change's own call judges conflicts with running operations, which pass. */
-  steps: call
+  steps: baseCall
     .input(orderSchema)
     .output(
-      previewSchema.pick({ runs: true }).extend(previewSchema.pick({ refusals: true, warnings: true }).partial().shape),
+      changePreviewSchema
+        .pick({ runs: true })
+        .extend(changePreviewSchema.pick({ refusals: true, warnings: true }).partial().shape),
     ),
 };

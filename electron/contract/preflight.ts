@@ -1,9 +1,9 @@
 /** Input for checking hosts before nodes are created on them. */
 import * as z from 'zod';
-import { call } from './call.ts';
-import { checkItemSchema, checkLinkSchema } from './checks.ts';
+import { baseCall } from './call.ts';
+import { checkItemSchema, linkCheckResultSchema } from './checks.ts';
 import { hostIdSchema, hostViewSchema } from './model.ts';
-import { startedSchema } from './operations.ts';
+import { operationStartedSchema } from './operations.ts';
 
 const port = z.number().int().min(1).max(65535);
 export const preflightRequestSchema = z.object({
@@ -21,18 +21,18 @@ export type PreflightRequest = z.infer<typeof preflightRequestSchema>;
 
 /** In the contract's group `hosts`. */
 export const preflightCalls = {
-  check: call
+  check: baseCall
     .input(z.object({ hostId: hostIdSchema }))
     .output(z.object({ host: hostViewSchema, items: z.array(checkItemSchema) })),
   /** Checks several hosts, compares them, and tests the connections between them on a cluster's ports. */
-  preflight: call.input(preflightRequestSchema).output(
+  preflight: baseCall.input(preflightRequestSchema).output(
     z.object({
       hosts: z.array(z.object({ host: hostViewSchema, items: z.array(checkItemSchema) })),
-      links: z.array(checkLinkSchema),
+      links: z.array(linkCheckResultSchema),
     }),
   ),
   /** Runs the fix of one item and checks again. `commands` must equal the ones that were shown for these ports. */
-  fix: call
+  fix: baseCall
     .input(
       z.object({
         hostId: hostIdSchema,
@@ -43,5 +43,5 @@ export const preflightCalls = {
         clientPort: port.nullish(),
       }),
     )
-    .output(startedSchema),
+    .output(operationStartedSchema),
 };

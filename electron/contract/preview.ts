@@ -18,10 +18,10 @@ export const objectionsSchema = z.object({
 });
 
 /** A preview that was released with another form of title or steps extends only `objectionsSchema`. */
-export const previewSchema = z.object({
+export const changePreviewSchema = z.object({
   title: z.string(),
   /** What the plan's steps do, in their order. */
   runs: z.array(z.string()),
   ...objectionsSchema.shape,
 });
-export type Preview = z.infer<typeof previewSchema>;
+export type ChangePreview = z.infer<typeof changePreviewSchema>;

@@ -1,11 +1,11 @@
 /** Calls about the probes of client ports. Their results are in a cluster's view, under `clients`. */
 import * as z from 'zod';
-import { awaitedClusterSchema, call } from './call.ts';
+import { awaitedClusterSchema, baseCall } from './call.ts';
 import { clusterIdSchema } from './model.ts';
 
 export const probeCalls = {
   /** Returns when the console's own probes have a result. That takes some seconds if a path has begun to fail. */
-  settle: call.input(awaitedClusterSchema).output(z.object({})),
+  settle: baseCall.input(awaitedClusterSchema).output(z.object({})),
   /** Stops watching the paths that are broken now, in the nodes and in this console. Returns their names. */
-  unwatch: call.input(z.object({ clusterId: clusterIdSchema })).output(z.object({ paths: z.array(z.string()) })),
+  unwatch: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.object({ paths: z.array(z.string()) })),
 };

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { ProxySettings } from '../../cluster-node/shared/contract/services/outbound.ts';
 
 const PROXY_FORM = 'specify the proxy as http://HOST:PORT or https://HOST:PORT';
-export const EXCEPTION_FORMS = 'domains, addresses or networks, such as example.org, 10.0.0.0/8';
+export const PROXY_EXCEPTION_FORMS = 'domains, addresses or networks, such as example.org, 10.0.0.0/8';
 
 const urlSchema = z
   .string()
@@ -24,7 +24,7 @@ const exceptionForms = z.union([
 const exceptionSchema = z
   .string()
   .max(260)
-  .refine((text) => exceptionForms.safeParse(text).success, `specify ${EXCEPTION_FORMS}`);
+  .refine((text) => exceptionForms.safeParse(text).success, `specify ${PROXY_EXCEPTION_FORMS}`);
 
 const fields = {
   url: urlSchema,
@@ -55,13 +55,13 @@ export const proxyEntry = z.union([
   }),
   z.strictObject({
     url: fields.url.describe('http://HOST:PORT or https://HOST:PORT.'),
-    except: fields.except.describe(`Destinations that bypass the proxy: ${EXCEPTION_FORMS}.`),
+    except: fields.except.describe(`Destinations that bypass the proxy: ${PROXY_EXCEPTION_FORMS}.`),
     user: fields.user.describe('User name for the proxy.'),
     'secret-file': z.string().optional().describe('File that contains the password. Default: the current value.'),
   }),
 ]);
 
-export function exceptionsIn(text: string): string[] {
+export function parseProxyExceptions(text: string): string[] {
   return text.split(/[\s,;]+/).filter((one) => one !== '');
 }
 

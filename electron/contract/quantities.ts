@@ -2,7 +2,7 @@
 import { formatBytes, formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 
 /** Why a text has no value. `message` names the cause, as a sentence without its full stop. */
-export interface Unreadable {
+export interface ParseFailure {
   readonly kind: 'malformed' | 'noUnit' | 'unknownUnit' | 'ambiguous' | 'impossible' | 'outOfRange';
   readonly message: string;
 }
@@ -69,7 +69,10 @@ const percentage: Quantity = {
 };
 
 /** In milliseconds. `bare`: the unit of a number without one, which is refused otherwise. */
-export function readDuration(text: string, wanted: Bounds & { readonly bare?: 'ms' | 's' } = {}): number | Unreadable {
+export function readDuration(
+  text: string,
+  wanted: Bounds & { readonly bare?: 'ms' | 's' } = {},
+): number | ParseFailure {
   if (/\d\s*(mo|months?|y|yrs?|years?)\b/i.test(text))
     return { kind: 'ambiguous', message: 'months and years differ in length: use days, such as 60d' };
   if (/^[\d.]+\s*M$/.test(text.trim()))
@@ -78,13 +81,13 @@ export function readDuration(text: string, wanted: Bounds & { readonly bare?: 'm
 }
 
 /** In whole bytes, which is also what a number without a unit means. 2G and 2GiB count in 1024s, 2GB in 1000s. */
-export function readSize(text: string, wanted: Bounds = {}): number | Unreadable {
+export function readSize(text: string, wanted: Bounds = {}): number | ParseFailure {
   const bytes = sumOf(text, size, 'b');
   return within(typeof bytes === 'number' ? Math.round(bytes) : bytes, size, wanted);
 }
 
 /** In whole bytes a second. `bare`: the unit of a number without one, which is refused otherwise. */
-export function readBandwidth(text: string, wanted: Bounds & { readonly bare?: 'kib' } = {}): number | Unreadable {
+export function readBandwidth(text: string, wanted: Bounds & { readonly bare?: 'kib' } = {}): number | ParseFailure {
   if (/[kKmMgG]b\b|Bps|BPS/.test(text))
     return { kind: 'ambiguous', message: 'that may mean bits or bytes: use 10Mbit/s or 10MB/s' };
   const bytes = sumOf(text.replace(/(?<=[a-z])\/s\s*$/i, ''), bandwidth, wanted.bare);
@@ -92,14 +95,14 @@ export function readBandwidth(text: string, wanted: Bounds & { readonly bare?: '
 }
 
 /** As a ratio: "30%" is 0.3. `bare`: a number without the sign is a percentage too, and is refused otherwise. */
-export function readPercent(text: string, wanted: Bounds & { readonly bare?: '%' } = {}): number | Unreadable {
+export function readPercent(text: string, wanted: Bounds & { readonly bare?: '%' } = {}): number | ParseFailure {
   return within(sumOf(text, percentage, wanted.bare), percentage, wanted);
 }
 
 /** Adds up numbers with ever smaller units, such as "1 h 30 min". */
-function sumOf(typed: string, { name, examples, units }: Quantity, bare = ''): number | Unreadable {
+function sumOf(typed: string, { name, examples, units }: Quantity, bare = ''): number | ParseFailure {
   const text = typed.trim().toLowerCase();
-  const refuse = (kind: Unreadable['kind'], cause: string) => ({ kind, message: `${cause}: use ${examples}` });
+  const refuse = (kind: ParseFailure['kind'], cause: string) => ({ kind, message: `${cause}: use ${examples}` });
   if (/\d,\d/.test(text))
     return { kind: 'ambiguous', message: 'a comma may mark decimals or thousands: use 1.5 or 1500' };
   if (/^[-−]\s*\d/.test(text)) return refuse('outOfRange', `a ${name} cannot be negative`);
@@ -119,7 +122,7 @@ function sumOf(typed: string, { name, examples, units }: Quantity, bare = ''): n
   return withoutNoise(sum);
 }
 
-function within(value: number | Unreadable, { format }: Quantity, bounds: Bounds): number | Unreadable {
+function within(value: number | ParseFailure, { format }: Quantity, bounds: Bounds): number | ParseFailure {
   if (typeof value !== 'number') return value;
   const { min = 0, max = Number.MAX_SAFE_INTEGER, step } = bounds;
   if (value < min) return { kind: 'outOfRange', message: `it must be at least ${format(min)}` };

@@ -1,11 +1,11 @@
 /** Recovering from a lost majority: the nodes that are left begin a new generation with what the disks still hold. */
 import * as z from 'zod';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { recoveryConsentSchema } from './consent.ts';
 import { acceptDowngrade } from './downgrade.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
-import { startedSchema } from './operations.ts';
-import { previewSchema } from './preview.ts';
+import { operationStartedSchema } from './operations.ts';
+import { changePreviewSchema } from './preview.ts';
 
 const count = z.number().int().min(0);
 
@@ -24,7 +24,7 @@ const recoveredNodeSchema = z.object({
 });
 export type RecoveredNode = z.infer<typeof recoveredNodeSchema>;
 
-const lossAccountSchema = z.object({
+const dataLossReportSchema = z.object({
   /** The generation of the data. It is an earlier one only if nothing is left of the present one. */
   generation: z.number().int(),
   /** Every slot up to this one is certainly chosen, and kept. */
@@ -42,12 +42,12 @@ const lossAccountSchema = z.object({
   /** The account in words. `details` list accepted writes, without their values. */
   entries: z.array(z.object({ label: z.string(), text: z.string(), details: z.array(z.string()) })),
 });
-export type LossAccount = z.infer<typeof lossAccountSchema>;
+export type DataLossReport = z.infer<typeof dataLossReportSchema>;
 
-const recoveryPreviewSchema = previewSchema.extend({
+const recoveryPreviewSchema = changePreviewSchema.extend({
   nodes: z.array(recoveredNodeSchema),
   /** null: the recovery is refused, or an interrupted one is continued. */
-  account: lossAccountSchema.nullable(),
+  account: dataLossReportSchema.nullable(),
   /** Nothing is left of the present generation, so the recovery requires `acceptLoss`. */
   losesAll: z.boolean(),
   /** A running node has more than the disks. If saving that fails, the recovery goes on only with `acceptLoss`. */
@@ -64,7 +64,7 @@ const recoverySchema = z.object({
 });
 export type RecoveryChoice = z.infer<typeof recoverySchema>;
 
-const recoveryOrderSchema = recoverySchema.extend({
+const recoveryRequestSchema = recoverySchema.extend({
   /** As in the preview. The recovery is refused if they are others by now. */
   survivors: z.array(nodeIdSchema).min(1).max(63),
   /** The cluster's name. */
@@ -74,11 +74,11 @@ const recoveryOrderSchema = recoverySchema.extend({
   consent: recoveryConsentSchema.optional(),
   why: z.string().max(500).nullable(),
 });
-export type RecoveryOrder = z.infer<typeof recoveryOrderSchema>;
+export type RecoveryRequest = z.infer<typeof recoveryRequestSchema>;
 
 export const recoveryCalls = {
   /** Reads every disk that is left, and gives the account of the loss. Changes nothing. */
-  preview: call.input(recoverySchema).output(recoveryPreviewSchema),
+  preview: baseCall.input(recoverySchema).output(recoveryPreviewSchema),
   /** Also continues an interrupted recovery. */
-  run: call.input(recoveryOrderSchema.extend({ acceptDowngrade })).output(startedSchema),
+  run: baseCall.input(recoveryRequestSchema.extend({ acceptDowngrade })).output(operationStartedSchema),
 };

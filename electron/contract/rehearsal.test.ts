@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { describeRehearsal, type Rehearsal } from './rehearsal.ts';
+import { describeRehearsal, type RestoreRehearsal } from './rehearsal.ts';
 
 const restored = {
   clusterName: 'orders',
@@ -9,7 +9,8 @@ const restored = {
   recoveryPointUnixMs: 0,
   problems: [],
 };
-const verdictWith = (more: object) => describeRehearsal({ ...restored, ...more } as unknown as Rehearsal, String)[0];
+const verdictWith = (more: object) =>
+  describeRehearsal({ ...restored, ...more } as unknown as RestoreRehearsal, String)[0];
 
 it('does not call a rehearsal a success if its destination protects nothing', () => {
   const warning = '/mnt/b is local.';

@@ -1,8 +1,8 @@
 /** A restore rehearsal: the latest recovery point is restored on the engine's computer, and then discarded. */
 import * as z from 'zod';
-import { formatDuration, plural, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, plural, roundDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 
-export const rehearsalSchema = z.object({
+export const restoreRehearsalSchema = z.object({
   clusterId: z.string(),
   clusterName: z.string(),
   destination: z.string(),
@@ -28,11 +28,11 @@ export const rehearsalSchema = z.object({
   /** Sentences on what the result does not cover. */
   notes: z.array(z.string()),
 });
-export type Rehearsal = z.infer<typeof rehearsalSchema>;
+export type RestoreRehearsal = z.infer<typeof restoreRehearsalSchema>;
 
 /** This console's rehearsals of a cluster's own destination. */
 export const lastRehearsalsSchema = z.object({
-  succeeded: rehearsalSchema.nullable(),
+  succeeded: restoreRehearsalSchema.nullable(),
   /** The destination, the encryption keys or the generation have changed since that success. */
   isOutdated: z.boolean(),
   /** The latest rehearsal, if it failed. */
@@ -41,9 +41,9 @@ export const lastRehearsalsSchema = z.object({
 export type LastRehearsals = z.infer<typeof lastRehearsalsSchema>;
 
 /** The verdict comes first. */
-export function describeRehearsal(rehearsal: Rehearsal, timeOf: (unixMs: number) => string): string[] {
+export function describeRehearsal(rehearsal: RestoreRehearsal, timeOf: (unixMs: number) => string): string[] {
   const { clusterName, revision, keys, durationMs, recoveryPointUnixMs, startedAtUnixMs, problems } = rehearsal;
-  const age = formatDuration(Math.max(1000, roughly(startedAtUnixMs - recoveryPointUnixMs)));
+  const age = formatDuration(Math.max(1000, roundDuration(startedAtUnixMs - recoveryPointUnixMs)));
   const result = rehearsal.warning === undefined ? 'succeeded.' : `restored the data, but ${rehearsal.warning}`;
   return [
     `The restore rehearsal of ${clusterName} ${problems.length === 0 ? result : 'failed.'}`,

@@ -3,7 +3,7 @@
  * command line turns each remedy into a command, and the window says where to find it.
  */
 import * as z from 'zod';
-import { capacitiesSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { capacitySettingsSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { runbookSchema } from '../../cluster-node/shared/contract/common/runbooks.ts';
 import { reseedCommandSchema } from './reseed-command.ts';
 
@@ -95,7 +95,7 @@ export const remedySchema = z.object({
   /** The advised limit, in requests per second. */
   rate: z.number().int().optional(),
   /** The setting to raise, and its advised value. */
-  setting: capacitiesSchema.keyof().optional(),
+  setting: capacitySettingsSchema.keyof().optional(),
   value: z.number().optional(),
   operationId: z.string().optional(),
   runbook: runbookSchema.optional(),
@@ -107,7 +107,7 @@ export const remedySchema = z.object({
 export type Remedy = z.infer<typeof remedySchema>;
 
 /** Without starting nodes and healing faults, which a status offers by themselves, and only if writes have stopped. */
-export function besideUndoing(remedies: readonly Remedy[] = []): Remedy[] {
+export function withoutUndoRemedies(remedies: readonly Remedy[] = []): Remedy[] {
   return remedies.filter(({ kind }) => kind !== 'startNode' && kind !== 'healFaults');
 }
 

@@ -9,15 +9,15 @@ import {
   fetchRequestSchema,
   localPathSchema,
   revisionBumpSchema,
-  USUAL_REVISION_BUMP,
+  DEFAULT_REVISION_BUMP,
 } from './backup.ts';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { restoreConsentSchema } from './consent.ts';
 import { acceptDowngrade } from './downgrade.ts';
 import { clusterIdSchema, nameSchema } from './model.ts';
-import { startedSchema } from './operations.ts';
-import { previewSchema } from './preview.ts';
-import { lastRehearsalsSchema, rehearsalSchema } from './rehearsal.ts';
+import { operationStartedSchema } from './operations.ts';
+import { changePreviewSchema } from './preview.ts';
+import { lastRehearsalsSchema, restoreRehearsalSchema } from './rehearsal.ts';
 
 const generationSchema = z.number().int().min(1).max(1_000_000);
 
@@ -33,7 +33,7 @@ const restoreInPlaceSchema = z.object({
   clusterId: clusterIdSchema,
   source: sourceSchema,
   /** The distance from the highest known revision. It covers writes that the console has not seen, so it has a minimum. */
-  revisionBump: revisionBumpSchema.min(USUAL_REVISION_BUMP).default(USUAL_REVISION_BUMP),
+  revisionBump: revisionBumpSchema.min(DEFAULT_REVISION_BUMP).default(DEFAULT_REVISION_BUMP),
 });
 export type RestoreInPlace = z.infer<typeof restoreInPlaceSchema>;
 
@@ -42,7 +42,7 @@ const count = z.number().int().min(0);
 const keyChangesSchema = z.object({ added: count, changed: count, removed: count, unchanged: count });
 export type KeyChanges = z.infer<typeof keyChangesSchema>;
 
-const restorePreviewSchema = previewSchema.extend({
+const restorePreviewSchema = changePreviewSchema.extend({
   /** What is restored and what that changes, as sentences. */
   facts: z.array(z.string()),
   /** null: the source is no file. */
@@ -56,7 +56,7 @@ const restorePreviewSchema = previewSchema.extend({
 });
 export type RestorePreview = z.infer<typeof restorePreviewSchema>;
 
-const setAsideSchema = z.object({
+const setAsideDataSchema = z.object({
   /** Newest first. */
   generations: z.array(
     z.object({
@@ -80,7 +80,7 @@ const setAsideSchema = z.object({
   /** Hosts that do not answer. They may have further copies. */
   unknownOn: z.array(z.string()),
 });
-export type SetAside = z.infer<typeof setAsideSchema>;
+export type SetAsideData = z.infer<typeof setAsideDataSchema>;
 
 const replayRequestSchema = fetchRequestSchema.omit({ from: true }).extend({
   target: restoreTargetSchema,
@@ -106,13 +106,13 @@ export type ReplayEvent<Result> = ReplayProgress | (Result & { kind: 'done' });
 
 const done = { kind: z.literal('done') };
 const replayEventSchema = z.discriminatedUnion('kind', [progressSchema, replayedBackupSchema.extend(done)]);
-const rehearsalEventSchema = z.discriminatedUnion('kind', [progressSchema, rehearsalSchema.extend(done)]);
+const rehearsalEventSchema = z.discriminatedUnion('kind', [progressSchema, restoreRehearsalSchema.extend(done)]);
 
 const rehearsalRequestSchema = replayRequestSchema.pick({ from: true, cluster: true, login: true, identity: true });
 export type RehearsalRequest = z.input<typeof rehearsalRequestSchema>;
 
 /** What a backup of a moment holds, as sentences. null: it is another backup. */
-export function describeMoment(content: BackupContent, timeOf: (unixMs: number) => string): string | null {
+export function describeRestorePoint(content: BackupContent, timeOf: (unixMs: number) => string): string | null {
   if (!('replayed' in content) || content.replayed === undefined) return null;
   const { clusterName, revision, createdAtUnixMs, replayed } = content;
   const { revisionAtUnixMs, pieces, backup, from } = replayed;
@@ -123,7 +123,7 @@ export function describeMoment(content: BackupContent, timeOf: (unixMs: number) 
 }
 
 /** Follows `restores.replay` or `restores.rehearse` to its result. */
-export async function replayedIn<Done extends { kind: 'done' }>(
+export async function awaitReplayResult<Done extends { kind: 'done' }>(
   events: Promise<AsyncIterable<ReplayProgress | Done>>,
   onProgress?: (progress: ReplayProgress) => void,
 ): Promise<Omit<Done, 'kind'>> {
@@ -144,23 +144,23 @@ export const restoreCalls = {
    * Makes a backup of a moment from a store, on the engine's computer, for either kind of restore. It changes no host,
    * and stops when its caller leaves. If `into` has an unfinished restore to this moment, it gives that one's data.
    */
-  replay: call.input(replayRequestSchema).output(eventIterator(replayEventSchema)),
+  replay: baseCall.input(replayRequestSchema).output(eventIterator(replayEventSchema)),
   /** Replays the latest recovery point of a destination, and keeps no data. It stops when its caller leaves. */
-  rehearse: call.input(rehearsalRequestSchema).output(eventIterator(rehearsalEventSchema)),
-  lastRehearsals: call.input(z.object({ clusterId: clusterIdSchema })).output(lastRehearsalsSchema),
+  rehearse: baseCall.input(rehearsalRequestSchema).output(eventIterator(rehearsalEventSchema)),
+  lastRehearsals: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(lastRehearsalsSchema),
   /** Reads the source and the cluster's present keys. Changes nothing. */
-  preview: call.input(restoreInPlaceSchema).output(restorePreviewSchema),
+  preview: baseCall.input(restoreInPlaceSchema).output(restorePreviewSchema),
   /**
    * Stops the nodes, sets their data aside, and starts them with the source's. `confirmName` is the cluster's name.
    * `consent`: the preview's. Without it, the facts at the time of the call count.
    */
-  run: call
+  run: baseCall
     .input(restoreInPlaceSchema.extend({ ...confirmed, consent: restoreConsentSchema.optional(), acceptDowngrade }))
-    .output(startedSchema),
+    .output(operationStartedSchema),
   /** Asks the hosts which data of earlier generations they keep. */
-  setAside: call.input(z.object({ clusterId: clusterIdSchema })).output(setAsideSchema),
+  setAside: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(setAsideDataSchema),
   /** Deletes all that members keep. `generations`: those that the operator saw. It is refused if there are others. */
-  deleteSetAside: call
+  deleteSetAside: baseCall
     .input(z.object({ clusterId: clusterIdSchema, ...confirmed, generations: z.array(generationSchema).optional() }))
-    .output(startedSchema),
+    .output(operationStartedSchema),
 };

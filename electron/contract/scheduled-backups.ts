@@ -1,30 +1,39 @@
 /** Backups that the nodes take by themselves: their settings as people type them, and where they are. */
 import * as z from 'zod';
 import type { ClusterSettings } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { formatDuration, listed, plural, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
+import {
+  formatDuration,
+  formatList,
+  plural,
+  roundDuration,
+} from '../../cluster-node/shared/contract/common/wording.ts';
 import {
   type BackupSettings,
-  backupNoteSchema,
+  backupMetadataSchema,
   backupReportSchema,
   backupSettingsSchema,
-  backupStoreSchema,
-  DEFAULT_KEEP,
-  type Handling,
-  handlingOf,
-  handlingSchema,
-  type Keep,
-  keepSchema,
+  backupDestinationSchema,
+  DEFAULT_RETENTION,
+  type BackupHandling,
+  backupHandlingOf,
+  backupHandlingSchema,
+  type Retention,
+  retentionSchema,
   locationOf,
   s3StoreSchema,
 } from '../../cluster-node/shared/contract/services/backups.ts';
-import { type Gap, type Period, restorableSchema } from '../../cluster-node/shared/contract/services/periods.ts';
+import {
+  type RestoreGap,
+  type RestorablePeriod,
+  restorableRangesSchema,
+} from '../../cluster-node/shared/contract/services/periods.ts';
 
 /** `everyMs` null: off. A field that is missing is unknown. */
-const scheduleSchema = z.object({ everyMs: z.number().nullish(), handling: handlingSchema.optional() });
-export type Schedule = z.infer<typeof scheduleSchema>;
+const backupScheduleSchema = z.object({ everyMs: z.number().nullish(), handling: backupHandlingSchema.optional() });
+export type BackupSchedule = z.infer<typeof backupScheduleSchema>;
 
 /** What a loss of all hosts would cost now. */
-const lossSchema = z.discriminatedUnion('kind', [
+const dataAtRiskSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('everything'),
     cause: z.enum(['noStore', 'ownDisk', 'nothingSent']),
@@ -46,7 +55,7 @@ const lossSchema = z.discriminatedUnion('kind', [
     cause: z.enum(['notVerifiedYet', 'verificationFailed', 'rehearsalFailed']).optional(),
   }),
 ]);
-export type Loss = z.infer<typeof lossSchema>;
+export type DataAtRisk = z.infer<typeof dataAtRiskSchema>;
 
 /** A cluster's scheduled backups. `lastAtUnixMs` is on a host's clock, and missing while it is unknown. */
 export const backupsViewSchema = backupReportSchema
@@ -56,9 +65,9 @@ export const backupsViewSchema = backupReportSchema
     /** As wanted. */
     settings: backupSettingsSchema,
     /** What the nodes do, with their names. While none reports: what was last applied, without names. */
-    inEffect: z.array(scheduleSchema.extend({ nodes: z.array(z.string()) })).optional(),
+    inEffect: z.array(backupScheduleSchema.extend({ nodes: z.array(z.string()) })).optional(),
     /** What is wanted, if a node does something else. */
-    notApplied: scheduleSchema.optional(),
+    notApplied: backupScheduleSchema.optional(),
     /** The last backup went to a folder on this host's own disk. */
     ownDiskOfHost: z.string().optional(),
     /** What a node has found wrong with the destination. If it lasts, it becomes the `trouble`. */
@@ -66,7 +75,7 @@ export const backupsViewSchema = backupReportSchema
     /** That the archive has recently forked, or why expired backups are still in the store. */
     warning: z.string().optional(),
     /** Engines of earlier releases leave it out. */
-    loss: lossSchema.optional(),
+    loss: dataAtRiskSchema.optional(),
     /** A node reports that the log follows the backups to their store. */
     isLogSent: z.boolean().optional(),
   });
@@ -85,9 +94,9 @@ export type S3Login = z.input<typeof s3LoginSchema>;
 
 /** An absent setting stays as it is, and null removes it. */
 export const backupChangeSchema = z.object({
-  keep: keepSchema.nullish(),
+  keep: retentionSchema.nullish(),
   recipients: backupSettingsSchema.shape.recipients.nullish(),
-  store: backupStoreSchema.nullish(),
+  store: backupDestinationSchema.nullish(),
   /** For S3. Absent: the one that is set, if endpoint and access key stay the same. */
   secretKey: secretKeySchema.optional(),
   /** For a temporary login. Absent: the one that is set, if the secret key stays the same too. */
@@ -95,7 +104,7 @@ export const backupChangeSchema = z.object({
 });
 export type BackupChange = z.infer<typeof backupChangeSchema>;
 
-const scheduledBackupSchema = backupNoteSchema.extend({
+const scheduledBackupSchema = backupMetadataSchema.extend({
   /** It has writes that the cluster has discarded in a fork. */
   isDiscarded: z.literal(true).optional(),
   /** The location of its first copy. */
@@ -118,51 +127,51 @@ export const scheduledBackupsSchema = z.object({
   /** Places that could not be read. They may have more. */
   unknown: z.array(z.object({ place: z.string(), reason: z.string() })),
   /** What the stores alone can restore. Engines of earlier releases leave both out. */
-  ...restorableSchema.partial().shape,
+  ...restorableRangesSchema.partial().shape,
 });
 export type ScheduledBackups = z.infer<typeof scheduledBackupsSchema>;
 
-export const KEEP_FORMS = 'hours, days and weeks, such as 24h,7d,4w';
+export const RETENTION_FORMATS = 'hours, days and weeks, such as 24h,7d,4w';
 
-/** null: the text is not as `KEEP_FORMS` says. A unit that is left out keeps none. */
-export function readKeep(text: string): Keep | null {
+/** null: the text is not as `RETENTION_FORMATS` says. A unit that is left out keeps none. */
+export function parseRetention(text: string): Retention | null {
   const [whole, hours = 0, days = 0, weeks = 0] =
     /^(?:(\d+)h)?,?(?:(\d+)d)?,?(?:(\d+)w)?$/.exec(text.replaceAll(' ', '').toLowerCase()) ?? [];
   if (whole === undefined || !/\d/.test(whole)) return null;
-  return keepSchema.safeParse({ hours: Number(hours), days: Number(days), weeks: Number(weeks) }).data ?? null;
+  return retentionSchema.safeParse({ hours: Number(hours), days: Number(days), weeks: Number(weeks) }).data ?? null;
 }
 
-export function showKeep({ hours, days, weeks }: Keep = DEFAULT_KEEP): string {
+export function formatRetention({ hours, days, weeks }: Retention = DEFAULT_RETENTION): string {
   return `${hours}h,${days}d,${weeks}w`;
 }
 
 /** Such as "keeping 24 hourly, 7 daily and 4 weekly, encrypted, sent to /mnt/backups". */
 export function describeBackupSettings(settings: BackupSettings): string {
   const sse = settings.store?.kind === 's3' && settings.store.sse;
-  return `${describeHandling(handlingOf(settings))}${sse ? ` with server-side encryption (${sse})` : ''}`;
+  return `${describeHandling(backupHandlingOf(settings))}${sse ? ` with server-side encryption (${sse})` : ''}`;
 }
 
-function describeKeep({ hours, days, weeks }: Keep = DEFAULT_KEEP): string {
+function describeKeep({ hours, days, weeks }: Retention = DEFAULT_RETENTION): string {
   const kept = Object.entries({ hourly: hours, daily: days, weekly: weeks }).filter(([, count]) => count > 0);
-  return kept.length === 0 ? 'only the newest' : listed(kept.map(([age, count]) => `${count} ${age}`));
+  return kept.length === 0 ? 'only the newest' : formatList(kept.map(([age, count]) => `${count} ${age}`));
 }
 
-function describeHandling({ keep, isEncrypted, location }: Handling): string {
+function describeHandling({ keep, isEncrypted, location }: BackupHandling): string {
   const where = location === null ? 'on the hosts only' : `sent to ${location}`;
   return `keeping ${describeKeep(keep)}, ${isEncrypted ? 'encrypted' : 'not encrypted'}, ${where}`;
 }
 
 /** Such as "every 6 h, keeping 7 daily, encrypted, sent to /mnt/backups". */
-export function describeSchedule({ everyMs, handling }: Schedule): string {
+export function describeSchedule({ everyMs, handling }: BackupSchedule): string {
   if (everyMs === null) return 'off';
   const often = everyMs === undefined ? 'on' : `every ${formatDuration(everyMs)}`;
   return `${often}, ${handling ? describeHandling(handling) : 'with earlier settings'}`;
 }
 
 /** Names the nodes if they differ. */
-export function describeInEffect({ inEffect = [] }: BackupsView): string {
+export function describeActiveSchedule({ inEffect = [] }: BackupsView): string {
   return inEffect
-    .map((one) => `${describeSchedule(one)}${inEffect.length > 1 ? ` (${listed(one.nodes)})` : ''}`)
+    .map((one) => `${describeSchedule(one)}${inEffect.length > 1 ? ` (${formatList(one.nodes)})` : ''}`)
     .join('; ');
 }
 
@@ -188,10 +197,11 @@ const WHY_UNVERIFIED = {
   earlierRelease: 'the backup destination is checked only once all nodes run 0.5.0 or later',
 };
 
-const timeSince = (unixMs: number, nowUnixMs: number) => formatDuration(Math.max(1000, roughly(nowUnixMs - unixMs)));
+const timeSince = (unixMs: number, nowUnixMs: number) =>
+  formatDuration(Math.max(1000, roundDuration(nowUnixMs - unixMs)));
 
 /** Follows "data at risk if all hosts are lost:". */
-export function describeLoss(loss: Loss, nowUnixMs: number): string {
+export function describeDataAtRisk(loss: DataAtRisk, nowUnixMs: number): string {
   if (loss.kind === 'unknown') return `an unknown amount, because ${WHY_UNKNOWN[loss.cause ?? 'notReported']}`;
   if (loss.kind === 'everything')
     return `all data that you have not backed up manually, because ${WHY_EVERYTHING[loss.cause]}${loss.hosts ? ` (${loss.hosts.join(', ')})` : ''}`;
@@ -202,18 +212,18 @@ export function describeLoss(loss: Loss, nowUnixMs: number): string {
   return `an unverified amount (${sent}), because ${WHY_UNVERIFIED[unverified]}`;
 }
 
-function describeCost({ sinceUnixMs, revisions }: Extract<Loss, { kind: 'since' }>, nowUnixMs: number): string {
+function describeCost({ sinceUnixMs, revisions }: Extract<DataAtRisk, { kind: 'since' }>, nowUnixMs: number): string {
   if (revisions === 0) return 'no key changes';
   const last = `the last ${timeSince(sinceUnixMs, nowUnixMs)}`;
   if (revisions === null) return `writes from ${last}`;
   return `${plural(revisions, 'revision')}, written in ${last}`;
 }
 
-export const WITHOUT_LOG =
+export const ENABLE_ARCHIVING_ADVICE =
   'Enable “Record changes” to archive the log to the backup destination, with a delay of at most one minute.';
 
 /** Whether only the setting `recordChanges` is missing for that. */
-export function couldSendLog({
+export function couldArchiveLog({
   backups,
   settings,
 }: {
@@ -225,15 +235,18 @@ export function couldSendLog({
 }
 
 /** Follows a period's revisions. */
-export function describeOrigin(period: Period): string {
-  return `${period.generation > 1 ? `, generation ${period.generation}` : ''}${describeDoubts(period)}`;
+export function describeOrigin(period: RestorablePeriod): string {
+  return `${period.generation > 1 ? `, generation ${period.generation}` : ''}${describeRestoreCaveats(period)}`;
 }
 
-export function describeDoubts({ isDiscarded, isUnverified }: Pick<Period, 'isDiscarded' | 'isUnverified'>): string {
+export function describeRestoreCaveats({
+  isDiscarded,
+  isUnverified,
+}: Pick<RestorablePeriod, 'isDiscarded' | 'isUnverified'>): string {
   return `${isDiscarded ? ', discarded history' : ''}${isUnverified ? ', unverified' : ''}`;
 }
 
-export function describeGap({ cause, to }: Gap): string {
+export function describeGap({ cause, to }: RestoreGap): string {
   if (cause === 'newGeneration') return 'a restore or a recovery started a new generation';
   return to === null ? 'part of the log is missing, and there is no later backup yet' : 'part of the log is missing';
 }
@@ -245,7 +258,7 @@ export function describeCopies({ copies }: Pick<ScheduledBackup, 'copies'>): str
 }
 
 /** Follows a sentence which says that the backups on the hosts are deleted. */
-export function sayWhatOutlivesHosts({
+export function describeOffHostBackups({
   settings: { store },
   inEffect = [],
   ownDiskOfHost,

@@ -4,13 +4,13 @@ import {
   type AutoCompaction,
   type ClusterSettings,
   clusterSettingsSchema,
-  DEFAULT_CONNECTIONS,
+  DEFAULT_MAX_CONNECTIONS,
   DEFAULT_REQUEST_BYTES,
   DEFAULT_TXN_OPS,
   DEFAULT_WATCH_PROGRESS_MS,
-  MOST_TLS_SANS,
+  MAX_TLS_SANS,
 } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { readDuration, readSize, type Unreadable } from './quantities.ts';
+import { readDuration, readSize, type ParseFailure } from './quantities.ts';
 
 export {
   type ClusterSettings,
@@ -19,12 +19,12 @@ export {
 
 const shape = clusterSettingsSchema.shape;
 
-export const configuredSchema = z.object({
+export const configuredSettingsSchema = z.object({
   heartbeatMs: z.number().int(),
   electionTimeoutMs: z.number().int(),
   settings: clusterSettingsSchema.optional(),
 });
-export type Configured = z.infer<typeof configuredSchema>;
+export type ConfiguredSettings = z.infer<typeof configuredSettingsSchema>;
 
 /** An absent setting stays as it is, and null removes it. */
 export const settingsChangeSchema = z.strictObject(
@@ -58,7 +58,7 @@ interface Setting {
   /** What may be typed. */
   readonly forms: string;
   /** Gets lower-case text without spaces. The schema checks the result. */
-  readonly read: (text: string) => Unreadable | true | number | string | Record<string, unknown> | string[] | null;
+  readonly read: (text: string) => ParseFailure | true | number | string | Record<string, unknown> | string[] | null;
   /** Spaces separate its items, like commas. */
   readonly isList?: true;
   /** All values, if there are only a few. */
@@ -87,7 +87,7 @@ const rows = {
     },
     show: ({ autoCompaction: rule }) => {
       if (rule === undefined) return 'off';
-      return `${rule.mode}:${rule.mode === 'periodic' ? showAmount(rule.retentionMs, times) : rule.revisions}`;
+      return `${rule.mode}:${rule.mode === 'periodic' ? formatAmount(rule.retentionMs, times) : rule.revisions}`;
     },
     lossOf: (now, before) =>
       keepsLess(now.autoCompaction, before.autoCompaction) && 'older history is permanently deleted',
@@ -99,7 +99,7 @@ const rows = {
     meaning: 'memory that keys and their history may use before puts are refused',
     forms: 'a size such as 2GiB (at least 8MiB), or auto to use the memory that the host can spare',
     read: (text) => (text === 'auto' ? null : readSize(text)),
-    show: ({ quotaBytes }) => (quotaBytes === undefined ? 'auto' : showAmount(quotaBytes, sizes)),
+    show: ({ quotaBytes }) => (quotaBytes === undefined ? 'auto' : formatAmount(quotaBytes, sizes)),
     lossOf: (now, before) => isLower(now.quotaBytes, before.quotaBytes, Infinity) && 'puts are refused above that size',
     recordFormat: 1,
   },
@@ -112,7 +112,7 @@ const rows = {
       const ms = readDuration(text);
       return typeof ms !== 'number' ? ms : ms === DEFAULT_WATCH_PROGRESS_MS ? null : Math.round(ms);
     },
-    show: ({ watchProgressMs = DEFAULT_WATCH_PROGRESS_MS }) => showAmount(watchProgressMs, times),
+    show: ({ watchProgressMs = DEFAULT_WATCH_PROGRESS_MS }) => formatAmount(watchProgressMs, times),
     lossOf: (now, before) =>
       isLower(before.watchProgressMs, now.watchProgressMs, DEFAULT_WATCH_PROGRESS_MS) &&
       'idle watchers receive progress notifications less often',
@@ -154,7 +154,7 @@ const rows = {
     meaning: 'maximum size of a write request',
     forms: 'a size from 64KiB to 10MiB',
     read: (text) => unlessDefault(readSize(text), DEFAULT_REQUEST_BYTES),
-    show: ({ maxRequestBytes = DEFAULT_REQUEST_BYTES }) => showAmount(maxRequestBytes, requestSizes),
+    show: ({ maxRequestBytes = DEFAULT_REQUEST_BYTES }) => formatAmount(maxRequestBytes, requestSizes),
     lossOf: (now, before) =>
       isLower(now.maxRequestBytes, before.maxRequestBytes, DEFAULT_REQUEST_BYTES) &&
       'larger values can no longer be written',
@@ -165,10 +165,10 @@ const rows = {
     label: 'Connections',
     meaning: 'maximum number of client connections per node',
     forms: 'a number from 64 to 60000',
-    read: (text) => unlessDefault(readCount(text), DEFAULT_CONNECTIONS),
-    show: ({ maxConnections = DEFAULT_CONNECTIONS }) => String(maxConnections),
+    read: (text) => unlessDefault(readCount(text), DEFAULT_MAX_CONNECTIONS),
+    show: ({ maxConnections = DEFAULT_MAX_CONNECTIONS }) => String(maxConnections),
     lossOf: (now, before) =>
-      isLower(now.maxConnections, before.maxConnections, DEFAULT_CONNECTIONS) &&
+      isLower(now.maxConnections, before.maxConnections, DEFAULT_MAX_CONNECTIONS) &&
       'a node refuses clients beyond that limit',
     recordFormat: 1,
   },
@@ -182,7 +182,7 @@ const rows = {
       const ms = readDuration(text);
       return typeof ms === 'number' ? Math.round(ms) : ms;
     },
-    show: ({ backupEveryMs }) => (backupEveryMs === undefined ? 'off' : showAmount(backupEveryMs, times)),
+    show: ({ backupEveryMs }) => (backupEveryMs === undefined ? 'off' : formatAmount(backupEveryMs, times)),
     lossOf: (now, before) =>
       isLower(before.backupEveryMs, now.backupEveryMs, Infinity) && 'more writes are at risk if all disks are lost',
     recordFormat: 2,
@@ -215,7 +215,7 @@ const rows = {
     flag: '--tls-san <names>',
     label: 'Additional names',
     meaning: 'names to add to the TLS certificates of the nodes, such as the name of a load balancer',
-    forms: `up to ${MOST_TLS_SANS} host names or IP addresses without ports, separated by commas, or none`,
+    forms: `up to ${MAX_TLS_SANS} host names or IP addresses without ports, separated by commas, or none`,
     isList: true,
     read: (text) => {
       const names = text
@@ -259,30 +259,32 @@ export function describeSettings(settings: ClusterSettings = {}): string {
     .join(', ');
 }
 
-export type ConfiguredName = 'heartbeatMs' | 'electionTimeoutMs' | SettingName;
-const configuredNames: readonly ConfiguredName[] = ['heartbeatMs', 'electionTimeoutMs', ...settingNames];
+export type ConfigurableName = 'heartbeatMs' | 'electionTimeoutMs' | SettingName;
+const configuredNames: readonly ConfigurableName[] = ['heartbeatMs', 'electionTimeoutMs', ...settingNames];
 
-export function valuesOf({ heartbeatMs, electionTimeoutMs, settings }: Configured) {
+export function settingValuesOf({ heartbeatMs, electionTimeoutMs, settings }: ConfiguredSettings) {
   return { ...settings, heartbeatMs, electionTimeoutMs };
 }
 
 /** Such as "backup every 2m". */
-export function sayConfigured(
-  name: ConfiguredName,
-  { heartbeatMs, electionTimeoutMs, settings = {} }: Configured,
+export function describeSetting(
+  name: ConfigurableName,
+  { heartbeatMs, electionTimeoutMs, settings = {} }: ConfiguredSettings,
 ): string {
   if (name === 'heartbeatMs') return `heartbeat ${heartbeatMs} ms`;
   if (name === 'electionTimeoutMs') return `election timeout ${electionTimeoutMs} ms`;
   return `${settingTexts[name].label.toLowerCase()} ${settingTexts[name].show(settings)}`;
 }
 
-export function changedNames(before: Configured, after: Configured): ConfiguredName[] {
-  return configuredNames.filter((name) => sayConfigured(name, before) !== sayConfigured(name, after));
+export function changedSettingNames(before: ConfiguredSettings, after: ConfiguredSettings): ConfigurableName[] {
+  return configuredNames.filter((name) => describeSetting(name, before) !== describeSetting(name, after));
 }
 
 /** The wanted values that wait for an apply. */
-export function notAppliedOf(cluster: Configured & { lastApplied?: Configured | undefined }): string[] {
-  return changedNames(cluster.lastApplied ?? cluster, cluster).map((name) => sayConfigured(name, cluster));
+export function pendingSettingsOf(
+  cluster: ConfiguredSettings & { lastApplied?: ConfiguredSettings | undefined },
+): string[] {
+  return changedSettingNames(cluster.lastApplied ?? cluster, cluster).map((name) => describeSetting(name, cluster));
 }
 
 function readCount(text: string): number {
@@ -294,7 +296,7 @@ function unlessDefault<T>(value: T, standard: number): T | null {
   return value === standard ? null : value;
 }
 
-function showAmount(amount: number, units: Units): string {
+function formatAmount(amount: number, units: Units): string {
   const [unit = '', factor = 1] = Object.entries(units).find(([, size]) => amount % size === 0) ?? [];
   return `${amount / factor}${unit}`;
 }

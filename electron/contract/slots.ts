@@ -2,18 +2,18 @@
 import * as z from 'zod';
 import {
   acceptorFrontiersSchema,
-  heldSlotSchema,
-  heldValueSchema,
+  storedSlotSchema,
+  storedSlotValueSchema,
   slotWindowSchema,
 } from '../../cluster-node/shared/contract/cluster/held-slots.ts';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 
 const slot = z.number().int().min(1);
 
 /** `fromSlot` null: the newest slots. */
-export const slotQuestionSchema = slotWindowSchema.extend({ clusterId: clusterIdSchema });
-export type SlotQuestion = z.infer<typeof slotQuestionSchema>;
+export const slotQuerySchema = slotWindowSchema.extend({ clusterId: clusterIdSchema });
+export type SlotQuery = z.infer<typeof slotQuerySchema>;
 
 export const acceptorViewSchema = z.object({
   nodeId: nodeIdSchema,
@@ -29,7 +29,7 @@ export type AcceptorView = z.infer<typeof acceptorViewSchema>;
 
 /** One acceptor's content of one slot. */
 export const slotCellSchema = z.discriminatedUnion('state', [
-  ...heldSlotSchema.options,
+  ...storedSlotSchema.options,
   z.object({
     slot,
     state: z.enum([
@@ -48,7 +48,7 @@ export const slotCellSchema = z.discriminatedUnion('state', [
 ]);
 export type SlotCell = z.infer<typeof slotCellSchema>;
 
-export const judgementSchema = z.object({
+export const slotVerdictSchema = z.object({
   /**
    * `open`: a value may be chosen, but the acceptors that could tell do not answer or have lost it. `empty`: no
    * acceptor holds a value.
@@ -61,11 +61,11 @@ export const judgementSchema = z.object({
   /** One or two sentences. */
   reason: z.string(),
 });
-export type Judgement = z.infer<typeof judgementSchema>;
+export type SlotVerdict = z.infer<typeof slotVerdictSchema>;
 
 export const slotRowSchema = z.object({
   slot,
-  judgement: judgementSchema,
+  judgement: slotVerdictSchema,
   /** In the order of `acceptors`. */
   cells: z.array(slotCellSchema),
 });
@@ -85,7 +85,7 @@ export const slotDetailSchema = z.object({
   acceptors: z.array(acceptorViewSchema),
   row: slotRowSchema,
   /** The decoded value. null: no acceptor that answers holds it completely. */
-  value: heldValueSchema.shape.value,
+  value: storedSlotValueSchema.shape.value,
   /** The acceptor that `value` was read from. */
   valueFrom: nameSchema.nullable(),
   /** The two samples between which it was decided. null: this console has no history of that time. */
@@ -98,9 +98,9 @@ export const slotCalls = {
    * What every member has on disk in these slots, and which of them are chosen. Members that do not answer are listed
    * with the reason.
    */
-  window: call.input(slotQuestionSchema).output(slotRowsSchema),
+  window: baseCall.input(slotQuerySchema).output(slotRowsSchema),
   /** One slot with its decoded value. */
-  get: call
-    .input(slotQuestionSchema.pick({ clusterId: true }).extend({ slot: z.number().int().min(1) }))
+  get: baseCall
+    .input(slotQuerySchema.pick({ clusterId: true }).extend({ slot: z.number().int().min(1) }))
     .output(slotDetailSchema),
 };

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { remediesSchema } from './remedies.ts';
 
 /** For one key of labels, such as `rack`. */
-export const survivalSchema = z.object({
+export const domainToleranceSchema = z.object({
   key: z.string(),
   /** The values whose loss stops writes. */
   stopsWrites: z.array(z.string()),
@@ -12,16 +12,20 @@ export const survivalSchema = z.object({
   /** Such as "The loss of rack r1 stops writes." */
   text: z.string(),
 });
-export type Survival = z.infer<typeof survivalSchema>;
+export type DomainTolerance = z.infer<typeof domainToleranceSchema>;
 
 /** Writes go on whichever one is lost. */
-export function survivesAny({ stopsWrites, unknown }: Survival): boolean {
+export function survivesAnyDomainLoss({ stopsWrites, unknown }: DomainTolerance): boolean {
   return stopsWrites.length + unknown.length === 0;
 }
 
 /** The good news of a plan or preview. Its warnings have the rest. */
-export function survived({ survival = [] }: { readonly survival?: readonly Survival[] | undefined }): string[] {
-  return survival.filter(survivesAny).map(({ text }) => text);
+export function describeToleratedLosses({
+  survival = [],
+}: {
+  readonly survival?: readonly DomainTolerance[] | undefined;
+}): string[] {
+  return survival.filter(survivesAnyDomainLoss).map(({ text }) => text);
 }
 
 export const leaderSiteViewSchema = z.object({

@@ -2,25 +2,25 @@
 import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { ListedCertificate } from './access.ts';
 import { certificateName, certificateStates } from './access-words.ts';
-import type { Adoption } from './adoption.ts';
+import type { ClusterAdoption } from './adoption.ts';
 import type { AuditEntry } from './audit.ts';
-import { sayAuthor } from './authors.ts';
-import { type DrillOutcome, type Expectation, holdsWord } from './drills.ts';
+import { describeAuthor } from './authors.ts';
+import { type DrillOutcome, type DrillExpectation, expectationLabel } from './drills.ts';
 import type { KeySize, KeySizes } from './key-search.ts';
 import type { RecoveredNode } from './recovery.ts';
 
 /** null: unknown. */
-export type Cell = string | number | null;
+export type TableCell = string | number | null;
 
 /** Each column's title, and how it reads its cell from a row. */
-export type Columns<Row, Shown = Cell> = Record<string, (row: Row) => Shown>;
+export type Columns<Row, Shown = TableCell> = Record<string, (row: Row) => Shown>;
 
 export const utcDay = (unixMs: number): string => new Date(unixMs).toISOString().slice(0, 10);
-export const inSeconds = (ms: number): string => `${(ms / 1000).toFixed(3)} s`;
+export const formatInSeconds = (ms: number): string => `${(ms / 1000).toFixed(3)} s`;
 
 export const auditColumns = {
   when: (one) => new Date(one.startedAtUnixMs).toISOString(),
-  who: sayAuthor,
+  who: describeAuthor,
   what: (one) => one.title,
   target: (one) => one.cluster ?? one.host ?? '',
   result: (one) => one.result,
@@ -33,7 +33,7 @@ export const adoptedColumns = {
   address: (one) => one.address,
   host: (one) => (one.hostId === null ? `${one.host} will be added to the fleet` : one.host),
   state: (one) => ({ seen: 'found', absent: 'missing', unknown: 'unknown: host not reached' })[one.state],
-} satisfies Columns<Adoption['members'][number]>;
+} satisfies Columns<ClusterAdoption['members'][number]>;
 
 export const recoveredColumns = {
   node: (one) => one.name,
@@ -49,15 +49,15 @@ export const certificateColumns = {
   file: (one) => one.path,
 } satisfies Columns<ListedCertificate>;
 
-export const expectationColumns: Columns<Expectation> = {
+export const expectationColumns: Columns<DrillExpectation> = {
   expectation: (one) => one.name,
   expected: (one) => one.wanted,
   observed: (one) => one.seen,
-  met: (one) => holdsWord(one.holds),
+  met: (one) => expectationLabel(one.holds),
 };
 
 export const stepColumns: Columns<DrillOutcome['steps'][number]> = {
-  at: (one) => inSeconds(one.startedAtMs),
+  at: (one) => formatInSeconds(one.startedAtMs),
   step: (one) => one.step,
   outcome: (one) => one.outcome,
 };

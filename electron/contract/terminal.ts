@@ -1,7 +1,7 @@
 /** A shell on a host, shown in the console. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { call } from './call.ts';
+import { baseCall } from './call.ts';
 import { failureSchema, hostIdSchema } from './model.ts';
 
 const size = { columns: z.number().int().min(2).max(1000), rows: z.number().int().min(1).max(1000) };
@@ -28,13 +28,13 @@ export type TerminalInput = z.infer<typeof inputSchema>;
 const resizeSchema = ofTerminal.extend(size);
 export type TerminalResize = z.infer<typeof resizeSchema>;
 const takenSchema = ofTerminal.extend({ characters: z.number().int().min(1) });
-export type TerminalTaken = z.infer<typeof takenSchema>;
+export type TerminalAck = z.infer<typeof takenSchema>;
 
 export const terminalCalls = {
   /** Runs the login's shell while the client reads its output. The last event is `ended`. */
-  open: call.input(requestSchema).output(eventIterator(eventSchema)),
-  write: call.input(inputSchema).output(z.void()),
-  resize: call.input(resizeSchema).output(z.void()),
+  open: baseCall.input(requestSchema).output(eventIterator(eventSchema)),
+  write: baseCall.input(inputSchema).output(z.void()),
+  resize: baseCall.input(resizeSchema).output(z.void()),
   /** Confirms how much output was shown. Without it the engine stops sending. */
-  taken: call.input(takenSchema).output(z.void()),
+  taken: baseCall.input(takenSchema).output(z.void()),
 } as const;

@@ -1,13 +1,13 @@
 /** The drill that imitates an incident, and what the simulator predicts for a drill with other settings and layouts. */
 import * as z from 'zod';
 import { timeoutBounds } from '../../cluster-node/shared/contract/cluster/node-config.ts';
-import { counted, formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import { call } from './call.ts';
-import { explainQuestionSchema } from './causes.ts';
-import { givenDrillSchema, MAX_SIMULATED_NODES } from './drills.ts';
+import { pluralize, formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
+import { baseCall } from './call.ts';
+import { explainRequestSchema } from './causes.ts';
+import { drillInputSchema, MAX_SIMULATED_NODES } from './drills.ts';
 import { nameSchema } from './model.ts';
 import { readDuration } from './quantities.ts';
-import type { Cell, Columns } from './tables.ts';
+import type { TableCell, Columns } from './tables.ts';
 
 export const MAX_VARIANTS = 8;
 
@@ -23,7 +23,7 @@ export const variantKeys = ['nodes', 'leader', ...Object.keys(variantTimes)];
 const time = ({ min, max }: { min: number; max: number }) => z.number().min(min).max(max).optional();
 
 /** How a simulated cluster differs from the real one. */
-const variantSchema = z.object({
+const whatIfVariantSchema = z.object({
   nodes: z.number().int().min(1).max(MAX_SIMULATED_NODES).optional(),
   /** Leads when the faults begin. */
   leader: nameSchema.optional(),
@@ -32,15 +32,15 @@ const variantSchema = z.object({
   roundTripMs: time(variantTimes['round-trip']),
   syncMs: time(variantTimes.sync),
 });
-export type Variant = z.infer<typeof variantSchema>;
+export type WhatIfVariant = z.infer<typeof whatIfVariantSchema>;
 
 /** Reads one typed change. A text says what is wrong with it. */
-export function readChange(key: string, typed: string): Variant | string {
+export function parseVariantChange(key: string, typed: string): WhatIfVariant | string {
   const text = typed.trim().toLowerCase();
-  if (key === 'leader') return variantSchema.safeParse({ leader: text }).data ?? 'specify a node, such as node-2';
+  if (key === 'leader') return whatIfVariantSchema.safeParse({ leader: text }).data ?? 'specify a node, such as node-2';
   if (key === 'nodes') {
     const nodes = /^\d+$/.test(text) ? Number(text) : 0;
-    return variantSchema.safeParse({ nodes }).data ?? `specify a whole number from 1 to ${MAX_SIMULATED_NODES}`;
+    return whatIfVariantSchema.safeParse({ nodes }).data ?? `specify a whole number from 1 to ${MAX_SIMULATED_NODES}`;
   }
   const [, setting] = Object.entries(variantTimes).find(([name]) => name === key) ?? [];
   if (setting === undefined) return `only these settings can be changed: ${variantKeys.join(', ')}`;
@@ -49,21 +49,21 @@ export function readChange(key: string, typed: string): Variant | string {
 }
 
 /** "5 nodes, election timeout 1 s". */
-export function variantTitle(variant: Variant): string {
+export function variantTitle(variant: WhatIfVariant): string {
   const { nodes, leader } = variant;
   const times = Object.values(variantTimes).map(
     ({ field, label }) => variant[field] && `${label.toLowerCase()} ${formatDuration(variant[field])}`,
   );
-  const parts = [nodes && counted(nodes, 'node'), leader && `${leader} leads`, ...times];
+  const parts = [nodes && pluralize(nodes, 'node'), leader && `${leader} leads`, ...times];
   return parts.filter(Boolean).join(', ') || 'unchanged';
 }
 
-export const speedSchema = variantSchema.pick({ roundTripMs: true, syncMs: true });
+export const speedSchema = whatIfVariantSchema.pick({ roundTripMs: true, syncMs: true });
 
 /** `cause` is a name from the table of causes; `text` says what happened. */
 const causeSchema = z.object({ cause: z.string(), text: z.string() });
 
-const imitationSchema = z.object({
+const incidentDrillSchema = z.object({
   name: z.string(),
   /** The drill's file. null: nothing can be imitated. */
   text: z.string().nullable(),
@@ -79,10 +79,10 @@ const imitationSchema = z.object({
   /** What else differs or is unknown. */
   notes: z.array(z.string()),
 });
-export type Imitation = z.infer<typeof imitationSchema>;
+export type IncidentDrill = z.infer<typeof incidentDrillSchema>;
 
 /** Everything in which the drill is not like the incident, one text each. */
-export function caveatsOf({ imitated, notImitated, notes }: Imitation): string[] {
+export function caveatsOf({ imitated, notImitated, notes }: IncidentDrill): string[] {
   return [
     ...notImitated.map(({ text, why }) => `Not simulated: ${text}. ${why}`),
     ...imitated.flatMap(({ text, differences }) =>
@@ -92,9 +92,9 @@ export function caveatsOf({ imitated, notImitated, notes }: Imitation): string[]
   ];
 }
 
-const answerSchema = z.object({
+const variantResultSchema = z.object({
   title: z.string(),
-  variant: variantSchema,
+  variant: whatIfVariantSchema,
   /** Those of the run with the median write gap. null: `problem` says why there are none. */
   figures: z
     .object({
@@ -112,18 +112,21 @@ const answerSchema = z.object({
   /** Why a run did not play the whole drill. Its write gap is then only a lower bound. */
   problem: z.string().nullable(),
 });
-export type Answer = z.infer<typeof answerSchema>;
+export type VariantResult = z.infer<typeof variantResultSchema>;
 
-const whatIfSchema = z.object({
+const whatIfResultSchema = z.object({
   /** The first is for the cluster as it is. */
-  answers: z.array(answerSchema),
+  answers: z.array(variantResultSchema),
   /** What the simulator assumed, and what it left out. */
   limits: z.array(z.string()),
 });
-export type WhatIf = z.infer<typeof whatIfSchema>;
+export type WhatIfResult = z.infer<typeof whatIfResultSchema>;
 
 /** A warning if the simulator misses the recorded stop of writes by more than a factor of two. */
-export function doubtsOf({ stoppedMs }: Pick<Imitation, 'stoppedMs'>, [asItIs]: readonly Answer[]): string[] {
+export function simulationWarnings(
+  { stoppedMs }: Pick<IncidentDrill, 'stoppedMs'>,
+  [asItIs]: readonly VariantResult[],
+): string[] {
   const gapMs = asItIs?.figures?.writeGapMs;
   if (stoppedMs === null || gapMs === undefined || (gapMs <= 2 * stoppedMs && stoppedMs <= 2 * gapMs)) return [];
   return [
@@ -131,10 +134,12 @@ export function doubtsOf({ stoppedMs }: Pick<Imitation, 'stoppedMs'>, [asItIs]: 
   ];
 }
 
-const ifSimulated = (cellOf: (figures: NonNullable<Answer['figures']>, answer: Answer) => Cell) => (answer: Answer) =>
-  answer.figures === null ? '–' : cellOf(answer.figures, answer);
+const ifSimulated =
+  (cellOf: (figures: NonNullable<VariantResult['figures']>, answer: VariantResult) => TableCell) =>
+  (answer: VariantResult) =>
+    answer.figures === null ? '–' : cellOf(answer.figures, answer);
 
-export const answerColumns = {
+export const variantResultColumns = {
   'what if': (one) => one.title,
   'writes stop': (one) => one.figures?.writesStop ?? 'unknown',
   'write downtime': ifSimulated(
@@ -146,21 +151,21 @@ export const answerColumns = {
   'failed requests': ifSimulated((one) => `${one.errors} of ${one.operations}`),
   p99: ifSimulated((one) => (one.p99Ms === null ? null : formatDuration(one.p99Ms))),
   'leader changes': ifSimulated((one) => one.leaderChanges),
-} satisfies Columns<Answer>;
+} satisfies Columns<VariantResult>;
 
-const whatIfQuestionSchema = givenDrillSchema.extend({
+const whatIfRequestSchema = drillInputSchema.extend({
   /** Default: what the nodes measure now. */
   speed: speedSchema.optional(),
   /** Default: two more nodes, a shorter and a longer election timeout, and other leaders. */
-  variants: z.array(variantSchema).max(MAX_VARIANTS).optional(),
+  variants: z.array(whatIfVariantSchema).max(MAX_VARIANTS).optional(),
 });
-export type WhatIfQuestion = z.infer<typeof whatIfQuestionSchema>;
+export type WhatIfRequest = z.infer<typeof whatIfRequestSchema>;
 
 export const whatIfCalls = {
   /** Writes a drill from the causes of a period. Nothing is saved or run. */
-  imitate: call
-    .input(z.object({ period: explainQuestionSchema, incidentId: z.number().int().min(0).nullable() }))
-    .output(imitationSchema),
+  imitate: baseCall
+    .input(z.object({ period: explainRequestSchema, incidentId: z.number().int().min(0).nullable() }))
+    .output(incidentDrillSchema),
   /** Simulates the drill on the cluster as it is, and on each variant. No host is touched. */
-  whatIf: call.input(whatIfQuestionSchema).output(whatIfSchema),
+  whatIf: baseCall.input(whatIfRequestSchema).output(whatIfResultSchema),
 };

@@ -1,13 +1,13 @@
 /** `synod start` or `synod demo`, if one of them has started the application. */
 import { writeSync } from 'node:fs';
 import { app } from 'electron';
-import { REPORTS, STARTED_BY_COMMAND } from '../cli/electron-line.ts';
+import { WINDOW_REPORTS, STARTED_BY_COMMAND_SWITCH } from '../cli/electron-line.ts';
 
-export const isStartedByCommand = app.commandLine.hasSwitch(STARTED_BY_COMMAND);
+export const isStartedByCommand = app.commandLine.hasSwitch(STARTED_BY_COMMAND_SWITCH);
 
-export function reportToCommand(what: keyof typeof REPORTS): void {
+export function reportToCommand(what: keyof typeof WINDOW_REPORTS): void {
   try {
-    if (isStartedByCommand) writeSync(1, `${REPORTS[what]}\n`);
+    if (isStartedByCommand) writeSync(1, `${WINDOW_REPORTS[what]}\n`);
   } catch {
     // The command was killed. The window works without it.
   }

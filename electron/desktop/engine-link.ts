@@ -14,7 +14,7 @@ import {
 } from 'electron';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import type { SecretFile } from './secret-file.ts';
-import { type ToEngine, type ToShell, toShellSchema } from './shell-messages.ts';
+import { type ToEngineMessage, type ToShellMessage, toShellMessageSchema } from './shell-messages.ts';
 
 /** After more deaths than this within a minute, a dialog asks before the next start. */
 const MAX_DEATHS_A_MINUTE = 3;
@@ -63,7 +63,7 @@ export class EngineProcess {
     const child = this.#process;
     if (child === null) return;
     const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
-    child.postMessage({ kind: 'stop' } satisfies ToEngine);
+    child.postMessage({ kind: 'stop' } satisfies ToEngineMessage);
     const timer = setTimeout(() => child.kill(), CLOSING_MS);
     await ended;
     clearTimeout(timer);
@@ -71,7 +71,7 @@ export class EngineProcess {
 
   #newPort(child: UtilityProcess): MessagePortMain {
     const { port1, port2 } = new MessageChannelMain();
-    child.postMessage({ kind: 'connect' } satisfies ToEngine, [port1]);
+    child.postMessage({ kind: 'connect' } satisfies ToEngineMessage, [port1]);
     return port2;
   }
 
@@ -83,7 +83,7 @@ export class EngineProcess {
     const child = utilityProcess.fork(script, words, { serviceName: 'Synod engine', stdio: 'inherit', env });
     this.#process = child;
     this.#isJoined = false;
-    child.on('message', (raw: unknown) => this.#onMessage(child, toShellSchema.parse(raw)));
+    child.on('message', (raw: unknown) => this.#onMessage(child, toShellMessageSchema.parse(raw)));
     child.on('exit', (code) => {
       if (this.#process === child) this.#onExit(code);
     });
@@ -110,7 +110,7 @@ export class EngineProcess {
     else this.#start();
   }
 
-  #onMessage(child: UtilityProcess, message: ToShell): void {
+  #onMessage(child: UtilityProcess, message: ToShellMessage): void {
     if (message.kind === 'serving') this.#isJoined = message.isJoined;
     else if (message.kind === 'failed') {
       this.#process = null;
@@ -135,7 +135,7 @@ export class EngineProcess {
     else app.quit();
   }
 
-  async #serveSecret(message: Exclude<ToShell, { kind: 'failed' | 'serving' }>): Promise<ToEngine> {
+  async #serveSecret(message: Exclude<ToShellMessage, { kind: 'failed' | 'serving' }>): Promise<ToEngineMessage> {
     const { secrets } = this.#options;
     try {
       if (message.kind === 'secretSet') await secrets.set(message.hostId, message.secret);

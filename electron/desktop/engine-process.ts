@@ -13,7 +13,7 @@ import { adoptLoginPath } from '../engine/state/computer/programs.ts';
 import { dialEngine, holdEngine } from '../serve/engine-socket.ts';
 import { joinOrOpen } from '../serve/join-or-open.ts';
 import { openEngineSocket } from '../serve/socket-server.ts';
-import { type ToEngine, type ToShell, toEngineSchema } from './shell-messages.ts';
+import { type ToEngineMessage, type ToShellMessage, toEngineMessageSchema } from './shell-messages.ts';
 import { shellSecrets } from './shell-secrets.ts';
 
 interface ShellEvent {
@@ -23,7 +23,7 @@ interface ShellEvent {
 
 const [stateDir = '', distDir = '', keepsSecrets = ''] = process.argv.slice(2);
 const shell = process.parentPort;
-const tell = (message: ToShell) => shell.postMessage(message);
+const tell = (message: ToShellMessage) => shell.postMessage(message);
 
 async function main(): Promise<void> {
   await adoptLoginPath();
@@ -34,7 +34,7 @@ async function main(): Promise<void> {
     () => openOwnEngine({ stateDir, resources, secrets: secrets.store }),
   );
   const onMessage = ({ data, ports }: ShellEvent) => {
-    const message: ToEngine = toEngineSchema.parse(data);
+    const message: ToEngineMessage = toEngineMessageSchema.parse(data);
     secrets.settle(message);
     const port = ports[0];
     if (message.kind === 'connect' && port !== undefined) engine.connect(port);

@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { app, type BrowserWindow } from 'electron';
-import { WITHOUT_DRIVER } from '../cli/electron-line.ts';
+import { NO_GPU_DRIVER_SWITCH } from '../cli/electron-line.ts';
 import { cacheDir } from '../engine/state/computer/folders.ts';
 import { makePrivateFolder } from '../engine/state/computer/private-files.ts';
 import { isStartedByCommand, reportToCommand } from './command.ts';
@@ -16,7 +16,7 @@ const DRAWN_WITHIN_MS = 10_000;
 
 /** In the cache folder, because it depends on the display and not on the fleet. */
 const memory = join(cacheDir(), 'draws-without-driver');
-const isRestarted = app.commandLine.hasSwitch(WITHOUT_DRIVER);
+const isRestarted = app.commandLine.hasSwitch(NO_GPU_DRIVER_SWITCH);
 
 /** Must run before the application is ready. */
 export function chooseGraphics(): void {
@@ -54,7 +54,7 @@ function restart(): void {
     'The graphics driver is not rendering anything. Synod is restarting its window without the driver.\n',
   );
   reportToCommand('blank');
-  void quitNow(isStartedByCommand ? {} : { restartWith: WITHOUT_DRIVER });
+  void quitNow(isStartedByCommand ? {} : { restartWith: NO_GPU_DRIVER_SWITCH });
 }
 
 function isRemembered(): boolean {

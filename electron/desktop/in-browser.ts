@@ -2,18 +2,18 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { app, BrowserWindow, clipboard, dialog, type MessageBoxOptions, shell } from 'electron';
-import { LATE_AFTER_MS } from '../cli/electron-line.ts';
+import { WINDOW_LATE_AFTER_MS } from '../cli/electron-line.ts';
 import { loadResources } from '../cli/resources.ts';
-import { desktop } from '../engine/state/computer/system.ts';
+import { desktopConventions } from '../engine/state/computer/system.ts';
 import { quitNow } from './quitting.ts';
 
 /** A switch of the application: the user has chosen the browser. */
-export const IN_BROWSER = 'synod-in-browser';
+export const IN_BROWSER_SWITCH = 'synod-in-browser';
 
 /** Asks in a dialog of the system, which needs neither the page nor the graphics driver. */
 export function offerBrowserIfLate(): { withdraw(): void } {
   const withdrawn = new AbortController();
-  const timer = setTimeout(() => void offerBrowser(withdrawn.signal), LATE_AFTER_MS);
+  const timer = setTimeout(() => void offerBrowser(withdrawn.signal), WINDOW_LATE_AFTER_MS);
   return {
     withdraw: () => {
       clearTimeout(timer);
@@ -35,10 +35,10 @@ async function offerBrowser(signal: AbortSignal): Promise<void> {
     signal,
   };
   // On a Mac, a dialog without a window stops the application until it is answered.
-  const [parent] = desktop.hasApplicationMenu ? BrowserWindow.getAllWindows() : [];
+  const [parent] = desktopConventions.hasApplicationMenu ? BrowserWindow.getAllWindows() : [];
   parent?.show();
   const { response } = await (parent ? dialog.showMessageBox(parent, box) : dialog.showMessageBox(box));
-  if (response === 1) await quitNow({ restartWith: IN_BROWSER });
+  if (response === 1) await quitNow({ restartWith: IN_BROWSER_SWITCH });
 }
 
 /**

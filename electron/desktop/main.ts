@@ -9,25 +9,25 @@ import { fileURLToPath } from 'node:url';
 import { app, type BrowserWindow, dialog, ipcMain, Menu, safeStorage } from 'electron';
 import { resolveStateDir } from '../cli/state-dir.ts';
 import { makePrivateFolder } from '../engine/state/computer/private-files.ts';
-import { desktop } from '../engine/state/computer/system.ts';
+import { desktopConventions } from '../engine/state/computer/system.ts';
 import { isStartedByCommand, reportToCommand } from './command.ts';
 import { EngineProcess } from './engine-link.ts';
 import { chooseGraphics, restartIfBlank } from './graphics.ts';
-import { IN_BROWSER, offerBrowserIfLate, openInBrowser } from './in-browser.ts';
+import { IN_BROWSER_SWITCH, offerBrowserIfLate, openInBrowser } from './in-browser.ts';
 import { menuTemplate } from './menu.ts';
-import { quitInOrder } from './quitting.ts';
+import { quitGracefully } from './quitting.ts';
 import { hasOverlongLink, screenLinkIn } from './screen-link.ts';
-import { type Sealing, sealingOf } from './sealing.ts';
+import { type SecretCipher, secretCipherOf } from './sealing.ts';
 import { SecretFile } from './secret-file.ts';
 import { lockDownSession, registerAppProtocol } from './security.ts';
 import { followTheme } from './theme.ts';
-import { createWindow, raise, whenDrawn } from './window.ts';
+import { createWindow, raiseWindow, whenDrawn } from './window.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
 const stateDir = resolveStateDir(app.commandLine.getSwitchValue('synod-state') || undefined);
 const distDir = app.isPackaged ? join(process.resourcesPath, 'synod') : join(here, '..');
 
-function start(sealing: Sealing | null, firstLink: string | null): BrowserWindow {
+function start(sealing: SecretCipher | null, firstLink: string | null): BrowserWindow {
   const appDir = join(here, '../app');
   registerAppProtocol(appDir);
   lockDownSession(appDir);
@@ -46,13 +46,13 @@ function start(sealing: Sealing | null, firstLink: string | null): BrowserWindow
   const show = (link: string | null) => {
     if (window.isDestroyed()) window = open(link);
     else if (link !== null) void window.loadURL(link);
-    raise(window);
+    raiseWindow(window);
   };
   const template = menuTemplate(() => (window.isDestroyed() ? null : window.webContents));
   app.setAboutPanelOptions({ applicationName: 'Synod', applicationVersion: app.getVersion() });
   Menu.setApplicationMenu(Menu.buildFromTemplate(template));
-  if (app.isPackaged && desktop.registersOwnLinks) app.setAsDefaultProtocolClient('synod');
-  quitInOrder(engine, () => window);
+  if (app.isPackaged && desktopConventions.registersOwnLinks) app.setAsDefaultProtocolClient('synod');
+  quitGracefully(engine, () => window);
   ipcMain.on('synod:show', () => show(null));
   app.on('second-instance', (_event, words) => show(screenLinkIn(words)));
   app.on('open-url', (_event, url) => show(screenLinkIn([url])));
@@ -79,7 +79,7 @@ function refuseStateFolder(error: Error): void {
 /** Electron uses the keyring only on desktops that it knows, which excludes sway and i3. */
 function useKeyring(): void {
   const isKde = /kde/i.test(process.env['XDG_CURRENT_DESKTOP'] ?? '');
-  if (!desktop.usesSecretService || isKde || app.commandLine.hasSwitch('password-store')) return;
+  if (!desktopConventions.usesSecretService || isKde || app.commandLine.hasSwitch('password-store')) return;
   app.commandLine.appendSwitch('password-store', 'gnome-libsecret');
 }
 
@@ -88,7 +88,7 @@ function main(): void {
   const lacksSandbox = app.commandLine.hasSwitch('no-sandbox');
   if (lacksSandbox)
     process.stderr.write('Synod does not run without its sandbox. The console opens in a browser window instead.\n');
-  if (lacksSandbox || app.commandLine.hasSwitch(IN_BROWSER)) {
+  if (lacksSandbox || app.commandLine.hasSwitch(IN_BROWSER_SWITCH)) {
     app.disableHardwareAcceleration();
     void app.whenReady().then(() => openInBrowser(distDir, stateDir));
     return;
@@ -116,7 +116,7 @@ function main(): void {
   void app.whenReady().then(async () => {
     // A command makes the offer itself, in its terminal.
     const offer = isStartedByCommand ? null : offerBrowserIfLate();
-    const window = start(await sealingOf(safeStorage, desktop), link);
+    const window = start(await secretCipherOf(safeStorage, desktopConventions), link);
     const drawn = whenDrawn(window);
     restartIfBlank(window, drawn);
     await drawn;

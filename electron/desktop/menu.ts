@@ -1,13 +1,13 @@
 /** The application's menu. Nothing in it changes a cluster, so no shortcut can do so by accident. */
 import { app, clipboard, type MenuItemConstructorOptions, type WebContents } from 'electron';
-import { desktop } from '../engine/state/computer/system.ts';
+import { desktopConventions } from '../engine/state/computer/system.ts';
 import { APP_ORIGIN } from './origin.ts';
 
 type Item = MenuItemConstructorOptions;
 
 /** `contents` returns null when no window is open. */
 export function menuTemplate(contents: () => WebContents | null): Item[] {
-  const isMac = desktop.hasApplicationMenu;
+  const isMac = desktopConventions.hasApplicationMenu;
   return [
     ...(isMac ? [{ role: 'appMenu' } satisfies Item] : []),
     isMac ? { role: 'fileMenu' } : { label: 'File', submenu: [quitItem()] },

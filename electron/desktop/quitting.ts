@@ -29,7 +29,7 @@ export async function quitNow({ restartWith }: { restartWith?: string } = {}): P
 }
 
 /** `window` returns the window that shows the question. */
-export function quitInOrder(engine: EngineProcess, window: () => BrowserWindow): void {
+export function quitGracefully(engine: EngineProcess, window: () => BrowserWindow): void {
   let isAsking = false;
   stop = async () => {
     if (!window().isDestroyed()) window().hide();
@@ -50,9 +50,9 @@ export function quitInOrder(engine: EngineProcess, window: () => BrowserWindow):
 }
 
 /** Returns `leave` or `stay`. Removes the trial cluster first, if the user wants that. */
-async function askFor(client: EngineClient, window: BrowserWindow): Promise<Parting> {
-  const goingOn = await whatGoesOn(client);
-  const question = goingOn === null ? null : partingQuestion(goingOn);
+async function askFor(client: EngineClient, window: BrowserWindow): Promise<QuitChoice> {
+  const goingOn = await getActiveWork(client);
+  const question = goingOn === null ? null : quitPrompt(goingOn);
   if (question === null) return 'leave';
   const { response } = window.isDestroyed()
     ? await dialog.showMessageBox(question.box)
@@ -61,7 +61,7 @@ async function askFor(client: EngineClient, window: BrowserWindow): Promise<Part
   return parting === 'removeTrial' ? removeTrial(client) : parting;
 }
 
-async function removeTrial(client: EngineClient): Promise<Parting> {
+async function removeTrial(client: EngineClient): Promise<QuitChoice> {
   const outcome = await labDown(client).catch((error: Error) => error.message);
   if (outcome === null) return 'leave';
   dialog.showErrorBox('The trial cluster was not removed', outcome);
@@ -78,25 +78,25 @@ async function labDown(client: EngineClient): Promise<string | null> {
   return "The console's engine exited before the removal was finished.";
 }
 
-interface GoingOn {
+interface ActiveWork {
   /** Titles of running operations, which stop with the engine. */
   readonly operations: readonly string[];
   /** Number of running hosts of the trial cluster on this computer. */
   readonly trialHosts: number;
 }
 
-type Parting = 'stay' | 'leave' | 'removeTrial';
+type QuitChoice = 'stay' | 'leave' | 'removeTrial';
 
 /**
  * Finds the operations and the trial cluster that still run.
  * Returns null when the engine does not answer.
  */
-async function whatGoesOn(client: EngineClient): Promise<GoingOn | null> {
+async function getActiveWork(client: EngineClient): Promise<ActiveWork | null> {
   const silence = new Promise<null>((resolve) => setTimeout(() => resolve(null), ANSWER_WITHIN_MS));
   return await Promise.race([read(client).catch(() => null), silence]);
 }
 
-async function read(client: EngineClient): Promise<GoingOn> {
+async function read(client: EngineClient): Promise<ActiveWork> {
   const { operations, hosts } = await client.fleet.get();
   return {
     operations: operations.filter((operation) => operation.state === 'running').map((operation) => operation.title),
@@ -107,11 +107,11 @@ async function read(client: EngineClient): Promise<GoingOn> {
 interface Question {
   readonly box: MessageBoxOptions;
   /** The choice behind each button. */
-  readonly meanings: readonly Parting[];
+  readonly meanings: readonly QuitChoice[];
 }
 
 /** Returns null when there is nothing to ask. */
-function partingQuestion({ operations, trialHosts }: GoingOn): Question | null {
+function quitPrompt({ operations, trialHosts }: ActiveWork): Question | null {
   const [first, ...others] = operations;
   const trial = trialHosts === 0 ? '' : 'The trial cluster on this computer keeps running.';
   if (first !== undefined) {

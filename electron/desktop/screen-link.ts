@@ -2,10 +2,10 @@
 import { APP_ORIGIN } from './origin.ts';
 
 /** Longer arguments of a second start crash the running application in Chromium. */
-const LONGEST = 2000;
+const MAX_LENGTH = 2000;
 
 export function hasOverlongLink(words: readonly string[]): boolean {
-  return words.some((word) => word.startsWith(APP_ORIGIN) && word.length > LONGEST);
+  return words.some((word) => word.startsWith(APP_ORIGIN) && word.length > MAX_LENGTH);
 }
 
 /** Finds the link among the application's arguments. */

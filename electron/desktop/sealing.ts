@@ -1,7 +1,7 @@
 /** Encrypts with the operating system's keyring, by Electron's newer calls where it has them. Both read the same data. */
 import type { SafeStorage } from 'electron';
 
-export interface Sealing {
+export interface SecretCipher {
   seal(text: string): Promise<Buffer>;
   /** Rejects if the keyring no longer has the key. */
   open(sealed: Buffer): Promise<string>;
@@ -15,14 +15,14 @@ export type Keyring = Pick<SafeStorage, Older> | Pick<SafeStorage, Newer>;
 const FIXED_KEY_MARK = 'v10';
 
 /** null: the system offers no encryption that protects anything. */
-export async function sealingOf(keyring: Keyring, { usesSecretService }: { usesSecretService: boolean }) {
+export async function secretCipherOf(keyring: Keyring, { usesSecretService }: { usesSecretService: boolean }) {
   const sealing = 'encryptStringAsync' in keyring ? await newer(keyring) : older(keyring);
   if (sealing === null || !usesSecretService) return sealing;
   const sample = await sealing.seal('sample').catch(() => null);
   return sample === null || sample.toString('latin1').startsWith(FIXED_KEY_MARK) ? null : sealing;
 }
 
-async function newer(keyring: Pick<SafeStorage, Newer>): Promise<Sealing | null> {
+async function newer(keyring: Pick<SafeStorage, Newer>): Promise<SecretCipher | null> {
   if (!(await keyring.isAsyncEncryptionAvailable())) return null;
   return {
     seal: (text) => keyring.encryptStringAsync(text),
@@ -30,7 +30,7 @@ async function newer(keyring: Pick<SafeStorage, Newer>): Promise<Sealing | null>
   };
 }
 
-function older(keyring: Pick<SafeStorage, Older>): Sealing | null {
+function older(keyring: Pick<SafeStorage, Older>): SecretCipher | null {
   if (!keyring.isEncryptionAvailable()) return null;
   return { seal: async (text) => keyring.encryptString(text), open: async (sealed) => keyring.decryptString(sealed) };
 }

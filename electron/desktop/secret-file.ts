@@ -6,15 +6,15 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import * as z from 'zod';
 import { replaceFileSync } from '../engine/state/computer/private-files.ts';
-import type { Sealing } from './sealing.ts';
+import type { SecretCipher } from './sealing.ts';
 
 const fileSchema = z.record(z.string(), z.string());
 
 export class SecretFile {
   readonly #path: string;
-  readonly #sealing: Sealing | null;
+  readonly #sealing: SecretCipher | null;
 
-  constructor(path: string, sealing: Sealing | null) {
+  constructor(path: string, sealing: SecretCipher | null) {
     this.#path = path;
     this.#sealing = sealing;
   }

@@ -4,16 +4,16 @@
  */
 import * as z from 'zod';
 
-export const toEngineSchema = z.discriminatedUnion('kind', [
+export const toEngineMessageSchema = z.discriminatedUnion('kind', [
   /** Carries a MessagePort for the contract. */
   z.object({ kind: z.literal('connect') }),
   z.object({ kind: z.literal('stop') }),
   z.object({ kind: z.literal('secretReply'), id: z.number().int(), secret: z.string().nullable() }),
   z.object({ kind: z.literal('secretFailed'), id: z.number().int(), message: z.string() }),
 ]);
-export type ToEngine = z.infer<typeof toEngineSchema>;
+export type ToEngineMessage = z.infer<typeof toEngineMessageSchema>;
 
-export const toShellSchema = z.discriminatedUnion('kind', [
+export const toShellMessageSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('secretGet'), id: z.number().int(), hostId: z.string() }),
   z.object({ kind: z.literal('secretSet'), id: z.number().int(), hostId: z.string(), secret: z.string() }),
   z.object({ kind: z.literal('secretDelete'), id: z.number().int(), hostId: z.string() }),
@@ -22,4 +22,4 @@ export const toShellSchema = z.discriminatedUnion('kind', [
   /** The engine could not start. The process does nothing more. */
   z.object({ kind: z.literal('failed'), message: z.string(), nextStep: z.string() }),
 ]);
-export type ToShell = z.infer<typeof toShellSchema>;
+export type ToShellMessage = z.infer<typeof toShellMessageSchema>;

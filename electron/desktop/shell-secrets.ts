@@ -3,7 +3,7 @@
  * encryption.
  */
 import type { SecretStore } from '../engine/hosts/registry/secrets.ts';
-import type { ToEngine, ToShell } from './shell-messages.ts';
+import type { ToEngineMessage, ToShellMessage } from './shell-messages.ts';
 
 type Question =
   | { readonly kind: 'secretGet' | 'secretDelete'; readonly hostId: string }
@@ -17,11 +17,11 @@ interface Asked {
 export interface ShellSecrets {
   readonly store: SecretStore;
   /** Handles the shell's answers and ignores other messages. */
-  settle(message: ToEngine): void;
+  settle(message: ToEngineMessage): void;
 }
 
 /** `persistent`: the operating system offers encryption, so secrets outlive the engine. */
-export function shellSecrets(shell: { tell: (message: ToShell) => void; persistent: boolean }): ShellSecrets {
+export function shellSecrets(shell: { tell: (message: ToShellMessage) => void; persistent: boolean }): ShellSecrets {
   const waiting = new Map<number, Asked>();
   let lastId = 0;
   const ask = (question: Question) =>

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { firstPlace, readPlace, stillThere, writePlace } from './window-place.ts';
+import { initialWindowBounds, readWindowBounds, fitToDisplays, saveWindowBounds } from './window-place.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'synod-window-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -13,27 +13,27 @@ const place = { x: 1600, y: 40, width: 1800, height: 1200, isMaximized: false };
 
 it('reads the saved place, and nothing from an invalid file', () => {
   const path = join(folder, 'window.json');
-  expect(readPlace(path)).toBeNull();
-  writePlace(path, place);
-  expect(readPlace(path)).toEqual(place);
+  expect(readWindowBounds(path)).toBeNull();
+  saveWindowBounds(path, place);
+  expect(readWindowBounds(path)).toEqual(place);
   writeFileSync(path, '{"x":"left"}');
-  expect(readPlace(path)).toBeNull();
-  writePlace(join(folder, 'missing', 'window.json'), place);
+  expect(readWindowBounds(path)).toBeNull();
+  saveWindowBounds(join(folder, 'missing', 'window.json'), place);
 });
 
 it('keeps a place on a present display and drops others', () => {
-  expect(stillThere(place, [laptop, screen])).toEqual(place);
-  expect(stillThere(place, [laptop])).toBeNull();
-  expect(stillThere({ ...place, x: 1400 }, [laptop])).toBeNull();
-  expect(stillThere({ ...place, x: 0, y: -200 }, [laptop])).toBeNull();
-  expect(stillThere(null, [laptop])).toBeNull();
+  expect(fitToDisplays(place, [laptop, screen])).toEqual(place);
+  expect(fitToDisplays(place, [laptop])).toBeNull();
+  expect(fitToDisplays({ ...place, x: 1400 }, [laptop])).toBeNull();
+  expect(fitToDisplays({ ...place, x: 0, y: -200 }, [laptop])).toBeNull();
+  expect(fitToDisplays(null, [laptop])).toBeNull();
 });
 
 it('starts maximized where the frame might not fit, and centred elsewhere', () => {
-  expect(firstPlace(laptop)).toEqual({ ...laptop, isMaximized: true });
-  expect(firstPlace(screen)).toEqual({ x: 2000, y: 270, width: 1440, height: 900, isMaximized: false });
+  expect(initialWindowBounds(laptop)).toEqual({ ...laptop, isMaximized: true });
+  expect(initialWindowBounds(screen)).toEqual({ x: 2000, y: 270, width: 1440, height: 900, isMaximized: false });
 });
 
 it('limits the window to the size of its display', () => {
-  expect(stillThere({ ...place, x: 10, y: 30 }, [laptop])).toMatchObject({ width: 1440, height: 875 });
+  expect(fitToDisplays({ ...place, x: 10, y: 30 }, [laptop])).toMatchObject({ width: 1440, height: 875 });
 });

@@ -22,7 +22,7 @@ const WANTED = { width: 1440, height: 900 };
 const MARGIN = 100;
 
 /** Place for the first start: centred in the display's work area, or maximized if that is small. */
-export function firstPlace(area: Rectangle): WindowBounds {
+export function initialWindowBounds(area: Rectangle): WindowBounds {
   const [width, height] = [Math.min(WANTED.width, area.width), Math.min(WANTED.height, area.height)];
   const [roomX, roomY] = [area.width - width, area.height - height];
   const isMaximized = Math.min(roomX, roomY) < MARGIN;
@@ -30,7 +30,7 @@ export function firstPlace(area: Rectangle): WindowBounds {
 }
 
 /** Returns null when the file is missing or unreadable. */
-export function readPlace(path: string): WindowBounds | null {
+export function readWindowBounds(path: string): WindowBounds | null {
   try {
     return placeSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
   } catch {
@@ -38,7 +38,7 @@ export function readPlace(path: string): WindowBounds | null {
   }
 }
 
-export function writePlace(path: string, place: WindowBounds): void {
+export function saveWindowBounds(path: string, place: WindowBounds): void {
   try {
     writeFileSync(path, JSON.stringify(place), { mode: 0o600 });
   } catch {
@@ -47,7 +47,7 @@ export function writePlace(path: string, place: WindowBounds): void {
 }
 
 /** The saved place, shrunk to its display. null when its title bar is on no present display. */
-export function stillThere(place: WindowBounds | null, displays: readonly Rectangle[]): WindowBounds | null {
+export function fitToDisplays(place: WindowBounds | null, displays: readonly Rectangle[]): WindowBounds | null {
   if (place === null) return null;
   const shows = displays.find(
     ({ x, y, width, height }) =>

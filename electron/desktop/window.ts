@@ -9,9 +9,9 @@ import {
   screen,
   type WebContents,
 } from 'electron';
-import { desktop } from '../engine/state/computer/system.ts';
+import { desktopConventions } from '../engine/state/computer/system.ts';
 import { APP_ORIGIN } from './origin.ts';
-import { firstPlace, readPlace, stillThere, writePlace } from './window-place.ts';
+import { initialWindowBounds, readWindowBounds, fitToDisplays, saveWindowBounds } from './window-place.ts';
 
 export interface WindowOptions {
   /** The screen to open. null: the one that was shown last. */
@@ -28,8 +28,8 @@ export interface WindowOptions {
 /** Opens a sandboxed window with the renderer at its last position. */
 export function createWindow(options: WindowOptions): BrowserWindow {
   const displays = screen.getAllDisplays().map(({ workArea }) => workArea);
-  const place = stillThere(readPlace(options.placePath), displays);
-  const { isMaximized, ...bounds } = place ?? firstPlace(screen.getPrimaryDisplay().workArea);
+  const place = fitToDisplays(readWindowBounds(options.placePath), displays);
+  const { isMaximized, ...bounds } = place ?? initialWindowBounds(screen.getPrimaryDisplay().workArea);
   const window = new BrowserWindow({
     ...bounds,
     minWidth: 960,
@@ -56,11 +56,11 @@ export function createWindow(options: WindowOptions): BrowserWindow {
     window.show();
   });
   const keepPlace = () =>
-    writePlace(options.placePath, { ...window.getNormalBounds(), isMaximized: window.isMaximized() });
+    saveWindowBounds(options.placePath, { ...window.getNormalBounds(), isMaximized: window.isMaximized() });
   window.on('hide', keepPlace);
   window.on('close', (event) => {
     keepPlace();
-    if (desktop.hasApplicationMenu) return;
+    if (desktopConventions.hasApplicationMenu) return;
     // The window stays open until the application may quit.
     event.preventDefault();
     app.quit();
@@ -100,7 +100,7 @@ function reloadWhenLost(contents: WebContents): void {
 }
 
 /** Shows the window in front, even if it was hidden or minimized. */
-export function raise(window: BrowserWindow): void {
+export function raiseWindow(window: BrowserWindow): void {
   if (window.isMinimized()) window.restore();
   window.show();
   window.focus();
@@ -109,14 +109,14 @@ export function raise(window: BrowserWindow): void {
 /** The context menu: copy and paste for text, copy for links. */
 function offerContextMenu(contents: WebContents): void {
   contents.on('context-menu', (_event, params) => {
-    const items = contextItems(params);
+    const items = contextMenuItems(params);
     if (items.length > 0) Menu.buildFromTemplate(items).popup();
   });
 }
 
 type What = Pick<ContextMenuParams, 'isEditable' | 'selectionText' | 'linkURL' | 'editFlags'>;
 
-function contextItems({ isEditable, selectionText, linkURL, editFlags }: What): MenuItemConstructorOptions[] {
+function contextMenuItems({ isEditable, selectionText, linkURL, editFlags }: What): MenuItemConstructorOptions[] {
   const link = { label: 'Copy Link', click: () => clipboard.writeText(linkURL) };
   const copy: MenuItemConstructorOptions = { role: 'copy', enabled: editFlags.canCopy };
   if (isEditable)

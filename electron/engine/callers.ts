@@ -1,22 +1,22 @@
 /** The programs that share the engine: what happens when one arrives, and to its operations when it leaves. */
 
-import type { Prompts } from './hosts/registry/prompts.ts';
+import type { PromptQueue } from './hosts/registry/prompts.ts';
 import type { LiveFleet } from './live-fleet.ts';
-import { type Caller, currentCaller, onBehalfOf, presentCallers } from './state/computer/caller.ts';
-import type { Operations } from './state/operations/operations.ts';
+import { type EngineCaller, currentCaller, onBehalfOf, presentCallers } from './state/computer/caller.ts';
+import type { OperationManager } from './state/operations/operations.ts';
 
-interface CallersParts {
-  readonly operations: Operations;
-  readonly prompts: Prompts;
+interface EngineCallersParts {
+  readonly operations: OperationManager;
+  readonly prompts: PromptQueue;
   readonly fleet: Pick<LiveFleet, 'logInAgain' | 'monitorAll'>;
 }
 
-export class Callers {
-  readonly #parts: CallersParts;
+export class EngineCallers {
+  readonly #parts: EngineCallersParts;
   /** Who began each running operation. null: the engine's own process. */
-  readonly #beginners = new Map<string, Caller | null>();
+  readonly #beginners = new Map<string, EngineCaller | null>();
 
-  constructor(parts: CallersParts) {
+  constructor(parts: EngineCallersParts) {
     this.#parts = parts;
     parts.operations.onChange(({ operationId, endedAtUnixMs }) => {
       if (endedAtUnixMs !== null) this.#beginners.delete(operationId);
@@ -25,7 +25,7 @@ export class Callers {
   }
 
   /** Logins that were refused are tried again if the caller brings a person or another SSH agent. */
-  admit(caller: Caller): void {
+  admit(caller: EngineCaller): void {
     presentCallers.add(caller);
     if (!caller.isOnDemand) this.#parts.fleet.monitorAll();
     const agent = caller.environment['SSH_AUTH_SOCK'];
@@ -33,22 +33,22 @@ export class Callers {
       onBehalfOf(caller, () => this.#parts.fleet.logInAgain());
   }
 
-  dismiss(caller: Caller): void {
+  dismiss(caller: EngineCaller): void {
     presentCallers.delete(caller);
     this.#parts.prompts.dismiss(caller);
   }
 
   /** Stops the operations that this caller began, and waits until they have ended. */
-  async stopOperationsOf(caller: Caller | null): Promise<void> {
+  async stopOperationsOf(caller: EngineCaller | null): Promise<void> {
     await Promise.all(this.#operationsOf(caller).map((operationId) => this.#parts.operations.stop(operationId)));
   }
 
   /** Waits until the operations that this caller began have ended. */
-  async operationsEnded(caller: Caller): Promise<void> {
+  async operationsEnded(caller: EngineCaller): Promise<void> {
     await Promise.all(this.#operationsOf(caller).map((operationId) => this.#parts.operations.settled(operationId)));
   }
 
-  #operationsOf(caller: Caller | null): string[] {
+  #operationsOf(caller: EngineCaller | null): string[] {
     return [...this.#beginners].flatMap(([operationId, beginner]) => (beginner === caller ? operationId : []));
   }
 }

@@ -4,31 +4,31 @@
  */
 import pLimit from 'p-limit';
 import type { ActionContext } from './changes/actions/actions.ts';
-import { holdLeaders } from './changes/actions/leader-holds.ts';
-import { natureOf } from './changes/actions/registry.ts';
-import { Follower } from './changes/adoption/follower.ts';
+import { suspendLeaderPlacement } from './changes/actions/leader-holds.ts';
+import { faultTraitsOf } from './changes/actions/registry.ts';
+import { RecordSyncer } from './changes/adoption/follower.ts';
 import { alertHandlers } from './changes/alerts/alert-calls.ts';
-import { Fetched } from './changes/backup/fetched.ts';
+import { FetchedBackups } from './changes/backup/fetched.ts';
 import { clusterHandlers } from './changes/clusters/cluster-calls.ts';
 import { abandonChanges, provisioningParts, recallReturningHosts } from './changes/clusters/clusters.ts';
 import { previewAbandonment } from './changes/generations/abandon.ts';
 import type { HostChangeParts } from './changes/host-address/host-change.ts';
 import { storedDuties } from './changes/install/cluster/duties.ts';
-import { destroy, forgetCluster, previewDestruction } from './changes/install/cluster/removal.ts';
+import { destroyClusterChange, forgetCluster, previewDestruction } from './changes/install/cluster/removal.ts';
 import type { ProvisioningParts } from './changes/install/cluster/rollout.ts';
 import type { ApplyContext } from './changes/install/host/context.ts';
-import { Runtimes } from './changes/install/host/runtimes.ts';
-import { Seeds } from './changes/install/host/seeds.ts';
-import { Shipping } from './changes/install/host/shipped-files.ts';
-import { Archives, archiveParts } from './changes/kv/archive/archives.ts';
+import { HostRuntimes } from './changes/install/host/runtimes.ts';
+import { SeedSnapshots } from './changes/install/host/seeds.ts';
+import { ProgramUploader } from './changes/install/host/shipped-files.ts';
+import { LogArchives, archiveParts } from './changes/kv/archive/archives.ts';
 import { disarmAlarms } from './changes/kv/disarm.ts';
-import { nodesOfClusters } from './changes/kv/nodes-to-ask.ts';
+import { createNodeSelector } from './changes/kv/nodes-to-ask.ts';
 import { previewRemoval } from './changes/maintenance/host-removal.ts';
 import { forgetNodesOn } from './changes/members/gone-host.ts';
-import { closedPathsTo } from './changes/preflight/new-address.ts';
+import { blockedPathsTo } from './changes/preflight/new-address.ts';
 import { AuditCopies } from './changes/record/audit-copies.ts';
-import { FormerWatch } from './changes/recover/former-watch.ts';
-import { Moments } from './changes/restore/moment/moments.ts';
+import { FormerMemberMonitor } from './changes/recover/former-watch.ts';
+import { PointInTimeRestores } from './changes/restore/moment/moments.ts';
 import { restoreHandlers } from './changes/restore/restore-calls.ts';
 import {
   actionHandlers,
@@ -41,53 +41,53 @@ import {
 import { conflictOf } from './changes/runner/conflicts.ts';
 import { markInterrupted } from './changes/runner/progress.ts';
 import { beginChange } from './changes/runner/runner.ts';
-import { followingCalls } from './following-calls.ts';
-import { ClientWays } from './hosts/registry/client-ways.ts';
-import type { Prompts } from './hosts/registry/prompts.ts';
+import { recordSyncingCalls } from './following-calls.ts';
+import { ClientRoutes } from './hosts/registry/client-ways.ts';
+import type { PromptQueue } from './hosts/registry/prompts.ts';
 import { hostHandlers } from './hosts/routes.ts';
 import { LiveFleet } from './live-fleet.ts';
 import { CommandFaults } from './monitoring/faults/command-faults.ts';
 import { FaultLedger } from './monitoring/faults/ledger.ts';
-import { HostHealths } from './monitoring/health/host-health.ts';
+import { HostHealthMonitor } from './monitoring/health/host-health.ts';
 import type { PortProbes } from './monitoring/health/port-probes.ts';
 import { clusterStatusOf } from './monitoring/status/cluster-status.ts';
 import type { ObservedCluster } from './monitoring/status/observed-cluster.ts';
-import { glanceAt } from './monitoring/telemetry/glances.ts';
+import { pollBriefSamples } from './monitoring/telemetry/glances.ts';
 import { LeaderChanges } from './monitoring/telemetry/leader-changes.ts';
-import { Marks } from './monitoring/telemetry/marks.ts';
-import { Observations } from './monitoring/telemetry/observations.ts';
+import { ChartMarkStore } from './monitoring/telemetry/marks.ts';
+import { ObservationStore } from './monitoring/telemetry/observations.ts';
 import { Timeline } from './monitoring/telemetry/timeline.ts';
 import { fleetHandlers } from './routes.ts';
-import { Audit } from './state/audit/audit.ts';
+import { AuditLog } from './state/audit/audit.ts';
 import { CertificateDates } from './state/certificates/certificate-dates.ts';
 import { ClusterKeys } from './state/certificates/cluster-keys.ts';
-import { KeptCas } from './state/certificates/kept-cas.ts';
-import { Operations } from './state/operations/operations.ts';
+import { CaStore } from './state/certificates/kept-cas.ts';
+import { OperationManager } from './state/operations/operations.ts';
 import { auditHandlers, operationHandlers } from './state/routes.ts';
 import type { StateFolder } from './state/store/state-folder.ts';
 
 type Given = 'store' | 'hosts' | 'privileges' | 'port' | 'agents' | 'history' | 'resources' | 'log' | 'clock';
 
-export interface Outside extends Pick<ApplyContext, Given | 'lockSeconds' | 'timeouts'> {
+export interface EngineEnvironment extends Pick<ApplyContext, Given | 'lockSeconds' | 'timeouts'> {
   readonly folder: Pick<StateFolder, 'file'>;
   readonly probes: Pick<PortProbes, 'paths'>;
-  readonly prompts: Pick<Prompts, 'isAsking'>;
+  readonly prompts: Pick<PromptQueue, 'isAsking'>;
 }
 
 /** Creates the parts and their handlers. Nothing is watched before `start`. */
-export function composeControl(outside: Outside) {
+export function composeControlPlane(outside: EngineEnvironment) {
   const { folder, store, hosts, privileges, agents, resources, log, clock } = outside;
-  const operations = new Operations({ store, log, clock });
-  const audit = new Audit({ store, clock });
+  const operations = new OperationManager({ store, log, clock });
+  const audit = new AuditLog({ store, clock });
   audit.follow(operations);
-  const observations: Observations = new Observations((clusterId, ended) =>
-    glanceAt(store.listMembers(clusterId), { agents, observations, clock }, ended),
+  const observations: ObservationStore = new ObservationStore((clusterId, ended) =>
+    pollBriefSamples(store.listMembers(clusterId), { agents, observations, clock }, ended),
   );
-  const ledger = new FaultLedger({ store, agents, natureOf, log, clock });
+  const ledger = new FaultLedger({ store, agents, natureOf: faultTraitsOf, log, clock });
   const leaders = new LeaderChanges(clock);
   const timeline = new Timeline({ store, leaders });
   const clustersDir = folder.file('clusters');
-  const cas = new KeptCas({ dir: folder.file('cas'), clock });
+  const cas = new CaStore({ dir: folder.file('cas'), clock });
   const keysOf = (clusterId: string) =>
     new ClusterKeys({ clustersDir, cas, clock, clusterId, stored: () => store.getCluster(clusterId) });
   // `fleet` is asked only after all parts exist.
@@ -100,31 +100,31 @@ export function composeControl(outside: Outside) {
     keysOf,
     cas,
     dates: new CertificateDates({ clustersDir }),
-    ways: new ClientWays({ hosts, privileges, keysOf }),
+    routes: new ClientRoutes({ hosts, privileges, keysOf }),
     hostView: (hostId) => fleet.hostView(hostId),
     observations,
     leaders,
     timeline,
-    marks: new Marks({ store, audit, clock }),
+    marks: new ChartMarkStore({ store, audit, clock }),
     ledger,
     nodes: { agents, observations, leaders, clock, status: (clusterId) => clusterStatusOf(observed(clusterId)) },
-    shipping: new Shipping({ resources, runtimes: new Runtimes(resources) }),
-    seeds: new Seeds({ store, clustersDir }),
+    uploader: new ProgramUploader({ resources, runtimes: new HostRuntimes(resources) }),
+    seeds: new SeedSnapshots({ store, clustersDir }),
   });
   const auditCopies = new AuditCopies(shared);
-  const health = new HostHealths(shared);
-  const follower = new Follower({ ...shared, auditCopies }, () => outside.prompts.isAsking());
+  const health = new HostHealthMonitor(shared);
+  const follower = new RecordSyncer({ ...shared, auditCopies }, () => outside.prompts.isAsking());
   const otherConsoles = (clusterId: string) => follower.otherConsoles(clusterId);
   const fleet = new LiveFleet({ ...shared, health, otherConsoles, probes: outside.probes });
-  const formerWatch = new FormerWatch(shared, follower);
+  const formerWatch = new FormerMemberMonitor(shared, follower);
   for (const { clusterId } of store.listClusters()) markInterrupted(store, clusterId);
   recallReturningHosts(shared);
   const scheduled = { ...shared, dutiesOf: (clusterId: string) => storedDuties(shared, clusterId) };
-  const fetched = new Fetched(scheduled, folder.file('fetched'));
-  const archives = new Archives(archiveParts({ ...scheduled, fetched }));
+  const fetched = new FetchedBackups(scheduled, folder.file('fetched'));
+  const archives = new LogArchives(archiveParts({ ...scheduled, fetched }));
   const commands = new CommandFaults(shared);
   const faults = { agents, ledger, commands, observations, clock, observed };
-  const data = { nodesFor: nodesOfClusters(shared), audit };
+  const data = { nodesFor: createNodeSelector(shared), audit };
   const actions: ActionContext = {
     ...shared,
     faults,
@@ -132,15 +132,16 @@ export function composeControl(outside: Outside) {
     disarm: async (clusterId) => disarmAlarms(await data.nodesFor({ clusterId })),
     previewDestruction: (clusterId) => previewDestruction(shared, clusterId),
     previewAbandonment: (clusterId) => previewAbandonment(store.cluster(clusterId)),
-    destroyCluster: ({ clusterId, confirmName }) => beginChange(shared, destroy, { order: { clusterId }, confirmName }),
+    destroyCluster: ({ clusterId, confirmName }) =>
+      beginChange(shared, destroyClusterChange, { order: { clusterId }, confirmName }),
   };
   const changing: HostChangeParts = {
     ...shared,
     hostChanges: pLimit(1),
-    closedPathsTo: (...to) => closedPathsTo(shared, ...to),
+    closedPathsTo: (...to) => blockedPathsTo(shared, ...to),
   };
   const forgetting = { ...shared, forgetCluster: (clusterId: string) => forgetCluster(shared, clusterId) };
-  const following = followingCalls(store, follower);
+  const following = recordSyncingCalls(store, follower);
   const {
     remove,
     previewRemoval: previewOfRemoval,
@@ -162,7 +163,7 @@ export function composeControl(outside: Outside) {
       clusters: clusterHandlers(shared, follower),
       plans: planHandlers(shared),
       backups: backupHandlers(scheduled, fetched),
-      restores: restoreHandlers(shared, new Moments({ ...scheduled, fetched })),
+      restores: restoreHandlers(shared, new PointInTimeRestores({ ...scheduled, fetched })),
       recoveries: recoveryHandlers(shared),
       actions: actionHandlers(actions),
       alerts: alertHandlers(shared),
@@ -174,7 +175,7 @@ export function composeControl(outside: Outside) {
   const start = ({ isOnDemand = false } = {}): (() => void) => {
     fleet.start({ isOnDemand });
     follower.start();
-    const stopHolding = holdLeaders(shared);
+    const stopHolding = suspendLeaderPlacement(shared);
     const stopSending = auditCopies.start();
     return () => {
       stopSending();

@@ -8,38 +8,38 @@
 import { createRouterClient } from '@orpc/server';
 import type { Logger } from 'pino';
 import { installValidationMessages } from '../../cluster-node/shared/contract/common/validation-messages.ts';
-import { Callers } from './callers.ts';
+import { EngineCallers } from './callers.ts';
 import { accessHandlers } from './changes/access/access-calls.ts';
 import { caHandlers } from './changes/access/ca-calls.ts';
 import { kvHandlers, leaseHandlers } from './changes/kv/kv-calls.ts';
-import { LOCK_SECONDS } from './changes/record/lock-file.ts';
+import { LOCK_TTL_SECONDS } from './changes/record/lock-file.ts';
 import { clusterFileHandlers, labHandlers, preflightHandlers } from './changes/routes.ts';
-import { composeControl, type Outside } from './control.ts';
-import { Drills } from './drills/library/drills.ts';
+import { composeControlPlane, type EngineEnvironment } from './control.ts';
+import { DrillService } from './drills/library/drills.ts';
 import { drillHandlers, whatIfHandlers } from './drills/routes.ts';
-import { Agents } from './hosts/agents/agents.ts';
+import { AgentPool } from './hosts/agents/agents.ts';
 import { labRootFor } from './hosts/lab/lab-place.ts';
 import { labLayout } from './hosts/lab/lab-state.ts';
 import { hostPort } from './hosts/port/host-port.ts';
 import { sshTransport } from './hosts/port/ssh-transport.ts';
-import { Hosts } from './hosts/registry/hosts.ts';
-import { Privileges } from './hosts/registry/privileges.ts';
-import { Prompts } from './hosts/registry/prompts.ts';
-import { keepingOnlyAnswers, memorySecretStore, type SecretStore } from './hosts/registry/secrets.ts';
+import { HostRegistry } from './hosts/registry/hosts.ts';
+import { HostPrivileges } from './hosts/registry/privileges.ts';
+import { PromptQueue } from './hosts/registry/prompts.ts';
+import { layeredSecretStore, memorySecretStore, type SecretStore } from './hosts/registry/secrets.ts';
 import { inventoryHandlers, promptHandlers, terminalHandlers } from './hosts/routes.ts';
-import { type ConfigWorld, realWorld } from './hosts/ssh/config/world.ts';
+import { type SshConfigEnvironment, realWorld } from './hosts/ssh/config/world.ts';
 import { Terminals } from './hosts/terminals/terminals.ts';
 import { bundleHandlers } from './incidents/bundles/bundle-calls.ts';
 import { causeHandlers } from './incidents/causes/cause-calls.ts';
 import { gatherFacts } from './incidents/causes/causes.ts';
-import { CrashWatch } from './incidents/tracking/crash-watch.ts';
+import { CrashMonitor } from './incidents/tracking/crash-watch.ts';
 import { incidentHandlers } from './incidents/tracking/incident-calls.ts';
-import { IncidentWatch } from './incidents/tracking/incident-watch.ts';
-import { KeptIncidents } from './incidents/tracking/kept-incidents.ts';
+import { IncidentMonitor } from './incidents/tracking/incident-watch.ts';
+import { IncidentStore } from './incidents/tracking/kept-incidents.ts';
 import { PostMortems } from './incidents/tracking/post-mortems.ts';
 import { PortProbes } from './monitoring/health/port-probes.ts';
 import { probeHandlers } from './monitoring/health/probe-calls.ts';
-import { GapFiller } from './monitoring/recordings/gap-filler.ts';
+import { HistoryGapFiller } from './monitoring/recordings/gap-filler.ts';
 import {
   clientHandlers,
   healthHandlers,
@@ -48,7 +48,7 @@ import {
   nodeHandlers,
   slotHandlers,
 } from './monitoring/routes.ts';
-import { History } from './monitoring/telemetry/history.ts';
+import { MetricHistory } from './monitoring/telemetry/history.ts';
 import { openHistory } from './monitoring/telemetry/open-history.ts';
 import { consoleHandlers, createRouter, type EngineRouter } from './routes.ts';
 import type { EngineResources } from './state/computer/resources.ts';
@@ -73,17 +73,17 @@ export interface EngineOptions {
   /** Connects to a cluster's hosts only when a call needs one of them. Default: to all hosts with nodes, at once. */
   readonly isOnDemand?: boolean;
   /** For tests: a different home folder and different SSH configuration files. */
-  readonly sshWorld?: Partial<ConfigWorld>;
-  /** Seconds until an operation lock on a host expires, unless it is renewed. Default: LOCK_SECONDS. */
+  readonly sshWorld?: Partial<SshConfigEnvironment>;
+  /** Seconds until an operation lock on a host expires, unless it is renewed. Default: LOCK_TTL_SECONDS. */
   readonly lockSeconds?: number;
   /** For tests: those of a new cluster whose order names none. */
-  readonly timeouts?: Outside['timeouts'];
+  readonly timeouts?: EngineEnvironment['timeouts'];
 }
 
 export interface Engine {
   /** Implements the whole contract. Pass it to an oRPC handler. */
   readonly router: EngineRouter;
-  readonly callers: Callers;
+  readonly callers: EngineCallers;
   /** Stops running operations and closes all connections. Nodes keep running. */
   close(): Promise<void>;
 }
@@ -105,16 +105,16 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
 }
 
 function compose(options: EngineOptions, folder: StateFolder, clock: () => number): Engine {
-  const { log, resources, lockSeconds = LOCK_SECONDS } = options;
+  const { log, resources, lockSeconds = LOCK_TTL_SECONDS } = options;
   const labRoot = labRootFor(folder.path);
   const store = new FleetStore({ path: folder.file('fleet.db'), clock });
-  const secrets = keepingOnlyAnswers(options.secrets ?? memorySecretStore(), (reason) => {
+  const secrets = layeredSecretStore(options.secrets ?? memorySecretStore(), (reason) => {
     const text = `could not store a password, so Synod will ask for it again after the next start: ${reason}`;
     store.appendEvent({ clusterId: null, hostId: null, nodeId: null, level: 'warn', subject: 'The keyring', text });
   });
-  const prompts = new Prompts();
+  const prompts = new PromptQueue();
   const world = realWorld(options.sshWorld);
-  const hosts = new Hosts({
+  const hosts = new HostRegistry({
     store,
     prompts,
     world,
@@ -125,17 +125,17 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     log,
     clock,
   });
-  const privileges = new Privileges({ hosts, secrets, prompts });
+  const privileges = new HostPrivileges({ hosts, secrets, prompts });
   const port = hostPort(hosts, sshTransport(hosts, privileges));
-  const agents = new Agents({
+  const agents = new AgentPool({
     open: (target, signal) => privileges.channel(target.hostId, target, signal),
     hostOf: (nodeId) => store.getMember(nodeId)?.hostId,
     log,
     clock,
   });
   const historyPath = folder.file('history.db');
-  const history = new History(openHistory({ store, clock, log }, resources.historyThreadPath, historyPath));
-  const control = composeControl({
+  const history = new MetricHistory(openHistory({ store, clock, log }, resources.historyThreadPath, historyPath));
+  const control = composeControlPlane({
     folder,
     store,
     hosts,
@@ -155,11 +155,11 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const { shared, data, faults, fleet, health } = control;
   const { operations, ledger } = shared;
   const probes: PortProbes = new PortProbes(shared, () => fleet.monitored());
-  const gaps = new GapFiller(shared);
-  const judging = { ...shared, incidents: new KeptIncidents(store), fleet, health };
-  const drills = new Drills({ ...shared, faults });
-  const watch = new IncidentWatch(judging);
-  const crashes = new CrashWatch(judging);
+  const gaps = new HistoryGapFiller(shared);
+  const judging = { ...shared, incidents: new IncidentStore(store), fleet, health };
+  const drills = new DrillService({ ...shared, faults });
+  const watch = new IncidentMonitor(judging);
+  const crashes = new CrashMonitor(judging);
   const postMortems = new PostMortems({
     ...judging,
     gather: (period) => probes.settle(period.clusterId).then(() => gatherFacts(judging, period)),
@@ -206,7 +206,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   faults.commands.start();
   return {
     router,
-    callers: new Callers({ operations, prompts, fleet }),
+    callers: new EngineCallers({ operations, prompts, fleet }),
     close: async () => {
       // This aborts running operations. Some wait for calls on connections, which end when those are closed below.
       const ended = Promise.all([operations.close(), control.follower.close()]);

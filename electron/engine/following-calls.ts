@@ -1,7 +1,7 @@
 /** Lets calls answer and plan from a current copy of the clusters that their input names. */
 import { os } from '@orpc/server';
 import * as z from 'zod';
-import type { Follower } from './changes/adoption/follower.ts';
+import type { RecordSyncer } from './changes/adoption/follower.ts';
 import type { FleetStore } from './state/store/store.ts';
 
 const namesSchema = z
@@ -12,7 +12,7 @@ const inputSchema = namesSchema.extend({ change: namesSchema.optional().catch(un
 /** Screens repeat these calls. They begin no change, so a copy that is as current as the last samples is enough. */
 const REPEATED = new Set(['preview', 'previewMembers', 'offers', 'series', 'list', 'scheduled', 'lastRehearsals']);
 
-export function followingCalls(store: FleetStore, follower: Follower) {
+export function recordSyncingCalls(store: FleetStore, follower: RecordSyncer) {
   return os.use(async ({ next, path }, input) => {
     const isForced = !REPEATED.has(path.at(-1) ?? '');
     const { change, ...given } = inputSchema.safeParse(input).data ?? {};

@@ -8,15 +8,15 @@ import type { ClusterView, Failure, HostView, Operation } from '../contract/mode
 import { damageFoundAt } from './changes/restore/moment/last-rehearsals.ts';
 import { agentTarget } from './hosts/agents/agents.ts';
 import { isPlannedKind } from './incidents/tracking/pure/planned.ts';
-import type { HostHealths } from './monitoring/health/host-health.ts';
+import type { HostHealthMonitor } from './monitoring/health/host-health.ts';
 import type { PortProbes } from './monitoring/health/port-probes.ts';
 import type { LiveContext } from './monitoring/live/context.ts';
 import { clusterStatusOf } from './monitoring/status/cluster-status.ts';
 import {
-  isObstacle,
+  isBlockingFailure,
   type ObservedCluster,
   type OtherConsoles,
-  type Trends,
+  type IncidentTrends,
 } from './monitoring/status/observed-cluster.ts';
 import { clusterView, type HostObservation, hostView } from './monitoring/status/views.ts';
 import { saveMemberships } from './monitoring/telemetry/memberships.ts';
@@ -34,7 +34,7 @@ const RECOVERY_MS = 8000;
 const ENDED_OPERATIONS_SHOWN = 20;
 
 interface LiveFleetOptions extends LiveContext {
-  readonly health: HostHealths;
+  readonly health: HostHealthMonitor;
   readonly otherConsoles: (clusterId: string) => OtherConsoles;
   readonly probes: Pick<PortProbes, 'paths'>;
 }
@@ -48,7 +48,7 @@ export class LiveFleet {
   /** Clusters that were provisioned before. An apply makes them `provisioning` again. */
   readonly #established = new Set<string>();
   readonly #generations = new Map<string, number>();
-  readonly #trends = new Map<string, Trends>();
+  readonly #trends = new Map<string, IncidentTrends>();
   /** Keyed by operation, oldest first. */
   readonly #runningChanges = new Map<string, Pick<Operation, 'clusterId' | 'title'>>();
   /** Clusters that no caller has needed yet. Their hosts are not connected, and their state is unknown. */
@@ -212,7 +212,7 @@ export class LiveFleet {
     else this.#runningChanges.delete(operationId);
   }
 
-  noteTrends(clusterId: string, trends: Trends): void {
+  noteTrends(clusterId: string, trends: IncidentTrends): void {
     this.#trends.set(clusterId, trends);
   }
 
@@ -295,8 +295,8 @@ export class LiveFleet {
     const { leader } = clusterStatusOf(observed);
     const { clusterId } = observed.cluster;
     if (leader === null) return null;
-    const told = this.#options.leaders.sinceUnixMs(clusterId, leader.ballot);
-    if (told !== null) return told;
+    const reported = this.#options.leaders.sinceUnixMs(clusterId, leader.ballot);
+    if (reported !== null) return reported;
     const claim = `${leader.memberSlot}/${leader.ballot}`;
     const known = this.#leaders.get(clusterId);
     if (known?.claim === claim) return known.sinceUnixMs;
@@ -339,7 +339,7 @@ export class LiveFleet {
     if (state?.kind !== 'lost') return null;
     const failure = failureOf(state.reason, { host: this.#options.hosts.get(hostId).name });
     // A channel that cannot be opened in time is silence, too.
-    return failure.kind === 'silent' || failure.kind === 'timeout' || isObstacle(failure) ? failure : null;
+    return failure.kind === 'silent' || failure.kind === 'timeout' || isBlockingFailure(failure) ? failure : null;
   }
 
   clusterViews(): ClusterView[] {

@@ -1,29 +1,37 @@
 /** Joins the handlers of all parts into the whole contract, and routes the calls that belong to no single part. */
 import { implement, type Router } from '@orpc/server';
-import { type ConsoleAbout, consoleCalls } from '../contract/about.ts';
-import { changesOf } from '../contract/changes.ts';
+import { type ConsoleInfo, consoleCalls } from '../contract/about.ts';
+import { toJsonDiffs } from '../contract/changes.ts';
 import { type Contract, contract } from '../contract/contract.ts';
 import { fleetCalls } from '../contract/fleet.ts';
-import type { Follower } from './changes/adoption/follower.ts';
+import type { RecordSyncer } from './changes/adoption/follower.ts';
 import type { LiveFleet } from './live-fleet.ts';
-import { answerFailures } from './state/failures/failed-calls.ts';
+import { failureMiddleware } from './state/failures/failed-calls.ts';
 import type { FleetStore } from './state/store/store.ts';
 
 export type EngineRouter = ReturnType<typeof createRouter>;
 
 export function createRouter(handlers: Router<Contract, object>) {
-  return implement(contract).use(answerFailures).router(handlers);
+  return implement(contract).use(failureMiddleware).router(handlers);
 }
 
-export function consoleHandlers(about: ConsoleAbout) {
+export function consoleHandlers(about: ConsoleInfo) {
   const os = implement(consoleCalls);
   return os.router({ about: os.about.handler(() => about) });
 }
 
-export function fleetHandlers({ fleet, store, follower }: { fleet: LiveFleet; store: FleetStore; follower: Follower }) {
+export function fleetHandlers({
+  fleet,
+  store,
+  follower,
+}: {
+  fleet: LiveFleet;
+  store: FleetStore;
+  follower: RecordSyncer;
+}) {
   const os = implement(fleetCalls);
   return os.router({
-    changes: os.changes.handler(({ input, signal }) => changesOf(fleet.watch(signal, input?.intervalMs))),
+    changes: os.changes.handler(({ input, signal }) => toJsonDiffs(fleet.watch(signal, input?.intervalMs))),
     get: os.get.handler(async ({ input }) => {
       const { follow } = input ?? {};
       if (follow === undefined) return fleet.snapshot();

@@ -10,10 +10,10 @@ import { RPCLink } from '@orpc/client/websocket';
 import type { ContractRouterClient } from '@orpc/contract';
 import { WebSocket } from 'ws';
 import type { Contract } from '../contract/contract.ts';
-import type { Caller } from '../engine/state/computer/caller.ts';
+import type { EngineCaller } from '../engine/state/computer/caller.ts';
 import { connectPrivately } from '../engine/state/computer/private-socket.ts';
 import { FailureError } from '../engine/state/failures/failure.ts';
-import { ADDRESS_PATH, INTRODUCES, OPENED_BY } from './socket-protocol.ts';
+import { ADDRESS_PATH, INTRODUCES_HEADER, OPENED_BY_HEADER } from './socket-protocol.ts';
 import { engineSocketPath } from './socket-server.ts';
 
 // An import of this module would also load Node's `fetch`, which takes a tenth of a command's start.
@@ -27,10 +27,10 @@ const NOBODY_THERE: ReadonlySet<string | undefined> = new Set(['ECONNREFUSED', '
 
 export type EngineClient = ContractRouterClient<Contract>;
 
-const consoleCaller = (canAnswer: boolean): Caller => ({ isConsole: true, canAnswer, environment: process.env });
+const consoleCaller = (canAnswer: boolean): EngineCaller => ({ isConsole: true, canAnswer, environment: process.env });
 
 /** Returns a new address of the console that uses this state folder, or null when there is none. */
-export async function addressOfRunning(stateDir: string): Promise<string | null> {
+export async function addressOfRunningConsole(stateDir: string): Promise<string | null> {
   try {
     const socket = await connectPrivately(engineSocketPath(stateDir), CONSOLE_PATIENCE_MS);
     const asked = get({ createConnection: () => socket, path: ADDRESS_PATH, timeout: CONSOLE_PATIENCE_MS });
@@ -98,7 +98,7 @@ export async function holdEngine(stateDir: string, version: string): Promise<Web
 
 type Dialed = Pick<JoinedEngine, 'isOfCommand' | 'isEarlier'> & { readonly socket: WebSocket };
 
-async function dial(stateDir: string, caller: Caller): Promise<Dialed | null> {
+async function dial(stateDir: string, caller: EngineCaller): Promise<Dialed | null> {
   const path = engineSocketPath(stateDir);
   if (!existsSync(path)) return null;
   const timeout = caller.isConsole ? CONSOLE_PATIENCE_MS : COMMAND_PATIENCE_MS;
@@ -118,16 +118,16 @@ async function dial(stateDir: string, caller: Caller): Promise<Dialed | null> {
   }
 }
 
-async function introduce(connection: Socket, caller: Caller, handshakeTimeout: number) {
+async function introduce(connection: Socket, caller: EngineCaller, handshakeTimeout: number) {
   const socket = new WebSocket('ws://localhost/rpc', {
     createConnection: () => connection,
     handshakeTimeout,
-    headers: { [INTRODUCES]: 'yes' },
+    headers: { [INTRODUCES_HEADER]: 'yes' },
   });
   const upgraded = Promise.withResolvers<IncomingMessage>();
   socket.once('upgrade', upgraded.resolve);
   await new Promise((resolve, reject) => socket.once('open', resolve).on('error', reject));
-  const openedBy = (await upgraded.promise).headers[OPENED_BY];
+  const openedBy = (await upgraded.promise).headers[OPENED_BY_HEADER];
   if (openedBy !== undefined) socket.send(JSON.stringify(caller));
   return { socket, isOfCommand: openedBy === 'command', isEarlier: openedBy === undefined };
 }

@@ -2,15 +2,15 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { failureOf } from '../engine/state/failures/failure.ts';
 
-const TURN_WITHIN_MS = 30_000;
-const TURN_POLL_MS = 100;
+const JOIN_TIMEOUT_MS = 30_000;
+const JOIN_POLL_MS = 100;
 
 /**
  * `join` returns null when there is no engine to join. This waits for one that holds the folder but cannot be joined: it
  * is starting or closing, or belongs to a command of an earlier release.
  */
 export async function joinOrOpen<T>(join: () => Promise<T | null>, open: () => Promise<T>): Promise<T> {
-  const untilMs = performance.now() + TURN_WITHIN_MS;
+  const untilMs = performance.now() + JOIN_TIMEOUT_MS;
   for (;;) {
     const joined = await join();
     if (joined !== null) return joined;
@@ -19,6 +19,6 @@ export async function joinOrOpen<T>(join: () => Promise<T | null>, open: () => P
     } catch (error) {
       if (failureOf(error).kind !== 'stateFolderInUse' || performance.now() > untilMs) throw error;
     }
-    await pause(TURN_POLL_MS);
+    await pause(JOIN_POLL_MS);
   }
 }

@@ -9,13 +9,13 @@ import { expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { admitClient } from './rpc-client.ts';
 
-const MOST = 200;
+const MAX_ENTRIES = 200;
 
 it('stops reading a stream while the client reads nothing', async () => {
   let given = 0;
   const router = {
     watch: os.handler(async function* () {
-      for (; given < MOST; given++) yield 'x'.repeat(1 << 20);
+      for (; given < MAX_ENTRIES; given++) yield 'x'.repeat(1 << 20);
     }),
   };
   const server = new WebSocketServer({ port: 0, host: '127.0.0.1' });
@@ -31,7 +31,7 @@ it('stops reading a stream while the client reads nothing', async () => {
   socket.pause();
   // Fill the system's buffers until the stream stalls.
   for (let before = -1; before !== given; await pause(200)) before = given;
-  expect(given).toBeLessThan(MOST);
+  expect(given).toBeLessThan(MAX_ENTRIES);
   socket.terminate();
   server.close();
 });

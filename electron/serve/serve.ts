@@ -17,7 +17,7 @@ import { BUNDLE_PAGE, BUNDLE_PATH } from '../contract/bundle.ts';
 import type { Engine } from '../engine/engine.ts';
 import { contentSecurityPolicy } from '../shared/content-policy.ts';
 import { admitClient, MAX_MESSAGE_BYTES } from './rpc-client.ts';
-import { Sessions } from './session.ts';
+import { BrowserSessions } from './session.ts';
 
 const contentTypes: Record<string, string> = {
   '.html': 'text/html; charset=utf-8',
@@ -35,16 +35,16 @@ export interface ConsoleServer {
   readonly close: () => Promise<void>;
 }
 
-export type Admit = (browser: WebSocket) => void;
+export type AdmitBrowser = (browser: WebSocket) => void;
 
-export function admitTo({ router }: Engine): Admit {
+export function browserAdmitter({ router }: Engine): AdmitBrowser {
   const rpc = new RPCHandler(router);
   return (browser) => admitClient(browser, rpc);
 }
 
 export interface ConsoleOptions {
   /** An engine, or a function that connects a browser to one. null: the server only shows `bundle`. */
-  readonly engine: Engine | Admit | null;
+  readonly engine: Engine | AdmitBrowser | null;
   readonly bundle?: Uint8Array;
   /** Folder of the built renderer. */
   readonly appDir: string;
@@ -60,7 +60,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<ConsoleServ
   await listen(server, options.port);
   const port = (server.address() as AddressInfo).port;
   const origin = `http://127.0.0.1:${port}`;
-  const sessions = new Sessions(port);
+  const sessions = new BrowserSessions(port);
   const isOurs = (request: IncomingMessage) => request.headers.host === `127.0.0.1:${port}`;
 
   server.on('request', (request, response) => {
@@ -71,7 +71,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<ConsoleServ
 
   const sockets = new WebSocketServer({ noServer: true, maxPayload: MAX_MESSAGE_BYTES });
   const { engine } = options;
-  const admit = engine === null || typeof engine === 'function' ? engine : admitTo(engine);
+  const admit = engine === null || typeof engine === 'function' ? engine : browserAdmitter(engine);
   server.on('upgrade', (request, socket, head) => {
     // Node.js removes its own error listener before an upgrade. Without one a connection reset would end the process.
     socket.on('error', () => socket.destroy());
@@ -114,7 +114,7 @@ function answerPage(
   call: ConsoleOptions & {
     request: IncomingMessage;
     response: ServerResponse;
-    sessions: Sessions;
+    sessions: BrowserSessions;
   },
 ): void {
   const { request, response, sessions, bundle } = call;

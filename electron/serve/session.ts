@@ -5,7 +5,7 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 
-export class Sessions {
+export class BrowserSessions {
   #tokens: Buffer[] = [];
   #cookies: Buffer[] = [];
   readonly #cookieName: string;

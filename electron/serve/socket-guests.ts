@@ -4,9 +4,9 @@ import type { Socket } from 'node:net';
 import { RPCHandler } from '@orpc/server/ws';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { Engine } from '../engine/engine.ts';
-import { type Caller, callerSchema } from '../engine/state/computer/caller.ts';
+import { type EngineCaller, engineCallerSchema } from '../engine/state/computer/caller.ts';
 import { admitClient, MAX_MESSAGE_BYTES } from './rpc-client.ts';
-import { ADDRESS_PATH, INTRODUCES, OPENED_BY } from './socket-protocol.ts';
+import { ADDRESS_PATH, INTRODUCES_HEADER, OPENED_BY_HEADER } from './socket-protocol.ts';
 
 // An import of this module would also load Node's `fetch`.
 const { createServer } = process.getBuiltinModule('node:http');
@@ -19,24 +19,27 @@ export interface SocketOptions {
 }
 
 /** Resolves when the guest has left and its operations have ended. */
-export type Reception = (socket: Socket) => Promise<void>;
+export type GuestHandler = (socket: Socket) => Promise<void>;
 
-export function receptionOf({ router, callers }: Engine, { newUrl, isOfCommand = false }: SocketOptions): Reception {
+export function createGuestHandler(
+  { router, callers }: Engine,
+  { newUrl, isOfCommand = false }: SocketOptions,
+): GuestHandler {
   const server = createServer((request, response) => {
     const url = request.url === ADDRESS_PATH ? (newUrl?.() ?? null) : null;
     response.writeHead(url === null ? 404 : 200).end(url ?? '');
   });
   const rpc = new RPCHandler(router);
-  const admitted = new WeakMap<Socket, Caller>();
+  const admitted = new WeakMap<Socket, EngineCaller>();
   const sockets = new WebSocketServer({ server, maxPayload: MAX_MESSAGE_BYTES });
-  sockets.on('headers', (headers) => headers.push(`${OPENED_BY}: ${isOfCommand ? 'command' : 'console'}`));
+  sockets.on('headers', (headers) => headers.push(`${OPENED_BY_HEADER}: ${isOfCommand ? 'command' : 'console'}`));
   sockets.on('connection', (webSocket, { headers, socket }) => {
-    const admit = (caller: Caller): void => {
+    const admit = (caller: EngineCaller): void => {
       admitted.set(socket, caller);
       callers.admit(caller);
       admitClient(webSocket, rpc, caller);
     };
-    if (INTRODUCES in headers) onIntroduction(webSocket, admit);
+    if (INTRODUCES_HEADER in headers) onIntroduction(webSocket, admit);
     else admit({ isConsole: true, canAnswer: false, environment: process.env });
   });
   return async (socket) => {
@@ -52,11 +55,11 @@ export function receptionOf({ router, callers }: Engine, { newUrl, isOfCommand =
 }
 
 /** `admit` is called before the next message is read. */
-function onIntroduction(socket: WebSocket, admit: (caller: Caller) => void): void {
+function onIntroduction(socket: WebSocket, admit: (caller: EngineCaller) => void): void {
   socket.on('error', () => socket.terminate());
   socket.once('message', (data: Buffer) => {
     try {
-      admit(callerSchema.parse(JSON.parse(data.toString())));
+      admit(engineCallerSchema.parse(JSON.parse(data.toString())));
     } catch {
       socket.terminate();
     }

@@ -5,9 +5,9 @@
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Engine } from '../engine/engine.ts';
-import { LONGEST_SOCKET_PATH, listenPrivately } from '../engine/state/computer/private-socket.ts';
+import { MAX_SOCKET_PATH, listenPrivately } from '../engine/state/computer/private-socket.ts';
 import { FailureError } from '../engine/state/failures/failure.ts';
-import type { Reception, SocketOptions } from './socket-guests.ts';
+import type { GuestHandler, SocketOptions } from './socket-guests.ts';
 
 export const engineSocketPath = (stateDir: string): string => join(stateDir, 'engine.sock');
 
@@ -28,10 +28,10 @@ export async function openEngineSocket(
   const path = engineSocketPath(stateDir);
   refuseLongPath(path);
   const guests = new Map<Socket, Promise<unknown>>();
-  let reception: Promise<Reception> | undefined;
+  let reception: Promise<GuestHandler> | undefined;
   const server = await listenPrivately(path, (socket) => {
     socket.on('error', () => socket.destroy());
-    reception ??= import('./socket-guests.ts').then(({ receptionOf }) => receptionOf(engine, options));
+    reception ??= import('./socket-guests.ts').then(({ createGuestHandler }) => createGuestHandler(engine, options));
     // A guest that cannot be served sees its connection end, and reports that.
     const visit = reception.then((receive) => receive(socket)).catch(() => socket.destroy());
     guests.set(
@@ -54,7 +54,7 @@ export async function openEngineSocket(
 }
 
 function refuseLongPath(path: string): void {
-  const tooMany = Buffer.byteLength(path) - LONGEST_SOCKET_PATH;
+  const tooMany = Buffer.byteLength(path) - MAX_SOCKET_PATH;
   if (tooMany <= 0) return;
   throw new FailureError({
     kind: 'stateFolderUnusable',

@@ -8,20 +8,20 @@ import {
   outcomeNames,
   refusalNames,
   totalOf,
-  type Usage,
+  type ApiUsage,
 } from '../../cluster-node/shared/contract/clients/client-calls.ts';
-import { topHoldings } from '../../cluster-node/shared/contract/clients/holdings.ts';
+import { topResourceUsers } from '../../cluster-node/shared/contract/clients/holdings.ts';
 import {
-  type NotedRequest,
+  type NotableRequest,
   type PrefixSizes,
-  ranked,
-  rankings,
+  rankRows,
+  trafficRankings,
 } from '../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatBytes, formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { TrafficReport } from '../contract/clients.ts';
 
-export type Ranking = keyof typeof rankings;
-export const rankingNames = Object.keys(rankings) as Ranking[];
+export type TrafficRanking = keyof typeof trafficRankings;
+export const rankingNames = Object.keys(trafficRankings) as TrafficRanking[];
 
 export interface ClientTable {
   readonly title: string;
@@ -36,8 +36,11 @@ export interface ClientTable {
 const counts = new Intl.NumberFormat('en-US');
 
 /** The first `count` rows of each list. */
-export function firstOf(report: TrafficReport, { by, count }: { readonly by: Ranking; readonly count: number }) {
-  const first = <Row extends Usage>(rows: readonly Row[]) => ranked(rows, rankings[by]).slice(0, count);
+export function topTrafficRows(
+  report: TrafficReport,
+  { by, count }: { readonly by: TrafficRanking; readonly count: number },
+) {
+  const first = <Row extends ApiUsage>(rows: readonly Row[]) => rankRows(rows, trafficRankings[by]).slice(0, count);
   return {
     ...report,
     clients: first(report.clients),
@@ -45,13 +48,13 @@ export function firstOf(report: TrafficReport, { by, count }: { readonly by: Ran
     prefixes: first(report.prefixes),
     slowest: report.slowest.slice(0, count),
     largest: report.largest.slice(0, count),
-    ...(report.holdings && { holdings: topHoldings(report.holdings, count).slice(0, count) }),
+    ...(report.holdings && { holdings: topResourceUsers(report.holdings, count).slice(0, count) }),
   };
 }
 
 export function trafficTables(report: TrafficReport, timeOf: (unixMs: number) => string) {
   const usage = ['requests', 'received', 'sent', 'errors'];
-  const requests = (title: string, list: readonly NotedRequest[]): ClientTable => ({
+  const requests = (title: string, list: readonly NotableRequest[]): ClientTable => ({
     title,
     headers: ['at', 'method', 'prefix', 'client', 'took', 'received', 'sent', 'outcome'],
     rows: list.map((one) => [
@@ -109,7 +112,7 @@ export function trafficTables(report: TrafficReport, timeOf: (unixMs: number) =>
 }
 
 /** The first `count` prefixes. The others share one last row, so that the rows add up to the whole. */
-export function firstSizes(sizes: PrefixSizes, count: number): PrefixSizes {
+export function topPrefixSizes(sizes: PrefixSizes, count: number): PrefixSizes {
   const rest = sizes.slice(count);
   const sum = (figure: 'keys' | 'bytes') => rest.reduce((total, row) => total + row[figure], 0);
   return rest.length === 0
@@ -133,7 +136,7 @@ function prefixName(prefix: string | null): string {
 const hasOnlyFailedToConnect = (row: ClientUsage) =>
   totalOf(row.refusedHandshakes) > 0 && totalOf(row.calls) + row.receivedBytes + row.sentBytes === 0;
 
-type UsageRow = Usage & Partial<Pick<ClientUsage, 'refusedHandshakes'>>;
+type UsageRow = ApiUsage & Partial<Pick<ClientUsage, 'refusedHandshakes'>>;
 
 const hasErrors = (row: UsageRow) => errorsOf(row).length > 0;
 
@@ -147,15 +150,15 @@ function errorsOf(row: UsageRow) {
       text: `not connected (${handshakeRefusals[name].text})`,
     })),
   ];
-  return ranked(errors, ({ count }) => count).filter(({ count }) => count > 0);
+  return rankRows(errors, ({ count }) => count).filter(({ count }) => count > 0);
 }
 
 function cellsOf(row: UsageRow): string[] {
-  const told = errorsOf(row);
+  const reported = errorsOf(row);
   return [
-    counts.format(rankings.calls(row)),
+    counts.format(trafficRankings.calls(row)),
     formatBytes(row.receivedBytes),
     formatBytes(row.sentBytes),
-    told.map(({ count, text }) => `${counts.format(count)} ${text}`).join(', ') || '–',
+    reported.map(({ count, text }) => `${counts.format(count)} ${text}`).join(', ') || '–',
   ];
 }

@@ -1,14 +1,14 @@
 /** What to do about each cause of a message that was not delivered. The command line adds its options. */
-import type { DeliveryCause } from '../../cluster-node/shared/contract/services/alerts.ts';
+import type { DeliveryFailureCause } from '../../cluster-node/shared/contract/services/alerts.ts';
 
 const again = (how: string) => `Remove the receiver, and add it again with ${how}.`;
 const CHECK = 'Check the receiver and the network path to it, then test the receiver.';
-const NO_WAY =
+const NO_ROUTE =
   "Check the receiver's address and the host's network. If outbound HTTP must go through a proxy, set the cluster's proxy.";
 
-const advice: Readonly<Record<DeliveryCause, string>> = {
-  unknownName: NO_WAY,
-  unreachable: NO_WAY,
+const advice: Readonly<Record<DeliveryFailureCause, string>> = {
+  unknownName: NO_ROUTE,
+  unreachable: NO_ROUTE,
   refused: 'Check that the receiver is running and listening on this port.',
   silent: CHECK,
   closed: CHECK,
@@ -29,6 +29,6 @@ const advice: Readonly<Record<DeliveryCause, string>> = {
     "Check that the proxy allows and can reach the receiver, or add the receiver to the proxy's exceptions.",
 };
 
-export function deliveryAdvice(cause: DeliveryCause = 'unknown'): string {
+export function deliveryAdvice(cause: DeliveryFailureCause = 'unknown'): string {
   return advice[cause];
 }

@@ -1,9 +1,13 @@
 import { expect, it } from 'vitest';
-import { faultSettings, faultTtl, type SettingName } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import {
+  faultSettings,
+  faultTtl,
+  type FaultSettingName,
+} from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { actionSchema } from '../contract/actions.ts';
-import { faultFields, readSetting } from './fault-forms.ts';
+import { faultFields, parseFaultSetting } from './fault-forms.ts';
 
-it.each<[SettingName, string, number | string]>([
+it.each<[FaultSettingName, string, number | string]>([
   ['delay', '80', 80],
   ['delay', '1.5s', 1500],
   ['delay', '1.5', 'outOfRange'],
@@ -17,12 +21,12 @@ it.each<[SettingName, string, number | string]>([
   ['loss', '0.3', 'outOfRange'],
   ['cpu', '', 'malformed'],
 ])('reads the %s "%s" as %s', (name, text, expected) => {
-  const value = readSetting(faultSettings[name], text);
+  const value = parseFaultSetting(faultSettings[name], text);
   expect(typeof value === 'number' ? value : value.kind).toBe(expected);
 });
 
 it('reads a bare lifetime as seconds where it is told to', () => {
-  expect(['30', '30s', '0.5m'].map((text) => readSetting(faultTtl, text, 's'))).toEqual([30_000, 30_000, 30_000]);
+  expect(['30', '30s', '0.5m'].map((text) => parseFaultSetting(faultTtl, text, 's'))).toEqual([30_000, 30_000, 30_000]);
 });
 
 it('gives a missing setting its default', () => {

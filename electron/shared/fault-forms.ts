@@ -4,10 +4,10 @@ import {
   describeFault,
   type FaultKindName,
   faultSettings,
-  type SettingName,
+  type FaultSettingName,
 } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { clientsSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
-import { readBandwidth, readDuration, readPercent, readSize, type Unreadable } from '../contract/quantities.ts';
+import { readBandwidth, readDuration, readPercent, readSize, type ParseFailure } from '../contract/quantities.ts';
 
 /** `worth`: of one bare unit, in the unit of the field. */
 const units: Record<FaultSetting['unit'], { bare: string; worth: number; quantity: string }> = {
@@ -18,41 +18,41 @@ const units: Record<FaultSetting['unit'], { bare: string; worth: number; quantit
 };
 
 /** What the help calls a value of the setting. */
-export function quantityOf({ unit }: FaultSetting): string {
+export function settingValueName({ unit }: FaultSetting): string {
   return units[unit].quantity;
 }
 
 /** The unit of a number that is typed without one. */
-export function bareUnit({ unit }: FaultSetting): string {
+export function defaultUnitOf({ unit }: FaultSetting): string {
   return units[unit].bare;
 }
 
 /** A value of the setting as a number of its bare unit. */
-export function bareNumber({ unit }: FaultSetting, value: number): number {
+export function inDefaultUnit({ unit }: FaultSetting, value: number): number {
   return Number((value / units[unit].worth).toFixed(1));
 }
 
 /** "1 to 99". */
-export function bareRange(setting: FaultSetting): string {
-  return `${bareNumber(setting, setting.min)} to ${bareNumber(setting, setting.max)}`;
+export function formatSettingRange(setting: FaultSetting): string {
+  return `${inDefaultUnit(setting, setting.min)} to ${inDefaultUnit(setting, setting.max)}`;
 }
 
-export function readSetting(
+export function parseFaultSetting(
   { unit, min, max }: FaultSetting,
   text: string,
   bare: 'ms' | 's' = 'ms',
-): number | Unreadable {
+): number | ParseFailure {
   if (unit === 'bytes') return readSize(text, { min, max });
   if (unit === 'bytesPerSecond') return readBandwidth(text, { bare: 'kib', min, max });
   return unit === 'ms' ? readDuration(text, { bare, min, max, step: 1 }) : readPercent(text, { bare: '%', min, max });
 }
 
-export const ABOUT_CLIENTS = 'affect only clients at these addresses, networks or hosts, separated by commas';
-export const ABOUT_LAYER =
+export const CLIENTS_HELP = 'affect only clients at these addresses, networks or hosts, separated by commas';
+export const LAYER_HELP =
   'whether the kernel or the node process disrupts client connections; "kernel" requires a cluster created with --place system (default: kernel if possible)';
 
 /** An empty text is refused: a script's unset variable must not select all clients. */
-export function readClients(text: string): string[] | Unreadable {
+export function parseClientAddresses(text: string): string[] | ParseFailure {
   const clients = text.trim().split(/\s*,\s*/);
   if (clientsSchema.safeParse(clients).success) return clients;
   return {
@@ -62,7 +62,10 @@ export function readClients(text: string): string[] | Unreadable {
 }
 
 /** The kind and the settings as fields of an action. A missing setting has its usual value. */
-export function faultFields(kind: FaultKindName, given: Partial<Record<SettingName, number>>): Record<string, unknown> {
+export function faultFields(
+  kind: FaultKindName,
+  given: Partial<Record<FaultSettingName, number>>,
+): Record<string, unknown> {
   const fields = describeFault(kind).settings.map((name) => {
     const { field, usual } = faultSettings[name];
     return [field, given[name] ?? usual];

@@ -1,11 +1,11 @@
 /** What the console and the command line share when they import hosts, from the SSH configuration or an inventory. */
-import { listed } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { InventoryHost } from '../contract/inventory.ts';
 import { labelOf } from '../contract/labels.ts';
 import { type ConfiguredHost, hostNameFrom } from '../contract/login.ts';
 import type { Failure, HostAddress } from '../contract/model.ts';
 
-export type OfferedHost = ConfiguredHost | InventoryHost;
+export type ImportableHost = ConfiguredHost | InventoryHost;
 
 export interface SkippedHost {
   readonly alias: string;
@@ -13,7 +13,7 @@ export interface SkippedHost {
 }
 
 /** The input for `hosts.add`. */
-export function loginOf(host: OfferedHost): HostAddress {
+export function hostLoginOf(host: ImportableHost): HostAddress {
   if ('login' in host) return host.login;
   const { alias, address, port, user } = host;
   const name = hostNameFrom(alias);
@@ -26,12 +26,12 @@ export function loginKey({ address, port, user, alias, via }: HostAddress): stri
 }
 
 /** The inventory has a label for it that the host in the fleet lacks. */
-export function hasNewLabels(offered: OfferedHost, known: HostAddress): boolean {
-  return Object.entries(loginOf(offered).labels ?? {}).some(([key, value]) => labelOf(known, key) !== value);
+export function hasNewLabels(offered: ImportableHost, known: HostAddress): boolean {
+  return Object.entries(hostLoginOf(offered).labels ?? {}).some(([key, value]) => labelOf(known, key) !== value);
 }
 
 /** Such as "10.0.0.2, listening on 10.0.0.1". Empty: its nodes use the address for SSH. */
-export function showPeerAddress({ address, peerAddress, listenPeer }: HostAddress): string {
+export function formatPeerAddress({ address, peerAddress, listenPeer }: HostAddress): string {
   return listenPeer === undefined ? (peerAddress ?? '') : `${peerAddress ?? address}, listening on ${listenPeer}`;
 }
 
@@ -40,11 +40,11 @@ export function isInGroup({ groups }: { readonly groups: readonly string[] }, gr
 }
 
 /** One entry for each reason, because one variable of a group can concern hundreds of hosts. */
-export function leftOut(skipped: readonly SkippedHost[]): { sentence: string; failure: Failure }[] {
+export function describeSkippedHosts(skipped: readonly SkippedHost[]): { sentence: string; failure: Failure }[] {
   return [...Map.groupBy(skipped, ({ failure }) => failure.message).values()].flatMap((same) => {
     const names = same.map(({ alias }) => alias);
     const some = names.length > 4 ? [...names.slice(0, 3), `${names.length - 3} more`] : names;
-    const who = `${listed(some)} ${names.length === 1 ? 'is' : 'are'}`;
+    const who = `${formatList(some)} ${names.length === 1 ? 'is' : 'are'}`;
     return same.slice(0, 1).map(({ failure }) => ({ sentence: `${who} skipped: ${failure.message}`, failure }));
   });
 }

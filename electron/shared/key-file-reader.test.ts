@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { Random } from '../../cluster-node/shared/basics/random.ts';
 import { decodeBlocks, decodeText, sourceOfBlob } from '../contract/text-file.ts';
 import { JsonError, JsonReader } from './json-reader.ts';
-import { pairsIn, validateKeyFile } from './key-file-reader.ts';
+import { readKeyFilePairs, validateKeyFile } from './key-file-reader.ts';
 import { isJson } from './value-text.ts';
 
 const sourceOf = (content: string | Buffer<ArrayBuffer>) => sourceOfBlob(new Blob([content]));
@@ -34,7 +34,7 @@ it('reads only a little ahead, even if the file is one line', async () => {
     readUpTo = offset + length;
     return source.read(offset, length);
   };
-  for await (const _ of pairsIn({ ...source, read }))
+  for await (const _ of readKeyFilePairs({ ...source, read }))
     maxAhead = Math.max(maxAhead, readUpTo / source.size - ++count / keys.length);
   expect(count).toBe(keys.length);
   expect(maxAhead).toBeLessThan(0.2);

@@ -1,9 +1,9 @@
 /** Reads and validates a file of exported keys as a stream. */
 import * as z from 'zod';
 import { leaseIdSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
-import { MOST_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { formatBytes, formatBytesApart } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { Pair } from '../contract/key-file.ts';
+import type { KeyValuePair } from '../contract/key-file.ts';
 import { keyBytes, keyText } from '../contract/key-text.ts';
 import { decodeBlocks, encodingProblem, type FileSource } from '../contract/text-file.ts';
 import { JsonError, JsonReader } from './json-reader.ts';
@@ -12,7 +12,7 @@ import { base64OfBytes } from './value-text.ts';
 export const KEY_FILE_FORMAT = 'synod-keys';
 export const MAX_KEY_FILE_BYTES = 256 * 2 ** 20;
 /** JSON takes up to six characters for a byte. */
-const MAX_ENTRY_LENGTH = 6 * MOST_REQUEST_BYTES + 1024;
+const MAX_ENTRY_LENGTH = 6 * MAX_REQUEST_BYTES + 1024;
 const MIN_ENTRY_BYTES = '{"key":"k","value":""}'.length;
 /** Among so many repeated fingerprints, nearly all belong to repeated keys. */
 const MAX_SUSPECTS = 20;
@@ -42,7 +42,7 @@ export async function validateKeyFile(source: FileSource): Promise<ValidatedFile
   }
   const fingerprints = new Float64Array(Math.ceil(source.size / MIN_ENTRY_BYTES));
   let [count, leased] = [0, 0];
-  for await (const { key, lease } of pairsIn(source)) {
+  for await (const { key, lease } of readKeyFilePairs(source)) {
     fingerprints[count++] = fingerprint(key);
     if (lease !== null) leased++;
   }
@@ -58,7 +58,7 @@ export async function validateKeyFile(source: FileSource): Promise<ValidatedFile
 
 async function refuseDuplicates(source: FileSource, suspects: ReadonlySet<number>): Promise<void> {
   const seen = new Set<string>();
-  for await (const { key } of pairsIn(source)) {
+  for await (const { key } of readKeyFilePairs(source)) {
     if (seen.has(key)) throw new KeyFileError(`The key ${key} appears twice in the file.`);
     if (suspects.has(fingerprint(key))) seen.add(key);
   }
@@ -81,7 +81,7 @@ const HINTS: Record<JsonError['kind'], string> = {
 };
 
 /** Throws KeyFileError. */
-export async function* pairsIn(source: FileSource): AsyncGenerator<Pair, void> {
+export async function* readKeyFilePairs(source: FileSource): AsyncGenerator<KeyValuePair, void> {
   const json = new JsonReader(readableBlocks(source), MAX_ENTRY_LENGTH);
   const missing = new Map<unknown, unknown>(Object.entries({ format: KEY_FILE_FORMAT, version: 1, keys: [] }));
   const notAnExport = new KeyFileError(
@@ -122,7 +122,7 @@ const entrySchema = z.strictObject({
   lease: leaseIdSchema.nullish(),
 });
 
-function pairOf(entry: unknown, place: () => string): Pair {
+function pairOf(entry: unknown, place: () => string): KeyValuePair {
   const wrong = (why: string) => new KeyFileError(`${place()} is not valid: ${why}.`);
   const parsed = entrySchema.safeParse(entry);
   if (!parsed.success)
@@ -134,7 +134,7 @@ function pairOf(entry: unknown, place: () => string): Pair {
   if (/\p{Surrogate}/u.test(`${key} ${value}`)) throw wrong('it contains an unpaired Unicode surrogate');
   const encoded = base64 ?? base64OfBytes(new TextEncoder().encode(value));
   const valueBytes = Math.floor((encoded.replace(/=+$/, '').length * 3) / 4);
-  if (bytes.length + valueBytes > MOST_REQUEST_BYTES)
-    throw wrong(`a node accepts at most ${formatBytes(MOST_REQUEST_BYTES)}`);
+  if (bytes.length + valueBytes > MAX_REQUEST_BYTES)
+    throw wrong(`a node accepts at most ${formatBytes(MAX_REQUEST_BYTES)}`);
   return { key: keyText(bytes), value: encoded, lease };
 }

@@ -2,21 +2,21 @@
  * The JSON file of exported keys, and the steps of an export and an import, for the console and the command line alike.
  * A key is in the form of `keyText`. A value is in `value` if it is text, and in `base64` otherwise.
  */
-import { MOST_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { MAX_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { formatBytes, formatTimeLeft } from '../../cluster-node/shared/contract/common/wording.ts';
 import {
-  type Comparison,
+  type ImportComparison,
   type ExportPage,
   type ExportRequest,
   type ImportBatch,
-  type Imported,
-  type ImportQuestion,
-  MOST_IMPORTED_AT_ONCE,
-  type Pair,
-  type Tallies,
+  type ImportResult,
+  type ImportPreviewRequest,
+  MAX_IMPORT_BATCH,
+  type KeyValuePair,
+  type ImportCounts,
 } from '../contract/key-file.ts';
-import { fingerprint, KEY_FILE_FORMAT, KeyFileError, pairsIn, type ValidatedFile } from './key-file-reader.ts';
-import { bytesOfBase64, textOf } from './value-text.ts';
+import { fingerprint, KEY_FILE_FORMAT, KeyFileError, readKeyFilePairs, type ValidatedFile } from './key-file-reader.ts';
+import { bytesOfBase64, decodeIfText } from './value-text.ts';
 
 /** Bytes of JSON in one call. A batch is larger only if its one key is. */
 const BATCH_BYTES = 2 ** 20;
@@ -36,8 +36,8 @@ const LEAST_PAGE_BYTES = 64 * 1024;
 const PAGE_MS = 10_000;
 
 /** The size of the next page, on a line that took this long for so many bytes. */
-export function fittingPageBytes(bytes: number, tookMs: number): number {
-  return Math.max(LEAST_PAGE_BYTES, Math.min(Math.round((bytes * PAGE_MS) / tookMs), MOST_PAGE_BYTES));
+export function nextPageBytes(bytes: number, tookMs: number): number {
+  return Math.max(LEAST_PAGE_BYTES, Math.min(Math.round((bytes * PAGE_MS) / tookMs), MAX_PAGE_BYTES));
 }
 
 /** The file's text in parts. All keys are of one revision. */
@@ -50,7 +50,7 @@ export async function* exportParts(
   const read = async (place: Pick<ExportRequest, 'from' | 'revision'>) => {
     const askedAtMs = performance.now();
     const answer = await readPage({ ...request, ...place, pageBytes });
-    pageBytes = fittingPageBytes(pageBytes, performance.now() - askedAtMs);
+    pageBytes = nextPageBytes(pageBytes, performance.now() - askedAtMs);
     return answer;
   };
   let page = await read({ revision: request.revision, from: null });
@@ -60,7 +60,7 @@ export async function* exportParts(
   const partOf = (text: string) => {
     bytes += text.length;
     const seconds = Math.max(1, performance.now() - beganAtMs) / 1000;
-    return { text, keys, revision, progress: sayProgress({ keys, bytes, seconds }, total) };
+    return { text, keys, revision, progress: describeProgress({ keys, bytes, seconds }, total) };
   };
   yield partOf(`${plain(head).slice(0, -1)},"keys":[`);
   for (;;) {
@@ -73,15 +73,18 @@ export async function* exportParts(
   yield partOf('\n]}\n');
 }
 
-function sayProgress({ keys, bytes, seconds }: Record<'keys' | 'bytes' | 'seconds', number>, total?: number): string {
+function describeProgress(
+  { keys, bytes, seconds }: Record<'keys' | 'bytes' | 'seconds', number>,
+  total?: number,
+): string {
   if (total === undefined) return `${keys.toLocaleString('en-US')} keys`;
   const done = `${keys.toLocaleString('en-US')} of ${total.toLocaleString('en-US')} keys`;
   if (keys === 0) return done;
   return `${done}, ${formatBytes(bytes / seconds)}/s, ${formatTimeLeft(((total - keys) * seconds) / keys)}`;
 }
 
-function lineOf({ key, value, lease }: Pair): string {
-  const text = textOf(bytesOfBase64(value));
+function lineOf({ key, value, lease }: KeyValuePair): string {
+  const text = decodeIfText(bytesOfBase64(value));
   return plain(
     JSON.stringify({ key, ...(text === null ? { base64: value } : { value: text }), ...(lease && { lease }) }),
   );
@@ -100,7 +103,7 @@ interface ImportSource {
 }
 
 /** Holds no values: the import reads the file again. */
-export interface ImportPlan extends Omit<Comparison, 'existed'>, ImportSource {
+export interface ImportPlan extends Omit<ImportComparison, 'existed'>, ImportSource {
   readonly batches: readonly { readonly checksum: number; readonly existed: Uint8Array }[];
   readonly total: number;
   /** Keys that had a lease, whether they are left out or not. */
@@ -109,27 +112,27 @@ export interface ImportPlan extends Omit<Comparison, 'existed'>, ImportSource {
 
 /** Compares the file with the cluster. Throws KeyFileError, and what `compare` throws. */
 export async function previewImport(
-  compare: (question: ImportQuestion) => Promise<Comparison>,
+  compare: (question: ImportPreviewRequest) => Promise<ImportComparison>,
   { clusterId, ...source }: ImportSource & { readonly clusterId: string },
 ): Promise<ImportPlan> {
   const batches = [];
-  const sum = { revision: 0, tallies: noTallies, missing: [] as string[], different: [] as string[] };
+  const sum = { revision: 0, tallies: emptyImportCounts, missing: [] as string[], different: [] as string[] };
   for await (const pairs of batchesOf(source)) {
     const found = await compare({ clusterId, pairs });
     sum.revision ||= found.revision;
-    sum.tallies = addTallies(sum.tallies, found.tallies);
+    sum.tallies = addImportCounts(sum.tallies, found.tallies);
     for (const list of ['missing', 'different'] as const) sum[list] = [...sum[list], ...found[list]].slice(0, EXAMPLES);
     batches.push({ checksum: checksumOf(pairs), existed: Uint8Array.from(found.existed, Number) });
   }
-  return { ...sum, ...source, batches, total: keysIn(sum.tallies), leased: source.file.leased };
+  return { ...sum, ...source, batches, total: totalKeyCount(sum.tallies), leased: source.file.leased };
 }
 
-async function* batchesOf({ file, withLeased }: ImportSource): AsyncGenerator<Pair[], void> {
-  let [pairs, bytes]: [Pair[], number] = [[], 0];
-  for await (const pair of pairsIn(file.source)) {
+async function* batchesOf({ file, withLeased }: ImportSource): AsyncGenerator<KeyValuePair[], void> {
+  let [pairs, bytes]: [KeyValuePair[], number] = [[], 0];
+  for await (const pair of readKeyFilePairs(file.source)) {
     if (pair.lease !== null && !withLeased) continue;
     const size = 3 * pair.key.length + pair.value.length;
-    if (pairs.length === MOST_IMPORTED_AT_ONCE || (pairs.length > 0 && bytes + size > BATCH_BYTES)) {
+    if (pairs.length === MAX_IMPORT_BATCH || (pairs.length > 0 && bytes + size > BATCH_BYTES)) {
       yield pairs;
       [pairs, bytes] = [[], 0];
     }
@@ -139,15 +142,15 @@ async function* batchesOf({ file, withLeased }: ImportSource): AsyncGenerator<Pa
   if (pairs.length > 0) yield pairs;
 }
 
-const checksumOf = (pairs: readonly Pair[]) => fingerprint(JSON.stringify(pairs));
+const checksumOf = (pairs: readonly KeyValuePair[]) => fingerprint(JSON.stringify(pairs));
 
 /** Writes batch after batch. Whoever stops asking stops the import between two of them. */
 export async function* runImport(
-  write: (batch: ImportBatch) => Promise<Imported>,
+  write: (batch: ImportBatch) => Promise<ImportResult>,
   plan: ImportPlan,
   { overwrite, ...about }: Pick<ImportBatch, 'clusterId' | 'fileName' | 'why'> & { readonly overwrite: boolean },
-): AsyncGenerator<Imported> {
-  let last: Imported | null = null;
+): AsyncGenerator<ImportResult> {
+  let last: ImportResult | null = null;
   const overwriteUpTo = overwrite ? plan.revision : null;
   const batches = batchesOf(plan);
   for (const { checksum, existed } of plan.batches) {
@@ -157,7 +160,7 @@ export async function* runImport(
         `The file has changed or become unreadable since the preview. ${last?.outcome ?? 'Nothing was changed.'}`,
         'Import the file again. The preview shows what is left to write.',
       );
-    const before: Tallies = last?.tallies ?? noTallies;
+    const before: ImportCounts = last?.tallies ?? emptyImportCounts;
     last = await write({
       ...about,
       pairs,
@@ -171,9 +174,9 @@ export async function* runImport(
   }
 }
 
-export const noTallies: Tallies = { missing: 0, same: 0, different: 0 };
-export const keysIn = ({ missing, same, different }: Tallies): number => missing + same + different;
+export const emptyImportCounts: ImportCounts = { missing: 0, same: 0, different: 0 };
+export const totalKeyCount = ({ missing, same, different }: ImportCounts): number => missing + same + different;
 
-export function addTallies(a: Tallies, b: Tallies): Tallies {
+export function addImportCounts(a: ImportCounts, b: ImportCounts): ImportCounts {
   return { missing: a.missing + b.missing, same: a.same + b.same, different: a.different + b.different };
 }

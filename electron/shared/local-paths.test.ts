@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isLocalPath, pathIn } from './local-paths.ts';
+import { isLocalPath, joinLocalPath } from './local-paths.ts';
 
 it('tells paths of each system from the other places of a backup', () => {
   const here = ['/srv/a', 'C:\\Users\\a', 'c:\\a', 'D:/a', '\\\\server\\share\\a'];
@@ -12,4 +12,4 @@ it.each([
   ['/srv\\', '/srv\\/a'],
   ['C:\\', 'C:\\a'],
   ['C:\\My files', 'C:\\My files\\a'],
-])('names a file in %s', (folder, path) => expect(pathIn(folder, 'a')).toBe(path));
+])('names a file in %s', (folder, path) => expect(joinLocalPath(folder, 'a')).toBe(path));

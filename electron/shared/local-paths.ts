@@ -4,7 +4,7 @@
 export const isLocalPath = (location: string): boolean => /^(\/|\\\\|[A-Za-z]:\\|[A-Z]:\/)/.test(location);
 
 /** `folder` is absolute. */
-export function pathIn(folder: string, name: string): string {
+export function joinLocalPath(folder: string, name: string): string {
   const separator = folder.startsWith('/') ? '/' : '\\';
   return `${folder}${folder.endsWith(separator) ? '' : separator}${name}`;
 }

@@ -1,6 +1,6 @@
 /** The licences of Synod and of everything that it ships. The build writes them, and the About screen shows them. */
 
-export interface Notice {
+export interface LicenceNotice {
   readonly name: string;
   readonly version?: string;
   /** An SPDX expression, or words where there is none. */
@@ -8,13 +8,13 @@ export interface Notice {
   readonly text: string;
 }
 
-export interface Notices {
-  readonly own: Notice;
-  readonly others: readonly Notice[];
+export interface LicenceNotices {
+  readonly own: LicenceNotice;
+  readonly others: readonly LicenceNotice[];
 }
 
 /** In `dist/`, and in `resources/synod` of a desktop package. */
 export const NOTICES_FILE = 'NOTICES.txt';
 
-/** Beside the renderer's page; its default export is `Notices`. A module, because the desktop's page may fetch nothing. */
+/** Beside the renderer's page; its default export is `LicenceNotices`. A module, because the desktop's page may fetch nothing. */
 export const NOTICES_MODULE = 'notices.js';

@@ -1,22 +1,22 @@
 import { expect, it } from 'vitest';
 import type { HealthReason } from '../contract/host-health.ts';
 import type { HostView } from '../contract/model.ts';
-import { tellOnce } from './one-computer.ts';
+import { deduplicateHostReasons } from './one-computer.ts';
 
 const reason = (subject: string): HealthReason => ({ level: 'warn', subject, text: 'It is busy.', nextStep: '' });
 const host = (name: string, about: Partial<HostView>) => ({ hostId: name, name, facts: null, ...about }) as HostView;
-const told = (hosts: readonly HostView[], subjects: Readonly<Record<string, readonly string[]>>) => {
+const reported = (hosts: readonly HostView[], subjects: Readonly<Record<string, readonly string[]>>) => {
   const healths = Object.entries(subjects).map(([hostId, all]) => ({ hostId, reasons: all.map(reason) }));
-  return [...tellOnce(hosts, healths).values()].map(({ reasons, alsoOf, toldBy }) => [
+  return [...deduplicateHostReasons(hosts, healths).values()].map(({ reasons, alsoOf, reportedBy }) => [
     reasons.map(({ subject }) => subject).join(),
     alsoOf.join(),
-    toldBy,
+    reportedBy,
   ]);
 };
 
 it('shows a problem of one computer once, with all its hosts', () => {
   const lab = ['host-1', 'host-2', 'host-3'].map((name) => host(name, { origin: 'lab' }));
-  expect(told(lab, { 'host-1': ['CPU'], 'host-2': ['CPU', 'syncs of node-2'], 'host-3': ['CPU'] })).toEqual([
+  expect(reported(lab, { 'host-1': ['CPU'], 'host-2': ['CPU', 'syncs of node-2'], 'host-3': ['CPU'] })).toEqual([
     ['CPU', 'host-2,host-3', null],
     ['syncs of node-2', '', 'host-1'],
     ['', '', 'host-1'],
@@ -30,7 +30,7 @@ it('treats copies of one disk image as different computers', () => {
     host('b', { facts: facts('db2') }),
     host('c', { facts: facts('db1') }),
   ];
-  expect(told(hosts, { a: ['CPU'], b: ['CPU'], c: ['CPU'] })).toEqual([
+  expect(reported(hosts, { a: ['CPU'], b: ['CPU'], c: ['CPU'] })).toEqual([
     ['CPU', 'c', null],
     ['CPU', '', null],
     ['', '', 'a'],

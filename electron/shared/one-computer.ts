@@ -2,22 +2,22 @@
 import type { HealthReason, HostHealthSummary } from '../contract/host-health.ts';
 import type { HostView } from '../contract/model.ts';
 
-export interface ToldReasons {
+export interface DeduplicatedReasons {
   /** The reasons that no earlier host has shown. */
   readonly reasons: readonly HealthReason[];
   /** Names of hosts on the same computer that share one of `reasons`. */
   readonly alsoOf: readonly string[];
   /** The earlier host on the same computer that shows a reason of this one. null: none. */
-  readonly toldBy: string | null;
+  readonly reportedBy: string | null;
 }
 
-const nothing: ToldReasons = { reasons: [], alsoOf: [], toldBy: null };
+const nothing: DeduplicatedReasons = { reasons: [], alsoOf: [], reportedBy: null };
 
 /** Which host shows which reasons, by host id. Earlier `hosts` come first. */
-export function tellOnce(
+export function deduplicateHostReasons(
   hosts: readonly HostView[],
   healths: readonly Pick<HostHealthSummary, 'hostId' | 'reasons'>[],
-): ReadonlyMap<string, ToldReasons> {
+): ReadonlyMap<string, DeduplicatedReasons> {
   const reasonsOf = (host: HostView) => healths.find(({ hostId }) => hostId === host.hostId)?.reasons ?? [];
   const has = (host: HostView, subject: string) => reasonsOf(host).some((reason) => reason.subject === subject);
   return new Map(
@@ -28,8 +28,8 @@ export function tellOnce(
       const teller = (subject: string) => before.find((other) => has(other, subject));
       const reasons = reasonsOf(host).filter(({ subject }) => teller(subject) === undefined);
       const alsoOf = after.filter((other) => reasons.some(({ subject }) => has(other, subject)));
-      const toldBy = reasonsOf(host).flatMap(({ subject }) => teller(subject)?.name ?? [])[0] ?? null;
-      return [host.hostId, { reasons, alsoOf: alsoOf.map(({ name }) => name), toldBy }];
+      const reportedBy = reasonsOf(host).flatMap(({ subject }) => teller(subject)?.name ?? [])[0] ?? null;
+      return [host.hostId, { reasons, alsoOf: alsoOf.map(({ name }) => name), reportedBy }];
     }),
   );
 }

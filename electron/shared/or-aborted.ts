@@ -1,5 +1,5 @@
 /** Stops waiting when the signal aborts, but does not cancel the shared work. Throws the signal's reason. */
-export async function orAborted<T>(shared: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+export async function raceWithAbort<T>(shared: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return await shared;
   const { promise, reject } = Promise.withResolvers<never>();
   const onAbort = () => reject(signal.reason as Error);

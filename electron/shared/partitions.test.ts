@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isolate, majoritiesRing, namedPartition } from './partitions.ts';
+import { isolateMember, majoritiesRing, namedPartition } from './partitions.ts';
 
 const five = [1, 2, 3, 4, 5];
 const text = (links: { from: number; to: number }[]) =>
@@ -10,17 +10,17 @@ const text = (links: { from: number; to: number }[]) =>
 
 describe('partitions', () => {
   it('isolates one in both directions', () => {
-    expect(text(isolate(2, [1, 2, 3]))).toBe('1>2 2>1 2>3 3>2');
+    expect(text(isolateMember(2, [1, 2, 3]))).toBe('1>2 2>1 2>3 3>2');
   });
 
   it('is named around its targets, or else around the leader', () => {
     const layout = { members: [1, 2, 3], leader: 3 };
-    expect(namedPartition('isolate', layout)).toEqual(isolate(3, [1, 2, 3]));
+    expect(namedPartition('isolate', layout)).toEqual(isolateMember(3, [1, 2, 3]));
     expect(namedPartition('mute', { ...layout, targets: [1, 2] })).toEqual([
       { from: 1, to: 3 },
       { from: 2, to: 3 },
     ]);
-    expect(namedPartition('chain', { ...layout, targets: [2] })).toEqual(isolate(2, [2, 3]));
+    expect(namedPartition('chain', { ...layout, targets: [2] })).toEqual(isolateMember(2, [2, 3]));
     expect(namedPartition('ring', layout)).toBe('3 nodes are too few for this');
   });
 

@@ -3,11 +3,11 @@
  * Jepsen's nemeses and Ng et al., "Omni-Paxos: Breaking the Barriers of Partial Connectivity", 2023.
  */
 
-import { listed } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Link } from '../../cluster-node/shared/contract/faults/fault.ts';
 
 /** All links between members of different groups, in both directions. Members without a group keep their links. */
-export function between(groups: readonly (readonly number[])[]): Link[] {
+export function linksBetween(groups: readonly (readonly number[])[]): Link[] {
   return groups.flatMap((group, at) =>
     groups.flatMap((other, otherAt) =>
       at === otherAt ? [] : group.flatMap((from) => other.map((to) => ({ from, to }))),
@@ -20,36 +20,36 @@ export function groupsTitle(groups: readonly (readonly string[])[], isCut = true
   const [smaller = [], larger = []] = groups.toSorted((a, b) => a.length - b.length);
   if (groups.length === 2)
     return isCut
-      ? `${listed(smaller)} cut off from ${listed(larger)}`
-      : `the links that connect ${listed(smaller)} to ${listed(larger)}`;
+      ? `${formatList(smaller)} cut off from ${formatList(larger)}`
+      : `the links that connect ${formatList(smaller)} to ${formatList(larger)}`;
   if (groups.every(({ length }) => length === 1)) return isCut ? 'each node cut off from all others' : 'all links';
-  const all = groups.map((group) => listed(group)).join('; ');
+  const all = groups.map((group) => formatList(group)).join('; ');
   return isCut
     ? `${groups.length} groups cut off from each other (${all})`
     : `the links between ${groups.length} groups (${all})`;
 }
 
 /** Cuts one member off from all others. */
-export function isolate(one: number, members: readonly number[]): Link[] {
-  return between([[one], members.filter((member) => member !== one)]);
+export function isolateMember(one: number, members: readonly number[]): Link[] {
+  return linksBetween([[one], members.filter((member) => member !== one)]);
 }
 
 /** Two halves. If the number is odd, the first one is larger. */
-export function halves(members: readonly number[]): Link[] {
+export function splitInHalves(members: readonly number[]): Link[] {
   const middle = Math.ceil(members.length / 2);
-  return between([members.slice(0, middle), members.slice(middle)]);
+  return linksBetween([members.slice(0, middle), members.slice(middle)]);
 }
 
 /** Puts the leader into the largest possible minority. */
 export function leaderInMinority(leader: number, members: readonly number[]): Link[] {
   const others = members.filter((member) => member !== leader);
   const company = Math.ceil(members.length / 2) - 2;
-  return between([[leader, ...others.slice(0, Math.max(0, company))], others.slice(Math.max(0, company))]);
+  return linksBetween([[leader, ...others.slice(0, Math.max(0, company))], others.slice(Math.max(0, company))]);
 }
 
 /** Two halves. Only `over` still reaches both. */
-export function bridge(over: number, members: readonly number[]): Link[] {
-  return halves(members.filter((member) => member !== over));
+export function bridgePartition(over: number, members: readonly number[]): Link[] {
+  return splitInHalves(members.filter((member) => member !== over));
 }
 
 /** Each member reaches a different majority: its nearest neighbours on a ring. */
@@ -65,17 +65,17 @@ export function majoritiesRing(members: readonly number[]): Link[] {
 }
 
 /** Messages from `from` are dropped. It still receives those of the others. */
-export function mute(from: number, members: readonly number[]): Link[] {
+export function cutOutgoingLinks(from: number, members: readonly number[]): Link[] {
   return members.filter((member) => member !== from).map((to) => ({ from, to }));
 }
 
 /** Messages to `to` are dropped. The others still receive its own. */
-export function deafen(to: number, members: readonly number[]): Link[] {
+export function cutIncomingLinks(to: number, members: readonly number[]): Link[] {
   return members.filter((member) => member !== to).map((from) => ({ from, to }));
 }
 
 /** Each member reaches only its neighbours in the list. */
-export function chain(members: readonly number[]): Link[] {
+export function chainPartition(members: readonly number[]): Link[] {
   return members.flatMap((from, at) =>
     members.filter((_, otherAt) => Math.abs(at - otherAt) > 1).map((to) => ({ from, to })),
   );
@@ -104,17 +104,17 @@ function around(shape: (targets: readonly number[], others: readonly number[]) =
 }
 
 const shapes = {
-  isolate: around((targets, others) => between([targets, others])),
-  mute: around((targets, others) => targets.flatMap((target) => mute(target, others))),
-  deafen: around((targets, others) => targets.flatMap((target) => deafen(target, others))),
+  isolate: around((targets, others) => linksBetween([targets, others])),
+  mute: around((targets, others) => targets.flatMap((target) => cutOutgoingLinks(target, others))),
+  deafen: around((targets, others) => targets.flatMap((target) => cutIncomingLinks(target, others))),
   /** Targets fill the smaller half first. */
-  halves: (layout) => halves([...othersOf(layout), ...(layout.targets ?? [])]),
+  halves: (layout) => splitInHalves([...othersOf(layout), ...(layout.targets ?? [])]),
   'leader-in-minority': ({ members, leader }) => (leader === null ? NO_LEADER : leaderInMinority(leader, members)),
-  bridge: around((_, others) => halves(others)),
+  bridge: around((_, others) => splitInHalves(others)),
   ring: ({ members }) => majoritiesRing(members),
   /** The chain begins with the targets. */
-  chain: (layout) => chain([...(layout.targets ?? []), ...othersOf(layout)]),
-  all: ({ members }) => between(members.map((member) => [member])),
+  chain: (layout) => chainPartition([...(layout.targets ?? []), ...othersOf(layout)]),
+  all: ({ members }) => linksBetween(members.map((member) => [member])),
 } satisfies Record<string, (layout: Layout) => Link[] | string>;
 
 export type PartitionName = keyof typeof shapes;

@@ -9,17 +9,17 @@ export interface Episode<T> extends Period {
 /** One good second does not end an episode. */
 const SAME_EPISODE_MS = 1500;
 
-export const lengthOf = (period: Period) => period.toUnixMs - period.fromUnixMs;
-export const periodOf = ({ fromUnixMs, toUnixMs }: Period): Period => ({ fromUnixMs, toUnixMs });
-export const endingAt = (toUnixMs: number, ms: number): Period => ({ fromUnixMs: toUnixMs - ms, toUnixMs });
-export const widened = (period: Period, ms: number): Period => ({
+export const periodMs = (period: Period) => period.toUnixMs - period.fromUnixMs;
+export const toPeriod = ({ fromUnixMs, toUnixMs }: Period): Period => ({ fromUnixMs, toUnixMs });
+export const periodEndingAt = (toUnixMs: number, ms: number): Period => ({ fromUnixMs: toUnixMs - ms, toUnixMs });
+export const widenPeriod = (period: Period, ms: number): Period => ({
   fromUnixMs: period.fromUnixMs - ms,
   toUnixMs: period.toUnixMs + ms,
 });
-export const overlap = (a: Period, b: Period) => a.fromUnixMs <= b.toUnixMs && b.fromUnixMs <= a.toUnixMs;
-export const sharedMs = (a: Period, b: Period) =>
+export const periodsOverlap = (a: Period, b: Period) => a.fromUnixMs <= b.toUnixMs && b.fromUnixMs <= a.toUnixMs;
+export const overlapMs = (a: Period, b: Period) =>
   Math.max(0, Math.min(a.toUnixMs, b.toUnixMs) - Math.max(a.fromUnixMs, b.fromUnixMs));
-export const contains = (outer: Period, inner: Period) =>
+export const periodContains = (outer: Period, inner: Period) =>
   outer.fromUnixMs <= inner.fromUnixMs && inner.toUnixMs <= outer.toUnixMs;
 
 export function episodesOf<T extends Period>(periods: readonly T[], gapMs = SAME_EPISODE_MS): Episode<T>[] {
@@ -29,13 +29,13 @@ export function episodesOf<T extends Period>(periods: readonly T[], gapMs = SAME
     if (last !== undefined && period.fromUnixMs <= last.toUnixMs + gapMs) {
       last.toUnixMs = Math.max(last.toUnixMs, period.toUnixMs);
       last.parts.push(period);
-    } else episodes.push({ ...periodOf(period), parts: [period] });
+    } else episodes.push({ ...toPeriod(period), parts: [period] });
   }
   return episodes;
 }
 
 /** Those of `sorted` that overlap the period. They must follow each other in time, as samples do. */
-export function during<T extends Period>(sorted: readonly T[], period: Period): T[] {
+export function itemsDuring<T extends Period>(sorted: readonly T[], period: Period): T[] {
   let [first, end] = [0, sorted.length];
   while (first < end) {
     const middle = (first + end) >>> 1;
@@ -47,7 +47,7 @@ export function during<T extends Period>(sorted: readonly T[], period: Period): 
 }
 
 /** The times at which at least `count` of the periods overlap. */
-export function whenAtLeast(count: number, periods: readonly Period[]): Period[] {
+export function periodsWithOverlap(count: number, periods: readonly Period[]): Period[] {
   const edges = periods.flatMap((period) => [
     { at: period.fromUnixMs, step: 1 },
     { at: period.toUnixMs, step: -1 },
@@ -63,18 +63,18 @@ export function whenAtLeast(count: number, periods: readonly Period[]): Period[]
 }
 
 /** The parts of `whole` that none of the periods covers. */
-export function gapsIn(whole: Period, periods: readonly Period[]): Period[] {
+export function uncoveredPeriods(whole: Period, periods: readonly Period[]): Period[] {
   const covered = episodesOf(
-    periods.filter((period) => overlap(period, whole)),
+    periods.filter((period) => periodsOverlap(period, whole)),
     0,
   );
   return [whole.fromUnixMs, ...covered.map(({ toUnixMs }) => toUnixMs)]
     .map((fromUnixMs, at) => ({ fromUnixMs, toUnixMs: covered[at]?.fromUnixMs ?? whole.toUnixMs }))
-    .filter((gap) => lengthOf(gap) > 0);
+    .filter((gap) => periodMs(gap) > 0);
 }
 
 /** The consecutive parts with the greatest sum of `gain` (Kadane's algorithm). null: no part has a positive gain. */
-export function bestRun<T extends Period>(sorted: readonly T[], gain: (part: T) => number) {
+export function maxSumRun<T extends Period>(sorted: readonly T[], gain: (part: T) => number) {
   let best: (Period & { readonly sum: number }) | null = null;
   let [sum, fromUnixMs] = [0, 0];
   for (const part of sorted) {
@@ -86,11 +86,11 @@ export function bestRun<T extends Period>(sorted: readonly T[], gain: (part: T) 
 }
 
 /** Oldest first. Periods that are at most `gapMs` apart become one. */
-export function union(periods: readonly Period[], gapMs = 0): Period[] {
-  return episodesOf(periods, gapMs).map(periodOf);
+export function mergePeriods(periods: readonly Period[], gapMs = 0): Period[] {
+  return episodesOf(periods, gapMs).map(toPeriod);
 }
 
-export function clipped<T extends Period>(periods: readonly T[], { fromUnixMs, toUnixMs }: Period): T[] {
+export function clipPeriods<T extends Period>(periods: readonly T[], { fromUnixMs, toUnixMs }: Period): T[] {
   return periods
     .map((one) => ({
       ...one,
@@ -100,15 +100,15 @@ export function clipped<T extends Period>(periods: readonly T[], { fromUnixMs, t
     .filter((one) => one.fromUnixMs < one.toUnixMs);
 }
 
-export function without<T extends Period>(periods: readonly T[], { fromUnixMs, toUnixMs }: Period): T[] {
+export function subtractPeriod<T extends Period>(periods: readonly T[], { fromUnixMs, toUnixMs }: Period): T[] {
   return [
-    ...clipped(periods, { fromUnixMs: -Infinity, toUnixMs: fromUnixMs }),
-    ...clipped(periods, { fromUnixMs: toUnixMs, toUnixMs: Infinity }),
+    ...clipPeriods(periods, { fromUnixMs: -Infinity, toUnixMs: fromUnixMs }),
+    ...clipPeriods(periods, { fromUnixMs: toUnixMs, toUnixMs: Infinity }),
   ];
 }
 
 /** Cuts a period into consecutive parts of at most `lengthMs`. */
-export function split({ fromUnixMs, toUnixMs }: Period, lengthMs: number): Period[] {
+export function splitPeriod({ fromUnixMs, toUnixMs }: Period, lengthMs: number): Period[] {
   return Array.from({ length: Math.ceil((toUnixMs - fromUnixMs) / lengthMs) }, (_, at) => ({
     fromUnixMs: fromUnixMs + at * lengthMs,
     toUnixMs: Math.min(toUnixMs, fromUnixMs + (at + 1) * lengthMs),

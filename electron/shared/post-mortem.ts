@@ -1,6 +1,12 @@
 /** An explanation as the console and the command line present it, and as Markdown for a ticket. */
 import { formatBytes, formatDuration, formatPercent } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { Change, ClientExperience, Explanation, Finding, Report } from '../contract/causes.ts';
+import type {
+  SignalChange,
+  ClientExperience,
+  IncidentExplanation,
+  CauseFinding,
+  IncidentReport,
+} from '../contract/causes.ts';
 import { durationQualifier, type Symptom } from '../contract/incidents.ts';
 import { formatTime, formatZonedTime } from './times.ts';
 
@@ -9,7 +15,7 @@ export const capitalized = (text: string) =>
   text.replace(/^[a-z](?=[a-z]*[ :])(?![a-z]* at [\da-f]*[.:])/, (letter) => letter.toUpperCase());
 
 /** An explanation of an earlier release has only its sentence. */
-export function reportIn({ report, causes, effect }: Explanation): Report {
+export function reportIn({ report, causes, effect }: IncidentExplanation): IncidentReport {
   const cause = causes.find(({ explains }) => explains !== false);
   const links = [...(cause?.evidence ?? []), ...(effect ? [effect] : [])].map(({ link }) => link);
   return (
@@ -37,7 +43,7 @@ export function findingsIn({
   effect,
   toUnixMs,
   verdict,
-}: Explanation): Record<'reasons' | 'consequences' | 'others' | 'stillDown' | 'todo', Finding[]> {
+}: IncidentExplanation): Record<'reasons' | 'consequences' | 'others' | 'stillDown' | 'todo', CauseFinding[]> {
   const reasons = causes.filter(({ explains }) => explains !== false);
   const others = causes.filter(({ explains, isConsequence }) => explains === false && !isConsequence);
   const unresolved = others.filter(
@@ -61,14 +67,14 @@ export function findingsIn({
 }
 
 /** How long an incident has lasted. Its row in a list and its post-mortem both show this. */
-export function durationInWords(symptom: Symptom, nowUnixMs: number): string {
+export function describeIncidentDuration(symptom: Symptom, nowUnixMs: number): string {
   const { beganAtUnixMs, endedAtUnixMs } = symptom;
   const length = formatDuration(Math.max(1, Math.round(((endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs) / 1000)) * 1000);
   return endedAtUnixMs === null ? `open for ${length}` : `${durationQualifier(symptom)}${length}`;
 }
 
 const amount = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });
-const unitFormats: Readonly<Record<Change['unit'], (value: number) => string>> = {
+const unitFormats: Readonly<Record<SignalChange['unit'], (value: number) => string>> = {
   ms: formatDuration,
   ratio: formatPercent,
   count: amount,
@@ -79,7 +85,7 @@ const unitFormats: Readonly<Record<Change['unit'], (value: number) => string>> =
 };
 
 /** "from 0/s to 12/s (other nodes: 0.1/s)". */
-export function movementOf({ unit, before, during, others, client }: Change): string {
+export function describeSignalChange({ unit, before, during, others, client }: SignalChange): string {
   const say = unitFormats[unit];
   const notes = [others !== null && `other nodes: ${say(others)}`, client && `mostly ${client}`].filter(Boolean);
   return `from ${say(before)} to ${say(during)}${notes.length > 0 ? ` (${notes.join('; ')})` : ''}`;
@@ -87,11 +93,11 @@ export function movementOf({ unit, before, during, others, client }: Change): st
 
 const BARS = '▁▂▃▄▅▆▇█';
 const BAR_COUNT = 12;
-export const NO_CHANGE = 'No recorded signal moved far from its baseline.';
+export const NO_CHANGE_MESSAGE = 'No recorded signal moved far from its baseline.';
 
 /** One line for each change, which starts with its chart. A dot is a gap in the record. */
-export function changeLines({ changes }: Report): string[] {
-  if (changes?.length === 0) return [NO_CHANGE];
+export function changeLines({ changes }: IncidentReport): string[] {
+  if (changes?.length === 0) return [NO_CHANGE_MESSAGE];
   return (changes ?? []).map((change) => {
     const { values } = change.chart;
     const step = values.length / BAR_COUNT;
@@ -101,7 +107,7 @@ export function changeLines({ changes }: Report): string[] {
       const extreme = change.during > change.before ? Math.max(...known) : Math.min(...known);
       return BARS[Math.round((extreme / high) * (BARS.length - 1))] ?? '·';
     });
-    return `${bars.join('')} ${change.label} on ${change.node}: ${movementOf(change)}`;
+    return `${bars.join('')} ${change.label} on ${change.node}: ${describeSignalChange(change)}`;
   });
 }
 
@@ -114,7 +120,7 @@ export const experienceColumns: Readonly<Record<string, (row: ClientExperience) 
   'Seconds waiting for locks': (row) => row.lockWaitSeconds,
 };
 
-export function clientLines({ clients = [] }: Report): string[] {
+export function clientLines({ clients = [] }: IncidentReport): string[] {
   return clients.map((row) => {
     const counts = Object.entries(experienceColumns).flatMap(([title, read]) =>
       read(row) ? `${title.toLowerCase()} ${amount(read(row) ?? 0)}` : [],
@@ -140,15 +146,15 @@ function escaped(text: string): string {
 }
 
 /** `timeZone` must be that of the explanation's sentences. */
-export function markdownOf(
-  explanation: Explanation,
+export function postMortemMarkdown(
+  explanation: IncidentExplanation,
   { cluster, timeZone, incident }: { cluster: string; timeZone: string; incident?: Symptom | undefined },
 ): string[] {
   const { title, figures, timeline } = reportIn(explanation);
   const { reasons, consequences, others, todo } = findingsIn(explanation);
   const time = (unixMs: number) => `${formatTime(unixMs, timeZone)} (${timeZone})`;
   const item = (text = '') => `- ${escaped(text)}`;
-  const proven = (one: Finding) => [
+  const proven = (one: CauseFinding) => [
     item(`${one.title}: ${one.text}`),
     ...one.evidence.map(({ text }) => `  ${item(text)}`),
   ];
@@ -164,7 +170,7 @@ export function markdownOf(
     'Not known': explanation.notKnown.map((text) => item(text)),
   };
   const when = incident
-    ? `started ${time(incident.beganAtUnixMs)}, duration: ${durationInWords(incident, explanation.toUnixMs)}`
+    ? `started ${time(incident.beganAtUnixMs)}, duration: ${describeIncidentDuration(incident, explanation.toUnixMs)}`
     : `${time(explanation.fromUnixMs)} to ${time(explanation.toUnixMs)}`;
   return [
     `# ${escaped(title)}`,

@@ -1,6 +1,6 @@
 /** Finds the nodes that a fault is aimed at, by role, label or name, for the console, the command line and drills. */
 import { majorityOf } from '../../cluster-node/shared/contract/cluster/configuration.ts';
-import { groupedBy, labelKeysOf, labelOf } from '../contract/labels.ts';
+import { groupByLabel, labelKeysOf, labelOf } from '../contract/labels.ts';
 import type { ClusterView, NodeView } from '../contract/model.ts';
 
 type Target = Pick<NodeView, 'nodeId' | 'name' | 'memberSlot' | 'standing' | 'labels'>;
@@ -44,7 +44,7 @@ export function findTargetsIn({ nodes, leader }: ClusterView, text: string): Nod
 
 /** The labels of the nodes as targets, such as "rack=r1". */
 export function labelTargets(nodes: readonly Target[]): string[] {
-  return labelKeysOf(nodes).flatMap((key) => groupedBy(nodes, key).map(({ value }) => `${key}=${value}`));
+  return labelKeysOf(nodes).flatMap((key) => groupByLabel(nodes, key).map(({ value }) => `${key}=${value}`));
 }
 
 /** Like names, a label also selects nodes that do not run. */

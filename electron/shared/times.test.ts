@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../cluster-node/shared/basics/random.ts';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import { formatTime, formatZonedTime, readEnd, readTime } from './times.ts';
+import { formatTime, formatZonedTime, readPeriodEnd, readTime } from './times.ts';
 
 /** A Saturday, 14:05 in Berlin. */
 const NOW = '2026-06-20T12:05:00Z';
@@ -17,8 +17,8 @@ it.each([
   ['2025-12-31T23:00:00Z', ['2026', '2026-01', '2026-01-01', '2026/1/1', 'Jan 2026', '1 Jan', '2026-01-01 00:00']],
   ['2024-02-28T23:00:00Z', ['29 Feb', '29.02.2024', '2/29/2024', 'February 29th, 2024', '2024-02-28T24:00']],
   ['1970-01-01T00:00:00Z', ['0', '1900-01-01', '99999999999d']],
-])('reads %s', (moment, texts) => {
-  expect(texts.map((text) => read(text))).toEqual(texts.map(() => Date.parse(moment)));
+])('reads %s', (time, texts) => {
+  expect(texts.map((text) => read(text))).toEqual(texts.map(() => Date.parse(time)));
 });
 
 it.each([
@@ -91,7 +91,7 @@ it.each([
   ['3d', '14:30', '2026-06-19T12:30Z'],
   ['14:00', '13:30', '2026-06-20T11:30Z'],
 ])('from %s, the end %s is %s', (from, to, end) => {
-  expect(readEnd(from, to, inBerlin(NOW))).toBe(Date.parse(end));
+  expect(readPeriodEnd(from, to, inBerlin(NOW))).toBe(Date.parse(end));
 });
 
 const seed = 4;
@@ -164,9 +164,9 @@ it.for(['now-1M', '-2M', '2 M ago', '09:00 -09:30', 'yesterday 09:00:00-10:00', 
 );
 
 it('reads an end without a zone in the zone of the start', () => {
-  expect(readEnd('2026-06-09 14:00 UTC', '14:05', inBerlin(NOW))).toBe(Date.parse('2026-06-09T14:05Z'));
-  expect(readEnd('2026-06-09 14:00 (Asia/Tokyo)', '14:05', inBerlin(NOW))).toBe(Date.parse('2026-06-09T05:05Z'));
-  expect(readEnd('04:02 UTC', '04:10', inBerlin(NOW))).toBe(Date.parse('2026-06-20T04:10Z'));
+  expect(readPeriodEnd('2026-06-09 14:00 UTC', '14:05', inBerlin(NOW))).toBe(Date.parse('2026-06-09T14:05Z'));
+  expect(readPeriodEnd('2026-06-09 14:00 (Asia/Tokyo)', '14:05', inBerlin(NOW))).toBe(Date.parse('2026-06-09T05:05Z'));
+  expect(readPeriodEnd('04:02 UTC', '04:10', inBerlin(NOW))).toBe(Date.parse('2026-06-20T04:10Z'));
 });
 
 it('reads an hour without minutes', () => expect(read('yesterday 2pm')).toBe(read('yesterday 14:00')));

@@ -1,7 +1,7 @@
 /** Reads the times that people type: on the command line and in the console. */
 import { DAY_MS } from '../contract/period.ts';
-import { readDuration, type Unreadable } from '../contract/quantities.ts';
-import { splitTime, TWO_ZONES, type WrittenTime } from './written-time.ts';
+import { readDuration, type ParseFailure } from '../contract/quantities.ts';
+import { splitTime, TWO_ZONES_ERROR, type TimeFields } from './written-time.ts';
 
 /** The longest wait for a 29 February. */
 const SEARCHED_DAYS = 8 * 366;
@@ -15,14 +15,14 @@ export interface TimeContext {
 }
 
 /** In Unix milliseconds, 0 at the earliest. A time without a day or a year is the last such time. */
-export function readTime(text: string, context: TimeContext): number | Unreadable {
+export function readTime(text: string, context: TimeContext): number | ParseFailure {
   const time = parse(text, context);
   const unixMs = typeof time === 'number' || 'kind' in time ? time : locate(time, context);
   return typeof unixMs === 'number' ? Math.max(0, unixMs) : unixMs;
 }
 
 /** Reads the end of the period whose start is `from`. */
-export function readEnd(from: string, to: string, context: TimeContext): number | Unreadable {
+export function readPeriodEnd(from: string, to: string, context: TimeContext): number | ParseFailure {
   const [fromUnixMs, toUnixMs] = [readTime(from, context), readTime(to, context)];
   const [start, end] = [parse(from, context), parse(to, context)];
   if (typeof fromUnixMs !== 'number' || !isTimeOfDay(end)) return toUnixMs;
@@ -45,7 +45,7 @@ export function readEnd(from: string, to: string, context: TimeContext): number 
 export function formatTime(unixMs: number, timeZone?: string): string {
   const aheadMs = aheadOfUtcMs(unixMs, timeZone);
   const text = new Date(unixMs + aheadMs).toISOString().slice(0, 19).replace('T', ' ');
-  return momentsOf(unixMs + aheadMs, timeZone).length > 1 ? `${text} ${offsetAt(unixMs, timeZone)}` : text;
+  return timesOf(unixMs + aheadMs, timeZone).length > 1 ? `${text} ${offsetAt(unixMs, timeZone)}` : text;
 }
 
 /** "2026-01-31 14:02:11 +01:00", by default in this computer's zone. For a message, whose reader may be in another. */
@@ -57,7 +57,7 @@ export function formatZonedTime(unixMs: number, timeZone?: string): string {
 /** Whether the text, such as "15m", means another moment each time that it is read. */
 export const isRelativeTime = (text: string): boolean => typeof ageIn(text) === 'number';
 
-function parse(typed: string, { nowUnixMs, timeZone }: TimeContext): number | WrittenTime | Unreadable {
+function parse(typed: string, { nowUnixMs, timeZone }: TimeContext): number | TimeFields | ParseFailure {
   const text = typed.trim();
   const ageMs = ageIn(text);
   if (ageMs !== null) return typeof ageMs === 'number' ? nowUnixMs - Math.round(ageMs) : ageMs;
@@ -68,7 +68,7 @@ function parse(typed: string, { nowUnixMs, timeZone }: TimeContext): number | Wr
 }
 
 /** The text may end in a zone such as "(America/New_York)", where Markdown has a backslash before the underscore. */
-function splitZonedTime(text: string, localZone: string | undefined): WrittenTime | Unreadable {
+function splitZonedTime(text: string, localZone: string | undefined): TimeFields | ParseFailure {
   const named = /[\s([]([a-z]+\/[a-z][\w\\/+-]*)[)\]]?\.?$/i.exec(text);
   if (named?.[1] === undefined) return splitTime(text, localZone);
   const timeZone = named[1].replaceAll('\\', '');
@@ -82,7 +82,7 @@ function splitZonedTime(text: string, localZone: string | undefined): WrittenTim
 }
 
 /** "now", "15m", "-1h30m", "now-1h" or "2 h ago". null: the text is none of these. */
-function ageIn(typed: string): number | Unreadable | null {
+function ageIn(typed: string): number | ParseFailure | null {
   const text = typed.trim();
   if (text.toLowerCase() === 'now') return 0;
   const age = text.replace(/^(now\s*)?[-−]|\s*ago$/gi, '');
@@ -90,16 +90,16 @@ function ageIn(typed: string): number | Unreadable | null {
   return typeof ms === 'number' || age !== text || /^[\d.]+\s*(mo|y|m$)/i.test(age) ? ms : null;
 }
 
-function namesZone(time: number | WrittenTime | Unreadable): time is WrittenTime {
+function namesZone(time: number | TimeFields | ParseFailure): time is TimeFields {
   return typeof time !== 'number' && !('kind' in time) && (time.aheadOfUtcMs ?? time.timeZone) !== undefined;
 }
 
-function isTimeOfDay(time: number | WrittenTime | Unreadable): time is WrittenTime {
+function isTimeOfDay(time: number | TimeFields | ParseFailure): time is TimeFields {
   return typeof time !== 'number' && !('kind' in time) && (time.day ?? time.daysAgo ?? time.weekday) === null;
 }
 
 /** Finds the moment. If the text leaves day or year open, it is the last one up to now, or the first one from `after` on. */
-function locate(time: WrittenTime, context: TimeContext, after?: number): number | Unreadable {
+function locate(time: TimeFields, context: TimeContext, after?: number): number | ParseFailure {
   const { year, month, day, weekday, daysAgo, sinceMidnightMs, timeZone = context.timeZone } = time;
   const [originUnixMs, direction] = after === undefined ? [context.nowUnixMs, -1] : [after, 1];
   // "Wall" values are what the zone's clock shows, counted as if it were UTC.
@@ -113,13 +113,13 @@ function locate(time: WrittenTime, context: TimeContext, after?: number): number
     const isOtherWeekday = weekday !== null && date.getUTCDay() !== weekday;
     if (isOtherWeekday && day === null) continue;
     const wallMs = date.getTime() + sinceMidnightMs;
-    const all = time.aheadOfUtcMs === null ? momentsOf(wallMs, timeZone) : [wallMs - time.aheadOfUtcMs];
+    const all = time.aheadOfUtcMs === null ? timesOf(wallMs, timeZone) : [wallMs - time.aheadOfUtcMs];
     const [one, other] = all.filter((unixMs) => !isOpen || direction * (unixMs - originUnixMs) >= 0);
     if (isOpen && one === undefined && (all.length > 0 || direction * (wallMs - originWallMs) < 0)) continue;
     if (isOtherWeekday) return { kind: 'impossible', message: 'that date falls on a different day of the week' };
     if (one === undefined)
       return { kind: 'impossible', message: 'that time does not exist, because the clocks were put forward' };
-    if (time.timeZone !== undefined && one + aheadOfUtcMs(one, timeZone) !== wallMs) return TWO_ZONES;
+    if (time.timeZone !== undefined && one + aheadOfUtcMs(one, timeZone) !== wallMs) return TWO_ZONES_ERROR;
     if (other === undefined) return one;
     const offsets = `${offsetAt(one, timeZone)} or ${offsetAt(other, timeZone)}`;
     return { kind: 'ambiguous', message: `that time occurred twice, because the clocks were put back: add ${offsets}` };
@@ -128,7 +128,7 @@ function locate(time: WrittenTime, context: TimeContext, after?: number): number
 }
 
 /** When the zone's clock shows this: never or twice around a change of daylight saving, else once. */
-function momentsOf(wallMs: number, timeZone: string | undefined): number[] {
+function timesOf(wallMs: number, timeZone: string | undefined): number[] {
   const offsets = new Set([wallMs - DAY_MS, wallMs + DAY_MS].map((unixMs) => aheadOfUtcMs(unixMs, timeZone)));
   return [...offsets].filter((ms) => aheadOfUtcMs(wallMs - ms, timeZone) === ms).map((ms) => wallMs - ms);
 }

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { base64OfBytes, bytesOfBase64, hexOf, jsonOf, textOf } from './value-text.ts';
+import { base64OfBytes, bytesOfBase64, hexDump, prettyJson, decodeIfText } from './value-text.ts';
 
 it('indents JSON without changing its content', () => {
   const text = '{"id":12345678901234567890,"id":1.0,"2":[ ],"1":{"a b":"{,:}\\"","n":[null,-1e3]}}';
-  const shown = jsonOf(text);
+  const shown = prettyJson(text);
   expect(shown).toBe(`{
   "id": 12345678901234567890,
   "id": 1.0,
@@ -17,20 +17,20 @@ it('indents JSON without changing its content', () => {
   }
 }`);
   expect(JSON.parse(shown ?? '')).toEqual(JSON.parse(text));
-  expect(jsonOf('{"a":')).toBeNull();
-  expect(jsonOf('17')).toBeNull();
+  expect(prettyJson('{"a":')).toBeNull();
+  expect(prettyJson('17')).toBeNull();
 });
 
 it('recognises text, even if it is cut within a character', () => {
   const bytes = new TextEncoder().encode('größe\r\n');
-  expect(textOf(bytes)).toBe('größe\r\n');
-  expect(textOf(bytes.subarray(0, 3))).toBeNull();
-  expect(textOf(bytes.subarray(0, 3), true)).toBe('gr');
-  expect(textOf(Uint8Array.of(0x61, 0))).toBeNull();
+  expect(decodeIfText(bytes)).toBe('größe\r\n');
+  expect(decodeIfText(bytes.subarray(0, 3))).toBeNull();
+  expect(decodeIfText(bytes.subarray(0, 3), true)).toBe('gr');
+  expect(decodeIfText(Uint8Array.of(0x61, 0))).toBeNull();
 });
 
 it('shows bytes like hexdump', () => {
-  expect(hexOf(Uint8Array.from({ length: 17 }, (_, at) => at + 0x5a))).toBe(
+  expect(hexDump(Uint8Array.from({ length: 17 }, (_, at) => at + 0x5a))).toBe(
     `00000000  5a 5b 5c 5d 5e 5f 60 61 62 63 64 65 66 67 68 69  Z[\\]^_\`abcdefghi
 00000010  6a                                               j`,
   );

@@ -12,15 +12,15 @@ export function bytesOfBase64(base64: string): Uint8Array<ArrayBuffer> {
 }
 
 export function base64OfBytes(bytes: Uint8Array): string {
-  const pieces: string[] = [];
+  const chunks: string[] = [];
   // In pieces, because browsers limit the number of arguments of a call. Spreading them takes many times as long.
   for (let at = 0; at < bytes.length; at += 8192)
-    pieces.push(Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + 8192)));
-  return btoa(pieces.join(''));
+    chunks.push(Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + 8192)));
+  return btoa(chunks.join(''));
 }
 
 /** null: not text. `isCut`: the value continues, so its last character may be incomplete. */
-export function textOf(bytes: Uint8Array, isCut = false): string | null {
+export function decodeIfText(bytes: Uint8Array, isCut = false): string | null {
   try {
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: isCut });
     // oxlint-disable-next-line no-control-regex -- values with control characters are not text
@@ -31,8 +31,8 @@ export function textOf(bytes: Uint8Array, isCut = false): string | null {
 }
 
 /** Indenting grows with the square of the depth. */
-const MOST_LEVELS = 64;
-const MOST_INDENTED = 8_000_000;
+const MAX_LEVELS = 64;
+const MAX_INDENTED = 8_000_000;
 
 const jsonTokens = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 
@@ -40,7 +40,7 @@ const jsonTokens = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
  * Indents JSON. null: not an object or array, or too deep. The text is not parsed and written again, so long numbers, repeated names
  * and the order stay unchanged.
  */
-export function jsonOf(text: string): string | null {
+export function prettyJson(text: string): string | null {
   if (!/^\s*[{[]/.test(text) || !isJson(text)) return null;
   let out = '';
   let depth = 0;
@@ -57,7 +57,7 @@ export function jsonOf(text: string): string | null {
       if (token === ',') out += line();
       if (token === '{' || token === '[') depth++;
     }
-    if (depth > MOST_LEVELS || out.length > MOST_INDENTED) return null;
+    if (depth > MAX_LEVELS || out.length > MAX_INDENTED) return null;
   }
   return out;
 }
@@ -74,7 +74,7 @@ export function isJson(text: string): boolean {
 const LINE_BYTES = 16;
 
 /** Like `hexdump -C`: offset, bytes and printable characters. */
-export function hexOf(bytes: Uint8Array): string {
+export function hexDump(bytes: Uint8Array): string {
   const lines: string[] = [];
   for (let at = 0; at < bytes.length; at += LINE_BYTES) {
     const part = Array.from(bytes.subarray(at, at + LINE_BYTES));

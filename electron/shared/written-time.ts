@@ -1,6 +1,6 @@
 /** Splits a date and time into its parts, in whatever order logs, programs and people write them. */
 import { HOUR_MS } from '../contract/period.ts';
-import type { Unreadable } from '../contract/quantities.ts';
+import type { ParseFailure } from '../contract/quantities.ts';
 
 /** Hours ahead of UTC. */
 const usual = new Map([
@@ -31,7 +31,7 @@ const regional: readonly (readonly [abbreviation: string, hours: number, zones: 
 ];
 
 /** null: the text does not say. */
-export interface WrittenTime {
+export interface TimeFields {
   readonly year: number | null;
   /** January is 1. */
   readonly month: number | null;
@@ -46,16 +46,16 @@ export interface WrittenTime {
   readonly timeZone?: string | undefined;
 }
 
-export const TWO_ZONES: Unreadable = { kind: 'ambiguous', message: 'two time zones are specified' };
+export const TWO_ZONES_ERROR: ParseFailure = { kind: 'ambiguous', message: 'two time zones are specified' };
 
 const months = 'january february march april may june july august september october november december'.split(' ');
 const weekdays = 'sunday monday tuesday wednesday thursday friday saturday'.split(' ');
 const CLOCK = /(?<!\d)(\d\d?):(\d\d?)(?::(\d\d?)(?:[.,](\d+))?)?(?!\d)(?:\s*([+-])\s*(\d\d?)(?::?(\d\d))?(?!\d))?/;
 
 /** `timeZone` decides what an abbreviation such as CST means. */
-export function splitTime(typed: string, timeZone: string | undefined): WrittenTime | Unreadable {
+export function splitTime(typed: string, timeZone: string | undefined): TimeFields | ParseFailure {
   const forms = 'use 14:02, yesterday 14:02, 2026-01-31 14:02 or -10m';
-  const malformed: Unreadable = { kind: 'malformed', message: `this is not a time: ${forms}` };
+  const malformed: ParseFailure = { kind: 'malformed', message: `this is not a time: ${forms}` };
   // The compact form of ISO 8601 and git's form are brought into the usual shape; filler words go.
   const text = typed
     .toLowerCase()
@@ -66,7 +66,7 @@ export function splitTime(typed: string, timeZone: string | undefined): WrittenT
     .replace(/(?<![\d:.])(\d\d?)\s*([ap]m)\b/, '$1:00 $2')
     .replace(/(:\d\d) (\d{4}) ([+-]\d{4})$/, '$1 $3 $2')
     .replace(/\bat\b|(?<=\d)(st|nd|rd|th)\b/g, ' ');
-  if (looksLikePeriod(text))
+  if (resemblesPeriod(text))
     return {
       kind: 'ambiguous',
       message: 'this looks like a period: specify its start and end separately, or write a zone as -0500',
@@ -87,7 +87,7 @@ export function splitTime(typed: string, timeZone: string | undefined): WrittenT
   // In "GMT+1", the word is part of the offset.
   const offsetPrefix = /(utc?|gmt)\s*[+-]\s*\d/.exec(text)?.[1];
   const unknown = words.find((word) => word !== zone && word !== offsetPrefix);
-  if (unknown !== undefined && offsetsNamed(unknown).length > 0) return TWO_ZONES;
+  if (unknown !== undefined && offsetsNamed(unknown).length > 0) return TWO_ZONES_ERROR;
 
   const figures = text.replace(/[a-z]+/g, ' ');
   const clock = CLOCK.exec(figures);
@@ -118,12 +118,12 @@ export function splitTime(typed: string, timeZone: string | undefined): WrittenT
   const aheadOfUtcMs = Number(`${sign}1`) * (Number(zoneHours) * HOUR_MS + Number(zoneMinutes) * 60_000);
   if (Math.abs(aheadOfUtcMs - HOUR_MS) > 13 * HOUR_MS || Number(zoneMinutes) > 45 || Number(zoneMinutes) % 15 !== 0)
     return { kind: 'impossible', message: `no time zone has the offset ${sign}${zoneHours}:${zoneMinutes} from UTC` };
-  if (zone !== undefined && zone !== offsetPrefix && !offsetsNamed(zone).includes(aheadOfUtcMs)) return TWO_ZONES;
+  if (zone !== undefined && zone !== offsetPrefix && !offsetsNamed(zone).includes(aheadOfUtcMs)) return TWO_ZONES_ERROR;
   return { ...time, aheadOfUtcMs };
 }
 
 /** "14:00-14:05" is a period. "-05:00" is a zone only as programs write it: with a year, and after T or seconds. */
-function looksLikePeriod(text: string): boolean {
+function resemblesPeriod(text: string): boolean {
   if (/\d:\d\d\s*(–|to|\.\.|- )\s*\d\d?:\d\d/.test(text)) return true;
   if (!/(?<![.,\d])\d{4}/.test(text)) return /\d:[\d:.,]+\s*-\d\d?:\d\d/.test(text);
   const [, from, to] = /\s(\d\d?):\d\d-(\d\d?):\d\d/.exec(text) ?? [];
@@ -134,7 +134,7 @@ function looksLikePeriod(text: string): boolean {
 function dateOf(
   numbers: readonly string[],
   { month, hasClock }: { month: number | null; hasClock: boolean },
-): Pick<WrittenTime, 'year' | 'month' | 'day'> | Unreadable | null {
+): Pick<TimeFields, 'year' | 'month' | 'day'> | ParseFailure | null {
   const shape = numbers.map(({ length }) => (length === 4 ? 'Y' : length <= 2 ? 'n' : '?')).join('');
   const year = shape.includes('Y') ? Number(numbers[shape.indexOf('Y')]) : null;
   const [one = 1, other = 1] = numbers.filter(({ length }) => length <= 2).map(Number);
@@ -161,7 +161,7 @@ function offsetsNamed(word: string): number[] {
 }
 
 /** The offset that a known abbreviation means to somebody in `timeZone`, which defaults to this computer's zone. */
-function offsetMeant(word: string, timeZone: string | undefined): number | Unreadable {
+function offsetMeant(word: string, timeZone: string | undefined): number | ParseFailure {
   const local = () => new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone;
   const hours = regional.find(([name, , zones]) => name === word && zones.test(local()))?.[1] ?? usual.get(word);
   if (hours !== undefined) return hours * HOUR_MS;

@@ -3,16 +3,16 @@ import { ballotMemberSlot } from '../../cluster-node/shared/contract/cluster/bal
 import type { Configuration } from '../../cluster-node/shared/contract/cluster/configuration.ts';
 import { exampleMember } from '../../cluster-node/programs/simulator/example-member.ts';
 import { SimulatedNode } from '../../cluster-node/programs/simulator/node.ts';
-import { World } from '../../cluster-node/programs/simulator/world.ts';
+import { SimulatedWorld } from '../../cluster-node/programs/simulator/world.ts';
 import type { Labels } from '../contract/labels.ts';
 import type { DrilledCluster } from '../engine/drills/file/moves.ts';
 import type { ClusterModel } from '../engine/drills/library/simulator.ts';
 
 /** Clients, faults and conditions are checked at this interval. */
-export const STEP_MS = 10;
+export const SIMULATION_STEP_MS = 10;
 
-export class Cluster {
-  readonly world: World;
+export class SimulatedCluster {
+  readonly world: SimulatedWorld;
   readonly nodes = new Map<number, SimulatedNode>();
   /** The highest ballot under which a node has led. */
   ballot = 0;
@@ -23,7 +23,7 @@ export class Cluster {
   constructor(model: ClusterModel, seed: number) {
     this.#model = model;
     this.#labels = new Map(model.voters.map(({ labels }, at) => [at + 1, labels]));
-    this.world = new World(seed, { ...model, memberCount: model.voters.length });
+    this.world = new SimulatedWorld(seed, { ...model, memberCount: model.voters.length });
     for (const [at, { isDown }] of model.voters.entries()) if (!isDown) this.add(at + 1);
   }
 
@@ -79,7 +79,7 @@ export class Cluster {
   }
 
   advance(): void {
-    this.world.runUntil(this.world.nowMs + STEP_MS, () => false);
+    this.world.runUntil(this.world.nowMs + SIMULATION_STEP_MS, () => false);
     for (const node of this.nodes.values()) {
       const status = node.status();
       if (status?.role !== 'leader' || status.promised <= this.ballot) continue;

@@ -1,15 +1,15 @@
 /** A drill's faults in the simulated world. Each step of time renews their effects, so ending one needs no undoing. */
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import { endsProcess, faultName } from '../../cluster-node/shared/contract/faults/fault.ts';
-import { canActIn, describeFault } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { canActInLayer, describeFault } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { SimulatedNode } from '../../cluster-node/programs/simulator/node.ts';
 import type { Action } from '../contract/actions.ts';
 import type { DrillOutcome } from '../contract/drills.ts';
-import { type Cluster, STEP_MS } from './cluster.ts';
+import { type SimulatedCluster, SIMULATION_STEP_MS } from './cluster.ts';
 
 /** From the end of a fault until the node's new process works. */
-export const START_MS = 500;
-const EFFECT_MS = 1.5 * STEP_MS;
+export const NODE_START_MS = 500;
+const EFFECT_MS = 1.5 * SIMULATION_STEP_MS;
 const CPU_PERIOD_MS = 100;
 const NEVER_MS = 1e12;
 const LINK_STREAM = 4;
@@ -20,11 +20,11 @@ type FaultAction = Extract<Action, { ttlMs: number }>;
  * The simulator has no packets and no connections. Of those faults it plays only the full cuts: of links, and of all clients.
  * A link that loses large packets stalls at the first value that does not fit into a small one.
  */
-export function isSimulated(action: FaultAction, valueBytes: number): boolean {
+export function canSimulate(action: FaultAction, valueBytes: number): boolean {
   const { kind } = action;
   if (kind === 'dropLargePackets') return valueBytes > action.packetBytes;
   if (kind === 'cutClients' || kind === 'resetClients') return !action.clients?.length;
-  return cutsPackets(kind) || (describeFault(kind).on !== 'clients' && canActIn('node', kind));
+  return cutsPackets(kind) || (describeFault(kind).on !== 'clients' && canActInLayer('node', kind));
 }
 
 function cutsPackets(kind: FaultAction['kind']): boolean {
@@ -37,14 +37,14 @@ interface Held {
   readonly period: DrillOutcome['faults'][number];
 }
 
-export class HeldFaults {
+export class SimulatedFaults {
   readonly periods: DrillOutcome['faults'] = [];
-  readonly #cluster: Cluster;
+  readonly #cluster: SimulatedCluster;
   readonly #random: Random;
   readonly #startsAtMs = new Map<number, number>();
   #held: Held[] = [];
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster;
     this.#random = cluster.world.stream(LINK_STREAM);
     cluster.world.linkDelayMs = (from, to) => this.#delayOn(from, to);
@@ -127,11 +127,11 @@ export class HeldFaults {
         return node.failNextSync();
       case 'starvedCpu': {
         const stillMs = CPU_PERIOD_MS * (1 - action.cpuRatio);
-        if (heldMs % CPU_PERIOD_MS < STEP_MS) node.pause(stillMs);
+        if (heldMs % CPU_PERIOD_MS < SIMULATION_STEP_MS) node.pause(stillMs);
         return node.strain.slowLoop(stillMs, EFFECT_MS);
       }
       case 'crashLoop':
-        if (heldMs % (START_MS + action.upMs) < STEP_MS) node.crash();
+        if (heldMs % (NODE_START_MS + action.upMs) < SIMULATION_STEP_MS) node.crash();
         return;
       case 'stop':
       case 'kill':
@@ -151,7 +151,7 @@ export class HeldFaults {
     for (const { action, holders } of own) if (!endsProcess(action.kind)) holders.delete(member);
     if (startsAtMs === undefined) tellPeers(false);
     if (startsAtMs === undefined || own.some(({ action }) => action.kind !== 'crashLoop'))
-      this.#startsAtMs.set(member, world.nowMs + START_MS);
+      this.#startsAtMs.set(member, world.nowMs + NODE_START_MS);
     else if (world.nowMs >= startsAtMs) {
       this.#startsAtMs.delete(member);
       node.start();

@@ -5,7 +5,7 @@
  */
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import type { ClientOperation } from '../../cluster-node/programs/simulator/world.ts';
-import type { Operation } from '../engine/drills/checker/history.ts';
+import type { HistoryOperation } from '../engine/drills/checker/history.ts';
 import type { RegisterInput, RegisterOutput } from '../engine/drills/checker/register.ts';
 import { checkUniqueWrites } from '../engine/drills/checker/unique-writes.ts';
 
@@ -17,7 +17,7 @@ export function checkHistory(history: readonly ClientOperation[]): void {
   }
 }
 
-function toOperation(operation: ClientOperation): Operation<RegisterInput, RegisterOutput> {
+function toOperation(operation: ClientOperation): HistoryOperation<RegisterInput, RegisterOutput> {
   const { client, writes, calledAtMs: calledAt, returned } = operation;
   const input: RegisterInput = writes === null ? { kind: 'read' } : { kind: 'write', value: String(writes) };
   if (returned === null) return { client, input, calledAt, returned };

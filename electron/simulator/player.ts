@@ -8,36 +8,36 @@ import type { Drill } from '../engine/drills/file/drill-file.ts';
 import {
   type DrillEvent,
   type DrilledCluster,
-  type Move,
-  type MoveOf,
+  type DrillAction,
+  type DrillActionOf,
   NO_WRITES_MS,
-  STEP_PATIENCE_MS,
+  STEP_RETRY_MS,
 } from '../engine/drills/file/moves.ts';
-import { standInFor } from '../engine/drills/file/own-fault.ts';
+import { equivalentFaultFor } from '../engine/drills/file/own-fault.ts';
 import { Ended } from '../engine/drills/file/verdict.ts';
-import type { Cluster } from './cluster.ts';
-import { HeldFaults, isSimulated } from './held-faults.ts';
-import { Writers } from './writers.ts';
+import type { SimulatedCluster } from './cluster.ts';
+import { SimulatedFaults, canSimulate } from './held-faults.ts';
+import { SimulatedWriters } from './writers.ts';
 
 const ASK_AGAIN_MS = 500;
 /** A real step takes at least a round trip over SSH. Here the time lets it take effect before the next one. */
 const ACTING_MS = 100;
 
-export class Player {
-  readonly faults: HeldFaults;
-  readonly writers: Writers;
-  readonly #cluster: Cluster;
+export class DrillPlayer {
+  readonly faults: SimulatedFaults;
+  readonly writers: SimulatedWriters;
+  readonly #cluster: SimulatedCluster;
   readonly #valueBytes: number;
   #aborts: readonly AbortCondition[];
   #ballotBefore: number;
 
-  constructor(cluster: Cluster, { aborts, budgetMs, load }: Drill) {
+  constructor(cluster: SimulatedCluster, { aborts, budgetMs, load }: Drill) {
     this.#valueBytes = load?.valueBytes ?? 0;
     this.#cluster = cluster;
     this.#aborts = aborts;
     this.#ballotBefore = cluster.ballot;
-    this.faults = new HeldFaults(cluster);
-    this.writers = new Writers(cluster, this.faults, budgetMs);
+    this.faults = new SimulatedFaults(cluster);
+    this.writers = new SimulatedWriters(cluster, this.faults, budgetMs);
   }
 
   get drilled(): DrilledCluster {
@@ -70,7 +70,7 @@ export class Player {
   }
 
   /** Returns the move's outcome. null: the simulator cannot make it. */
-  make(move: Move): string | null {
+  make(move: DrillAction): string | null {
     const { world } = this.#cluster;
     const beganMs = world.nowMs;
     switch (move.kind) {
@@ -90,7 +90,7 @@ export class Player {
         this.#ballotBefore = this.#cluster.ballot;
         return move.kind === 'act' ? this.#act(move.action) : this.#changeMembers(move);
       case 'command': {
-        const action = standInFor(move);
+        const action = equivalentFaultFor(move);
         return action && this.make({ kind: 'act', action });
       }
       case 'pauseClient':
@@ -126,7 +126,7 @@ export class Player {
   #act(action: Action): string | null {
     const cluster = this.#cluster;
     if ('ttlMs' in action) {
-      if (!isSimulated(action, this.#valueBytes)) return null;
+      if (!canSimulate(action, this.#valueBytes)) return null;
       const title = this.faults.inject(action);
       this.#pass(ACTING_MS);
       return `injected for ${formatDuration(action.ttlMs)}: ${title}`;
@@ -157,7 +157,7 @@ export class Player {
     if (leader?.member === member && heir) this.#handOver(heir.member);
   }
 
-  #changeMembers({ leaves, comesOn }: MoveOf<'members'>): string {
+  #changeMembers({ leaves, comesOn }: DrillActionOf<'members'>): string {
     const cluster = this.#cluster;
     const { memberSlot, ...member } = exampleMember(cluster.configuration.nextMemberSlot);
     if (leaves !== null) {
@@ -187,7 +187,7 @@ export class Player {
 
   #insist(what: string, ask: () => void, isDone: () => boolean): void {
     for (let waitedMs = 0; !isDone(); waitedMs += ASK_AGAIN_MS) {
-      if (waitedMs > STEP_PATIENCE_MS) throw new Ended('notInjected', `no leader carried out ${what}`);
+      if (waitedMs > STEP_RETRY_MS) throw new Ended('notInjected', `no leader carried out ${what}`);
       ask();
       this.waitUntil(isDone, ASK_AGAIN_MS);
     }

@@ -4,7 +4,7 @@
  */
 import { expect, it } from 'vitest';
 import { defaultModel } from '../engine/drills/library/simulator.ts';
-import { between } from '../shared/partitions.ts';
+import { linksBetween } from '../shared/partitions.ts';
 import { simulateDrill } from './simulate-drill.ts';
 
 const SEEDS = [1, 2, 3];
@@ -12,7 +12,7 @@ const FOUR_ELECTION_TIMEOUTS_MS = 4 * defaultModel(5).electionTimeoutMs;
 const restartOf = (node: string) => [`restart: ${node}`, 'until: healthy'];
 /** Cuts all links among these nodes. node-1 leads. */
 function apart(...slots: number[]): string {
-  const links = between(slots.map((slot) => [slot])).map(({ from, to }) => `node-${from}->node-${to}`);
+  const links = linksBetween(slots.map((slot) => [slot])).map(({ from, to }) => `node-${from}->node-${to}`);
   return `partition: "${links.join(', ')}", for: 4 s`;
 }
 

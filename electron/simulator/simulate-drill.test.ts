@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { parseDrill } from '../engine/drills/file/drill-file.ts';
-import { judgeAll } from '../engine/drills/file/expectations.ts';
-import { shippedDrills } from '../engine/drills/file/library.ts';
+import { judgeExpectations } from '../engine/drills/file/expectations.ts';
+import { builtInDrills } from '../engine/drills/file/library.ts';
 import { defaultModel } from '../engine/drills/library/simulator.ts';
 import { simulateDrill } from './simulate-drill.ts';
 
@@ -12,7 +12,7 @@ function simulate(steps: readonly string[], { rest = '', seed = 1, model = {} } 
   return simulateDrill({ text, seed, model: { ...defaultModel(3), ...model } });
 }
 
-it.each(shippedDrills.map((text) => [parseDrill(text, 'shipped').name, text]))('predicts %s', (name, text) => {
+it.each(builtInDrills.map((text) => [parseDrill(text, 'shipped').name, text]))('predicts %s', (name, text) => {
   const { verdict, summary, limits } = simulateDrill({ text, seed: 1, model: defaultModel(5) });
   const isWhole = name !== 'paused-lock-holder';
   expect(verdict, summary).toBe(isWhole ? 'pass' : 'unknown');
@@ -24,12 +24,12 @@ it.each([
   { electionTimeoutMs: 1000, heartbeatMs: 100, roundTripMs: 80 },
   { electionTimeoutMs: 3000, heartbeatMs: 300, roundTripMs: 1 },
 ])('leader-alone passes at %j, and fails if nodes wait five times as long', (pace) => {
-  const [text] = shippedDrills;
+  const [text] = builtInDrills;
   const model = { ...defaultModel(3), ...pace };
   const slow = { ...model, electionTimeoutMs: 5 * pace.electionTimeoutMs };
   expect(simulateDrill({ text, seed: 1, model }).verdict).toBe('pass');
   const { figures } = simulateDrill({ text, seed: 1, model: slow });
-  const judged = judgeAll(parseDrill(text, 'shipped', model).expect, figures);
+  const judged = judgeExpectations(parseDrill(text, 'shipped', model).expect, figures);
   expect(judged.at(-1)).toMatchObject({ name: 'write gap', holds: false });
 });
 

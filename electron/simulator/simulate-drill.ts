@@ -1,24 +1,24 @@
 /** Runs a drill's file on the real Paxos core in virtual time, and judges it like a real run. */
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
-import type { Prediction } from '../contract/drills.ts';
+import type { DrillPrediction } from '../contract/drills.ts';
 import { type Drill, parseDrill } from '../engine/drills/file/drill-file.ts';
-import { Moves, RECOVERY_MS, STEP_PATIENCE_MS } from '../engine/drills/file/moves.ts';
-import { Ended, verdictOf } from '../engine/drills/file/verdict.ts';
+import { DrillActionGenerator, RECOVERY_TIMEOUT_MS, STEP_RETRY_MS } from '../engine/drills/file/moves.ts';
+import { Ended, drillVerdictOf } from '../engine/drills/file/verdict.ts';
 import type { ClusterModel, SimulatorRequest } from '../engine/drills/library/simulator.ts';
-import { Cluster } from './cluster.ts';
-import { START_MS } from './held-faults.ts';
+import { SimulatedCluster } from './cluster.ts';
+import { NODE_START_MS } from './held-faults.ts';
 import { checkHistory } from './history.ts';
-import { Player } from './player.ts';
+import { DrillPlayer } from './player.ts';
 
 const SETTLING_TIMEOUTS = 5;
 
-export function simulateDrill({ text, seed, model, latencies }: SimulatorRequest): Prediction {
+export function simulateDrill({ text, seed, model, latencies }: SimulatorRequest): DrillPrediction {
   const drill = parseDrill(text, 'the drill', { ...model, ...latencies });
   const cluster = settledCluster(model, seed);
-  const player = new Player(cluster, drill);
+  const player = new DrillPlayer(cluster, drill);
   const { log } = player.writers;
-  const steps: Prediction['steps'] = [];
+  const steps: DrillPrediction['steps'] = [];
   const skipped: string[] = [];
   const measured = () => ({ ...log.figures(), leaderChanges: cluster.leaderChanges });
   const connectivity = () => ({
@@ -32,13 +32,13 @@ export function simulateDrill({ text, seed, model, latencies }: SimulatorRequest
   });
   try {
     const ended = playSteps(player, { drill, seed, model }, { done: steps, skipped });
-    const unhealed = player.recover(RECOVERY_MS) ? [] : ['The simulated cluster did not recover.'];
+    const unhealed = player.recover(RECOVERY_TIMEOUT_MS) ? [] : ['The simulated cluster did not recover.'];
     const isWhole = steps.length === drill.steps.length && skipped.length + unhealed.length === 0;
     checkHistory(cluster.world.history);
     // The world's log throws as soon as a chosen value is lost, and `checkHistory` unless the calls are linearizable.
     const figures = { ...measured(), lostWrites: 0, lateWrites: player.writers.lateWrites, linearizable: true };
     const simulated = drill.expect.filter(({ needs }) => needs === undefined);
-    return { ...verdictOf(simulated, { figures, ended, unhealed }), ...connectivity(), figures, isWhole };
+    return { ...drillVerdictOf(simulated, { figures, ended, unhealed }), ...connectivity(), figures, isWhole };
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
     return {
@@ -52,8 +52,8 @@ export function simulateDrill({ text, seed, model, latencies }: SimulatorRequest
 }
 
 /** The same node leads as in the real cluster, so that a seed draws the same targets. */
-function settledCluster(model: ClusterModel, seed: number): Cluster {
-  const cluster = new Cluster(model, seed);
+function settledCluster(model: ClusterModel, seed: number): SimulatedCluster {
+  const cluster = new SimulatedCluster(model, seed);
   const settle = () => {
     const endMs = cluster.world.nowMs + SETTLING_TIMEOUTS * model.electionTimeoutMs;
     while (cluster.world.nowMs < endMs) cluster.advance();
@@ -68,17 +68,17 @@ function settledCluster(model: ClusterModel, seed: number): Cluster {
 
 /** Adds each step to `done`, and the names of those that cannot be simulated to `skipped`. Returns null if all were played. */
 function playSteps(
-  player: Player,
+  player: DrillPlayer,
   { drill, seed, model }: { drill: Drill; seed: number; model: ClusterModel },
-  { done, skipped }: { done: Prediction['steps']; skipped: string[] },
+  { done, skipped }: { done: DrillPrediction['steps']; skipped: string[] },
 ): Ended | null {
   const { log } = player.writers;
-  const moves = new Moves(drill.steps, seed);
+  const moves = new DrillActionGenerator(drill.steps, seed);
   try {
     player.make({ kind: 'until', event: 'writes' });
     for (const step of drill.steps) {
       const startedAtMs = log.elapsedMs;
-      player.waitUntil(() => typeof moves.of(step, player.drilled) !== 'string', STEP_PATIENCE_MS);
+      player.waitUntil(() => typeof moves.of(step, player.drilled) !== 'string', STEP_RETRY_MS);
       const move = moves.of(step, player.drilled);
       if (typeof move === 'string') return new Ended('notInjected', `step ${done.length + 1}: ${move}`);
       const isOverruled = model.isLeaderChosen && done.length === 0 && step.verb === 'failover';
@@ -116,7 +116,7 @@ function limitsOf(model: ClusterModel, skipped: readonly string[]): string[] {
     ...(down.length > 0
       ? [`These nodes are down in the cluster, so they are also down in the simulator: ${down.join(', ')}.`]
       : []),
-    `The simulator assumes: voters ${voters.length}, election timeout ${formatDuration(electionTimeoutMs)}, round trip ${formatDuration(roundTripMs)}, sync ${formatDuration(syncMs)}, node startup ${formatDuration(START_MS)}.`,
+    `The simulator assumes: voters ${voters.length}, election timeout ${formatDuration(electionTimeoutMs)}, round trip ${formatDuration(roundTripMs)}, sync ${formatDuration(syncMs)}, node startup ${formatDuration(NODE_START_MS)}.`,
     `Not simulated: ${lacking.join('; ')}.`,
   ];
 }

@@ -1,15 +1,22 @@
 import { expect, it, vi } from 'vitest';
-import { answerColumns, doubtsOf, readChange, type Variant } from '../contract/what-if.ts';
+import {
+  variantResultColumns,
+  simulationWarnings,
+  parseVariantChange,
+  type WhatIfVariant,
+} from '../contract/what-if.ts';
 import { defaultModel } from '../engine/drills/library/simulator.ts';
-import { compare } from '../engine/drills/what-if/compare.ts';
+import { compareVariants } from '../engine/drills/what-if/compare.ts';
 import { simulateDrill } from './simulate-drill.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 
-async function ask(steps: string, variants?: Variant[], { rest = '', model = defaultModel(3) } = {}) {
+async function ask(steps: string, variants?: WhatIfVariant[], { rest = '', model = defaultModel(3) } = {}) {
   const text = `name: mine\nsteps: [{${steps.replaceAll(';', '}, {')}}]\n${rest}`;
   const question = { text, source: 'mine', seed: 1, variants };
-  const { answers } = await compare(question, model, (requests) => Promise.resolve(requests.map(simulateDrill)));
+  const { answers } = await compareVariants(question, model, (requests) =>
+    Promise.resolve(requests.map(simulateDrill)),
+  );
   return {
     answers,
     stops: Object.fromEntries(answers.map(({ title, figures, problem }) => [title, figures?.writesStop ?? problem])),
@@ -26,7 +33,7 @@ it('finds that only more nodes help against the loss of two', async () => {
     'node-3 leads': 'yes',
     'node-1 leads': 'yes',
   });
-  expect([null, 2500, 9000].map((stoppedMs) => doubtsOf({ stoppedMs }, answers).length)).toEqual([0, 0, 1]);
+  expect([null, 2500, 9000].map((stoppedMs) => simulationWarnings({ stoppedMs }, answers).length)).toEqual([0, 0, 1]);
 });
 
 it("puts the chosen leader in the place of the drill's own", async () => {
@@ -57,7 +64,7 @@ it('says why a variant has no answer', async () => {
 
 it('does not take an aborted run for a harmless one', async () => {
   const { answers } = await ask('kill: all, for: 5 s', [], { rest: 'abort: {nodes down: 1}' });
-  expect(answers.flatMap((one) => Object.values(answerColumns).map((cellOf) => cellOf(one))).join()).toMatch(
+  expect(answers.flatMap((one) => Object.values(variantResultColumns).map((cellOf) => cellOf(one))).join()).toMatch(
     /^unchanged,unknown,at least/,
   );
 });
@@ -77,10 +84,10 @@ it('does not take the rare calls of a long drill for a stop', async () => {
 });
 
 it('reads changes as people type them', () => {
-  expect([readChange('election-timeout', '1.5s'), readChange('leader', ' Node-2')]).toEqual([
+  expect([parseVariantChange('election-timeout', '1.5s'), parseVariantChange('leader', ' Node-2')]).toEqual([
     { electionTimeoutMs: 1500 },
     { leader: 'node-2' },
   ]);
   for (const [key, text] of Object.entries({ nodes: '16', sync: '0', leader: '', constructor: '1' }))
-    expect(readChange(key, text)).toBeTypeOf('string');
+    expect(parseVariantChange(key, text)).toBeTypeOf('string');
 });

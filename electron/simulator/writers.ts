@@ -2,30 +2,36 @@
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import type { ClientOperation } from '../../cluster-node/programs/simulator/world.ts';
 import { countLateWrites } from '../engine/drills/checker/late-writes.ts';
-import { CALL_TIMEOUT_MS, callsDueEveryMs, KEYS, kindOfRound, thinkMs } from '../engine/drills/probe/load.ts';
+import {
+  CALL_TIMEOUT_MS,
+  callsDueEveryMs,
+  PROBE_KEY_COUNT,
+  kindOfRound,
+  thinkMs,
+} from '../engine/drills/probe/load.ts';
 import { ProbeLog } from '../engine/drills/probe/probe-log.ts';
-import { type WriterTurn, WriterTurns } from '../engine/drills/probe/writer-turns.ts';
-import type { Cluster } from './cluster.ts';
-import type { HeldFaults } from './held-faults.ts';
+import { type WriterCursor, WriterRotation } from '../engine/drills/probe/writer-turns.ts';
+import type { SimulatedCluster } from './cluster.ts';
+import type { SimulatedFaults } from './held-faults.ts';
 
 const WRITER_STREAM = 3;
 
-export class Writers {
+export class SimulatedWriters {
   readonly log: ProbeLog;
-  readonly #cluster: Cluster;
-  readonly #faults: HeldFaults;
-  readonly #turns = new WriterTurns();
+  readonly #cluster: SimulatedCluster;
+  readonly #faults: SimulatedFaults;
+  readonly #attempts = new WriterRotation();
   /** When each failed call ended. */
   readonly #failedAtMs = new Map<ClientOperation, number>();
   /** Each yields when it waits for the next step of time. */
   readonly #writers: readonly Generator<void>[];
 
-  constructor(cluster: Cluster, faults: HeldFaults, budgetMs: number) {
+  constructor(cluster: SimulatedCluster, faults: SimulatedFaults, budgetMs: number) {
     this.#faults = faults;
     this.#cluster = cluster;
     this.log = new ProbeLog(() => cluster.world.nowMs, callsDueEveryMs(budgetMs));
     const random = cluster.world.stream(WRITER_STREAM);
-    this.#writers = this.#turns.all.map((own) => this.#work(own, budgetMs, random.fork()));
+    this.#writers = this.#attempts.all.map((own) => this.#work(own, budgetMs, random.fork()));
   }
 
   get lateWrites(): number {
@@ -42,25 +48,26 @@ export class Writers {
     for (const writer of this.#writers) writer.next();
   }
 
-  *#work(own: WriterTurn, budgetMs: number, random: Random): Generator<void> {
+  *#work(own: WriterCursor, budgetMs: number, random: Random): Generator<void> {
     const { world } = this.#cluster;
-    const firstTurn = own.turn;
+    const firstAttempt = own.attempt;
     for (let round = 1; ; round++) {
-      const { turn } = own;
-      const kind = kindOfRound(firstTurn + round);
-      const key = random.integer(1, KEYS);
+      const { attempt } = own;
+      const kind = kindOfRound(firstAttempt + round);
+      const key = random.integer(1, PROBE_KEY_COUNT);
       const isDone =
-        (yield* this.#call(turn, key, kind === 'put')) && (kind !== 'cas' || (yield* this.#call(turn, key, true)));
-      this.#turns.note(own, { isAnswered: isDone, nodes: this.#cluster.members.length });
+        (yield* this.#call(attempt, key, kind === 'put')) &&
+        (kind !== 'cas' || (yield* this.#call(attempt, key, true)));
+      this.#attempts.note(own, { isAnswered: isDone, nodes: this.#cluster.members.length });
       const nextAtMs = world.nowMs + thinkMs(budgetMs, random);
       while (world.nowMs < nextAtMs) yield;
     }
   }
 
   /** Returns true if the call was answered. */
-  *#call(turn: number, key: number, isWrite: boolean): Generator<void, boolean> {
+  *#call(attempt: number, key: number, isWrite: boolean): Generator<void, boolean> {
     const { world, members } = this.#cluster;
-    const node = members[turn % members.length];
+    const node = members[attempt % members.length];
     if (!node?.isUp || this.#faults.holds(node.member, 'resetClients')) {
       this.log.failed({ kind: 'notSent', message: 'cannot connect' }, world.nowMs);
       return false;

@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { DEFAULT_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import type { ChangeFilter } from '../../cluster-node/shared/contract/clients/key-changes.ts';
 import { runUndo } from '../../electron/contract/key-undo.ts';
-import { activityOf, listChanges } from '../../electron/engine/changes/kv/change-list.ts';
+import { writeActivityOf, listChanges } from '../../electron/engine/changes/kv/change-list.ts';
 import type { DataParts } from '../../electron/engine/changes/kv/nodes-to-ask.ts';
 import { previewUndo } from '../../electron/engine/changes/kv/undo-preview.ts';
 import { undoStep } from '../../electron/engine/changes/kv/undo-step.ts';
@@ -63,7 +63,7 @@ export async function benchHistory(args: readonly string[]): Promise<void> {
     const page = () => listChanges(parts.nodesFor, { ...any, ...filter, upTo: null, limit: 100 });
     if ((await timed(`first page, ${name}`, page, each)) > MOST_MS) process.exitCode = 1;
   }
-  await timed('the chart', () => activityOf(parts.nodesFor, { ...any, bucketMs: 1000 }), each);
+  await timed('the chart', () => writeActivityOf(parts.nodesFor, { ...any, bucketMs: 1000 }), each);
   const { header, deleted } = await client.deleteRange(rangeOfPrefix(Buffer.from('bench/')));
   await timed(`an undo of ${deleted} keys, with its preview`, () => undo(parts, Number(header?.revision)), {
     ...each,

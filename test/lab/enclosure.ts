@@ -9,7 +9,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import {
-  identify,
+  identifyProcess,
   isAlive,
   type ProcessIdentity,
   signalProcess,
@@ -56,7 +56,7 @@ export class Enclosure {
     (child.stdin as Socket).unref();
     child.unref();
     const pid = await until('the lab has a process 1', () => firstProcessBelow(child.pid ?? 0));
-    const identity = await identify(pid);
+    const identity = await identifyProcess(pid);
     if (identity === null) throw new Error(`lab ${name} ended at once: see ${labFolder(name)}/enclosure.log`);
     const enclosure = new Enclosure(identity);
     await enclosure.#plugMachineIn(subnet);

@@ -9,7 +9,7 @@ import { rm } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { labRootOf } from '../../electron/engine/hosts/lab/lab-processes.ts';
-import { identify, signalProcess } from '../../electron/engine/hosts/lab/process-identity.ts';
+import { identifyProcess, signalProcess } from '../../electron/engine/hosts/lab/process-identity.ts';
 import { until } from '../fixtures/until.ts';
 import { cleanUpDeadLabs } from '../lab/lab.ts';
 import { markOf, processesOf } from './process-marks.ts';
@@ -26,7 +26,7 @@ async function endProcesses(findPids: () => number[]): Promise<void> {
   const asked = new Set<number>();
   // Searches again and again, because supervisors start new processes.
   await until("the tests' processes end", async () => {
-    const found = await Promise.all(findPids().map(identify));
+    const found = await Promise.all(findPids().map(identifyProcess));
     const left = found.filter((one) => one !== null).filter(({ pid }) => markOf(pid)?.runId === runId);
     for (const identity of left) {
       await noteLabFolder(identity.pid);
@@ -35,7 +35,7 @@ async function endProcesses(findPids: () => number[]): Promise<void> {
       asked.add(identity.pid);
     }
     // A process may have started another one between the search and its own end.
-    return left.length === 0 && (await Promise.all(findPids().map(identify))).every((one) => one === null);
+    return left.length === 0 && (await Promise.all(findPids().map(identifyProcess))).every((one) => one === null);
   });
 }
 

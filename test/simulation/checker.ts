@@ -10,7 +10,12 @@ import {
   quorumSizesOf,
   votersOf,
 } from '../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { Entry, PeerMessage, PromiseMessage, RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import type {
+  PaxosEntry,
+  PeerMessage,
+  PromiseMessage,
+  RequestId,
+} from '../../cluster-node/shared/contract/cluster/peer.ts';
 import type { CoreStatus, DurableRecord } from '../../cluster-node/paxos/interface.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { Leftovers } from './leftovers.ts';
@@ -132,7 +137,7 @@ export class Checker {
     this.#proposers.set(ballot, proposer);
   }
 
-  onDeliver(member: MemberSlot, entry: Entry, previous: Slot): void {
+  onDeliver(member: MemberSlot, entry: PaxosEntry, previous: Slot): void {
     if (entry.slot !== previous + 1)
       throw new Violation('delivery in order', `member ${member} delivered ${entry.slot} after ${previous}`);
     if (!this.votes.isChosen(entry))
@@ -166,7 +171,7 @@ export class Checker {
   }
 
   /** What a restarted node replays from its own log must be what was chosen. */
-  onReplay(member: MemberSlot, entry: Entry | undefined, slot: Slot): void {
+  onReplay(member: MemberSlot, entry: PaxosEntry | undefined, slot: Slot): void {
     if (entry === undefined || !this.votes.isChosen(entry))
       throw new Violation('decided survives a crash', `member ${member}, slot ${slot}`);
   }
@@ -233,7 +238,7 @@ export class Checker {
     for (let slot = Math.max(fromSlot, decidedUpTo + 1); slot <= upTo; slot++) {
       const accepted = acceptedAt[slot];
       if (accepted === undefined || accepted >= ballot) continue;
-      while (at < entries.length && (entries[at] as Entry).slot < slot) at += 1;
+      while (at < entries.length && (entries[at] as PaxosEntry).slot < slot) at += 1;
       const told = entries[at];
       if (faulty.some((lost) => lost.slot === slot && (lost.ballot === null || lost.ballot >= accepted))) continue;
       // A log that ends before its former decided slot still has the chosen value, though perhaps not under every

@@ -16,7 +16,7 @@ import {
   quorumSizesOf,
   votersOf,
 } from '../../cluster-node/shared/contract/cluster/configuration.ts';
-import { planChange } from '../../cluster-node/paxos/reconfiguration.ts';
+import { planReconfiguration } from '../../cluster-node/paxos/reconfiguration.ts';
 import type { SeededNode } from './node.ts';
 import type { Votes } from './votes.ts';
 
@@ -45,7 +45,7 @@ export class DamageBudget {
   allowsChange(change: ConfigurationChange, leader: MemberSlot): boolean {
     const { configuration } = this.#votes;
     const everyone = { leader, isPresent: () => true, decidedUpTo: 0, durableUpTo: () => 0 };
-    const plan = planChange(configuration, change, everyone);
+    const plan = planReconfiguration(configuration, change, everyone);
     if (plan.kind === 'refused') return true;
     if (!this.#survives(plan.configuration, null)) return false;
     this.#successors.push(plan.configuration);

@@ -8,7 +8,7 @@ import {
   type MemberSlot,
   type Slot,
 } from '../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { Entry, PeerMessage, RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import type { PaxosEntry, PeerMessage, RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import type { CoreStatus } from '../../cluster-node/paxos/interface.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { numberOf } from './register-machine.ts';
@@ -56,7 +56,7 @@ export class Departures {
   }
 
   /** Call this before the votes hear of the entry. */
-  onAccept(member: MemberSlot, entry: Entry): void {
+  onAccept(member: MemberSlot, entry: PaxosEntry): void {
     const { slot, ballot, value } = entry;
     const request = this.#gone.size > 0 && ballotMemberSlot(ballot) === member ? this.#requestIn(value) : null;
     const queue = request?.origin === member ? this.#gone.get(numberOf(request)) : undefined;

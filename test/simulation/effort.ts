@@ -1,5 +1,5 @@
 /** Models the cost of data size for one node: how much its disk writes at once, and how long its event loop works. */
-import type { DurableRecord, Effect, Input } from '../../cluster-node/paxos/interface.ts';
+import type { DurableRecord, CoreEffect, CoreInput } from '../../cluster-node/paxos/interface.ts';
 import { bytesOf, entriesBytes } from './pace.ts';
 import type { Mix } from './swarm.ts';
 
@@ -35,7 +35,7 @@ export class Effort {
   }
 
   /** Milliseconds that the loop spends on this input and its effects, during which everything else waits. */
-  workMs(input: Input, effects: readonly Effect[]): number {
+  workMs(input: CoreInput, effects: readonly CoreEffect[]): number {
     const { pace } = this.#mix;
     if (pace === null) return 0;
     let bytes = input.kind === 'message' ? bytesOf(input.message) : 0;

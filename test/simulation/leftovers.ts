@@ -4,11 +4,11 @@
  */
 import type { Ballot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import { kindOfValue } from '../../cluster-node/shared/contract/cluster/held-slots.ts';
-import type { Entry } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { areEqual } from './votes.ts';
 
-interface Proposal extends Entry {
+interface Proposal extends PaxosEntry {
   /** The ballot under which the value was put into this slot as a new value. */
   readonly author: Ballot;
 }
@@ -20,7 +20,7 @@ export class Leftovers {
   #latestAuthor: Ballot = 0;
 
   /** Call it for every acceptance. A leader accepts its own proposals first, in slot order. */
-  onAccepted(entry: Entry): void {
+  onAccepted(entry: PaxosEntry): void {
     const { slot, ballot, value } = entry;
     const proposals = (this.#bySlot[slot] ??= []);
     if (value.length === 0 || proposals.some((known) => known.ballot === ballot)) return;
@@ -32,7 +32,7 @@ export class Leftovers {
   }
 
   /** Call it once for each slot, in order. */
-  onDecided({ slot, ballot, value }: Entry): void {
+  onDecided({ slot, ballot, value }: PaxosEntry): void {
     const author = this.#bySlot[slot]?.find((known) => known.ballot === ballot)?.author;
     if (author === undefined || kindOfValue(value) === 'noOp') return;
     if (author < this.#latestAuthor)

@@ -140,7 +140,7 @@ export class LockClient {
   }
 
   #endLeases(machine: RegisterMachine, { ballot, leads }: Leadership, nowMs: number): void {
-    const ends = this.clock.look(machine.locks.leases, ballot, nowMs);
+    const ends = this.clock.poll(machine.locks.leases, ballot, nowMs);
     if (ends.length === 0 || !leads() || [...this.#sent.values()].some(({ action }) => action.kind === 'end')) return;
     for (const { id, renewedAt } of ends) this.#send({ kind: 'end', lease: Number(id), renewedAt });
   }

@@ -6,17 +6,22 @@
  */
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import type { Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { Entry } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
 import type { WrittenRecord } from '../../cluster-node/programs/simulator/memory-disk.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
-import { type DiskCommand, MARK_FILE, segmentFile, segmentOf } from '../../cluster-node/storage/log/commands.ts';
+import {
+  type DiskCommand,
+  SYNC_MARK_FILE,
+  segmentFile,
+  parseSegmentNumber,
+} from '../../cluster-node/storage/log/commands.ts';
 import { EntryIndex } from '../../cluster-node/storage/log/entry-index.ts';
-import { decodeMark, newMark } from '../../cluster-node/storage/log/mark.ts';
+import { decodeSyncMark, newSyncMark } from '../../cluster-node/storage/log/mark.ts';
 import { LogPlanner } from '../../cluster-node/storage/log/planner.ts';
 import { emptyPosition } from '../../cluster-node/storage/log/position.ts';
 import { RECORD_HEADER_BYTES, saltOf } from '../../cluster-node/storage/log/record.ts';
-import { entryAt, type RecoveredLog, recoverLog } from '../../cluster-node/storage/log/scan.ts';
+import { readLogEntry, type RecoveredLog, recoverLog } from '../../cluster-node/storage/log/scan.ts';
 import type { Damage, SimulatedDisk } from './simulated-disk.ts';
 
 const SEGMENT_BYTES = 32 * 1024;
@@ -31,7 +36,7 @@ const FIRST = { position: emptyPosition(SALT) };
 export class LogDisk implements SimulatedDisk {
   #files = new Map<string, Uint8Array>([
     [segmentFile(1), new Uint8Array(SEGMENT_BYTES)],
-    [MARK_FILE, newMark(SALT)],
+    [SYNC_MARK_FILE, newSyncMark(SALT)],
   ]);
   #index = new EntryIndex();
   #planner = this.#plan(FIRST.position);
@@ -74,7 +79,7 @@ export class LogDisk implements SimulatedDisk {
       if (record?.kind === 'promised') return record.ballot <= promised;
       if (record?.kind !== 'accepted') return false;
       const place = index.find(record.entry.slot);
-      const entry = place && entryAt(this.#file(segmentFile(place.segment)), place.offset, SALT);
+      const entry = place && readLogEntry(this.#file(segmentFile(place.segment)), place.offset, SALT);
       return entry?.ballot === record.entry.ballot;
     };
     const lucky = this.#unsynced.filter(isThere);
@@ -97,9 +102,9 @@ export class LogDisk implements SimulatedDisk {
     return Math.min(this.#index.decidedUpTo, Math.min(...this.#damaged) - 1);
   }
 
-  entry(slot: Slot): Entry | undefined {
+  entry(slot: Slot): PaxosEntry | undefined {
     const place = this.#index.find(slot);
-    const entry = place && entryAt(this.#file(segmentFile(place.segment)), place.offset, SALT);
+    const entry = place && readLogEntry(this.#file(segmentFile(place.segment)), place.offset, SALT);
     return entry?.slot === slot ? entry : undefined;
   }
 
@@ -185,9 +190,11 @@ export class LogDisk implements SimulatedDisk {
   }
 
   #scan(): RecoveredLog {
-    const mark = decodeMark(this.#file(MARK_FILE), SALT);
+    const mark = decodeSyncMark(this.#file(SYNC_MARK_FILE), SALT);
     if (mark === null) throw new Violation('a crash is no amnesia', 'the mark is gone');
-    const segments = [...this.#files.keys()].flatMap((file) => segmentOf(file.slice(file.indexOf('/') + 1)) ?? []);
+    const segments = [...this.#files.keys()].flatMap(
+      (file) => parseSegmentNumber(file.slice(file.indexOf('/') + 1)) ?? [],
+    );
     const read = (segment: number) => this.#file(segmentFile(segment));
     const recovered = recoverLog({ segments, read }, { salt: SALT, mark, segmentBytes: SEGMENT_BYTES });
     if (recovered.amnesia !== null) throw new Violation('a crash is no amnesia', recovered.amnesia);

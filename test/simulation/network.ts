@@ -5,7 +5,7 @@
  */
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import type { MemberSlot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { Entry, PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import type { PaxosEntry, PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { LinkQueue } from './link-queue.ts';
 import type { Pace } from './pace.ts';
 
@@ -138,7 +138,7 @@ export class Network {
     if (message.entries.length === 0 || this.corruptRatio === 0) return message;
     const { random } = this.#parts;
     const at = random.integer(0, message.entries.length - 1);
-    const entry = message.entries[at] as Entry;
+    const entry = message.entries[at] as PaxosEntry;
     if (entry.value.length === 0 || !this.#happens('corruption', this.corruptRatio)) return message;
     const value = entry.value.slice();
     const byte = random.integer(0, value.length - 1);

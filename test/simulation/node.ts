@@ -4,9 +4,13 @@
  */
 import { ballotMemberSlot, type MemberSlot, type Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { SlotAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
-import { MORE_ON_REQUEST, type PeerMessage, type RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import {
+  MORE_PAGES_MARKER,
+  type PeerMessage,
+  type RequestId,
+} from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { PaxosCore } from '../../cluster-node/paxos/core.ts';
-import type { Effect, Input, RecoveredState } from '../../cluster-node/paxos/interface.ts';
+import type { CoreEffect, CoreInput, RecoveredState } from '../../cluster-node/paxos/interface.ts';
 import { APPLY_MS, SimulatedRuntime } from '../../cluster-node/programs/simulator/runtime.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { Bounds, boundsOf } from './bounds.ts';
@@ -36,7 +40,7 @@ export class SeededNode extends SimulatedRuntime {
   readonly replica: Replica;
   #world: SeededWorld;
   /** Delivered by the core and not applied yet. */
-  #delivered: Extract<Effect, { kind: 'deliver' }>[] = [];
+  #delivered: Extract<CoreEffect, { kind: 'deliver' }>[] = [];
   /** The values of reservations that wait for their slot, by sequence. */
   readonly #reserved = new Map<number, Uint8Array>();
   #clock = { offsetMs: 0, rate: 1 };
@@ -211,7 +215,7 @@ export class SeededNode extends SimulatedRuntime {
     if (mix.tellsHealth || isCalm) super.reportHealth();
   }
 
-  protected override step(core: PaxosCore, input: Input): void {
+  protected override step(core: PaxosCore, input: CoreInput): void {
     const { nowMs, trace } = this.#world;
     if (input.kind === 'snapshotInstalled') this.#install(input.slot);
     // A planned crash may have happened meanwhile.
@@ -247,7 +251,7 @@ export class SeededNode extends SimulatedRuntime {
     this.give({ kind: 'fill', request, value });
   }
 
-  protected carryOut(effect: Exclude<Effect, { kind: 'send' }>): void {
+  protected carryOut(effect: Exclude<CoreEffect, { kind: 'send' }>): void {
     const { checker, control } = this.#world;
     switch (effect.kind) {
       case 'persist':
@@ -300,7 +304,7 @@ export class SeededNode extends SimulatedRuntime {
 
   protected send(to: MemberSlot, message: PeerMessage): void {
     const { checker, network, control } = this.#world;
-    if (control.reportsAll && message.kind === 'promise' && message.page === MORE_ON_REQUEST)
+    if (control.reportsAll && message.kind === 'promise' && message.page === MORE_PAGES_MARKER)
       return this.#reportAll(to, message);
     checker.onSend(this.member, message);
     this.#world.departures.onSend(this.member, to, message);
@@ -335,7 +339,7 @@ export class SeededNode extends SimulatedRuntime {
     return synced.at(-1)?.sequence ?? 0;
   }
 
-  #deliver(effect: Extract<Effect, { kind: 'deliver' }>): void {
+  #deliver(effect: Extract<CoreEffect, { kind: 'deliver' }>): void {
     this.#world.checker.onDeliver(this.member, effect.entry, this.decidedUpTo);
     this.#isUnchecked = true;
     this.#delivered.push(effect);
@@ -370,7 +374,7 @@ export class SeededNode extends SimulatedRuntime {
 }
 
 /** Two proposals of three claim that another follows. Often none does, which is harder than the real runtime. */
-function claimsMore(input: Input): boolean {
+function claimsMore(input: CoreInput): boolean {
   const given = input.kind === 'message' ? input.message : input;
   return (given.kind === 'propose' || given.kind === 'forward') && given.request.sequence % 3 > 0;
 }

@@ -3,7 +3,7 @@
  * hundred bytes of a simulated value weigh as much as megabytes do in the product.
  */
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
-import type { Entry, PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import type { PaxosEntry, PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
 
 export interface Pace {
   readonly linkBytesPerMs: number;
@@ -39,7 +39,7 @@ export function bytesOf(message: PeerMessage): number {
   return MESSAGE_BYTES + ('entries' in message ? entriesBytes(message.entries) : 0);
 }
 
-export function entriesBytes(entries: readonly Entry[]): number {
+export function entriesBytes(entries: readonly PaxosEntry[]): number {
   return entries.reduce((total, { value }) => total + ENTRY_BYTES + value.length, 0);
 }
 

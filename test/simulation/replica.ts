@@ -9,8 +9,8 @@ import {
   decodeConfiguration,
   isConfigurationValue,
 } from '../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { Entry, RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
-import type { Input, RecoveredState } from '../../cluster-node/paxos/interface.ts';
+import type { PaxosEntry, RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import type { CoreInput, RecoveredState } from '../../cluster-node/paxos/interface.ts';
 import { isAheadOfLog } from '../../cluster-node/server/birth/ahead-of-log.ts';
 import { SnapshotOffers } from '../../cluster-node/server/state/snapshot-offers.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
@@ -31,7 +31,7 @@ export interface ReplicaParts {
   readonly diskMs: () => number;
   /** Runs after about `meanMs`, unless the node dies first. */
   readonly later: (meanMs: number, run: () => void) => void;
-  readonly give: (input: Input) => void;
+  readonly give: (input: CoreInput) => void;
 }
 
 export class Replica {
@@ -76,7 +76,7 @@ export class Replica {
       const slot = this.machine.appliedUpTo + 1;
       const entry = disk().entry(slot);
       world.checker.onReplay(member, entry, slot);
-      this.#carryOut(entry as Entry);
+      this.#carryOut(entry as PaxosEntry);
     }
     const isOpen = ({ slot }: { readonly slot: Slot }) => slot > decidedUpTo;
     const accepted = recovered.accepted.filter(isOpen);
@@ -85,7 +85,7 @@ export class Replica {
   }
 
   /** Executes the next decided entry; returns the request that it carried out, if any. */
-  apply(entry: Entry): RequestId | null {
+  apply(entry: PaxosEntry): RequestId | null {
     const { world, member } = this.#parts;
     const request = this.#carryOut(entry);
     world.checker.onApplied(member, entry.slot, this.machine.hash);
@@ -214,7 +214,7 @@ export class Replica {
     this.#configuration = snapshot.configuration;
   }
 
-  #carryOut({ slot, value }: Entry): RequestId | null {
+  #carryOut({ slot, value }: PaxosEntry): RequestId | null {
     const request = this.machine.apply(slot, value);
     if (!isConfigurationValue(value)) return request;
     const next = decodeConfiguration(value);

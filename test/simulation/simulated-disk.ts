@@ -4,7 +4,7 @@
  */
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import type { Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { Entry } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
 import { entriesFrom, type WrittenRecord } from '../../cluster-node/programs/simulator/memory-disk.ts';
 
@@ -25,7 +25,7 @@ export interface SimulatedDisk {
   recoverableUpTo(): Slot;
   /** Entries of lower slots were trimmed. */
   readonly firstSlot: Slot;
-  entry(slot: Slot): Entry | undefined;
+  entry(slot: Slot): PaxosEntry | undefined;
   /** The decided slot on disk, whatever is damaged below it. */
   readonly writtenDecidedUpTo: Slot;
   /** A snapshot of everything up to this slot is durable, so the log may forget that. */
@@ -36,7 +36,7 @@ export interface SimulatedDisk {
 }
 
 /** Consecutive decided entries from `fromSlot`, as the runtime reads them; null when the first is damaged. */
-export function readLog(disk: SimulatedDisk, fromSlot: Slot, maxBytes: number): Entry[] | null {
+export function readLog(disk: SimulatedDisk, fromSlot: Slot, maxBytes: number): PaxosEntry[] | null {
   const upTo = disk.writtenDecidedUpTo;
   const damaged = disk.damagedSlots;
   if (fromSlot <= upTo && damaged.has(fromSlot)) return null;

@@ -1,10 +1,10 @@
 /** Adds what only seeds have: a disk that fills gradually, writes that take time by their size, and the calm phase. */
-import { Strain } from '../../cluster-node/programs/simulator/strain.ts';
+import { SimulatedSlowdown } from '../../cluster-node/programs/simulator/strain.ts';
 import type { SeededWorld } from './world.ts';
 
 const CALM_DISK_MS = 1;
 
-export class SeededStrain extends Strain {
+export class SeededStrain extends SimulatedSlowdown {
   #roomBytes = 0;
   readonly #world: SeededWorld;
 

@@ -7,7 +7,7 @@ import {
   quorumSizesOf,
   votersOf,
 } from '../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { Entry } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 
 interface Vote {
@@ -70,29 +70,29 @@ export class Votes {
     return this.#chosen[slot];
   }
 
-  isChosen({ slot, value }: Entry): boolean {
+  isChosen({ slot, value }: PaxosEntry): boolean {
     const chosen = this.#chosen[slot];
     return chosen !== undefined && areEqual(chosen, value);
   }
 
   /** Whether its value was chosen under its ballot or a lower one: then nothing else is accepted under any higher one. */
-  wasChosenBy({ slot, ballot, value }: Entry): boolean {
+  wasChosenBy({ slot, ballot, value }: PaxosEntry): boolean {
     const { voters, quorum } = this.#electorateAt(slot);
     const isChosen = (vote: Vote) => areEqual(vote.value, value) && countOf(vote.durableAt & voters) >= quorum;
     return this.#bySlot[slot]?.some((vote) => vote.ballot <= ballot && isChosen(vote)) === true;
   }
 
   /** Whether someone has accepted this value in this slot, under any ballot. */
-  wasProposed({ slot, value }: Entry): boolean {
+  wasProposed({ slot, value }: PaxosEntry): boolean {
     return this.#bySlot[slot]?.some((vote) => areEqual(vote.value, value)) === true;
   }
 
   /** Someone accepts this entry; under one ballot all must accept the same. */
-  proposed(entry: Entry): void {
+  proposed(entry: PaxosEntry): void {
     this.#vote(entry);
   }
 
-  durable(member: MemberSlot, entry: Entry): void {
+  durable(member: MemberSlot, entry: PaxosEntry): void {
     const { slot } = entry;
     const vote = this.#vote(entry);
     vote.durableAt |= 1 << member;
@@ -136,7 +136,7 @@ export class Votes {
     return this.#electorates[0] as Electorate;
   }
 
-  #vote({ slot, ballot, value }: Entry): Vote {
+  #vote({ slot, ballot, value }: PaxosEntry): Vote {
     let votes = this.#bySlot[slot];
     if (votes === undefined) this.#bySlot[slot] = votes = [];
     // The newest ballot is what is voted on.

@@ -3,15 +3,15 @@
  * exactly that record.
  */
 import { type ReactNode } from 'react';
-import type { Adoption } from '../../../electron/contract/adoption.ts';
+import type { ClusterAdoption } from '../../../electron/contract/adoption.ts';
 import { adoptedColumns, type Columns } from '../../../electron/contract/tables.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { HostReachability } from '../../ui/condition.tsx';
 import { TextField } from '../../ui/field.tsx';
-import { Sentences } from '../../ui/sentences.tsx';
+import { MessageList } from '../../ui/sentences.tsx';
 import { Table } from '../../ui/table.tsx';
-import { type Fields, useForm } from '../../ui/use-form.ts';
+import { type FormFields, useForm } from '../../ui/use-form.ts';
 import { formatDateTime } from '../../words/format.ts';
 import { ChangeDialog } from '../change-dialog.tsx';
 import { openClusterButton } from '../requests.ts';
@@ -52,7 +52,7 @@ export function AdoptDialog(props: {
   );
 }
 
-function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string[] }) {
+function Adopted({ adopted, added }: { adopted: ClusterAdoption; added: readonly string[] }) {
   return (
     <div className="grid gap-2" data-testid="adopted">
       <p>
@@ -84,7 +84,7 @@ interface AdoptFields {
  * Selects the hosts to ask. One host with a node is enough, because the record names the others. `isFixed`: the cluster
  * and its hosts are already known.
  */
-function AdoptForm(props: { form: Fields<AdoptFields>; isFixed: boolean }) {
+function AdoptForm(props: { form: FormFields<AdoptFields>; isFixed: boolean }) {
   const { form } = props;
   const { hostIds } = form.values;
   const hosts = useHosts().filter((host) => !props.isFixed || hostIds.includes(host.hostId));
@@ -136,33 +136,33 @@ function AdoptForm(props: { form: Fields<AdoptFields>; isFixed: boolean }) {
   );
 }
 
-const standings: Record<Adoption['standing'], string> = {
+const standings: Record<ClusterAdoption['standing'], string> = {
   new: 'new to this console',
   behind: 'changed by another console since this console last read it',
   same: 'already known to this console; nothing to adopt',
 };
 const results = { inProgress: 'not finished', succeeded: 'succeeded', failed: 'failed' };
 const stateTones = { seen: 'text-ok', absent: 'text-bad', unknown: 'text-unknown' };
-const memberColumns: Columns<Adoption['members'][number], ReactNode> = {
+const memberColumns: Columns<ClusterAdoption['members'][number], ReactNode> = {
   ...adoptedColumns,
   host: (one) => <span className={one.hostId === null ? 'text-warn' : ''}>{adoptedColumns.host(one)}</span>,
   state: (one) => <span className={stateTones[one.state]}>{adoptedColumns.state(one)}</span>,
 };
 
 /** The record that would be taken over, and who wrote it. */
-function AdoptionView({ found }: { found: Adoption }) {
+function AdoptionView({ found }: { found: ClusterAdoption }) {
   const { lastOperation: last } = found;
   return (
     <section aria-label="Cluster to adopt" className="grid gap-3" data-testid="adoption">
       {!found.isAuthorityKnown && found.standing !== 'same' && (
-        <Sentences
+        <MessageList
           tone="warning"
           items={[
             'The CA of this cluster is new to this console. Before you adopt the cluster, compare the CA fingerprint below with the one on a console that already manages it.',
           ]}
         />
       )}
-      <Sentences tone="warning" items={found.differences} />
+      <MessageList tone="warning" items={found.differences} />
       <dl className="grid grid-cols-[110px_1fr] gap-y-1 rounded-lg border border-line bg-bg px-3 py-2.5">
         <Fact term="cluster">
           <b className="font-semibold">{found.name}</b>{' '}

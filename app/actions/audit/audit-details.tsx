@@ -1,13 +1,13 @@
 import type { ReactNode } from 'react';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { AuditEntry } from '../../../electron/contract/audit.ts';
-import { sayAuthor } from '../../../electron/contract/authors.ts';
-import { breakable } from '../../ui/breakable.tsx';
-import { hintsFor } from '../../ui/hints.tsx';
+import { describeAuthor } from '../../../electron/contract/authors.ts';
+import { withBreakPoints } from '../../ui/breakable.tsx';
+import { remedyHints } from '../../ui/hints.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../words/format.ts';
-import { StepMark } from '../operation-progress.tsx';
+import { StepStateIcon } from '../operation-progress.tsx';
 
 /** One audit entry in full: its steps, and each command with host and exit code. */
 export function AuditDetails({ entry }: { entry: AuditEntry }) {
@@ -16,7 +16,7 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
     <div className="grid gap-2.5 rounded-lg border border-line bg-bg px-3 py-2.5" data-testid="audit-details">
       <p className="flex flex-wrap gap-x-5 gap-y-1 text-xs text-dim">
         <span>
-          {sayAuthor(entry)}, {formatDateTime(entry.startedAtUnixMs)}
+          {describeAuthor(entry)}, {formatDateTime(entry.startedAtUnixMs)}
         </span>
         <span className="font-mono">{entry.operationId}</span>
         {entry.plan !== null && <span className="font-mono">plan {entry.plan}</span>}
@@ -26,7 +26,7 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
           <p className="eyebrow mb-1">Advice given when the operation failed</p>
           <p className="text-xs whitespace-pre-line [overflow-wrap:anywhere]">
             <Prose text={nextStep} />
-            {hintsFor(remedies)}
+            {remedyHints(remedies)}
           </p>
         </div>
       )}
@@ -37,10 +37,12 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
               <td className="pr-3 whitespace-nowrap text-dim">{step.host ?? 'cluster'}</td>
               <td className="w-full pr-3">
                 <span className="inline-flex items-center gap-1.5 align-top font-medium">
-                  <StepMark state={step.state} className="size-3" />
+                  <StepStateIcon state={step.state} className="size-3" />
                   {step.step}
                 </span>{' '}
-                {step.detail !== null && <span className="whitespace-pre-line text-dim">{breakable(step.detail)}</span>}
+                {step.detail !== null && (
+                  <span className="whitespace-pre-line text-dim">{withBreakPoints(step.detail)}</span>
+                )}
               </td>
               <td className="text-right whitespace-nowrap text-faint">
                 {step.tookMs === null ? step.state : formatDuration(step.tookMs)}

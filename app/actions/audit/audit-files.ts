@@ -1,13 +1,13 @@
 /** Audit entries as CSV and JSON files, with times in UTC. */
 import type { AuditEntry } from '../../../electron/contract/audit.ts';
-import { sayAuthor } from '../../../electron/contract/authors.ts';
+import { describeAuthor } from '../../../electron/contract/authors.ts';
 
 const iso = (unixMs: number | null) => (unixMs === null ? '' : new Date(unixMs).toISOString());
 
 const columns: readonly (readonly [string, (entry: AuditEntry) => string])[] = [
   ['startedAt', (entry) => iso(entry.startedAtUnixMs)],
   ['endedAt', (entry) => iso(entry.endedAtUnixMs)],
-  ['who', sayAuthor],
+  ['who', describeAuthor],
   ['what', (entry) => entry.title],
   ['kind', (entry) => entry.kind],
   ['cluster', (entry) => entry.cluster ?? ''],

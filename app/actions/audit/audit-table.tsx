@@ -13,9 +13,9 @@ import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { Table } from '../../ui/table.tsx';
 import { formatDateTime } from '../../words/format.ts';
-import { StepMark } from '../operation-progress.tsx';
-import { ask } from '../requests.ts';
-import { undoOf } from '../undo.ts';
+import { StepStateIcon } from '../operation-progress.tsx';
+import { openActionDialog } from '../requests.ts';
+import { undoActionFor } from '../undo.ts';
 import { AuditDetails } from './audit-details.tsx';
 
 const classes = {
@@ -92,7 +92,7 @@ function Result({ operationId, result }: AuditEntry) {
   const state = operations.some((each) => each.operationId === operationId && isRunning(each)) ? 'running' : result;
   return (
     <span className="flex items-center gap-1.5">
-      <StepMark state={state} />
+      <StepStateIcon state={state} />
       {state}
       {newest?.operationId === operationId && <UndoButton operation={newest} />}
     </span>
@@ -100,10 +100,10 @@ function Result({ operationId, result }: AuditEntry) {
 }
 
 function UndoButton({ operation }: { operation: Operation }) {
-  const undo = undoOf(operation, useCluster(operation.clusterId ?? ''));
+  const undo = undoActionFor(operation, useCluster(operation.clusterId ?? ''));
   return (
     undo && (
-      <Button needsEngine size="sm" onClick={() => ask(undo.action)}>
+      <Button needsEngine size="sm" onClick={() => openActionDialog(undo.action)}>
         {undo.label}…
       </Button>
     )

@@ -1,16 +1,16 @@
 import { keepPreviousData, useQuery, type UseQueryResult } from '@tanstack/react-query';
-import type { AuditEntry, AuditQuestion } from '../../../electron/contract/audit.ts';
+import type { AuditEntry, AuditQuery } from '../../../electron/contract/audit.ts';
 import { useOperations } from '../../live/operations.ts';
-import { calls, perOccasion } from '../../state/calls.ts';
+import { calls, refetchOnChange } from '../../state/calls.ts';
 
 /** The operations of other consoles are not announced. */
 const ASK_AGAIN_MS = 5000;
 
 /** Audit entries, newest first. Requested again whenever an operation starts or ends. */
-export function useAudit(question: AuditQuestion): UseQueryResult<AuditEntry[]> {
+export function useAudit(question: AuditQuery): UseQueryResult<AuditEntry[]> {
   const newest = useOperations().map(({ operationId, endedAtUnixMs }) => `${operationId} ${endedAtUnixMs}`);
   return useQuery(
-    perOccasion(
+    refetchOnChange(
       newest.join(),
       calls.audit.list.queryOptions({
         input: { ...question, isFromCopy: true },

@@ -6,13 +6,13 @@ import { formatBytes } from '../../../cluster-node/shared/contract/common/wordin
 import type { FetchRequest } from '../../../electron/contract/backup.ts';
 import { isLocalPath } from '../../../electron/shared/local-paths.ts';
 import { calls } from '../../state/calls.ts';
-import { Busy } from '../../ui/busy.tsx';
+import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { Segmented } from '../../ui/segmented.tsx';
+import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatCount, formatDateTime } from '../../words/format.ts';
-import { type FolderSeen, FolderView, Line, useFolder } from './folder-view.tsx';
-import { IdentityField, isWholeIdentity, PlaceFields, usePlace } from './place-fields.tsx';
+import { type FolderBrowserState, FolderView, FolderRow, useFolderBrowser } from './folder-view.tsx';
+import { AgeIdentityField, isCompleteAgeIdentity, BackupLocationFields, useBackupLocation } from './place-fields.tsx';
 
 type Picked = Omit<FetchRequest, 'identity'>;
 
@@ -20,12 +20,12 @@ type Picked = Omit<FetchRequest, 'identity'>;
 export function useBackupSource(first?: string) {
   const [picked, pick] = useState<Picked | null>(first === undefined ? null : { from: first });
   const [identity, setIdentity] = useState('');
-  const folder = useFolder();
+  const folder = useFolderBrowser();
   // A file of `cluster backup` may be encrypted under any name, so the key is also offered on request.
   const [hasKey, setHasKey] = useState(false);
   const isEncrypted = picked !== null && (hasKey || picked.from.endsWith('.age'));
   const isPlain = picked !== null && isLocalPath(picked.from) && !isEncrypted;
-  const isReady = picked !== null && !isPlain && (!isEncrypted || isWholeIdentity(identity));
+  const isReady = picked !== null && !isPlain && (!isEncrypted || isCompleteAgeIdentity(identity));
   const opened = useQuery(
     calls.backups.open.queryOptions({ input: isReady ? { ...picked, ...(isEncrypted && { identity }) } : skipToken }),
   );
@@ -34,13 +34,13 @@ export function useBackupSource(first?: string) {
 }
 type BackupSource = ReturnType<typeof useBackupSource>;
 
-export function SourcePicker({ source }: { source: BackupSource }) {
+export function BackupSourcePicker({ source }: { source: BackupSource }) {
   const [where, setWhere] = useState<'here' | 'store'>('here');
   const { folder, picked, pick } = source;
   return (
     <>
       <div>
-        <Segmented
+        <SegmentedControl
           label="Backup location"
           value={where}
           onChange={setWhere}
@@ -55,23 +55,23 @@ export function SourcePicker({ source }: { source: BackupSource }) {
   );
 }
 
-function Local({ folder, picked, pick }: Pick<BackupSource, 'picked' | 'pick'> & { folder: FolderSeen }) {
+function Local({ folder, picked, pick }: Pick<BackupSource, 'picked' | 'pick'> & { folder: FolderBrowserState }) {
   return <FolderView folder={folder} picked={picked?.from ?? null} onPick={(from) => pick({ from })} />;
 }
 
 function Stored({ picked, pick }: Pick<BackupSource, 'picked' | 'pick'>) {
-  const place = usePlace();
+  const place = useBackupLocation();
   const { listing } = place;
   return (
     <>
-      <PlaceFields place={place} verb="List backups" />
+      <BackupLocationFields place={place} verb="List backups" />
       {listing.isSuccess && (
         <ul
           className="max-h-56 overflow-y-auto rounded-lg border border-line bg-bg"
           aria-label="Backups at this location"
         >
           {listing.data.backups.map(({ path, clusterName, createdAtUnixMs, revision, fileBytes, isEncrypted }) => (
-            <Line
+            <FolderRow
               key={path}
               icon={FileArchive}
               isPicked={picked?.from === path}
@@ -79,7 +79,7 @@ function Stored({ picked, pick }: Pick<BackupSource, 'picked' | 'pick'>) {
               aside={`revision ${formatCount(revision)} · ${formatBytes(fileBytes)}${isEncrypted ? ' · encrypted' : ''}`}
             >
               {clusterName}, {formatDateTime(createdAtUnixMs)}
-            </Line>
+            </FolderRow>
           ))}
           {listing.data.backups.length === 0 && <li className="px-3 py-1.5 text-faint">No backups found.</li>}
         </ul>
@@ -89,13 +89,13 @@ function Stored({ picked, pick }: Pick<BackupSource, 'picked' | 'pick'>) {
 }
 
 /** Asks for the key of an encrypted backup, and shows how fetching goes. `failure`: of reading the plain file. */
-export function SourceProgress({ source, failure }: { source: BackupSource; failure?: Error | null }) {
+export function BackupSourceProgress({ source, failure }: { source: BackupSource; failure?: Error | null }) {
   const { isEncrypted, identity, setIdentity, opened } = source;
   return (
     <>
-      {failure && <OfferKey source={source} />}
-      {isEncrypted && <IdentityField value={identity} onChange={setIdentity} />}
-      {opened.isFetching && <Busy>Fetching the backup…</Busy>}
+      {failure && <DecryptionKeyPrompt source={source} />}
+      {isEncrypted && <AgeIdentityField value={identity} onChange={setIdentity} />}
+      {opened.isFetching && <BusyIndicator>Fetching the backup…</BusyIndicator>}
       <FailureNote failure={opened.error} />
       {opened.isError && (
         <Button needsEngine size="sm" className="justify-self-start" onClick={() => void opened.refetch()}>
@@ -107,7 +107,7 @@ export function SourceProgress({ source, failure }: { source: BackupSource; fail
 }
 
 /** For a file that could not be read as it is. */
-export function OfferKey({ source }: { source: BackupSource }) {
+export function DecryptionKeyPrompt({ source }: { source: BackupSource }) {
   if (source.isEncrypted || source.path !== source.picked?.from) return null;
   return (
     <Button size="sm" className="justify-self-start" onClick={() => source.setHasKey(true)}>

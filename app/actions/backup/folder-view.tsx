@@ -4,14 +4,14 @@ import { CornerLeftUp, FileArchive, Folder } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { LocalFolder } from '../../../electron/contract/backup.ts';
-import { pathIn } from '../../../electron/shared/local-paths.ts';
+import { joinLocalPath } from '../../../electron/shared/local-paths.ts';
 import { calls } from '../../state/calls.ts';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { useLast } from '../../ui/use-last.ts';
+import { useLastNonNull } from '../../ui/use-last.ts';
 import { formatDateTime } from '../../words/format.ts';
 
-export interface FolderSeen {
+export interface FolderBrowserState {
   /** The last folder that could be read. */
   readonly shown: LocalFolder | null;
   readonly failure: Error | null;
@@ -19,14 +19,14 @@ export interface FolderSeen {
 }
 
 /** Starts in the home folder. */
-export function useFolder(): FolderSeen {
+export function useFolderBrowser(): FolderBrowserState {
   const [folder, open] = useState<string | null>(null);
   const { data = null, error } = useQuery(calls.backups.browse.queryOptions({ input: { folder } }));
-  return { shown: useLast(data), failure: error, open };
+  return { shown: useLastNonNull(data), failure: error, open };
 }
 
 export function FolderView(props: {
-  folder: FolderSeen;
+  folder: FolderBrowserState;
   /** The selected path. */
   picked?: string | null;
   onPick?: (path: string) => void;
@@ -35,7 +35,7 @@ export function FolderView(props: {
   const { onPick } = props;
   if (shown === null)
     return failure === null ? <p className="text-dim">Reading the directory…</p> : <FailureNote failure={failure} />;
-  const within = (name: string) => pathIn(shown.folder, name);
+  const within = (name: string) => joinLocalPath(shown.folder, name);
   return (
     <div className="grid gap-2">
       <FailureNote failure={failure} />
@@ -44,17 +44,17 @@ export function FolderView(props: {
       </p>
       <ul className="max-h-56 overflow-y-auto rounded-lg border border-line bg-bg" aria-label={`In ${shown.folder}`}>
         {shown.parent !== null && (
-          <Line icon={CornerLeftUp} onClick={() => open(shown.parent ?? '/')}>
+          <FolderRow icon={CornerLeftUp} onClick={() => open(shown.parent ?? '/')}>
             parent directory
-          </Line>
+          </FolderRow>
         )}
         {shown.folders.map((name) => (
-          <Line key={name} icon={Folder} onClick={() => open(within(name))}>
+          <FolderRow key={name} icon={Folder} onClick={() => open(within(name))}>
             {name}
-          </Line>
+          </FolderRow>
         ))}
         {shown.backups.map(({ name, bytes, modifiedAtUnixMs }) => (
-          <Line
+          <FolderRow
             key={name}
             icon={FileArchive}
             isPicked={props.picked === within(name)}
@@ -62,7 +62,7 @@ export function FolderView(props: {
             aside={`${formatBytes(bytes)} · ${formatDateTime(modifiedAtUnixMs)}`}
           >
             {name}
-          </Line>
+          </FolderRow>
         ))}
         {shown.folders.length + shown.backups.length === 0 && (
           <li className="px-3 py-1.5 text-faint">This directory has no subdirectories or backups.</li>
@@ -72,7 +72,7 @@ export function FolderView(props: {
   );
 }
 
-export function Line(props: {
+export function FolderRow(props: {
   icon: typeof Folder;
   isPicked?: boolean;
   onClick?: (() => void) | undefined;
@@ -87,18 +87,18 @@ export function Line(props: {
       <span className="text-xs text-faint">{props.aside}</span>
     </>
   );
-  const look = 'flex w-full items-center gap-2 px-3 py-1.5 text-left';
+  const style = 'flex w-full items-center gap-2 px-3 py-1.5 text-left';
   return (
     <li className="border-line not-first:border-t">
       {props.onClick === undefined ? (
-        <div className={cn(look, 'text-faint')}>{inside}</div>
+        <div className={cn(style, 'text-faint')}>{inside}</div>
       ) : (
         <button
           type="button"
           aria-pressed={props.isPicked}
           onClick={props.onClick}
           className={cn(
-            look,
+            style,
             '-outline-offset-2 hover:bg-raise',
             props.isPicked === true && 'bg-accentwash font-medium',
           )}

@@ -2,35 +2,35 @@
 import { History } from 'lucide-react';
 import { locationOf } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { firstSecondOf } from '../../../cluster-node/shared/contract/services/periods.ts';
-import { describeDoubts, type ScheduledBackups } from '../../../electron/contract/scheduled-backups.ts';
+import { describeRestoreCaveats, type ScheduledBackups } from '../../../electron/contract/scheduled-backups.ts';
 import { engineNow } from '../../state/clock.ts';
 import { failureOf } from '../../state/failure.ts';
-import { Busy } from '../../ui/busy.tsx';
+import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { SelectField, TextField } from '../../ui/field.tsx';
-import { Segmented } from '../../ui/segmented.tsx';
-import { formatClock, formatCount, formatDate, formatMoment } from '../../words/format.ts';
-import { Line } from './folder-view.tsx';
-import { IdentityField, PlaceFields } from './place-fields.tsx';
-import { type MomentSource, OTHER_PLACE, targetIn } from './use-moment.ts';
+import { SegmentedControl } from '../../ui/segmented.tsx';
+import { formatClock, formatCount, formatDate, formatTimestamp } from '../../words/format.ts';
+import { FolderRow } from './folder-view.tsx';
+import { AgeIdentityField, BackupLocationFields } from './place-fields.tsx';
+import { type RestorePointSource, OTHER_LOCATION, parseRestoreTarget } from './use-moment.ts';
 
 export type RestoreKind = 'backup' | 'moment';
 
-export function KindSwitch({ value, onChange }: { value: RestoreKind; onChange: (kind: RestoreKind) => void }) {
+export function RestoreKindSwitch({ value, onChange }: { value: RestoreKind; onChange: (kind: RestoreKind) => void }) {
   const options = [
     { value: 'backup', label: 'A backup' },
     { value: 'moment', label: 'A point in time' },
   ] as const;
   return (
     <div>
-      <Segmented label="What to restore" {...{ value, onChange, options }} />
+      <SegmentedControl label="What to restore" {...{ value, onChange, options }} />
     </div>
   );
 }
 
-export function MomentPicker({ source }: { source: MomentSource }) {
+export function RestorePointPicker({ source }: { source: RestorePointSource }) {
   const { form, owners, place, own, found, replay, progress } = source;
   const { ownerId } = form.values;
   const stores = owners.flatMap(({ clusterId: value, name, backups }) =>
@@ -40,7 +40,9 @@ export function MomentPicker({ source }: { source: MomentSource }) {
     return (
       <div className="grid gap-2 py-4">
         <div className="flex items-center gap-3">
-          <Busy className="flex-1">Nothing has been changed yet: {progress?.text ?? 'starting'}…</Busy>
+          <BusyIndicator className="flex-1">
+            Nothing has been changed yet: {progress?.text ?? 'starting'}…
+          </BusyIndicator>
           <Button size="sm" onClick={source.reset}>
             Stop
           </Button>
@@ -58,21 +60,21 @@ export function MomentPicker({ source }: { source: MomentSource }) {
         <SelectField
           label="Backup destination"
           {...form.field('ownerId')}
-          options={[...stores, { value: OTHER_PLACE, label: 'Another location…' }]}
+          options={[...stores, { value: OTHER_LOCATION, label: 'Another location…' }]}
         />
       )}
-      {ownerId === OTHER_PLACE && <PlaceFields place={place} verb="List periods" />}
-      {own.isLoading && <Busy>Reading the backup destination…</Busy>}
+      {ownerId === OTHER_LOCATION && <BackupLocationFields place={place} verb="List periods" />}
+      {own.isLoading && <BusyIndicator>Reading the backup destination…</BusyIndicator>}
       <FailureNote failure={own.error} />
       {found !== undefined && <Periods found={found} source={source} />}
-      {(found !== undefined || ownerId !== OTHER_PLACE) && <TargetForm source={source} />}
+      {(found !== undefined || ownerId !== OTHER_LOCATION) && <TargetForm source={source} />}
       <Refusal source={source} />
     </>
   );
 }
 
 /** A click takes a period's cluster and its end. */
-function Periods({ found, source }: { found: ScheduledBackups; source: MomentSource }) {
+function Periods({ found, source }: { found: ScheduledBackups; source: RestorePointSource }) {
   const { periods = [], backups, unknown } = found;
   const hasSeveral = new Set(periods.map(({ clusterId }) => clusterId)).size > 1;
   const nameOf = (id: string) => backups.find(({ clusterId }) => clusterId === id)?.clusterName ?? '';
@@ -83,7 +85,7 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
       </p>
       <ul className="max-h-40 overflow-y-auto rounded-lg border border-line bg-bg" aria-label="Periods">
         {periods.toReversed().map(({ clusterId, generationId, from, to, isDiscarded, isUnverified }) => (
-          <Line
+          <FolderRow
             key={`${generationId} ${from.revision} ${from.atUnixMs} ${to.atUnixMs}`}
             icon={History}
             isPicked={hasSeveral && clusterId === source.cluster}
@@ -93,13 +95,13 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
               if (isDiscarded) source.form.set({ kind: 'time', text: new Date(to.atUnixMs).toISOString() });
               else source.form.set({ kind: 'revision', text: String(to.revision) });
             }}
-            aside={`${hasSeveral ? `${nameOf(clusterId)} (${clusterId}) · ` : ''}revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}${describeDoubts({ isDiscarded, isUnverified })}`}
+            aside={`${hasSeveral ? `${nameOf(clusterId)} (${clusterId}) · ` : ''}revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}${describeRestoreCaveats({ isDiscarded, isUnverified })}`}
           >
-            {formatMoment(firstSecondOf(from))} to{' '}
+            {formatTimestamp(firstSecondOf(from))} to{' '}
             {formatDate(from.atUnixMs) === formatDate(to.atUnixMs)
               ? formatClock(to.atUnixMs)
-              : formatMoment(to.atUnixMs)}
-          </Line>
+              : formatTimestamp(to.atUnixMs)}
+          </FolderRow>
         ))}
         {periods.length === 0 && (
           <li className="px-3 py-1.5 text-faint">
@@ -117,17 +119,17 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
   );
 }
 
-function TargetForm({ source }: { source: MomentSource }) {
+function TargetForm({ source }: { source: RestorePointSource }) {
   const { form, found, cluster, replay } = source;
   const { kind, text } = form.values;
-  const read = targetIn(form.values, engineNow());
+  const read = parseRestoreTarget(form.values, engineNow());
   const target = typeof read === 'string' ? null : read;
   const needsKey =
     found?.backups.some((one) => one.isEncrypted && one.clusterId === (cluster ?? one.clusterId)) ||
     (replay.error !== null && failureOf(replay.error).kind === 'identityNeeded');
   const timeHint =
     target?.kind === 'time'
-      ? `That is ${formatMoment(target.atUnixMs)}.`
+      ? `That is ${formatTimestamp(target.atUnixMs)}.`
       : 'For example, 14:02:30, yesterday 23:00 or 10m';
   return (
     <form
@@ -138,7 +140,7 @@ function TargetForm({ source }: { source: MomentSource }) {
       }}
     >
       <div>
-        <Segmented
+        <SegmentedControl
           label="How to specify the point in time"
           value={kind}
           onChange={(next) => form.set({ kind: next, text: '' })}
@@ -160,11 +162,11 @@ function TargetForm({ source }: { source: MomentSource }) {
           problem={typeof read === 'string' ? read : null}
         />
       )}
-      {needsKey && <IdentityField {...form.choice('identity')} />}
+      {needsKey && <AgeIdentityField {...form.choice('identity')} />}
       <Button
         needsEngine
         type="submit"
-        look="primary"
+        variant="primary"
         className="justify-self-start"
         disabled={target === null}
         data-testid="moment-replay"
@@ -180,7 +182,7 @@ function scrollTo(element: HTMLElement | null): void {
   element?.scrollIntoView({ block: 'nearest' });
 }
 
-function Refusal({ source }: { source: MomentSource }) {
+function Refusal({ source }: { source: RestorePointSource }) {
   const { error } = source.replay;
   if (error === null) return null;
   const revisions = (failureOf(error).remedies ?? []).flatMap(({ revision }) => revision ?? []);
@@ -205,13 +207,13 @@ function Refusal({ source }: { source: MomentSource }) {
 }
 
 /** Stands in place of the picker once the moment is there. */
-export function ChosenMoment({ source: { replayed, reset } }: { source: MomentSource }) {
+export function SelectedRestorePoint({ source: { replayed, reset } }: { source: RestorePointSource }) {
   if (replayed === null) return null;
   const { clusterName, revision, createdAtUnixMs } = replayed.manifest;
   return (
     <p className="flex items-center gap-3">
       <span className="min-w-0 flex-1 font-medium" data-testid="moment-chosen">
-        {clusterName} at {formatMoment(createdAtUnixMs)}, revision {formatCount(revision)}
+        {clusterName} at {formatTimestamp(createdAtUnixMs)}, revision {formatCount(revision)}
       </span>
       <Button size="sm" onClick={reset}>
         Select another point in time

@@ -5,20 +5,20 @@ import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { useForm } from '../../ui/use-form.ts';
-import { isS3Location, loginOf, NO_LOGIN, S3Fields } from './s3-fields.tsx';
+import { isS3Location, s3LoginFromForm, EMPTY_S3_LOGIN, S3Fields } from './s3-fields.tsx';
 
-export function usePlace() {
-  const form = useForm({ ...NO_LOGIN, location: '' }, (values) => {
+export function useBackupLocation() {
+  const form = useForm({ ...EMPTY_S3_LOGIN, location: '' }, (values) => {
     const location = values.location.trim();
     if (!isS3Location(location)) return location === '' ? null : { location };
-    return values.accessKey === '' || values.secretKey === '' ? null : { location, login: loginOf(values) };
+    return values.accessKey === '' || values.secretKey === '' ? null : { location, login: s3LoginFromForm(values) };
   });
   const listing = useMutation(calls.backups.stored.mutationOptions());
   return { form, listing };
 }
 
 /** `verb`: the text of the button that lists it. */
-export function PlaceFields({ place, verb }: { place: ReturnType<typeof usePlace>; verb: string }) {
+export function BackupLocationFields({ place, verb }: { place: ReturnType<typeof useBackupLocation>; verb: string }) {
   const { form, listing } = place;
   return (
     <>
@@ -41,7 +41,7 @@ export function PlaceFields({ place, verb }: { place: ReturnType<typeof usePlace
   );
 }
 
-export function IdentityField({ value, onChange }: { value: string; onChange: (identity: string) => void }) {
+export function AgeIdentityField({ value, onChange }: { value: string; onChange: (identity: string) => void }) {
   return (
     <TextField
       label="Secret key (age)"
@@ -53,4 +53,4 @@ export function IdentityField({ value, onChange }: { value: string; onChange: (i
   );
 }
 
-export const isWholeIdentity = (text: string): boolean => /AGE-SECRET-KEY-[A-Z0-9-]{59}/.test(text);
+export const isCompleteAgeIdentity = (text: string): boolean => /AGE-SECRET-KEY-[A-Z0-9-]{59}/.test(text);

@@ -1,20 +1,20 @@
 import { recipientsSchema } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { TextField } from '../../ui/field.tsx';
-import type { Fields } from '../../ui/use-form.ts';
+import type { FormFields } from '../../ui/use-form.ts';
 
 /** null: one of them is no public key of age. */
-export function recipientsIn(text: string): string[] | null {
+export function parseAgeRecipients(text: string): string[] | null {
   return recipientsSchema.safeParse(text.split(/[\s,]+/).filter(Boolean)).data ?? null;
 }
 
-export function RecipientsField(field: ReturnType<Fields<object>['field']>) {
+export function RecipientsField(field: ReturnType<FormFields<object>['field']>) {
   return (
     <TextField
       label="Encrypt to"
       placeholder="not encrypted"
       hint="Enter public keys created with age-keygen. The backup cannot be restored without one of the matching secret keys."
       {...field}
-      problem={recipientsIn(field.value) === null ? 'enter age public keys, which start with "age1"' : null}
+      problem={parseAgeRecipients(field.value) === null ? 'enter age public keys, which start with "age1"' : null}
     />
   );
 }

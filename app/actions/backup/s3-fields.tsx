@@ -1,18 +1,18 @@
 /** The fields of a login for S3. */
 import { SSE_ALGORITHMS } from '../../../cluster-node/shared/contract/services/backups.ts';
 import type { S3Login } from '../../../electron/contract/scheduled-backups.ts';
-import { AreaField, SelectField, TextField } from '../../ui/field.tsx';
-import { Fold } from '../../ui/fold.tsx';
-import type { Fields } from '../../ui/use-form.ts';
+import { TextAreaField, SelectField, TextField } from '../../ui/field.tsx';
+import { Collapsible } from '../../ui/fold.tsx';
+import type { FormFields } from '../../ui/use-form.ts';
 
 type Encryption = Partial<Record<'sse' | 'sseKmsKeyId', string | undefined>>;
-export type TypedLogin = Readonly<Record<keyof S3Login, string> & Encryption>;
-export const NO_LOGIN: TypedLogin = { accessKey: '', secretKey: '', sessionToken: '', region: '', ca: '' };
+export type S3LoginForm = Readonly<Record<keyof S3Login, string> & Encryption>;
+export const EMPTY_S3_LOGIN: S3LoginForm = { accessKey: '', secretKey: '', sessionToken: '', region: '', ca: '' };
 
 export const isS3Location = (location: string): boolean => /^https?:\/\//.test(location.trim());
 
 /** Without the optional fields that are empty. */
-export function loginOf(typed: TypedLogin): S3Login & Encryption {
+export function s3LoginFromForm(typed: S3LoginForm): S3Login & Encryption {
   const { accessKey, secretKey, sessionToken, region, ca, sse = '', sseKmsKeyId = '' } = typed;
   return {
     accessKey: accessKey.trim(),
@@ -25,7 +25,7 @@ export function loginOf(typed: TypedLogin): S3Login & Encryption {
   };
 }
 
-export function S3Fields(props: { form: Fields<TypedLogin>; secretHint?: string; isForUploads?: boolean }) {
+export function S3Fields(props: { form: FormFields<S3LoginForm>; secretHint?: string; isForUploads?: boolean }) {
   const { values: typed, field } = props.form;
   return (
     <>
@@ -34,19 +34,19 @@ export function S3Fields(props: { form: Fields<TypedLogin>; secretHint?: string;
         <TextField label="Secret key" type="password" hint={props.secretHint} {...field('secretKey')} />
         <TextField label="Region" placeholder="automatic" {...field('region')} />
       </div>
-      <Fold title="Temporary credentials">
+      <Collapsible title="Temporary credentials">
         <TextField
           label="Session token"
           type="password"
           hint="Synod does not renew the token, so access to S3 ends when it expires."
           {...field('sessionToken')}
         />
-      </Fold>
-      <Fold title="Custom CA" startsOpen={typed.ca !== ''}>
-        <AreaField label="Certificates (PEM)" style={{ height: '6rem' }} {...field('ca')} />
-      </Fold>
+      </Collapsible>
+      <Collapsible title="Custom CA" startsOpen={typed.ca !== ''}>
+        <TextAreaField label="Certificates (PEM)" style={{ height: '6rem' }} {...field('ca')} />
+      </Collapsible>
       {props.isForUploads && (
-        <Fold title="Server-side encryption" startsOpen={Boolean(typed.sse)}>
+        <Collapsible title="Server-side encryption" startsOpen={Boolean(typed.sse)}>
           <div className="grid grid-cols-3 gap-3">
             <SelectField
               label="Algorithm"
@@ -65,7 +65,7 @@ export function S3Fields(props: { form: Fields<TypedLogin>; secretHint?: string;
               />
             )}
           </div>
-        </Fold>
+        </Collapsible>
       )}
     </>
   );

@@ -3,25 +3,28 @@ import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import type { RestoreTarget } from '../../../cluster-node/shared/contract/services/replay.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
-import { type ReplayProgress, type ReplayRequest, replayedIn } from '../../../electron/contract/restore.ts';
+import { type ReplayProgress, type ReplayRequest, awaitReplayResult } from '../../../electron/contract/restore.ts';
 import { readTime } from '../../../electron/shared/times.ts';
-import { fleet } from '../../live/fleet.ts';
+import { fleetStore } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { timeZone } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
 import { useForm } from '../../ui/use-form.ts';
-import { usePlace } from './place-fields.tsx';
+import { useBackupLocation } from './place-fields.tsx';
 
-export const OTHER_PLACE = '';
+export const OTHER_LOCATION = '';
 const NO_CLUSTERS: readonly ClusterView[] = [];
 
-export interface Typed {
+export interface RestoreTargetInput {
   readonly kind: RestoreTarget['kind'];
   readonly text: string;
 }
 
 /** A string says what is wrong. null: nothing is typed yet. */
-export function targetIn({ kind, text }: Typed, nowUnixMs: number): RestoreTarget | string | null {
+export function parseRestoreTarget(
+  { kind, text }: RestoreTargetInput,
+  nowUnixMs: number,
+): RestoreTarget | string | null {
   if (kind === 'latest') return { kind };
   if (text.trim() === '') return null;
   if (kind === 'revision') {
@@ -34,7 +37,7 @@ export function targetIn({ kind, text }: Typed, nowUnixMs: number): RestoreTarge
 }
 
 /** `into`: the cluster whose data is replaced. `unfinished`: the revision of its restore that is to be continued. */
-export function useMoment({
+export function useRestorePoint({
   into,
   unfinished,
   isShown,
@@ -43,19 +46,19 @@ export function useMoment({
   unfinished?: number | undefined;
   isShown: boolean;
 }) {
-  const clusters = useStore(fleet, (value) => value?.clusters ?? NO_CLUSTERS);
+  const clusters = useStore(fleetStore, (value) => value?.clusters ?? NO_CLUSTERS);
   const owners = clusters.filter(({ backups }) => backups?.settings.store);
   const owner = into ? owners.find(({ clusterId }) => clusterId === into.clusterId) : owners[0];
   const form = useForm({
-    ownerId: owner?.clusterId ?? OTHER_PLACE,
+    ownerId: owner?.clusterId ?? OTHER_LOCATION,
     pickedId: '',
-    kind: 'time' as Typed['kind'],
+    kind: 'time' as RestoreTargetInput['kind'],
     text: '',
     identity: '',
   });
   const { ownerId, pickedId, identity } = form.values;
-  const place = usePlace();
-  const isOwn = ownerId !== OTHER_PLACE;
+  const place = useBackupLocation();
+  const isOwn = ownerId !== OTHER_LOCATION;
   const own = useQuery(
     calls.backups.scheduled.queryOptions({ input: isShown && isOwn ? { clusterId: ownerId } : skipToken }),
   );
@@ -67,7 +70,7 @@ export function useMoment({
   const replay = useQuery({
     queryKey: ['replay', request],
     queryFn: request
-      ? ({ signal }) => replayedIn(calls.restores.replay.call(request, { signal }), setProgress)
+      ? ({ signal }) => awaitReplayResult(calls.restores.replay.call(request, { signal }), setProgress)
       : skipToken,
   });
   const ids = new Set(found?.periods?.map(({ clusterId }) => clusterId));
@@ -87,4 +90,4 @@ export function useMoment({
   const reset = () => setRequest(null);
   return { form, owners, place, own, found, cluster, begin, reset, progress, replay, replayed: replay.data ?? null };
 }
-export type MomentSource = ReturnType<typeof useMoment>;
+export type RestorePointSource = ReturnType<typeof useRestorePoint>;

@@ -4,12 +4,12 @@ import { CircleCheck } from 'lucide-react';
 import { formatBytes, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { BackupContent } from '../../../electron/contract/backup.ts';
 import { calls } from '../../state/calls.ts';
-import { Busy } from '../../ui/busy.tsx';
+import { BusyIndicator } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { formatCount, formatDateTime, formatMoment } from '../../words/format.ts';
+import { formatCount, formatDateTime, formatTimestamp } from '../../words/format.ts';
 
 /** `path` null: no file is selected. */
-export function useVerified(path: string | null): UseQueryResult<BackupContent> {
+export function useVerifiedBackup(path: string | null): UseQueryResult<BackupContent> {
   return useQuery(calls.backups.verify.queryOptions({ input: path === null ? skipToken : { path } }));
 }
 
@@ -31,7 +31,7 @@ function originOf(content: BackupContent): Line[] {
     const made =
       replayed.revisionAtUnixMs === null
         ? 'written at an unknown time'
-        : `written at ${formatMoment(replayed.revisionAtUnixMs)}`;
+        : `written at ${formatTimestamp(replayed.revisionAtUnixMs)}`;
     return [
       ['cluster', `${clusterName} (${clusterId})`],
       ['up to', `revision ${formatCount(revision)}, ${made}`],
@@ -46,10 +46,10 @@ function originOf(content: BackupContent): Line[] {
   ];
 }
 
-export function VerifiedView({ verified }: { verified: UseQueryResult<BackupContent> }) {
+export function VerifiedBackupView({ verified }: { verified: UseQueryResult<BackupContent> }) {
   const { data: manifest, error: failure, isFetching } = verified;
   if (failure !== null) return <FailureNote failure={failure} />;
-  if (isFetching) return <Busy>Verifying the backup…</Busy>;
+  if (isFetching) return <BusyIndicator>Verifying the backup…</BusyIndicator>;
   if (manifest === undefined) return null;
   const lines: Line[] = [
     ...originOf(manifest),

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from 'react';
-import { CERTIFICATE_FILE_BYTES, CLIENT_CAS_AT_MOST, certificateFileText } from '../../../electron/contract/cas.ts';
+import { CERTIFICATE_FILE_BYTES, MAX_CLIENT_CAS, certificateFileText } from '../../../electron/contract/cas.ts';
 import { TextField } from '../../ui/field.tsx';
 
 interface Props {
@@ -15,7 +15,7 @@ export function CertificateFilesField({ onChange, ...field }: Props) {
   const [problem, setProblem] = useState<string | null>(null);
   const choose = async (files: readonly File[]) => {
     const large = files.find(({ size }) => size > CERTIFICATE_FILE_BYTES);
-    const tooMany = files.length > CLIENT_CAS_AT_MOST ? `choose at most ${CLIENT_CAS_AT_MOST} files` : null;
+    const tooMany = files.length > MAX_CLIENT_CAS ? `choose at most ${MAX_CLIENT_CAS} files` : null;
     const wrong = large === undefined ? tooMany : `${large.name} is too large for a certificate file`;
     setProblem(wrong);
     const read = async (file: File) => certificateFileText(new Uint8Array(await file.arrayBuffer()));

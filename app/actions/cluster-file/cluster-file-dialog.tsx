@@ -5,25 +5,25 @@ import { plural } from '../../../cluster-node/shared/contract/common/wording.ts'
 import { MAX_CLUSTER_FILE_CHARACTERS } from '../../../electron/contract/cluster-file-format.ts';
 import {
   describeSecretFiles,
-  type FilePlan,
-  type GivenFile,
+  type ClusterFilePlan,
+  type ClusterFileInput,
   hasNothingToDo,
 } from '../../../electron/contract/cluster-files.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
-import { survived } from '../../../electron/contract/survival.ts';
+import { describeToleratedLosses } from '../../../electron/contract/survival.ts';
 import { decodeText } from '../../../electron/contract/text-file.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { AreaField, TextField } from '../../ui/field.tsx';
-import { Fold } from '../../ui/fold.tsx';
-import { Objections } from '../../ui/objections.tsx';
+import { TextAreaField, TextField } from '../../ui/field.tsx';
+import { Collapsible } from '../../ui/fold.tsx';
+import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { saveFile } from '../../ui/save-file.ts';
-import { ACCEPT_OUTAGE, ChangeDialog, type Previewing } from '../change-dialog.tsx';
+import { ACCEPT_OUTAGE_LABEL, ChangeDialog, type PreviewConfig } from '../change-dialog.tsx';
 import { AddedHost } from '../hosts/host-answer.tsx';
-import { InOrder } from '../in-order.tsx';
+import { OrderedSteps } from '../in-order.tsx';
 import { QuorumTable } from '../members/members-preview.tsx';
-import { PLAN_THE_REST } from '../rollout/apply.tsx';
+import { PLAN_REMAINING_LABEL } from '../rollout/apply.tsx';
 import { PlanView } from '../rollout/plan-view.tsx';
 
 const EXAMPLE = 'name: orders\nhosts: [db1, db2, db3]\nsettings:\n  quota: 2GiB';
@@ -33,7 +33,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
   const written = useQuery(
     calls.clusterFiles.write.queryOptions({ input: cluster === null ? skipToken : { clusterId: cluster.clusterId } }),
   );
-  const [changed, setChanged] = useState<GivenFile | null>(null);
+  const [changed, setChanged] = useState<ClusterFileInput | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
   const hosts = useHosts();
   const file = changed ?? { text: written.data?.text ?? '', source: `${cluster?.name ?? 'cluster'}.yaml` };
@@ -54,7 +54,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
       title={cluster === null ? 'Open a cluster file' : `Cluster file for ${cluster.name}`}
       description="The file describes hosts, addresses, labels and settings, and contains no secrets. “Show the plan” lists the changes that would make the cluster match the file."
       verb="Apply this plan"
-      retry={PLAN_THE_REST}
+      retry={PLAN_REMAINING_LABEL}
       formButton={{
         label: 'Save as a file',
         disabled: isEmpty,
@@ -80,7 +80,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
         return host && <AddedHost host={host} />;
       }}
       resultButtons={(done, { repeat }) => [
-        'waiting' in done && { label: 'Continue', look: 'primary', onClick: repeat },
+        'waiting' in done && { label: 'Continue', variant: 'primary', onClick: repeat },
       ]}
     >
       <FailureNote failure={written.error} />
@@ -90,7 +90,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
         problem={problem}
         onChange={(event) => void open(event.target.files?.[0])}
       />
-      <AreaField
+      <TextAreaField
         label="Cluster file"
         hint="Paths in the file refer to the computer where Synod runs, and must start with / or ~."
         className="[&_textarea]:h-[44vh]"
@@ -104,7 +104,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
 }
 
 /** New hosts come into the fleet first. Then the file is planned again. */
-const filePreview: Previewing<GivenFile, FilePlan> = {
+const filePreview: PreviewConfig<ClusterFileInput, ClusterFilePlan> = {
   button: { label: 'Show the plan' },
   ask: calls.clusterFiles.plan.call,
   render: (plan) => <FilePlanView plan={plan} />,
@@ -116,8 +116,8 @@ const filePreview: Previewing<GivenFile, FilePlan> = {
     const that = `${deletes.length === 1 ? 'its' : 'their'} data will be deleted`;
     return {
       ...frame,
-      look: stopsWrites ? 'dangerSolid' : deletes.length > 0 ? 'danger' : 'primary',
-      accept: [stopsWrites && { label: ACCEPT_OUTAGE }],
+      variant: stopsWrites ? 'dangerSolid' : deletes.length > 0 ? 'danger' : 'primary',
+      accept: [stopsWrites && { label: ACCEPT_OUTAGE_LABEL }],
       confirm: deletes.length > 0 && { name: deletes.join(', '), that },
       asksWhy: true,
     };
@@ -125,15 +125,15 @@ const filePreview: Previewing<GivenFile, FilePlan> = {
 };
 
 /** What applying a cluster file does: objections, new hosts, and the steps with their usual previews. */
-function FilePlanView({ plan }: { plan: FilePlan }) {
+function FilePlanView({ plan }: { plan: ClusterFilePlan }) {
   const { name, newHosts, steps, onHosts, refusals } = plan;
   return (
     <div className="grid gap-3" data-testid="file-plan">
-      <Objections refusals={refusals} warnings={plan.warnings} remedies={plan.remedies} />
+      <RefusalsAndWarnings refusals={refusals} warnings={plan.warnings} remedies={plan.remedies} />
       {refusals.length === 0 && hasNothingToDo(plan) && (
         <p className="font-semibold">Nothing to do: {name} already matches the file.</p>
       )}
-      {survived(plan).map((text) => (
+      {describeToleratedLosses(plan).map((text) => (
         <p key={text} className="text-dim">
           {text}
         </p>
@@ -159,12 +159,12 @@ function FilePlanView({ plan }: { plan: FilePlan }) {
                 {at + 1}. {title}
               </h3>
               {runs.length > 0 && (
-                <Fold title="Details">
+                <Collapsible title="Details">
                   <div className="grid gap-3">
                     {quorums.length > 0 && <QuorumTable quorums={quorums} />}
-                    <InOrder runs={runs} />
+                    <OrderedSteps runs={runs} />
                   </div>
-                </Fold>
+                </Collapsible>
               )}
             </li>
           ))}

@@ -1,8 +1,8 @@
 /** What the operator has typed and not saved. It is kept in the browser, so it outlives a change of tab and the window. */
 import * as z from 'zod';
-import { kept } from '../../state/preferences.ts';
+import { persistedStore } from '../../state/preferences.ts';
 
-const draftsSchema = z.object({
+const drillDraftsSchema = z.object({
   /** A drill of the library, or a key of `texts`. null: the first of the library. */
   opened: z.string().nullable(),
   /** Changed drills by name. Those that are not in the library have a space in their key, which no name has. */
@@ -13,23 +13,23 @@ const draftsSchema = z.object({
     ]),
   ),
 });
-export type Drafts = z.infer<typeof draftsSchema>;
+export type DrillDrafts = z.infer<typeof drillDraftsSchema>;
 
-export const drafts = kept('drillDrafts', draftsSchema, { opened: null, texts: [] });
+export const drillDrafts = persistedStore('drillDrafts', drillDraftsSchema, { opened: null, texts: [] });
 
-export function changeDrafts(change: Partial<Drafts>): void {
-  drafts.set({ ...drafts.get(), ...change });
+export function changeDrafts(change: Partial<DrillDrafts>): void {
+  drillDrafts.set({ ...drillDrafts.get(), ...change });
 }
 
 /** `text` null: forgets the changes. */
 export function setDraft(key: string, text: string | null, base?: string): void {
-  const texts = new Map(drafts.get().texts);
+  const texts = new Map(drillDrafts.get().texts);
   if (text === null) texts.delete(key);
   else texts.set(key, { text, base: texts.get(key)?.base ?? base });
   changeDrafts({ texts: [...texts] });
 }
 
-export const draftOf = (key: string) => new Map(drafts.get().texts).get(key);
+export const getDrillDraft = (key: string) => new Map(drillDrafts.get().texts).get(key);
 
 const TEMPLATE = `name: my-drill
 about: A follower is killed. Clients should hardly notice.
@@ -45,7 +45,7 @@ expect:
 
 /** Opens a text that is not in the library. */
 export function openNewDraft(text = TEMPLATE): void {
-  const texts = new Map(drafts.get().texts);
+  const texts = new Map(drillDrafts.get().texts);
   let number = 1;
   while (![undefined, text].includes(texts.get(`draft ${number}`)?.text)) number++;
   setDraft(`draft ${number}`, text);

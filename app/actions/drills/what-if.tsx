@@ -6,30 +6,30 @@ import type { ReactNode } from 'react';
 import { useState } from 'react';
 import { type Columns } from '../../../electron/contract/tables.ts';
 import {
-  type Answer,
-  answerColumns,
-  doubtsOf,
+  type VariantResult,
+  variantResultColumns,
+  simulationWarnings,
   MAX_VARIANTS,
-  readChange,
-  type Variant,
+  parseVariantChange,
+  type WhatIfVariant,
   variantTimes,
   variantTitle,
-  type WhatIfQuestion,
+  type WhatIfRequest,
 } from '../../../electron/contract/what-if.ts';
 import { calls } from '../../state/calls.ts';
-import { Busy } from '../../ui/busy.tsx';
+import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
-import { Fold } from '../../ui/fold.tsx';
+import { Collapsible } from '../../ui/fold.tsx';
 import { Table } from '../../ui/table.tsx';
 
 const tones = { yes: 'text-bad', sometimes: 'text-warn', no: 'text-ok', unknown: 'text-unknown' };
 
 /** `stoppedMs`: for how long writes stopped in the incident that the drill imitates. */
-export function WhatIf({ given, stoppedMs = null }: { given: WhatIfQuestion; stoppedMs?: number | null }) {
-  const [chosen, setChosen] = useState<Variant[]>();
+export function WhatIfPanel({ given, stoppedMs = null }: { given: WhatIfRequest; stoppedMs?: number | null }) {
+  const [chosen, setChosen] = useState<WhatIfVariant[]>();
   const { data, error, isFetching } = useQuery(
     calls.drills.whatIf.queryOptions({ input: { ...given, variants: chosen }, placeholderData: keepPreviousData }),
   );
@@ -53,15 +53,20 @@ export function WhatIf({ given, stoppedMs = null }: { given: WhatIfQuestion; sto
           keyOf={(one) => one.title}
           renderActions={({ title }) =>
             title !== answers[0]?.title && (
-              <Button look="ghost" size="sm" aria-label={`Remove ${title}`} onClick={() => setChosen(without(title))}>
+              <Button
+                variant="ghost"
+                size="sm"
+                aria-label={`Remove ${title}`}
+                onClick={() => setChosen(without(title))}
+              >
                 <X aria-hidden className="size-3.5" />
               </Button>
             )
           }
         />
       )}
-      {isFetching && <Busy>Simulating…</Busy>}
-      {[...doubtsOf({ stoppedMs }, answers), ...problems].map((text) => (
+      {isFetching && <BusyIndicator>Simulating…</BusyIndicator>}
+      {[...simulationWarnings({ stoppedMs }, answers), ...problems].map((text) => (
         <p key={text} className="text-xs text-warn">
           {text}
         </p>
@@ -73,22 +78,24 @@ export function WhatIf({ given, stoppedMs = null }: { given: WhatIfQuestion; sto
         />
       )}
       {data && (
-        <Fold title="Simulator assumptions">
+        <Collapsible title="Simulator assumptions">
           <p className="text-xs text-dim">{limits.join(' ')}</p>
-        </Fold>
+        </Collapsible>
       )}
     </div>
   );
 }
 
-const toneOf = ({ figures }: Answer) => tones[figures?.writesStop ?? 'unknown'];
+const toneOf = ({ figures }: VariantResult) => tones[figures?.writesStop ?? 'unknown'];
 
-const columnsUpTo = (longestMs: number): Columns<Answer, ReactNode> => ({
-  ...answerColumns,
-  'writes stop': (one) => <b className={cn('font-semibold', toneOf(one))}>{answerColumns['writes stop'](one)}</b>,
+const columnsUpTo = (longestMs: number): Columns<VariantResult, ReactNode> => ({
+  ...variantResultColumns,
+  'writes stop': (one) => (
+    <b className={cn('font-semibold', toneOf(one))}>{variantResultColumns['writes stop'](one)}</b>
+  ),
   'write downtime': (one) => (
     <>
-      <span className="inline-block min-w-14 pr-2">{answerColumns['write downtime'](one)}</span>
+      <span className="inline-block min-w-14 pr-2">{variantResultColumns['write downtime'](one)}</span>
       <span aria-hidden className={cn('inline-block w-32', toneOf(one))}>
         <span
           className="block h-2 rounded-xs bg-current"
@@ -102,14 +109,14 @@ const columnsUpTo = (longestMs: number): Columns<Answer, ReactNode> => ({
 const fields = Object.entries({ nodes: { label: 'Nodes' }, leader: { label: 'Leader' }, ...variantTimes });
 
 /** The fields for one more variant of a cluster. An empty field changes nothing. */
-function VariantForm({ isFull, onAdd }: { isFull: boolean; onAdd: (variant: Variant) => void }) {
+function VariantForm({ isFull, onAdd }: { isFull: boolean; onAdd: (variant: WhatIfVariant) => void }) {
   const [typed, setTyped] = useState<Record<string, string>>({});
   const [isTried, setIsTried] = useState(false);
-  const variant: Variant = {};
+  const variant: WhatIfVariant = {};
   const problems = new Map<string, string>();
   const filled = Object.entries(typed).filter(([, text]) => text.trim() !== '');
   for (const [key, text] of filled) {
-    const change = readChange(key, text);
+    const change = parseVariantChange(key, text);
     if (typeof change === 'string') problems.set(key, change);
     else Object.assign(variant, change);
   }

@@ -10,7 +10,7 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { OperationProgress } from '../operation-progress.tsx';
 
-export const verdictLooks = {
+export const verdictStyles = {
   pass: { icon: Check, tone: 'text-ok' },
   warn: { icon: TriangleAlert, tone: 'text-warn' },
   fail: { icon: X, tone: 'text-bad' },
@@ -22,7 +22,7 @@ export function CheckList(props: { hostId: string; items: readonly CheckItem[]; 
   return (
     <ul className="overflow-hidden rounded-lg border border-line" aria-label="Check">
       {props.items.map((item) => {
-        const { icon: Icon, tone } = verdictLooks[item.verdict];
+        const { icon: Icon, tone } = verdictStyles[item.verdict];
         return (
           <li key={item.check} className="grid grid-cols-[18px_130px_1fr] gap-2 px-3 py-1.5 not-first:border-t">
             <span>
@@ -57,7 +57,7 @@ function CheckFixView(props: { hostId: string; check: string; fix: CheckFix; onF
   const run = () => fixing.mutate({ hostId, check, fixId: fix.fixId, commands: fix.commands });
   return (
     <span className="mt-1 block">
-      <Button look="ghost" size="sm" className="-ml-2" aria-expanded={open} onClick={() => setOpen(!open)}>
+      <Button variant="ghost" size="sm" className="-ml-2" aria-expanded={open} onClick={() => setOpen(!open)}>
         <ChevronRight aria-hidden className={cn('size-3.5 transition-transform', open && 'rotate-90')} />
         {fix.title}
       </Button>

@@ -10,7 +10,7 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { loginProblemOf } from '../../words/login-problem.ts';
 
-export function HostAnswer({ host }: { host: HostView }) {
+export function HostLoginPrompt({ host }: { host: HostView }) {
   const [secret, setSecret] = useState('');
   const trust = useMutation(calls.hosts.trustKey.mutationOptions());
   const logIn = useMutation(calls.hosts.provideSecret.mutationOptions({ onSuccess: () => setSecret('') }));
@@ -39,7 +39,7 @@ export function HostAnswer({ host }: { host: HostView }) {
           </p>
           <Button
             needsEngine
-            look="primary"
+            variant="primary"
             disabled={trust.isPending}
             onClick={() => trust.mutate({ hostId, fingerprint: offeredKey.fingerprint })}
           >
@@ -70,7 +70,7 @@ export function HostAnswer({ host }: { host: HostView }) {
               onChange={(event) => setSecret(event.target.value)}
               className="flex-1"
             />
-            <Button needsEngine look="primary" type="submit" disabled={logIn.isPending || secret === ''}>
+            <Button needsEngine variant="primary" type="submit" disabled={logIn.isPending || secret === ''}>
               Log in
             </Button>
           </div>
@@ -95,7 +95,7 @@ export function AddedHost({ host }: { host: HostView }) {
         </span>
         <HostReachability state={state} failure={failure} />
       </p>
-      <HostAnswer host={host} />
+      <HostLoginPrompt host={host} />
     </div>
   );
 }

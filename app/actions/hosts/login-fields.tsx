@@ -1,16 +1,16 @@
 /** Fields for a host's name, address and login. */
 import { networkFields, networkTexts } from '../../../electron/contract/host-network.ts';
 import { SelectField, TextField } from '../../ui/field.tsx';
-import { Fold } from '../../ui/fold.tsx';
-import { type Fields } from '../../ui/use-form.ts';
+import { Collapsible } from '../../ui/fold.tsx';
+import { type FormFields } from '../../ui/use-form.ts';
 import type { LoginForm } from './login-form.ts';
 
-export const transports = [
+export const sshTransports = [
   { value: 'builtin', label: "Synod's built-in SSH client" },
   { value: 'openssh', label: "this computer's ssh, for SSH certificates and hardware keys" },
 ];
 
-export function LoginFields({ form, keyProblem }: { form: Fields<LoginForm>; keyProblem?: string | undefined }) {
+export function LoginFields({ form, keyProblem }: { form: FormFields<LoginForm>; keyProblem?: string | undefined }) {
   const { field, values } = form;
   return (
     <div className="grid grid-cols-6 gap-3">
@@ -50,7 +50,7 @@ export function LoginFields({ form, keyProblem }: { form: Fields<LoginForm>; key
           problem={keyProblem}
         />
       )}
-      <SelectField className="col-span-6" label="SSH client" {...field('transport')} options={transports} />
+      <SelectField className="col-span-6" label="SSH client" {...field('transport')} options={sshTransports} />
       <TextField
         className="col-span-6"
         label="Jump hosts"
@@ -59,7 +59,7 @@ export function LoginFields({ form, keyProblem }: { form: Fields<LoginForm>; key
         {...field('via')}
       />
       <div className="col-span-6">
-        <Fold
+        <Collapsible
           title="Peer and client addresses"
           testId="host-network"
           startsOpen={networkFields.some((name) => values[name] !== '')}
@@ -70,7 +70,7 @@ export function LoginFields({ form, keyProblem }: { form: Fields<LoginForm>; key
               return <TextField key={name} label={label} hint={`${meaning}. Empty: ${standard}`} {...field(name)} />;
             })}
           </div>
-        </Fold>
+        </Collapsible>
       </div>
     </div>
   );

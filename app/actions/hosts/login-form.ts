@@ -1,20 +1,20 @@
 /** The form for a host's name, address and login, and its validation. */
-import { givenAddressSchema } from '../../../electron/contract/address.ts';
+import { addressInputSchema } from '../../../electron/contract/address.ts';
 import type { HostChange } from '../../../electron/contract/host-change.ts';
 import {
-  givenNetworkSchema,
+  networkInputSchema,
   type NetworkChange,
   networkFields,
   networkOf,
 } from '../../../electron/contract/host-network.ts';
-import { givenJumpsSchema, type HostAuth } from '../../../electron/contract/login.ts';
+import { jumpHostsInputSchema, type HostAuth } from '../../../electron/contract/login.ts';
 import type { HostView, NewHost } from '../../../electron/contract/model.ts';
-import { type Reject } from '../../ui/use-form.ts';
+import { type RejectField } from '../../ui/use-form.ts';
 import { nameProblem, portProblem } from '../field-problems.ts';
 
 /** An empty field means its default. */
-export const blankNetwork = { peerAddress: '', clientAddress: '', listenPeer: '', listenClient: '' };
-export const blankLogin = {
+export const blankNetworkForm = { peerAddress: '', clientAddress: '', listenPeer: '', listenClient: '' };
+export const blankLoginForm = {
   name: '',
   address: '',
   port: '22',
@@ -23,16 +23,16 @@ export const blankLogin = {
   keyPath: '',
   transport: 'builtin',
   via: '',
-  ...blankNetwork,
+  ...blankNetworkForm,
 };
-export type LoginForm = typeof blankLogin;
+export type LoginForm = typeof blankLoginForm;
 
 export function loginFormOf(host: HostView): LoginForm {
   const { name, address, port, user, auth, transport, via } = host;
   const network = Object.fromEntries(networkFields.map((field) => [field, host[field] ?? '']));
   const keyPath = auth.kind === 'key' ? auth.path : '';
   return {
-    ...blankLogin,
+    ...blankLoginForm,
     ...network,
     name,
     address,
@@ -45,10 +45,13 @@ export function loginFormOf(host: HostView): LoginForm {
   };
 }
 
-const schemas = { ...givenNetworkSchema.shape, address: givenAddressSchema, via: givenJumpsSchema };
+const schemas = { ...networkInputSchema.shape, address: addressInputSchema, via: jumpHostsInputSchema };
 
 /** null: a field is missing. */
-export function loginOf(form: LoginForm, reject: Reject<LoginForm>): (NewHost & { via: string | null }) | null {
+export function newHostFromForm(
+  form: LoginForm,
+  reject: RejectField<LoginForm>,
+): (NewHost & { via: string | null }) | null {
   const { name, user, port } = form;
   const address = form.address.trim();
   reject('name', nameProblem(name));
@@ -65,8 +68,8 @@ export function loginOf(form: LoginForm, reject: Reject<LoginForm>): (NewHost & 
 }
 
 /** The changed fields. null: nothing has changed, or a field is missing. */
-export function changeOf(host: HostView, form: LoginForm, reject: Reject<LoginForm>): HostChange | null {
-  const login = loginOf(form, reject);
+export function hostChangeFromForm(host: HostView, form: LoginForm, reject: RejectField<LoginForm>): HostChange | null {
+  const login = newHostFromForm(form, reject);
   if (login === null) return null;
   const changed = Object.entries({ ...login, ...networkIn(form) }).filter(
     ([field, value]) => JSON.stringify(value) !== JSON.stringify(host[field as keyof typeof login] ?? null),

@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
-import { listed, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { turnBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
+import { formatList, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { maintenanceBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
 import { rebootWaitBounds } from '../../../electron/contract/maintenance.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { readDuration } from '../../../electron/contract/quantities.ts';
@@ -15,20 +15,20 @@ import { stepsPreview } from '../steps-preview.tsx';
 export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () => void; children?: ReactNode }) {
   const { hosts, children } = props;
   const form = useForm({ command: '', allowsDegraded: false, duration: '1h', wait: '15m' }, (values, reject) => {
-    const forMs = readDuration(values.duration, { ...turnBounds, step: 1 });
+    const forMs = readDuration(values.duration, { ...maintenanceBounds, step: 1 });
     if (typeof forMs !== 'number') return reject('duration', forMs.message);
     const waitMs = readDuration(values.wait, { ...rebootWaitBounds, step: 1 });
     if (typeof waitMs !== 'number') return reject('wait', waitMs.message);
     return { forMs, waitMs, command: values.command.trim() || null, allowsDegraded: values.allowsDegraded };
   });
-  const names = listed(hosts.map(({ name }) => name));
+  const names = formatList(hosts.map(({ name }) => name));
   const localNames = hosts.filter(({ origin }) => origin === 'lab').map(({ name }) => name);
   return (
     <ChangeDialog
       onClose={props.onClose}
       title={children ? 'Reboot hosts one at a time' : `Reboot ${names}`}
       verb={`Reboot ${hosts.length === 1 ? names : plural(hosts.length, 'host')}`}
-      look="danger"
+      variant="danger"
       size={children ? 'lg' : 'md'}
       mayRun={hosts.length > 0 && localNames.length === 0}
       asksWhy
@@ -44,7 +44,7 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
       {children}
       {localNames.length > 0 && (
         <p className="text-bad">
-          You cannot reboot {listed(localNames)}. The hosts that Synod creates for a trial are processes on this
+          You cannot reboot {formatList(localNames)}. The hosts that Synod creates for a trial are processes on this
           computer, not separate machines.
         </p>
       )}

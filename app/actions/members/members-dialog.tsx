@@ -1,7 +1,7 @@
 /** A change of a cluster's members: form, preview, then progress. */
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { calls } from '../../state/calls.ts';
-import { ACCEPT_OUTAGE, ChangeDialog } from '../change-dialog.tsx';
+import { ACCEPT_OUTAGE_LABEL, ChangeDialog } from '../change-dialog.tsx';
 import { MembersFormView, type MembersKind, useMembersForm } from './members-form.tsx';
 import { MembersPreviewView } from './members-preview.tsx';
 
@@ -31,7 +31,7 @@ export function MembersDialog(props: {
       size="lg"
       title={`${title} ${cluster.name}`}
       verb={run}
-      look={deletes ? 'danger' : 'primary'}
+      variant={deletes ? 'danger' : 'primary'}
       testId="members-run"
       asksWhy
       confirm={deletes && { name, that: 'its data will be deleted' }}
@@ -44,11 +44,11 @@ export function MembersDialog(props: {
           title,
           accept: [
             stopsWrites && {
-              label: ACCEPT_OUTAGE,
+              label: ACCEPT_OUTAGE_LABEL,
               hint: 'Without this node, the cluster has no quorum and cannot accept writes.',
             },
           ],
-          ...(stopsWrites && { verb: `${run} and stop writes`, look: 'dangerSolid' }),
+          ...(stopsWrites && { verb: `${run} and stop writes`, variant: 'dangerSolid' }),
         }),
       }}
       run={(change, { shown: { consent, stopsWrites: acceptOutage }, confirmName, why }) =>

@@ -4,7 +4,7 @@ import type { ClusterView, HostView } from '../../../electron/contract/model.ts'
 import { useHosts } from '../../live/fleet.ts';
 import { CheckField } from '../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../ui/field.tsx';
-import { Fold } from '../../ui/fold.tsx';
+import { Collapsible } from '../../ui/fold.tsx';
 import { useForm } from '../../ui/use-form.ts';
 import { folderProblem, portProblem } from '../field-problems.ts';
 import { NodePortFields } from '../port-field.tsx';
@@ -61,7 +61,7 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
       )}
       {kind === 'move' && <FolderField form={form} />}
       {bringsNode(kind) && (
-        <Fold title="Data directory and ports" testId="more-of-node">
+        <Collapsible title="Data directory and ports" testId="more-of-node">
           <div className="grid gap-3">
             <FolderField form={form} kept={fields.isStandardFolder ? undefined : oldFolder} />
             {oldFolder !== undefined && fields.folder === '' && (
@@ -72,7 +72,7 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
             )}
             <NodePortFields placeholder="same as other nodes" ports={fields} onChange={form.set} />
           </div>
-        </Fold>
+        </Collapsible>
       )}
     </div>
   );

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
-import { nextMoveOf } from './next-move.ts';
+import { recommendedActionFor } from './next-move.ts';
 
 function buttonsFor(remedies: readonly Remedy[], also: object = {}): string[] {
   const nodes = [1, 2, 3].map((slot) => ({ nodeId: `n-${slot}`, name: `node-${slot}` }));
   const cluster = { nodes, faults: [], health: {}, wayOut: { nextStep: '', remedies }, ...also };
-  return nextMoveOf(cluster as unknown as ClusterView).ways.map(({ label }) => label);
+  return recommendedActionFor(cluster as unknown as ClusterView).actions.map(({ label }) => label);
 }
 
 it('starts stopped nodes with one button', () => {

@@ -2,18 +2,18 @@
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { Outage } from '../../live/outages.ts';
-import { useAtNow } from '../../state/clock.ts';
+import { useDerivedFromNow } from '../../state/clock.ts';
 import { cn } from '../../ui/class-names.ts';
 import { RunbookLink } from '../../ui/runbook-link.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { formatZone, formatClock } from '../../words/format.ts';
-import { nextMoveOf } from './next-move.ts';
+import { recommendedActionFor } from './next-move.ts';
 import { isTrialDown, RestartTrial } from './restart-trial.tsx';
-import { WayButtons } from './way-buttons.tsx';
+import { RemedyButtons } from './way-buttons.tsx';
 
 export function OutageBand({ cluster, outage }: { cluster: ClusterView; outage: Outage }) {
   const { level, headline, detail } = cluster.health;
-  const { cause, nextStep, ways, runbook } = nextMoveOf(cluster);
+  const { cause, nextStep, actions, runbook } = recommendedActionFor(cluster);
   const isCertain = level === 'bad';
   return (
     <section
@@ -32,21 +32,21 @@ export function OutageBand({ cluster, outage }: { cluster: ClusterView; outage: 
         >
           {headline}
         </b>
-        {outage.isWitnessed && <Since at={outage.sinceUnixMs} />}
+        {outage.isWitnessed && <OutageSince at={outage.sinceUnixMs} />}
       </p>
       <p className="font-medium">{cause ?? detail}</p>
       {nextStep !== null && <Prose className="block text-dim" text={nextStep} />}
       <div className="flex flex-wrap items-center gap-2">
         {isTrialDown(cluster) && <RestartTrial cluster={cluster} />}
-        <WayButtons ways={ways} />
+        <RemedyButtons actions={actions} />
         {runbook !== undefined && <RunbookLink runbook={runbook} isShort />}
       </div>
     </section>
   );
 }
 
-export function Since({ at }: { at: number }) {
-  const lasted = useAtNow((now) => formatDuration(Math.max(1000, Math.floor((now - at) / 1000) * 1000)));
+export function OutageSince({ at }: { at: number }) {
+  const lasted = useDerivedFromNow((now) => formatDuration(Math.max(1000, Math.floor((now - at) / 1000) * 1000)));
   return (
     <span className="text-sm whitespace-nowrap text-dim">
       since {formatClock(at)} {formatZone(at)}, for {lasted}

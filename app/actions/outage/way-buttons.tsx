@@ -1,20 +1,20 @@
 import { Button } from '../../ui/button.tsx';
-import type { Way } from '../remedy-ways.ts';
+import type { RemedyAction } from '../remedy-ways.ts';
 
 /** A button for each remedy. The first one stands out, unless they are `isPlain`. */
-export function WayButtons({
-  ways,
+export function RemedyButtons({
+  actions,
   isPlain,
 }: {
   isPlain?: boolean;
-  ways: readonly (Way & { readonly testId?: string })[];
+  actions: readonly (RemedyAction & { readonly testId?: string })[];
 }) {
-  return ways.map(({ label, run, testId }, at) => (
+  return actions.map(({ label, run, testId }, at) => (
     <Button
       key={label}
       needsEngine
       size="sm"
-      look={at === 0 && !isPlain ? 'primary' : 'plain'}
+      variant={at === 0 && !isPlain ? 'primary' : 'plain'}
       data-testid={testId}
       onClick={run}
     >

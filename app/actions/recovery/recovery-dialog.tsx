@@ -1,15 +1,15 @@
 /** Recovers a cluster from a lost majority: the account of the loss, the confirmation, then the progress. */
 import { useState } from 'react';
-import type { LossAccount, RecoveredNode } from '../../../electron/contract/recovery.ts';
+import type { DataLossReport, RecoveredNode } from '../../../electron/contract/recovery.ts';
 import { recoveredColumns } from '../../../electron/contract/tables.ts';
 import { useCluster } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { CheckField } from '../../ui/check-field.tsx';
-import { Objections } from '../../ui/objections.tsx';
+import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { Table } from '../../ui/table.tsx';
 import { ChangeDialog } from '../change-dialog.tsx';
-import { InOrder } from '../in-order.tsx';
+import { OrderedSteps } from '../in-order.tsx';
 import { type ClusterDialogProps } from '../requests.ts';
 
 export function RecoveryDialog({ clusterId, onClose }: { clusterId: string; onClose: () => void }) {
@@ -28,7 +28,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: Cluster
       title={`Recover ${name}`}
       description="Use recovery when a majority of the nodes is permanently lost. If you can bring the lost nodes back, do that instead."
       verb="Recover"
-      look="dangerSolid"
+      variant="dangerSolid"
       confirm={{ name }}
       asksWhy
       order={{ clusterId, without }}
@@ -43,8 +43,8 @@ function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: Cluster
           <div className="grid gap-3" data-testid="recovery-preview">
             <NodesLeft nodes={found.nodes} without={without} onWithout={setWithout} />
             {found.account !== null && <AccountView account={found.account} />}
-            <Objections {...found} />
-            {found.refusals.length === 0 && <InOrder runs={found.runs} />}
+            <RefusalsAndWarnings {...found} />
+            {found.refusals.length === 0 && <OrderedSteps runs={found.runs} />}
             {found.refusals.length === 0 && found.savesMemory && !found.losesAll && (
               <CheckField
                 label="Continue even if writes that exist only in memory cannot be saved"
@@ -113,7 +113,7 @@ function NodesLeft(props: {
   );
 }
 
-function AccountView({ account }: { account: LossAccount }) {
+function AccountView({ account }: { account: DataLossReport }) {
   return (
     <section aria-label="Data loss report">
       <h3 className="mb-1 text-xs font-semibold text-dim">Data loss report</h3>

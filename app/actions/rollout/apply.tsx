@@ -3,17 +3,17 @@ import type { ClusterPlan, ClusterRequest } from '../../../electron/contract/clu
 import type { Consent } from '../../../electron/contract/consent.ts';
 import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
-import { ACCEPT_OUTAGE, type Previewing } from '../change-dialog.tsx';
+import { ACCEPT_OUTAGE_LABEL, type PreviewConfig } from '../change-dialog.tsx';
 import { openClusterDialog } from '../requests.ts';
 import { PlanView } from './plan-view.tsx';
 
-export const planPreview: Previewing<ClusterRequest | { clusterId: string }, ClusterPlan> = {
+export const planPreview: PreviewConfig<ClusterRequest | { clusterId: string }, ClusterPlan> = {
   ask: calls.clusters.plan.call,
   busy: 'Checking the hosts without making changes…',
   render: (plan) => <PlanView plan={plan} />,
   terms: ({ hash, stopsWrites = false }) => ({
     size: 'xl',
-    accept: [stopsWrites && { label: ACCEPT_OUTAGE }],
+    accept: [stopsWrites && { label: ACCEPT_OUTAGE_LABEL }],
     mayRun: hash !== null,
   }),
 };
@@ -24,10 +24,10 @@ export function applyPlan({ name, hash, downgrade }: ClusterPlan, why: string | 
   return calls.clusters.apply.call({ name, plan: hash, why, consent, acceptDowngrade: downgrade });
 }
 
-export const PLAN_THE_REST = 'Plan the remaining steps';
+export const PLAN_REMAINING_LABEL = 'Plan the remaining steps';
 
 /** Names the settings that are saved but not in effect. */
-export function NotApplied({ clusterId, what }: { clusterId: string; what: string }) {
+export function PendingSettingsNotice({ clusterId, what }: { clusterId: string; what: string }) {
   return (
     <div
       className="my-2 flex items-center gap-3 rounded-lg border border-warn/50 bg-warnwash px-3 py-1.5"
@@ -36,7 +36,7 @@ export function NotApplied({ clusterId, what }: { clusterId: string; what: strin
       <p className="min-w-0 flex-1 [overflow-wrap:anywhere]">
         <b className="font-semibold">Not applied:</b> {what}.
       </p>
-      <Button needsEngine look="primary" size="sm" onClick={() => openClusterDialog('apply', clusterId)}>
+      <Button needsEngine variant="primary" size="sm" onClick={() => openClusterDialog('apply', clusterId)}>
         Apply…
       </Button>
     </div>

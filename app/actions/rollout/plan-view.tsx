@@ -4,14 +4,14 @@ import { useState } from 'react';
 import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterPlan } from '../../../electron/contract/clusters.ts';
 import type { HostPlan } from '../../../electron/contract/plan.ts';
-import { survived } from '../../../electron/contract/survival.ts';
-import { breakable } from '../../ui/breakable.tsx';
+import { describeToleratedLosses } from '../../../electron/contract/survival.ts';
+import { withBreakPoints } from '../../ui/breakable.tsx';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
-import { Objections } from '../../ui/objections.tsx';
+import { RefusalsAndWarnings } from '../../ui/objections.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
-import { InOrder } from '../in-order.tsx';
+import { OrderedSteps } from '../in-order.tsx';
 
 export function PlanView({ plan }: { plan: ClusterPlan }) {
   const [shownId, setShownId] = useState<string | null>(null);
@@ -21,8 +21,8 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
   const elsewhere = plan.remedies?.filter(({ kind }) => kind !== 'showPlan' && kind !== 'applyPlan');
   return (
     <div className="grid gap-3" data-testid="plan">
-      <Objections refusals={plan.refusals} warnings={plan.warnings} remedies={elsewhere} />
-      {survived(plan).map((text) => (
+      <RefusalsAndWarnings refusals={plan.refusals} warnings={plan.warnings} remedies={elsewhere} />
+      {describeToleratedLosses(plan).map((text) => (
         <p key={text} className="text-dim">
           {text}
         </p>
@@ -42,7 +42,7 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
           </span>
         </p>
       )}
-      {!isDone && <InOrder runs={plan.runs} />}
+      {!isDone && <OrderedSteps runs={plan.runs} />}
       {!isDone && (
         <div className="grid grid-cols-[250px_minmax(0,1fr)] items-start gap-3">
           <fieldset className="grid gap-1" aria-label="Hosts in the plan">
@@ -133,7 +133,7 @@ function HostSteps({ host }: { host: HostPlan }) {
                   <h3 className="py-1 text-xs font-semibold text-dim">{phase}</h3>
                   {at === 0 && (
                     <Button
-                      look="ghost"
+                      variant="ghost"
                       size="sm"
                       className="ml-auto h-6"
                       aria-pressed={all}
@@ -174,7 +174,7 @@ function StepRow({ step, isOpen, onToggle }: { step: Step; isOpen: boolean; onTo
         )}
       />
       <span className={cn('w-13 shrink-0 text-xs font-medium', tones[step.change])}>{step.change}</span>
-      <span className="min-w-0 flex-1 font-mono text-xs">{breakable(step.target)}</span>
+      <span className="min-w-0 flex-1 font-mono text-xs">{withBreakPoints(step.target)}</span>
       <span className="max-w-[45%] text-right font-mono text-xs text-faint">
         {isFolded(step) || step.diff === null ? <span className="font-sans">{whyOf(step)}</span> : step.diff.slice(2)}
       </span>

@@ -1,9 +1,9 @@
 /** The panel with a cluster's charts. */
 import { memo, useMemo } from 'react';
-import type { Membership } from '../../../electron/contract/history.ts';
-import { seriesOf } from '../chart-line.ts';
+import type { MembershipPeriod } from '../../../electron/contract/history.ts';
+import { seriesOfCharts } from '../chart-line.ts';
 import { ChartPanel } from '../chart-panel.tsx';
-import { reignSeries } from '../reigns.ts';
+import { leaderSeriesKeys } from '../reigns.ts';
 import { ChartGrid } from '../time-chart.tsx';
 import type { ChartSpec } from '../use-chart.ts';
 import { useMembersOfPeriod } from '../use-members.ts';
@@ -16,7 +16,7 @@ export type ChartSet = keyof ReturnType<typeof chartGroups>;
 export default memo(function ClusterCharts(props: {
   clusterId: string;
   name: string;
-  members: readonly Membership[];
+  members: readonly MembershipPeriod[];
   only: ChartSet;
 }) {
   const { clusterId, name, only } = props;
@@ -28,8 +28,8 @@ export default memo(function ClusterCharts(props: {
   );
   const series = useMemo(
     () => [
-      ...seriesOf(groups.flatMap(([, specs]) => specs)),
-      ...(showsLeader ? members.flatMap(({ nodeId }) => reignSeries(nodeId)) : []),
+      ...seriesOfCharts(groups.flatMap(([, specs]) => specs)),
+      ...(showsLeader ? members.flatMap(({ nodeId }) => leaderSeriesKeys(nodeId)) : []),
     ],
     [groups, showsLeader, members],
   );

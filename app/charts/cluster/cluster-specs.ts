@@ -1,11 +1,11 @@
 /** The charts of a cluster, from what its clients get down to its hosts. */
-import type { Membership } from '../../../electron/contract/history.ts';
+import type { MembershipPeriod } from '../../../electron/contract/history.ts';
 import { type MetricName, metricNamed, metrics, splitSeriesKey } from '../../../electron/contract/metrics.ts';
 import { nodeColour } from '../../ui/node-colour.ts';
-import { type ChartLine, plainLine } from '../chart-line.ts';
-import { styleOf } from '../chart-styles.ts';
+import { type ChartLine, themedChartLine } from '../chart-line.ts';
+import { chartStyleOf } from '../chart-styles.ts';
 import type { ChartSpec } from '../use-chart.ts';
-import { lagKey, lagSpans, REACHED, withLag } from './progress.ts';
+import { lagSeriesKey, lagSpans, REACHED_SLOT_SERIES, withLagSeries } from './progress.ts';
 
 /** A node that reports the second metric and not the first had nothing to measure. Earlier releases count no calls. */
 const signsOfLife: Readonly<Record<string, string>> = {
@@ -15,7 +15,7 @@ const signsOfLife: Readonly<Record<string, string>> = {
 };
 
 /** One line for each node, or for each host. */
-export function chartOf(metric: MetricName, members: readonly Membership[]): ChartSpec {
+export function chartOfMetric(metric: MetricName, members: readonly MembershipPeriod[]): ChartSpec {
   const isOfHost = metric in metrics.host;
   const sign = metric === 'slowestPeerMs' && members.length === 1 ? 'decidedUpTo' : signsOfLife[metric];
   const lines = new Map<string, ChartLine>();
@@ -32,18 +32,18 @@ export function chartOf(metric: MetricName, members: readonly Membership[]): Cha
       ...(sign && { idleWhile: `${member.nodeId}/${sign}` }),
     });
   }
-  const chart = { ...styleOf(metric), lines: [...lines.values()] };
+  const chart = { ...chartStyleOf(metric), lines: [...lines.values()] };
   if (metric !== 'decidedUpTo') return chart;
   // This line covers the nodes that are level, so a node's colour appears only where it falls behind.
-  const reached = { ...plainLine(REACHED, 'committed', 'dim'), isFilled: true } as const;
-  return { ...chart, lines: [...chart.lines, reached], derive: withLag, annotate: lagSpans };
+  const reached = { ...themedChartLine(REACHED_SLOT_SERIES, 'committed', 'dim'), isFilled: true } as const;
+  return { ...chart, lines: [...chart.lines, reached], derive: withLagSeries, annotate: lagSpans };
 }
 
 /** One chart for each metric of these series. All nodes are drawn, for comparison. Leader and service have lanes instead. */
-export function chartsOfSeries(series: readonly string[], members: readonly Membership[]): ChartSpec[] {
+export function chartsOfSeries(series: readonly string[], members: readonly MembershipPeriod[]): ChartSpec[] {
   return [...new Set(series.map((key) => splitSeriesKey(key).metric))]
     .filter((metric): metric is MetricName => metricNamed(metric)?.title !== undefined)
-    .map((metric) => chartOf(metric, members));
+    .map((metric) => chartOfMetric(metric, members));
 }
 
 function withMedian(spec: ChartSpec): ChartSpec {
@@ -55,16 +55,17 @@ function withMedian(spec: ChartSpec): ChartSpec {
 }
 
 /** For each place that shows charts, its groups by name. */
-export function chartGroups(clusterId: string, members: readonly Membership[]) {
-  const of = (metric: MetricName) => chartOf(metric, members);
+export function chartGroups(clusterId: string, members: readonly MembershipPeriod[]) {
+  const of = (metric: MetricName) => chartOfMetric(metric, members);
   const each = (...names: MetricName[]) => names.map(of);
-  const total = (metric: MetricName, name: string, colour: string) => plainLine(`${clusterId}/${metric}`, name, colour);
+  const total = (metric: MetricName, name: string, colour: string) =>
+    themedChartLine(`${clusterId}/${metric}`, name, colour);
   const requests: ChartSpec = {
-    ...styleOf('callsPerSecond'),
+    ...chartStyleOf('callsPerSecond'),
     lines: [{ ...total('callsPerSecond', 'all', 'accent'), isFilled: true }, total('writesPerSecond', 'writes', 'dim')],
   };
   const errors: ChartSpec = {
-    ...styleOf('failedCallsPerSecond'),
+    ...chartStyleOf('failedCallsPerSecond'),
     title: 'Errors',
     lines: [
       { ...total('failedCallsPerSecond', 'requests', 'bad'), isFilled: true },
@@ -72,8 +73,14 @@ export function chartGroups(clusterId: string, members: readonly Membership[]) {
     ],
   };
   const progress = of('decidedUpTo');
-  const lagLines = progress.lines.slice(0, -1).map((line) => ({ ...line, series: lagKey(line.series) }));
-  const lag = { ...styleOf('decidedUpTo'), title: 'Lag', isCounter: false, derive: withLag, lines: lagLines };
+  const lagLines = progress.lines.slice(0, -1).map((line) => ({ ...line, series: lagSeriesKey(line.series) }));
+  const lag = {
+    ...chartStyleOf('decidedUpTo'),
+    title: 'Lag',
+    isCounter: false,
+    derive: withLagSeries,
+    lines: lagLines,
+  };
   return {
     overview: { '': [requests, errors, of('callP99Ms'), progress, ...each('fsyncP99Ms', 'cpuRatio')] },
     lanes: {},

@@ -1,21 +1,21 @@
 /** Whether clients were served, and who led. */
 import { memo, useContext } from 'react';
 import { formatBallot } from '../../../electron/contract/model.ts';
-import { addressOf } from '../../live/incidents/incidents.ts';
-import type { Held } from '../../live/rows.ts';
+import { incidentUrl } from '../../live/incidents/incidents.ts';
+import type { ValuePeriod } from '../../live/rows.ts';
 import { nodeColour } from '../../ui/node-colour.ts';
-import { AboutContext, InquiryContext, useShownRecording } from '../chart-context.ts';
+import { ChartSubjectContext, IncidentOverlayContext, useShownRecording } from '../chart-context.ts';
 import { useEventSpans } from '../event-lane.tsx';
-import { type Reign, reignsIn, serviceIn } from '../reigns.ts';
-import { Ribbon } from '../ribbon.tsx';
-import { placeOf } from '../time-axis.ts';
+import { type LeaderTerm, leaderTermsIn, availabilityPeriodsIn } from '../reigns.ts';
+import { StateRibbon } from '../ribbon.tsx';
+import { positionOnAxis } from '../time-axis.ts';
 
 const tinted = (colour: string) => ({
   colour: `color-mix(in srgb, ${colour} 28%, var(--color-panel))`,
   ink: 'var(--color-text)',
 });
 
-const serviceLooks = {
+const serviceStyles = {
   served: { text: 'served', ...tinted('var(--color-ok)') },
   impaired: { text: 'partly served', colour: 'var(--color-warn)', severity: 1 },
   stopped: { text: 'not served', colour: 'var(--color-bad)', severity: 2 },
@@ -26,13 +26,13 @@ const SAMPLING_MS = 3000;
 
 /** Each incident underlines its period, and links to its page. */
 export const AvailabilityLane = memo(function AvailabilityLane({ clusterId }: { clusterId: string }) {
-  const [axis, events, inquiry] = [useShownRecording(), useEventSpans(), useContext(InquiryContext)];
+  const [axis, events, inquiry] = [useShownRecording(), useEventSpans(), useContext(IncidentOverlayContext)];
   return (
-    <Ribbon
+    <StateRibbon
       name="Availability"
       about="Clients"
-      states={serviceIn(axis.rows, clusterId)}
-      lookOf={(state) => serviceLooks[state]}
+      states={availabilityPeriodsIn(axis.rows, clusterId)}
+      styleFor={(state) => serviceStyles[state]}
     >
       <div className="relative -mb-1 h-3">
         {events.map(
@@ -40,30 +40,30 @@ export const AvailabilityLane = memo(function AvailabilityLane({ clusterId }: { 
             incident && (
               <a
                 key={`${period.fromUnixMs} ${text}`}
-                href={inquiry === null ? addressOf(incident) : undefined}
+                href={inquiry === null ? incidentUrl(incident) : undefined}
                 title={text}
                 className="absolute inset-y-0 min-w-2 bg-clip-content py-[3px] hover:py-px"
-                style={{ ...placeOf(period, axis), backgroundColor: colour }}
+                style={{ ...positionOnAxis(period, axis), backgroundColor: colour }}
               >
                 <span className="sr-only">{text}</span>
               </a>
             ),
         )}
       </div>
-    </Ribbon>
+    </StateRibbon>
   );
 });
 
 /** The majority's leader, and a lane for each node that did not follow it. */
 export const LeaderLanes = memo(function LeaderLanes({ clusterId }: { clusterId: string }) {
-  const [{ rows }, { members }] = [useShownRecording(), useContext(AboutContext)];
-  const lookOf = ({ leader, ballot }: Reign) => {
+  const [{ rows }, { members }] = [useShownRecording(), useContext(ChartSubjectContext)];
+  const styleOf = ({ leader, ballot }: LeaderTerm) => {
     if (leader === 0) return { text: 'no leader', colour: 'var(--color-bad)', severity: 2 };
     const name = members.find(({ memberSlot }) => memberSlot === leader)?.name ?? `member ${leader}`;
     return { text: ballot === null ? name : `${name} · ${formatBallot(ballot)}`, ...tinted(nodeColour(leader)) };
   };
-  const agreed = reignsIn(rows, clusterId);
-  const differs = (own: Held<Reign>) =>
+  const agreed = leaderTermsIn(rows, clusterId);
+  const differs = (own: ValuePeriod<LeaderTerm>) =>
     agreed.some(
       ({ value, fromUnixMs, toUnixMs }) =>
         value.leader !== 0 &&
@@ -72,18 +72,18 @@ export const LeaderLanes = memo(function LeaderLanes({ clusterId }: { clusterId:
     );
   return (
     <>
-      <Ribbon name="Leader" about="Leader and ballot" states={agreed} lookOf={lookOf} />
+      <StateRibbon name="Leader" about="Leader and ballot" states={agreed} styleFor={styleOf} />
       {members.map(({ nodeId, name, ...tenure }) => {
-        const own = reignsIn(rows, nodeId);
+        const own = leaderTermsIn(rows, nodeId);
         return (
           own.some(differs) && (
-            <Ribbon
+            <StateRibbon
               key={nodeId}
               name={name}
               about={`Leader as seen by ${name}`}
               states={own}
               tenure={tenure}
-              lookOf={lookOf}
+              styleFor={styleOf}
             />
           )
         );

@@ -1,21 +1,21 @@
 import { expect, it } from 'vitest';
-import { figureAt, rowsOf } from '../../live/rows.ts';
-import { plainLine } from '../chart-line.ts';
+import { seriesValueAt, columnsToRows } from '../../live/rows.ts';
+import { themedChartLine } from '../chart-line.ts';
 import { chartsOfSeries } from './cluster-specs.ts';
-import { lagSpans, REACHED, withLag } from './progress.ts';
+import { lagSpans, REACHED_SLOT_SERIES, withLagSeries } from './progress.ts';
 
 const lines = ['a', 'b'].map((name) => ({ series: `${name}/decidedUpTo`, name, colour: '', group: null }));
 
 function progress(a: (second: number) => number, b: (second: number) => number | null) {
   const seconds = Array.from({ length: 30 }, (_, at) => at);
   const series = { 'a/decidedUpTo': seconds.map(a), 'b/decidedUpTo': seconds.map(b) };
-  const rows = withLag(rowsOf({ atUnixMs: seconds.map((at) => at * 1000), series }));
+  const rows = withLagSeries(columnsToRows({ atUnixMs: seconds.map((at) => at * 1000), series }));
   const spans = lagSpans({ rows, fromUnixMs: 0, toUnixMs: 29_000, notice: null }, [
     ...lines,
-    plainLine(REACHED, 'committed', 'dim'),
+    themedChartLine(REACHED_SLOT_SERIES, 'committed', 'dim'),
   ]);
   return {
-    last: lines.map((line) => figureAt(rows.at(-1), line.series)),
+    last: lines.map((line) => seriesValueAt(rows.at(-1), line.series)),
     notes: spans.map((one) => `${one.fromUnixMs / 1000} ${one.text}`),
   };
 }

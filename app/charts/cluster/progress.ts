@@ -1,40 +1,41 @@
 /** How far each node's log has come. Nodes are sampled at different moments, which must not look like a lag. */
 import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { Recording } from '../../live/recording.ts';
-import { figureAt, heldValues, type Row, rowsOf } from '../../live/rows.ts';
-import { type ChartLine, existsAt } from '../chart-line.ts';
-import { gapsIn, JOINED_MS } from '../gaps.ts';
-import type { Span } from '../spans.tsx';
+import { seriesValueAt, groupIntoValuePeriods, type SampleRow, columnsToRows } from '../../live/rows.ts';
+import { type ChartLine, lineExistsAt } from '../chart-line.ts';
+import { findDataGaps, MAX_JOINED_GAP_MS } from '../gaps.ts';
+import type { TimelineSpan } from '../spans.tsx';
 
 const DECIDED = '/decidedUpTo';
 /** The samples of one row were taken within this time. */
 const SKEW_MS = 2000;
 /** They are not further apart than this for many rows on end. */
-const USUAL_SKEW_MS = 1500;
+const DEFAULT_SKEW_MS = 1500;
 const STEADY_ROWS = 5;
 
 /** The series of the slot that all nodes without a lag have reached. */
-export const REACHED = 'log/reached';
+export const REACHED_SLOT_SERIES = 'log/reached';
 
-export const lagKey = (decided: string) => decided.replace(DECIDED, '/lag');
+export const lagSeriesKey = (decided: string) => decided.replace(DECIDED, '/lag');
 
 /**
  * A node lags if it lacks slots that another one had `SKEW_MS` earlier, or steadily a little less. The others get the slot that all of them have
  * reached. Adds a series with each node's lag.
  */
-export function withLag(rows: readonly Row[]): readonly Row[] {
+export function withLagSeries(rows: readonly SampleRow[]): readonly SampleRow[] {
   const keys = Object.keys(rows.at(-1)?.columns ?? {}).filter((key) => key.endsWith(DECIDED));
-  const slots = rows.map((row) => keys.map((key) => figureAt(row, key)));
+  const slots = rows.map((row) => keys.map((key) => seriesValueAt(row, key)));
   // A row may lack the samples of the nodes that are ahead. Their last slots then still count.
   const latest = keys.map(() => ({ t: -Infinity, slot: 0 }));
   const heads = rows.map(({ t }, at) => {
     for (const [node, slot] of (slots[at] ?? []).entries()) if (slot !== null) latest[node] = { t, slot };
-    return Math.max(...latest.map((one) => (t - one.t < JOINED_MS ? one.slot : 0)));
+    return Math.max(...latest.map((one) => (t - one.t < MAX_JOINED_GAP_MS ? one.slot : 0)));
   });
   const isSteadilyBehind = (at: number, node: number) => {
     const from = at - STEADY_ROWS;
     const perMs = ((heads[at] ?? 0) - (heads[from] ?? 0)) / ((rows[at]?.t ?? 0) - (rows[from]?.t ?? 0));
-    const isBehind = (head: number, row: number) => head - (slots[from + row]?.[node] ?? head) > perMs * USUAL_SKEW_MS;
+    const isBehind = (head: number, row: number) =>
+      head - (slots[from + row]?.[node] ?? head) > perMs * DEFAULT_SKEW_MS;
     return from >= 0 && perMs >= 0 && heads.slice(from, at + 1).every(isBehind);
   };
   let earlier = -1;
@@ -64,11 +65,11 @@ export function withLag(rows: readonly Row[]): readonly Row[] {
       });
     return [
       [key, column(Math.min)],
-      [lagKey(key), column((own, all) => Math.max(0, all - own))],
+      [lagSeriesKey(key), column((own, all) => Math.max(0, all - own))],
     ];
   });
-  series.push([REACHED, reached.map((slot) => (Number.isFinite(slot) ? slot : null))]);
-  return rowsOf({ atUnixMs: rows.map(({ t }) => t), series: Object.fromEntries(series) });
+  series.push([REACHED_SLOT_SERIES, reached.map((slot) => (Number.isFinite(slot) ? slot : null))]);
+  return columnsToRows({ atUnixMs: rows.map(({ t }) => t), series: Object.fromEntries(series) });
 }
 
 /** A lag that has ended has 0 as its last value. One that grows is larger by now. */
@@ -79,22 +80,22 @@ function lagText(slots: readonly number[]): string {
 }
 
 /** Names each lag, however small it is beside the log, and each time in which one node alone gave no samples. */
-export function lagSpans(recording: Recording, lines: readonly ChartLine[]): Span[] {
+export function lagSpans(recording: Recording, lines: readonly ChartLine[]): TimelineSpan[] {
   const { rows, fromUnixMs } = recording;
-  const ofAll = gapsIn(recording, (row) => lines.some(({ series }) => figureAt(row, series) !== null));
+  const ofAll = findDataGaps(recording, (row) => lines.some(({ series }) => seriesValueAt(row, series) !== null));
   return lines.flatMap((line) => {
     const { series, name, colour } = line;
-    if (series === REACHED) return [];
-    const key = lagKey(series);
-    const lagAt = (row: Row) => figureAt(row, key) ?? 0;
-    const known = rows.filter((row) => figureAt(row, key) !== null);
-    const lags = heldValues(known, (row) => lagAt(row) > 0)
+    if (series === REACHED_SLOT_SERIES) return [];
+    const key = lagSeriesKey(series);
+    const lagAt = (row: SampleRow) => seriesValueAt(row, key) ?? 0;
+    const known = rows.filter((row) => seriesValueAt(row, key) !== null);
+    const lags = groupIntoValuePeriods(known, (row) => lagAt(row) > 0)
       .filter((period) => period.value && period.toUnixMs - period.fromUnixMs > SKEW_MS)
       .map((period) => {
         const slots = known.filter(({ t }) => t >= period.fromUnixMs && t <= period.toUnixMs).map(lagAt);
         return { ...period, colour, text: `${name}: ${lagText(slots)} behind` };
       });
-    const silences = gapsIn(recording, (row) => figureAt(row, series) !== null || !existsAt(line, row))
+    const silences = findDataGaps(recording, (row) => seriesValueAt(row, series) !== null || !lineExistsAt(line, row))
       .filter((gap) => gap.fromUnixMs > Math.max(fromUnixMs, line.joinedAtUnixMs ?? 0))
       .filter(
         (gap) =>

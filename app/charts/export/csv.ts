@@ -1,13 +1,13 @@
-import { figureAt } from '../../live/rows.ts';
+import { seriesValueAt } from '../../live/rows.ts';
 import { type ChartLine, lineName } from '../chart-line.ts';
 import type { Chart } from '../use-chart.ts';
 
 /** A chart as CSV (RFC 4180): one row per moment, one column per line, times in UTC. Unknown values are empty. */
-export function csvOf(chart: Pick<Chart, 'unit' | 'lines' | 'recording'>): string {
-  const header = ['time (UTC)', ...chart.lines.map((line) => columnName(chart, line))];
+export function chartToCsv(chart: Pick<Chart, 'unit' | 'lines' | 'recording'>): string {
+  const header = ['time (UTC)', ...chart.lines.map((line) => csvColumnName(chart, line))];
   const rows = chart.recording.rows.map((row) => [
     new Date(row.t).toISOString(),
-    ...chart.lines.map((line) => String(figureAt(row, line.series) ?? '')),
+    ...chart.lines.map((line) => String(seriesValueAt(row, line.series) ?? '')),
   ]);
   return [header, ...rows].map((cells) => `${cells.map(quoted).join(',')}\r\n`).join('');
 }
@@ -17,12 +17,12 @@ function quoted(cell: string): string {
 }
 
 /** "node-1 p99 (ms)". */
-export function columnName({ unit }: Pick<Chart, 'unit'>, line: ChartLine): string {
+export function csvColumnName({ unit }: Pick<Chart, 'unit'>, line: ChartLine): string {
   return `${lineName(line)} (${unit})`;
 }
 
 /** "orders-eu-commit-latency-2026-12-17T235100Z.csv": subject, chart and start of the range. */
-export function fileName(subject: string, chart: Pick<Chart, 'title' | 'recording'>, extension: string): string {
+export function exportFileName(subject: string, chart: Pick<Chart, 'title' | 'recording'>, extension: string): string {
   const from = new Date(chart.recording.fromUnixMs).toISOString().slice(0, 19).replaceAll(':', '');
   const name = `${subject} ${chart.title}`.toLowerCase().replace(/[^a-z0-9]+/g, '-');
   return `${name}-${from}Z.${extension}`;

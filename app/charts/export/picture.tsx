@@ -3,10 +3,10 @@ import { flushSync } from 'react-dom';
 import { createRoot } from 'react-dom/client';
 import { CartesianGrid, Line, LineChart, ReferenceArea, ReferenceLine, XAxis, YAxis } from 'recharts';
 import { timeAxis, valueAxis } from '../axes.ts';
-import { isUnknown, lineLook, lineName } from '../chart-line.ts';
-import { HEIGHT, pointsOf, WIDTH } from '../curves.ts';
-import { gapsIn } from '../gaps.ts';
-import { arranged, type Span } from '../spans.tsx';
+import { areAllLinesUnknown, lineAttributes, lineName } from '../chart-line.ts';
+import { PLOT_HEIGHT, curvePointsOf, PLOT_WIDTH } from '../curves.ts';
+import { findDataGaps } from '../gaps.ts';
+import { layoutSpans, type TimelineSpan } from '../spans.tsx';
 import type { Chart } from '../use-chart.ts';
 
 const size = { width: 1200, height: 400 };
@@ -17,10 +17,10 @@ const margin = { top: 96, right: 44, bottom: 8, left: 24 };
 interface Pictured {
   readonly subject: string;
   readonly chart: Chart;
-  readonly spans: readonly Span[];
+  readonly spans: readonly TimelineSpan[];
 }
 
-export async function pictureOf(pictured: Pictured): Promise<Blob> {
+export async function renderChartImage(pictured: Pictured): Promise<Blob> {
   const holder = document.createElement('div');
   const root = createRoot(holder);
   flushSync(() => root.render(<Picture {...pictured} />));
@@ -44,7 +44,7 @@ export async function pictureOf(pictured: Pictured): Promise<Blob> {
 function Picture({ subject, chart, spans }: Pictured) {
   const { title, unit, lines, recording, bottom, top, limit } = chart;
   const { fromUnixMs, toUnixMs } = recording;
-  const gaps = gapsIn(recording, (row) => !isUnknown(lines, row)).map((gap) => ({
+  const gaps = findDataGaps(recording, (row) => !areAllLinesUnknown(lines, row)).map((gap) => ({
     ...gap,
     text: 'unknown',
     colour: 'var(--color-dim)',
@@ -73,7 +73,7 @@ function Picture({ subject, chart, spans }: Pictured) {
       <CartesianGrid vertical={false} stroke="var(--color-line)" />
       <XAxis {...timeAxis(recording)} tickFormatter={(t: number) => inUtc(t).slice(...(isLong ? [5, 16] : [11]))} />
       <YAxis {...valueAxis(chart)} />
-      {arranged([...spans, ...gaps, ...(chart.annotate?.(recording, lines) ?? [])], recording, plotWidth).map(
+      {layoutSpans([...spans, ...gaps, ...(chart.annotate?.(recording, lines) ?? [])], recording, plotWidth).map(
         ({ span, left, room }) => (
           <g key={`${span.fromUnixMs} ${span.text}`}>
             <ReferenceArea
@@ -101,10 +101,10 @@ function Picture({ subject, chart, spans }: Pictured) {
       {lines.map((line) => (
         <Line
           key={line.series}
-          {...lineLook(line)}
-          data={pointsOf(chart.drawn, line, chart).map(({ x, y }) => ({
-            t: fromUnixMs + ((toUnixMs - fromUnixMs) * x) / WIDTH,
-            value: y === null ? null : top - ((top - bottom) * y) / HEIGHT,
+          {...lineAttributes(line)}
+          data={curvePointsOf(chart.drawn, line, chart).map(({ x, y }) => ({
+            t: fromUnixMs + ((toUnixMs - fromUnixMs) * x) / PLOT_WIDTH,
+            value: y === null ? null : top - ((top - bottom) * y) / PLOT_HEIGHT,
           }))}
           dataKey="value"
           dot={false}

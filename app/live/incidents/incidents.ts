@@ -1,7 +1,7 @@
 /** The incidents that the engine keeps. They are counted in the sidebar and, if switched on, shown as notifications. */
 
-import { formatDuration, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { wholes } from '../../../electron/contract/changes.ts';
+import { formatDuration, roundDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { fromJsonDiffs } from '../../../electron/contract/changes.ts';
 import {
   durationQualifier,
   hasCause,
@@ -13,25 +13,25 @@ import { formatRoute } from '../../route/route.ts';
 import { engineNow } from '../../state/clock.ts';
 import { connection, engine } from '../../state/connection.ts';
 import { createStore } from '../../state/store.ts';
-import { fleet } from '../fleet.ts';
-import { follow } from '../follow.ts';
-import { fixedChoice, formatChoice } from '../period-choice.ts';
-import { isNotifying, notify } from './notify.ts';
+import { fleetStore } from '../fleet.ts';
+import { followStream } from '../follow.ts';
+import { fixedPeriodChoice, formatPeriodChoice } from '../period-choice.ts';
+import { isNotifying, notifyDesktop } from './notify.ts';
 
 /** Newest first. Only those of clusters and hosts that are still in the fleet: a later one may have the same name. */
-export const incidents = createStore<readonly Incident[]>([]);
+export const incidentsStore = createStore<readonly Incident[]>([]);
 
 /** After a long absence only the newest incidents get a notification. The Incidents screen lists all. */
-const MOST_AT_ONCE = 5;
+const MAX_AT_ONCE = 5;
 const ENGINE_LOST_AFTER_MS = 5000;
 
-export function unreadIn(known: readonly Incident[]): number {
+export function countUnreadIncidents(known: readonly Incident[]): number {
   return known.filter(({ isRead }) => !isRead).length;
 }
 
 /** If the engine cannot be reached, the incidents stay unread. */
 export function markIncidentsRead(): void {
-  const upToIncidentId = Math.max(0, ...incidents.get().map(({ incidentId }) => incidentId));
+  const upToIncidentId = Math.max(0, ...incidentsStore.get().map(({ incidentId }) => incidentId));
   connection
     .get()
     .client?.incidents.markRead({ upToIncidentId })
@@ -39,10 +39,10 @@ export function markIncidentsRead(): void {
 }
 
 /** The page that explains an incident. That of a host is the host's own. */
-export function addressOf(incident: Incident, nowUnixMs = engineNow()): string {
+export function incidentUrl(incident: Incident, nowUnixMs = engineNow()): string {
   const { clusterId, hostId, endedAtUnixMs } = incident;
-  const whole = periodAround(incident, Math.floor(nowUnixMs / 1000) * 1000, incidents.get());
-  const choice = `?${formatChoice(fixedChoice(whole))}`;
+  const whole = periodAround(incident, Math.floor(nowUnixMs / 1000) * 1000, incidentsStore.get());
+  const choice = `?${formatPeriodChoice(fixedPeriodChoice(whole))}`;
   if (clusterId === null)
     return (
       formatRoute({ screen: 'host', hostId: hostId ?? '', tab: 'overview' }) + (endedAtUnixMs === null ? '' : choice)
@@ -54,9 +54,9 @@ export function addressOf(incident: Incident, nowUnixMs = engineNow()): string {
 }
 
 /** "for 3 min", "ended after 12 s". */
-export function durationOf(symptom: Symptom, nowUnixMs: number): string {
+export function describeSymptomDuration(symptom: Symptom, nowUnixMs: number): string {
   const { beganAtUnixMs, endedAtUnixMs } = symptom;
-  const period = formatDuration(Math.max(1000, roughly((endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs)));
+  const period = formatDuration(Math.max(1000, roundDuration((endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs)));
   return endedAtUnixMs === null ? `for ${period}` : `ended after ${durationQualifier(symptom)}${period}`;
 }
 
@@ -64,14 +64,17 @@ export function durationOf(symptom: Symptom, nowUnixMs: number): string {
 export function watchIncidents(): void {
   let all: readonly Incident[] = [];
   const show = () => {
-    const { clusters = [], hosts = [] } = fleet.get() ?? {};
+    const { clusters = [], hosts = [] } = fleetStore.get() ?? {};
     const ids = new Set([...clusters.map(({ clusterId }) => clusterId), ...hosts.map(({ hostId }) => hostId)]);
-    const [before, next] = [incidents.get(), all.filter(({ clusterId, hostId }) => ids.has(clusterId ?? hostId ?? ''))];
-    if (next.length !== before.length || next.some((one, at) => one !== before[at])) incidents.set(next);
+    const [before, next] = [
+      incidentsStore.get(),
+      all.filter(({ clusterId, hostId }) => ids.has(clusterId ?? hostId ?? '')),
+    ];
+    if (next.length !== before.length || next.some((one, at) => one !== before[at])) incidentsStore.set(next);
   };
-  fleet.subscribe(show);
-  follow({
-    open: async (client, signal) => wholes<Incident[]>(await client.incidents.changes(undefined, { signal })),
+  fleetStore.subscribe(show);
+  followStream({
+    open: async (client, signal) => fromJsonDiffs<Incident[]>(await client.incidents.changes(undefined, { signal })),
     onValue: (known) => {
       all = known;
       show();
@@ -87,12 +90,17 @@ export function watchIncidents(): void {
 }
 
 function tell(news: readonly Incident[]): void {
-  for (const incident of news.slice(0, MOST_AT_ONCE)) {
+  for (const incident of news.slice(0, MAX_AT_ONCE)) {
     const { incidentId, level, title, text, endedAtUnixMs } = incident;
     // With the same tag, this silently replaces the notification that announced the start.
-    const about = { tag: `incident ${incidentId} ${level}`, hash: addressOf(incident) };
-    if (endedAtUnixMs === null) notify({ ...about, title, text });
-    else notify({ ...about, title: `Ended: ${title}`, text: `The incident ${durationOf(incident, endedAtUnixMs)}.` });
+    const about = { tag: `incident ${incidentId} ${level}`, hash: incidentUrl(incident) };
+    if (endedAtUnixMs === null) notifyDesktop({ ...about, title, text });
+    else
+      notifyDesktop({
+        ...about,
+        title: `Ended: ${title}`,
+        text: `The incident ${describeSymptomDuration(incident, endedAtUnixMs)}.`,
+      });
   }
 }
 
@@ -109,6 +117,6 @@ function watchEngine(): void {
     if (connection.get().state === 'online') {
       clearTimeout(timer);
       timer = undefined;
-    } else timer ??= setTimeout(() => notify(lost), ENGINE_LOST_AFTER_MS);
+    } else timer ??= setTimeout(() => notifyDesktop(lost), ENGINE_LOST_AFTER_MS);
   });
 }

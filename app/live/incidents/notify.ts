@@ -1,35 +1,45 @@
 /** Desktop notifications of incidents. They are off until the operator switches them on, which asks for permission. */
 
-import { desktop } from '../../state/desktop.ts';
-import { notifications } from '../../state/preferences.ts';
+import { desktopBridge } from '../../state/desktop.ts';
+import { notificationsPreference } from '../../state/preferences.ts';
 
-export type Permission = NotificationPermission | 'absent';
+export type NotificationAccess = NotificationPermission | 'absent';
 
-export function notificationPermission(): Permission {
+export function notificationPermission(): NotificationAccess {
   return 'Notification' in window ? Notification.permission : 'absent';
 }
 
 /** Asks for permission and switches notifications on if it is granted. Returns the answer. */
-export async function wantNotifications(): Promise<Permission> {
+export async function enableNotifications(): Promise<NotificationAccess> {
   const permission = 'Notification' in window ? await Notification.requestPermission() : 'absent';
-  notifications.choose(permission === 'granted' ? 'on' : 'off');
+  notificationsPreference.choose(permission === 'granted' ? 'on' : 'off');
   return permission;
 }
 
 export function isNotifying(): boolean {
-  return notifications.store.get() === 'on' && notificationPermission() === 'granted';
+  return notificationsPreference.store.get() === 'on' && notificationPermission() === 'granted';
 }
 
-export function tryNotification(): void {
-  notify({ title: 'Synod', text: 'Incidents will be shown like this.', tag: 'try', hash: location.hash });
+export function sendTestNotification(): void {
+  notifyDesktop({ title: 'Synod', text: 'Incidents will be shown like this.', tag: 'try', hash: location.hash });
 }
 
-export function notify({ title, text, tag, hash }: { title: string; text: string; tag: string; hash: string }): void {
+export function notifyDesktop({
+  title,
+  text,
+  tag,
+  hash,
+}: {
+  title: string;
+  text: string;
+  tag: string;
+  hash: string;
+}): void {
   if (!isNotifying()) return;
   const shown = new Notification(title, { body: text, tag });
   shown.addEventListener('click', () => {
     window.focus();
-    desktop?.showWindow();
+    desktopBridge?.showWindow();
     location.hash = hash;
     shown.close();
   });

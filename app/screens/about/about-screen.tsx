@@ -1,13 +1,18 @@
 /** Synod's version and licence, and the notices of everything that comes with it. Needs no engine. */
 import { useQuery } from '@tanstack/react-query';
 import { ChevronRight } from 'lucide-react';
-import { NOTICES_FILE, NOTICES_MODULE, type Notice, type Notices } from '../../../electron/shared/notices.ts';
+import {
+  NOTICES_FILE,
+  NOTICES_MODULE,
+  type LicenceNotice,
+  type LicenceNotices,
+} from '../../../electron/shared/notices.ts';
 import { Card } from '../../ui/card.tsx';
 
 /** The build writes the module after this bundle, whose packages it lists. */
-async function loadNotices(): Promise<Notices> {
+async function loadNotices(): Promise<LicenceNotices> {
   const address = new URL(NOTICES_MODULE, document.baseURI).href;
-  return ((await import(/* @vite-ignore */ address)) as { default: Notices }).default;
+  return ((await import(/* @vite-ignore */ address)) as { default: LicenceNotices }).default;
 }
 
 export function AboutScreen() {
@@ -39,7 +44,7 @@ export function AboutScreen() {
 }
 
 /** A `details`, so that the browser's search finds text that is folded away. */
-function NoticeRow({ notice }: { notice: Notice }) {
+function NoticeRow({ notice }: { notice: LicenceNotice }) {
   return (
     <details className="group border-line not-first-of-type:border-t">
       <summary className="flex cursor-pointer items-center gap-2 py-1.5">

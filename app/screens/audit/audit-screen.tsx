@@ -6,19 +6,19 @@ import type { AuditEntry } from '../../../electron/contract/audit.ts';
 import { auditCsv, auditJson } from '../../actions/audit/audit-files.ts';
 import { AuditTable } from '../../actions/audit/audit-table.tsx';
 import { useAudit } from '../../actions/audit/use-audit.ts';
-import { fleet } from '../../live/fleet.ts';
+import { fleetStore } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { useStore } from '../../state/store.ts';
-import { Busy } from '../../ui/busy.tsx';
+import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { FilterField } from '../../ui/filter-field.tsx';
 import { Menu, MenuItem } from '../../ui/menu.tsx';
 import { saveFile } from '../../ui/save-file.ts';
-import { Segmented } from '../../ui/segmented.tsx';
+import { SegmentedControl } from '../../ui/segmented.tsx';
 
 const PAGE = 100;
-const everything: AuditWanted = { search: '', cluster: null, result: null };
+const emptyAuditFilter: AuditFilterValues = { search: '', cluster: null, result: null };
 
 const results = [
   { value: 'any', label: 'All' },
@@ -28,7 +28,7 @@ const results = [
 ] as const;
 
 export function AuditScreen() {
-  const [wanted, setWanted] = useState<AuditWanted>(everything);
+  const [wanted, setWanted] = useState<AuditFilterValues>(emptyAuditFilter);
   const [limit, setLimit] = useState(PAGE);
   const { data: last = null, error: failure } = useAudit({ ...wanted, limit });
   const isNarrowed = wanted.search !== '' || wanted.cluster !== null || wanted.result !== null;
@@ -48,12 +48,14 @@ export function AuditScreen() {
         }}
       />
       <FailureNote failure={failure} />
-      {last === null && failure === null && <Busy className="justify-center py-10">Loading the audit log…</Busy>}
+      {last === null && failure === null && (
+        <BusyIndicator className="justify-center py-10">Loading the audit log…</BusyIndicator>
+      )}
       {last?.length === 0 && (
         <div className="py-10 text-center text-dim">
           {isNarrowed ? 'No entry matches the filter.' : 'There are no entries yet.'}
           {isNarrowed && (
-            <Button size="sm" className="ml-3" onClick={() => setWanted(everything)}>
+            <Button size="sm" className="ml-3" onClick={() => setWanted(emptyAuditFilter)}>
               {' '}
               Clear the filter{' '}
             </Button>
@@ -64,7 +66,7 @@ export function AuditScreen() {
         <section aria-label="Audit entries" className="surface px-3.5 py-2" data-testid="audit-table">
           <AuditTable entries={last} withTarget />
           {last.length === limit && (
-            <Button look="ghost" size="sm" className="-ml-2" onClick={() => setLimit(limit + PAGE)}>
+            <Button variant="ghost" size="sm" className="-ml-2" onClick={() => setLimit(limit + PAGE)}>
               Show older entries
             </Button>
           )}
@@ -75,7 +77,7 @@ export function AuditScreen() {
 }
 
 /** The export contains at most this many entries, the newest. `synod audit` has no such limit. */
-const MOST = 10_000;
+const MAX_ENTRIES = 10_000;
 
 const formats = {
   csv: { type: 'text/csv', write: auditCsv },
@@ -83,10 +85,10 @@ const formats = {
 };
 
 /** Exports the filtered entries as a file. */
-function ExportMenu({ wanted }: { wanted: AuditWanted }) {
+function ExportMenu({ wanted }: { wanted: AuditFilterValues }) {
   const { error, mutate: save } = useMutation({
     mutationFn: async (format: keyof typeof formats) => {
-      const entries = await calls.audit.list.call({ ...wanted, limit: MOST });
+      const entries = await calls.audit.list.call({ ...wanted, limit: MAX_ENTRIES });
       const { type, write } = formats[format];
       saveFile(`synod-audit-${new Date().toISOString().slice(0, 10)}.${format}`, write(entries), type);
     },
@@ -108,15 +110,21 @@ function ExportMenu({ wanted }: { wanted: AuditWanted }) {
   );
 }
 
-interface AuditWanted {
+interface AuditFilterValues {
   readonly search: string;
   /** Name of a cluster. null: all entries, also those without a cluster. */
   readonly cluster: string | null;
   readonly result: AuditEntry['result'] | null;
 }
 
-function AuditFilter({ wanted, onChange }: { wanted: AuditWanted; onChange: (wanted: AuditWanted) => void }) {
-  const clusters = useStore(fleet)?.clusters ?? [];
+function AuditFilter({
+  wanted,
+  onChange,
+}: {
+  wanted: AuditFilterValues;
+  onChange: (wanted: AuditFilterValues) => void;
+}) {
+  const clusters = useStore(fleetStore)?.clusters ?? [];
   return (
     <search className="flex flex-wrap items-center gap-3">
       <FilterField
@@ -136,7 +144,7 @@ function AuditFilter({ wanted, onChange }: { wanted: AuditWanted; onChange: (wan
           <option key={clusterId}>{name}</option>
         ))}
       </select>
-      <Segmented
+      <SegmentedControl
         label="Result"
         value={wanted.result ?? 'any'}
         options={results}

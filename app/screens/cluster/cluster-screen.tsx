@@ -1,6 +1,6 @@
 /** The screen of one cluster: its status and its tabs. */
 import { useEffect } from 'react';
-import { type ClusterView, isHolding } from '../../../electron/contract/model.ts';
+import { type ClusterView, mayBeActiveFault } from '../../../electron/contract/model.ts';
 import { useCluster } from '../../live/fleet.ts';
 import { useOperations } from '../../live/operations.ts';
 import { type ClusterRoute, type ClusterTab, clusterTabs, formatRoute, tabNames } from '../../route/route.ts';
@@ -18,7 +18,7 @@ import { FaultsTab } from './faults/faults-tab.tsx';
 import { JournalTab } from './journal-tab.tsx';
 import { LazyCharts } from './lazy-charts.tsx';
 import { LogTab } from './log/log-tab.tsx';
-import { Events } from './nodes/events.tsx';
+import { ClusterEvents } from './nodes/events.tsx';
 import { NodesTab } from './nodes/nodes-tab.tsx';
 import { OverviewTab } from './overview/overview-tab.tsx';
 import { AlertsCard } from './settings/alerts-card.tsx';
@@ -45,7 +45,7 @@ export function ClusterScreen({ route }: { route: ClusterRoute }) {
 
 function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute }) {
   const { clusterId, tab, slot = null, nodeId = null } = route;
-  const holding = cluster.faults.filter(isHolding);
+  const holding = cluster.faults.filter(mayBeActiveFault);
   const linkTo = useLinkAtTime();
   const sections = sectionsOf(tab);
   return (
@@ -82,7 +82,7 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
         {tab === 'clients' && <ClientsTab key={clusterId} cluster={cluster} />}
         {tab === 'nodes' && <NodesTab cluster={cluster} />}
         {tab === 'charts' && <LazyCharts cluster={cluster} />}
-        {tab === 'charts' && <Events clusterId={clusterId} />}
+        {tab === 'charts' && <ClusterEvents clusterId={clusterId} />}
         {tab === 'log' && <LogTab key={clusterId} cluster={cluster} chosen={slot} />}
         {tab === 'data' && <DataTab key={clusterId} cluster={cluster} />}
         {tab === 'journal' && <JournalTab cluster={cluster} only={nodeId} />}

@@ -1,14 +1,14 @@
 import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
 import { inRestartOrder } from '../../../electron/shared/restart-order.ts';
-import { Sentences } from '../../ui/sentences.tsx';
+import { MessageList } from '../../ui/sentences.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
 
 /** A node whose host does not answer is not restarted at all. */
 const OUT = new Set<NodeView['condition']>(['minority', 'paused', 'stopped', 'failed', 'starting']);
 
 /** Explains a restart of all nodes one by one: the order, and how many failures the quorum tolerates meanwhile. */
-export function InTurn({ cluster }: { cluster: ClusterView }) {
+export function RollingRestartNotice({ cluster }: { cluster: ClusterView }) {
   const { nodes, leader, quorum } = cluster;
   const order = inRestartOrder(nodes, ({ nodeId, condition }) => ({
     works: !OUT.has(condition),
@@ -23,7 +23,7 @@ export function InTurn({ cluster }: { cluster: ClusterView }) {
         : null;
   return (
     <>
-      <Sentences items={warning === null ? [] : [warning]} tone="warning" />
+      <MessageList items={warning === null ? [] : [warning]} tone="warning" />
       <ol className="flex flex-wrap gap-x-2 gap-y-1 rounded-lg border border-line bg-bg px-3 py-2" aria-label="Order">
         {order.map((node, at) => (
           <li key={node.nodeId} className="flex items-center gap-1.5">

@@ -1,18 +1,18 @@
 import { lazy, Suspense } from 'react';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { ChartSet } from '../../charts/cluster/cluster-charts.tsx';
-import { useCoverage } from '../../live/coverage.ts';
-import { Busy } from '../../ui/busy.tsx';
+import { useHistoryCoverage } from '../../live/coverage.ts';
+import { BusyIndicator } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 
 const ClusterCharts = lazy(() => import('../../charts/cluster/cluster-charts.tsx'));
 
 /** A cluster's charts. They are loaded lazily, because the first screen does not need recharts. */
 export function LazyCharts({ cluster: { clusterId, name }, only = 'all' }: { cluster: ClusterView; only?: ChartSet }) {
-  const { data, error } = useCoverage();
+  const { data, error } = useHistoryCoverage();
   if (data === undefined && error !== null) return <FailureNote failure={error} />;
   const members = data?.find((one) => one.clusterId === clusterId)?.members;
-  const busy = <Busy className="surface min-h-140 justify-center">Loading the charts…</Busy>;
+  const busy = <BusyIndicator className="surface min-h-140 justify-center">Loading the charts…</BusyIndicator>;
   return (
     <Suspense fallback={busy}>{members ? <ClusterCharts {...{ clusterId, name, members, only }} /> : busy}</Suspense>
   );

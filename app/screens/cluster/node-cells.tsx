@@ -1,8 +1,8 @@
 /** The cells with which every table of nodes begins: the node with its host, and how it is. */
 import type { ReactNode } from 'react';
-import { sayAuthor } from '../../../electron/contract/authors.ts';
+import { describeAuthor } from '../../../electron/contract/authors.ts';
 import type { NodeView } from '../../../electron/contract/model.ts';
-import { fleet } from '../../live/fleet.ts';
+import { fleetStore } from '../../live/fleet.ts';
 import { NodeStateMark } from '../../live/node-state-mark.tsx';
 import type { NodeState } from '../../live/node-state.ts';
 import { useLinkAtTime } from '../../route/router.ts';
@@ -11,7 +11,7 @@ import { cn } from '../../ui/class-names.ts';
 import { Swatch } from '../../ui/swatch.tsx';
 
 export function NodeName({ node: { memberSlot, name, hostId }, isOneLine }: { node: NodeView; isOneLine?: boolean }) {
-  const host = useStore(fleet, (value) => value?.hosts.find((one) => one.hostId === hostId)?.name ?? hostId);
+  const host = useStore(fleetStore, (value) => value?.hosts.find((one) => one.hostId === hostId)?.name ?? hostId);
   const linkTo = useLinkAtTime();
   return (
     <th scope="row" className={cn('pr-3 pl-3.5 font-medium', isOneLine ? 'max-w-52 truncate' : 'py-2')}>
@@ -40,7 +40,7 @@ export function NodeStateCell(props: { node: NodeView; state: NodeState; isOneLi
   const note = [
     role,
     standings[node.standing],
-    node.stoppedBy && `by ${sayAuthor(node.stoppedBy)}`,
+    node.stoppedBy && `by ${describeAuthor(node.stoppedBy)}`,
     node.isVouchedFor && 'up according to peers',
   ]
     .filter(Boolean)

@@ -8,14 +8,14 @@ import { ChangeDialog } from '../../actions/change-dialog.tsx';
 import { AddedHost } from '../../actions/hosts/host-answer.tsx';
 import { LabelsField } from '../../actions/hosts/labels-field.tsx';
 import { LoginFields } from '../../actions/hosts/login-fields.tsx';
-import { blankLogin, blankNetwork, loginOf } from '../../actions/hosts/login-form.ts';
+import { blankLoginForm, blankNetworkForm, newHostFromForm } from '../../actions/hosts/login-form.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
-import { Busy } from '../../ui/busy.tsx';
+import { BusyIndicator } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { useForm } from '../../ui/use-form.ts';
 import { loginProblemOf } from '../../words/login-problem.ts';
-import { freeHostIds, USUAL_HOSTS } from './host-choice.tsx';
+import { freeHostIds, DEFAULT_HOST_COUNT } from './host-choice.tsx';
 
 export function AddHostDialog(props: {
   onClose: () => void;
@@ -23,8 +23,8 @@ export function AddHostDialog(props: {
   onCheck: (hostIds: string[]) => void;
 }) {
   const hosts = useHosts();
-  const form = useForm({ ...blankLogin, labels: '' }, (values, reject) => {
-    const [login, labels] = [loginOf(values, reject), readLabels(values.labels)];
+  const form = useForm({ ...blankLoginForm, labels: '' }, (values, reject) => {
+    const [login, labels] = [newHostFromForm(values, reject), readLabels(values.labels)];
     return login === null || typeof labels === 'string' ? null : { ...login, labels: changedLabels(undefined, labels) };
   });
   const [isEditing, setEditing] = useState(true);
@@ -50,10 +50,10 @@ export function AddHostDialog(props: {
   const another = () => {
     setTried(null);
     // The next host may be in another rack, and a wrong label is worse than none.
-    form.set({ ...blankNetwork, name: '', address: '', labels: '' });
+    form.set({ ...blankNetworkForm, name: '', address: '', labels: '' });
   };
   const isAdded = host?.reachability.state === 'reachable';
-  const isEnough = free.length >= USUAL_HOSTS;
+  const isEnough = free.length >= DEFAULT_HOST_COUNT;
   return (
     <ChangeDialog
       onClose={isEditing ? () => cancel.mutate() : props.onClose}
@@ -64,12 +64,12 @@ export function AddHostDialog(props: {
       runsOnEnter
       formButton={
         tried === null
-          ? { label: 'Import hosts…', look: 'ghost', onClick: props.onImport }
-          : { label: `Keep ${tried.name} as it is`, look: 'ghost', onClick: props.onClose }
+          ? { label: 'Import hosts…', variant: 'ghost', onClick: props.onImport }
+          : { label: `Keep ${tried.name} as it is`, variant: 'ghost', onClick: props.onClose }
       }
       order={form.order}
       run={add}
-      progress={<Busy>Connecting…</Busy>}
+      progress={<BusyIndicator>Connecting…</BusyIndicator>}
       isDone={(added) => !needsCorrection(added)}
       renderResult={(added) => <AddedHost host={host ?? added} />}
       resultButtons={(_, { startOver }) => {
@@ -80,10 +80,10 @@ export function AddHostDialog(props: {
         };
         if (!isAdded) return [{ label: 'Change the login', isAside: true, onClick: edit }];
         return [
-          { label: 'Add another host', look: isEnough ? 'plain' : 'primary', onClick: edit },
+          { label: 'Add another host', variant: isEnough ? 'plain' : 'primary', onClick: edit },
           {
             label: `Check ${plural(free.length, 'host')}`,
-            look: isEnough ? 'primary' : 'plain',
+            variant: isEnough ? 'primary' : 'plain',
             onClick: () => props.onCheck(free),
           },
         ];

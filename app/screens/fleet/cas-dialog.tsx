@@ -5,12 +5,12 @@ import type { CaRequest } from '../../../electron/contract/cas.ts';
 import { CertificateFilesField } from '../../actions/cas/certificate-files-field.tsx';
 import { ChangeDialog } from '../../actions/change-dialog.tsx';
 import { nameProblem } from '../../actions/field-problems.ts';
-import { calls, refresh } from '../../state/calls.ts';
+import { calls, refreshQueries } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { SelectField, TextField } from '../../ui/field.tsx';
 import { saveFile } from '../../ui/save-file.ts';
-import { Segmented } from '../../ui/segmented.tsx';
+import { SegmentedControl } from '../../ui/segmented.tsx';
 import { useForm } from '../../ui/use-form.ts';
 import { formatDate } from '../../words/format.ts';
 
@@ -23,7 +23,7 @@ const blank = {
   keyType: 'ec' as CaRequest['keyType'],
 };
 
-export function CasDialog({ onClose }: { onClose: () => void }) {
+export function AuthoritiesDialog({ onClose }: { onClose: () => void }) {
   const { data, error } = useQuery(calls.cas.list.queryOptions());
   const form = useForm(blank, ({ name }, reject) => reject('name', nameProblem(name)) ?? (name || null));
   const { way, name, files, passphrase, subject, keyType } = form.values;
@@ -35,7 +35,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
       const { request } = await calls.cas.request.call({ name, subject: subject.trim() || null, keyType });
       saveFile(`${name}.csr`, request, 'application/pkcs10');
     }
-    refresh(calls.cas.list);
+    refreshQueries(calls.cas.list);
   };
   if (removed !== null)
     return (
@@ -48,10 +48,10 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
         title={`Remove ${removed}`}
         description="Clusters that use this CA keep working, because each has its own copy of the CA."
         verb="Remove"
-        look="danger"
+        variant="danger"
         confirm={{ name: removed, that: 'its key will be deleted' }}
         order={{ name: removed }}
-        run={(order) => calls.cas.remove.call(order).then(() => refresh(calls.cas.list))}
+        run={(order) => calls.cas.remove.call(order).then(() => refreshQueries(calls.cas.list))}
       />
     );
   return (
@@ -87,7 +87,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
       </ul>
       <div className="flex items-end gap-3 border-t border-line pt-3">
         <TextField label="Name" placeholder="corp-2027" {...form.field('name')} className="flex-1" />
-        <Segmented
+        <SegmentedControl
           label="How to add it"
           value={way}
           onChange={(next) => next !== way && form.set({ way: next, files: [] })}

@@ -1,18 +1,18 @@
 /** Checks several hosts and the connections between them. Problems are listed first. */
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useCallback, useState } from 'react';
-import { formatDuration, listed, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { CheckItem, CheckLink } from '../../../electron/contract/checks.ts';
+import { formatDuration, formatList, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
+import type { CheckItem, LinkCheckResult } from '../../../electron/contract/checks.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
-import { CheckList, verdictLooks } from '../../actions/hosts/check-list.tsx';
+import { CheckList, verdictStyles } from '../../actions/hosts/check-list.tsx';
 import { useHosts } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
-import { Busy } from '../../ui/busy.tsx';
+import { BusyIndicator } from '../../ui/busy.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { Dialog } from '../../ui/dialog.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { Prose } from '../../ui/prose.tsx';
-import { HostChoice, isUsable } from './host-choice.tsx';
+import { HostChoice, isUsableHost } from './host-choice.tsx';
 
 interface CheckedHost {
   readonly host: HostView;
@@ -20,7 +20,7 @@ interface CheckedHost {
 }
 interface Report {
   readonly hosts: readonly CheckedHost[];
-  readonly links: readonly CheckLink[];
+  readonly links: readonly LinkCheckResult[];
 }
 
 const usual = { dataDir: null, peerPort: null, clientPort: null, heartbeatMs: null, electionTimeoutMs: null };
@@ -34,7 +34,7 @@ export function CheckHostsDialog(props: {
   const hosts = useHosts();
   const [picked, setPicked] = useState<readonly string[] | null>(props.hostIds);
   const [asked, setAsked] = useState(props.hostIds);
-  const hostIds = picked ?? hosts.filter(isUsable).map(({ hostId }) => hostId);
+  const hostIds = picked ?? hosts.filter(isUsableHost).map(({ hostId }) => hostId);
   const { data, error, isFetching, refetch } = useQuery(
     calls.hosts.preflight.queryOptions({ input: asked ? { hostIds: asked, ...usual } : skipToken }),
   );
@@ -54,14 +54,14 @@ export function CheckHostsDialog(props: {
         {
           label: isFetching ? 'Checking…' : asked === null ? `Check ${plural(hostIds.length, 'host')}` : 'Check again',
           needsEngine: true,
-          look: isReady ? 'plain' : 'primary',
+          variant: isReady ? 'plain' : 'primary',
           disabled: isFetching || hostIds.length === 0,
           onClick: asked === null ? () => setAsked([...hostIds]) : again,
         },
         asked &&
           report && {
             label: isReady ? 'Create cluster…' : 'Create cluster anyway…',
-            look: isReady ? 'primary' : 'plain',
+            variant: isReady ? 'primary' : 'plain',
             disabled: isFetching,
             onClick: () => props.onCreate(asked),
           },
@@ -71,7 +71,7 @@ export function CheckHostsDialog(props: {
         <FailureNote failure={error} />
         {asked === null && <HostChoice hosts={hosts} chosen={hostIds} onChange={setPicked} purpose="check" />}
         {isFetching && !report && (
-          <Busy className="justify-center py-10">Checking {plural(hostIds.length, 'host')}…</Busy>
+          <BusyIndicator className="justify-center py-10">Checking {plural(hostIds.length, 'host')}…</BusyIndicator>
         )}
         {report && <ReportView report={report} onFixed={again} />}
       </div>
@@ -88,7 +88,7 @@ const washes = {
 
 function VerdictLine({ report }: { report: Report }) {
   const { verdict, headline, detail } = checkVerdict(report);
-  const { icon: Icon, tone } = verdictLooks[verdict];
+  const { icon: Icon, tone } = verdictStyles[verdict];
   return (
     <output className={cn('flex gap-2.5 rounded-lg border px-3.5 py-2.5', washes[verdict])} data-testid="check-verdict">
       <Icon aria-hidden className={cn('mt-0.5 size-4 shrink-0', tone)} />
@@ -158,7 +158,7 @@ function HostPick({ checked, chosen, onChoose }: { checked: CheckedHost; chosen:
       <span className="min-w-0 flex-1 truncate font-medium">{host.name}</span>
       {counted.map((verdict) => {
         const count = items.filter((item) => item.verdict === verdict).length;
-        const { icon: Icon, tone } = verdictLooks[verdict];
+        const { icon: Icon, tone } = verdictStyles[verdict];
         if (count === 0) return null;
         return (
           <span key={verdict} className="flex items-center gap-0.5 text-xs text-dim tabular-nums">
@@ -178,7 +178,7 @@ const worstOf = ['fail', 'unknown', 'warn', 'pass'] as const;
  * The connections between hosts on the cluster's ports: rows connect to columns. Problems are described below the
  * table.
  */
-function LinkTable({ hosts, links }: { hosts: readonly HostView[]; links: readonly CheckLink[] }) {
+function LinkTable({ hosts, links }: { hosts: readonly HostView[]; links: readonly LinkCheckResult[] }) {
   const called = hosts.filter((host) => links.some((link) => link.toHostId === host.hostId));
   const nameOf = new Map(hosts.map((host) => [host.hostId, host.name]));
   const wrong = links.filter((link) => link.verdict !== 'pass');
@@ -234,29 +234,29 @@ function LinkTable({ hosts, links }: { hosts: readonly HostView[]; links: readon
   );
 }
 
-function LinkCell({ links }: { links: readonly CheckLink[] }) {
+function LinkCell({ links }: { links: readonly LinkCheckResult[] }) {
   if (links.length === 0) return <td className="px-3 py-1.5 text-right text-faint">–</td>;
   const worst = worstOf.find((verdict) => links.some((link) => link.verdict === verdict)) ?? 'unknown';
   return (
     <td className="px-3 py-1.5 text-right tabular-nums">
       <span className="inline-flex items-center gap-1.5">
         {worst !== 'pass' && <VerdictMark verdict={worst} />}
-        {sayLinks(links)}
+        {describeLinks(links)}
       </span>
     </td>
   );
 }
 
 /** The slowest round trip, or the blocked ports. Both ports are needed. */
-function sayLinks(links: readonly CheckLink[]): string {
+function describeLinks(links: readonly LinkCheckResult[]): string {
   const shut = links.filter((link) => link.verdict === 'fail').map((link) => link.port);
   if (shut.length > 0) return shut.length === links.length ? 'blocked' : `port ${shut.join(', ')} blocked`;
   const trips = links.flatMap((link) => link.roundTripMs ?? []);
   return trips.length === 0 ? 'unknown' : formatDuration(Math.max(...trips));
 }
 
-function VerdictMark({ verdict }: { verdict: CheckLink['verdict'] }) {
-  const { icon: Icon, tone } = verdictLooks[verdict];
+function VerdictMark({ verdict }: { verdict: LinkCheckResult['verdict'] }) {
+  const { icon: Icon, tone } = verdictStyles[verdict];
   return (
     <span>
       <Icon aria-hidden className={cn('size-4', tone)} />
@@ -281,10 +281,10 @@ export function checkVerdict({ hosts, links }: Checked): { verdict: Verdict; hea
     );
     const where = (check: string) => {
       const names = hits.filter((hit) => hit.check === check).map(({ name }) => name);
-      return hosts.length === 1 ? '' : ` on ${names.length === hosts.length ? 'all hosts' : listed(names)}`;
+      return hosts.length === 1 ? '' : ` on ${names.length === hosts.length ? 'all hosts' : formatList(names)}`;
     };
     const ofHosts = [...Map.groupBy(new Set(hits.map(({ check }) => check)), where)].map(
-      ([on, checks]) => listed(checks) + on,
+      ([on, checks]) => formatList(checks) + on,
     );
     const { length } = links.filter(({ verdict }) => verdict === wanted);
     return [...ofHosts, ...(length > 0 ? [plural(length, 'connection')] : [])].join('; ');

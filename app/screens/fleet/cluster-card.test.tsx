@@ -1,11 +1,11 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
-import { Unfinished } from './cluster-card.tsx';
+import { UnfinishedChangesNotice } from './cluster-card.tsx';
 
 it('says once where an unfinished change of members is continued', () => {
   const unfinished = ['node-4 on db4 learns and does not vote. Add it again to continue, or remove it.'];
   const remedies = [{ kind: 'addNode' }, { kind: 'removeNode' }] as const;
-  const html = renderToStaticMarkup(<Unfinished cluster={{ unfinished, remedies }} />);
+  const html = renderToStaticMarkup(<UnfinishedChangesNotice cluster={{ unfinished, remedies }} />);
   expect(html).toContain(unfinished[0]);
   expect(html.match(/Nodes › Status/g)).toHaveLength(1);
 });

@@ -2,38 +2,38 @@ import { ArrowRight } from 'lucide-react';
 import { memo, useMemo } from 'react';
 import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
 import { seriesKey } from '../../../electron/contract/series.ts';
-import { changeWays } from '../../actions/outage/next-move.ts';
+import { unfinishedChangeActions } from '../../actions/outage/next-move.ts';
 import { OutageBand } from '../../actions/outage/outage-band.tsx';
-import { WayButtons } from '../../actions/outage/way-buttons.tsx';
+import { RemedyButtons } from '../../actions/outage/way-buttons.tsx';
 import { Sparkline } from '../../charts/sparkline.tsx';
 import { useNodeState } from '../../live/node-state.ts';
 import { NodeStateMark } from '../../live/node-state-mark.tsx';
 import { useOutage } from '../../live/outages.ts';
-import { usualChoice } from '../../live/period-choice.ts';
+import { defaultPeriodChoice } from '../../live/period-choice.ts';
 import { useRecording } from '../../live/recording.ts';
-import { figureAt } from '../../live/rows.ts';
+import { seriesValueAt } from '../../live/rows.ts';
 import { useHealth } from '../../live/shown-health.ts';
 import { formatRoute } from '../../route/route.ts';
-import { useEngineReached } from '../../state/connection.ts';
+import { useEngineConnected } from '../../state/connection.ts';
 import { cn } from '../../ui/class-names.ts';
 import { HealthIcon } from '../../ui/condition.tsx';
-import { Unknown } from '../../ui/figures.tsx';
-import { hintsFor } from '../../ui/hints.tsx';
+import { UnknownValue } from '../../ui/figures.tsx';
+import { remedyHints } from '../../ui/hints.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
 import { formatCount } from '../../words/format.ts';
-import { marginInWords } from '../../words/margin.ts';
+import { describeFaultTolerance } from '../../words/margin.ts';
 
 const notHeard = { leader: null, writesPerSecond: null };
 
 export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: ClusterView }) {
   const health = useHealth(cluster);
   const outage = useOutage(cluster);
-  const ways = changeWays(cluster);
+  const actions = unfinishedChangeActions(cluster);
   const rates = useRates(cluster.clusterId);
-  const reached = useEngineReached();
+  const reached = useEngineConnected();
   const { leader, writesPerSecond } = reached ? cluster : notHeard;
   const leading = cluster.nodes.find((node) => node.nodeId === leader?.nodeId);
-  const noLeader = reached && cluster.quorum.tolerates !== null ? 'none' : <Unknown />;
+  const noLeader = reached && cluster.quorum.tolerates !== null ? 'none' : <UnknownValue />;
   return (
     <article
       data-testid="cluster-card"
@@ -65,7 +65,8 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
       </div>
       {outage === null ? (
         <p className="mt-1 text-dim">
-          <span className="font-medium text-text">{health.headline}</span> {reached && marginInWords(cluster.quorum)}
+          <span className="font-medium text-text">{health.headline}</span>{' '}
+          {reached && describeFaultTolerance(cluster.quorum)}
         </p>
       ) : (
         // The buttons are above the link that covers the card. Clicks beside them reach the link.
@@ -75,11 +76,11 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
       )}
       {(outage === null || !cluster.wayOut?.isOfChange) && (
         <>
-          <Unfinished
-            cluster={{ unfinished: cluster.unfinished, remedies: ways.length === 0 ? cluster.remedies : [] }}
+          <UnfinishedChangesNotice
+            cluster={{ unfinished: cluster.unfinished, remedies: actions.length === 0 ? cluster.remedies : [] }}
           />
           <div className="relative z-10 mt-2 flex w-fit gap-2 empty:hidden">
-            <WayButtons ways={ways} isPlain={outage !== null} />
+            <RemedyButtons actions={actions} isPlain={outage !== null} />
           </div>
         </>
       )}
@@ -101,7 +102,7 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
           <div>
             <dt className="text-faint">writes</dt>
             <dd className="mt-0.5 font-medium">
-              {writesPerSecond === null ? <Unknown /> : `${formatCount(writesPerSecond)} /s`}
+              {writesPerSecond === null ? <UnknownValue /> : `${formatCount(writesPerSecond)} /s`}
             </dd>
           </div>
         </dl>
@@ -140,12 +141,12 @@ function NodeLine({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
 
 function useRates(clusterId: string): readonly (number | null)[] {
   const series = seriesKey(clusterId, 'writesPerSecond');
-  const recording = useRecording([series], usualChoice);
-  return useMemo(() => recording?.rows.map((row) => figureAt(row, series)) ?? [], [recording, series]);
+  const recording = useRecording([series], defaultPeriodChoice);
+  return useMemo(() => recording?.rows.map((row) => seriesValueAt(row, series)) ?? [], [recording, series]);
 }
 
 /** The changes of a cluster that did not finish, and where to continue them. */
-export function Unfinished({ cluster }: { cluster: Pick<ClusterView, 'unfinished' | 'remedies'> }) {
+export function UnfinishedChangesNotice({ cluster }: { cluster: Pick<ClusterView, 'unfinished' | 'remedies'> }) {
   return (
     <>
       {cluster.unfinished.map((sentence) => (
@@ -153,7 +154,7 @@ export function Unfinished({ cluster }: { cluster: Pick<ClusterView, 'unfinished
           {sentence}
         </p>
       ))}
-      <p className="text-dim empty:hidden">{hintsFor(cluster.remedies)}</p>
+      <p className="text-dim empty:hidden">{remedyHints(cluster.remedies)}</p>
     </>
   );
 }

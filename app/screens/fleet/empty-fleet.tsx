@@ -4,9 +4,9 @@ import { useState } from 'react';
 import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { Segmented } from '../../ui/segmented.tsx';
+import { SegmentedControl } from '../../ui/segmented.tsx';
 import { Prose } from '../../ui/prose.tsx';
-import { useTryIt } from './use-try-it.ts';
+import { useStartTrial } from './use-try-it.ts';
 
 const TRIAL =
   'Synod starts local SSH servers that stand in for real hosts, and creates a trial cluster on them. You need neither root nor containers. To remove the trial, use the menu at the top of this page.';
@@ -14,7 +14,7 @@ const TRIAL =
 /** Two ways to start: hosts on this computer, or your own hosts. */
 export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onImport: () => void }) {
   const [nodes, setNodes] = useState(3);
-  const { tryIt, asked, failure } = useTryIt();
+  const { tryIt, asked, failure } = useStartTrial();
   const obstacle = useQuery(calls.lab.status.queryOptions()).data?.obstacle;
   return (
     <section aria-label="Getting started" className="mx-auto mt-[6vh] grid w-full max-w-[880px] grid-cols-2 gap-4">
@@ -27,7 +27,7 @@ export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onI
         <div className="mt-auto flex flex-wrap items-center gap-3 pt-2">
           <Button
             needsEngine
-            look="primary"
+            variant="primary"
             size="lg"
             disabled={asked || obstacle !== undefined}
             data-testid="try-it"
@@ -35,7 +35,7 @@ export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onI
           >
             {asked ? 'Starting…' : 'Try it on this computer'}
           </Button>
-          <Segmented
+          <SegmentedControl
             label="Number of nodes"
             value={nodes}
             onChange={setNodes}

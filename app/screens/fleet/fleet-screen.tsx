@@ -7,16 +7,16 @@ import { ClusterFileDialog } from '../../actions/cluster-file/cluster-file-dialo
 import { RebootDialog } from '../../actions/hosts/reboot-dialog.tsx';
 import { OperationProgress } from '../../actions/operation-progress.tsx';
 import { openDialog, useDialog } from '../../actions/requests.ts';
-import { fleet, useHosts } from '../../live/fleet.ts';
+import { fleetStore, useHosts } from '../../live/fleet.ts';
 import { isRunning } from '../../live/operations.ts';
-import { destinations, type FleetDialog } from '../../route/destinations.ts';
+import { navDestinations, type FleetDialog } from '../../route/destinations.ts';
 import { calls } from '../../state/calls.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { Card } from '../../ui/card.tsx';
 import { Menu, MenuItem } from '../../ui/menu.tsx';
 import { AddHostDialog } from './add-host-dialog.tsx';
-import { CasDialog } from './cas-dialog.tsx';
+import { AuthoritiesDialog } from './cas-dialog.tsx';
 import { CheckHostsDialog } from './check-hosts-dialog.tsx';
 import { ClusterCard } from './cluster-card.tsx';
 import { CreateClusterDialog } from './create/create-cluster-dialog.tsx';
@@ -37,7 +37,7 @@ const open = (kind: FleetDialog, hostIds?: string[]) => openDialog({ kind, hostI
 const onCheck = (hostIds: string[]) => open('checkHosts', hostIds);
 
 export function FleetScreen() {
-  const snapshot = useStore(fleet);
+  const snapshot = useStore(fleetStore);
   const [request, onClose] = useDialog();
   const dialog = request?.kind;
   const handed = request !== null && 'hostIds' in request ? (request.hostIds ?? null) : null;
@@ -57,7 +57,7 @@ export function FleetScreen() {
             <Button needsEngine onClick={() => open('addHost')}>
               Add host
             </Button>
-            <Button needsEngine look="primary" onClick={() => open('createCluster')}>
+            <Button needsEngine variant="primary" onClick={() => open('createCluster')}>
               Create cluster
             </Button>
           </>
@@ -97,7 +97,7 @@ export function FleetScreen() {
       {dialog === 'restore' && <RestoreDialog onClose={onClose} />}
       {dialog === 'adopt' && <AdoptDialog about={null} onClose={onClose} />}
       {dialog === 'rebootHosts' && <RebootHostsDialog onClose={onClose} />}
-      {dialog === 'cas' && <CasDialog onClose={onClose} />}
+      {dialog === 'cas' && <AuthoritiesDialog onClose={onClose} />}
       {dialog === 'importKeys' && <ImportKeysDialog onClose={onClose} />}
       {dialog === 'stopLab' && <StopLabDialog onClose={onClose} />}
     </div>
@@ -107,7 +107,7 @@ export function FleetScreen() {
 function FleetMenu() {
   const hosts = useHosts();
   const hasLab = hosts.some((host) => host.origin === 'lab');
-  const jobs = destinations
+  const jobs = navDestinations
     .filter((one) => one.tab === undefined)
     .filter(({ dialog }) => !FREQUENT.has(dialog) && (hasLab || dialog !== 'stopLab'));
   return (
@@ -153,7 +153,7 @@ function StopLabDialog({ onClose }: { onClose: () => void }) {
       title="Remove the trial cluster"
       description="The trial hosts on this computer, their nodes and all their data are deleted. Your own hosts are not changed."
       verb="Delete the trial"
-      look="dangerSolid"
+      variant="dangerSolid"
       confirm={{ name: 'trial' }}
       order={{ confirm: 'lab' } as const}
       run={(order) => calls.lab.down.call(order)}

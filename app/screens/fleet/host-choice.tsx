@@ -1,24 +1,24 @@
 import { formatBytes, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { showLabels } from '../../../electron/contract/labels.ts';
+import { formatLabels } from '../../../electron/contract/labels.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { HostReachability } from '../../ui/condition.tsx';
 
 /** A host without a node is contacted only when needed. So after a start of the engine its state is unknown, without a failure. */
-export function isUsable({ reachability: { state, failure } }: HostView): boolean {
+export function isUsableHost({ reachability: { state, failure } }: HostView): boolean {
   return state === 'reachable' || (state === 'unknown' && failure === null);
 }
 
 /** The fewest hosts on which a cluster outlives a failure. */
-export const USUAL_HOSTS = 3;
+export const DEFAULT_HOST_COUNT = 3;
 
 /** The usable hosts without a node. */
 export function freeHostIds(hosts: readonly HostView[]): string[] {
-  return hosts.filter((host) => isUsable(host) && host.nodeIds.length === 0).map(({ hostId }) => hostId);
+  return hosts.filter((host) => isUsableHost(host) && host.nodeIds.length === 0).map(({ hostId }) => hostId);
 }
 
 /** Three or five of the hosts, if there are that many. A fourth or sixth voter tolerates no further failure. */
 export function defaultVoters(hostIds: readonly string[]): readonly string[] {
-  return hostIds.slice(0, hostIds.length < 5 ? USUAL_HOSTS : 5);
+  return hostIds.slice(0, hostIds.length < 5 ? DEFAULT_HOST_COUNT : 5);
 }
 
 /** Selects hosts for a cluster or a check. Unreachable hosts are disabled. */
@@ -52,7 +52,7 @@ export function HostChoice(props: {
               <input
                 type="checkbox"
                 className="size-4 accent-accent"
-                disabled={!isUsable(host)}
+                disabled={!isUsableHost(host)}
                 checked={chosen.includes(host.hostId)}
                 onChange={(event) =>
                   props.onChange(
@@ -62,7 +62,7 @@ export function HostChoice(props: {
               />
               <span className="font-medium">{host.name}</span>
               <span className="truncate font-mono text-xs text-dim">
-                {[...showLabels(host), host.address].join(' ')}
+                {[...formatLabels(host), host.address].join(' ')}
                 {host.nodeIds.length > 0 && ` · ${plural(host.nodeIds.length, 'node')} already`}
               </span>
               <span className="text-xs text-faint">

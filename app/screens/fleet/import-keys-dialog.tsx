@@ -5,7 +5,7 @@ import { calls } from '../../state/calls.ts';
 import { TextField } from '../../ui/field.tsx';
 import { useForm } from '../../ui/use-form.ts';
 
-const MOST_BYTES = 100_000;
+const MAX_BYTES = 100_000;
 
 /** Imports keys that another console exported. The passphrase is deleted from the form when it is sent. */
 export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
@@ -15,7 +15,7 @@ export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
   const [problem, setProblem] = useState<string | null>(null);
   const choose = async (file: File | undefined) => {
     form.set({ sealed: '' });
-    const isRight = file !== undefined && file.size > 0 && file.size <= MOST_BYTES;
+    const isRight = file !== undefined && file.size > 0 && file.size <= MAX_BYTES;
     setProblem(file === undefined || isRight ? null : 'this file is not an exported CA key');
     if (isRight) form.set({ sealed: decodeText(new Uint8Array(await file.arrayBuffer())) });
   };

@@ -6,17 +6,17 @@ import type { HostView } from '../../../electron/contract/model.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { freeHostIds, USUAL_HOSTS } from './host-choice.tsx';
-import { useTryIt } from './use-try-it.ts';
+import { freeHostIds, DEFAULT_HOST_COUNT } from './host-choice.tsx';
+import { useStartTrial } from './use-try-it.ts';
 
 export function NoCluster(props: {
   hosts: readonly HostView[];
   onOpen: (dialog: 'addHost' | 'importHosts' | 'checkHosts' | 'createCluster', hostIds?: string[]) => void;
 }) {
   const { hosts, onOpen } = props;
-  const { tryIt, asked, failure } = useTryIt();
+  const { tryIt, asked, failure } = useStartTrial();
   const free = freeHostIds(hosts);
-  const isEnough = free.length >= USUAL_HOSTS;
+  const isEnough = free.length >= DEFAULT_HOST_COUNT;
 
   return (
     <section aria-label="No cluster yet" className="grid gap-3">
@@ -27,7 +27,7 @@ export function NoCluster(props: {
           isDone={isEnough}
           text={`${free.length} of ${plural(hosts.length, 'host')} can be used for a new cluster. A cluster on three hosts survives the loss of one host.`}
         >
-          <Button needsEngine look={isEnough ? 'plain' : 'primary'} onClick={() => onOpen('addHost')}>
+          <Button needsEngine variant={isEnough ? 'plain' : 'primary'} onClick={() => onOpen('addHost')}>
             Add host
           </Button>
           <Button needsEngine onClick={() => onOpen('importHosts')}>
@@ -41,7 +41,7 @@ export function NoCluster(props: {
         >
           <Button
             needsEngine
-            look={isEnough ? 'primary' : 'plain'}
+            variant={isEnough ? 'primary' : 'plain'}
             disabled={free.length === 0}
             onClick={() => onOpen('checkHosts', free)}
           >

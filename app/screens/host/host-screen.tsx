@@ -3,16 +3,16 @@ import { SquareTerminal } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
 import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
-import { HostAnswer } from '../../actions/hosts/host-answer.tsx';
+import { HostLoginPrompt } from '../../actions/hosts/host-answer.tsx';
 import { JournalView } from '../../journal/journal-view.tsx';
 import { useHosts } from '../../live/fleet.ts';
 import { useHostHealth, useHostHealths } from '../../live/host-health.ts';
-import { isUnsampled, knownOfHost } from '../../live/last-known.ts';
+import { isUnsampledHost, lastKnownHostState } from '../../live/last-known.ts';
 import { MaintenanceMark } from '../../live/maintenance.tsx';
 import { type HostTab, hostTabs } from '../../route/route.ts';
 import { useLinkAtTime } from '../../route/router.ts';
 import { useNow } from '../../state/clock.ts';
-import { useEngineReached } from '../../state/connection.ts';
+import { useEngineConnected } from '../../state/connection.ts';
 import { openTerminal } from '../../terminal/open-terminals.ts';
 import { Button } from '../../ui/button.tsx';
 import { FindingIcon, HostReachability } from '../../ui/condition.tsx';
@@ -23,7 +23,7 @@ import { HardwareTab } from './hardware/hardware-tab.tsx';
 import { MaintenanceButtons } from './maintenance-buttons.tsx';
 import { OverviewTab } from './overview/overview-tab.tsx';
 import { SetupTab } from './setup/setup-tab.tsx';
-import { verdictOf } from './verdict.ts';
+import { hostVerdictOf } from './verdict.ts';
 
 const tabNames: Record<HostTab, string> = {
   overview: 'Overview',
@@ -54,7 +54,7 @@ function Screen({ host, health, tab }: { host: HostView; health: HostHealthSumma
             <HostReachability state={state} failure={failure} className="text-xs" />
             <MaintenanceMark hostId={host.hostId} />
           </div>
-          <VerdictSentence host={host} health={health} listsFindings={tab === 'overview' && !isUnsampled(host)} />
+          <VerdictSentence host={host} health={health} listsFindings={tab === 'overview' && !isUnsampledHost(host)} />
         </div>
         <div className="ml-auto flex shrink-0 gap-2">
           <MaintenanceButtons key={host.hostId} host={host} />
@@ -78,7 +78,7 @@ function Screen({ host, health, tab }: { host: HostView; health: HostHealthSumma
           </TabLink>
         ))}
       </nav>
-      <HostAnswer host={host} />
+      <HostLoginPrompt host={host} />
 
       {tab === 'overview' && <OverviewTab host={host} health={health} details={details} />}
       {tab === 'hardware' && <HardwareTab host={host} details={details} onAccepted={() => void refetch()} />}
@@ -109,9 +109,9 @@ function HostJournal({ hostId, name }: { hostId: string; name: string }) {
 /** One sentence about the host's health, with the worst finding and its age. */
 function VerdictSentence(props: { host: HostView; health: HostHealthSummary | null; listsFindings: boolean }) {
   const { host, health, listsFindings } = props;
-  const engineReached = useEngineReached();
+  const engineReached = useEngineConnected();
   const nowUnixMs = useNow();
-  const { level, answer, why } = verdictOf({ host, health, engineReached, nowUnixMs });
+  const { level, answer, why } = hostVerdictOf({ host, health, engineReached, nowUnixMs });
   const isListed = listsFindings && level === health?.level && (level === 'warn' || level === 'bad');
   return (
     <p className="mt-0.5 flex gap-2 text-dim">
@@ -121,7 +121,7 @@ function VerdictSentence(props: { host: HostView; health: HostHealthSummary | nu
           {answer}
         </b>{' '}
         {!isListed && <span data-testid="host-why">{why}</span>}
-        <Age at={health?.sampledAtUnixMs ?? knownOfHost(host).atUnixMs} />
+        <Age at={health?.sampledAtUnixMs ?? lastKnownHostState(host).atUnixMs} />
       </span>
     </p>
   );

@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { turnBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
+import { maintenanceBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { readDuration } from '../../../electron/contract/quantities.ts';
 import { ChangeDialog } from '../../actions/change-dialog.tsx';
@@ -24,7 +24,7 @@ export function MaintenanceButtons({ host }: { host: HostView }) {
   return (
     <>
       {isIn && (
-        <Button needsEngine look="primary" onClick={() => setDialog('exit')}>
+        <Button needsEngine variant="primary" onClick={() => setDialog('exit')}>
           End maintenance…
         </Button>
       )}
@@ -47,7 +47,7 @@ export function MaintenanceButtons({ host }: { host: HostView }) {
 
 function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
   const form = useForm({ duration: '1h' }, ({ duration }, reject) => {
-    const forMs = readDuration(duration, { ...turnBounds, step: 1 });
+    const forMs = readDuration(duration, { ...maintenanceBounds, step: 1 });
     return typeof forMs === 'number'
       ? { kind: 'enterMaintenance' as const, hostId, forMs }
       : reject('duration', forMs.message);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
-import { type Known, verdictOf } from './verdict.ts';
+import { type HostVerdictInput, hostVerdictOf } from './verdict.ts';
 
 const now = 1_800_000_000_000;
 const healthy: HostHealthSummary = {
@@ -15,15 +15,15 @@ const healthy: HostHealthSummary = {
   driveLevel: 'ok',
 };
 const reachable = { state: 'reachable', sinceUnixMs: now - 60_000, offeredKey: null, failure: null } as const;
-const known = (part: Partial<Known>): Known => ({
+const known = (part: Partial<HostVerdictInput>): HostVerdictInput => ({
   host: { name: 'db-1', reachability: reachable, sampledAtUnixMs: now - 400, lastKnown: null },
   health: healthy,
   engineReached: true,
   nowUnixMs: now,
   ...part,
 });
-const saidOf = (part: Partial<Known>) => {
-  const { level, answer, why } = verdictOf(known(part));
+const saidOf = (part: Partial<HostVerdictInput>) => {
+  const { level, answer, why } = hostVerdictOf(known(part));
   return `${level}: ${answer} ${why}`;
 };
 

@@ -1,9 +1,9 @@
 /** Summarises a host's health in one sentence. */
 import {
   formatDuration,
-  listed,
+  formatList,
   plural,
-  roughly,
+  roundDuration,
   upperFirst,
 } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
@@ -18,7 +18,7 @@ export interface HostVerdict {
   readonly why: string;
 }
 
-export interface Known {
+export interface HostVerdictInput {
   readonly host: Pick<HostView, 'name' | 'reachability' | 'sampledAtUnixMs' | 'lastKnown'> &
     Partial<Pick<HostView, 'nodeIds'>>;
   /** null: not known yet. */
@@ -28,7 +28,7 @@ export interface Known {
   readonly nowUnixMs: number;
 }
 
-export function verdictOf({ host, health, engineReached, nowUnixMs }: Known): HostVerdict {
+export function hostVerdictOf({ host, health, engineReached, nowUnixMs }: HostVerdictInput): HostVerdict {
   if (!engineReached) return unknown(`The console's engine does not respond.${lastHeard(host)}`);
   const { state } = host.reachability;
   if (host.nodeIds?.length === 0 && (state === 'reachable' || state === 'unknown'))
@@ -41,7 +41,7 @@ export function verdictOf({ host, health, engineReached, nowUnixMs }: Known): Ho
   if (health === null || health.level === 'unknown' || host.lastKnown !== null)
     return unknown(`${host.name} responds, but Synod's monitoring agent on it sends no data.${lastHeard(host)}`);
   const [worst, ...others] = health.reasons;
-  if (worst === undefined) return { level: 'ok', answer: 'Healthy.', why: untold(health) };
+  if (worst === undefined) return { level: 'ok', answer: 'Healthy.', why: unreported(health) };
   const more = others.length === 0 ? '' : ` And ${plural(others.length, 'more finding')}.`;
   return {
     level: health.level,
@@ -56,15 +56,15 @@ const asked: Partial<Record<HostView['reachability']['state'], string>> = {
   hostKeyChanged: 'The SSH host key has changed. The host may be a different machine.',
 };
 
-function unreached(host: Known['host'], nowUnixMs: number): HostVerdict {
+function unreached(host: HostVerdictInput['host'], nowUnixMs: number): HostVerdict {
   const { state, sinceUnixMs, failure } = host.reachability;
   const known = state === 'authFailed' ? loginProblemOf(failure).sentence : asked[state];
   if (known !== undefined) return { ...unknown(known), level: state === 'hostKeyChanged' ? 'bad' : 'unknown' };
-  const since = formatDuration(Math.max(1000, roughly(nowUnixMs - sinceUnixMs)));
+  const since = formatDuration(Math.max(1000, roundDuration(nowUnixMs - sinceUnixMs)));
   return unknown(`The host has been unreachable for ${since}. ${failure?.message ?? ''}`.trim() + lastHeard(host));
 }
 
-function lastHeard({ sampledAtUnixMs, lastKnown }: Known['host']): string {
+function lastHeard({ sampledAtUnixMs, lastKnown }: HostVerdictInput['host']): string {
   const atUnixMs = sampledAtUnixMs ?? lastKnown?.atUnixMs ?? null;
   return atUnixMs === null ? '' : ` Last response at ${formatClock(atUnixMs)}.`;
 }
@@ -74,7 +74,7 @@ function unknown(why: string): HostVerdict {
 }
 
 /** Says what was checked, or what could not be. */
-function untold({ unknowns }: HostHealthSummary): string {
+function unreported({ unknowns }: HostHealthSummary): string {
   if (unknowns.length === 0) return 'No problems with disks, drives, memory, temperatures and clock.';
-  return `Not checked: ${listed(unknowns.map(({ subject }) => subject))}.`;
+  return `Not checked: ${formatList(unknowns.map(({ subject }) => subject))}.`;
 }

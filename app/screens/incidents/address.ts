@@ -2,34 +2,34 @@
 import { useEffect, useMemo } from 'react';
 import { isSeriesKey } from '../../../electron/contract/metrics.ts';
 import { HOUR_MS, type Period } from '../../../electron/contract/period.ts';
-import { choiceSettings, fixedChoice, momentIn, parseChoice } from '../../live/period-choice.ts';
-import { addressWith, useRoute, useRouteQuery } from '../../route/router.ts';
+import { periodQueryParams, fixedPeriodChoice, selectedTimeIn, parsePeriodChoice } from '../../live/period-choice.ts';
+import { urlWithQuery, useRoute, useRouteQuery } from '../../route/router.ts';
 
-export const comparisons = [
+export const comparisonOptions = [
   { value: 'none', label: 'Nothing', earlierByMs: 0 },
   { value: '1h', label: 'Hour before', earlierByMs: HOUR_MS },
   { value: '1d', label: 'Day before', earlierByMs: 24 * HOUR_MS },
   { value: '7d', label: 'Week before', earlierByMs: 7 * 24 * HOUR_MS },
 ] as const;
 
-export const listings = [
+export const listingTabs = [
   { value: 'events', label: 'Events' },
   { value: 'journal', label: 'Logs' },
   { value: 'actions', label: 'Actions' },
 ] as const;
 
-export function useSelection() {
+export function useIncidentSelection() {
   const query = useRouteQuery();
   return useMemo(() => {
     const given = new URLSearchParams(query);
     return {
-      choice: parseChoice(query),
+      choice: parsePeriodChoice(query),
       incidentId: Number(given.get('incident')) || null,
       explained: explainedIn(given),
-      atUnixMs: momentIn(query),
-      comparison: comparisons.find(({ value }) => value === given.get('compare')) ?? comparisons[0],
+      atUnixMs: selectedTimeIn(query),
+      comparison: comparisonOptions.find(({ value }) => value === given.get('compare')) ?? comparisonOptions[0],
       /** null: the lists are folded away. */
-      listing: listings.find(({ value }) => value === given.get('list'))?.value ?? null,
+      listing: listingTabs.find(({ value }) => value === given.get('list'))?.value ?? null,
       /** The host or cluster whose charts are shown below the evidence. null: none. */
       hostId: given.get('host'),
       /** The only node whose journal is shown at first. */
@@ -47,23 +47,23 @@ function explainedIn(given: URLSearchParams): Period | null {
 
 /** The period of the post-mortem. It is written into the address, so that it stays while the charts are zoomed. */
 export function useExplainedPeriod(): Period | null {
-  const { choice, explained } = useSelection();
+  const { choice, explained } = useIncidentSelection();
   const { screen } = useRoute();
   useEffect(() => {
     // This screen stays for a moment after the address has changed to another one.
     if (explained === null && choice.kind === 'fixed' && (screen === 'incidents' || screen === 'bundle'))
-      location.replace(addressWith({ explained: `${choice.fromUnixMs}-${choice.toUnixMs}` }));
+      location.replace(urlWithQuery({ explained: `${choice.fromUnixMs}-${choice.toUnixMs}` }));
   }, [choice, explained, screen]);
   return explained ?? (choice.kind === 'fixed' ? { fromUnixMs: choice.fromUnixMs, toUnixMs: choice.toUnixMs } : null);
 }
 
-export function holdMoment(atUnixMs: number): void {
-  location.replace(addressWith({ at: new Date(atUnixMs).toISOString() }));
+export function selectTime(atUnixMs: number): void {
+  location.replace(urlWithQuery({ at: new Date(atUnixMs).toISOString() }));
 }
 
-export function addressOfPeriod(period: Period, incidentId?: number): string {
-  return addressWith({
-    ...choiceSettings(fixedChoice(period)),
+export function periodUrl(period: Period, incidentId?: number): string {
+  return urlWithQuery({
+    ...periodQueryParams(fixedPeriodChoice(period)),
     series: null,
     explained: null,
     incident: incidentId?.toString() ?? null,

@@ -4,9 +4,9 @@ import { useRef, useState } from 'react';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterPeriod } from '../../../electron/contract/incidents.ts';
 import { ChangeDialog } from '../../actions/change-dialog.tsx';
-import { showBundle } from '../../live/bundle.ts';
+import { navigateToBundle } from '../../live/bundle.ts';
 import { calls } from '../../state/calls.ts';
-import { Busy } from '../../ui/busy.tsx';
+import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { CheckField } from '../../ui/check-field.tsx';
 import { saveFile } from '../../ui/save-file.ts';
@@ -25,7 +25,7 @@ export function OpenBundleButton() {
         type="file"
         hidden
         onChange={({ target }) => {
-          showBundle(target.files?.[0]);
+          navigateToBundle(target.files?.[0]);
           target.value = '';
         }}
       />
@@ -55,14 +55,14 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
             saveFile(`${name}-${time}.incident`, bytes, 'application/octet-stream');
             return missing;
           }}
-          progress={<Busy>Collecting from the hosts…</Busy>}
+          progress={<BusyIndicator>Collecting from the hosts…</BusyIndicator>}
           renderResult={(missing) => (
             <>
               <output>
                 The bundle was created.{' '}
                 {missing.length === 0 ? 'Nothing is missing.' : 'The following data is missing:'}
               </output>
-              <Missing texts={missing} />
+              <MissingBundleData texts={missing} />
             </>
           )}
         >
@@ -87,7 +87,7 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
   );
 }
 
-export function Missing({ texts }: { texts: readonly string[] }) {
+export function MissingBundleData({ texts }: { texts: readonly string[] }) {
   return (
     <ul className="rounded-md bg-warnwash px-2.5 py-1.5 text-xs [overflow-wrap:anywhere] empty:hidden">
       {[...new Set(texts)].map((text) => (

@@ -1,23 +1,23 @@
 /** The Incidents page for a bundle. It is read-only and never calls the engine. */
 import { useEffect, useMemo } from 'react';
-import type { Bundle } from '../../../electron/contract/bundle.ts';
-import { explanationIn, openedBundle } from '../../live/bundle.ts';
-import { fixedChoice, formatChoice } from '../../live/period-choice.ts';
+import type { IncidentBundle } from '../../../electron/contract/bundle.ts';
+import { nearestExplanation, openedBundle } from '../../live/bundle.ts';
+import { fixedPeriodChoice, formatPeriodChoice } from '../../live/period-choice.ts';
 import { formatRoute } from '../../route/route.ts';
 import { useRoute } from '../../route/router.ts';
 import { timeZone } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
-import { Fold } from '../../ui/fold.tsx';
+import { Collapsible } from '../../ui/fold.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../words/format.ts';
-import { addressOfPeriod, useExplainedPeriod, useSelection } from './address.ts';
-import { Missing, OpenBundleButton } from './bundle-buttons.tsx';
+import { periodUrl, useExplainedPeriod, useIncidentSelection } from './address.ts';
+import { MissingBundleData, OpenBundleButton } from './bundle-buttons.tsx';
 import { IncidentTable } from './incident-table.tsx';
-import { Listings } from './listings.tsx';
+import { IncidentListings } from './listings.tsx';
 import { PeriodCharts } from './period-charts.tsx';
-import { PostMortem } from './post-mortem.tsx';
+import { PostMortemView } from './post-mortem.tsx';
 
 export default function BundleScreen() {
   const opened = useStore(openedBundle);
@@ -40,24 +40,24 @@ export default function BundleScreen() {
   );
 }
 
-function Opened({ bundle }: { bundle: Bundle }) {
-  const { choice, incidentId } = useSelection();
+function Opened({ bundle }: { bundle: IncidentBundle }) {
+  const { choice, incidentId } = useIncidentSelection();
   const explained = useExplainedPeriod();
   const isHere = useRoute().screen === 'bundle' || location.hash === '';
   useEffect(() => {
     if (isHere && choice.kind !== 'fixed')
-      location.replace(`${formatRoute({ screen: 'bundle' })}?${formatChoice(fixedChoice(bundle))}`);
+      location.replace(`${formatRoute({ screen: 'bundle' })}?${formatPeriodChoice(fixedPeriodChoice(bundle))}`);
   }, [isHere, choice, bundle]);
   const journal = useMemo(() => ({ entries: bundle.journal, missing: [] }), [bundle]);
   const happenings = useMemo(() => ({ ...bundle, missing: [] }), [bundle]);
   if (choice.kind !== 'fixed') return null;
-  const nearest = explanationIn(bundle, explained ?? choice);
+  const nearest = nearestExplanation(bundle, explained ?? choice);
   return (
     <>
       <About bundle={bundle} />
       {bundle.incidents.length > 0 && <IncidentTable incidents={bundle.incidents} bundle={bundle} />}
       {nearest && (
-        <PostMortem
+        <PostMortemView
           explanation={nearest}
           failure={null}
           incident={bundle.incidents.find((one) => one.incidentId === incidentId)}
@@ -67,43 +67,43 @@ function Opened({ bundle }: { bundle: Bundle }) {
         />
       )}
       <PeriodCharts happenings={happenings} explanation={nearest} bundle={bundle} />
-      <Listings happenings={happenings} period={choice} journal={journal} onNotesChanged={null} />
+      <IncidentListings happenings={happenings} period={choice} journal={journal} onNotesChanged={null} />
     </>
   );
 }
 
-function About({ bundle }: { bundle: Bundle }) {
+function About({ bundle }: { bundle: IncidentBundle }) {
   return (
     <section aria-label="About the bundle" className="surface grid grid-cols-[minmax(0,1fr)] gap-1 px-3.5 py-2.5">
       <p className="text-dim">
         <b className="font-semibold text-text">Read-only.</b> This bundle covers{' '}
-        <a className="text-accent underline" href={addressOfPeriod(bundle)}>
+        <a className="text-accent underline" href={periodUrl(bundle)}>
           {formatDateTime(bundle.fromUnixMs)} to {formatDateTime(bundle.toUnixMs)}
         </a>{' '}
         and was created at {formatDateTime(bundle.madeAtUnixMs)}, {bundle.keyNames ? 'with' : 'without'} key names.
         {bundle.replaceAddresses && ' Addresses were replaced with placeholders.'}
       </p>
       {bundle.missing.length > 0 && (
-        <Fold title={`Missing from the bundle (${bundle.missing.length})`}>
-          <Missing texts={bundle.missing} />
-        </Fold>
+        <Collapsible title={`Missing from the bundle (${bundle.missing.length})`}>
+          <MissingBundleData texts={bundle.missing} />
+        </Collapsible>
       )}
-      <Fold title="Versions, pending changes, and each node's configuration, data directory report and event history">
+      <Collapsible title="Versions, pending changes, and each node's configuration, data directory report and event history">
         <div className="pl-4">
           {bundle.attachments.map((one) => (
-            <Fold key={one.name} title={one.name}>
+            <Collapsible key={one.name} title={one.name}>
               <Attachment {...one} />
-            </Fold>
+            </Collapsible>
           ))}
         </div>
-      </Fold>
+      </Collapsible>
     </section>
   );
 }
 
 const SHOWN_CHARACTERS = 50_000;
 
-function Attachment({ name, content }: Bundle['attachments'][number]) {
+function Attachment({ name, content }: IncidentBundle['attachments'][number]) {
   const text = useMemo(() => JSON.stringify(content ?? null, null, 2), [content]);
   return (
     <>

@@ -1,6 +1,6 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it, vi } from 'vitest';
-import type { Explanation } from '../../../electron/contract/causes.ts';
+import type { IncidentExplanation } from '../../../electron/contract/causes.ts';
 import { CauseCard } from './cause-card.tsx';
 
 vi.mock('../../live/fleet.ts', () => ({ useCluster: () => null }));
@@ -9,7 +9,7 @@ it.each([
   ['continues', 60_000, true],
   ['has ended', 20_000, false],
 ])('the advice for a harmless leak that %s', (_, toUnixMs, isShown) => {
-  const explanation: Explanation = {
+  const explanation: IncidentExplanation = {
     clusterId: 'c-00000001',
     fromUnixMs: 0,
     toUnixMs: 60_000,

@@ -1,23 +1,23 @@
 /** The cause of what happened in a period, with links to its evidence. */
 import { ChartLine, Hand, ScrollText } from 'lucide-react';
 import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { Evidence, Explanation, Finding } from '../../../electron/contract/causes.ts';
+import type { CauseEvidence, IncidentExplanation, CauseFinding } from '../../../electron/contract/causes.ts';
 import { capitalized, findingsIn } from '../../../electron/shared/post-mortem.ts';
-import { WayButtons } from '../../actions/outage/way-buttons.tsx';
-import { waysOf } from '../../actions/remedy-ways.ts';
+import { RemedyButtons } from '../../actions/outage/way-buttons.tsx';
+import { remedyActionsOf } from '../../actions/remedy-ways.ts';
 import { useCluster } from '../../live/fleet.ts';
-import { choiceSettings, fixedChoice, type PeriodChoice } from '../../live/period-choice.ts';
-import { addressWith, goToQuery } from '../../route/router.ts';
+import { periodQueryParams, fixedPeriodChoice, type PeriodChoice } from '../../live/period-choice.ts';
+import { urlWithQuery, goToQuery } from '../../route/router.ts';
 import { Card } from '../../ui/card.tsx';
-import { Fold } from '../../ui/fold.tsx';
+import { Collapsible } from '../../ui/fold.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { RunbookLinks } from '../../ui/runbook-link.tsx';
 import { formatZone } from '../../words/format.ts';
-import { useSelection } from './address.ts';
+import { useIncidentSelection } from './address.ts';
 
 const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };
 
-export function CauseCard({ explanation, isOfBundle }: { explanation: Explanation; isOfBundle: boolean }) {
+export function CauseCard({ explanation, isOfBundle }: { explanation: IncidentExplanation; isOfBundle: boolean }) {
   return (
     <Card title="Cause" aside={isOfBundle ? 'UTC' : formatZone(explanation.fromUnixMs)} testId="cause">
       <Explained explanation={explanation} clusterId={isOfBundle ? null : explanation.clusterId} />
@@ -25,10 +25,10 @@ export function CauseCard({ explanation, isOfBundle }: { explanation: Explanatio
   );
 }
 
-function Explained({ explanation, clusterId }: { explanation: Explanation; clusterId: string | null }) {
+function Explained({ explanation, clusterId }: { explanation: IncidentExplanation; clusterId: string | null }) {
   const { sentence, causes, ruledOut, notKnown, report } = explanation;
   const { reasons, stillDown, todo } = findingsIn(explanation);
-  const isMain = ({ cause }: Finding) => cause === reasons[0]?.cause;
+  const isMain = ({ cause }: CauseFinding) => cause === reasons[0]?.cause;
   const [main, ...alike] = reasons.filter(isMain);
   const more = reasons.filter((one) => !isMain(one)).length;
   // A leak that has done no harm yet is not a cause, but it has a next step.
@@ -60,7 +60,9 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
       ))}
       {reasons.length === 0 && <NotKnown texts={notKnown} />}
       {causes.length + ruledOut.length > 0 && (
-        <Fold title={`Evidence${reasons.length > 0 && notKnown.length > 0 ? ` (${notKnown.length} not known)` : ''}`}>
+        <Collapsible
+          title={`Evidence${reasons.length > 0 && notKnown.length > 0 ? ` (${notKnown.length} not known)` : ''}`}
+        >
           {causes.map((cause) => (
             <div key={cause.text} className="mb-2">
               <p className="text-dim">
@@ -85,7 +87,7 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
               </div>
             ))}
           </dl>
-        </Fold>
+        </Collapsible>
       )}
     </div>
   );
@@ -99,8 +101,8 @@ function NotKnown({ texts }: { texts: readonly string[] }) {
   ));
 }
 
-function EvidenceLinks({ evidence }: { evidence: readonly Evidence[] }) {
-  const { choice } = useSelection();
+function EvidenceLinks({ evidence }: { evidence: readonly CauseEvidence[] }) {
+  const { choice } = useIncidentSelection();
   return (
     <ul aria-label="Evidence" className="grid gap-1 empty:hidden">
       {evidence.map((one) => {
@@ -127,18 +129,18 @@ function showCharts(): void {
 }
 
 /** Selects the evidence's moment. The period grows only if that moment lies outside of it. */
-function addressOf({ link, fromUnixMs, toUnixMs }: Evidence, choice: PeriodChoice): string {
+function addressOf({ link, fromUnixMs, toUnixMs }: CauseEvidence, choice: PeriodChoice): string {
   const at = link.kind === 'chart' ? (fromUnixMs + toUnixMs) / 2 : fromUnixMs;
   const wide =
     choice.kind === 'fixed' && (at < choice.fromUnixMs || at > choice.toUnixMs)
-      ? fixedChoice({
+      ? fixedPeriodChoice({
           fromUnixMs: Math.min(choice.fromUnixMs, at - 5000),
           toUnixMs: Math.max(choice.toUnixMs, at + 5000),
         })
       : choice;
-  const time = choiceSettings(wide, at);
-  if (link.kind === 'chart') return addressWith({ ...time, series: link.keys.join(',') });
-  return addressWith(
+  const time = periodQueryParams(wide, at);
+  if (link.kind === 'chart') return urlWithQuery({ ...time, series: link.keys.join(',') });
+  return urlWithQuery(
     link.kind === 'journal' ? { ...time, list: 'journal', node: link.nodeId } : { ...time, list: 'actions' },
   );
 }
@@ -147,7 +149,7 @@ function addressOf({ link, fromUnixMs, toUnixMs }: Evidence, choice: PeriodChoic
  * What to do about a cause: its next step, and a button or a link for each remedy. `clusterId` null: the cause is from
  * a bundle, whose cluster cannot be reached from here.
  */
-function NextStep({ finding, clusterId }: { finding: Finding; clusterId: string | null }) {
+function NextStep({ finding, clusterId }: { finding: CauseFinding; clusterId: string | null }) {
   const { nextStep, remedies = [], nodeIds } = finding;
   const cluster = useCluster(clusterId ?? '');
   if (nextStep === undefined) return null;
@@ -168,7 +170,7 @@ function NextStep({ finding, clusterId }: { finding: Finding; clusterId: string 
       <p className="mr-1">
         <b className="font-medium">What to do:</b> <Prose text={nextStep} />
       </p>
-      {cluster !== null && <WayButtons ways={[...waysOf(others, cluster), ...journals]} />}
+      {cluster !== null && <RemedyButtons actions={[...remedyActionsOf(others, cluster), ...journals]} />}
       <RunbookLinks remedies={remedies} />
     </div>
   );

@@ -6,21 +6,21 @@ import { type ClusterPeriod, hasCause } from '../../../electron/contract/inciden
 import { caveatsOf } from '../../../electron/contract/what-if.ts';
 import { openNewDraft } from '../../actions/drills/drafts.ts';
 import { dismissEndedSeries } from '../../actions/drills/series.ts';
-import { WhatIf } from '../../actions/drills/what-if.tsx';
-import { incidents } from '../../live/incidents/incidents.ts';
+import { WhatIfPanel } from '../../actions/drills/what-if.tsx';
+import { incidentsStore } from '../../live/incidents/incidents.ts';
 import { goTo } from '../../route/router.ts';
 import { calls } from '../../state/calls.ts';
-import { Busy } from '../../ui/busy.tsx';
+import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { Fold } from '../../ui/fold.tsx';
+import { Collapsible } from '../../ui/fold.tsx';
 import { saveFile } from '../../ui/save-file.ts';
-import { Missing } from './bundle-buttons.tsx';
+import { MissingBundleData } from './bundle-buttons.tsx';
 
 /** The drill is named after the period's incident, if it has only one. */
 function incidentIn({ clusterId, fromUnixMs, toUnixMs }: ClusterPeriod): number | null {
-  const [only, other] = incidents
+  const [only, other] = incidentsStore
     .get()
     .filter(
       (one) =>
@@ -60,32 +60,32 @@ export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZ
             label: 'Save as a file',
             onClick: () => saveFile(`${name}.yaml`, text, 'application/yaml'),
           },
-          text !== null && { label: 'Open in Drills', look: 'primary', onClick: () => edit(text) },
+          text !== null && { label: 'Open in Drills', variant: 'primary', onClick: () => edit(text) },
         ]}
       >
         <div className="grid gap-3" data-testid="imitation">
           <FailureNote failure={error} />
-          {isFetching && <Busy>Reading each node's event history…</Busy>}
+          {isFetching && <BusyIndicator>Reading each node's event history…</BusyIndicator>}
           {data && (
             <>
               {text === null && (
                 <p className="font-semibold">In this period, Synod found no failure that a drill can imitate.</p>
               )}
               <p>{data.sentence}</p>
-              <Missing texts={caveatsOf(data)} />
+              <MissingBundleData texts={caveatsOf(data)} />
             </>
           )}
           {data && text !== null && (
             <>
-              <WhatIf
+              <WhatIfPanel
                 given={{ clusterId, text, source: name, seed: 1, speed: data.speed }}
                 stoppedMs={data.stoppedMs}
               />
-              <Fold title={`The drill ${name}`} startsOpen>
+              <Collapsible title={`The drill ${name}`} startsOpen>
                 <pre className="rounded-md border border-edge bg-bg p-2.5 font-mono text-xs whitespace-pre-wrap [overflow-wrap:anywhere]">
                   {text}
                 </pre>
-              </Fold>
+              </Collapsible>
             </>
           )}
         </div>

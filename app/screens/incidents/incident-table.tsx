@@ -1,19 +1,19 @@
 /** The incidents of a cluster or a bundle: when, how long, effect on clients, and cause. */
 import { skipToken, useQuery } from '@tanstack/react-query';
-import type { Bundle } from '../../../electron/contract/bundle.ts';
+import type { IncidentBundle } from '../../../electron/contract/bundle.ts';
 import { hasCause, type Incident, periodAround } from '../../../electron/contract/incidents.ts';
-import { durationInWords, reportIn } from '../../../electron/shared/post-mortem.ts';
-import { distanceMs, explanationIn } from '../../live/bundle.ts';
-import { addressOf } from '../../live/incidents/incidents.ts';
+import { describeIncidentDuration, reportIn } from '../../../electron/shared/post-mortem.ts';
+import { periodDistanceMs, nearestExplanation } from '../../live/bundle.ts';
+import { incidentUrl } from '../../live/incidents/incidents.ts';
 import { calls } from '../../state/calls.ts';
-import { useAtNow } from '../../state/clock.ts';
+import { useDerivedFromNow } from '../../state/clock.ts';
 import { failureOf } from '../../state/failure.ts';
 import { cn } from '../../ui/class-names.ts';
 import { HealthIcon } from '../../ui/condition.tsx';
 import { TableHead } from '../../ui/table-head.tsx';
-import { useIsNear } from '../../ui/use-is-near.ts';
+import { useIsNearViewport } from '../../ui/use-is-near.ts';
 import { formatClock, formatDay, formatZone } from '../../words/format.ts';
-import { addressOfPeriod } from './address.ts';
+import { periodUrl } from './address.ts';
 
 const columns = [
   ['when', 'w-56 pl-3.5'],
@@ -31,7 +31,7 @@ const SAME_MS = 10_000;
 
 interface TableProps {
   readonly incidents: readonly Incident[];
-  readonly bundle: Bundle | null;
+  readonly bundle: IncidentBundle | null;
 }
 
 export function IncidentTable(props: TableProps) {
@@ -56,14 +56,14 @@ export function IncidentTable(props: TableProps) {
 function Row(props: TableProps & { incident: Incident }) {
   const { incident, incidents, bundle } = props;
   const { incidentId, beganAtUnixMs, endedAtUnixMs, level, title } = incident;
-  const { ref, isNear } = useIsNear<HTMLTableRowElement>();
+  const { ref, isNear } = useIsNearViewport<HTMLTableRowElement>();
   const { effect, cause } = useSummary(props, isNear);
-  const href = useAtNow((now) =>
+  const href = useDerivedFromNow((now) =>
     bundle === null
-      ? addressOf(incident, now)
-      : addressOfPeriod(periodAround(incident, bundle.toUnixMs, incidents), incidentId),
+      ? incidentUrl(incident, now)
+      : periodUrl(periodAround(incident, bundle.toUnixMs, incidents), incidentId),
   );
-  const length = useAtNow((now) => durationInWords(incident, bundle?.madeAtUnixMs ?? now));
+  const length = useDerivedFromNow((now) => describeIncidentDuration(incident, bundle?.madeAtUnixMs ?? now));
   const isOpen = endedAtUnixMs === null;
   return (
     <tr
@@ -94,11 +94,11 @@ interface Summary {
   readonly cause: string;
 }
 
-function ownExplanation(bundle: Bundle, incident: Incident) {
+function ownExplanation(bundle: IncidentBundle, incident: Incident) {
   const around = periodAround(incident, bundle.toUnixMs, bundle.incidents);
   const period = { ...around, fromUnixMs: Math.max(bundle.fromUnixMs, around.fromUnixMs) };
-  const nearest = explanationIn(bundle, period);
-  return nearest && distanceMs(nearest, period) < SAME_MS ? nearest : null;
+  const nearest = nearestExplanation(bundle, period);
+  return nearest && periodDistanceMs(nearest, period) < SAME_MS ? nearest : null;
 }
 
 function useSummary({ incident, bundle }: TableProps & { incident: Incident }, isInSight: boolean): Summary {

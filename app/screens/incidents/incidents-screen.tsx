@@ -2,12 +2,12 @@
 import { keepPreviousData, skipToken, useQuery } from '@tanstack/react-query';
 import { ChevronLeft, History } from 'lucide-react';
 import { useEffect } from 'react';
-import { type ClusterPeriod, concerns, type Incident } from '../../../electron/contract/incidents.ts';
+import { type ClusterPeriod, concernsCluster, type Incident } from '../../../electron/contract/incidents.ts';
 import type { Period } from '../../../electron/contract/period.ts';
-import { useCoverage } from '../../live/coverage.ts';
-import { fleet } from '../../live/fleet.ts';
-import { incidents, markIncidentsRead, unreadIn } from '../../live/incidents/incidents.ts';
-import { choiceSettings, fixedChoice, formatChoice } from '../../live/period-choice.ts';
+import { useHistoryCoverage } from '../../live/coverage.ts';
+import { fleetStore } from '../../live/fleet.ts';
+import { incidentsStore, markIncidentsRead, countUnreadIncidents } from '../../live/incidents/incidents.ts';
+import { periodQueryParams, fixedPeriodChoice, formatPeriodChoice } from '../../live/period-choice.ts';
 import { linkToChanges } from '../../route/data-places.ts';
 import { changedQuery, formatRoute } from '../../route/route.ts';
 import { currentQuery, goTo, goToQuery, useRoute } from '../../route/router.ts';
@@ -21,21 +21,21 @@ import { Button } from '../../ui/button.tsx';
 import { HealthIcon } from '../../ui/condition.tsx';
 import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { Segmented } from '../../ui/segmented.tsx';
-import { formatMoment } from '../../words/format.ts';
-import { useExplainedPeriod, useSelection } from './address.ts';
+import { SegmentedControl } from '../../ui/segmented.tsx';
+import { formatTimestamp } from '../../words/format.ts';
+import { useExplainedPeriod, useIncidentSelection } from './address.ts';
 import { ExportButton, OpenBundleButton } from './bundle-buttons.tsx';
 import { DrillButton } from './drill-button.tsx';
 import { IncidentTable } from './incident-table.tsx';
-import { Listings } from './listings.tsx';
+import { IncidentListings } from './listings.tsx';
 import { PeriodCharts } from './period-charts.tsx';
-import { PostMortem } from './post-mortem.tsx';
+import { PostMortemView } from './post-mortem.tsx';
 
 const REFRESH_MS = 2000;
 
 export default function IncidentsScreen(props: { clusterId: string | undefined }) {
   // Selected as a string, so that the page does not render again with each snapshot of the fleet.
-  const names = useStore(fleet, (value) =>
+  const names = useStore(fleetStore, (value) =>
     JSON.stringify(value?.clusters.map(({ clusterId, name }) => ({ value: clusterId, label: name })) ?? []),
   );
   const clusters = JSON.parse(names) as { value: string; label: string }[];
@@ -61,7 +61,7 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
           )}
         </h1>
         {clusters.length > (cluster ? 1 : 0) && (
-          <Segmented
+          <SegmentedControl
             label="Cluster"
             value={props.clusterId ?? ''}
             options={period ? clusters : [{ value: '', label: 'All' }, ...clusters]}
@@ -90,7 +90,7 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
 }
 
 function ChangesButton({ period }: { period: ClusterPeriod }) {
-  const address = `${linkToChanges(period.clusterId)}&${formatChoice(fixedChoice(period))}`;
+  const address = `${linkToChanges(period.clusterId)}&${formatPeriodChoice(fixedPeriodChoice(period))}`;
   return (
     <Button onClick={() => location.assign(address)}>
       <History aria-hidden className="size-4" /> Key changes
@@ -100,11 +100,11 @@ function ChangesButton({ period }: { period: ClusterPeriod }) {
 
 /** Without a cluster, it lists the incidents of all clusters and hosts. */
 function Table({ clusterId }: { clusterId: string | undefined }) {
-  const members = useCoverage().data?.find((one) => one.clusterId === clusterId)?.members ?? [];
-  const all = useStore(incidents);
-  const listed = all.filter((one) => clusterId === undefined || concerns(one, clusterId, members));
+  const members = useHistoryCoverage().data?.find((one) => one.clusterId === clusterId)?.members ?? [];
+  const all = useStore(incidentsStore);
+  const listed = all.filter((one) => clusterId === undefined || concernsCluster(one, clusterId, members));
   // Incidents can only be marked all at once.
-  const unread = unreadIn(listed) === unreadIn(all) ? unreadIn(all) : 0;
+  const unread = countUnreadIncidents(listed) === countUnreadIncidents(all) ? countUnreadIncidents(all) : 0;
   useEffect(() => {
     // With a query, the list is only shown until the period is fixed.
     if (unread > 0 && !document.hidden && currentQuery() === '') markIncidentsRead();
@@ -119,18 +119,20 @@ function Table({ clusterId }: { clusterId: string | undefined }) {
 
 /** Replaces "the last five minutes" in the address with absolute times, so that a shared link shows the same period. */
 function useFixedPeriod(clusterId: string | null): ClusterPeriod | null {
-  const { choice } = useSelection();
+  const { choice } = useIncidentSelection();
   const route = useRoute();
   useEffect(() => {
     // This screen stays for a moment after the address has changed to another one.
     if (route.screen !== 'incidents' || clusterId === null || (choice.kind === 'fixed' && route.clusterId)) return;
     if (currentQuery() === '') return;
-    const { createdAtUnixMs = 0 } = fleet.get()?.clusters.find((one) => one.clusterId === clusterId) ?? {};
+    const { createdAtUnixMs = 0 } = fleetStore.get()?.clusters.find((one) => one.clusterId === clusterId) ?? {};
     const toUnixMs = Math.floor(engineNow() / 1000) * 1000;
     const times =
       choice.kind === 'fixed'
         ? {}
-        : choiceSettings(fixedChoice({ fromUnixMs: Math.max(createdAtUnixMs, toUnixMs - choice.lengthMs), toUnixMs }));
+        : periodQueryParams(
+            fixedPeriodChoice({ fromUnixMs: Math.max(createdAtUnixMs, toUnixMs - choice.lengthMs), toUnixMs }),
+          );
     location.replace(`${formatRoute({ clusterId, ...route })}?${changedQuery(currentQuery(), times)}`);
   }, [choice, route, clusterId]);
   return choice.kind === 'fixed' && clusterId !== null
@@ -143,8 +145,8 @@ const isWithin = ({ beganAtUnixMs, endedAtUnixMs }: Incident, { fromUnixMs, toUn
   beganAtUnixMs <= toUnixMs && (endedAtUnixMs ?? toUnixMs) >= fromUnixMs;
 
 function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; zone: string }) {
-  const { listing, incidentId, explained } = useSelection();
-  const incident = useStore(incidents).find(
+  const { listing, incidentId, explained } = useIncidentSelection();
+  const incident = useStore(incidentsStore).find(
     (one) => one.incidentId === incidentId && one.clusterId === period.clusterId && isWithin(one, explained ?? period),
   );
   const asked = useStore(connection, ({ client }) => client !== null) ? period : skipToken;
@@ -169,7 +171,7 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
   const journal = useQuery(calls.incidents.journal.queryOptions({ input: listing === 'journal' ? asked : skipToken }));
   return (
     <>
-      <PostMortem
+      <PostMortemView
         explanation={explanation}
         incident={incident}
         failure={cause.error && failureOf(cause.error)}
@@ -180,7 +182,7 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
       {happenings !== null && (
         <>
           <PeriodCharts happenings={happenings} explanation={explanation} history={history} bundle={null} />
-          <Listings
+          <IncidentListings
             happenings={happenings}
             period={period}
             journal={
@@ -213,10 +215,10 @@ function UnsearchedPeriods({ clusterId }: { clusterId: string | undefined }) {
         {periods.map(({ fromUnixMs, toUnixMs, text, clusterId: id }) => (
           <li key={`${id} ${fromUnixMs} ${text}`} className="[overflow-wrap:anywhere]">
             {clusterId === undefined && (
-              <b className="mr-3">{fleet.get()?.clusters.find((one) => one.clusterId === id)?.name}</b>
+              <b className="mr-3">{fleetStore.get()?.clusters.find((one) => one.clusterId === id)?.name}</b>
             )}
             <span className="mr-3 tabular-nums">
-              {formatMoment(fromUnixMs)} to {formatMoment(toUnixMs)}
+              {formatTimestamp(fromUnixMs)} to {formatTimestamp(toUnixMs)}
             </span>
             <span className="text-dim">{text}</span>
           </li>

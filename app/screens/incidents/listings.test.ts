@@ -1,10 +1,13 @@
 import { expect, it } from 'vitest';
-import type { Happenings } from '../../../electron/contract/incidents.ts';
-import { chronicleOf } from './listings.tsx';
+import type { PeriodActivity } from '../../../electron/contract/incidents.ts';
+import { mergeActivity } from './listings.tsx';
 
 it('lists the beginning of an operation once', () => {
   const events = [1, 2].map((atUnixMs) => ({ atUnixMs, level: 'action', subject: 'Kill node-1', text: 'begun' }));
   const actions = [{ startedAtUnixMs: 1, title: 'Kill node-1', who: 'ann@desk', why: null }];
-  const lines = chronicleOf({ events, actions, notes: [] } as unknown as Happenings, { fromUnixMs: 0, toUnixMs: 9 });
+  const lines = mergeActivity({ events, actions, notes: [] } as unknown as PeriodActivity, {
+    fromUnixMs: 0,
+    toUnixMs: 9,
+  });
   expect(lines.map(({ text }) => text)).toEqual(['by ann@desk', 'begun']);
 });

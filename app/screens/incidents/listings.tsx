@@ -2,11 +2,11 @@
 import { useMutation } from '@tanstack/react-query';
 import { ChevronDown } from 'lucide-react';
 import { type SubmitEvent, useEffect, useMemo, useRef, useState } from 'react';
-import { sayAuthor } from '../../../electron/contract/authors.ts';
-import type { Happenings, PeriodJournal } from '../../../electron/contract/incidents.ts';
+import { describeAuthor } from '../../../electron/contract/authors.ts';
+import type { PeriodActivity, PeriodJournal } from '../../../electron/contract/incidents.ts';
 import type { Period } from '../../../electron/contract/period.ts';
 import { AuditTable } from '../../actions/audit/audit-table.tsx';
-import { pointedAt } from '../../charts/chart-context.ts';
+import { hoveredTime } from '../../charts/chart-context.ts';
 import { goToQuery } from '../../route/router.ts';
 import { calls } from '../../state/calls.ts';
 import { failureOf } from '../../state/failure.ts';
@@ -15,14 +15,14 @@ import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { EventIcon, type EventLevel } from '../../ui/event-icon.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
-import { Segmented } from '../../ui/segmented.tsx';
+import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatClock, formatDay } from '../../words/format.ts';
-import { holdMoment, listings, useSelection } from './address.ts';
-import { Missing } from './bundle-buttons.tsx';
+import { selectTime, listingTabs, useIncidentSelection } from './address.ts';
+import { MissingBundleData } from './bundle-buttons.tsx';
 import { PeriodJournalCard } from './period-journal.tsx';
 
-interface ListingsProps {
-  readonly happenings: Happenings;
+interface IncidentListingsProps {
+  readonly happenings: PeriodActivity;
   readonly period: Period;
   /** null: it is being read. */
   readonly journal: PeriodJournal | null;
@@ -30,12 +30,12 @@ interface ListingsProps {
   readonly onNotesChanged: (() => void) | null;
 }
 
-export function Listings({ happenings, period, journal, onNotesChanged }: ListingsProps) {
-  const { listing, atUnixMs, nodeId } = useSelection();
+export function IncidentListings({ happenings, period, journal, onNotesChanged }: IncidentListingsProps) {
+  const { listing, atUnixMs, nodeId } = useIncidentSelection();
   const [text, setText] = useState('');
 
   const { outline } = happenings;
-  const moment = atUnixMs ?? period.toUnixMs;
+  const time = atUnixMs ?? period.toUnixMs;
   const { error, mutate: change } = useMutation({
     mutationFn: (work: () => Promise<unknown>) => work(),
     onSuccess: () => onNotesChanged?.(),
@@ -43,7 +43,7 @@ export function Listings({ happenings, period, journal, onNotesChanged }: Listin
   const problems = error === null ? [] : [failureOf(error).message];
   const add = (event: SubmitEvent) => {
     event.preventDefault();
-    change(() => calls.incidents.addNote.call({ clusterId: outline.clusterId, atUnixMs: moment, text }), {
+    change(() => calls.incidents.addNote.call({ clusterId: outline.clusterId, atUnixMs: time, text }), {
       onSuccess: () => {
         setText('');
         goToQuery({ list: 'events', node: null });
@@ -64,14 +64,14 @@ export function Listings({ happenings, period, journal, onNotesChanged }: Listin
       )}
     >
       <div className="flex items-center justify-between gap-3">
-        <Segmented
+        <SegmentedControl
           label="List"
           value={listing ?? ''}
-          options={listings}
+          options={listingTabs}
           onChange={(list) => goToQuery({ list, node: null })}
         />
         {listing !== null && (
-          <Button look="ghost" size="sm" className="mr-auto" onClick={() => goToQuery({ list: null, node: null })}>
+          <Button variant="ghost" size="sm" className="mr-auto" onClick={() => goToQuery({ list: null, node: null })}>
             <ChevronDown aria-hidden className="size-3.5" /> Collapse
           </Button>
         )}
@@ -79,7 +79,7 @@ export function Listings({ happenings, period, journal, onNotesChanged }: Listin
           <form onSubmit={add} className="flex gap-2">
             <input
               aria-label="Note"
-              placeholder={`Add a note at ${formatClock(moment)}`}
+              placeholder={`Add a note at ${formatClock(time)}`}
               maxLength={2000}
               value={text}
               onChange={(event) => setText(event.target.value)}
@@ -93,7 +93,7 @@ export function Listings({ happenings, period, journal, onNotesChanged }: Listin
           </form>
         )}
       </div>
-      <Missing texts={listing === null ? problems : [...problems, ...happenings.missing]} />
+      <MissingBundleData texts={listing === null ? problems : [...problems, ...happenings.missing]} />
       {listing === 'events' && <EventList happenings={happenings} period={period} onRemoveNote={remove} />}
       {listing === 'journal' && (
         <PeriodJournalCard key={nodeId} journal={journal} outline={outline} period={period} only={nodeId} />
@@ -112,10 +112,14 @@ export function Listings({ happenings, period, journal, onNotesChanged }: Listin
 }
 
 /** Events, actions and notes. The last one up to the selected moment is marked and kept in sight. */
-function EventList(props: { happenings: Happenings; period: Period; onRemoveNote: ((noteId: string) => void) | null }) {
+function EventList(props: {
+  happenings: PeriodActivity;
+  period: Period;
+  onRemoveNote: ((noteId: string) => void) | null;
+}) {
   const { happenings, period, onRemoveNote } = props;
-  const all = useMemo(() => chronicleOf(happenings, period), [happenings, period]);
-  const current = useStore(pointedAt, (at) => all.findLastIndex(({ atUnixMs }) => Math.floor(atUnixMs) <= (at ?? 0)));
+  const all = useMemo(() => mergeActivity(happenings, period), [happenings, period]);
+  const current = useStore(hoveredTime, (at) => all.findLastIndex(({ atUnixMs }) => Math.floor(atUnixMs) <= (at ?? 0)));
   const scroller = useRef<HTMLElement>(null);
   useEffect(() => {
     const list = scroller.current;
@@ -132,7 +136,7 @@ function EventList(props: { happenings: Happenings; period: Period; onRemoveNote
             <button
               type="button"
               className="flex flex-1 gap-2 py-0.5 text-left text-dim"
-              onClick={() => holdMoment(atUnixMs)}
+              onClick={() => selectTime(atUnixMs)}
             >
               <span className="shrink-0 font-mono text-xs/5">
                 {formatDay(atUnixMs)} {formatClock(atUnixMs, true)}
@@ -143,7 +147,7 @@ function EventList(props: { happenings: Happenings; period: Period; onRemoveNote
               </span>
             </button>
             {level === 'note' && onRemoveNote !== null && (
-              <Button needsEngine look="ghost" size="sm" className="h-6" onClick={() => onRemoveNote(key)}>
+              <Button needsEngine variant="ghost" size="sm" className="h-6" onClick={() => onRemoveNote(key)}>
                 Remove note
               </Button>
             )}
@@ -164,7 +168,10 @@ interface Happening {
 }
 
 /** The events, operators' actions and notes of a period in one list, oldest first. */
-export function chronicleOf({ events, actions, notes }: Happenings, { fromUnixMs, toUnixMs }: Period): Happening[] {
+export function mergeActivity(
+  { events, actions, notes }: PeriodActivity,
+  { fromUnixMs, toUnixMs }: Period,
+): Happening[] {
   // An operation's beginning is both an event and an action. The action says who began it.
   const begun = new Set(actions.map(({ title, startedAtUnixMs }) => `${startedAtUnixMs} ${title}`));
   const others = events.filter(
@@ -181,7 +188,7 @@ export function chronicleOf({ events, actions, notes }: Happenings, { fromUnixMs
       }),
     ),
     ...actions.map(({ operationId: key, startedAtUnixMs: atUnixMs, title, why, ...author }): Happening => {
-      const who = sayAuthor(author);
+      const who = describeAuthor(author);
       return { key, atUnixMs, level: 'action', subject: title, text: `by ${who}${why === null ? '' : `: ${why}`}` };
     }),
     ...notes.map(

@@ -1,45 +1,45 @@
 /** The charts of the evidence, with incidents and events on the same axis. Other charts are shown on request. */
 import { useContext, useMemo } from 'react';
-import type { Bundle } from '../../../electron/contract/bundle.ts';
-import type { Explanation, PostMortem } from '../../../electron/contract/causes.ts';
-import type { Happenings, Outline } from '../../../electron/contract/incidents.ts';
+import type { IncidentBundle } from '../../../electron/contract/bundle.ts';
+import type { IncidentExplanation, PostMortem } from '../../../electron/contract/causes.ts';
+import type { PeriodActivity, ClusterOutline } from '../../../electron/contract/incidents.ts';
 import { reportIn } from '../../../electron/shared/post-mortem.ts';
 import {
-  type Inquiry,
-  InquiryContext,
-  pointedAt,
+  type IncidentOverlay,
+  IncidentOverlayContext,
+  hoveredTime,
   RecordingContext,
   useShownRecording,
 } from '../../charts/chart-context.ts';
-import { seriesOf } from '../../charts/chart-line.ts';
+import { seriesOfCharts } from '../../charts/chart-line.ts';
 import ClusterCharts from '../../charts/cluster/cluster-charts.tsx';
 import { chartsOfSeries } from '../../charts/cluster/cluster-specs.ts';
 import { ChartsOfHost } from '../../charts/host-charts.tsx';
 import { ChartGrid } from '../../charts/time-chart.tsx';
 import type { ChartSpec } from '../../charts/use-chart.ts';
-import { distanceMs } from '../../live/bundle.ts';
-import { figureAt, type Row, rowAt, rowsOf } from '../../live/rows.ts';
+import { periodDistanceMs } from '../../live/bundle.ts';
+import { seriesValueAt, type SampleRow, rowAt, columnsToRows } from '../../live/rows.ts';
 import { goToQuery, useLinkAtTime } from '../../route/router.ts';
 import { useStore } from '../../state/store.ts';
-import { Segmented } from '../../ui/segmented.tsx';
-import { addressOfPeriod, comparisons, holdMoment, useSelection } from './address.ts';
+import { SegmentedControl } from '../../ui/segmented.tsx';
+import { periodUrl, comparisonOptions, selectTime, useIncidentSelection } from './address.ts';
 
 /** The charts that prove `explanation` come first, unless the address names other evidence. */
 export function PeriodCharts(props: {
-  happenings: Happenings;
-  explanation: Explanation | null;
+  happenings: PeriodActivity;
+  explanation: IncidentExplanation | null;
   history?: PostMortem['history'] | undefined;
-  bundle: Bundle | null;
+  bundle: IncidentBundle | null;
 }) {
   const { happenings, explanation, history, bundle } = props;
   const { outline } = happenings;
   const { clusterId, name, members } = outline;
-  const { comparison, hostId, series: chosen } = useSelection();
+  const { comparison, hostId, series: chosen } = useIncidentSelection();
   const series = (chosen.length > 0 ? chosen : explanation ? reportIn(explanation).series : []).join();
   const proof = useMemo(() => chartsOfSeries(series.split(','), members), [series, members]);
   const host = members.find((member) => member.hostId === hostId);
   const inquiry = useMemo(
-    (): Inquiry => ({
+    (): IncidentOverlay => ({
       bundle,
       earlierByMs: bundle === null ? comparison.earlierByMs : 0,
       happenings,
@@ -53,14 +53,14 @@ export function PeriodCharts(props: {
           <Choices outline={outline} bundle={bundle} />
         </>
       ),
-      series: [...seriesOf(proof), ...outline.members.map(({ nodeId }) => `${nodeId}/decidedUpTo`)],
-      onPick: holdMoment,
+      series: [...seriesOfCharts(proof), ...outline.members.map(({ nodeId }) => `${nodeId}/decidedUpTo`)],
+      onPick: selectTime,
     }),
     [bundle, comparison, outline, happenings, proof, history],
   );
   return (
     <div id="period-charts">
-      <InquiryContext value={inquiry}>
+      <IncidentOverlayContext value={inquiry}>
         {host === undefined ? (
           <ClusterCharts
             clusterId={clusterId}
@@ -77,7 +77,7 @@ export function PeriodCharts(props: {
             disks={JSON.stringify(host.mountPoints)}
           />
         )}
-      </InquiryContext>
+      </IncidentOverlayContext>
     </div>
   );
 }
@@ -93,9 +93,9 @@ function EvidenceCharts({
   const shown = useContext(RecordingContext);
   const recording = useMemo(() => {
     if (shown === null || history === undefined) return shown;
-    const rows = rowsOf(history).filter(({ t }) => t >= shown.fromUnixMs && t <= shown.toUnixMs);
-    const values = (among: readonly Row[]) =>
-      seriesOf(specs).flatMap((key) => among.filter((row) => figureAt(row, key) !== null)).length;
+    const rows = columnsToRows(history).filter(({ t }) => t >= shown.fromUnixMs && t <= shown.toUnixMs);
+    const values = (among: readonly SampleRow[]) =>
+      seriesOfCharts(specs).flatMap((key) => among.filter((row) => seriesValueAt(row, key) !== null)).length;
     return values(rows) > values(shown.rows) ? { ...shown, rows } : shown;
   }, [shown, history, specs]);
   return (
@@ -105,10 +105,10 @@ function EvidenceCharts({
   );
 }
 
-function LogLink({ clusterId, members }: Omit<Outline, 'name'>) {
-  const row = rowAt(useShownRecording().rows, useStore(pointedAt));
+function LogLink({ clusterId, members }: Omit<ClusterOutline, 'name'>) {
+  const row = rowAt(useShownRecording().rows, useStore(hoveredTime));
   const linkTo = useLinkAtTime();
-  const slot = Math.max(0, ...members.map(({ nodeId }) => figureAt(row, `${nodeId}/decidedUpTo`) ?? 0));
+  const slot = Math.max(0, ...members.map(({ nodeId }) => seriesValueAt(row, `${nodeId}/decidedUpTo`) ?? 0));
   if (slot === 0) return null;
   return (
     <a className="text-accent underline" href={linkTo({ screen: 'cluster', clusterId, tab: 'log', slot })}>
@@ -118,8 +118,14 @@ function LogLink({ clusterId, members }: Omit<Outline, 'name'>) {
 }
 
 /** Whose charts are shown, and the period that they are compared with. */
-function Choices({ outline: { clusterId, name, members }, bundle }: { outline: Outline; bundle: Bundle | null }) {
-  const { comparison, hostId, choice, explained } = useSelection();
+function Choices({
+  outline: { clusterId, name, members },
+  bundle,
+}: {
+  outline: ClusterOutline;
+  bundle: IncidentBundle | null;
+}) {
+  const { comparison, hostId, choice, explained } = useIncidentSelection();
   const linkTo = useLinkAtTime();
   const host = members.find((member) => member.hostId === hostId);
   const subjects = new Map([
@@ -130,7 +136,7 @@ function Choices({ outline: { clusterId, name, members }, bundle }: { outline: O
   const own = host ? ({ screen: 'host', hostId: host.hostId } as const) : ({ screen: 'cluster', clusterId } as const);
   return (
     <div className="flex px-4 py-2 flex-wrap items-center gap-x-3 gap-y-1.5 text-xs text-dim">
-      <Segmented
+      <SegmentedControl
         label="Charts of"
         value={hostId ?? ''}
         options={Array.from(subjects, ([value, label]) => ({ value, label }))}
@@ -142,16 +148,16 @@ function Choices({ outline: { clusterId, name, members }, bundle }: { outline: O
             Go to {host?.hostName ?? name}
           </a>
           <LogLink clusterId={clusterId} members={members} />
-          {choice.kind === 'fixed' && explained !== null && distanceMs(choice, explained) > 0 && (
-            <a className="text-accent underline" href={addressOfPeriod(choice)}>
+          {choice.kind === 'fixed' && explained !== null && periodDistanceMs(choice, explained) > 0 && (
+            <a className="text-accent underline" href={periodUrl(choice)}>
               Explain the shown period
             </a>
           )}
           <span className="ml-auto">Compare with</span>
-          <Segmented
+          <SegmentedControl
             label="Compare with"
             value={comparison.value}
-            options={comparisons}
+            options={comparisonOptions}
             onChange={(value) => goToQuery({ compare: value === 'none' ? null : value })}
           />
         </>

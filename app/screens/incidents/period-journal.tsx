@@ -1,22 +1,22 @@
 import { useMemo, useState } from 'react';
-import type { Outline, PeriodJournal } from '../../../electron/contract/incidents.ts';
+import type { ClusterOutline, PeriodJournal } from '../../../electron/contract/incidents.ts';
 import type { Period } from '../../../electron/contract/period.ts';
-import { pointedAt } from '../../charts/chart-context.ts';
-import { ChosenLine } from '../../journal/chosen-line.tsx';
+import { hoveredTime } from '../../charts/chart-context.ts';
+import { SelectedLogLine } from '../../journal/chosen-line.tsx';
 import { filterLines, type LineFilter } from '../../journal/filter.ts';
 import { JournalList } from '../../journal/journal-list.tsx';
-import type { Lane } from '../../journal/lane.ts';
-import { type JournalLine, keyOf } from '../../journal/lines.ts';
+import type { JournalLane } from '../../journal/lane.ts';
+import { type JournalLine, journalLineKey } from '../../journal/lines.ts';
 import { SourceToggles } from '../../journal/source-strip.tsx';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
-import { Missing } from './bundle-buttons.tsx';
+import { MissingBundleData } from './bundle-buttons.tsx';
 
 /** The lines of all nodes and hosts, scrolled to the selected moment. `only`: the source that is shown at first. */
 export function PeriodJournalCard(props: {
   journal: PeriodJournal | null;
-  outline: Outline;
+  outline: ClusterOutline;
   period: Period;
   only: string | null;
 }) {
@@ -34,8 +34,8 @@ export function PeriodJournalCard(props: {
     const within = journal?.entries.filter(({ atUnixMs }) => atUnixMs >= fromUnixMs && atUnixMs <= toUnixMs) ?? [];
     return filterLines(within.map(lineOf), filter);
   }, [journal, fromUnixMs, toUnixMs, filter]);
-  const chosen = useMemo(() => lines.find((line) => keyOf(line) === selected), [lines, selected]);
-  const moment = useStore(pointedAt);
+  const chosen = useMemo(() => lines.find((line) => journalLineKey(line) === selected), [lines, selected]);
+  const time = useStore(hoveredTime);
   if (journal === null) return <p className="text-dim">Reading…</p>;
   return (
     <>
@@ -55,13 +55,13 @@ export function PeriodJournalCard(props: {
           onChange={(hidden) => setFilter({ ...filter, hidden })}
         />
         {journal.missing.length > 0 && (
-          <Button look="ghost" size="sm" className="ml-auto text-warn" onClick={() => setShowsMissing(true)}>
+          <Button variant="ghost" size="sm" className="ml-auto text-warn" onClick={() => setShowsMissing(true)}>
             Incomplete ({journal.missing.length})
           </Button>
         )}
       </div>
       <Dialog open={showsMissing} onClose={() => setShowsMissing(false)} title="Missing from the logs">
-        <Missing texts={journal.missing} />
+        <MissingBundleData texts={journal.missing} />
       </Dialog>
       {lines.length === 0 ? (
         <p className="text-dim">No lines to show in this period.</p>
@@ -72,11 +72,13 @@ export function PeriodJournalCard(props: {
             lines={lines}
             lanes={lanes}
             isFollowing={false}
-            momentUnixMs={moment}
+            selectedUnixMs={time}
             selected={selected}
             onSelect={setSelected}
           />
-          {chosen && <ChosenLine line={chosen} lane={lanes.get(chosen.sourceId)} onClose={() => setSelected(null)} />}
+          {chosen && (
+            <SelectedLogLine line={chosen} lane={lanes.get(chosen.sourceId)} onClose={() => setSelected(null)} />
+          )}
         </div>
       )}
     </>
@@ -89,7 +91,7 @@ function lineOf(entry: PeriodJournal['entries'][number]): JournalLine {
   return { ...entry, leftOut: 0, identifier: null, line: identifier === null ? line : `${identifier}: ${line}` };
 }
 
-function lanesOf({ members }: Outline): ReadonlyMap<string, Lane> {
+function lanesOf({ members }: ClusterOutline): ReadonlyMap<string, JournalLane> {
   const lanes = [
     ...members.map(({ nodeId, name, memberSlot }) => ({ sourceId: nodeId, name, memberSlot })),
     ...members.map(({ hostId, hostName }) => ({ sourceId: hostId, name: hostName, memberSlot: null })),

@@ -1,31 +1,31 @@
 /** What happened in a period: title, effect in figures, timeline, cause and what to do. */
-import type { Change, Explanation, Report } from '../../../electron/contract/causes.ts';
+import type { SignalChange, IncidentExplanation, IncidentReport } from '../../../electron/contract/causes.ts';
 import type { Incident } from '../../../electron/contract/incidents.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
 import {
-  durationInWords,
+  describeIncidentDuration,
   experienceColumns,
-  markdownOf,
-  movementOf,
-  NO_CHANGE,
+  postMortemMarkdown,
+  describeSignalChange,
+  NO_CHANGE_MESSAGE,
   reportIn,
 } from '../../../electron/shared/post-mortem.ts';
 import { Sparkline } from '../../charts/sparkline.tsx';
-import { useAtNow } from '../../state/clock.ts';
-import { Busy } from '../../ui/busy.tsx';
+import { useDerivedFromNow } from '../../state/clock.ts';
+import { BusyIndicator } from '../../ui/busy.tsx';
 import { Card } from '../../ui/card.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { KeyFigure, KeyFigureRow } from '../../ui/key-figure.tsx';
 import { Table } from '../../ui/table.tsx';
-import { formatClock, formatDay, formatMoment, formatZone } from '../../words/format.ts';
-import { holdMoment } from './address.ts';
+import { formatClock, formatDay, formatTimestamp, formatZone } from '../../words/format.ts';
+import { selectTime } from './address.ts';
 import { CauseCard } from './cause-card.tsx';
 
 /** `timeZone`: that of the times in the explanation's sentences. */
-export function PostMortem(props: {
-  explanation: Explanation | null;
+export function PostMortemView(props: {
+  explanation: IncidentExplanation | null;
   failure: Failure | null;
   cluster: string;
   timeZone: string;
@@ -33,12 +33,13 @@ export function PostMortem(props: {
   isOfBundle?: boolean;
 }) {
   const { explanation, failure, incident, isOfBundle = false } = props;
-  const duration = useAtNow(
-    (now) => incident !== undefined && durationInWords(incident, isOfBundle ? (explanation?.toUnixMs ?? now) : now),
+  const duration = useDerivedFromNow(
+    (now) =>
+      incident !== undefined && describeIncidentDuration(incident, isOfBundle ? (explanation?.toUnixMs ?? now) : now),
   );
   if (failure !== null) return <FailureNote failure={failure} />;
   if (explanation === null)
-    return <Busy className="surface h-80 justify-center">Reading the nodes' flight records…</Busy>;
+    return <BusyIndicator className="surface h-80 justify-center">Reading the nodes' flight records…</BusyIndicator>;
   const { title, figures, timeline, changes, clients = [] } = reportIn(explanation);
   return (
     <>
@@ -46,7 +47,11 @@ export function PostMortem(props: {
         <h2 className="text-xl font-semibold [overflow-wrap:anywhere]" data-testid="incident-title">
           {title}
         </h2>
-        <CopyButton label="Copy as Markdown" text={`${markdownOf(explanation, props).join('\n')}\n`} showsLabel />
+        <CopyButton
+          label="Copy as Markdown"
+          text={`${postMortemMarkdown(explanation, props).join('\n')}\n`}
+          showsLabel
+        />
       </div>
       {(incident !== undefined || figures.length > 0) && (
         <KeyFigureRow label="Effect" isCurrent>
@@ -87,7 +92,7 @@ export function PostMortem(props: {
 const dots = { cause: 'bg-fault', effect: 'bg-bad', event: 'bg-edge', recovery: 'bg-ok' };
 
 /** A click on a line selects its moment in the charts. */
-function Timeline({ lines }: { lines: Report['timeline'] }) {
+function Timeline({ lines }: { lines: IncidentReport['timeline'] }) {
   if (lines[0] === undefined) return null;
   const days = new Set(lines.map(({ atUnixMs }) => `${formatDay(atUnixMs)} (${formatZone(atUnixMs)})`));
   return (
@@ -98,7 +103,7 @@ function Timeline({ lines }: { lines: Report['timeline'] }) {
             <button
               type="button"
               className="flex w-full gap-2 rounded px-1.5 py-px text-left hover:bg-raise"
-              onClick={() => holdMoment(atUnixMs)}
+              onClick={() => selectTime(atUnixMs)}
             >
               <span className="text-dim tabular-nums">{formatClock(atUnixMs)}</span>
               <span className={cn('mt-1.5 size-2 shrink-0 rounded-full', dots[kind])} />
@@ -112,25 +117,25 @@ function Timeline({ lines }: { lines: Report['timeline'] }) {
 }
 
 /** The signals that moved most, each with the chart that the explanation carries. */
-function ChangesCard({ changes }: { changes: readonly Change[] }) {
+function ChangesCard({ changes }: { changes: readonly SignalChange[] }) {
   return (
     <Card
       title="What changed"
       help="The signals that moved most. They are evidence, not causes. Dashed lines show the other nodes."
       testId="changes"
     >
-      {changes.length === 0 && <p className="text-dim">{NO_CHANGE}</p>}
+      {changes.length === 0 && <p className="text-dim">{NO_CHANGE_MESSAGE}</p>}
       <ol className="grid auto-cols-fr grid-flow-col grid-rows-[repeat(3,auto)] gap-x-5">
         {changes.map((change) => (
           <li
             key={change.signal}
-            title={`${formatMoment(change.chart.fromUnixMs)} to ${formatMoment(change.chart.toUnixMs)}`}
+            title={`${formatTimestamp(change.chart.fromUnixMs)} to ${formatTimestamp(change.chart.toUnixMs)}`}
             className="row-span-3 grid min-w-0 grid-rows-subgrid [overflow-wrap:anywhere]"
           >
             <b className="font-medium">
               {change.label} on {change.node}
             </b>
-            <p className="mb-1 text-xs text-dim">{movementOf(change)}</p>
+            <p className="mb-1 text-xs text-dim">{describeSignalChange(change)}</p>
             <Sparkline label={change.label} values={change.chart.values} comparison={change.chart.others} />
           </li>
         ))}

@@ -1,26 +1,26 @@
 /** Settings of this console and browser. They do not affect clusters. */
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, type SubmitEvent, useState } from 'react';
-import { type Thresholds, thresholdsSchema } from '../../../electron/contract/incidents.ts';
+import { type IncidentThresholds, incidentThresholdsSchema } from '../../../electron/contract/incidents.ts';
 import { readDuration } from '../../../electron/contract/quantities.ts';
 import {
   notificationPermission,
-  type Permission,
-  tryNotification,
-  wantNotifications,
+  type NotificationAccess,
+  sendTestNotification,
+  enableNotifications,
 } from '../../live/incidents/notify.ts';
 import { formatRoute } from '../../route/route.ts';
-import { calls, perOccasion } from '../../state/calls.ts';
-import { connection, useEngineReached } from '../../state/connection.ts';
+import { calls, refetchOnChange } from '../../state/calls.ts';
+import { connection, useEngineConnected } from '../../state/connection.ts';
 import { failureOf } from '../../state/failure.ts';
-import { notifications, type Preference, theme, timeZone } from '../../state/preferences.ts';
+import { notificationsPreference, type Preference, theme, timeZone } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { Card } from '../../ui/card.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
-import { Unknown } from '../../ui/figures.tsx';
-import { Segmented } from '../../ui/segmented.tsx';
+import { UnknownValue } from '../../ui/figures.tsx';
+import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatDateTime } from '../../words/format.ts';
 
 export function SettingsScreen() {
@@ -51,7 +51,7 @@ function Choice<T extends string>(props: {
 }): ReactNode {
   const { choices, store, choose } = props.preference;
   return (
-    <Segmented
+    <SegmentedControl
       label={props.label}
       value={useStore(store)}
       options={choices.map((value) => ({ value, label: props.names[value] }))}
@@ -62,17 +62,17 @@ function Choice<T extends string>(props: {
 
 /** Version, start time and state folder of the engine. */
 function ThisConsole() {
-  const reached = useEngineReached();
+  const reached = useEngineConnected();
   // Requested again after each reconnect, because it may be a different engine.
   const since = useStore(connection, ({ sinceUnixMs }) => sinceUnixMs);
   const { data: last = null } = useQuery(
-    perOccasion(
+    refetchOnChange(
       String(since),
       calls.console.about.queryOptions({ enabled: reached, placeholderData: keepPreviousData }),
     ),
   );
   const said = (text: string | undefined) =>
-    text === undefined ? <Unknown /> : <span className="font-mono text-xs break-all select-all">{text}</span>;
+    text === undefined ? <UnknownValue /> : <span className="font-mono text-xs break-all select-all">{text}</span>;
   return (
     <Card title="This console" testId="about">
       <Setting name="Version" help="This is also the version of Synod that this console installs on hosts.">
@@ -96,19 +96,19 @@ function ThisConsole() {
   );
 }
 
-const obstacles: Partial<Record<Permission, string>> = {
+const obstacles: Partial<Record<NotificationAccess, string>> = {
   denied:
     'The browser or system blocks notifications. Allow notifications from Synod in the browser or system settings, then turn this setting on.',
   absent: 'This browser does not support notifications.',
 };
 
 function NotificationSetting() {
-  const wanted = useStore(notifications.store);
+  const wanted = useStore(notificationsPreference.store);
   const [permission, setPermission] = useState(notificationPermission);
   const isOn = wanted === 'on' && permission === 'granted';
   const choose = async (value: 'on' | 'off') => {
-    if (value === 'off') notifications.choose('off');
-    else setPermission(await wantNotifications());
+    if (value === 'off') notificationsPreference.choose('off');
+    else setPermission(await enableNotifications());
   };
   return (
     <Setting
@@ -117,12 +117,12 @@ function NotificationSetting() {
       hint={obstacles[permission]}
     >
       {isOn && (
-        <Button size="sm" onClick={tryNotification}>
+        <Button size="sm" onClick={sendTestNotification}>
           {' '}
           Test{' '}
         </Button>
       )}
-      <Segmented
+      <SegmentedControl
         label="Desktop notifications"
         value={isOn ? 'on' : 'off'}
         options={[
@@ -149,16 +149,16 @@ const fields = [
   ['slowFloorMs', 'Slow commits, minimum ms', 'Commits that are faster than this never open an incident.'],
 ] as const;
 
-const { minValue, maxValue } = thresholdsSchema.shape.slowFactor.unwrap();
+const { minValue, maxValue } = incidentThresholdsSchema.shape.slowFactor.unwrap();
 const factorInput = { type: 'number', min: minValue ?? undefined, max: maxValue ?? undefined, step: 'any' };
 
 /** The thresholds at which the engine opens incidents. */
 function ThresholdSettings() {
-  const { data, error } = useQuery(calls.incidents.thresholds.queryOptions({ enabled: useEngineReached() }));
+  const { data, error } = useQuery(calls.incidents.thresholds.queryOptions({ enabled: useEngineConnected() }));
   return data === undefined ? <FailureNote failure={error} /> : <Form kept={data} />;
 }
 
-function Form({ kept }: { kept: Thresholds }) {
+function Form({ kept }: { kept: IncidentThresholds }) {
   const [said, setSaid] = useState('');
   const { mutate } = useMutation(
     calls.incidents.setThresholds.mutationOptions({
@@ -168,7 +168,7 @@ function Form({ kept }: { kept: Thresholds }) {
   const save = (event: SubmitEvent<HTMLFormElement>) => {
     event.preventDefault();
     const given = new FormData(event.currentTarget);
-    const text = (name: keyof Thresholds) => given.get(name) as string;
+    const text = (name: keyof IncidentThresholds) => given.get(name) as string;
     const lastsMs = readDuration(text('lastsSeconds'), { bare: 's', min: 2000, max: 600_000, step: 1000 });
     const slowFloorMs = readDuration(text('slowFloorMs'), { bare: 'ms', min: 1, max: 60_000 });
     if (typeof lastsMs !== 'number') return setSaid(`Shortest incident: ${lastsMs.message}.`);

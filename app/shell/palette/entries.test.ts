@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { Offer } from '../../../electron/contract/actions.ts';
+import type { AvailableAction } from '../../../electron/contract/actions.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
-import { entriesOf } from './entries.ts';
-import { search } from './search.ts';
+import { paletteEntries } from './entries.ts';
+import { fuzzySearch } from './search.ts';
 
 const cluster = { clusterId: 'c-1', name: 'orders' } as ClusterView;
 const offers = [
@@ -10,11 +10,11 @@ const offers = [
   { title: 'Restart node-1', alias: 'reboot bounce', targetId: 'n-1', action: { kind: 'nodeRestart' } },
   { title: 'Restart node-2', alias: 'reboot bounce', targetId: 'n-2', action: { kind: 'nodeRestart' } },
   { title: 'Destroy orders', alias: 'delete remove', targetId: 'c-1', action: { kind: 'clusterDestroy' } },
-] as Offer[];
+] as AvailableAction[];
 const host = { hostId: 'h-1', name: 'db-1', address: '10.0.0.1' } as HostView;
 const titles = (query: string) =>
-  search(
-    entriesOf({ clusters: [cluster], hosts: [host] }, () => offers),
+  fuzzySearch(
+    paletteEntries({ clusters: [cluster], hosts: [host] }, () => offers),
     { query, recent: [], limit: 100 },
   ).map(({ title }) => title);
 
@@ -53,8 +53,8 @@ it.each([
 });
 
 it('opens on pages, and offers no action on a node even if it was used last', () => {
-  const entries = entriesOf({ clusters: [cluster], hosts: [host] }, () => offers);
-  const first = search(entries, { query: '', recent: ['nodeRestart n-1'], limit: 15 });
+  const entries = paletteEntries({ clusters: [cluster], hosts: [host] }, () => offers);
+  const first = fuzzySearch(entries, { query: '', recent: ['nodeRestart n-1'], limit: 15 });
   expect(first.map(({ kind }) => kind)).toEqual(Array(15).fill('go'));
 });
 

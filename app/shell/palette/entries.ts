@@ -1,10 +1,10 @@
 /** The entries of the command palette. Actions open their usual dialog; nothing runs immediately. */
-import type { Offer } from '../../../electron/contract/actions.ts';
+import type { AvailableAction } from '../../../electron/contract/actions.ts';
 import type { FleetSnapshot } from '../../../electron/contract/fleet.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
 import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
-import { visit, ask } from '../../actions/requests.ts';
-import { type Destination, destinations, opensDialog } from '../../route/destinations.ts';
+import { goToDestination, openActionDialog } from '../../actions/requests.ts';
+import { type NavDestination, navDestinations, opensDialog } from '../../route/destinations.ts';
 import {
   pageName,
   type ClusterTab,
@@ -17,9 +17,9 @@ import {
 import { goTo } from '../../route/router.ts';
 import { openTerminal } from '../../terminal/open-terminals.ts';
 import { openedRunbook } from '../../ui/runbook-link.tsx';
-import type { Findable } from './search.ts';
+import type { SearchItem } from './search.ts';
 
-export interface PaletteEntry extends Findable {
+export interface PaletteEntry extends SearchItem {
   readonly kind: 'go' | 'act';
   readonly run: () => void;
 }
@@ -41,14 +41,14 @@ const tabAliases: Record<ClusterTab, string> = {
   access: 'add create issue client certificates tls trust revoke users passwords roles permissions rbac authentication',
 };
 
-const listed = destinations.filter(({ words }) => words !== undefined);
+const listed = navDestinations.filter(({ words }) => words !== undefined);
 
 /** Actions that the engine offers for a cluster now. */
-export type OffersOf = (clusterId: string) => readonly Offer[];
+export type AvailableActionsLookup = (clusterId: string) => readonly AvailableAction[];
 
-export function entriesOf(
+export function paletteEntries(
   { clusters, hosts }: Pick<FleetSnapshot, 'clusters' | 'hosts'>,
-  offersOf: OffersOf,
+  offersOf: AvailableActionsLookup,
 ): readonly PaletteEntry[] {
   return [
     go({ screen: 'fleet' }, 'Fleet', 'clusters and hosts', 'home start servers machines'),
@@ -88,7 +88,7 @@ export function entriesOf(
   ];
 }
 
-function ofCluster({ clusterId, name }: ClusterView, offers: readonly Offer[]): PaletteEntry[] {
+function ofCluster({ clusterId, name }: ClusterView, offers: readonly AvailableAction[]): PaletteEntry[] {
   const jobs = listed
     .filter((one) => one.tab !== undefined)
     .map((one) => job(one, [one.label, one.preposition ?? 'of', name].filter(Boolean).join(' '), clusterId));
@@ -131,18 +131,26 @@ function go(route: Route, title: string, about: string, alias = ''): PaletteEntr
   return { id: formatRoute(route), kind: 'go', title, about, alias, run: () => goTo(route) };
 }
 
-function act({ action, title, targetId, alias }: Offer, about: string): PaletteEntry {
+function act({ action, title, targetId, alias }: AvailableAction, about: string): PaletteEntry {
   // Not for an empty query, even if it was used recently: Stop and Kill must be asked for.
   const strictly =
     action.kind === 'clusterDestroy'
       ? { onlyFor: /\b(destroy|delete cluster)\b/i, alias: 'delete cluster' }
       : { onlyFor: /\S/ };
-  return { id: `${action.kind} ${targetId}`, kind: 'act', title, about, alias, run: () => ask(action), ...strictly };
+  return {
+    id: `${action.kind} ${targetId}`,
+    kind: 'act',
+    title,
+    about,
+    alias,
+    run: () => openActionDialog(action),
+    ...strictly,
+  };
 }
 
-function job(destination: Destination, title: string, clusterId = ''): PaletteEntry {
+function job(destination: NavDestination, title: string, clusterId = ''): PaletteEntry {
   const { label, tab, words: alias = '' } = destination;
   const about = tab ? tabNames[tab][0] : 'Fleet';
   const kind = opensDialog(destination) ? 'act' : 'go';
-  return { id: `${label} ${clusterId}`, kind, title, about, alias, run: () => visit(destination, clusterId) };
+  return { id: `${label} ${clusterId}`, kind, title, about, alias, run: () => goToDestination(destination, clusterId) };
 }

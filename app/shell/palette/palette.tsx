@@ -4,25 +4,25 @@ import { Autocomplete } from '@base-ui/react/autocomplete';
 import { Dialog } from '@base-ui/react/dialog';
 import { ArrowRight, Search, Zap } from 'lucide-react';
 import { useCallback, useEffect, useMemo, useState } from 'react';
-import type { Offer } from '../../../electron/contract/actions.ts';
-import { fleet } from '../../live/fleet.ts';
+import type { AvailableAction } from '../../../electron/contract/actions.ts';
+import { fleetStore } from '../../live/fleet.ts';
 import { engine } from '../../state/connection.ts';
-import { kept } from '../../state/preferences.ts';
+import { persistedStore } from '../../state/preferences.ts';
 import { takeTypedAhead } from '../keys.ts';
-import { entriesOf, type OffersOf, type PaletteEntry } from './entries.ts';
-import { search } from './search.ts';
+import { paletteEntries, type AvailableActionsLookup, type PaletteEntry } from './entries.ts';
+import { fuzzySearch } from './search.ts';
 
 const SHOWN = 40;
 
 /** Opens when the engine has listed the possible actions. What is typed before that is kept (keys.ts). */
-export function Palette({ onClose }: { onClose: () => void }) {
-  const [offersOf, setOffersOf] = useState<OffersOf | null>(null);
+export function CommandPalette({ onClose }: { onClose: () => void }) {
+  const [offersOf, setOffersOf] = useState<AvailableActionsLookup | null>(null);
   useEffect(() => void offersNow((offers) => setOffersOf(() => offers)), []);
   return offersOf === null ? null : <OpenPalette offersOf={offersOf} onClose={onClose} />;
 }
 
-function OpenPalette({ offersOf, onClose }: { offersOf: OffersOf; onClose: () => void }) {
-  const all = useMemo(() => entriesOf(fleet.get() ?? { clusters: [], hosts: [] }, offersOf), [offersOf]);
+function OpenPalette({ offersOf, onClose }: { offersOf: AvailableActionsLookup; onClose: () => void }) {
+  const all = useMemo(() => paletteEntries(fleetStore.get() ?? { clusters: [], hosts: [] }, offersOf), [offersOf]);
   // Actions that the engine lists late come last. If they moved the others while typing, Enter could select the wrong one.
   const [entries] = useState(all);
   const [recent] = useState(recentEntries.get);
@@ -37,7 +37,7 @@ function OpenPalette({ offersOf, onClose }: { offersOf: OffersOf; onClose: () =>
   const found = useMemo(() => {
     const early = new Set(entries.map(({ id }) => id));
     const late = all.filter(({ id }) => !early.has(id));
-    return [entries, late].flatMap((some) => search(some, { query, recent, limit: SHOWN }));
+    return [entries, late].flatMap((some) => fuzzySearch(some, { query, recent, limit: SHOWN }));
   }, [all, entries, query, recent]);
   return (
     <Dialog.Root
@@ -116,11 +116,11 @@ function Mark({ kind }: { kind: PaletteEntry['kind'] }) {
 const PATIENCE_MS = 500;
 
 /** Tells the actions that the engine offers for each cluster now, and tells them again with each late answer. */
-async function offersNow(tell: (offersOf: OffersOf) => void): Promise<void> {
-  const offers = new Map<string, readonly Offer[]>();
+async function offersNow(tell: (offersOf: AvailableActionsLookup) => void): Promise<void> {
+  const offers = new Map<string, readonly AvailableAction[]>();
   const tellKnown = () => tell((clusterId) => offers.get(clusterId) ?? []);
   let isLate = false;
-  const asked = (fleet.get()?.clusters ?? []).map(async ({ clusterId }) => {
+  const asked = (fleetStore.get()?.clusters ?? []).map(async ({ clusterId }) => {
     offers.set(clusterId, await engine().actions.offers({ clusterId }));
     if (isLate) tellKnown();
   });
@@ -132,7 +132,7 @@ async function offersNow(tell: (offersOf: OffersOf) => void): Promise<void> {
 const MAX_RECENT = 8;
 
 /** The ids of the last selected entries, newest first. */
-const recentEntries = kept('recent', z.array(z.string()), []);
+const recentEntries = persistedStore('recent', z.array(z.string()), []);
 
 function rememberEntry(id: string): void {
   recentEntries.set([...new Set([id, ...recentEntries.get()])].slice(0, MAX_RECENT));

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { search } from './search.ts';
+import { fuzzySearch } from './search.ts';
 
 const entries = [
   { id: 'fleet', title: 'Fleet', about: 'go to' },
@@ -9,7 +9,7 @@ const entries = [
   { id: 'journal', title: 'orders-eu journal', about: 'cluster', alias: 'logs messages' },
 ];
 const found = (query: string, recent: readonly string[] = []) =>
-  search(entries, { query, recent, limit: 10 }).map(({ id }) => id);
+  fuzzySearch(entries, { query, recent, limit: 10 }).map(({ id }) => id);
 
 it('finds by parts of words in any order, whole words first', () => {
   expect(found('node-2')).toEqual(['restart-2']);

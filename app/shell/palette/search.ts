@@ -1,6 +1,6 @@
 /** Fuzzy search for the command palette. */
 
-export interface Findable {
+export interface SearchItem {
   readonly id: string;
   readonly title: string;
   /** Shown beside the title. Matches count less than in the title. */
@@ -24,17 +24,17 @@ interface Query {
  * The best matches first, at most `limit`. An empty query gives the recent entries, newest first, then all others. If
  * nothing matches, one typing error per word is allowed.
  */
-export function search<T extends Findable>(entries: readonly T[], query: Query): readonly T[] {
+export function fuzzySearch<T extends SearchItem>(entries: readonly T[], query: Query): readonly T[] {
   const found = ranking(entries, query, scoreOf);
   return found.length > 0
     ? found
     : ranking(entries, query, (entry, term) => Math.max(scoreOf(entry, term), slipOf(entry, term)));
 }
 
-function ranking<T extends Findable>(
+function ranking<T extends SearchItem>(
   entries: readonly T[],
   { query, recent, limit }: Query,
-  scoreOfOne: (entry: Findable, term: string) => number,
+  scoreOfOne: (entry: SearchItem, term: string) => number,
 ): readonly T[] {
   const words = query
     .toLowerCase()
@@ -53,18 +53,18 @@ function ranking<T extends Findable>(
 }
 
 /** −Infinity: no match. */
-function scoreOf({ title, about, alias = '' }: Findable, term: string): number {
+function scoreOf({ title, about, alias = '' }: SearchItem, term: string): number {
   const inAlias = ` ${alias} ${alias.replaceAll('-', ' ')}`.includes(` ${term}`) ? 7 : Number.NEGATIVE_INFINITY;
   return Math.max(scoreIn(title.toLowerCase(), term), scoreIn(about.toLowerCase(), term) - 2, inAlias);
 }
 
 /** Shorter terms would match too many words with one error. */
-const SHORTEST_SLIP = 4;
+const MIN_SLIP = 4;
 
 /** 1 if a word begins with the term apart from one typing error, else −Infinity. */
-function slipOf({ title, about, alias = '' }: Findable, term: string): number {
+function slipOf({ title, about, alias = '' }: SearchItem, term: string): number {
   // With a different digit, it would be a different node.
-  if (term.length < SHORTEST_SLIP || /\d/.test(term)) return Number.NEGATIVE_INFINITY;
+  if (term.length < MIN_SLIP || /\d/.test(term)) return Number.NEGATIVE_INFINITY;
   const words = `${title} ${about} ${alias}`.toLowerCase().split(/\s+/);
   const lengths = [term.length - 1, term.length, term.length + 1];
   const isSlip = words.some((word) => lengths.some((length) => isOneOff(word.slice(0, length), term)));

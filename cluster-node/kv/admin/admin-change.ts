@@ -14,14 +14,14 @@ const range = { key: z.string(), rangeEnd: z.string() };
 const signer = z.string();
 
 /** `type` is etcd's number: read, write, or both. */
-const permissionSchema = z.object({ type: z.literal([0, 1, 2]), ...range });
-export type Permission = z.infer<typeof permissionSchema>;
+const storedPermissionSchema = z.object({ type: z.literal([0, 1, 2]), ...range });
+export type StoredPermission = z.infer<typeof storedPermissionSchema>;
 
 /** A user whose `passwordHash` is null logs in by certificate only, permanently. */
 const userSchema = z.object({ name, passwordHash: passwordHash.nullable(), roles: z.array(name) });
 export type User = z.infer<typeof userSchema>;
 
-const roleSchema = z.object({ name, permissions: z.array(permissionSchema) });
+const roleSchema = z.object({ name, permissions: z.array(storedPermissionSchema) });
 export type Role = z.infer<typeof roleSchema>;
 
 /** `type` is etcd's number: no space, or corrupt. */
@@ -43,7 +43,7 @@ const authChangeSchema = z.discriminatedUnion('verb', [
   z.object({ verb: z.literal('user revoke-role'), user: name, role: name }),
   z.object({ verb: z.literal('role add'), role: name }),
   z.object({ verb: z.literal('role delete'), role: name }),
-  z.object({ verb: z.literal('role grant-permission'), role: name, permission: permissionSchema }),
+  z.object({ verb: z.literal('role grant-permission'), role: name, permission: storedPermissionSchema }),
   z.object({ verb: z.literal('role revoke-permission'), role: name, ...range }),
 ]);
 export type AuthChange = z.infer<typeof authChangeSchema>;

@@ -2,14 +2,14 @@ import { beforeEach, expect, test } from 'vitest';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import { Permission_Type as Type } from '../../shared/contract/etcd/auth.ts';
 import { AlarmType, PutRequest } from '../../shared/contract/etcd/rpc.ts';
-import type { Operation } from '../command.ts';
+import type { KvOperation } from '../command.ts';
 import { authErrors, etcdErrors } from '../errors.ts';
 import type { AdminChange } from './admin-change.ts';
 import { AdminState } from './admin-state.ts';
 
 const key = Uint8Array.of(0x61);
-const put: Operation = { kind: 'put', request: PutRequest.create({ key }) };
-const deletion: Operation = { kind: 'deleteRange', request: { key, rangeEnd: new Uint8Array(0), prevKv: false } };
+const put: KvOperation = { kind: 'put', request: PutRequest.create({ key }) };
+const deletion: KvOperation = { kind: 'deleteRange', request: { key, rangeEnd: new Uint8Array(0), prevKv: false } };
 const range = { key: 'a', rangeEnd: 'b' };
 const noLeases = { get: () => undefined };
 let admin: AdminState;
@@ -87,7 +87,7 @@ test('a user without a password never gets one', () => {
 });
 
 test('a node compacts in the name of nobody, and a user needs root for it', () => {
-  const compact: Operation = { kind: 'compact', request: { revision: 1n, physical: false } };
+  const compact: KvOperation = { kind: 'compact', request: { revision: 1n, physical: false } };
   const refusals = [undefined, 'root', 'ann'].map((user) => admin.refusal(compact, user));
   expect(refusals).toEqual([null, null, authErrors.permissionDenied]);
 });

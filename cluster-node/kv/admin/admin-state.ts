@@ -4,22 +4,22 @@
  */
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import { AlarmType } from '../../shared/contract/etcd/rpc.ts';
-import type { Operation } from '../command.ts';
+import type { KvOperation } from '../command.ts';
 import { authErrors, type EtcdError, etcdErrors } from '../errors.ts';
 import type { Leases } from '../leases.ts';
 import { hasPut } from '../transaction.ts';
 import type { AdminChange, AdminContent, Alarm, MemberEndpoint } from './admin-change.ts';
-import { AuthStore, type Outcome, ROOT } from './auth-store.ts';
-import { type Need, Rights } from './rights.ts';
+import { AuthStore, type AuthOutcome, ROOT_NAME } from './auth-store.ts';
+import { type PermissionCheck, UserRights } from './rights.ts';
 
 const MAX_ALARMS = 256;
-const PASS_ALARMS = new Set<Operation['kind']>(['admin', 'leaseRenew', 'leaseEnd', 'clock']);
+const PASS_ALARMS = new Set<KvOperation['kind']>(['admin', 'leaseRenew', 'leaseEnd', 'clock']);
 
 export class AdminState {
   readonly auth = new AuthStore();
   readonly #leases: Pick<Leases, 'get'>;
   /** Computed when a user first needs them after a change. */
-  readonly #rights = new Map<string, Rights>();
+  readonly #rights = new Map<string, UserRights>();
   #alarms: Alarm[] = [];
   #places: MemberEndpoint[] = [];
   #isUsed = false;
@@ -55,7 +55,7 @@ export class AdminState {
     this.#places = content.places;
   }
 
-  change(change: AdminChange): Outcome {
+  change(change: AdminChange): AuthOutcome {
     this.#isUsed = true;
     switch (change.verb) {
       case 'alarm activate':
@@ -72,32 +72,32 @@ export class AdminState {
   }
 
   /** Why this user may not do something; null: the user may. An empty name means that nobody has logged in. */
-  denial(name: string, need: Need): EtcdError | null {
+  denial(name: string, need: PermissionCheck): EtcdError | null {
     if (!this.auth.isEnabled || name === CONSOLE_USER) return null;
     if (name === '') return authErrors.userEmpty;
     const roles = this.auth.users.get(name)?.roles;
-    const isPermitted = roles !== undefined && (roles.includes(ROOT) || need(this.#rightsOf(name, roles)));
+    const isPermitted = roles !== undefined && (roles.includes(ROOT_NAME) || need(this.#rightsOf(name, roles)));
     return isPermitted ? null : authErrors.permissionDenied;
   }
 
   /** Why a decided operation is not executed; null: it is. */
-  refusal(operation: Operation, user: string | undefined): EtcdError | null {
+  refusal(operation: KvOperation, user: string | undefined): EtcdError | null {
     if (!this.#isUsed) return null;
     const isChecked = user !== undefined || !isHousekeeping(operation);
     const denial = isChecked ? this.denial(user ?? '', (rights) => rights.mayExecute(operation)) : null;
     return denial ?? this.#alarmAgainst(operation);
   }
 
-  #rightsOf(name: string, roles: readonly string[]): Rights {
+  #rightsOf(name: string, roles: readonly string[]): UserRights {
     const known = this.#rights.get(name);
     if (known !== undefined) return known;
     const permissions = roles.flatMap((role) => this.auth.roles.get(role)?.permissions ?? []);
-    const rights = new Rights(permissions, this.#leases);
+    const rights = new UserRights(permissions, this.#leases);
     this.#rights.set(name, rights);
     return rights;
   }
 
-  #alarmAgainst({ kind, request }: Operation): EtcdError | null {
+  #alarmAgainst({ kind, request }: KvOperation): EtcdError | null {
     if (this.#alarms.length === 0 || PASS_ALARMS.has(kind)) return null;
     if (this.#alarms.some(({ type }) => type === AlarmType.CORRUPT)) return etcdErrors.corrupt;
     const grows = kind === 'put' || kind === 'leaseGrant' || (kind === 'txn' && hasPut(request));
@@ -108,7 +108,7 @@ export class AdminState {
     return this.#alarms.filter((one) => one.memberId !== memberId || one.type !== type);
   }
 
-  #setAlarms(alarms: Alarm[]): Outcome {
+  #setAlarms(alarms: Alarm[]): AuthOutcome {
     if (alarms.length > MAX_ALARMS) return etcdErrors.tooManyRequests;
     const hasChanged = alarms.length !== this.#alarms.length;
     this.#alarms = alarms;
@@ -117,7 +117,7 @@ export class AdminState {
 }
 
 /** Operations that nodes propose on behalf of no user. */
-function isHousekeeping({ kind, request }: Operation): boolean {
+function isHousekeeping({ kind, request }: KvOperation): boolean {
   if (kind === 'admin') return request.verb === 'signer add';
   return kind === 'leaseRenew' || kind === 'leaseEnd' || kind === 'compact' || kind === 'clock';
 }

@@ -1,11 +1,11 @@
 /** Users and roles, changed by the log alone. Errors and their order are etcd's (server/auth/store.go). */
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import { authErrors, type EtcdError } from '../errors.ts';
-import type { AuthChange, AuthContent, Permission, Role, User } from './admin-change.ts';
-import { byKey, endOf } from './key-set.ts';
+import type { AuthChange, AuthContent, StoredPermission, Role, User } from './admin-change.ts';
+import { compareKeys, textRangeEnd } from './key-set.ts';
 
 /** The name of both a user and a role. The role needs no entry. */
-export const ROOT = 'root';
+export const ROOT_NAME = 'root';
 
 /** A node adds a signer at the first login after its start. Tokens of a dropped signer are invalid. */
 const MAX_SIGNERS = 256;
@@ -16,7 +16,7 @@ const MAX_BYTES = 8 * 1024 * 1024;
 const growing = new Set<AuthChange['verb']>(['user add', 'user grant-role', 'role add', 'role grant-permission']);
 
 /** True: the state has changed. False: nothing had to change. */
-export type Outcome = EtcdError | boolean;
+export type AuthOutcome = EtcdError | boolean;
 
 export class AuthStore {
   readonly users = new NamedTable<User>();
@@ -51,7 +51,7 @@ export class AuthStore {
     for (const role of roles) this.roles.set(role);
   }
 
-  change(change: AuthChange): Outcome {
+  change(change: AuthChange): AuthOutcome {
     if (growing.has(change.verb) && this.users.bytes + this.roles.bytes > MAX_BYTES) return authErrors.full;
     switch (change.verb) {
       case 'auth enable':
@@ -82,23 +82,23 @@ export class AuthStore {
     }
   }
 
-  #enable(): Outcome {
+  #enable(): AuthOutcome {
     if (this.#isEnabled) return false;
-    const root = this.users.get(ROOT);
+    const root = this.users.get(ROOT_NAME);
     if (root === undefined) return authErrors.noRootUser;
-    if (!root.roles.includes(ROOT)) return authErrors.noRootRole;
+    if (!root.roles.includes(ROOT_NAME)) return authErrors.noRootRole;
     this.#isEnabled = true;
     return true;
   }
 
-  #disable(): Outcome {
+  #disable(): AuthOutcome {
     if (!this.#isEnabled) return false;
     this.#isEnabled = false;
     this.#signers = [];
     return this.#commit();
   }
 
-  #addUser(name: string, passwordHash: string | null): Outcome {
+  #addUser(name: string, passwordHash: string | null): AuthOutcome {
     if (name === '') return authErrors.userEmpty;
     if (Buffer.byteLength(name) > MAX_NAME_BYTES) return authErrors.nameTooLong;
     if (name === CONSOLE_USER || this.users.get(name)) return authErrors.userExists;
@@ -106,31 +106,31 @@ export class AuthStore {
     return this.#commit();
   }
 
-  #deleteUser(name: string): Outcome {
-    if (this.#isEnabled && name === ROOT) return authErrors.invalidManagement;
+  #deleteUser(name: string): AuthOutcome {
+    if (this.#isEnabled && name === ROOT_NAME) return authErrors.invalidManagement;
     if (!this.users.get(name)) return authErrors.userNotFound;
     this.users.delete(name);
     return this.#commit();
   }
 
-  #changePassword(name: string, passwordHash: string): Outcome {
+  #changePassword(name: string, passwordHash: string): AuthOutcome {
     const user = this.users.get(name);
     if (user === undefined) return authErrors.userNotFound;
     if (user.passwordHash !== null) this.users.set({ ...user, passwordHash });
     return this.#commit();
   }
 
-  #grantRole(name: string, role: string): Outcome {
+  #grantRole(name: string, role: string): AuthOutcome {
     const user = this.users.get(name);
     if (user === undefined) return authErrors.userNotFound;
-    if (role !== ROOT && !this.roles.get(role)) return authErrors.roleNotFound;
+    if (role !== ROOT_NAME && !this.roles.get(role)) return authErrors.roleNotFound;
     if (user.roles.includes(role)) return false;
-    this.users.set({ ...user, roles: [...user.roles, role].sort(byBytes) });
+    this.users.set({ ...user, roles: [...user.roles, role].sort(compareByBytes) });
     return this.#commit();
   }
 
-  #revokeRole(name: string, role: string): Outcome {
-    if (this.#isEnabled && name === ROOT && role === ROOT) return authErrors.invalidManagement;
+  #revokeRole(name: string, role: string): AuthOutcome {
+    if (this.#isEnabled && name === ROOT_NAME && role === ROOT_NAME) return authErrors.invalidManagement;
     const user = this.users.get(name);
     if (user === undefined) return authErrors.userNotFound;
     if (!user.roles.includes(role)) return authErrors.roleNotGranted;
@@ -138,30 +138,30 @@ export class AuthStore {
     return this.#commit();
   }
 
-  #addRole(name: string): Outcome {
+  #addRole(name: string): AuthOutcome {
     if (name === '') return authErrors.roleEmpty;
     if (this.roles.get(name)) return authErrors.roleExists;
     this.roles.set({ name, permissions: [] });
     return this.#commit();
   }
 
-  #deleteRole(name: string): Outcome {
-    if (this.#isEnabled && name === ROOT) return authErrors.invalidManagement;
+  #deleteRole(name: string): AuthOutcome {
+    if (this.#isEnabled && name === ROOT_NAME) return authErrors.invalidManagement;
     if (!this.roles.get(name)) return authErrors.roleNotFound;
     this.roles.delete(name);
     for (const user of this.users.all()) if (user.roles.includes(name)) this.users.set(withoutRole(user, name));
     return this.#commit();
   }
 
-  #grantPermission(name: string, permission: Permission): Outcome {
-    if (permission.key === '' || endOf(permission) <= permission.key) return authErrors.invalidManagement;
+  #grantPermission(name: string, permission: StoredPermission): AuthOutcome {
+    if (permission.key === '' || textRangeEnd(permission) <= permission.key) return authErrors.invalidManagement;
     const role = this.roles.get(name);
     if (role === undefined) return authErrors.roleNotFound;
-    this.roles.set({ name, permissions: [...otherPermissions(role, permission), permission].sort(byKey) });
+    this.roles.set({ name, permissions: [...otherPermissions(role, permission), permission].sort(compareKeys) });
     return this.#commit();
   }
 
-  #revokePermission(name: string, range: Omit<Permission, 'type'>): Outcome {
+  #revokePermission(name: string, range: Omit<StoredPermission, 'type'>): AuthOutcome {
     const role = this.roles.get(name);
     if (role === undefined) return authErrors.roleNotFound;
     const permissions = otherPermissions(role, range);
@@ -180,7 +180,10 @@ function withoutRole(user: User, role: string): User {
   return { ...user, roles: user.roles.filter((one) => one !== role) };
 }
 
-function otherPermissions({ permissions }: Role, { key, rangeEnd }: Omit<Permission, 'type'>): Permission[] {
+function otherPermissions(
+  { permissions }: Role,
+  { key, rangeEnd }: Omit<StoredPermission, 'type'>,
+): StoredPermission[] {
   return permissions.filter((one) => one.key !== key || one.rangeEnd !== rangeEnd);
 }
 
@@ -203,7 +206,7 @@ class NamedTable<Entry extends { readonly name: string }> {
   }
 
   sortedNames(): string[] {
-    return [...this.#entries.keys()].sort(byBytes);
+    return [...this.#entries.keys()].sort(compareByBytes);
   }
 
   set(entry: Entry): void {
@@ -222,6 +225,6 @@ function bytesOf(entry: object | undefined): number {
 }
 
 /** etcd's order of names. */
-function byBytes(left: string, right: string): number {
+function compareByBytes(left: string, right: string): number {
   return Buffer.compare(Buffer.from(left), Buffer.from(right));
 }

@@ -1,8 +1,8 @@
 /** Users and roles as etcd stores them, so that they move in and out with their passwords. */
 import type * as authpb from '../../shared/contract/etcd/auth.ts';
 import type { DatabaseState } from '../../shared/formats/etcd-buckets.ts';
-import { type AdminContent, adminContentSchema, type Permission } from './admin-change.ts';
-import { textOf } from './rights.ts';
+import { type AdminContent, adminContentSchema, type StoredPermission } from './admin-change.ts';
+import { keyRangeAsText } from './rights.ts';
 
 type EtcdAuth = DatabaseState['auth'];
 
@@ -43,10 +43,10 @@ export function adminContentOf({ isEnabled, revision, users, roles }: EtcdAuth):
   return adminContentSchema.parse({ auth, alarms: [], places: [] } satisfies AdminContent);
 }
 
-export function etcdPermission({ type, key, rangeEnd }: Permission): authpb.Permission {
+export function etcdPermission({ type, key, rangeEnd }: StoredPermission): authpb.Permission {
   return { permType: type, key: Buffer.from(key, 'latin1'), rangeEnd: Buffer.from(rangeEnd, 'latin1') };
 }
 
-export function permissionOf(permission: authpb.Permission): Permission {
-  return { type: permission.permType, ...textOf(permission) };
+export function permissionOf(permission: authpb.Permission): StoredPermission {
+  return { type: permission.permType, ...keyRangeAsText(permission) };
 }

@@ -10,12 +10,12 @@ interface TextRange {
 /** Sorts after every key, because a key's characters are bytes. */
 const AFTER_ALL = '\u0100';
 
-export function endOf({ key, rangeEnd }: TextRange): KeyText {
+export function textRangeEnd({ key, rangeEnd }: TextRange): KeyText {
   if (rangeEnd === '') return `${key}\0`;
   return rangeEnd === '\0' ? AFTER_ALL : rangeEnd;
 }
 
-export function byKey(left: TextRange, right: TextRange): number {
+export function compareKeys(left: TextRange, right: TextRange): number {
   return Number(left.key > right.key) - Number(left.key < right.key);
 }
 
@@ -25,9 +25,9 @@ export class KeySet {
   readonly #ends: readonly KeyText[];
 
   constructor(ranges: readonly TextRange[]) {
-    for (const range of ranges.filter((one) => one.key < endOf(one)).sort(byKey)) {
+    for (const range of ranges.filter((one) => one.key < textRangeEnd(one)).sort(compareKeys)) {
       const last = this.#spans.at(-1);
-      const end = endOf(range);
+      const end = textRangeEnd(range);
       if (last === undefined || range.key > last.end) this.#spans.push({ from: range.key, end });
       else if (end > last.end) last.end = end;
     }
@@ -36,6 +36,6 @@ export class KeySet {
 
   covers(range: TextRange): boolean {
     const span = this.#spans[lowerBound(this.#ends, range.key)];
-    return span !== undefined && span.from <= range.key && range.key < span.end && endOf(range) <= span.end;
+    return span !== undefined && span.from <= range.key && range.key < span.end && textRangeEnd(range) <= span.end;
   }
 }

@@ -2,12 +2,16 @@ import { expect, test } from 'vitest';
 import { Permission_Type as Type } from '../../shared/contract/etcd/auth.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { Leases } from '../leases.ts';
-import type { Permission } from './admin-change.ts';
-import { Rights } from './rights.ts';
+import type { StoredPermission } from './admin-change.ts';
+import { UserRights } from './rights.ts';
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text, 'latin1'));
 const range = (key: string, rangeEnd = '') => ({ key: bytes(key), rangeEnd: bytes(rangeEnd) });
-const permit = (type: Permission['type'], key: string, rangeEnd = ''): Permission => ({ type, key, rangeEnd });
+const permit = (type: StoredPermission['type'], key: string, rangeEnd = ''): StoredPermission => ({
+  type,
+  key,
+  rangeEnd,
+});
 const put = (key: string, more: Partial<pb.PutRequest> = {}) => pb.PutRequest.create({ key: bytes(key), ...more });
 const deletion = (key: string, rangeEnd = '', prevKv = false) => ({ ...range(key, rangeEnd), prevKv });
 const txn = (request: Partial<pb.TxnRequest>): pb.TxnRequest => ({ compare: [], success: [], failure: [], ...request });
@@ -19,10 +23,10 @@ for (const [at, keys] of [['a'], ['a', 'z']].entries()) {
   leases.grant({ id, ttl: 60, renewedAt: 1 });
   for (const key of keys) leases.get(id)?.keys.add(key);
 }
-const rightsOf = (...permissions: Permission[]) => new Rights(permissions, leases);
+const rightsOf = (...permissions: StoredPermission[]) => new UserRights(permissions, leases);
 
 /** Each way to touch the key "a". */
-const calls: Record<string, (rights: Rights) => boolean> = {
+const calls: Record<string, (rights: UserRights) => boolean> = {
   read: (rights) => rights.mayRead(range('a')),
   compare: (rights) => rights.mayTransact(txn({ compare: [{ ...pb.Compare.create(), ...range('a') }] })),
   'read the lease': (rights) => rights.mayReadLease(1n),
@@ -33,7 +37,7 @@ const calls: Record<string, (rights: Rights) => boolean> = {
   'delete and see the old value': (rights) =>
     rights.mayExecute({ kind: 'deleteRange', request: deletion('a', '', true) }),
 };
-const permitted = (rights: Rights) => Object.keys(calls).filter((name) => calls[name]?.(rights));
+const permitted = (rights: UserRights) => Object.keys(calls).filter((name) => calls[name]?.(rights));
 
 test('a read-only permission does not write', () => {
   expect(permitted(rightsOf(permit(Type.READ, 'a')))).toEqual(['read', 'compare', 'read the lease']);

@@ -1,31 +1,31 @@
 /** What one user may do (etcd 3.5, server/etcdserver/apply_auth.go). */
 import { Permission_Type as Type } from '../../shared/contract/etcd/auth.ts';
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../shared/contract/etcd/rpc.ts';
-import type { Operation } from '../command.ts';
+import type { KvOperation } from '../command.ts';
 import type { Leases } from '../leases.ts';
 import { keyText } from '../ordered-map.ts';
 import type { KeyRange } from '../store.ts';
-import type { Permission } from './admin-change.ts';
+import type { StoredPermission } from './admin-change.ts';
 import { KeySet } from './key-set.ts';
 
 /** What a call requires of a user other than root. */
-export type Need = (rights: Rights) => boolean;
+export type PermissionCheck = (rights: UserRights) => boolean;
 
-export const rootOnly: Need = () => false;
+export const rootOnly: PermissionCheck = () => false;
 
-export class Rights {
+export class UserRights {
   readonly #readable: KeySet;
   readonly #writable: KeySet;
   readonly #leases: Pick<Leases, 'get'>;
 
-  constructor(permissions: readonly Permission[], leases: Pick<Leases, 'get'>) {
+  constructor(permissions: readonly StoredPermission[], leases: Pick<Leases, 'get'>) {
     this.#readable = new KeySet(permissions.filter(({ type }) => type !== Type.WRITE));
     this.#writable = new KeySet(permissions.filter(({ type }) => type !== Type.READ));
     this.#leases = leases;
   }
 
   mayRead(range: KeyRange): boolean {
-    return this.#readable.covers(textOf(range));
+    return this.#readable.covers(keyRangeAsText(range));
   }
 
   mayReadLease(id: bigint): boolean {
@@ -44,7 +44,7 @@ export class Rights {
     return this.#mayTransact(request, leases) && [...leases].every((id) => this.mayWriteLease(id));
   }
 
-  mayExecute({ kind, request }: Operation): boolean {
+  mayExecute({ kind, request }: KvOperation): boolean {
     switch (kind) {
       case 'put':
         return this.#mayPut(request) && this.mayWriteLease(request.lease);
@@ -88,7 +88,7 @@ export class Rights {
   }
 
   #mayDelete(request: DeleteRangeRequest): boolean {
-    return this.#writable.covers(textOf(request)) && (!request.prevKv || this.mayRead(request));
+    return this.#writable.covers(keyRangeAsText(request)) && (!request.prevKv || this.mayRead(request));
   }
 
   #coversLease(keys: KeySet, id: bigint): boolean {
@@ -97,6 +97,6 @@ export class Rights {
   }
 }
 
-export function textOf({ key, rangeEnd }: KeyRange): Pick<Permission, 'key' | 'rangeEnd'> {
+export function keyRangeAsText({ key, rangeEnd }: KeyRange): Pick<StoredPermission, 'key' | 'rangeEnd'> {
   return { key: keyText(key), rangeEnd: keyText(rangeEnd) };
 }

@@ -5,13 +5,13 @@
 import {
   BOLT_MAGIC,
   BOLT_VERSION,
-  BUCKET_BYTES,
-  ELEMENT_BYTES,
-  IS_BUCKET,
-  metaAt,
+  BOLT_BUCKET_BYTES,
+  BOLT_ELEMENT_BYTES,
+  BOLT_BUCKET_FLAG,
+  metaOffsets,
   metaChecksum,
   PAGE_HEADER_BYTES,
-  pageAt,
+  pageOffsets,
   pageKind,
 } from '../../shared/formats/bolt-format.ts';
 
@@ -22,7 +22,7 @@ const MAX_CHILDREN = 120;
 /** Pages that are counted or filled in one step. */
 const PAGES_AT_ONCE = 32;
 /** A leaf takes a further page rather than leave more than this share unused. */
-const MOST_UNUSED = 1 / 8;
+const MAX_UNUSED = 1 / 8;
 const NOTHING = new Uint8Array(0);
 
 /** Bytes that are made only when their page is filled. */
@@ -31,16 +31,16 @@ export interface LazyBytes {
   writeTo(page: Buffer, at: number): void;
 }
 
-export interface Entry {
+export interface BucketEntry {
   readonly key: Uint8Array | LazyBytes;
   readonly value: Uint8Array | LazyBytes;
 }
 
 /** The entries of each bucket by key ascending. They must be the same each time they are iterated. */
-export type Buckets = Readonly<Record<string, Iterable<Entry>>>;
+export type BoltBuckets = Readonly<Record<string, Iterable<BucketEntry>>>;
 
 interface Child {
-  readonly key: Entry['key'];
+  readonly key: BucketEntry['key'];
   readonly id: number;
 }
 
@@ -48,13 +48,13 @@ interface Child {
 interface TreeNode {
   readonly id: number;
   readonly pages: number;
-  readonly elements: readonly (Entry | Child)[];
+  readonly elements: readonly (BucketEntry | Child)[];
   readonly kind: number;
   readonly flags: number;
 }
 
 /** The file in pieces. Each takes little work, and is valid until the next is requested. Those of the first pass are empty. */
-export function* writeBolt(buckets: Buckets): Generator<Uint8Array, void, void> {
+export function* writeBolt(buckets: BoltBuckets): Generator<Uint8Array, void, void> {
   let root = { id: 0, pages: 0 };
   for (const batch of inBatches(new Layout().nodes(buckets))) {
     root = batch.at(-1) ?? root;
@@ -76,18 +76,18 @@ class Layout {
   #nextId = FREE_LIST_PAGE + 1;
 
   /** In the order of their pages; the root comes last. */
-  *nodes(buckets: Buckets): Generator<TreeNode, void, void> {
-    const roots: Entry[] = [];
+  *nodes(buckets: BoltBuckets): Generator<TreeNode, void, void> {
+    const roots: BucketEntry[] = [];
     for (const name of Object.keys(buckets).sort()) {
-      const value = Buffer.alloc(BUCKET_BYTES);
+      const value = Buffer.alloc(BOLT_BUCKET_BYTES);
       value.writeBigUInt64LE(BigInt(yield* this.#tree(buckets[name] ?? [])));
       roots.push({ key: Buffer.from(name), value });
     }
-    yield { ...this.#node(pageKind.leaf, roots), flags: IS_BUCKET };
+    yield { ...this.#node(pageKind.leaf, roots), flags: BOLT_BUCKET_FLAG };
   }
 
   /** Returns the page of the tree's root. */
-  *#tree(entries: Iterable<Entry>): Generator<TreeNode, number, void> {
+  *#tree(entries: Iterable<BucketEntry>): Generator<TreeNode, number, void> {
     let level = yield* this.#level(pageKind.leaf, leavesOf(entries));
     while (level.length > 1) level = yield* this.#level(pageKind.branch, branchesOf(level));
     return (level[0] as Child).id;
@@ -112,12 +112,12 @@ class Layout {
 }
 
 /** An empty bucket has one empty leaf. */
-function* leavesOf(entries: Iterable<Entry>): Generator<Entry[], void, void> {
-  let leaf: Entry[] = [];
+function* leavesOf(entries: Iterable<BucketEntry>): Generator<BucketEntry[], void, void> {
+  let leaf: BucketEntry[] = [];
   let bytes = PAGE_HEADER_BYTES;
   for (const entry of entries) {
     const unused = Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES - bytes;
-    if (leaf.length >= 2 && bytesOf(entry) > unused && unused <= bytes * MOST_UNUSED) {
+    if (leaf.length >= 2 && bytesOf(entry) > unused && unused <= bytes * MAX_UNUSED) {
       yield leaf;
       leaf = [];
       bytes = PAGE_HEADER_BYTES;
@@ -144,8 +144,8 @@ function* inBatches(nodes: Iterable<TreeNode>): Generator<TreeNode[], void, void
   yield batch;
 }
 
-function bytesOf(element: Entry | Child): number {
-  return ELEMENT_BYTES + element.key.length + ('value' in element ? element.value.length : 0);
+function bytesOf(element: BucketEntry | Child): number {
+  return BOLT_ELEMENT_BYTES + element.key.length + ('value' in element ? element.value.length : 0);
 }
 
 /** Overwrites all of `page`. */
@@ -153,7 +153,7 @@ function encodeNode(node: TreeNode, page: Buffer): void {
   const { elements, flags } = node;
   writePageHeader(node, page);
   let at = PAGE_HEADER_BYTES;
-  let keyAt = at + elements.length * ELEMENT_BYTES;
+  let keyAt = at + elements.length * BOLT_ELEMENT_BYTES;
   for (const element of elements) {
     const { key } = element;
     writeBytes(key, page, keyAt);
@@ -163,7 +163,7 @@ function encodeNode(node: TreeNode, page: Buffer): void {
         ? [flags, keyAt - at, key.length, element.value.length]
         : [keyAt - at, key.length, element.id, 0];
     for (const field of fields) at = page.writeUInt32LE(field, at);
-    keyAt += bytesOf(element) - ELEMENT_BYTES;
+    keyAt += bytesOf(element) - BOLT_ELEMENT_BYTES;
   }
   page.fill(0, keyAt);
 }
@@ -175,14 +175,14 @@ function writeBytes(bytes: Uint8Array | LazyBytes, page: Buffer, at: number): vo
 
 function metaPage(id: number, root: Pick<TreeNode, 'id' | 'pages'>): Buffer {
   const page = emptyPage(id, pageKind.meta);
-  page.writeUInt32LE(BOLT_MAGIC, metaAt.magic);
-  page.writeUInt32LE(BOLT_VERSION, metaAt.version);
-  page.writeUInt32LE(PAGE_BYTES, metaAt.pageBytes);
-  page.writeBigUInt64LE(BigInt(root.id), metaAt.root);
-  page.writeBigUInt64LE(BigInt(FREE_LIST_PAGE), metaAt.freeList);
-  page.writeBigUInt64LE(BigInt(root.id + root.pages), metaAt.pages);
-  page.writeBigUInt64LE(BigInt(id), metaAt.transaction);
-  page.writeBigUInt64LE(metaChecksum(page), metaAt.checksum);
+  page.writeUInt32LE(BOLT_MAGIC, metaOffsets.magic);
+  page.writeUInt32LE(BOLT_VERSION, metaOffsets.version);
+  page.writeUInt32LE(PAGE_BYTES, metaOffsets.pageBytes);
+  page.writeBigUInt64LE(BigInt(root.id), metaOffsets.root);
+  page.writeBigUInt64LE(BigInt(FREE_LIST_PAGE), metaOffsets.freeList);
+  page.writeBigUInt64LE(BigInt(root.id + root.pages), metaOffsets.pages);
+  page.writeBigUInt64LE(BigInt(id), metaOffsets.transaction);
+  page.writeBigUInt64LE(metaChecksum(page), metaOffsets.checksum);
   return page;
 }
 
@@ -194,7 +194,7 @@ function emptyPage(id: number, kind: number): Buffer {
 
 function writePageHeader({ id, kind, pages, elements }: Omit<TreeNode, 'flags'>, page: Buffer): void {
   page.writeBigUInt64LE(BigInt(id));
-  page.writeUInt16LE(kind, pageAt.kind);
-  page.writeUInt16LE(elements.length, pageAt.count);
-  page.writeUInt32LE(pages - 1, pageAt.overflow);
+  page.writeUInt16LE(kind, pageOffsets.kind);
+  page.writeUInt16LE(elements.length, pageOffsets.count);
+  page.writeUInt32LE(pages - 1, pageOffsets.overflow);
 }

@@ -11,8 +11,8 @@ import type { KeyText } from '../ordered-map.ts';
 import { FieldWriter, PairEncoder } from '../pair-encoding.ts';
 import type { StoreView } from '../store.ts';
 import { NO_VERSION, type VersionRef } from '../versions.ts';
-import { type Entry, type LazyBytes, writeBolt } from './bolt-writer.ts';
-import { Rows } from './rows.ts';
+import { type BucketEntry, type LazyBytes, writeBolt } from './bolt-writer.ts';
+import { OffHeapTable } from './rows.ts';
 
 const VERSIONS_AT_ONCE = 2048;
 const NOTHING = new Uint8Array(0);
@@ -20,7 +20,7 @@ const NOTHING = new Uint8Array(0);
 interface History {
   readonly keys: readonly KeyText[];
   /** For a deletion, `key` is an index into `keys`. */
-  readonly rows: Rows<'ref' | 'key' | 'rank'>;
+  readonly rows: OffHeapTable<'ref' | 'key' | 'rank'>;
   readonly order: Uint32Array;
 }
 
@@ -39,12 +39,12 @@ export function* exportDatabase({ view, leases, auth }: MachineContent): Generat
 function* listHistory(view: StoreView): Generator<void, History, void> {
   const { versions, compactedUpTo } = view;
   const keys: KeyText[] = [];
-  const rows = new Rows(['ref', 'key', 'rank']);
-  let looked = 0;
+  const rows = new OffHeapTable(['ref', 'key', 'rank']);
+  let visited = 0;
   const next = view.walk();
   for (let at = next(); at !== null; at = next()) {
     for (let ref = at.value; ref !== NO_VERSION; ref = versions.previous(ref)) {
-      if (++looked % VERSIONS_AT_ONCE === 0) yield;
+      if (++visited % VERSIONS_AT_ONCE === 0) yield;
       const revision = versions.revision(ref);
       if (revision > view.revision) continue;
       if (!versions.isKept(ref, compactedUpTo)) break;
@@ -57,7 +57,7 @@ function* listHistory(view: StoreView): Generator<void, History, void> {
   return { keys, rows, order: yield* rows.orderBy('rank', 2 * view.revision + 1) };
 }
 
-function* entriesOf({ versions }: StoreView, { keys, rows, order }: History): Generator<Entry, void, void> {
+function* entriesOf({ versions }: StoreView, { keys, rows, order }: History): Generator<BucketEntry, void, void> {
   const encoder = new PairEncoder(versions, false);
   let key = new RevisionKey(0, 0, false);
   for (const row of order) {

@@ -9,17 +9,17 @@ import { adminContentOf } from '../admin/etcd-auth.ts';
 import { keyText, OrderedMap } from '../ordered-map.ts';
 import {
   ADMIN_SNAPSHOT_FORMAT,
-  DELETION_BYTES,
-  END_BYTES,
-  HEADER_BYTES,
-  LEASE_BYTES,
-  PAIR_BYTES,
+  DELETION_RECORD_BYTES,
+  END_RECORD_BYTES,
+  SNAPSHOT_HEADER_BYTES,
+  LEASE_RECORD_BYTES,
+  PAIR_RECORD_BYTES,
   recordKind,
   SNAPSHOT_FORMAT,
 } from '../../shared/formats/snapshot-format.ts';
-import { ChunkWriter, writeAdmin } from '../snapshot-view.ts';
+import { ChunkWriter, writeAdminState } from '../snapshot-view.ts';
 import { VERSION_OVERHEAD_BYTES } from '../store.ts';
-import { Rows } from './rows.ts';
+import { OffHeapTable } from './rows.ts';
 
 const NO_ROW = -1;
 const VERSIONS_AT_ONCE = 4096;
@@ -28,7 +28,7 @@ const NOTHING = new Uint8Array(0);
 interface Index {
   /** The row of each key's newest version. */
   readonly newest: OrderedMap<number>;
-  readonly rows: Rows<'revision' | 'position' | 'bytes' | 'previous'>;
+  readonly rows: OffHeapTable<'revision' | 'position' | 'bytes' | 'previous'>;
   readonly lastRevision: number;
   readonly storedBytes: number;
 }
@@ -55,19 +55,20 @@ export function* importDatabase(
   const admin = adminContentOf(state.auth);
   const format = admin === null ? SNAPSHOT_FORMAT : ADMIN_SNAPSHOT_FORMAT;
   const out = new ChunkWriter();
-  out.record(recordKind.header, HEADER_BYTES).u32(format).u64(IMPORTED_SLOT).u64(revision);
+  out.record(recordKind.header, SNAPSHOT_HEADER_BYTES).u32(format).u64(IMPORTED_SLOT).u64(revision);
   out.u64(compactedUpTo + 1);
   // The hash of changes and the schedule of snapshots start at zero.
   out.u32(0).u64(index.storedBytes).u64(0).u64(0).u64(0);
-  for (const { id, ttl } of state.leases) out.record(recordKind.lease, LEASE_BYTES).i64(id).u64(ttl).u64(IMPORTED_SLOT);
-  if (admin !== null) writeAdmin(out, admin);
+  for (const { id, ttl } of state.leases)
+    out.record(recordKind.lease, LEASE_RECORD_BYTES).i64(id).u64(ttl).u64(IMPORTED_SLOT);
+  if (admin !== null) writeAdminState(out, admin);
   yield* writeKeys(out, { file, index, compactedUpTo, leaseIds: new Set(state.leases.map(({ id }) => id)) });
   yield* out.rest();
 }
 
 function* indexOf(bolt: BoltReader): Generator<Uint8Array, Index, void> {
   const newest = new OrderedMap<number>();
-  const rows = new Rows(['revision', 'position', 'bytes', 'previous']);
+  const rows = new OffHeapTable(['revision', 'position', 'bytes', 'previous']);
   let lastRevision = 1;
   let storedBytes = 0;
   for (const { revision, pair, position, bytes } of readChanges(bolt)) {
@@ -99,7 +100,7 @@ function* writeKeys(out: ChunkWriter, source: Source): Generator<Uint8Array, voi
     }
   }
   const crc = out.crc();
-  out.record(recordKind.end, END_BYTES).u64(written.keys).u64(written.versions).u32(crc);
+  out.record(recordKind.end, END_RECORD_BYTES).u64(written.keys).u64(written.versions).u32(crc);
 }
 
 /** Newest first, without those that a compaction drops. A deletion has version 0. */
@@ -116,9 +117,9 @@ function* keptVersions(
 }
 
 function writeVersion(out: ChunkWriter, { modRevision, createRevision, version, lease, value }: KeyValue): void {
-  if (version === 0n) out.record(recordKind.deletion, DELETION_BYTES).i64(modRevision);
+  if (version === 0n) out.record(recordKind.deletion, DELETION_RECORD_BYTES).i64(modRevision);
   else {
-    out.record(recordKind.pair, PAIR_BYTES + value.length);
+    out.record(recordKind.pair, PAIR_RECORD_BYTES + value.length);
     out.i64(modRevision).i64(createRevision).i64(version).i64(lease).bytes(value);
   }
 }

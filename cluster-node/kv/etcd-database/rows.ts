@@ -2,7 +2,7 @@
 const ROWS_PER_BLOCK = 8192;
 const DIGITS = 2 ** 14;
 
-export class Rows<Column extends string> {
+export class OffHeapTable<Column extends string> {
   length = 0;
   readonly #columns: readonly Column[];
   readonly #blocks: Float64Array[] = [];

@@ -2,10 +2,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { pack, recordedSampleSchema } from '../../shared/contract/calls/recording.ts';
+import { packSample, recordedSampleSchema } from '../../shared/contract/calls/recording.ts';
 import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
-import { filePath, lineOf, recorderFolder } from '../recorder/format.ts';
-import { type GrowthSample, GrowthWatch } from './growth-watch.ts';
+import { trackFilePath, formatRecordLine, recorderFolder } from '../recorder/format.ts';
+import { type GrowthSample, GrowthMonitor } from './growth-watch.ts';
 import { HOUR_MS } from './steady-growth.ts';
 
 const stampAt = (hour: number) => ({
@@ -27,14 +27,14 @@ async function restartedAfter(hours: number, compaction?: AutoCompaction, record
   const dataDir = mkdtempSync(join(tmpdir(), 'growth-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const lines = Array.from({ length: hours }, (_, at) =>
-    lineOf(
+    formatRecordLine(
       stampAt(at + 1),
-      pack(recordedSampleSchema.parse({ ...recorded(at + 1), atUnixMs: 0, spanMs: HOUR_MS, peers: [] })),
+      packSample(recordedSampleSchema.parse({ ...recorded(at + 1), atUnixMs: 0, spanMs: HOUR_MS, peers: [] })),
     ),
   );
   mkdirSync(recorderFolder(dataDir));
-  writeFileSync(filePath(recorderFolder(dataDir), 'hours', 1), lines.join(''));
-  const watch = new GrowthWatch(compaction);
+  writeFileSync(trackFilePath(recorderFolder(dataDir), 'hours', 1), lines.join(''));
+  const watch = new GrowthMonitor(compaction);
   expect(watch.take(recorded(hours), 0)).toBeUndefined();
   await watch.load(dataDir, 0, stampAt(hours));
   return watch;

@@ -2,10 +2,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Measurement } from '../../shared/contract/calls/recording.ts';
 import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
-import type { Growth } from '../../shared/contract/common/growth.ts';
-import { stampNow } from '../recorder/format.ts';
-import { RecordFiles, sampleIn } from '../recorder/record-files.ts';
-import { HOUR_MS, NEEDED_HOURS, steadyGrowth } from './steady-growth.ts';
+import type { StorageGrowth } from '../../shared/contract/common/growth.ts';
+import { recordTimeNow } from '../recorder/format.ts';
+import { RecordFiles, parseSampleLine } from '../recorder/record-files.ts';
+import { HOUR_MS, GROWTH_WINDOW_HOURS, detectSteadyGrowth } from './steady-growth.ts';
 
 /** Automatic compaction works in steps, so it keeps up to this many times what it is asked to. */
 const RETAINED_RATIO = 1.1;
@@ -16,7 +16,7 @@ export interface GrowthSample extends Pick<Measurement, Figure | 'quotaBytes'> {
   readonly diskBytes: number | null;
 }
 
-export class GrowthWatch {
+export class GrowthMonitor {
   readonly #compaction: AutoCompaction | undefined;
   /** The highest value of each hour of the monotonic clock. Hours before its start are negative. */
   readonly #peaks: Record<Figure, Map<number, number>> = {
@@ -25,7 +25,7 @@ export class GrowthWatch {
     deletableBackupBytes: new Map(),
     revision: new Map(),
   };
-  #judged: { readonly hour: number; readonly knowsDisk: boolean; readonly growth: Growth } | null = null;
+  #judged: { readonly hour: number; readonly knowsDisk: boolean; readonly growth: StorageGrowth } | null = null;
   #isLoaded = false;
 
   constructor(compaction: AutoCompaction | undefined) {
@@ -33,11 +33,14 @@ export class GrowthWatch {
   }
 
   /** `nowMs` is monotonic. Rejects with the system's error, and then predicts from the present run alone. */
-  async load(dataDir: string, nowMs: number, now = stampNow()): Promise<void> {
+  async load(dataDir: string, nowMs: number, now = recordTimeNow()): Promise<void> {
     try {
       let count = 0;
-      for await (const line of new RecordFiles(dataDir, { now }).lines('hours', now.unixMs - NEEDED_HOURS * HOUR_MS)) {
-        const sample = sampleIn(line);
+      for await (const line of new RecordFiles(dataDir, { now }).lines(
+        'hours',
+        now.unixMs - GROWTH_WINDOW_HOURS * HOUR_MS,
+      )) {
+        const sample = parseSampleLine(line);
         if (sample) this.#note(sample, Math.floor(nowMs / HOUR_MS) - hoursBetween(sample, now.unixMs));
         // The node already serves clients.
         if (++count % 24 === 0) await nextTurn();
@@ -48,13 +51,13 @@ export class GrowthWatch {
   }
 
   /** Call it for each sample. undefined: the record has not been read yet. */
-  take(sample: GrowthSample, nowMs: number): Growth | undefined {
+  take(sample: GrowthSample, nowMs: number): StorageGrowth | undefined {
     const hour = Math.floor(nowMs / HOUR_MS);
     const knowsDisk = sample.diskBytes !== null;
     this.#note(sample, hour);
     if (this.#isLoaded && (this.#judged?.hour !== hour || this.#judged.knowsDisk !== knowsDisk)) {
       for (const peaks of Object.values(this.#peaks))
-        for (const old of peaks.keys()) if (old < hour - NEEDED_HOURS) peaks.delete(old);
+        for (const old of peaks.keys()) if (old < hour - GROWTH_WINDOW_HOURS) peaks.delete(old);
       this.#judged = { hour, knowsDisk, growth: this.#predict(sample, hour) };
     }
     return this.#judged?.growth;
@@ -67,9 +70,9 @@ export class GrowthWatch {
     }
   }
 
-  #predict({ quotaBytes, diskBytes }: GrowthSample, hour: number): Growth {
+  #predict({ quotaBytes, diskBytes }: GrowthSample, hour: number): StorageGrowth {
     const hoursOf = (figure: Figure, unit: number) =>
-      Array.from({ length: NEEDED_HOURS }, (_, ago) => {
+      Array.from({ length: GROWTH_WINDOW_HOURS }, (_, ago) => {
         const peak = this.#peaks[figure].get(hour - 1 - ago);
         return peak === undefined ? null : peak * unit;
       });
@@ -79,8 +82,8 @@ export class GrowthWatch {
     const ofDisk = { limitBytes: diskBytes ?? Infinity, isWarned: disk !== undefined };
     const diskHours = withConstantBackups(hoursOf('diskUsedRatio', diskBytes ?? 0), hoursOf('deletableBackupBytes', 1));
     return {
-      quota: steadyGrowth(hoursOf('storeBytes', 1), ofQuota),
-      disk: steadyGrowth(diskHours, ofDisk),
+      quota: detectSteadyGrowth(hoursOf('storeBytes', 1), ofQuota),
+      disk: detectSteadyGrowth(diskHours, ofDisk),
     };
   }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { HOUR_MS, steadyGrowth } from './steady-growth.ts';
+import { HOUR_MS, detectSteadyGrowth } from './steady-growth.ts';
 
 type Curve = (day: number) => number | null;
 const DAY_MS = 24 * HOUR_MS;
@@ -11,7 +11,7 @@ const workingDays = (day: number) => 5 * Math.floor(day / 7) + Math.min(5, day %
 function predictAt(day: number, curve: Curve, { retentionDays = 0, isWarned = false } = {}) {
   const hour = Math.round(24 * day);
   const hours = Array.from({ length: hour }, (_, ago) => curve((hour - ago) / 24));
-  return steadyGrowth(hours, { limitBytes: 1000, isWarned, retentionMs: retentionDays * DAY_MS });
+  return detectSteadyGrowth(hours, { limitBytes: 1000, isWarned, retentionMs: retentionDays * DAY_MS });
 }
 
 /** Every seventh hour, which meets every phase of a day. */

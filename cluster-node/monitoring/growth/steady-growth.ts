@@ -4,7 +4,7 @@
  * next, which a single import does not do. A tooth that is longer than all six segments passes that test, so the floor
  * must also have risen by much more than it has recently fallen.
  */
-import { type Filling, GROWTH_HORIZON_MS } from '../../shared/contract/common/growth.ts';
+import { type GrowthForecast, GROWTH_HORIZON_MS } from '../../shared/contract/common/growth.ts';
 
 export const HOUR_MS = 3_600_000;
 const SEGMENTS = 6;
@@ -16,7 +16,7 @@ const FALLS_REMEMBERED_HOURS = 8 * 24;
 const MAX_HELD_HOURS = 24;
 /** An existing warning has a longer horizon, so that it does not come and go with the rate. */
 const WARNED_RATIO = 2;
-export const NEEDED_HOURS = SEGMENTS * Math.max(...SEGMENT_HOURS) + MAX_HELD_HOURS;
+export const GROWTH_WINDOW_HOURS = SEGMENTS * Math.max(...SEGMENT_HOURS) + MAX_HELD_HOURS;
 
 interface Limits {
   readonly limitBytes: number;
@@ -26,7 +26,7 @@ interface Limits {
 }
 
 /** `hours`: the highest value of each hour in bytes, newest first; null where it is unknown. */
-export function steadyGrowth(hours: readonly (number | null)[], limits: Limits): Filling | undefined {
+export function detectSteadyGrowth(hours: readonly (number | null)[], limits: Limits): GrowthForecast | undefined {
   const latest = hours.find((value) => value !== null) ?? 0;
   for (let agoHours = 0; agoHours <= MAX_HELD_HOURS; agoHours++)
     for (const segmentHours of SEGMENT_HOURS.filter((length) => agoHours <= 2 * length)) {
@@ -37,7 +37,7 @@ export function steadyGrowth(hours: readonly (number | null)[], limits: Limits):
   return undefined;
 }
 
-function growthIn(hours: readonly (number | null)[], segmentHours: number, limits: Limits): Filling | undefined {
+function growthIn(hours: readonly (number | null)[], segmentHours: number, limits: Limits): GrowthForecast | undefined {
   const { limitBytes, isWarned, retentionMs = 0 } = limits;
   // Infinity: the segment is unknown.
   const floorOf = (index: number) => Math.min(...segmentOf(hours, segmentHours, index));

@@ -6,7 +6,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /** A place where drives may be behind a controller. Each list is tried until nothing answers any more. */
-export interface BehindController {
+export interface RaidControllerTarget {
   readonly device: string;
   readonly types: readonly (readonly string[])[];
 }
@@ -16,7 +16,7 @@ const upTo = (last: number, make: (n: number) => string) => Array.from({ length:
 /**
  * The smartctl types to try for a disk that hides its drives, chosen by the vendor and model that the kernel reports.
  */
-export function typesBehind(vendor: string, model: string): readonly string[] {
+export function smartctlTypesFor(vendor: string, model: string): readonly string[] {
   const named = `${vendor} ${model}`;
   // This NVMe boot device has no pass-through to its drives.
   if (/\bns\d{3}i\b/i.test(named)) return [];
@@ -28,7 +28,13 @@ export function typesBehind(vendor: string, model: string): readonly string[] {
 }
 
 /** Whether the disk is a volume of a controller that is queried through a device of its own. */
-export function isAskedElsewhere({ vendor, model }: { readonly vendor: string; readonly model: string }): boolean {
+export function isQueriedViaController({
+  vendor,
+  model,
+}: {
+  readonly vendor: string;
+  readonly model: string;
+}): boolean {
   return /3ware|amcc|areca/i.test(`${vendor} ${model}`);
 }
 
@@ -41,7 +47,7 @@ const PROCESSOR = '3';
  * Finds the controllers that are queried through a device of their own: 3ware through its driver's device, Areca
  * through the controller's generic SCSI device.
  */
-export async function controllersIn(sys: string): Promise<BehindController[]> {
+export async function findRaidControllers(sys: string): Promise<RaidControllerTarget[]> {
   const hosts = await inOrder(join(sys, 'class/scsi_host'));
   const drivers = await Promise.all(hosts.map((host) => text(join(sys, 'class/scsi_host', host, 'proc_name'))));
   const ofThreeWare = drivers.flatMap((driver, at) => {
@@ -51,7 +57,7 @@ export async function controllersIn(sys: string): Promise<BehindController[]> {
   });
   const generics = await inOrder(join(sys, 'class/scsi_generic'));
   const ofAreca = await Promise.all(
-    generics.map(async (name): Promise<BehindController[]> => {
+    generics.map(async (name): Promise<RaidControllerTarget[]> => {
       const device = join(sys, 'class/scsi_generic', name, 'device');
       const [type, vendor] = await Promise.all([text(join(device, 'type')), text(join(device, 'vendor'))]);
       if (type !== PROCESSOR || !/areca/i.test(vendor)) return [];

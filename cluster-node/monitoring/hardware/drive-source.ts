@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import {
-  DRIVES_EVERY_MS,
+  DRIVES_INTERVAL_MS,
   DRIVES_FILE_VARIABLE,
   type DriveReading,
   driveReadingSchema,
@@ -16,14 +16,14 @@ export interface DriveSource {
   readonly read: () => Promise<DriveReading>;
 }
 
-const FILE_EVERY_MS = 5000;
+const FILE_INTERVAL_MS = 5000;
 const CHILD_LIMITS = { timeout: 180_000, killSignal: 'SIGKILL', maxBuffer: 4 << 20 } as const;
 
 /** null: there is none. */
 export function driveSource(): DriveSource | null {
   const path = process.env[DRIVES_FILE_VARIABLE];
-  if (path) return { kind: 'timer', everyMs: FILE_EVERY_MS, read: () => readFile(path, 'utf8').then(readingIn) };
-  return process.getuid?.() === 0 ? { kind: 'self', everyMs: DRIVES_EVERY_MS, read: readInChild } : null;
+  if (path) return { kind: 'timer', everyMs: FILE_INTERVAL_MS, read: () => readFile(path, 'utf8').then(readingIn) };
+  return process.getuid?.() === 0 ? { kind: 'self', everyMs: DRIVES_INTERVAL_MS, read: readInChild } : null;
 }
 
 /** Each fork pauses a large node, so one child asks all the drives. */

@@ -3,43 +3,49 @@ import type * as z from 'zod';
 import type { DriveBaseline } from '../../shared/contract/host/hardware.ts';
 import { DRIVES_FRESH_MS, type DriveReading, type HostReport } from '../../shared/contract/host/host-report.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
-import type { HostReason } from '../../shared/judgement/host-troubles.ts';
+import type { HostProblem } from '../../shared/judgement/host-troubles.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import type { DriveSource } from './drive-source.ts';
-import { afterAccepting, afterReading, driveReasons, type KnownDrive, keptDrivesSchema } from './known-drives.ts';
+import {
+  acceptDriveBaselines,
+  updateKnownDrives,
+  driveProblems,
+  type KnownDrive,
+  savedDrivesSchema,
+} from './known-drives.ts';
 
-export interface DriveWatchParts {
+export interface DriveMonitorParts {
   readonly source: DriveSource | null;
   readonly keptPath: string;
   /** Monotonic. */
   readonly nowMs: () => number;
 }
 
-export class DriveWatch {
-  reasons: readonly HostReason[] = [];
-  readonly #parts: DriveWatchParts;
-  readonly #file: StateFile<z.infer<typeof keptDrivesSchema>>;
+export class DriveMonitor {
+  reasons: readonly HostProblem[] = [];
+  readonly #parts: DriveMonitorParts;
+  readonly #file: StateFile<z.infer<typeof savedDrivesSchema>>;
   readonly #loaded: Promise<void>;
   #known: readonly KnownDrive[] = [];
   #reading: DriveReading | null = null;
   #newsAtMs: number;
 
-  constructor(parts: DriveWatchParts) {
+  constructor(parts: DriveMonitorParts) {
     this.#parts = parts;
     this.#newsAtMs = parts.nowMs();
-    this.#file = new StateFile(parts.keptPath, jsonCodec(keptDrivesSchema));
+    this.#file = new StateFile(parts.keptPath, jsonCodec(savedDrivesSchema));
     // Without a usable file, the next reading is the baseline.
     this.#loaded = this.#file.read().then((kept) => this.#know(kept?.drives ?? []));
   }
 
   /** Rejects if the source does. */
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     await this.#loaded;
     const reading = await this.#parts.source?.read();
     if (reading === undefined || reading.atUnixMs === this.#reading?.atUnixMs) return;
     this.#reading = reading;
     this.#newsAtMs = this.#parts.nowMs();
-    this.#know(afterReading(this.#known, reading));
+    this.#know(updateKnownDrives(this.#known, reading));
     // Findings must not wait for a disk that may be the sick one. The next reading tries again.
     if (this.#known.length > 0) void this.#keep();
   }
@@ -47,7 +53,7 @@ export class DriveWatch {
   /** Rejects if the new baselines cannot be written. */
   async accept(seen: Readonly<Record<string, DriveBaseline>>): Promise<void> {
     await this.#loaded;
-    this.#know(afterAccepting(this.#known, seen, Date.now()));
+    this.#know(acceptDriveBaselines(this.#known, seen, Date.now()));
     await this.#keep();
   }
 
@@ -88,7 +94,7 @@ export class DriveWatch {
 
   #know(known: readonly KnownDrive[]): void {
     this.#known = known;
-    this.reasons = known.flatMap(driveReasons);
+    this.reasons = known.flatMap(driveProblems);
   }
 
   #keep(): Promise<void> {

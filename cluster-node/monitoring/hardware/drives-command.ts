@@ -4,7 +4,7 @@ import type { DriveReading } from '../../shared/contract/host/host-report.ts';
 import { replaceFile } from '../../storage/files.ts';
 import { readDrives } from './smart-reader.ts';
 
-export async function runDrives(argv: readonly string[]): Promise<number> {
+export async function runDrivesCommand(argv: readonly string[]): Promise<number> {
   const [to] = parseArgs({ args: [...argv], allowPositionals: true }).positionals;
   const reading: DriveReading = { ...(await readDrives()), atUnixMs: Date.now() };
   const text = `${JSON.stringify(reading)}\n`;

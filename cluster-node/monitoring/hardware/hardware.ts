@@ -1,19 +1,25 @@
 /** Reads sensors, memory errors and RAID arrays from /sys and /proc. Anything missing is reported as missing. */
 import { join } from 'node:path';
 import type { Hardware } from '../../shared/contract/host/hardware.ts';
-import { inTurn, KERNEL, type KernelRoots, kernelNames, kernelText } from '../metrics/kernel-files.ts';
+import {
+  mapSequentially,
+  KERNEL_ROOTS,
+  type KernelRoots,
+  listKernelFolder,
+  readKernelFile,
+} from '../metrics/kernel-files.ts';
 import { readRaids } from './mdstat.ts';
 
-const MOST_SENSORS = 64;
+const MAX_SENSORS = 64;
 
-export async function readHardware(roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL): Promise<Hardware> {
+export async function readHardware(roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL_ROOTS): Promise<Hardware> {
   const [sensors, counters] = await Promise.all([readSensors(roots), readCounters(roots)]);
   return { ...sensors, ...counters };
 }
 
 /** Asks devices, which may be slow. It reads one file at a time, so a sensor that hangs holds one thread of the pool. */
 export async function readSensors(
-  roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL,
+  roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL_ROOTS,
 ): Promise<Pick<Hardware, 'temperatures'>> {
   const temperatures = await readTemperatures(roots.sys);
   return {
@@ -26,7 +32,7 @@ export async function readSensors(
 
 /** Asks only the kernel. */
 export async function readCounters(
-  roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL,
+  roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL_ROOTS,
 ): Promise<Pick<Hardware, 'memory' | 'raids'>> {
   const [memory, raids] = await Promise.all([readMemory(roots.sys), readRaids(roots)]);
   return {
@@ -44,20 +50,20 @@ export async function readCounters(
 
 /** Documentation/hwmon/sysfs-interface.rst: millidegrees; a sensor without a label is named after its file. */
 async function readTemperatures(sys: string): Promise<Hardware['temperatures']['found']> {
-  const chips = kernelNames(join(sys, 'class/hwmon'));
-  const ofChips = await inTurn(chips, (chip) => temperaturesOf(join(sys, 'class/hwmon', chip)));
+  const chips = listKernelFolder(join(sys, 'class/hwmon'));
+  const ofChips = await mapSequentially(chips, (chip) => temperaturesOf(join(sys, 'class/hwmon', chip)));
   const found = ofChips.flat();
-  if (found.length > 0) return found.slice(0, MOST_SENSORS);
+  if (found.length > 0) return found.slice(0, MAX_SENSORS);
   // Boards without hwmon chips may have thermal zones.
-  const zones = kernelNames(join(sys, 'class/thermal')).filter((name) => name.startsWith('thermal_zone'));
-  const ofZones = await inTurn(zones, (zone) => temperatureOfZone(join(sys, 'class/thermal', zone)));
-  return ofZones.flat().slice(0, MOST_SENSORS);
+  const zones = listKernelFolder(join(sys, 'class/thermal')).filter((name) => name.startsWith('thermal_zone'));
+  const ofZones = await mapSequentially(zones, (zone) => temperatureOfZone(join(sys, 'class/thermal', zone)));
+  return ofZones.flat().slice(0, MAX_SENSORS);
 }
 
 async function temperaturesOf(chip: string): Promise<Hardware['temperatures']['found']> {
   const chipName = (await text(join(chip, 'name'))) ?? 'sensor';
-  const inputs = kernelNames(chip).filter((name) => /^temp\d+_input$/.test(name));
-  const read = await inTurn(inputs, async (input) => {
+  const inputs = listKernelFolder(chip).filter((name) => /^temp\d+_input$/.test(name));
+  const read = await mapSequentially(inputs, async (input) => {
     const prefix = input.slice(0, -'_input'.length);
     const celsius = await milli(join(chip, input));
     const critical = await milli(join(chip, `${prefix}_crit`));
@@ -82,7 +88,7 @@ function sane(celsius: number | null): number | null {
 /** Documentation/admin-guide/RAS: counters since boot, of each controller and each module. */
 async function readMemory(sys: string): Promise<Hardware['memory']['found']> {
   const base = join(sys, 'devices/system/edac/mc');
-  const controllers = kernelNames(base).filter((name) => /^mc\d+$/.test(name));
+  const controllers = listKernelFolder(base).filter((name) => /^mc\d+$/.test(name));
   const read = await Promise.all(
     controllers.map(async (name) => {
       const folder = join(base, name);
@@ -98,7 +104,7 @@ async function readMemory(sys: string): Promise<Hardware['memory']['found']> {
 }
 
 async function modulesOf(controller: string) {
-  const modules = kernelNames(controller).filter((name) => /^(dimm|rank)\d+$/.test(name));
+  const modules = listKernelFolder(controller).filter((name) => /^(dimm|rank)\d+$/.test(name));
   const read = await Promise.all(
     modules.map(async (name) => {
       const folder = join(controller, name);
@@ -116,7 +122,7 @@ async function modulesOf(controller: string) {
 
 /** null: not there, or it cannot be read now (a sensor may answer EAGAIN). */
 function text(path: string): Promise<string | null> {
-  return kernelText(path).then((found) => found || null);
+  return readKernelFile(path).then((found) => found || null);
 }
 
 async function whole(path: string): Promise<number | null> {

@@ -1,21 +1,21 @@
 /** What a node knows of its host, for Prometheus. What it cannot read has no series. */
-import { hostParts } from '../../shared/contract/host/host-report.ts';
-import { meaningOf } from '../../shared/judgement/drive-meaning.ts';
+import { hostComponents } from '../../shared/contract/host/host-report.ts';
+import { smartMeaningOf } from '../../shared/judgement/drive-meaning.ts';
 import { lifeUsedPercent } from '../../shared/judgement/drive-wear.ts';
-import type { Exposition } from '../metrics/exposition.ts';
-import type { HostWatch } from './host-watch.ts';
+import type { PrometheusExposition } from '../metrics/exposition.ts';
+import type { HostMonitor } from './host-watch.ts';
 
 type Row = readonly [labels: Readonly<Record<string, string>>, value: number | null];
 
-export function putHost(text: Exposition, host: HostWatch): void {
+export function writeHostMetrics(text: PrometheusExposition, host: HostMonitor): void {
   putFindings(text, host);
   putKernel(text, host);
   putDrives(text, host);
 }
 
 function putFindings(
-  text: Exposition,
-  { report: { findings, smart }, hardware, space, devices: { devices } }: HostWatch,
+  text: PrometheusExposition,
+  { report: { findings, smart }, hardware, space, devices: { devices } }: HostMonitor,
 ): void {
   const isRead = {
     drive: smart.drives > 0,
@@ -27,7 +27,7 @@ function putFindings(
     temperature: hardware.temperatures.unknown === null,
     space: space !== null,
   };
-  const rows = hostParts.flatMap((part) =>
+  const rows = hostComponents.flatMap((part) =>
     ['warn', 'bad'].map((level): Row => {
       const { length } = findings.filter((one) => one.part === part && one.level === level);
       return [{ part, level }, length > 0 || isRead[part] ? length : null];
@@ -36,7 +36,10 @@ function putFindings(
   put(text, ['synod_host_findings', 'Problems that this node finds on its host.'], rows);
 }
 
-function putKernel(text: Exposition, { hardware: { raids, memory, temperatures }, space }: HostWatch): void {
+function putKernel(
+  text: PrometheusExposition,
+  { hardware: { raids, memory, temperatures }, space }: HostMonitor,
+): void {
   text.gauge('synod_data_disk_size_bytes', 'Size of the file system with the data.', space?.totalBytes ?? null);
   text.gauge(
     'synod_data_disk_free_bytes',
@@ -61,7 +64,7 @@ function putKernel(text: Exposition, { hardware: { raids, memory, temperatures }
   put(text, ['synod_host_temperature_celsius', 'The hottest of the sensors with this name.'], hottest);
 }
 
-function putDrives(text: Exposition, { drives: { fresh, report } }: HostWatch): void {
+function putDrives(text: PrometheusExposition, { drives: { fresh, report } }: HostMonitor): void {
   const readAtSeconds = report.readAtUnixMs === null ? null : report.readAtUnixMs / 1000;
   text.gauge('synod_drives_read_timestamp_seconds', 'When SMART was last read, in seconds since 1970.', readAtSeconds);
   const drives = fresh.map((drive) => ({ ...drive, at: { device: drive.device, type: drive.type } }));
@@ -76,13 +79,13 @@ function putDrives(text: Exposition, { drives: { fresh, report } }: HostWatch): 
   put(text, ['synod_drive_life_used_ratio', 'Used share of the rated write endurance.'], wear);
   const defects = drives.flatMap((drive) =>
     drive.attributes
-      .filter((attribute) => meaningOf(drive, attribute) !== null)
+      .filter((attribute) => smartMeaningOf(drive, attribute) !== null)
       .map(({ key, value }): Row => [{ ...drive.at, attribute: key }, value]),
   );
   put(text, ['synod_drive_defects', 'SMART counters that are monitored for increases.'], defects);
 }
 
-function put(text: Exposition, [name, help]: readonly [string, string], rows: readonly Row[]): void {
+function put(text: PrometheusExposition, [name, help]: readonly [string, string], rows: readonly Row[]): void {
   const samples = rows.map(([labels, value]) => ({ labels, value }));
   text.samples({ name, help, type: 'gauge' }, samples);
 }

@@ -5,9 +5,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { Drive } from '../../shared/contract/host/hardware.ts';
 import type { DriveReading } from '../../shared/contract/host/host-report.ts';
 import { unknownDrive } from '../../shared/formats/smartctl.ts';
-import { Exposition } from '../metrics/exposition.ts';
-import { putHost } from './host-metrics.ts';
-import { HostWatch } from './host-watch.ts';
+import { PrometheusExposition } from '../metrics/exposition.ts';
+import { writeHostMetrics } from './host-metrics.ts';
+import { HostMonitor } from './host-watch.ts';
 
 const silent = unknownDrive({ device: '/dev/nvme0', type: 'nvme' }, 'it gives no SMART data');
 const attribute = { key: 'nvme-media-errors', name: '', normalised: null, threshold: null, isPrefail: null };
@@ -40,8 +40,8 @@ class Host {
     });
   }
 
-  start(keptPath = join(this.root, 'drives.json')): HostWatch {
-    return new HostWatch({
+  start(keptPath = join(this.root, 'drives.json')): HostMonitor {
+    return new HostMonitor({
       keptPath,
       source: { kind: 'timer', everyMs: 5000, read: () => this.source() },
       nowMs: () => this.nowMs,
@@ -73,8 +73,8 @@ class Host {
   }
 
   get metrics(): string {
-    const text = new Exposition();
-    putHost(text, this.watch);
+    const text = new PrometheusExposition();
+    writeHostMetrics(text, this.watch);
     return text.toString();
   }
 }

@@ -3,62 +3,62 @@
  * reading, and one that hangs holds up no other.
  */
 import type { Logger } from 'pino';
-import { DEVICES_EVERY_MS } from '../../shared/contract/host/devices.ts';
+import { DEVICES_INTERVAL_MS } from '../../shared/contract/host/devices.ts';
 import type { Hardware } from '../../shared/contract/host/hardware.ts';
-import { FINDING_AGAIN_MS, type HostFinding, type HostReport } from '../../shared/contract/host/host-report.ts';
+import { FINDING_REPEAT_MS, type HostFinding, type HostReport } from '../../shared/contract/host/host-report.ts';
 import { drivesAtFault } from '../../shared/judgement/device-troubles.ts';
 import {
-  type HostReason,
-  heatReasons,
-  memoryErrorReasons,
-  raidReasons,
-  spaceReasons,
+  type HostProblem,
+  temperatureProblems,
+  memoryErrorProblems,
+  raidProblems,
+  diskSpaceProblems,
 } from '../../shared/judgement/host-troubles.ts';
-import type { HostFigures } from '../recorder/host-figures.ts';
-import type { Recorder } from '../recorder/recorder.ts';
-import { DeviceWatch, type DeviceWatchParts } from './devices/device-watch.ts';
-import { DriveWatch, type DriveWatchParts } from './drive-watch.ts';
+import type { HostMetricsReader } from '../recorder/host-figures.ts';
+import type { FlightRecorder } from '../recorder/recorder.ts';
+import { DeviceMonitor, type DeviceMonitorParts } from './devices/device-watch.ts';
+import { DriveMonitor, type DriveMonitorParts } from './drive-watch.ts';
 import { readCounters, readSensors } from './hardware.ts';
 
-export interface HostWatchParts extends DriveWatchParts {
-  readonly recorder: Pick<Recorder, 'event'> & { readonly host: Pick<HostFigures, 'space' | 'isBusy'> };
+export interface HostMonitorParts extends DriveMonitorParts {
+  readonly recorder: Pick<FlightRecorder, 'event'> & { readonly host: Pick<HostMetricsReader, 'space' | 'isBusy'> };
   readonly logger: Pick<Logger, 'info' | 'warn'>;
-  readonly devices: DeviceWatchParts;
+  readonly devices: DeviceMonitorParts;
 }
 
 const COUNTERS_MS = 5000;
 /** Reading a sensor may send a command to a drive. */
 const SENSORS_MS = 30_000;
-const MOST_FINDINGS = 16;
-const MOST_REASONS = 3;
+const MAX_FINDINGS = 16;
+const MAX_REASONS = 3;
 const UNREAD = { found: [], unknown: 'not read yet' };
 
-export class HostWatch {
-  readonly drives: DriveWatch;
-  readonly devices: DeviceWatch;
+export class HostMonitor {
+  readonly drives: DriveMonitor;
+  readonly devices: DeviceMonitor;
   readonly hardware: Hardware = { temperatures: UNREAD, memory: UNREAD, raids: UNREAD };
-  readonly #parts: HostWatchParts;
+  readonly #parts: HostMonitorParts;
   readonly #jobs: { readonly everyMs: number; readonly run: () => Promise<unknown>; dueAtMs: number }[];
   /** Keyed by subject. */
   readonly #recorded = new Map<string, { readonly finding: HostFinding; readonly atMs: number }>();
   #findings: HostFinding[] = [];
 
-  constructor(parts: HostWatchParts) {
+  constructor(parts: HostMonitorParts) {
     this.#parts = parts;
-    this.drives = new DriveWatch(parts);
-    this.devices = new DeviceWatch(parts.devices);
+    this.drives = new DriveMonitor(parts);
+    this.devices = new DeviceMonitor(parts.devices);
     this.#jobs = [
-      { everyMs: DEVICES_EVERY_MS, run: () => this.devices.look() },
+      { everyMs: DEVICES_INTERVAL_MS, run: () => this.devices.poll() },
       {
         everyMs: COUNTERS_MS,
         run: async () => Object.assign(this.hardware, await readCounters(parts.devices.sources)),
       },
       { everyMs: SENSORS_MS, run: async () => Object.assign(this.hardware, await readSensors(parts.devices.sources)) },
-      { everyMs: parts.source?.everyMs ?? Infinity, run: () => this.drives.look() },
+      { everyMs: parts.source?.everyMs ?? Infinity, run: () => this.drives.poll() },
     ].map((job) => ({ ...job, dueAtMs: 0 }));
   }
 
-  get space(): HostFigures['space'] {
+  get space(): HostMetricsReader['space'] {
     return this.#parts.recorder.host.space;
   }
 
@@ -84,7 +84,7 @@ export class HostWatch {
     this.#judge();
   }
 
-  async acceptDrives(seen: Parameters<DriveWatch['accept']>[0]): Promise<HostReport> {
+  async acceptDrives(seen: Parameters<DriveMonitor['accept']>[0]): Promise<HostReport> {
     await Promise.all([this.drives.accept(seen), this.devices.accept()]);
     this.#judge();
     return this.report;
@@ -97,15 +97,15 @@ export class HostWatch {
     for (const { serial, state } of drivesAtFault(layers))
       if (serial && state !== 'errors') this.drives.noteLostByArray(serial);
     this.#findings = [
-      ...findingsOf('space', space === null ? [] : spaceReasons(space)),
-      ...findingsOf('array', [...reasons.storage, ...raidReasons(hardware, layers)]),
+      ...findingsOf('space', space === null ? [] : diskSpaceProblems(space)),
+      ...findingsOf('array', [...reasons.storage, ...raidProblems(hardware, layers)]),
       ...findingsOf('network', reasons.network),
-      ...findingsOf('memory', memoryErrorReasons(hardware)),
-      ...findingsOf('temperature', heatReasons(hardware)),
+      ...findingsOf('memory', memoryErrorProblems(hardware)),
+      ...findingsOf('temperature', temperatureProblems(hardware)),
       ...findingsOf('drive', this.drives.reasons),
     ]
       .sort((a, b) => Number(b.level === 'bad') - Number(a.level === 'bad'))
-      .slice(0, MOST_FINDINGS);
+      .slice(0, MAX_FINDINGS);
     this.#record(this.#parts.nowMs());
   }
 
@@ -114,7 +114,7 @@ export class HostWatch {
     for (const [subject, { finding, atMs }] of this.#recorded) {
       if (this.#findings.some((one) => one.subject === subject)) continue;
       // A figure that swings around a limit must not flood the record.
-      if (finding.part === 'space' && nowMs - atMs < FINDING_AGAIN_MS.bad) continue;
+      if (finding.part === 'space' && nowMs - atMs < FINDING_REPEAT_MS.bad) continue;
       this.#recorded.delete(subject);
       const text = `no longer finds a problem with ${subject}`;
       recorder.event({ kind: 'hostMended', finding, text });
@@ -123,7 +123,7 @@ export class HostWatch {
     for (const finding of this.#findings) {
       const before = this.#recorded.get(finding.subject);
       const isNews = before?.finding.level !== finding.level;
-      if (!isNews && nowMs - before.atMs < FINDING_AGAIN_MS[finding.level]) continue;
+      if (!isNews && nowMs - before.atMs < FINDING_REPEAT_MS[finding.level]) continue;
       this.#recorded.set(finding.subject, { finding, atMs: nowMs });
       const text = `finds a problem with ${finding.subject}: ${finding.text}`;
       recorder.event({ kind: 'hostFinding', finding, text });
@@ -133,10 +133,10 @@ export class HostWatch {
 }
 
 /** One for each subject, of its worst reasons. */
-function findingsOf(part: HostFinding['part'], reasons: readonly HostReason[]): HostFinding[] {
+function findingsOf(part: HostFinding['part'], reasons: readonly HostProblem[]): HostFinding[] {
   return [...Map.groupBy(reasons, ({ subject }) => subject)].map(([subject, all]) => {
     const level = all.some((one) => one.level === 'bad') ? 'bad' : 'warn';
-    const worst = all.filter((one) => one.level === level).slice(0, MOST_REASONS);
+    const worst = all.filter((one) => one.level === level).slice(0, MAX_REASONS);
     const joined = (field: 'text' | 'nextStep') => [...new Set(worst.map((one) => one[field]))].join(' ');
     return { part, level, subject, text: joined('text'), nextStep: joined('nextStep') };
   });

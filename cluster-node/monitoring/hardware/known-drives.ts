@@ -12,8 +12,8 @@ import {
 } from '../../shared/contract/host/hardware.ts';
 import type { DriveReading } from '../../shared/contract/host/host-report.ts';
 import { isDetachable, isRaidVolume } from '../../shared/formats/smartctl.ts';
-import { baselineOf, identityOf, judgeDrive, nameOf } from '../../shared/judgement/drive-verdict.ts';
-import type { HostReason } from '../../shared/judgement/host-troubles.ts';
+import { driveBaselineOf, driveIdentityOf, judgeDrive, driveName } from '../../shared/judgement/drive-verdict.ts';
+import type { HostProblem } from '../../shared/judgement/host-troubles.ts';
 
 const knownDriveSchema = z.object({
   /** Its last answer. */
@@ -28,23 +28,23 @@ const knownDriveSchema = z.object({
 });
 export type KnownDrive = z.infer<typeof knownDriveSchema>;
 
-export const keptDrivesSchema = z.object({ formatVersion: z.literal(1), drives: z.array(knownDriveSchema) });
+export const savedDrivesSchema = z.object({ formatVersion: z.literal(1), drives: z.array(knownDriveSchema) });
 
-const MOST_KNOWN = 128;
+const MAX_KNOWN = 128;
 
-export function afterReading(known: readonly KnownDrive[], reading: DriveReading): KnownDrive[] {
+export function updateKnownDrives(known: readonly KnownDrive[], reading: DriveReading): KnownDrive[] {
   const { found, atUnixMs } = reading;
-  const before = new Map(known.map((one) => [identityOf(one.drive), one]));
+  const before = new Map(known.map((one) => [driveIdentityOf(one.drive), one]));
   const answering = found.filter(({ unknown }) => unknown === null);
   const present = answering.map((drive) => ({
     drive,
-    baseline: before.get(identityOf(drive))?.baseline ?? baselineOf(drive, atUnixMs),
+    baseline: before.get(driveIdentityOf(drive))?.baseline ?? driveBaselineOf(drive, atUnixMs),
     isSilent: false,
   }));
   // After a boot, another known drive may have the name of a dead one.
   const succeeds = (now: Drive, then: Drive) =>
-    identityOf(now) === identityOf(then) ||
-    (isAtSamePlace(now, then) && !before.has(identityOf(now)) && !isDetachable(now));
+    driveIdentityOf(now) === driveIdentityOf(then) ||
+    (isAtSamePlace(now, then) && !before.has(driveIdentityOf(now)) && !isDetachable(now));
   const sleeps = (drive: Drive) => found.some((now) => now.obstacle === 'asleep' && isAtSamePlace(now, drive));
   const absent = known
     .filter(({ drive }) => !answering.some((now) => succeeds(now, drive)))
@@ -57,11 +57,11 @@ export function afterReading(known: readonly KnownDrive[], reading: DriveReading
       return { ...one, isSilent, isGone: isSilent && (one.isGone === true || isSure) };
     })
     .filter(({ drive, isGone }) => !(isGone && isDetachable(drive)));
-  return [...present, ...absent].slice(0, MOST_KNOWN);
+  return [...present, ...absent].slice(0, MAX_KNOWN);
 }
 
-/** `seen`: the values that the operator has seen, by `identityOf`. They may be newer or older than the node's. */
-export function afterAccepting(
+/** `seen`: the values that the operator has seen, by `driveIdentityOf`. They may be newer or older than the node's. */
+export function acceptDriveBaselines(
   known: readonly KnownDrive[],
   seen: Readonly<Record<string, DriveBaseline>>,
   atUnixMs: number,
@@ -69,13 +69,19 @@ export function afterAccepting(
   return known
     .filter(({ isSilent }) => !isSilent)
     .map((one) => {
-      const theirs = seen[identityOf(one.drive)]?.values ?? {};
+      const theirs = seen[driveIdentityOf(one.drive)]?.values ?? {};
       const values = one.drive.attributes.map(({ key, value }) => [key, Math.max(value, theirs[key] ?? 0)] as const);
       return { ...one, baseline: { atUnixMs, values: Object.fromEntries(values) } };
     });
 }
 
-export function driveReasons({ drive, baseline, isSilent, isGone, isLostByArray }: KnownDrive): readonly HostReason[] {
+export function driveProblems({
+  drive,
+  baseline,
+  isSilent,
+  isGone,
+  isLostByArray,
+}: KnownDrive): readonly HostProblem[] {
   const { reasons } = judgeDrive(drive, baseline);
   if (!isSilent) return reasons;
   const bad = reasons.find(({ level }) => level === 'bad');
@@ -83,7 +89,7 @@ export function driveReasons({ drive, baseline, isSilent, isGone, isLostByArray 
   const serial = drive.serial === null ? '' : ` Its serial number is ${drive.serial}.`;
   const text = `It no longer answers.${serial}${bad === undefined ? '' : ` The last report was: “${bad.text}”`}`;
   const nextStep = "Replace the drive. If you have removed it, accept the host's hardware changes.";
-  return [{ level: 'bad', subject: nameOf(drive), text, nextStep }];
+  return [{ level: 'bad', subject: driveName(drive), text, nextStep }];
 }
 
 /** Behind a controller, the number in the type tells drives apart. */

@@ -1,7 +1,7 @@
 /** /proc/mdstat (md(4)): the kernel's software RAID. */
 import { readFile } from 'node:fs/promises';
 import type { Raid } from '../../shared/contract/host/hardware.ts';
-import { inTurn, type KernelRoots, kernelText } from '../metrics/kernel-files.ts';
+import { mapSequentially, type KernelRoots, readKernelFile } from '../metrics/kernel-files.ts';
 
 /** Maps the values of `md/sync_action` to the terms of /proc/mdstat. */
 const syncActions: Readonly<Record<string, string>> = {
@@ -15,10 +15,10 @@ const syncActions: Readonly<Record<string, string>> = {
 export async function readRaids({ sys, proc }: Pick<KernelRoots, 'sys' | 'proc'>): Promise<Raid[] | null> {
   const mdstat = await readFile(`${proc}/mdstat`, 'utf8').catch(() => null);
   if (mdstat === null) return null;
-  return await inTurn(parseMdstat(mdstat), async (raid) => {
+  return await mapSequentially(parseMdstat(mdstat), async (raid) => {
     if (raid.action !== 'resync') return raid;
     // /proc/mdstat also says "resync" for a repair, and for any action that is queued behind another array's.
-    const action = syncActions[await kernelText(`${sys}/class/block/${raid.name}/md/sync_action`)];
+    const action = syncActions[await readKernelFile(`${sys}/class/block/${raid.name}/md/sync_action`)];
     return { ...raid, action: action ?? raid.action };
   });
 }

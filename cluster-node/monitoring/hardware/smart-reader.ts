@@ -9,17 +9,22 @@ import {
   type DriveAddress,
   isRaidVolume,
   parseDrive,
-  parseScan,
-  smartctlQuestion,
+  parseSmartctlScan,
+  smartctlArguments,
 } from '../../shared/formats/smartctl.ts';
-import { type BehindController, controllersIn, isAskedElsewhere, typesBehind } from './controllers.ts';
+import {
+  type RaidControllerTarget,
+  findRaidControllers,
+  isQueriedViaController,
+  smartctlTypesFor,
+} from './controllers.ts';
 
 const QUESTION_MS = 10_000;
 const ALL_MS = 90_000;
-const MOST_DRIVES = 64;
+const MAX_DRIVES = 64;
 /** A controller's drive numbers may have gaps; stop after this many empty ones in a row. */
 const EMPTY_IN_A_ROW = 4;
-const OUTPUT_BYTES_AT_MOST = 1 << 20;
+const MAX_OUTPUT_BYTES = 1 << 20;
 /** Matches the path in /sys of a device behind iSCSI, Fibre Channel, NVMe over Fabrics or USB. */
 const EXTERNAL_PATH = /\/(session\d+|rport-[\d:-]+|nvme-fabrics|usb\d+)\//;
 
@@ -39,27 +44,27 @@ export interface SmartParts {
   readonly run: RunSmartctl;
   /** Disks as the kernel lists them: name, vendor, model. */
   readonly disks: () => Promise<readonly Disk[]>;
-  readonly controllers: () => Promise<readonly BehindController[]>;
+  readonly controllers: () => Promise<readonly RaidControllerTarget[]>;
   readonly nowMs: () => number;
 }
 
-export const realParts: SmartParts = {
+export const systemSmartParts: SmartParts = {
   run: runSmartctl,
-  disks: () => disksIn('/sys'),
-  controllers: () => controllersIn('/sys'),
+  disks: () => listDisks('/sys'),
+  controllers: () => findRaidControllers('/sys'),
   nowMs: () => performance.now(),
 };
 
-export async function readDrives(parts: SmartParts = realParts): Promise<Drives> {
+export async function readDrives(parts: SmartParts = systemSmartParts): Promise<Drives> {
   const endMs = parts.nowMs() + ALL_MS;
   const scan = await parts.run(['--json', '--scan-open']);
   if (scan === null) return { found: [], unknown: NO_SMARTCTL };
   const found: Drive[] = [];
-  const isOver = () => found.length >= MOST_DRIVES || parts.nowMs() >= endMs;
+  const isOver = () => found.length >= MAX_DRIVES || parts.nowMs() >= endMs;
   const [disks, controllers] = await Promise.all([parts.disks(), parts.controllers()]);
   // Volumes of these controllers report nothing; their drives are queried through the controller.
-  const elsewhere = new Set(disks.filter(isAskedElsewhere).map(({ name }) => `/dev/${name}`));
-  const scanned = parseScan(scan).filter(({ device }) => !elsewhere.has(device));
+  const elsewhere = new Set(disks.filter(isQueriedViaController).map(({ name }) => `/dev/${name}`));
+  const scanned = parseSmartctlScan(scan).filter(({ device }) => !elsewhere.has(device));
   for (const address of scanned) {
     if (isOver()) break;
     const drive = await ask(parts, address);
@@ -102,7 +107,7 @@ function onceEach(drives: readonly Drive[]): Drive[] {
 
 async function ask({ run }: SmartParts, address: DriveAddress): Promise<Drive> {
   const type = address.type === 'auto' ? [] : ['--device', address.type];
-  return parseDrive((await run([...smartctlQuestion, ...type, address.device])) ?? '', address);
+  return parseDrive((await run([...smartctlArguments, ...type, address.device])) ?? '', address);
 }
 
 /** The volume itself is listed only if it fails, or if none of its drives can be seen. */
@@ -111,7 +116,7 @@ async function drivesOfVolume(
   { volume, scanned }: { volume: Drive; scanned: readonly DriveAddress[] },
   isOver: () => boolean,
 ): Promise<Drive[]> {
-  const types = typesBehind('', volume.model ?? '').filter((type) => type.includes(','));
+  const types = smartctlTypesFor('', volume.model ?? '').filter((type) => type.includes(','));
   const areScanned = scanned.some(({ type }) => types.includes(type.replace('sat+', '')));
   const behind = areScanned ? [] : await askBehind(parts, { device: volume.device, types }, isOver);
   return volume.passed !== false && (areScanned || behind.length > 0) ? behind : [volume, ...behind];
@@ -122,7 +127,7 @@ async function askHidden(parts: SmartParts, disk: Disk, isOver: () => boolean): 
   const device = `/dev/${disk.name}`;
   const plain = await ask(parts, { device, type: 'auto' });
   if (plain.unknown === null || plain.obstacle !== undefined) return [plain];
-  const behind = await askBehind(parts, { device, types: typesBehind(disk.vendor, disk.model) }, isOver);
+  const behind = await askBehind(parts, { device, types: smartctlTypesFor(disk.vendor, disk.model) }, isOver);
   return behind.length > 0 ? behind : [plain];
 }
 
@@ -145,7 +150,7 @@ async function askBehind(
 }
 
 function isVolume({ vendor, model }: Disk): boolean {
-  return typesBehind(vendor, model).some((type) => type.includes(','));
+  return smartctlTypesFor(vendor, model).some((type) => type.includes(','));
 }
 
 /** smartctl is not on the PATH of ordinary logins. */
@@ -161,7 +166,7 @@ export async function hasSmartctl(): Promise<boolean> {
 
 function runSmartctl(args: readonly string[]): Promise<string | null> {
   const env = { ...process.env, LC_ALL: 'C.UTF-8', PATH: searchPath() };
-  const options = { timeout: QUESTION_MS, killSignal: 'SIGKILL', maxBuffer: OUTPUT_BYTES_AT_MOST, env } as const;
+  const options = { timeout: QUESTION_MS, killSignal: 'SIGKILL', maxBuffer: MAX_OUTPUT_BYTES, env } as const;
   return new Promise((resolve) => {
     execFile('smartctl', [...args], options, (error, stdout) => {
       resolve(error && (error as NodeJS.ErrnoException).code === 'ENOENT' ? null : stdout);
@@ -173,7 +178,7 @@ function runSmartctl(args: readonly string[]): Promise<string | null> {
  * Whole disks backed by a device, virtual ones included. Excludes loop devices, arrays, RAM disks and individual NVMe
  * paths.
  */
-export async function disksIn(sys: string): Promise<Disk[]> {
+export async function listDisks(sys: string): Promise<Disk[]> {
   const names = await readdir(`${sys}/block`).catch(() => []);
   const read = (path: string) =>
     readFile(path, 'utf8').then(

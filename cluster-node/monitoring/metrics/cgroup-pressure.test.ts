@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { memoryWaitTotalMs, shortageOf } from './cgroup-pressure.ts';
+import { memoryWaitTotalMs, cgroupShortageOf } from './cgroup-pressure.ts';
 
 const pressure = (percent: number, totalUs = 0) =>
   `some avg10=${percent}.00 avg60=0.00 avg300=0.00 total=${totalUs}\nfull avg10=0.00 avg60=0.00 avg300=0.00 total=0\n`;
@@ -13,17 +13,17 @@ test.for(['/sys/fs/cgroup', '/sys/fs/cgroup/unified'])('reads the pressure of a 
           [`${mount}/system.slice/node.service/memory.pressure`]: pressure(memory),
           [`${mount}/system.slice/node.service/cpu.pressure`]: pressure(cpu),
         }[path] ?? '');
-  expect([host(30, 1), host(90, 1), host(90, 50)].map((read) => shortageOf(7, read))).toEqual([
+  expect([host(30, 1), host(90, 1), host(90, 50)].map((read) => cgroupShortageOf(7, read))).toEqual([
     undefined,
     'cpu',
     'memory',
   ]);
   const stopped = (path: string) => (path === '/proc/7/status' ? 'State:\tT (stopped)\n' : host(90, 50)(path));
-  expect(shortageOf(7, stopped)).toBeUndefined();
+  expect(cgroupShortageOf(7, stopped)).toBeUndefined();
   expect(memoryWaitTotalMs(host(0, 0))).toBe(7000);
 });
 
 test('reports nothing on a kernel without pressure information', () => {
   const read = (path: string) => (path.startsWith('/proc/') ? '0::/\n' : '');
-  expect([shortageOf(7, read), memoryWaitTotalMs(read)]).toEqual([undefined, null]);
+  expect([cgroupShortageOf(7, read), memoryWaitTotalMs(read)]).toEqual([undefined, null]);
 });

@@ -3,7 +3,7 @@ import type { HistogramReading } from './histogram.ts';
 
 type Labels = Readonly<Record<string, string | number>>;
 
-export class Exposition {
+export class PrometheusExposition {
   readonly #lines: string[] = [];
 
   gauge(name: string, help: string, value: number | null): void {

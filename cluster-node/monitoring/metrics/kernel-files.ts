@@ -8,14 +8,14 @@ export interface KernelRoots {
   readonly run: string;
 }
 
-export const KERNEL: KernelRoots = { sys: '/sys', proc: '/proc', run: '/run' };
+export const KERNEL_ROOTS: KernelRoots = { sys: '/sys', proc: '/proc', run: '/run' };
 const READ_BYTES = 4000;
 
 /**
  * The trimmed beginning of a file. Empty if it is gone, or may not be read. Only the read can wait, so only that goes to
  * the pool of threads: `readFile` takes several times the CPU.
  */
-export function kernelText(path: string): Promise<string> {
+export function readKernelFile(path: string): Promise<string> {
   return new Promise<string>((resolve) => {
     const descriptor = openSync(path, 'r');
     const buffer = Buffer.allocUnsafe(READ_BYTES);
@@ -27,7 +27,7 @@ export function kernelText(path: string): Promise<string> {
 }
 
 /** The kernel lists a folder from memory. Empty if it is gone. */
-export function kernelNames(folder: string): string[] {
+export function listKernelFolder(folder: string): string[] {
   try {
     return readdirSync(folder).sort();
   } catch {
@@ -36,7 +36,7 @@ export function kernelNames(folder: string): string[] {
 }
 
 /** One at a time, so a read that hangs holds one thread of the pool. */
-export async function inTurn<Item, Result>(
+export async function mapSequentially<Item, Result>(
   items: readonly Item[],
   work: (item: Item) => Promise<Result>,
 ): Promise<Result[]> {

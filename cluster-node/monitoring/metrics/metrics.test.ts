@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Exposition } from './exposition.ts';
+import { PrometheusExposition } from './exposition.ts';
 import { Histogram } from './histogram.ts';
 
 describe('a histogram', () => {
@@ -18,7 +18,7 @@ describe('a histogram', () => {
 
 describe('the text format', () => {
   it('has help and type once a family, escapes labels, and leaves out what is unknown', () => {
-    const text = new Exposition();
+    const text = new PrometheusExposition();
     text.gauge('synod_a', 'one\nline', 3);
     text.gauge('synod_unknown', 'never', null);
     text.samples({ name: 'synod_b_total', help: 'two', type: 'counter' }, [

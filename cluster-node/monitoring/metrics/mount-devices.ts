@@ -1,33 +1,33 @@
 /** Finds the block devices directly under a mount. It needs neither root nor /dev, which a confined node lacks. */
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { inTurn, KERNEL, type KernelRoots, kernelNames, kernelText } from './kernel-files.ts';
+import { mapSequentially, KERNEL_ROOTS, type KernelRoots, listKernelFolder, readKernelFile } from './kernel-files.ts';
 import { type DiskCounters, type Mount, mountOf, parseMounts } from './proc.ts';
 
 /** `path` has no symbolic links. */
-export async function mountAt(path: string, roots = KERNEL): Promise<Mount | null> {
+export async function mountAt(path: string, roots = KERNEL_ROOTS): Promise<Mount | null> {
   return mountOf(parseMounts(await readFile(`${roots.proc}/self/mountinfo`, 'utf8').catch(() => '')), path);
 }
 
 /** The kernel's names, such as "sda1" or "dm-3". btrfs and ZFS may have several, and others none. */
-export async function devicesOfMount(mount: Mount, roots = KERNEL): Promise<string[]> {
-  if (mount.fileSystem === 'zfs') return await poolMembers(poolOf(mount), roots);
+export async function devicesOfMount(mount: Mount, roots = KERNEL_ROOTS): Promise<string[]> {
+  if (mount.fileSystem === 'zfs') return await poolMembers(zfsPoolOf(mount), roots);
   if (mount.fileSystem === 'btrfs') {
     const uuid = await btrfsUuidOf(mount, roots);
-    return uuid === null ? [] : kernelNames(`${roots.sys}/fs/btrfs/${uuid}/devices`);
+    return uuid === null ? [] : listKernelFolder(`${roots.sys}/fs/btrfs/${uuid}/devices`);
   }
   return await deviceNumbered(mount.deviceNumber, roots);
 }
 
-export function poolOf({ source }: Mount): string {
+export function zfsPoolOf({ source }: Mount): string {
   return source.replace(/\/.*/, '');
 }
 
 export async function btrfsUuidOf({ source }: Mount, roots: KernelRoots): Promise<string | null> {
   const name = await kernelNameOf(source, roots);
-  const uuids = kernelNames(`${roots.sys}/fs/btrfs`).filter((one) => one.includes('-'));
+  const uuids = listKernelFolder(`${roots.sys}/fs/btrfs`).filter((one) => one.includes('-'));
   const found = uuids.find(
-    (uuid) => uuid === name || kernelNames(`${roots.sys}/fs/btrfs/${uuid}/devices`).includes(name),
+    (uuid) => uuid === name || listKernelFolder(`${roots.sys}/fs/btrfs/${uuid}/devices`).includes(name),
   );
   return found ?? (uuids.length === 1 ? (uuids[0] ?? null) : null);
 }
@@ -35,16 +35,16 @@ export async function btrfsUuidOf({ source }: Mount, roots: KernelRoots): Promis
 /** "dm-3" for "/dev/mapper/data". */
 export async function kernelNameOf(path: string, { sys }: KernelRoots): Promise<string> {
   if (path.startsWith('/dev/mapper/'))
-    for (const name of kernelNames(`${sys}/class/block`))
-      if (name.startsWith('dm-') && (await kernelText(`${sys}/class/block/${name}/dm/name`)) === basename(path))
+    for (const name of listKernelFolder(`${sys}/class/block`))
+      if (name.startsWith('dm-') && (await readKernelFile(`${sys}/class/block/${name}/dm/name`)) === basename(path))
         return name;
   return basename(path);
 }
 
 /** ZFS shows its members only to `zpool`, but udev has read their labels. */
 async function poolMembers(pool: string, roots: KernelRoots): Promise<string[]> {
-  const found = await inTurn(kernelNames(`${roots.sys}/dev/block`), async (number) => {
-    const lines = (await kernelText(`${roots.run}/udev/data/b${number}`)).split('\n');
+  const found = await mapSequentially(listKernelFolder(`${roots.sys}/dev/block`), async (number) => {
+    const lines = (await readKernelFile(`${roots.run}/udev/data/b${number}`)).split('\n');
     const isMember = lines.includes('E:ID_FS_TYPE=zfs_member') && lines.includes(`E:ID_FS_LABEL=${pool}`);
     return isMember ? await deviceNumbered(number, roots) : [];
   });
@@ -52,7 +52,7 @@ async function poolMembers(pool: string, roots: KernelRoots): Promise<string[]> 
 }
 
 async function deviceNumbered(number: string, { sys }: KernelRoots): Promise<string[]> {
-  return /^DEVNAME=(.+)/m.exec(await kernelText(`${sys}/dev/block/${number}/uevent`))?.slice(1) ?? [];
+  return /^DEVNAME=(.+)/m.exec(await readKernelFile(`${sys}/dev/block/${number}/uevent`))?.slice(1) ?? [];
 }
 
 /** The counters of the mount's own device, or else those of `names` added up. Their busy time is the mean. */

@@ -23,13 +23,13 @@ export function parseUptimeSeconds(uptime: string): number | null {
   return numberOrNull(uptime.split(' ')[0]);
 }
 
-export interface Memory {
+export interface MemoryInfo {
   readonly totalBytes: number | null;
   readonly availableBytes: number | null;
 }
 
 /** The kernel counts ZFS' cache as used, although it shrinks on demand. `arcstats` is empty without ZFS. */
-export function parseMemory(meminfo: string, arcstats = ''): Memory {
+export function parseMemory(meminfo: string, arcstats = ''): MemoryInfo {
   const bytes = (name: string) => {
     const kibibytes = numberOrNull(new RegExp(`^${name}: +(\\d+) kB$`, 'm').exec(meminfo)?.[1]);
     return kibibytes === null ? null : kibibytes * 1024;
@@ -97,7 +97,7 @@ function unescapePath(path: string): string {
 }
 
 /** Newer kernels show an ext4 that gave up as emergency_ro or shutdown. */
-export function isReadOnly({ options }: Mount): boolean {
+export function isReadOnlyMount({ options }: Mount): boolean {
   return options.some((option) => ['ro', 'emergency_ro', 'shutdown'].includes(option));
 }
 

@@ -1,11 +1,14 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { type Memory, parseMemory } from './proc.ts';
+import { type MemoryInfo, parseMemory } from './proc.ts';
 
-export const ARC_STATS = 'spl/kstat/zfs/arcstats';
+export const ZFS_ARC_STATS_PATH = 'spl/kstat/zfs/arcstats';
 
-export function readMemory(): Memory {
+export function readMemory(): MemoryInfo {
   // A failed read costs far more than this question.
-  return parseMemory(readProc('meminfo'), existsSync(`/proc/${ARC_STATS}`) ? readProc(ARC_STATS) : '');
+  return parseMemory(
+    readProc('meminfo'),
+    existsSync(`/proc/${ZFS_ARC_STATS_PATH}`) ? readProc(ZFS_ARC_STATS_PATH) : '',
+  );
 }
 
 /** The kernel answers from memory, so this does not block. Empty: there is no such file. */
@@ -18,7 +21,7 @@ export function readProc(name: string): string {
 }
 
 /** For kernel files that many hosts lack. Empty: it cannot be read. */
-export function readIfThere(path: string): string {
+export function readOrEmpty(path: string): string {
   try {
     return existsSync(path) ? readFileSync(path, 'utf8') : '';
   } catch {

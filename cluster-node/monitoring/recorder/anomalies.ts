@@ -4,12 +4,12 @@
  * open an incident must be watched here, with a limit at least as sensitive.
  */
 import {
-  isCoarse,
+  isCoarseSample,
   type Measurement,
   RECORDED_SLOW_COMMITS,
   type RecordedEvent,
 } from '../../shared/contract/calls/recording.ts';
-import { isBroken } from '../../shared/contract/clients/probes.ts';
+import { isProbeFailure } from '../../shared/contract/clients/probes.ts';
 import { pathStateOf } from '../../shared/contract/clients/serving.ts';
 import { SLOW_SYNC_MS } from '../../shared/contract/common/conditions.ts';
 import { ClusterTrend } from '../../shared/judgement/cluster-trend.ts';
@@ -84,7 +84,7 @@ export class AnomalyDetector {
   }
 
   #hasSlowCommits(sample: Measurement, atUnixMs: number): boolean {
-    const commitP99Ms = isCoarse(sample) ? sample.commitP50Ms : sample.commitP99Ms;
+    const commitP99Ms = isCoarseSample(sample) ? sample.commitP50Ms : sample.commitP99Ms;
     if (commitP99Ms === null) return false;
     const pace = { atUnixMs, commitP99Ms, isWaiting: false, servedMsAgo: null };
     return this.#slow.commits.take(this.#commits.take(pace, RECORDED_SLOW_COMMITS) !== null, sample);
@@ -109,12 +109,12 @@ function failuresIn(sample: Measurement): Sign[] {
     sample.clientRefusal,
     sample.lockout,
     sample.inMaintenance,
-    isBroken(pathStateOf(sample.ownProbe)),
+    isProbeFailure(pathStateOf(sample.ownProbe)),
     ...sample.peers.flatMap((peer) => [
       (peer.silentMs ?? 0) >= STALL_MS,
       (peer.syncMs ?? 0) >= STALL_MS,
       peer.isDiskFull,
-      isBroken(pathStateOf(peer.probe)),
+      isProbeFailure(pathStateOf(peer.probe)),
     ]),
   ];
 }

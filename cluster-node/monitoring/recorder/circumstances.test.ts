@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { type Measurement, recordedSampleSchema } from '../../shared/contract/calls/recording.ts';
-import { Circumstances } from './circumstances.ts';
+import { HostContextRecorder } from './circumstances.ts';
 
 /** The second of each event, while the node has these figures and one alarm for `seconds`. */
 async function recorded(seconds: number, figures: (second: number) => Partial<Measurement>): Promise<string[]> {
   const events: string[] = [];
   let second = 0;
-  const circumstances = new Circumstances(
+  const circumstances = new HostContextRecorder(
     { event: ({ alarm, neighbour }) => events.push(`${second} ${alarm?.kind ?? neighbour?.resource}`) },
     (resource) => Promise.resolve([{ resource, kind: 'process', name: 'dd', amount: 1 }]),
   );

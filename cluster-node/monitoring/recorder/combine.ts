@@ -1,21 +1,21 @@
 /** Combines consecutive measurements into one. */
 import {
-  type Combination,
+  type Aggregation,
   type Measurement,
-  mapFigures,
-  nodeFigures,
-  peerFigures,
+  mapMetrics,
+  nodeMetricAggregations,
+  peerMetricAggregations,
 } from '../../shared/contract/calls/recording.ts';
 
 const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
 
-const combinations: Record<Exclude<Combination, 'mean'>, (values: readonly number[]) => number | null> = {
+const combinations: Record<Exclude<Aggregation, 'mean'>, (values: readonly number[]) => number | null> = {
   last: (values) => values.at(-1) ?? null,
   max: (values) => Math.max(...values),
   sum,
 };
 
-export function combine(parts: readonly Measurement[]): Measurement {
+export function combineMeasurements(parts: readonly Measurement[]): Measurement {
   if (parts.length === 1 && parts[0]) return parts[0];
   const byPeer = Map.groupBy(
     parts.flatMap(({ peers }) => peers),
@@ -23,18 +23,18 @@ export function combine(parts: readonly Measurement[]): Measurement {
   );
   return {
     spanMs: sum(parts.map(({ spanMs }) => spanMs)),
-    ...combineFigures(nodeFigures, parts),
-    peers: [...byPeer].map(([memberSlot, own]) => ({ memberSlot, ...combineFigures(peerFigures, own) })),
+    ...combineFigures(nodeMetricAggregations, parts),
+    peers: [...byPeer].map(([memberSlot, own]) => ({ memberSlot, ...combineFigures(peerMetricAggregations, own) })),
   };
 }
 
 function combineFigures<Name extends string>(
-  figures: Record<Name, Combination>,
+  figures: Record<Name, Aggregation>,
   parts: readonly (Record<NoInfer<Name>, number | null> & { readonly spanMs?: number })[],
 ): Record<Name, number | null> {
-  return mapFigures(figures, (name) => {
+  return mapMetrics(figures, (name) => {
     const known = parts.map((part): number | null => part[name]).filter((value) => value !== null);
-    const combination: Combination = figures[name];
+    const combination: Aggregation = figures[name];
     if (known.length === 0) return null;
     if (combination !== 'mean') return combinations[combination](known);
     // Parts from different tiers differ in length.

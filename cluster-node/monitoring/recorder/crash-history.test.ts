@@ -21,7 +21,7 @@ test.each([
   let history: CrashHistory | undefined;
   for (const text of exits.split(' ')) {
     now += seconds * 1000;
-    history = new CrashHistory({ dataDir, birthPath: join(dataDir, 'born.json') }, clock);
+    history = new CrashHistory({ dataDir, firstStartPath: join(dataDir, 'born.json') }, clock);
     await history.noteStart(
       { way: text === 'stopped' ? text : 'killed', text, agoMs: 200 },
       { wasInjected: text === 'injected' },
@@ -47,7 +47,7 @@ test.each([
   for (const [at, status] of statuses.split(' ').entries())
     logExit(join(dataDir, 'exits'), { atUnixMs: at * 10_000, status });
   const afterStart = async (way: 'killed' | 'stopped') => {
-    const history = new CrashHistory({ dataDir, birthPath: join(dataDir, 'born.json') }, () => 60_000);
+    const history = new CrashHistory({ dataDir, firstStartPath: join(dataDir, 'born.json') }, () => 60_000);
     await history.noteStart({ way, text: way, agoMs: 200 }, { wasInjected: false });
     return history.repeated();
   };

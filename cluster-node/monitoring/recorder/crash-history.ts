@@ -2,14 +2,14 @@
 import { unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
-import { isCrash, type RunEnd } from '../../shared/contract/calls/recording.ts';
+import { isCrash, type NodeRunEnd } from '../../shared/contract/calls/recording.ts';
 import type { RepeatedCrashes } from '../../shared/contract/calls/sample.ts';
 import { nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import { type LoggedExit, readExits } from './exit-log.ts';
 import { recorderFolder } from './format.ts';
-import { exitInWords } from './last-run.ts';
+import { describeExitCode } from './last-run.ts';
 
 /** This many crashes within the window are a crash loop. */
 const REPEATED_CRASHES = 3;
@@ -27,9 +27,12 @@ export class CrashHistory {
   #crashes: Crashes = [];
   #lastCrash: { fromUnixMs: number; toUnixMs: number } | undefined;
 
-  constructor({ dataDir, birthPath }: { readonly dataDir: string; readonly birthPath: string }, clock = Date.now) {
+  constructor(
+    { dataDir, firstStartPath }: { readonly dataDir: string; readonly firstStartPath: string },
+    clock = Date.now,
+  ) {
     this.#file = new StateFile(join(recorderFolder(dataDir), 'crashes.json'), jsonCodec(crashesSchema));
-    this.#exitsPath = join(dirname(birthPath), nodeLayout.exits);
+    this.#exitsPath = join(dirname(firstStartPath), nodeLayout.exits);
     this.#clock = clock;
   }
 
@@ -37,7 +40,7 @@ export class CrashHistory {
    * Call this once the node serves. It counts the end of the last run that served, and the starts that crashed since.
    * An orderly stop resets the count, and an injected fault leaves it as it is. Never rejects.
    */
-  async noteStart(lastRun: RunEnd | undefined, { wasInjected }: { readonly wasInjected: boolean }): Promise<void> {
+  async noteStart(lastRun: NodeRunEnd | undefined, { wasInjected }: { readonly wasInjected: boolean }): Promise<void> {
     const exits = await readExits(this.#exitsPath);
     const stored = (await this.#file.read()) ?? [];
     const now = this.#clock();
@@ -70,11 +73,11 @@ export class CrashHistory {
 
 function withNewCrashes(
   stored: Crashes,
-  { lastRun, exits, now }: { lastRun: RunEnd | undefined; exits: readonly LoggedExit[]; now: number },
+  { lastRun, exits, now }: { lastRun: NodeRunEnd | undefined; exits: readonly LoggedExit[]; now: number },
 ): Crashes {
   const [ofServing, ...ofStarts] = exits;
   const whileStarting = ofStarts.flatMap(({ atUnixMs, status }) => {
-    const text = startCrashInWords(status);
+    const text = describeStartCrash(status);
     return text === null ? [] : { atUnixMs, text: `${text} while it was starting` };
   });
   if (ofServing !== undefined && whileStarting.length > 0) {
@@ -90,9 +93,9 @@ function withNewCrashes(
  * Follows the node's name. null: it was no crash. A node that refuses to start, for example because its port is in use,
  * names the obstacle in its exit code, and is healthy as soon as the obstacle is gone.
  */
-function startCrashInWords(status: string): string | null {
+function describeStartCrash(status: string): string | null {
   if (/^[A-Z]/.test(status)) return `was killed by SIG${status}`;
   // A watchdog may send SIGTERM, after which the node exits with 0.
   const code = [nodeExitCodes.stopped, nodeExitCodes.crashed].find((one) => String(one) === status);
-  return code === undefined ? null : exitInWords(code);
+  return code === undefined ? null : describeExitCode(code);
 }

@@ -3,7 +3,7 @@
  * those of locks, cost nothing and are not reported.
  */
 import type { MassDeletion } from '../../shared/contract/calls/recording.ts';
-import type { Stamp } from '../../shared/contract/clients/stamp.ts';
+import type { RevisionStamp } from '../../shared/contract/clients/stamp.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import { prefixOfKey } from '../metrics/clients/prefix.ts';
 
@@ -11,9 +11,9 @@ import { prefixOfKey } from '../metrics/clients/prefix.ts';
 const MANY = { keys: 100, leastKeys: 20, ratio: 0.1 };
 /** A deletion is over after a pause, and a long one is reported in parts. */
 const PAUSE_MS = 3000;
-const LONGEST_MS = 60_000;
+const MAX_MS = 60_000;
 /** A few milliseconds. */
-const MOST_READ_CHANGES = 20_000;
+const MAX_READ_CHANGES = 20_000;
 
 interface Count {
   readonly machine: KeyValueMachine;
@@ -22,12 +22,12 @@ interface Count {
   readonly atMs: number;
 }
 
-export class DeletionWatch {
-  readonly #stampOf: (revision: number) => Stamp | null;
+export class DeletionMonitor {
+  readonly #stampOf: (revision: number) => RevisionStamp | null;
   /** Before the number began to fall, and its lowest since. */
   #fall: { readonly from: Count; readonly to: Count } | null = null;
 
-  constructor(stampOf: (revision: number) => Stamp | null) {
+  constructor(stampOf: (revision: number) => RevisionStamp | null) {
     this.#stampOf = stampOf;
   }
 
@@ -37,7 +37,7 @@ export class DeletionWatch {
     const now = { machine, revision: machine.revision, keys: machine.keyCount, atMs: nowMs };
     const { from, to: lowest } = this.#fall?.from.machine === machine ? this.#fall : { from: now, to: now };
     const to = now.keys < lowest.keys ? now : lowest;
-    const goesOn = to !== from && nowMs - to.atMs < PAUSE_MS && nowMs - from.atMs < LONGEST_MS;
+    const goesOn = to !== from && nowMs - to.atMs < PAUSE_MS && nowMs - from.atMs < MAX_MS;
     this.#fall = goesOn ? { from, to } : { from: now, to: now };
     const isMany = from.keys - to.keys >= Math.min(MANY.keys, Math.max(MANY.leastKeys, from.keys * MANY.ratio));
     return !goesOn && isMany ? { deletion: this.#describe(from, to), ms: Math.round(nowMs - from.atMs) } : null;
@@ -48,7 +48,7 @@ export class DeletionWatch {
     const { stamps, history } = to.machine;
     const byAuthor = new Map<string | undefined, Omit<MassDeletion, 'stamp' | 'isAtLeast'>>();
     const first = Math.max(from.revision, history.compactedUpTo) + 1;
-    let left = MOST_READ_CHANGES;
+    let left = MAX_READ_CHANGES;
     history.byRevision.forEach(first, to.revision, (ref, revision) => {
       if (!history.versions.isDeletion(ref)) return --left > 0;
       const author = stamps.of(revision)?.author;
@@ -77,6 +77,6 @@ function commonFolder(a: string, b: string): string {
 }
 
 /** An operator's reason may name keys, and the flight record holds none. */
-function withoutReason(stamp: Stamp | null): Stamp | null {
+function withoutReason(stamp: RevisionStamp | null): RevisionStamp | null {
   return stamp?.author.kind === 'console' ? { ...stamp, author: { ...stamp.author, why: null } } : stamp;
 }

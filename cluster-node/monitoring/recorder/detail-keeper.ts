@@ -1,13 +1,13 @@
 /** Holds the lines of the last minutes, and saves them as blocks if they are close to a transition (anomalies.ts). */
 import type { Anomalies } from './anomalies.ts';
-import { blockOf, type DetailTrack, detailTracks, MAX_BLOCK_LENGTH, type StampedLine } from './format.ts';
+import { compressBlock, type DetailTrack, detailTracks, MAX_BLOCK_LENGTH, type StampedLine } from './format.ts';
 
-export const MINUTES_BEFORE = 2;
+export const MINUTES_BEFORE_ANOMALY = 2;
 const MINUTES_AFTER = 1;
 /** If an anomaly lasts longer, only its beginning and its end are kept. */
 const MINUTES_WHILE_LASTING = 15;
 
-export class DetailKeeper {
+export class AnomalyDetailSaver {
   readonly #save: (track: DetailTrack, block: string) => void;
   readonly #minutesSince: Record<DetailTrack, number> = { failures: Infinity, slowdowns: Infinity };
   #anomalies: Anomalies = { failures: 'none', slowdowns: 'none' };
@@ -45,7 +45,7 @@ export class DetailKeeper {
     if (this.#current.length > 0) this.#unsaved.push(this.#current);
     this.#current = [];
     this.#currentLength = 0;
-    if (track === undefined) this.#unsaved = this.#unsaved.slice(-MINUTES_BEFORE);
-    else for (const lines of this.#unsaved.splice(0)) this.#save(track, blockOf(lines));
+    if (track === undefined) this.#unsaved = this.#unsaved.slice(-MINUTES_BEFORE_ANOMALY);
+    else for (const lines of this.#unsaved.splice(0)) this.#save(track, compressBlock(lines));
   }
 }

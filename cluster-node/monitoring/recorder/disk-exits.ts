@@ -16,7 +16,7 @@ const exitsSchema = z.array(
 );
 type Exits = z.infer<typeof exitsSchema>;
 
-export const diskExitsPathOf = (birthPath: string) => join(dirname(birthPath), nodeLayout.diskExits);
+export const diskExitsPathOf = (firstStartPath: string) => join(dirname(firstStartPath), nodeLayout.diskExits);
 
 /** Synchronous, because the node must do nothing more after a failed write. Never throws. */
 export function noteDiskExit(path: string, exit: Exits[number]): void {

@@ -1,14 +1,14 @@
 /** Reads the recorder's files. It remembers which time each file covers, and the lines of the last files that it read. */
 import { open, stat } from 'node:fs/promises';
 import {
-  FILE_BYTES,
-  fileNumbers,
-  filePath,
-  hasStamp,
-  type Stamp,
-  stampOf,
-  type Track,
-  unlessMissing,
+  TRACK_FILE_BYTES,
+  trackFileNumbers,
+  trackFilePath,
+  hasRecordTime,
+  type RecordTime,
+  parseRecordTime,
+  type RecorderTrack,
+  nullIfMissing,
 } from './format.ts';
 
 const CACHED_FILES = 8;
@@ -25,10 +25,10 @@ export interface TrackFile {
 /** Its methods throw the system's error. Call them one at a time, because they share a buffer. */
 export class FileCache {
   readonly #folder: string;
-  readonly #edges = new Map<string, { readonly version: string; readonly stamps: readonly Stamp[] }>();
+  readonly #edges = new Map<string, { readonly version: string; readonly stamps: readonly RecordTime[] }>();
   readonly #lines = new Map<string, { readonly version: string; readonly lines: readonly string[] }>();
   /** No node writes a file that fills it. */
-  readonly #buffer = Buffer.allocUnsafe(2 * FILE_BYTES);
+  readonly #buffer = Buffer.allocUnsafe(2 * TRACK_FILE_BYTES);
   #folderVersion = '';
 
   constructor(folder: string) {
@@ -36,11 +36,13 @@ export class FileCache {
   }
 
   /** Oldest first. */
-  async list(track: Track): Promise<TrackFile[]> {
+  async list(track: RecorderTrack): Promise<TrackFile[]> {
     const folderVersion = await versionOf(this.#folder);
     if (folderVersion !== this.#folderVersion) this.#edges.clear();
     this.#folderVersion = folderVersion;
-    const paths = (await fileNumbers(this.#folder, track)).map((number) => filePath(this.#folder, track, number));
+    const paths = (await trackFileNumbers(this.#folder, track)).map((number) =>
+      trackFilePath(this.#folder, track, number),
+    );
     // Only the newest file of a track grows.
     const newest = paths.pop();
     if (newest === undefined) return [];
@@ -49,15 +51,15 @@ export class FileCache {
   }
 
   /** The first and the last stamp of each boot in the file. Usually this reads only the ends of the file. */
-  async edges(file: TrackFile): Promise<readonly Stamp[]> {
+  async edges(file: TrackFile): Promise<readonly RecordTime[]> {
     const known = this.#edges.get(file.path);
     if (known?.version === file.version) return known.stamps;
-    const [first, last] = await outerStamps(file.path, this.#buffer);
+    const [first, last] = await firstAndLastTimes(file.path, this.#buffer);
     const stamps =
       first && first.bootId === last?.bootId
         ? [first, last]
         : (await this.lines(file))
-            .flatMap((text) => stampOf(text) ?? [])
+            .flatMap((text) => parseRecordTime(text) ?? [])
             .filter(({ bootId }, at, all) => all[at - 1]?.bootId !== bootId || all[at + 1]?.bootId !== bootId);
     this.#edges.set(file.path, { version: file.version, stamps });
     return stamps;
@@ -66,7 +68,7 @@ export class FileCache {
   async lines({ path, version }: TrackFile): Promise<readonly string[]> {
     let cached = this.#lines.get(path);
     if (cached?.version !== version)
-      cached = { version, lines: (await textOf(path, this.#buffer)).split('\n').filter(hasStamp) };
+      cached = { version, lines: (await textOf(path, this.#buffer)).split('\n').filter(hasRecordTime) };
     this.#lines.delete(path);
     this.#lines.set(path, cached);
     for (const oldest of [...this.#lines.keys()].slice(0, -CACHED_FILES)) this.#lines.delete(oldest);
@@ -75,18 +77,18 @@ export class FileCache {
 }
 
 /** The stamps of the first and the last line. null: the line is damaged or very long, or the file is gone. */
-export async function outerStamps(
+export async function firstAndLastTimes(
   path: string,
   buffer = Buffer.allocUnsafe(TAIL_BYTES),
-): Promise<[Stamp | null, Stamp | null]> {
-  const file = await open(path).catch(unlessMissing);
+): Promise<[RecordTime | null, RecordTime | null]> {
+  const file = await open(path).catch(nullIfMissing);
   if (file === null) return [null, null];
   try {
     const read = async (position: number, length: number) => {
       const { bytesRead } = await file.read(buffer, 0, length, position);
       return buffer.subarray(0, bytesRead);
     };
-    const stampAt = (bytes: Buffer, at: number) => stampOf(bytes.toString('latin1', at, at + STAMP_BYTES));
+    const stampAt = (bytes: Buffer, at: number) => parseRecordTime(bytes.toString('latin1', at, at + STAMP_BYTES));
     const first = stampAt(await read(0, STAMP_BYTES), 1);
     const tail = await read(Math.max(0, (await file.stat()).size - TAIL_BYTES), TAIL_BYTES);
     return [first, stampAt(tail, tail.lastIndexOf('\n') + 1)];
@@ -96,13 +98,13 @@ export async function outerStamps(
 }
 
 async function versionOf(path: string): Promise<string> {
-  const found = await stat(path).catch(unlessMissing);
+  const found = await stat(path).catch(nullIfMissing);
   return found === null ? '' : `${found.ino} ${found.size} ${found.mtimeMs}`;
 }
 
 /** Empty if the node has just deleted the file, or if it is larger than any that a node writes. */
 async function textOf(path: string, buffer: Buffer): Promise<string> {
-  const file = await open(path).catch(unlessMissing);
+  const file = await open(path).catch(nullIfMissing);
   if (file === null) return '';
   const { bytesRead } = await file.read(buffer, 0, buffer.length, 0).finally(() => file.close());
   return bytesRead === buffer.length ? '' : buffer.toString('utf8', 0, bytesRead);

@@ -1,6 +1,6 @@
 /**
  * The files of the flight recorder, in `recorder/` of the data directory. Each track is a bounded series of numbered
- * files. A line is one JSON array: the three parts of a `Stamp`, then a sample, an event, traffic lists or a block.
+ * files. A line is one JSON array: the three parts of a `RecordTime`, then a sample, an event, traffic lists or a block.
  * Readers skip lines that do not parse, so a torn write costs one line.
  */
 import { readdir } from 'node:fs/promises';
@@ -9,12 +9,12 @@ import { join } from 'node:path';
 import { deflateSync, inflateSync } from 'node:zlib';
 import { readProc } from '../metrics/read-proc.ts';
 
-export const FILE_BYTES = 512 * 1024;
+export const TRACK_FILE_BYTES = 512 * 1024;
 /**
  * Files kept of each track: 128 MiB in all. While a line is under 1,200 bytes, they hold an hour of seconds, a day of
  * tens, three weeks of minutes and 13 months of hours.
  */
-export const keptFiles = {
+export const maxFilesPerTrack = {
   seconds: 10,
   tens: 22,
   minutes: 72,
@@ -24,11 +24,11 @@ export const keptFiles = {
   failures: 64,
   slowdowns: 32,
 } as const;
-export type Track = keyof typeof keptFiles;
+export type RecorderTrack = keyof typeof maxFilesPerTrack;
 
 /** The tracks of samples, and the time that one sample covers. */
-export const STEP_MS = { seconds: 1000, tens: 10_000, minutes: 60_000, hours: 3_600_000 } as const;
-export type Tier = keyof typeof STEP_MS;
+export const TIER_STEP_MS = { seconds: 1000, tens: 10_000, minutes: 60_000, hours: 3_600_000 } as const;
+export type SampleTier = keyof typeof TIER_STEP_MS;
 
 /**
  * The tracks of blocks. A block is a compressed copy of one minute of the tracks `seconds`, `events` and `traffic`.
@@ -36,12 +36,13 @@ export type Tier = keyof typeof STEP_MS;
  */
 export const detailTracks = ['failures', 'slowdowns'] as const;
 export type DetailTrack = (typeof detailTracks)[number];
-export const isDetailTrack = (track: Track): track is DetailTrack => track === 'failures' || track === 'slowdowns';
+export const isDetailTrack = (track: RecorderTrack): track is DetailTrack =>
+  track === 'failures' || track === 'slowdowns';
 /** In characters, before compression. */
-export const MAX_BLOCK_LENGTH = FILE_BYTES / 2;
+export const MAX_BLOCK_LENGTH = TRACK_FILE_BYTES / 2;
 
 /** A moment by two clocks. The uptime cannot be set, so it dates a line even if the wall clock was stepped since. */
-export interface Stamp {
+export interface RecordTime {
   readonly unixMs: number;
   /** Identifies the boot of the host; empty: unknown. */
   readonly bootId: string;
@@ -49,56 +50,58 @@ export interface Stamp {
 }
 
 export interface StampedLine {
-  readonly track: Track;
-  readonly stamp: Stamp;
+  readonly track: RecorderTrack;
+  readonly stamp: RecordTime;
   /** Without the newline. */
   readonly text: string;
 }
 
 let bootId: string | undefined;
 
-export function stampNow(): Stamp {
+export function recordTimeNow(): RecordTime {
   bootId ??= (process.env['SYNOD_BOOT_ID'] ?? readProc('sys/kernel/random/boot_id')).slice(0, 8);
   return { unixMs: Date.now(), bootId, uptimeMs: Math.round(uptime() * 1000) };
 }
 
 /** The newline comes first, so that a torn line cannot spoil the next one. */
-export function lineOf(stamp: Stamp, content: unknown): string {
+export function formatRecordLine(stamp: RecordTime, content: unknown): string {
   return `\n${JSON.stringify([stamp.unixMs, stamp.bootId, stamp.uptimeMs, content])}`;
 }
 
 const STAMP = /^\[(\d{1,15}),"(\w*)",(\d{1,15}),/;
-export const hasStamp = (line: string) => STAMP.test(line);
+export const hasRecordTime = (line: string) => STAMP.test(line);
 
 /** Reads only the beginning of the line. null: it is damaged. */
-export function stampOf(line: string): Stamp | null {
+export function parseRecordTime(line: string): RecordTime | null {
   const found = STAMP.exec(line);
   return found && { unixMs: Number(found[1]), bootId: found[2] ?? '', uptimeMs: Number(found[3]) };
 }
 
 /** The span of a sample, without parsing its figures. null: the line is damaged. */
-export function spanOf(line: string): number | null {
+export function sampleSpanOf(line: string): number | null {
   const found = line.endsWith(']]]') ? /,\[(\d{1,15}),\[/.exec(line) : null;
   return found && Number(found[1]);
 }
 
 /** One line with the stamp of the last of `lines`. */
-export function blockOf(lines: readonly StampedLine[]): string {
+export function compressBlock(lines: readonly StampedLine[]): string {
   const last = lines.at(-1);
   const content = lines.map(({ track, text }) => `${track} ${text}`).join('\n');
-  return last === undefined ? '' : lineOf(last.stamp, deflateSync(content).toString('base64'));
+  return last === undefined ? '' : formatRecordLine(last.stamp, deflateSync(content).toString('base64'));
 }
 
 /** Empty if the block is damaged. */
 export function linesInBlock(block: string): StampedLine[] {
   try {
-    const bytes = inflateSync(Buffer.from(String(contentOf(block)), 'base64'), { maxOutputLength: 2 * FILE_BYTES });
+    const bytes = inflateSync(Buffer.from(String(parseLineContent(block)), 'base64'), {
+      maxOutputLength: 2 * TRACK_FILE_BYTES,
+    });
     return String(bytes)
       .split('\n')
       .flatMap((line) => {
         const track = (['seconds', 'events', 'traffic'] as const).find((name) => line.startsWith(name));
         const text = line.slice(line.indexOf(' ') + 1);
-        const stamp = stampOf(text);
+        const stamp = parseRecordTime(text);
         return track && stamp ? { track, stamp, text } : [];
       });
   } catch {
@@ -107,7 +110,7 @@ export function linesInBlock(block: string): StampedLine[] {
 }
 
 /** undefined: the line is damaged. */
-export function contentOf(line: string): unknown {
+export function parseLineContent(line: string): unknown {
   try {
     return (JSON.parse(line) as unknown[])[3];
   } catch {
@@ -119,19 +122,19 @@ export function recorderFolder(dataDir: string): string {
   return join(dataDir, 'recorder');
 }
 
-export function filePath(folder: string, track: Track, number: number): string {
+export function trackFilePath(folder: string, track: RecorderTrack, number: number): string {
   return join(folder, `${track}-${String(number).padStart(8, '0')}.jsonl`);
 }
 
 /** Ascending; empty if the folder is missing. */
-export async function fileNumbers(folder: string, track: Track): Promise<number[]> {
-  const entries = (await readdir(folder, { withFileTypes: true }).catch(unlessMissing)) ?? [];
+export async function trackFileNumbers(folder: string, track: RecorderTrack): Promise<number[]> {
+  const entries = (await readdir(folder, { withFileTypes: true }).catch(nullIfMissing)) ?? [];
   const pattern = new RegExp(`^${track}-(\\d{8})\\.jsonl$`);
   const numbers = entries.flatMap((entry) => (entry.isFile() ? (pattern.exec(entry.name)?.[1] ?? []) : []));
   return numbers.map(Number).sort((a, b) => a - b);
 }
 
-export function unlessMissing(error: NodeJS.ErrnoException): null {
+export function nullIfMissing(error: NodeJS.ErrnoException): null {
   if (error.code === 'ENOENT') return null;
   throw error;
 }

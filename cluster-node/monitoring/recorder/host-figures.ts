@@ -4,7 +4,7 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import { realpath, statfs } from 'node:fs/promises';
-import type { Space } from '../../shared/judgement/host-troubles.ts';
+import type { DiskSpace } from '../../shared/judgement/host-troubles.ts';
 import { waitsForCpu } from '../../shared/judgement/stalls.ts';
 import { memoryWaitTotalMs } from '../metrics/cgroup-pressure.ts';
 import { countersOfMount, devicesOfMount, mountAt } from '../metrics/mount-devices.ts';
@@ -17,9 +17,9 @@ const FIND_DEVICES_MS = 60_000;
 /** The highest usage at which a host still has capacity to spare. */
 const SPARE_UP_TO = { cpuRatio: 0.6, memoryUsedRatio: 0.9 };
 
-export class HostFigures {
+export class HostMetricsReader {
   /** Space of the file system with the data. null: not read yet. */
-  space: Space | null = null;
+  space: DiskSpace | null = null;
   /** The node has waited for a CPU for much of the last sample. */
   isBusy = false;
   /** In the last sample, the host had CPU time and memory to spare for optional work. */
@@ -35,7 +35,7 @@ export class HostFigures {
   }
 
   /** Reads the figures that may block on the disk, for the next `take`. Throws the system's error. */
-  async lookAtDisk(): Promise<void> {
+  async checkDisk(): Promise<void> {
     if (performance.now() >= this.#findDevicesAtMs) {
       const mount = await mountAt(await realpath(this.#dataDir));
       this.#devices = mount && { mount, names: await devicesOfMount(mount) };

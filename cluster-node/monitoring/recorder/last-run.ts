@@ -3,10 +3,10 @@
  * kernel's counters.
  */
 import { type ExitReason, exitReasonOf, nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
-import type { RunEnd } from '../../shared/contract/calls/recording.ts';
-import { type Stamp, stampNow } from './format.ts';
+import type { NodeRunEnd } from '../../shared/contract/calls/recording.ts';
+import { type RecordTime, recordTimeNow } from './format.ts';
 import { oomKillsNow } from './host-figures.ts';
-import { eventIn, RecordFiles, sampleIn } from './record-files.ts';
+import { parseEventLine, RecordFiles, parseSampleLine } from './record-files.ts';
 
 /**
  * The kernel counts its kills for the whole host. After this long, a new one says little about this node.
@@ -19,8 +19,8 @@ const LAST_LINES = 20;
 /** The answer holds only if the process of that run is gone. null: there is no record. Throws the system's error. */
 export async function readLastRun(
   dataDir: string,
-  { now, oomKills }: { now: Stamp; oomKills: number | null } = { now: stampNow(), oomKills: oomKillsNow() },
-): Promise<RunEnd | null> {
+  { now, oomKills }: { now: RecordTime; oomKills: number | null } = { now: recordTimeNow(), oomKills: oomKillsNow() },
+): Promise<NodeRunEnd | null> {
   const files = new RecordFiles(dataDir, { now });
   const seconds = await files.newest('seconds', LAST_LINES);
   const eventLines = await files.newest('events', LAST_LINES);
@@ -28,9 +28,9 @@ export async function readLastRun(
   if (last === undefined) return null;
   const agoMs = Math.max(0, now.unixMs - last.atUnixMs);
   const run = eventLines
-    .flatMap((line) => eventIn(line) ?? [])
+    .flatMap((line) => parseEventLine(line) ?? [])
     .findLast(({ kind }) => kind === 'runBegan' || kind === 'runEnded');
-  const sample = seconds.flatMap((line) => sampleIn(line) ?? []).at(-1);
+  const sample = seconds.flatMap((line) => parseSampleLine(line) ?? []).at(-1);
   const isOtherBoot = last.stamp.bootId !== now.bootId;
   if (run?.exitCode !== undefined && run.exitCode !== nodeExitCodes.stopped)
     return {
@@ -56,14 +56,14 @@ export async function readLastRun(
 }
 
 /** Follows the node's name. */
-export function exitInWords(exitCode: number): string {
+export function describeExitCode(exitCode: number): string {
   if (exitCode === nodeExitCodes.stopped) return 'was stopped';
   const name = exitReasonOf({ code: exitCode, signal: null });
   return `stopped itself with exit code ${exitCode} (${spaced(name)})`;
 }
 
 /** Follows the node's name. */
-export function failureInWords(exitReason: ExitReason): string {
+export function describeExitReason(exitReason: ExitReason): string {
   return `exited with an error (${spaced(exitReason)})`;
 }
 

@@ -1,12 +1,12 @@
 /** Several tracks cover the same time. These functions stream them as one sequence without overlaps, oldest first. */
 import type { RecordedPeriod } from '../../shared/contract/calls/recording.ts';
-import { type DetailTrack, isDetailTrack, spanOf, STEP_MS, type Tier } from './format.ts';
-import type { Line, RecordFiles } from './record-files.ts';
+import { type DetailTrack, isDetailTrack, sampleSpanOf, TIER_STEP_MS, type SampleTier } from './format.ts';
+import type { RecordLine, RecordFiles } from './record-files.ts';
 
-export type SampleSource = Tier | DetailTrack;
+export type SampleSource = SampleTier | DetailTrack;
 
 export interface SampleLine {
-  readonly line: Line;
+  readonly line: RecordLine;
   readonly source: SampleSource;
   readonly beganUnixMs: number;
 }
@@ -26,7 +26,7 @@ export async function* sampleLines(
   const lines = isDetailTrack(source)
     ? files.savedLines(source, 'seconds', period)
     : files.lines(source, period.fromUnixMs);
-  const stepMs = source === 'minutes' || source === 'hours' ? STEP_MS[source] : 1;
+  const stepMs = source === 'minutes' || source === 'hours' ? TIER_STEP_MS[source] : 1;
   let coveredUpTo = within.fromUnixMs;
   let previousUnixMs = -Infinity;
   const hasGapBefore = (toUnixMs: number) => toUnixMs - coveredUpTo > SLACK_MS && toUnixMs + SLACK_MS >= fromUnixMs;
@@ -34,7 +34,7 @@ export async function* sampleLines(
     sampleLines(files, others, { fromUnixMs, within: { fromUnixMs: coveredUpTo, toUnixMs } });
   for await (const line of lines) {
     const { atUnixMs } = line;
-    const spanMs = spanOf(line.text);
+    const spanMs = sampleSpanOf(line.text);
     if (spanMs === null) continue;
     if (atUnixMs > within.toUnixMs + SLACK_MS) break;
     // The span of a coarse sample does not include the time in which the node was down.
@@ -50,7 +50,7 @@ export async function* sampleLines(
 }
 
 /** The track's lines from the start of the period on. For the part that it no longer has, they come from the blocks. */
-export async function* linesWithSaved(files: RecordFiles, track: 'events' | 'traffic', period: RecordedPeriod) {
+export async function* linesWithSavedDetail(files: RecordFiles, track: 'events' | 'traffic', period: RecordedPeriod) {
   const { fromUnixMs } = period;
   const oldestUnixMs = (await files.lines(track, fromUnixMs).next()).value?.atUnixMs ?? Infinity;
   if (oldestUnixMs > fromUnixMs) {
@@ -64,7 +64,10 @@ export async function* linesWithSaved(files: RecordFiles, track: 'events' | 'tra
   for await (const line of files.lines(track, fromUnixMs)) if (line.atUnixMs >= fromUnixMs) yield line;
 }
 
-async function* byTime(some: AsyncGenerator<Line>, others: AsyncGenerator<Line>): AsyncGenerator<Line> {
+async function* byTime(
+  some: AsyncGenerator<RecordLine>,
+  others: AsyncGenerator<RecordLine>,
+): AsyncGenerator<RecordLine> {
   let other = await others.next();
   for await (const line of some) {
     for (; !other.done && other.value.atUnixMs < line.atUnixMs; other = await others.next()) yield other.value;

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { neighbourInWords } from '../../shared/contract/calls/recording.ts';
+import { describeNeighbour } from '../../shared/contract/calls/recording.ts';
 import { busiestNeighbours } from './neighbours.ts';
 
 const MIB = 2 ** 20;
@@ -50,7 +50,7 @@ test('processes of one name count together, before their unit, and the node itse
     ...process(4, 'gzip', 0.75 * share),
     ...unit('backup.service', 1.75 * share),
   }));
-  expect(found.map(neighbourInWords)).toEqual([
+  expect(found.map(describeNeighbour)).toEqual([
     'the process "a) b" of backup.service used 100 % of a CPU',
     'the process "gzip" of backup.service used 75 % of a CPU',
   ]);

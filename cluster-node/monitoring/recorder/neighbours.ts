@@ -5,16 +5,16 @@
 import { readdir, readlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Neighbour } from '../../shared/contract/calls/recording.ts';
-import { kernelText } from '../metrics/kernel-files.ts';
+import type { NeighbourProcess } from '../../shared/contract/calls/recording.ts';
+import { readKernelFile } from '../metrics/kernel-files.ts';
 
-type Resource = Neighbour['resource'];
+type Resource = NeighbourProcess['resource'];
 
 const MIB = 2 ** 20;
 const MEASURED_MS = 1000;
-const MOST_FOLDERS = 2000;
+const MAX_FOLDERS = 2000;
 const READS_AT_ONCE = 8;
-const MOST_NAMED = 3;
+const MAX_NAMED = 3;
 const DEEPEST_UNIT = 4;
 /** USER_HZ is 100 on every platform. */
 const TICKS_PER_SECOND = 100;
@@ -54,11 +54,11 @@ function bytesOfWriteCalls(before: string, after: string): number {
 
 /** Bytes that all block devices were given since the boot. NaN: unknown. */
 async function bytesToDevices({ root }: Host): Promise<number> {
-  return figure(/^pgpgout (\d+)/m, 1024)(await kernelText(join(root, 'proc/vmstat')));
+  return figure(/^pgpgout (\d+)/m, 1024)(await readKernelFile(join(root, 'proc/vmstat')));
 }
 
 /** `atLeast`: a smaller amount does not explain a shortage. */
-const meters: Readonly<Record<Resource, Record<Neighbour['kind'], Meter> & { readonly atLeast: number }>> = {
+const meters: Readonly<Record<Resource, Record<NeighbourProcess['kind'], Meter> & { readonly atLeast: number }>> = {
   cpu: {
     process: { file: 'stat', read: (text) => cpuTicks(text) / TICKS_PER_SECOND },
     unit: { file: 'cpu.stat', read: figure(/^usage_usec (\d+)/m, 1e-6) },
@@ -77,12 +77,12 @@ const meters: Readonly<Record<Resource, Record<Neighbour['kind'], Meter> & { rea
 };
 
 /** The others that use enough to explain a shortage. */
-export async function busiestNeighbours(resource: Resource, host = THIS_HOST): Promise<Neighbour[]> {
+export async function busiestNeighbours(resource: Resource, host = THIS_HOST): Promise<NeighbourProcess[]> {
   return (await busiestPrograms(resource, host)).filter(({ amount }) => amount >= meters[resource].atLeast);
 }
 
 interface Source {
-  readonly kind: Neighbour['kind'];
+  readonly kind: NeighbourProcess['kind'];
   readonly folder: string;
 }
 
@@ -103,7 +103,7 @@ async function waitASecond(): Promise<number> {
 const THIS_HOST: Host = { root: '/', ownPid: process.pid, wait: waitASecond };
 
 /** The busiest first, without this process. Processes of one name and unit count as one. Never throws. */
-export async function busiestPrograms(resource: Resource, host = THIS_HOST): Promise<Neighbour[]> {
+export async function busiestPrograms(resource: Resource, host = THIS_HOST): Promise<NeighbourProcess[]> {
   const sources = [...(await processesOf(host)), ...(await unitsOf(host))];
   const amounts = await amountsOf(resource, sources, host);
   const used = sources
@@ -112,7 +112,7 @@ export async function busiestPrograms(resource: Resource, host = THIS_HOST): Pro
   const named = await inBatches(used, async ({ kind, folder, amount }) => {
     if (kind === 'unit') return { resource, kind, name: basename(folder), amount };
     const unit = /^(?:0:|\d+:name=systemd):.*?\/([^/\n]+\.(?:service|scope))(?:\/|$)/m.exec(
-      await kernelText(join(folder, 'cgroup')),
+      await readKernelFile(join(folder, 'cgroup')),
     )?.[1];
     return { resource, kind, name: await programName(folder), amount, ...(unit && { unit }) };
   });
@@ -121,7 +121,8 @@ export async function busiestPrograms(resource: Resource, host = THIS_HOST): Pro
 
 /** The memory that each source holds, or what it uses per second. NaN: unknown. */
 async function amountsOf(resource: Resource, sources: readonly Source[], host: Host): Promise<number[]> {
-  const readAll = () => inBatches(sources, ({ kind, folder }) => kernelText(join(folder, meters[resource][kind].file)));
+  const readAll = () =>
+    inBatches(sources, ({ kind, folder }) => readKernelFile(join(folder, meters[resource][kind].file)));
   const valueIn = (text: string, { kind }: Source) => (text === '' ? Number.NaN : meters[resource][kind].read(text));
   const before = await readAll();
   if (resource === 'memory') return sources.map((source, at) => valueIn(before[at] ?? '', source));
@@ -142,32 +143,33 @@ async function amountsOf(resource: Resource, sources: readonly Source[], host: H
 
 /** Node and some others give their first thread a name that says nothing. */
 async function programName(folder: string): Promise<string> {
-  const name = await kernelText(join(folder, 'comm'));
+  const name = await readKernelFile(join(folder, 'comm'));
   return name === 'MainThread' ? basename(await readlink(join(folder, 'exe')).catch(() => name)) : name;
 }
 
 /** A unit includes its processes, whose names say more. It stands for them if they are hidden, or too short-lived to be seen. */
-function largest(all: readonly Neighbour[]): Neighbour[] {
+function largest(all: readonly NeighbourProcess[]): NeighbourProcess[] {
   const byUnit = Map.groupBy(all, ({ unit }) => unit);
-  const isShown = ({ name, amount }: Neighbour) => 2 * sum((byUnit.get(name) ?? []).map((one) => one.amount)) >= amount;
+  const isShown = ({ name, amount }: NeighbourProcess) =>
+    2 * sum((byUnit.get(name) ?? []).map((one) => one.amount)) >= amount;
   return [...Map.groupBy(all, ({ kind, name, unit }) => `${kind} ${unit} ${name}`).values()]
     .map((same) => same.reduce((total, one) => ({ ...total, amount: total.amount + one.amount })))
     .filter((one) => one.kind === 'process' || !isShown(one))
     .sort((a, b) => b.amount - a.amount)
-    .slice(0, MOST_NAMED);
+    .slice(0, MAX_NAMED);
 }
 
 async function processesOf({ root, ownPid }: Host) {
   const names = await readdir(join(root, 'proc')).catch(() => []);
   return names
     .filter((name) => /^\d+$/.test(name) && Number(name) !== ownPid)
-    .slice(-MOST_FOLDERS)
+    .slice(-MAX_FOLDERS)
     .map((name) => ({ kind: 'process' as const, folder: join(root, 'proc', name) }));
 }
 
 /** The services and scopes in the unified hierarchy of control groups, without the node's own. */
 async function unitsOf({ root, ownPid }: Host) {
-  const own = /^0::(.*)$/m.exec(await kernelText(join(root, `proc/${ownPid}/cgroup`)))?.[1]?.split('/') ?? [];
+  const own = /^0::(.*)$/m.exec(await readKernelFile(join(root, `proc/${ownPid}/cgroup`)))?.[1]?.split('/') ?? [];
   const below = async (folder: string, depth: number): Promise<string[]> => {
     const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
     const found = await inBatches(entries, async (entry) => {
@@ -179,7 +181,7 @@ async function unitsOf({ root, ownPid }: Host) {
     return found.flat();
   };
   const folders = await below(join(root, 'sys/fs/cgroup'), 0);
-  return folders.slice(0, MOST_FOLDERS).map((folder) => ({ kind: 'unit' as const, folder }));
+  return folders.slice(0, MAX_FOLDERS).map((folder) => ({ kind: 'unit' as const, folder }));
 }
 
 async function inBatches<Item, Result>(items: readonly Item[], work: (item: Item) => Promise<Result>) {

@@ -1,24 +1,24 @@
 /** Streams the samples of a period at the requested resolution. */
 import {
-  pack,
-  type Packed,
+  packSample,
+  type PackedSample,
   type RecordingPage,
   type RecordingRequest,
-  unpack,
+  unpackSample,
 } from '../../shared/contract/calls/recording.ts';
 import { AnomalyDetector, hasTransition } from './anomalies.ts';
-import { combine } from './combine.ts';
-import { isDetailTrack, STEP_MS } from './format.ts';
+import { combineMeasurements } from './combine.ts';
+import { isDetailTrack, TIER_STEP_MS } from './format.ts';
 import { type SampleSource, sampleLines } from './merge-tracks.ts';
-import { packedIn, type RecordFiles, transitionsIn } from './record-files.ts';
+import { parsePackedSample, type RecordFiles, transitionsIn } from './record-files.ts';
 
 /** Part of a page. `length` is its approximate size in characters. */
-export interface Item<T> {
+export interface PageItem<T> {
   readonly atUnixMs: number;
   readonly length: number;
   readonly value: T;
 }
-type SampleItem = Item<RecordingPage['samples'][number]>;
+type SampleItem = PageItem<RecordingPage['samples'][number]>;
 
 /** Samples are not combined for this long after a transition, even if no block holds them. */
 const DETAIL_AFTER_MS = 60_000;
@@ -27,7 +27,7 @@ const DETAIL_AFTER_MS = 60_000;
 export async function* readSamples(files: RecordFiles, request: RecordingRequest): AsyncGenerator<SampleItem> {
   if (request.stepMs !== undefined) return yield* combinedSamples(files, { ...request, stepMs: request.stepMs });
   for await (const { line } of sampleLines(files, sourcesFor(request), request)) {
-    const packed = packedIn(line);
+    const packed = parsePackedSample(line);
     if (packed === undefined) continue;
     yield { atUnixMs: line.atUnixMs, length: line.text.length, value: [line.atUnixMs, packed] };
     if (line.atUnixMs > request.toUnixMs) return;
@@ -38,20 +38,27 @@ async function* combinedSamples(files: RecordFiles, request: RecordingRequest & 
   const { toUnixMs, stepMs, withDetail } = request;
   const detector = new AnomalyDetector();
   let detailUpTo = 0;
-  let group: { step: number; atUnixMs: number; length: number; parts: Packed[] } | undefined;
+  let group: { step: number; atUnixMs: number; length: number; parts: PackedSample[] } | undefined;
   const itemOf = ({ atUnixMs, length, parts }: NonNullable<typeof group>): SampleItem => ({
     atUnixMs,
     length,
-    value: [atUnixMs, (parts.length === 1 && parts[0]) || pack(combine(parts.map((part) => unpack(atUnixMs, part))))],
+    value: [
+      atUnixMs,
+      (parts.length === 1 && parts[0]) ||
+        packSample(combineMeasurements(parts.map((part) => unpackSample(atUnixMs, part)))),
+    ],
   });
   for await (const { line, source } of sampleLines(files, sourcesFor(request), request)) {
-    const packed = packedIn(line);
+    const packed = parsePackedSample(line);
     if (packed === undefined) continue;
     const { atUnixMs } = line;
-    if (withDetail && (transitionsIn(packed) ?? hasTransition(detector.takeSample(unpack(atUnixMs, packed), atUnixMs))))
+    if (
+      withDetail &&
+      (transitionsIn(packed) ?? hasTransition(detector.takeSample(unpackSample(atUnixMs, packed), atUnixMs)))
+    )
       detailUpTo = atUnixMs + DETAIL_AFTER_MS;
     const staysApart = atUnixMs > toUnixMs || atUnixMs <= detailUpTo || isDetailTrack(source);
-    const step = staysApart ? Number.NaN : stepOf({ atUnixMs, spanMs: packed[0] }, stepMs);
+    const step = staysApart ? Number.NaN : sampleStepIndex({ atUnixMs, spanMs: packed[0] }, stepMs);
     if (group?.step !== step) {
       if (group) yield itemOf(group);
       group = { step, atUnixMs, length: line.text.length, parts: [] };
@@ -64,7 +71,7 @@ async function* combinedSamples(files: RecordFiles, request: RecordingRequest & 
 }
 
 /** The number of the step that holds the middle of a sample. */
-export function stepOf({ atUnixMs, spanMs }: { atUnixMs: number; spanMs: number }, stepMs: number): number {
+export function sampleStepIndex({ atUnixMs, spanMs }: { atUnixMs: number; spanMs: number }, stepMs: number): number {
   return Math.floor((atUnixMs - spanMs / 2) / stepMs);
 }
 
@@ -74,7 +81,7 @@ function sourcesFor({ stepMs, withDetail }: RecordingRequest): SampleSource[] {
   if (withDetail) return ['failures', 'slowdowns', 'seconds', 'tens', 'minutes', 'hours'];
   const tiers = ['seconds', 'tens', 'minutes', 'hours'] as const;
   return [
-    ...tiers.filter((tier) => STEP_MS[tier] <= stepMs).reverse(),
-    ...tiers.filter((tier) => STEP_MS[tier] > stepMs),
+    ...tiers.filter((tier) => TIER_STEP_MS[tier] <= stepMs).reverse(),
+    ...tiers.filter((tier) => TIER_STEP_MS[tier] > stepMs),
   ];
 }

@@ -1,11 +1,11 @@
 /** Reads one page of a flight record. It opens only the files that the page needs. */
 import type { RecordedEvent, RecordingPage, RecordingRequest } from '../../shared/contract/calls/recording.ts';
-import { LISTED_ROWS, mergeTraffic, type Traffic } from '../../shared/contract/clients/traffic.ts';
-import { FINDING_AGAIN_MS } from '../../shared/contract/host/host-report.ts';
-import { STEP_MS } from './format.ts';
-import { linesWithSaved } from './merge-tracks.ts';
-import { type Item, readSamples, stepOf } from './read-samples.ts';
-import { eventIn, RecordFiles, type RecordOptions, trafficIn } from './record-files.ts';
+import { LISTED_TRAFFIC_ROWS, mergeTraffic, type ClientTraffic } from '../../shared/contract/clients/traffic.ts';
+import { FINDING_REPEAT_MS } from '../../shared/contract/host/host-report.ts';
+import { TIER_STEP_MS } from './format.ts';
+import { linesWithSavedDetail } from './merge-tracks.ts';
+import { type PageItem, readSamples, sampleStepIndex } from './read-samples.ts';
+import { parseEventLine, RecordFiles, type RecordOptions, parseTrafficLine } from './record-files.ts';
 
 type Page = Omit<RecordingPage, 'lastRun'>;
 
@@ -23,8 +23,8 @@ export async function readRecording(
   const files = new RecordFiles(dataDir, options);
   /** Its end moves back when a list fills the page. */
   const page = { ...request };
-  const take = async <T>(items: AsyncIterable<Item<T>>, maxLength: number) => {
-    const taken: Item<T>[] = [];
+  const take = async <T>(items: AsyncIterable<PageItem<T>>, maxLength: number) => {
+    const taken: PageItem<T>[] = [];
     let length = 0;
     for await (const item of items) {
       const lastUnixMs = taken.at(-1)?.atUnixMs ?? Infinity;
@@ -47,7 +47,7 @@ export async function readRecording(
   // A combined sample must not reach across the end of the page.
   if (page.toUnixMs < samplesUpTo && page.stepMs) samples = await take(readSamples(files, page), Infinity);
   const isLast = page.toUnixMs === request.toUnixMs;
-  const valuesOf = <T>(items: readonly Item<T>[]) =>
+  const valuesOf = <T>(items: readonly PageItem<T>[]) =>
     items.filter(({ atUnixMs }) => isLast || atUnixMs <= page.toUnixMs).map(({ value }) => value);
   return {
     samples: valuesOf(samples),
@@ -59,9 +59,9 @@ export async function readRecording(
 
 /** Ends with the first start after the period, which says how the previous run ended. */
 async function* readEvents(files: RecordFiles, { fromUnixMs, toUnixMs }: RecordingRequest) {
-  for await (const line of linesWithSaved(files, 'events', { fromUnixMs, toUnixMs })) {
+  for await (const line of linesWithSavedDetail(files, 'events', { fromUnixMs, toUnixMs })) {
     const { atUnixMs, text: json } = line;
-    const value = atUnixMs <= toUnixMs || json.includes('"kind":"runBegan"') ? eventIn(line) : undefined;
+    const value = atUnixMs <= toUnixMs || json.includes('"kind":"runBegan"') ? parseEventLine(line) : undefined;
     if (value === undefined) continue;
     yield { atUnixMs, length: json.length, value };
     if (atUnixMs > toUnixMs) return;
@@ -71,10 +71,10 @@ async function* readEvents(files: RecordFiles, { fromUnixMs, toUnixMs }: Recordi
 /** The last event of each finding on the host that was still present at that time. */
 async function findingsBefore(files: RecordFiles, toUnixMs: number): Promise<RecordedEvent[]> {
   const present = new Map<string, RecordedEvent>();
-  const fromUnixMs = toUnixMs - FINDING_AGAIN_MS.warn - STEP_MS.minutes;
-  for await (const line of linesWithSaved(files, 'events', { fromUnixMs, toUnixMs })) {
+  const fromUnixMs = toUnixMs - FINDING_REPEAT_MS.warn - TIER_STEP_MS.minutes;
+  for await (const line of linesWithSavedDetail(files, 'events', { fromUnixMs, toUnixMs })) {
     if (line.atUnixMs >= toUnixMs) break;
-    const event = eventIn(line);
+    const event = parseEventLine(line);
     if (event?.kind === 'runBegan') present.clear();
     if (event?.finding === undefined) continue;
     present.delete(event.finding.subject);
@@ -87,21 +87,24 @@ async function findingsBefore(files: RecordFiles, toUnixMs: number): Promise<Rec
 async function* readTraffic(
   files: RecordFiles,
   { fromUnixMs, toUnixMs, stepMs }: RecordingRequest,
-  samples: readonly Item<Page['samples'][number]>[],
-): AsyncGenerator<Item<Traffic>> {
-  const minuteOf = ({ atUnixMs }: { atUnixMs: number }) => Math.floor(atUnixMs / STEP_MS.minutes);
-  const detailed = new Set(samples.filter(({ value: [, [spanMs]] }) => spanMs < 2 * STEP_MS.seconds).map(minuteOf));
-  const itemOf = (parts: readonly Traffic[]) => {
-    const value = (parts.length === 1 && parts[0]) || mergeTraffic(parts, LISTED_ROWS);
+  samples: readonly PageItem<Page['samples'][number]>[],
+): AsyncGenerator<PageItem<ClientTraffic>> {
+  const minuteOf = ({ atUnixMs }: { atUnixMs: number }) => Math.floor(atUnixMs / TIER_STEP_MS.minutes);
+  const detailed = new Set(
+    samples.filter(({ value: [, [spanMs]] }) => spanMs < 2 * TIER_STEP_MS.seconds).map(minuteOf),
+  );
+  const itemOf = (parts: readonly ClientTraffic[]) => {
+    const value = (parts.length === 1 && parts[0]) || mergeTraffic(parts, LISTED_TRAFFIC_ROWS);
     return { atUnixMs: value.atUnixMs, length: JSON.stringify(value).length, value };
   };
-  const parts: Traffic[] = [];
+  const parts: ClientTraffic[] = [];
   let lastStep = Number.NaN;
-  for await (const line of linesWithSaved(files, 'traffic', { fromUnixMs, toUnixMs })) {
-    const traffic = trafficIn(line);
+  for await (const line of linesWithSavedDetail(files, 'traffic', { fromUnixMs, toUnixMs })) {
+    const traffic = parseTrafficLine(line);
     if (traffic === undefined) continue;
     const isAfter = line.atUnixMs > toUnixMs;
-    const step = stepMs === undefined || isAfter || detailed.has(minuteOf(line)) ? Number.NaN : stepOf(traffic, stepMs);
+    const step =
+      stepMs === undefined || isAfter || detailed.has(minuteOf(line)) ? Number.NaN : sampleStepIndex(traffic, stepMs);
     if (step !== lastStep && parts.length > 0) yield itemOf(parts.splice(0));
     parts.push(traffic);
     lastStep = step;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { dater } from './record-files.ts';
+import { createTimeCorrector } from './record-files.ts';
 
 const BOOT = 1_800_000_000_000;
 const now = { unixMs: BOOT + 60_000, bootId: 'second', uptimeMs: 60_000 };
@@ -10,7 +10,7 @@ function secondsFromBoot(aheadMs: { readonly first: number; readonly second: num
     { unixMs: BOOT + 5000 + aheadMs.second, bootId: 'second', uptimeMs: 5000 },
     { unixMs: BOOT - 20_000 + aheadMs.first, bootId: 'first', uptimeMs: 900_000 },
   ];
-  return stamps.map(dater(now)).map((unixMs) => (unixMs - BOOT) / 1000);
+  return stamps.map(createTimeCorrector(now)).map((unixMs) => (unixMs - BOOT) / 1000);
 }
 
 test.for([
@@ -28,7 +28,7 @@ test('a line of an earlier boot is never dated after the next boot', () => {
 });
 
 test('a step of the clock within an earlier boot does not shift its lines', () => {
-  const timeOf = dater(now);
+  const timeOf = createTimeCorrector(now);
   expect(timeOf({ unixMs: BOOT - 20_000, bootId: 'first', uptimeMs: 900_000 })).toBe(BOOT - 20_000);
   expect(timeOf({ unixMs: BOOT + 400_000, bootId: 'first', uptimeMs: 890_000 })).toBe(BOOT - 30_000);
 });

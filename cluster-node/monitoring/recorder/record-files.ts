@@ -1,31 +1,31 @@
 /** The lines of a flight record on the reader's clock. Use one instance for each request. The node need not be running. */
 import {
-  nodeFigures,
-  type Packed,
-  packedSchema,
+  nodeMetricAggregations,
+  type PackedSample,
+  packedSampleSchema,
   type RecordedEvent,
   type RecordedSample,
   recordedEventFields,
-  unpack,
+  unpackSample,
 } from '../../shared/contract/calls/recording.ts';
-import { type Traffic, trafficSchema } from '../../shared/contract/clients/traffic.ts';
+import { type ClientTraffic, clientTrafficSchema } from '../../shared/contract/clients/traffic.ts';
 import { FileCache, type TrackFile } from './file-cache.ts';
 import {
-  contentOf,
+  parseLineContent,
   type DetailTrack,
   linesInBlock,
   recorderFolder,
-  type Stamp,
+  type RecordTime,
   type StampedLine,
-  stampNow,
-  stampOf,
-  type Track,
+  recordTimeNow,
+  parseRecordTime,
+  type RecorderTrack,
 } from './format.ts';
 
 /** The two clocks of a stamp are not read at the same moment. A smaller difference is not a clock step. */
 const SAME_CLOCK_MS = 250;
 
-export interface Line extends StampedLine {
+export interface RecordLine extends StampedLine {
   /** On the reader's clock. */
   readonly atUnixMs: number;
 }
@@ -34,49 +34,49 @@ interface DatedFile extends TrackFile {
   readonly fromUnixMs: number;
   readonly toUnixMs: number;
   /** Keyed by boot id: puts a stamp of that boot on the reader's clock. */
-  readonly clocks: ReadonlyMap<string, ReturnType<typeof dater>>;
+  readonly clocks: ReadonlyMap<string, ReturnType<typeof createTimeCorrector>>;
 }
 
 interface TrackIndex {
-  readonly timeOf: ReturnType<typeof dater>;
+  readonly timeOf: ReturnType<typeof createTimeCorrector>;
   readonly undated: TrackFile[];
   readonly dated: DatedFile[];
 }
 
 export interface RecordOptions {
-  readonly now?: Stamp | undefined;
+  readonly now?: RecordTime | undefined;
   /** Shared by the requests for one record. */
   readonly cache?: FileCache | undefined;
 }
 
 /** Its methods throw the system's error. Call them one at a time. */
 export class RecordFiles {
-  readonly #now: Stamp;
+  readonly #now: RecordTime;
   readonly #cache: FileCache;
-  readonly #indexes = new Map<Track, TrackIndex>();
+  readonly #indexes = new Map<RecorderTrack, TrackIndex>();
 
   constructor(
     dataDir: string,
-    { now = stampNow(), cache = new FileCache(recorderFolder(dataDir)) }: RecordOptions = {},
+    { now = recordTimeNow(), cache = new FileCache(recorderFolder(dataDir)) }: RecordOptions = {},
   ) {
     this.#now = now;
     this.#cache = cache;
   }
 
   /** The time of the track's last line; -Infinity if it has none. */
-  async endOf(track: Track): Promise<number> {
+  async endOf(track: RecorderTrack): Promise<number> {
     return (await this.#filesFrom(track, Infinity))[0]?.toUnixMs ?? -Infinity;
   }
 
   /** The last lines of the track's newest file. */
-  async newest(track: Track, count: number): Promise<readonly Line[]> {
+  async newest(track: RecorderTrack, count: number): Promise<readonly RecordLine[]> {
     const [file] = await this.#filesFrom(track, Infinity);
     if (file === undefined) return [];
     return (await this.#cache.lines(file)).slice(-count).flatMap((text) => lineIn(track, file, text) ?? []);
   }
 
   /** In the order of writing, beginning with the last line before `fromUnixMs`. */
-  async *lines(track: Track, fromUnixMs: number): AsyncGenerator<Line, undefined> {
+  async *lines(track: RecorderTrack, fromUnixMs: number): AsyncGenerator<RecordLine, undefined> {
     let before: readonly string[] = [];
     let latestUnixMs = -Infinity;
     for (const file of await this.#filesFrom(track, fromUnixMs)) {
@@ -94,14 +94,14 @@ export class RecordFiles {
     }
   }
 
-  async linesAfter(track: Track, afterUnixMs: number): Promise<Line[]> {
-    const lines: Line[] = [];
+  async linesAfter(track: RecorderTrack, afterUnixMs: number): Promise<RecordLine[]> {
+    const lines: RecordLine[] = [];
     for await (const line of this.lines(track, afterUnixMs)) if (line.atUnixMs > afterUnixMs) lines.push(line);
     return lines;
   }
 
   /** The lines of `track` that the blocks of `saved` hold, beginning with the last block before `fromUnixMs`. */
-  async *savedLines(saved: DetailTrack, track: Track, period: { fromUnixMs: number; toUnixMs: number }) {
+  async *savedLines(saved: DetailTrack, track: RecorderTrack, period: { fromUnixMs: number; toUnixMs: number }) {
     for await (const { stamp, atUnixMs, text } of this.lines(saved, period.fromUnixMs)) {
       yield* dated(linesInBlock(text), { ...stamp, unixMs: atUnixMs }).filter((line) => line.track === track);
       if (atUnixMs > period.toUnixMs) return;
@@ -109,9 +109,9 @@ export class RecordFiles {
   }
 
   /** Oldest first, from the last file that begins before `fromUnixMs`. A file is dated by the files after it. */
-  async #filesFrom(track: Track, fromUnixMs: number): Promise<DatedFile[]> {
+  async #filesFrom(track: RecorderTrack, fromUnixMs: number): Promise<DatedFile[]> {
     const index = this.#indexes.get(track) ?? {
-      timeOf: dater(this.#now),
+      timeOf: createTimeCorrector(this.#now),
       undated: await this.#cache.list(track),
       dated: [],
     };
@@ -121,15 +121,15 @@ export class RecordFiles {
       if (file === undefined) return [...index.dated];
       const edges = (await this.#cache.edges(file)).toReversed().map((one) => ({ ...one, unixMs: index.timeOf(one) }));
       const [end, first] = [edges[0], edges.at(-1)];
-      const clocks = new Map(edges.toReversed().map((stamp) => [stamp.bootId, dater(stamp)]));
+      const clocks = new Map(edges.toReversed().map((stamp) => [stamp.bootId, createTimeCorrector(stamp)]));
       if (end && first) index.dated.unshift({ ...file, fromUnixMs: first.unixMs, toUnixMs: end.unixMs, clocks });
     }
     return index.dated.slice(index.dated.findLastIndex((file) => file.fromUnixMs < fromUnixMs));
   }
 }
 
-function lineIn(track: Track, { clocks }: DatedFile, text: string): Line | null {
-  const stamp = stampOf(text);
+function lineIn(track: RecorderTrack, { clocks }: DatedFile, text: string): RecordLine | null {
+  const stamp = parseRecordTime(text);
   return stamp && { track, stamp, text, atUnixMs: clocks.get(stamp.bootId)?.(stamp) ?? stamp.unixMs };
 }
 
@@ -144,40 +144,40 @@ function lastIndexWhere(sorted: readonly string[], holds: (text: string) => bool
   return low;
 }
 
-function dated(lines: readonly StampedLine[], end: Stamp): Line[] {
-  const timeOf = dater(end);
+function dated(lines: readonly StampedLine[], end: RecordTime): RecordLine[] {
+  const timeOf = createTimeCorrector(end);
   return lines
     .toReversed()
     .map(({ track, stamp, text }) => ({ track, stamp, text, atUnixMs: timeOf(stamp) }))
     .reverse();
 }
 
-const TRANSITIONS = Object.keys(nodeFigures).indexOf('transitions');
+const TRANSITIONS = Object.keys(nodeMetricAggregations).indexOf('transitions');
 
 /** Much cheaper than unpacking the sample. null: it is of 0.4.0 or earlier. */
-export const transitionsIn = ([, values]: Packed) => values[TRANSITIONS] ?? null;
+export const transitionsIn = ([, values]: PackedSample) => values[TRANSITIONS] ?? null;
 
 const eventSchema = recordedEventFields.omit({ atUnixMs: true });
-const listsSchema = trafficSchema.omit({ atUnixMs: true });
+const listsSchema = clientTrafficSchema.omit({ atUnixMs: true });
 
 // These functions return undefined for a damaged line.
 
-export function packedIn({ text }: Line): Packed | undefined {
-  return packedSchema.safeParse(contentOf(text)).data;
+export function parsePackedSample({ text }: RecordLine): PackedSample | undefined {
+  return packedSampleSchema.safeParse(parseLineContent(text)).data;
 }
 
-export function sampleIn(line: Line): RecordedSample | undefined {
-  const packed = packedIn(line);
-  return packed && unpack(line.atUnixMs, packed);
+export function parseSampleLine(line: RecordLine): RecordedSample | undefined {
+  const packed = parsePackedSample(line);
+  return packed && unpackSample(line.atUnixMs, packed);
 }
 
-export function eventIn({ atUnixMs, text }: Line): RecordedEvent | undefined {
-  const event = eventSchema.safeParse(contentOf(text)).data;
+export function parseEventLine({ atUnixMs, text }: RecordLine): RecordedEvent | undefined {
+  const event = eventSchema.safeParse(parseLineContent(text)).data;
   return event && { atUnixMs, ...event };
 }
 
-export function trafficIn({ atUnixMs, text }: Line): Traffic | undefined {
-  const lists = listsSchema.safeParse(contentOf(text)).data;
+export function parseTrafficLine({ atUnixMs, text }: RecordLine): ClientTraffic | undefined {
+  const lists = listsSchema.safeParse(parseLineContent(text)).data;
   return lists && { atUnixMs, ...lists };
 }
 
@@ -185,7 +185,7 @@ export function trafficIn({ atUnixMs, text }: Line): Traffic | undefined {
  * Puts the lines of a record on the reader's clock, even if the clock that wrote them was wrong.
  * The returned function takes the stamps of one track, newest first, and returns the time of each.
  */
-export function dater(now: Stamp): (stamp: Stamp) => number {
+export function createTimeCorrector(now: RecordTime): (stamp: RecordTime) => number {
   let later = { stamp: now, atUnixMs: now.unixMs };
   let bootUnixMs = now.unixMs - now.uptimeMs;
   return (stamp) => {
@@ -201,7 +201,7 @@ export function dater(now: Stamp): (stamp: Stamp) => number {
  * The time of a boot's last line. Its clock was either right, or as wrong as that of the next boot's first line. In no
  * case was it written after the next boot began.
  */
-function endOfBoot(last: Stamp, next: { readonly stamp: Stamp; readonly atUnixMs: number }): number {
+function endOfBoot(last: RecordTime, next: { readonly stamp: RecordTime; readonly atUnixMs: number }): number {
   // A container's uptime may be that of the machine around it, which goes on.
   const latestUnixMs = next.atUnixMs - (next.stamp.uptimeMs < last.uptimeMs ? next.stamp.uptimeMs : 0);
   const possible = [last.unixMs, last.unixMs - (next.stamp.unixMs - next.atUnixMs)].filter(

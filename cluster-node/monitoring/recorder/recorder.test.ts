@@ -5,45 +5,55 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import {
   type Measurement,
-  mapFigures,
-  nodeFigures,
-  peerFigures,
-  unpack,
+  mapMetrics,
+  nodeMetricAggregations,
+  peerMetricAggregations,
+  unpackSample,
 } from '../../shared/contract/calls/recording.ts';
-import { FILE_BYTES, filePath, keptFiles, lineOf, recorderFolder, type Stamp } from './format.ts';
+import {
+  TRACK_FILE_BYTES,
+  trackFilePath,
+  maxFilesPerTrack,
+  formatRecordLine,
+  recorderFolder,
+  type RecordTime,
+} from './format.ts';
 import { readLastRun } from './last-run.ts';
 import { readRecording } from './read.ts';
-import { Recorder } from './recorder.ts';
+import { FlightRecorder } from './recorder.ts';
 import { TrackWriter } from './track-writer.ts';
 
 const START = 1_800_000_000_000;
 const always = { fromUnixMs: 0, toUnixMs: Number.POSITIVE_INFINITY };
 let dataDir: string;
-let now: Stamp;
-let recorder: Recorder;
+let now: RecordTime;
+let recorder: FlightRecorder;
 
 beforeEach(async () => {
   dataDir = mkdtempSync(join(tmpdir(), 'recorder-'));
   now = { unixMs: START, bootId: 'first', uptimeMs: 5000 };
-  recorder = new Recorder({ dataDir, logger: pino({ level: 'silent' }), now: () => now });
+  recorder = new FlightRecorder({ dataDir, logger: pino({ level: 'silent' }), now: () => now });
   await recorder.begin();
 });
 afterEach(() => rmSync(dataDir, { recursive: true }));
 
-const later = (ms: number): Stamp => ({ ...now, unixMs: now.unixMs + ms, uptimeMs: now.uptimeMs + ms });
+const later = (ms: number): RecordTime => ({ ...now, unixMs: now.unixMs + ms, uptimeMs: now.uptimeMs + ms });
 const read = (period = always) => readRecording(dataDir, period, { now });
 
 /** The figures of these tests count as a problem, so the blocks hold copies of some lines. */
-const removeBlocks = () => rmSync(filePath(recorderFolder(dataDir), 'failures', 1));
+const removeBlocks = () => rmSync(trackFilePath(recorderFolder(dataDir), 'failures', 1));
 
 /** Records a node in a cluster of nine, with long figures. */
 async function record(seconds: number, figures: Partial<Measurement> = {}): Promise<void> {
-  const peers = Array.from({ length: 8 }, (_, at) => ({ memberSlot: at + 2, ...mapFigures(peerFigures, () => 20.5) }));
+  const peers = Array.from({ length: 8 }, (_, at) => ({
+    memberSlot: at + 2,
+    ...mapMetrics(peerMetricAggregations, () => 20.5),
+  }));
   for (let second = 0; second < seconds; second++) {
     now = later(1000);
     recorder.sample({
       spanMs: 1000,
-      ...mapFigures(nodeFigures, () => 123.456),
+      ...mapMetrics(nodeMetricAggregations, () => 123.456),
       heapUsedRatio: 0.1,
       oomKills: 7,
       peers,
@@ -57,26 +67,26 @@ test('the last hour is kept by the second, and the time before it by ten seconds
   await record(1, { commitP99Ms: 900, writes: 1 });
   for (let batch = 0; batch < 70; batch++) await record(100, { writes: 2 });
   removeBlocks();
-  const samples = (await read()).samples.map((packed) => unpack(...packed));
+  const samples = (await read()).samples.map((packed) => unpackSample(...packed));
   expect(samples[0]).toMatchObject({ atUnixMs: START + 10_000, spanMs: 10_000, commitP99Ms: 900, writes: 19 });
   expect(samples.slice(-3600).every(({ spanMs }) => spanMs === 1000)).toBe(true);
-  const bytesOf = (file: number) => statSync(filePath(recorderFolder(dataDir), 'tens', file)).size;
+  const bytesOf = (file: number) => statSync(trackFilePath(recorderFolder(dataDir), 'tens', file)).size;
   const tenBytes = (bytesOf(1) + bytesOf(2)) / 700;
-  expect(tenBytes * 8640).toBeLessThan((keptFiles.tens - 1) * FILE_BYTES);
+  expect(tenBytes * 8640).toBeLessThan((maxFilesPerTrack.tens - 1) * TRACK_FILE_BYTES);
 });
 
 test('a flood of events stays within the files of its track', async () => {
   const folder = recorderFolder(dataDir);
   const track = new TrackWriter(folder, 'events');
   for (let line = 0; line < 40; line++) {
-    track.add(lineOf(now, 'x'.repeat(FILE_BYTES / 3)));
+    track.add(formatRecordLine(now, 'x'.repeat(TRACK_FILE_BYTES / 3)));
     await track.write({ sync: false });
   }
   const sizes = readdirSync(folder)
     .filter((name) => name.startsWith('events'))
     .map((name) => statSync(join(folder, name)).size);
-  expect(sizes).toHaveLength(keptFiles.events);
-  expect(Math.max(...sizes)).toBeLessThanOrEqual(FILE_BYTES);
+  expect(sizes).toHaveLength(maxFilesPerTrack.events);
+  expect(Math.max(...sizes)).toBeLessThanOrEqual(TRACK_FILE_BYTES);
 });
 
 test('what cannot be written waits, and what does not fit is counted', async () => {
@@ -95,7 +105,7 @@ test('what cannot be written waits, and what does not fit is counted', async () 
 
 test('a torn line costs only itself', async () => {
   await record(2);
-  appendFileSync(filePath(recorderFolder(dataDir), 'seconds', 1), `\n[${now.unixMs},"first",7000,[1000,[1,\0\0\0`);
+  appendFileSync(trackFilePath(recorderFolder(dataDir), 'seconds', 1), `\n[${now.unixMs},"first",7000,[1000,[1,\0\0\0`);
   await record(2);
   expect((await read()).samples).toHaveLength(4);
 });
@@ -120,16 +130,16 @@ test('lines from before a step of the clock are dated by the clock as it is now'
 });
 
 test('the way a run ended is told from its last lines, the boot and the kills of the kernel', async () => {
-  const way = async (at: Stamp, oomKills = 7) => (await readLastRun(dataDir, { now: at, oomKills }))?.way;
+  const route = async (at: RecordTime, oomKills = 7) => (await readLastRun(dataDir, { now: at, oomKills }))?.way;
   await record(2);
-  expect(await way(later(1000))).toBe('killed');
-  expect(await way(later(1000), 8)).toBe('outOfMemory');
-  expect(await way(later(3_600_000), 8)).toBe('killed');
-  expect(await way({ ...later(1000), bootId: 'second' })).toBe('hostRestarted');
+  expect(await route(later(1000))).toBe('killed');
+  expect(await route(later(1000), 8)).toBe('outOfMemory');
+  expect(await route(later(3_600_000), 8)).toBe('killed');
+  expect(await route({ ...later(1000), bootId: 'second' })).toBe('hostRestarted');
   await record(1, { heapUsedRatio: 0.97 });
-  expect(await way(later(1000))).toBe('outOfMemory');
+  expect(await route(later(1000))).toBe('outOfMemory');
   recorder.end(0);
-  expect(await way(later(1000), 8)).toBe('stopped');
+  expect(await route(later(1000), 8)).toBe('stopped');
   recorder.end(6);
   expect(await readLastRun(dataDir, { now: later(500), oomKills: 7 })).toEqual({
     way: 'failed',

@@ -7,41 +7,49 @@ import type { Logger } from 'pino';
 import type { NodeEvent } from '../../shared/contract/calls/admin.ts';
 import {
   type Measurement,
-  pack,
+  packSample,
   type RecordedEvent,
   type RecorderEventKind,
 } from '../../shared/contract/calls/recording.ts';
-import { mergeTraffic, RECORDED_ROWS, type Traffic } from '../../shared/contract/clients/traffic.ts';
+import { mergeTraffic, RECORDED_TRAFFIC_ROWS, type ClientTraffic } from '../../shared/contract/clients/traffic.ts';
 import type { SystemError } from '../../shared/contract/common/system-error.ts';
 import { AnomalyDetector, hasTransition } from './anomalies.ts';
-import { DetailKeeper, MINUTES_BEFORE } from './detail-keeper.ts';
-import { detailTracks, lineOf, recorderFolder, STEP_MS, type Stamp, stampNow, type Track } from './format.ts';
-import { HostFigures, oomKillsNow } from './host-figures.ts';
-import { exitInWords, readLastRun } from './last-run.ts';
-import { type Line, RecordFiles, sampleIn } from './record-files.ts';
-import { Rollups } from './rollups.ts';
+import { AnomalyDetailSaver, MINUTES_BEFORE_ANOMALY } from './detail-keeper.ts';
+import {
+  detailTracks,
+  formatRecordLine,
+  recorderFolder,
+  TIER_STEP_MS,
+  type RecordTime,
+  recordTimeNow,
+  type RecorderTrack,
+} from './format.ts';
+import { HostMetricsReader, oomKillsNow } from './host-figures.ts';
+import { describeExitCode, readLastRun } from './last-run.ts';
+import { type RecordLine, RecordFiles, parseSampleLine } from './record-files.ts';
+import { SampleRollups } from './rollups.ts';
 import { TrackWriter } from './track-writer.ts';
 
 /** Ten samples, with room for ticks that come early. */
 const SYNC_MS = 9500;
 /** Each write costs at least a page on the disk. After a crash, the unwritten minutes are rebuilt from the tens. */
 const MINUTES_PER_WRITE = 15;
-const MOST_TEXT_LENGTH = 1000;
+const MAX_TEXT_LENGTH = 1000;
 
 export type NewEvent = Omit<RecordedEvent, 'atUnixMs'> & { readonly kind: RecorderEventKind | NodeEvent['kind'] };
 
-export class Recorder {
-  readonly host: HostFigures;
+export class FlightRecorder {
+  readonly host: HostMetricsReader;
   /** How the previous run ended. It is known after `begin`. */
   lastRun: RecordedEvent['lastRun'];
   readonly #dataDir: string;
   readonly #logger: Logger;
-  readonly #now: () => Stamp;
-  readonly #tracks: Record<Track, TrackWriter>;
+  readonly #now: () => RecordTime;
+  readonly #tracks: Record<RecorderTrack, TrackWriter>;
   readonly #detector = new AnomalyDetector();
-  readonly #details = new DetailKeeper((track, block) => this.#tracks[track].add(block));
-  readonly #rollups = new Rollups((tier, stamp, sample) => {
-    this.#tracks[tier].add(lineOf(stamp, pack(sample)));
+  readonly #details = new AnomalyDetailSaver((track, block) => this.#tracks[track].add(block));
+  readonly #rollups = new SampleRollups((tier, stamp, sample) => {
+    this.#tracks[tier].add(formatRecordLine(stamp, packSample(sample)));
     if (tier === 'minutes') this.#details.endMinute();
   });
   #unsyncedMs = 0;
@@ -49,12 +57,12 @@ export class Recorder {
   #hasNews = false;
   #isFailing = false;
 
-  constructor({ dataDir, logger, now = stampNow }: { dataDir: string; logger: Logger; now?: () => Stamp }) {
-    this.host = new HostFigures(dataDir);
+  constructor({ dataDir, logger, now = recordTimeNow }: { dataDir: string; logger: Logger; now?: () => RecordTime }) {
+    this.host = new HostMetricsReader(dataDir);
     this.#dataDir = dataDir;
     this.#logger = logger;
     this.#now = now;
-    const writer = (track: Track) => new TrackWriter(recorderFolder(dataDir), track);
+    const writer = (track: RecorderTrack) => new TrackWriter(recorderFolder(dataDir), track);
     this.#tracks = {
       events: writer('events'),
       seconds: writer('seconds'),
@@ -80,7 +88,7 @@ export class Recorder {
 
   event(event: NewEvent): void {
     this.#detector.takeEvent(event);
-    this.#add('events', { ...event, text: event.text.slice(0, MOST_TEXT_LENGTH) });
+    this.#add('events', { ...event, text: event.text.slice(0, MAX_TEXT_LENGTH) });
     this.#write();
   }
 
@@ -89,7 +97,7 @@ export class Recorder {
     const anomalies = this.#detector.takeSample(measured, stamp.unixMs);
     const sample = { ...measured, transitions: Number(hasTransition(anomalies)) };
     this.#rollups.closeBefore(stamp, sample);
-    this.#add('seconds', pack(sample), stamp);
+    this.#add('seconds', packSample(sample), stamp);
     this.#details.note(anomalies);
     this.#rollups.add('seconds', stamp, sample);
     this.#unsyncedMs += sample.spanMs;
@@ -97,9 +105,9 @@ export class Recorder {
   }
 
   /** It is written with the next sample. */
-  traffic(traffic: Traffic): void {
+  traffic(traffic: ClientTraffic): void {
     // The line has its own stamp.
-    const { atUnixMs: _, ...lists } = mergeTraffic([traffic], RECORDED_ROWS);
+    const { atUnixMs: _, ...lists } = mergeTraffic([traffic], RECORDED_TRAFFIC_ROWS);
     this.#add('traffic', lists);
   }
 
@@ -110,7 +118,12 @@ export class Recorder {
 
   /** For the `exit` event of the process. */
   end(exitCode: number, systemError?: SystemError): void {
-    this.#add('events', { kind: 'runEnded', text: exitInWords(exitCode), exitCode, systemError } satisfies NewEvent);
+    this.#add('events', {
+      kind: 'runEnded',
+      text: describeExitCode(exitCode),
+      exitCode,
+      systemError,
+    } satisfies NewEvent);
     for (const track of Object.values(this.#tracks)) track.writeAtExit();
   }
 
@@ -120,7 +133,7 @@ export class Recorder {
     // Earlier releases do not count transitions.
     const detector = new AnomalyDetector();
     for (const { tier, line } of await uncombinedSamples(files)) {
-      const sample = sampleIn(line);
+      const sample = parseSampleLine(line);
       if (sample === undefined) continue;
       sample.transitions ??= Number(hasTransition(detector.takeSample(sample, line.atUnixMs)));
       this.#rollups.add(tier, line.stamp, sample);
@@ -132,7 +145,7 @@ export class Recorder {
   }
 
   #add(track: 'seconds' | 'events' | 'traffic', content: unknown, stamp = this.#now()): void {
-    const line = lineOf(stamp, content);
+    const line = formatRecordLine(stamp, content);
     this.#tracks[track].add(line);
     this.#details.add({ track, stamp, text: line.slice(1) });
     this.#hasNews = true;
@@ -148,7 +161,7 @@ export class Recorder {
         const sync = this.#unsyncedMs >= SYNC_MS;
         if (sync) this.#unsyncedMs = 0;
         this.#hasNews = false;
-        await this.host.lookAtDisk();
+        await this.host.checkDisk();
         await this.#tracks.events.write({ sync });
         await this.#tracks.seconds.write({ sync });
         // The one-second samples cover any ten-second samples that a power cut loses.
@@ -189,11 +202,11 @@ export class Recorder {
  */
 async function uncombinedSamples(files: RecordFiles) {
   // Earlier releases have no minutes and hours. Reading days of their samples would delay the node's start.
-  const previousHour = Math.floor((await files.endOf('seconds')) / STEP_MS.hours) - 1;
-  let afterUnixMs = Math.max(await files.endOf('hours'), previousHour * STEP_MS.hours);
-  const found: { tier: 'minutes' | 'tens' | 'seconds'; line: Line }[] = [];
+  const previousHour = Math.floor((await files.endOf('seconds')) / TIER_STEP_MS.hours) - 1;
+  let afterUnixMs = Math.max(await files.endOf('hours'), previousHour * TIER_STEP_MS.hours);
+  const found: { tier: 'minutes' | 'tens' | 'seconds'; line: RecordLine }[] = [];
   for (const tier of ['minutes', 'tens', 'seconds'] as const)
-    for (const line of await files.linesAfter(tier, afterUnixMs + STEP_MS.seconds / 2)) {
+    for (const line of await files.linesAfter(tier, afterUnixMs + TIER_STEP_MS.seconds / 2)) {
       found.push({ tier, line });
       afterUnixMs = line.atUnixMs;
     }
@@ -201,11 +214,12 @@ async function uncombinedSamples(files: RecordFiles) {
 }
 
 /** The last minutes of the previous run, oldest first. Throws the system's error. */
-async function unsavedMinutes(files: RecordFiles): Promise<Line[][]> {
-  const minuteOf = (atUnixMs: number) => Math.floor((atUnixMs - STEP_MS.seconds) / STEP_MS.minutes);
-  let afterUnixMs = (minuteOf(await files.endOf('seconds')) - MINUTES_BEFORE) * STEP_MS.minutes + STEP_MS.seconds - 1;
+async function unsavedMinutes(files: RecordFiles): Promise<RecordLine[][]> {
+  const minuteOf = (atUnixMs: number) => Math.floor((atUnixMs - TIER_STEP_MS.seconds) / TIER_STEP_MS.minutes);
+  let afterUnixMs =
+    (minuteOf(await files.endOf('seconds')) - MINUTES_BEFORE_ANOMALY) * TIER_STEP_MS.minutes + TIER_STEP_MS.seconds - 1;
   for (const track of detailTracks) afterUnixMs = Math.max(afterUnixMs, await files.endOf(track));
-  let lines: Line[] = [];
+  let lines: RecordLine[] = [];
   for (const track of ['seconds', 'traffic', 'events'] as const)
     lines = lines.concat(await files.linesAfter(track, afterUnixMs));
   lines.sort((a, b) => a.atUnixMs - b.atUnixMs);

@@ -1,12 +1,12 @@
 import { expect, test, vi } from 'vitest';
 import { RecorderSampler, type SamplerParts } from './sampler.ts';
-import { Tally } from './tally.ts';
+import { SampleCounters } from './tally.ts';
 
 test('records how many writes failed, and the last reason in words', () => {
-  const tally = new Tally();
+  const tally = new SampleCounters();
   const recorder = { event: vi.fn(), sample: vi.fn(), traffic: vi.fn(), host: { take: () => ({}) } };
-  const look = () => ({ core: { peers: [] }, serving: { probes: [], refusal: null } });
-  const parts = { recorder, tally, look, alarms: { list: () => [] }, logger: { warn: () => {} }, self: 1 };
+  const poll = () => ({ core: { peers: [] }, serving: { probes: [], refusal: null } });
+  const parts = { recorder, tally, poll, alarms: { list: () => [] }, logger: { warn: () => {} }, self: 1 };
   const sampler = new RecorderSampler(parts as unknown as SamplerParts);
   sampler.sample(0);
   tally.onWriteFailed('timeout');

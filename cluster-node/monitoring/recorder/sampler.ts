@@ -2,12 +2,12 @@
 import type { Logger } from 'pino';
 import type { Alarm } from '../../shared/contract/common/alarms.ts';
 import type { Measurement } from '../../shared/contract/calls/recording.ts';
-import { probeFigure, type ServingReport, servingFigures } from '../../shared/contract/clients/serving.ts';
+import { probeMetricValue, type ServingReport, servingMetrics } from '../../shared/contract/clients/serving.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 import { LONG_PAUSE_MS, LONG_SYNC_MS } from '../../shared/contract/common/conditions.ts';
-import { Circumstances } from './circumstances.ts';
-import type { NewEvent, Recorder } from './recorder.ts';
-import type { Tally, UnavailableReason } from './tally.ts';
+import { HostContextRecorder } from './circumstances.ts';
+import type { NewEvent, FlightRecorder } from './recorder.ts';
+import type { SampleCounters, UnavailableReason } from './tally.ts';
 
 const CLOCK_STEP_MS = 500;
 /** A lasting problem gets one event in this time. The samples have the rest. */
@@ -23,8 +23,8 @@ const FAILURE_TEXTS: Readonly<Record<UnavailableReason, string>> = {
 };
 
 export interface SamplerParts {
-  readonly recorder: Recorder;
-  readonly tally: Tally;
+  readonly recorder: FlightRecorder;
+  readonly tally: SampleCounters;
   readonly logger: Logger;
   readonly alarms: { list(): readonly Alarm[] };
   /** This node's member slot. */
@@ -32,7 +32,7 @@ export interface SamplerParts {
   /** Called once for each sample. */
   readonly events?: (nowMs: number) => readonly NewEvent[];
   readonly onSample?: (measured: Measurement, nowMs: number) => void;
-  readonly look: () => {
+  readonly poll: () => {
     readonly core: Pick<
       CoreStatus,
       'believedLeader' | 'leaderBallot' | 'quorumConnected' | 'decidedUpTo' | 'appliedUpTo' | 'undecidedSlots' | 'peers'
@@ -58,15 +58,15 @@ export interface SamplerParts {
 
 export class RecorderSampler {
   readonly #parts: SamplerParts;
-  readonly #circumstances: Circumstances;
-  readonly #toldAtMs = new Map<NewEvent['kind'], number>();
+  readonly #circumstances: HostContextRecorder;
+  readonly #reportedAtMs = new Map<NewEvent['kind'], number>();
   #sampledAtMs: number | null = null;
   /** Wall clock minus monotonic clock. */
   #clockGapMs: number | null = null;
 
   constructor(parts: SamplerParts) {
     this.#parts = parts;
-    this.#circumstances = new Circumstances(parts.recorder);
+    this.#circumstances = new HostContextRecorder(parts.recorder);
   }
 
   /** Call it after the tally's `onTick`, so that a pause is in the sample that covers it. `nowMs` is monotonic. */
@@ -81,15 +81,15 @@ export class RecorderSampler {
     this.#parts.onSample?.(measured, nowMs);
     for (const event of this.#parts.events?.(nowMs) ?? []) this.#tell(event);
     for (const event of overLimits(measured, this.#parts.tally.failure)) {
-      if (nowMs - (this.#toldAtMs.get(event.kind) ?? -REPEAT_MS) < REPEAT_MS) continue;
-      this.#toldAtMs.set(event.kind, nowMs);
+      if (nowMs - (this.#reportedAtMs.get(event.kind) ?? -REPEAT_MS) < REPEAT_MS) continue;
+      this.#reportedAtMs.set(event.kind, nowMs);
       this.#tell(event);
     }
   }
 
   #measure(nowMs: number): Measurement {
-    const { recorder, tally, look, self } = this.#parts;
-    const { core, isDiskFull, isMemoryShort, serving, ...sizes } = look();
+    const { recorder, tally, poll, self } = this.#parts;
+    const { core, isDiskFull, isMemoryShort, serving, ...sizes } = poll();
     const { figures, traffic } = tally.clients.endSecond();
     if (traffic !== null) recorder.traffic(traffic);
     const spanMs = nowMs - (this.#sampledAtMs ?? nowMs);
@@ -108,8 +108,8 @@ export class RecorderSampler {
       ...sizes,
       ...figures,
       ...counted,
-      ...servingFigures(serving, self),
-      peers: peers.map((peer) => ({ ...peer, probe: probeFigure(serving.probes, peer.memberSlot) })),
+      ...servingMetrics(serving, self),
+      peers: peers.map((peer) => ({ ...peer, probe: probeMetricValue(serving.probes, peer.memberSlot) })),
       ...recorder.host.take(spanMs),
     };
   }

@@ -2,12 +2,12 @@
 import {
   MAX_SURVEY_PERIODS,
   type RecordedPeriod,
-  type RecordSurvey,
-  unpack,
+  type FlightRecordSummary,
+  unpackSample,
 } from '../../shared/contract/calls/recording.ts';
 import { AnomalyDetector, hasTransition } from './anomalies.ts';
-import { linesWithSaved, sampleLines } from './merge-tracks.ts';
-import { eventIn, packedIn, type RecordFiles, transitionsIn } from './record-files.ts';
+import { linesWithSavedDetail, sampleLines } from './merge-tracks.ts';
+import { parseEventLine, parsePackedSample, type RecordFiles, transitionsIn } from './record-files.ts';
 
 /** A longer time between two samples is a gap in the record. */
 const GAP_MS = 15_000;
@@ -15,10 +15,10 @@ const GAP_MS = 15_000;
 const SAMPLES_PER_PAGE = 20_000;
 
 /** Throws the system's error. */
-export async function surveyRecord(files: RecordFiles, period: RecordedPeriod): Promise<RecordSurvey> {
-  const found: RecordSurvey = { recorded: [], transitions: [], summarized: [], nextUnixMs: null };
+export async function summarizeFlightRecord(files: RecordFiles, period: RecordedPeriod): Promise<FlightRecordSummary> {
+  const found: FlightRecordSummary = { recorded: [], transitions: [], summarized: [], nextUnixMs: null };
   await surveySamples(files, period, found);
-  for (const { fromUnixMs, toUnixMs } of found.recorded) found.transitions.push(moment(fromUnixMs), moment(toUnixMs));
+  for (const { fromUnixMs, toUnixMs } of found.recorded) found.transitions.push(time(fromUnixMs), time(toUnixMs));
   await surveyEvents(files, { ...period, toUnixMs: found.nextUnixMs ?? period.toUnixMs }, found);
   return {
     // Joining these across gaps would claim more than the record holds, so the oldest are left out instead.
@@ -29,7 +29,7 @@ export async function surveyRecord(files: RecordFiles, period: RecordedPeriod): 
   };
 }
 
-async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: RecordSurvey): Promise<void> {
+async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: FlightRecordSummary): Promise<void> {
   // Earlier releases do not count transitions.
   const detector = new AnomalyDetector();
   let samplesRead = 0;
@@ -43,12 +43,13 @@ async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: 
       found.nextUnixMs = line.atUnixMs;
       return;
     }
-    const packed = packedIn(line);
+    const packed = parsePackedSample(line);
     if (packed === undefined) continue;
     const within = { fromUnixMs: beganUnixMs, toUnixMs: line.atUnixMs };
     append(found.recorded, within);
     let transitions =
-      transitionsIn(packed) ?? Number(hasTransition(detector.takeSample(unpack(line.atUnixMs, packed), line.atUnixMs)));
+      transitionsIn(packed) ??
+      Number(hasTransition(detector.takeSample(unpackSample(line.atUnixMs, packed), line.atUnixMs)));
     if (transitions === 0) continue;
     if (source === 'tens' || source === 'seconds') {
       appendEnds(found.transitions, within);
@@ -56,7 +57,7 @@ async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: 
     }
     const sources = ['tens', 'failures', 'slowdowns', 'seconds'] as const;
     for await (const fine of sampleLines(files, sources, { ...within, within })) {
-      const finePacked = packedIn(fine.line);
+      const finePacked = parsePackedSample(fine.line);
       const count = (finePacked && transitionsIn(finePacked)) ?? 1;
       if (count > 0) appendEnds(found.transitions, { fromUnixMs: fine.beganUnixMs, toUnixMs: fine.line.atUnixMs });
       transitions -= count;
@@ -66,26 +67,26 @@ async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: 
   }
 }
 
-async function surveyEvents(files: RecordFiles, period: RecordedPeriod, found: RecordSurvey): Promise<void> {
+async function surveyEvents(files: RecordFiles, period: RecordedPeriod, found: FlightRecordSummary): Promise<void> {
   const detector = new AnomalyDetector();
-  for await (const line of linesWithSaved(files, 'events', period)) {
-    const event = eventIn(line);
+  for await (const line of linesWithSavedDetail(files, 'events', period)) {
+    const event = parseEventLine(line);
     if (event === undefined) continue;
     const { atUnixMs, lastRun } = event;
-    if (atUnixMs <= period.toUnixMs && detector.takeEvent(event)) found.transitions.push(moment(atUnixMs));
+    if (atUnixMs <= period.toUnixMs && detector.takeEvent(event)) found.transitions.push(time(atUnixMs));
     if (lastRun === undefined) continue;
-    found.transitions.push(moment(atUnixMs - lastRun.agoMs));
+    found.transitions.push(time(atUnixMs - lastRun.agoMs));
     found.recorded.push({ fromUnixMs: atUnixMs - lastRun.agoMs, toUnixMs: atUnixMs });
     if (atUnixMs > period.toUnixMs) return;
   }
 }
 
-const moment = (atUnixMs: number) => ({ fromUnixMs: atUnixMs, toUnixMs: atUnixMs });
+const time = (atUnixMs: number) => ({ fromUnixMs: atUnixMs, toUnixMs: atUnixMs });
 
 /** The sample of a frozen process may span days, in which nothing changed. */
 function appendEnds(sorted: RecordedPeriod[], { fromUnixMs, toUnixMs }: RecordedPeriod): void {
-  append(sorted, moment(fromUnixMs));
-  append(sorted, moment(toUnixMs));
+  append(sorted, time(fromUnixMs));
+  append(sorted, time(toUnixMs));
 }
 
 function append(sorted: RecordedPeriod[], period: RecordedPeriod, gapMs = GAP_MS): void {

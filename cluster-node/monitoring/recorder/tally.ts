@@ -24,7 +24,7 @@ interface PeerTally {
   counts: ReturnType<typeof noPeerCounts>;
 }
 
-export class Tally {
+export class SampleCounters {
   counts = noCounts();
   /** Why the last write failed. */
   failure: UnavailableReason | null = null;

@@ -3,31 +3,31 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type Measurement, type RecordingRequest, unpack } from '../../shared/contract/calls/recording.ts';
+import { type Measurement, type RecordingRequest, unpackSample } from '../../shared/contract/calls/recording.ts';
 import {
-  FILE_BYTES,
-  fileNumbers,
-  keptFiles,
-  lineOf,
+  TRACK_FILE_BYTES,
+  trackFileNumbers,
+  maxFilesPerTrack,
+  formatRecordLine,
   recorderFolder,
-  type Stamp,
-  STEP_MS,
-  type Track,
+  type RecordTime,
+  TIER_STEP_MS,
+  type RecorderTrack,
 } from './format.ts';
 import { readRecording } from './read.ts';
 import { RecordFiles } from './record-files.ts';
-import { Recorder } from './recorder.ts';
-import { surveyRecord } from './survey.ts';
+import { FlightRecorder } from './recorder.ts';
+import { summarizeFlightRecord } from './survey.ts';
 import { TrackWriter } from './track-writer.ts';
 
-const { minutes: MINUTE, hours: HOUR } = STEP_MS;
+const { minutes: MINUTE, hours: HOUR } = TIER_STEP_MS;
 /** Samples of a real node do not end on whole seconds. */
 const START = 1_800_000_000_370;
 const always = { fromUnixMs: 0, toUnixMs: Infinity };
-const calm = { ...unpack(0, [1000, [], []]), believedLeader: 1, hasQuorum: 1, writes: 1, commitP99Ms: 4 };
+const calm = { ...unpackSample(0, [1000, [], []]), believedLeader: 1, hasQuorum: 1, writes: 1, commitP99Ms: 4 };
 let dataDir: string;
-let now: Stamp;
-let recorder: Recorder;
+let now: RecordTime;
+let recorder: FlightRecorder;
 
 beforeEach(async () => {
   dataDir = mkdtempSync(join(tmpdir(), 'tiers-'));
@@ -37,7 +37,7 @@ beforeEach(async () => {
 afterEach(() => rmSync(dataDir, { recursive: true }));
 
 async function start(): Promise<void> {
-  recorder = new Recorder({ dataDir, logger: pino({ level: 'silent' }), now: () => now });
+  recorder = new FlightRecorder({ dataDir, logger: pino({ level: 'silent' }), now: () => now });
   await recorder.begin();
 }
 
@@ -53,7 +53,7 @@ async function record(seconds: number, figures: Partial<Measurement> = {}): Prom
   }
 }
 
-function expire(...tracks: Track[]): void {
+function expire(...tracks: RecorderTrack[]): void {
   for (const track of tracks) for (const file of globSync(join(recorderFolder(dataDir), `${track}-*`))) rmSync(file);
 }
 
@@ -62,7 +62,7 @@ async function read(request: Partial<RecordingRequest> = {}) {
   const samples = [];
   for (let fromUnixMs: number | null = 0; fromUnixMs !== null; ) {
     const page = await readRecording(dataDir, { ...always, ...request, fromUnixMs }, { now, pageLength: 30_000 });
-    samples.push(...page.samples.map((packed) => unpack(...packed)));
+    samples.push(...page.samples.map((packed) => unpackSample(...packed)));
     fromUnixMs = page.nextUnixMs;
   }
   return samples;
@@ -76,8 +76,10 @@ async function detailedMinutes(request: Partial<RecordingRequest> = {}): Promise
 }
 
 test('the files take at most 128 MiB, and hold 13 months of long lines', () => {
-  expect(Object.values(keptFiles).reduce((sum, files) => sum + files * FILE_BYTES, 0)).toBeLessThanOrEqual(2 ** 27);
-  expect((keptFiles.hours - 1) * FILE_BYTES).toBeGreaterThan(397 * 24 * 1200);
+  expect(Object.values(maxFilesPerTrack).reduce((sum, files) => sum + files * TRACK_FILE_BYTES, 0)).toBeLessThanOrEqual(
+    2 ** 27,
+  );
+  expect((maxFilesPerTrack.hours - 1) * TRACK_FILE_BYTES).toBeGreaterThan(397 * 24 * 1200);
 });
 
 test('an hour with crashes and a reboot is one sample with all its counts and peaks', async () => {
@@ -109,7 +111,7 @@ test('seconds are kept around the start and the end of a lasting problem, but no
   expire('seconds', 'tens');
   expect(await detailedMinutes()).toEqual(expected);
   expect(writesIn(await read())).toBe(3600);
-  const { transitions, summarized } = await surveyRecord(new RecordFiles(dataDir, { now }), always);
+  const { transitions, summarized } = await summarizeFlightRecord(new RecordFiles(dataDir, { now }), always);
   expect(transitions.map(({ fromUnixMs }) => Math.floor(fromUnixMs / 1000) % 7200)).toEqual([0, 630, 2430, 3600]);
   expect(summarized).toEqual([]);
 });
@@ -118,15 +120,15 @@ test('a problem that recurs for days does not displace the blocks of earlier pro
   const track = new TrackWriter(recorderFolder(dataDir), 'slowdowns');
   const fillFiles = async (count: number, eachMs: number) => {
     for (let file = 0; file < count; file++) {
-      track.add(lineOf(now, 'x'.repeat(0.6 * FILE_BYTES)));
+      track.add(formatRecordLine(now, 'x'.repeat(0.6 * TRACK_FILE_BYTES)));
       pass(eachMs);
-      track.add(lineOf(now, 'x'));
+      track.add(formatRecordLine(now, 'x'));
       await track.write({ sync: false });
     }
-    return fileNumbers(recorderFolder(dataDir), 'slowdowns');
+    return trackFileNumbers(recorderFolder(dataDir), 'slowdowns');
   };
   await fillFiles(3, 48 * HOUR);
-  const kept = await fillFiles(keptFiles.slowdowns + 3, HOUR);
-  expect([kept.length, ...kept.slice(0, 3)]).toEqual([keptFiles.slowdowns, 1, 2, 3]);
+  const kept = await fillFiles(maxFilesPerTrack.slowdowns + 3, HOUR);
+  expect([kept.length, ...kept.slice(0, 3)]).toEqual([maxFilesPerTrack.slowdowns, 1, 2, 3]);
   expect((await fillFiles(4, 31 * 24 * HOUR))[0]).toBeGreaterThan(3);
 });

@@ -3,11 +3,18 @@ import { appendFileSync } from 'node:fs';
 import { appendFile, rm, stat, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { makeFolder, syncFolder } from '../../storage/files.ts';
-import { outerStamps } from './file-cache.ts';
-import { FILE_BYTES, fileNumbers, filePath, isDetailTrack, keptFiles, type Track } from './format.ts';
+import { firstAndLastTimes } from './file-cache.ts';
+import {
+  TRACK_FILE_BYTES,
+  trackFileNumbers,
+  trackFilePath,
+  isDetailTrack,
+  maxFilesPerTrack,
+  type RecorderTrack,
+} from './format.ts';
 
 /** About 15 minutes of one-second samples. Beyond it the oldest lines are dropped. */
-const MOST_WAITING_BYTES = FILE_BYTES;
+const MAX_WAITING_BYTES = TRACK_FILE_BYTES;
 /** With less free space than four segments of the log, short-term tracks shrink to two files and the others stop growing. */
 const SCARCE_BYTES = 64 * 2 ** 20;
 const FILES_WHEN_SCARCE = 2;
@@ -17,14 +24,14 @@ export class TrackWriter {
   /** Lines that were never written. The owner resets it. */
   dropped = 0;
   readonly #folder: string;
-  readonly #track: Track;
+  readonly #track: RecorderTrack;
   readonly #waiting: Buffer[] = [];
   #waitingBytes = 0;
   /** null: the folder must be scanned first. */
   #file: { readonly path: string; bytes: number; isNameSynced?: boolean } | null = null;
   #isSynced = true;
 
-  constructor(folder: string, track: Track) {
+  constructor(folder: string, track: RecorderTrack) {
     this.#folder = folder;
     this.#track = track;
   }
@@ -37,7 +44,7 @@ export class TrackWriter {
     const bytes = Buffer.from(line);
     this.#waiting.push(bytes);
     this.#waitingBytes += bytes.length;
-    for (; this.#waitingBytes > MOST_WAITING_BYTES; this.dropped++) this.#forget(1);
+    for (; this.#waitingBytes > MAX_WAITING_BYTES; this.dropped++) this.#forget(1);
   }
 
   /** One call at a time. Throws the system's error; the lines are then written again, and readers skip repeated ones. */
@@ -47,7 +54,7 @@ export class TrackWriter {
     if (this.#file !== null && last === undefined && (this.#isSynced || !sync)) return;
     const batch = Buffer.concat(this.#waiting);
     try {
-      if (this.#file === null || this.#file.bytes + batch.length > FILE_BYTES)
+      if (this.#file === null || this.#file.bytes + batch.length > TRACK_FILE_BYTES)
         this.#file = await this.#fileWithRoom(batch.length);
       await appendFile(this.#file.path, batch, { mode: 0o600, flush: sync });
       this.#file.bytes += batch.length;
@@ -78,18 +85,18 @@ export class TrackWriter {
   }
 
   async #fileWithRoom(wantedBytes: number): Promise<{ path: string; bytes: number }> {
-    const pathOf = (number: number) => filePath(this.#folder, this.#track, number);
+    const pathOf = (number: number) => trackFilePath(this.#folder, this.#track, number);
     await makeFolder(this.#folder);
-    const numbers = await fileNumbers(this.#folder, this.#track);
+    const numbers = await trackFileNumbers(this.#folder, this.#track);
     const newest = numbers.at(-1);
     if (newest !== undefined) {
       const { size } = await stat(pathOf(newest));
-      if (size + wantedBytes <= FILE_BYTES) return { path: pathOf(newest), bytes: size };
+      if (size + wantedBytes <= TRACK_FILE_BYTES) return { path: pathOf(newest), bytes: size };
     }
     const { bavail, bsize } = await statfs(this.#folder);
     const isLongTerm = this.#track === 'minutes' || this.#track === 'hours' || isDetailTrack(this.#track);
     const whenScarce = Math.max(FILES_WHEN_SCARCE, isLongTerm ? numbers.length : 0);
-    const kept = Math.min(keptFiles[this.#track], bavail * bsize < SCARCE_BYTES ? whenScarce : Infinity);
+    const kept = Math.min(maxFilesPerTrack[this.#track], bavail * bsize < SCARCE_BYTES ? whenScarce : Infinity);
     let paths = numbers.map(pathOf);
     if (isDetailTrack(this.#track) && paths.length >= kept) paths = await leastValuableFirst(paths);
     for (const old of paths.slice(0, 1 - kept)) await rm(old, { force: true });
@@ -107,7 +114,7 @@ export class TrackWriter {
 async function leastValuableFirst(paths: readonly string[]): Promise<string[]> {
   const files: { path: string; fromUnixMs: number; toUnixMs: number | undefined }[] = [];
   for (const path of paths) {
-    const [first, last] = await outerStamps(path);
+    const [first, last] = await firstAndLastTimes(path);
     files.push({ path, fromUnixMs: first?.unixMs ?? 0, toUnixMs: last?.unixMs });
   }
   const nowUnixMs = files.at(-1)?.toUnixMs ?? files.at(-1)?.fromUnixMs ?? 0;

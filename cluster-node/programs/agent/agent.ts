@@ -8,12 +8,12 @@
 import { homedir, hostname } from 'node:os';
 import { parseArgs } from 'node:util';
 import { AGENT_PROTOCOL_VERSION, MAX_AGENT_LINE_BYTES } from '../../shared/contract/calls/agent.ts';
-import { type HostPlace, hostPlace } from '../../shared/contract/host/host-layout.ts';
+import { type HostPaths, hostPaths } from '../../shared/contract/host/host-layout.ts';
 import { VERSION } from '../../shared/basics/version.ts';
 import { LineSplitter } from '../../server/api/line-splitter.ts';
-import { type Answer, answerCalls } from './calls.ts';
-import { Outbox } from './outbox.ts';
-import { Sampler } from './sampler.ts';
+import { type AgentRequestHandler, createAgentHandler } from './calls.ts';
+import { AgentOutbox } from './outbox.ts';
+import { AgentSampler } from './sampler.ts';
 
 const DEFAULT_INTERVAL_MS = 1000;
 
@@ -30,7 +30,7 @@ export async function runAgent(argv: readonly string[]): Promise<number> {
   const options = parseOptions(argv);
   if (options === null) return 2;
   const { place, intervalMs } = options;
-  const outbox = new Outbox(process.stdout);
+  const outbox = new AgentOutbox(process.stdout);
   outbox.send({
     kind: 'hello',
     protocolVersion: AGENT_PROTOCOL_VERSION,
@@ -39,14 +39,14 @@ export async function runAgent(argv: readonly string[]): Promise<number> {
     pid: process.pid,
   });
   const ended = new AbortController();
-  const sampling = new Sampler({ place, intervalMs, outbox, log }).run(ended.signal);
+  const sampling = new AgentSampler({ place, intervalMs, outbox, log }).run(ended.signal);
   sampling.catch((error) => log(`sampling ended: ${String(error)}`));
-  const exitCode = await serveRequests(answerCalls(place), outbox);
+  const exitCode = await serveRequests(createAgentHandler(place), outbox);
   ended.abort();
   return exitCode;
 }
 
-function serveRequests(answer: Answer, outbox: Outbox): Promise<number> {
+function serveRequests(answer: AgentRequestHandler, outbox: AgentOutbox): Promise<number> {
   const splitter = new LineSplitter(MAX_AGENT_LINE_BYTES);
   return new Promise((resolve) => {
     process.stdin.on('data', (chunk: Buffer) => {
@@ -69,7 +69,7 @@ function serveRequests(answer: Answer, outbox: Outbox): Promise<number> {
 }
 
 interface AgentOptions {
-  readonly place: HostPlace;
+  readonly place: HostPaths;
   readonly intervalMs: number;
 }
 
@@ -84,11 +84,11 @@ function parseOptions(argv: readonly string[]): AgentOptions | null {
   }
 }
 
-function parsePlace(name: string): HostPlace {
-  if (name === 'home') return hostPlace(name, homedir());
+function parsePlace(name: string): HostPaths {
+  if (name === 'home') return hostPaths(name, homedir());
   if (name !== 'system') throw new Error(`--place must be 'home' or 'system', not '${name}'`);
   if (process.getuid?.() !== 0) throw new Error('--place system needs root: run it with sudo');
-  return hostPlace(name);
+  return hostPaths(name);
 }
 
 function parseInterval(text = String(DEFAULT_INTERVAL_MS)): number {

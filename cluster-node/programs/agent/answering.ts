@@ -2,23 +2,23 @@
 import { adminCalls } from '../../shared/contract/calls/admin.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 import { CallFailedError, callSocket } from '../supervisor/socket-call.ts';
-import { limitMs } from './limits.ts';
+import { agentTimeoutsMs } from './limits.ts';
 
-export const STILL_READING = 'it is running but still reading its log, and will respond when it has finished';
+export const STILL_LOADING_MESSAGE = 'it is running but still reading its log, and will respond when it has finished';
 
-export function unknownState(nodeId: string, reason: string): ServiceState {
+export function unknownServiceState(nodeId: string, reason: string): ServiceState {
   return { nodeId, state: 'unknown', pid: null, restarts: 0, reason };
 }
 
 /** Whether the node answers calls or, if it is still starting, what it says it is doing; null: no answer. */
-export async function lookAtAdmin(folder: {
+export async function probeAdminSocket(folder: {
   readonly adminSocket: string;
 }): Promise<{ readonly starting: string | null } | null> {
   try {
     // Not `sample`: that would begin a new interval of the node's percentiles.
     const { result } = adminCalls.listFaults;
     const socketPath = folder.adminSocket;
-    await callSocket({ socketPath, call: 'listFaults', params: {}, result, timeoutMs: limitMs.answerInSample });
+    await callSocket({ socketPath, call: 'listFaults', params: {}, result, timeoutMs: agentTimeoutsMs.answerInSample });
     return { starting: null };
   } catch (error) {
     const isStarting = error instanceof CallFailedError && error.callError.kind === 'starting';

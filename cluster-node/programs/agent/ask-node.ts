@@ -4,7 +4,7 @@ import { callSocket } from '../supervisor/socket-call.ts';
 import type { NodeFolder } from './node-folders.ts';
 
 /** Calls a node on its admin socket; throws the same errors as callSocket. */
-export function askNode<C extends AdminCall>(
+export function callNodeAdmin<C extends AdminCall>(
   folder: NodeFolder,
   request: { readonly call: C; readonly params: unknown; readonly timeoutMs: number },
 ): Promise<AdminResult<C>> {

@@ -11,30 +11,30 @@ import {
   type NodeCall,
   nodeCalls,
 } from '../../shared/contract/calls/agent.ts';
-import type { HostPlace } from '../../shared/contract/host/host-layout.ts';
+import type { HostPaths } from '../../shared/contract/host/host-layout.ts';
 import { busiestPrograms } from '../../monitoring/recorder/neighbours.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
-import { askNode } from './ask-node.ts';
-import { KeyedQueue, singleFlight, within } from '../../server/process/bounded.ts';
+import { callNodeAdmin } from './ask-node.ts';
+import { KeyedQueue, singleFlight, withTimeout } from '../../server/process/bounded.ts';
 import { endDowntime, healInNode, injectFault, listFaults } from './faults.ts';
-import { limitMs } from './limits.ts';
+import { agentTimeoutsMs } from './limits.ts';
 import { listNodeFolders, type NodeFolder, openNodeFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
 import { sourceAddresses } from './packets/addresses.ts';
 import { endPacketFaults } from './packets/packet-faults.ts';
 import { endPause, pauseNode } from './pauses.ts';
-import { recordingPage, recordSurvey } from './recording.ts';
+import { recordingPage, readFlightRecordSummary } from './recording.ts';
 import { removeNode } from './remove-node.ts';
-import { serviceOf, stateOfFound } from './service.ts';
+import { nodeServiceOf, serviceStateOfFolder } from './service.ts';
 
 const DOWNTIME_TIMEOUT_MS = 2_000;
 
 type Actions = { readonly [C in AgentCall]: (params: AgentParams<C>) => Promise<AgentResult<C>> };
 
 /** Answers one request; never throws. Returns null for a line that has no request id and so cannot be answered. */
-export type Answer = (line: string) => Promise<Extract<AgentMessage, { kind: 'reply' }> | null>;
+export type AgentRequestHandler = (line: string) => Promise<Extract<AgentMessage, { kind: 'reply' }> | null>;
 
-export function answerCalls(place: HostPlace): Answer {
+export function createAgentHandler(place: HostPaths): AgentRequestHandler {
   const actions = agentActions(place);
   return async (line) => {
     let id: number | null = null;
@@ -78,7 +78,7 @@ const measurePrograms = singleFlight(() =>
   Promise.all((['cpu', 'memory', 'disk'] as const).map((resource) => busiestPrograms(resource))),
 );
 
-function agentActions(place: HostPlace): Actions {
+function agentActions(place: HostPaths): Actions {
   // Changes to one node are carried out in the order of their requests.
   const perNode = new KeyedQueue();
   const change = <T>(nodeId: string, job: (service: NodeService, folder: NodeFolder) => Promise<T>) =>
@@ -87,15 +87,15 @@ function agentActions(place: HostPlace): Actions {
       // A paused node could neither shut down cleanly nor answer.
       await endPause(folder);
       // A disk that hangs must not keep an operator from stopping the node.
-      await within(endDowntime(folder), DOWNTIME_TIMEOUT_MS, false);
-      return job(serviceOf(folder), folder);
+      await withTimeout(endDowntime(folder), DOWNTIME_TIMEOUT_MS, false);
+      return job(nodeServiceOf(folder), folder);
     });
   return {
     clock: async () => ({ unixMs: Date.now() }),
     busiest: async () => ({ programs: (await onDisk(measurePrograms(), 'reading the processes')).flat() }),
     nodes: async () => {
       const found = await onDisk(listNodeFolders(place), 'listing the nodes');
-      return { nodes: await onDisk(Promise.all(found.map(stateOfFound)), 'checking the nodes') };
+      return { nodes: await onDisk(Promise.all(found.map(serviceStateOfFolder)), 'checking the nodes') };
     },
     start: ({ nodeId }) => change(nodeId, (service) => service.start()),
     stop: ({ nodeId }) => change(nodeId, (service) => service.stop()),
@@ -109,15 +109,18 @@ function agentActions(place: HostPlace): Actions {
     remove: (params) => perNode.run(params.nodeId, () => removeNode({ place, ...params })),
     logTail: async ({ nodeId, lines }) => {
       const folder = await openFolder(place, nodeId);
-      return { lines: await fromLog(folder, serviceOf(folder).tailLog(lines)) };
+      return { lines: await fromLog(folder, nodeServiceOf(folder).tailLog(lines)) };
     },
     recordSurvey: async ({ nodeId, ...period }) =>
-      onDisk(recordSurvey(await openFolder(place, nodeId), period), `searching the flight record of ${nodeId}`),
+      onDisk(
+        readFlightRecordSummary(await openFolder(place, nodeId), period),
+        `searching the flight record of ${nodeId}`,
+      ),
     recording: async ({ nodeId, ...request }) =>
       onDisk(recordingPage(await openFolder(place, nodeId), request), `reading the flight record of ${nodeId}`),
     logPage: async ({ nodeId, ...request }) => {
       const folder = await openFolder(place, nodeId);
-      return fromLog(folder, serviceOf(folder).logPage(request));
+      return fromLog(folder, nodeServiceOf(folder).logPage(request));
     },
     injectFault: async ({ nodeId, aim, lease: { fault, ...lease } }) => {
       if (fault.kind === 'pause')
@@ -138,20 +141,20 @@ function agentActions(place: HostPlace): Actions {
 }
 
 /** Forwards each of `nodeCalls` to the node's admin socket. */
-function nodeActions(place: HostPlace): Pick<Actions, NodeCall> {
+function nodeActions(place: HostPaths): Pick<Actions, NodeCall> {
   const ask = async (call: NodeCall, { nodeId, ...given }: { nodeId: string; [name: string]: unknown }) => {
     const { field } = nodeCalls[call];
     const params = (field === null ? given : given[field]) as { readonly timeoutMs?: number };
     // The node itself ends the call after `timeoutMs`; the extra time covers the round trip.
-    const timeoutMs = (params.timeoutMs ?? 0) + limitMs.answer;
-    return askNode(await openFolder(place, nodeId), { call, params, timeoutMs });
+    const timeoutMs = (params.timeoutMs ?? 0) + agentTimeoutsMs.answer;
+    return callNodeAdmin(await openFolder(place, nodeId), { call, params, timeoutMs });
   };
   const calls = Object.keys(nodeCalls) as NodeCall[];
   const actions = calls.map((call) => [call, (params: AgentParams<NodeCall>) => ask(call, params)]);
   return Object.fromEntries(actions) as Pick<Actions, NodeCall>;
 }
 
-function openFolder(place: HostPlace, nodeId: string): Promise<NodeFolder> {
+function openFolder(place: HostPaths, nodeId: string): Promise<NodeFolder> {
   return onDisk(openNodeFolder(place, nodeId), `reading the directory of ${nodeId}`);
 }
 
@@ -162,8 +165,8 @@ function fromLog<T>({ keeper, nodeId }: NodeFolder, work: Promise<T>): Promise<T
 
 async function onDisk<T>(work: Promise<T>, what: string): Promise<T> {
   const late = Symbol('late');
-  const done = await within(work, limitMs.disk, late);
+  const done = await withTimeout(work, agentTimeoutsMs.disk, late);
   if (done === late)
-    throw failCall('timeout', `${what} took longer than ${formatDuration(limitMs.disk)}: the disk may be hung`);
+    throw failCall('timeout', `${what} took longer than ${formatDuration(agentTimeoutsMs.disk)}: the disk may be hung`);
   return done;
 }

@@ -2,23 +2,23 @@
 import { unlink } from 'node:fs/promises';
 import type { AgentResult } from '../../shared/contract/calls/agent.ts';
 import { type ActiveFault, asKernelFault, endsProcess, type FaultLease } from '../../shared/contract/faults/fault.ts';
-import type { PacketAim } from '../../shared/contract/faults/fault-traffic.ts';
+import type { PacketMatch } from '../../shared/contract/faults/fault-traffic.ts';
 import { readDowntime, remainingMsOf } from '../supervisor/downtime-note.ts';
-import { identify } from '../supervisor/process-identity.ts';
-import { findRecorded } from '../supervisor/run-records.ts';
+import { identifyProcess } from '../supervisor/process-identity.ts';
+import { findRecordedProcess } from '../supervisor/run-records.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
-import { askNode } from './ask-node.ts';
+import { callNodeAdmin } from './ask-node.ts';
 import type { NodeFolder } from './node-folders.ts';
-import { resolved } from './packets/addresses.ts';
+import { resolveAddresses } from './packets/addresses.ts';
 import { injectInKernel, listPacketFaults } from './packets/packet-faults.ts';
-import { pauseOf } from './pauses.ts';
+import { activePauseOf } from './pauses.ts';
 
 const timeoutMs = 5_000;
 
 /** Gives the fault to the kernel or to the node. */
-export async function injectFault(folder: NodeFolder, lease: FaultLease, aim?: PacketAim): Promise<ActiveFault> {
+export async function injectFault(folder: NodeFolder, lease: FaultLease, aim?: PacketMatch): Promise<ActiveFault> {
   const given = lease.fault;
-  const fault = 'networks' in given ? { ...given, networks: await resolved(given.networks) } : given;
+  const fault = 'networks' in given ? { ...given, networks: await resolveAddresses(given.networks) } : given;
   const inKernel = asKernelFault(fault);
   return inKernel
     ? injectInKernel(folder, { ...lease, fault: inKernel }, aim)
@@ -27,19 +27,19 @@ export async function injectFault(folder: NodeFolder, lease: FaultLease, aim?: P
 
 async function injectInNode(folder: NodeFolder, lease: FaultLease): Promise<ActiveFault> {
   const needsSupervisor = folder.keeper === 'supervisor' && endsProcess(lease.fault.kind);
-  if (needsSupervisor && !(await findRecorded(folder.nodeDir, 'supervisor'))) {
+  if (needsSupervisor && !(await findRecordedProcess(folder.nodeDir, 'supervisor'))) {
     const message = `node ${folder.nodeId} has no supervisor, so nothing would start it after the fault`;
     throw failCall('refused', message, 'start the node to give it a supervisor, then try again');
   }
-  return askNode(folder, { call: 'injectFault', params: lease, timeoutMs });
+  return callNodeAdmin(folder, { call: 'injectFault', params: lease, timeoutMs });
 }
 
 export async function healInNode(folder: NodeFolder, faultId: string): Promise<AgentResult<'healFault'>> {
   if (await endDowntime(folder, faultId)) return { healed: true };
-  if (await pauseOf(folder))
+  if (await activePauseOf(folder))
     throw failCall('refused', `node ${folder.nodeId} is paused and cannot heal faults now`, 'end the pause first');
   try {
-    return await askNode(folder, { call: 'healFault', params: { faultId }, timeoutMs });
+    return await callNodeAdmin(folder, { call: 'healFault', params: { faultId }, timeoutMs });
   } catch (error) {
     // A failing disk may have ended the process meanwhile.
     if (await endDowntime(folder, faultId)) return { healed: true };
@@ -48,11 +48,11 @@ export async function healInNode(folder: NodeFolder, faultId: string): Promise<A
 }
 
 export async function listFaults(folder: NodeFolder): Promise<AgentResult<'listFaults'>> {
-  const onHost = async () => [...(await downtimeOf(folder)), ...(await listPacketFaults(folder))];
-  const pause = await pauseOf(folder);
+  const onHost = async () => [...(await downtimeFaultsOf(folder)), ...(await listPacketFaults(folder))];
+  const pause = await activePauseOf(folder);
   if (pause) return { faults: [pause, ...(await onHost())], isComplete: false };
   try {
-    const { faults } = await askNode(folder, { call: 'listFaults', params: {}, timeoutMs });
+    const { faults } = await callNodeAdmin(folder, { call: 'listFaults', params: {}, timeoutMs });
     return { faults: [...faults, ...(await onHost())], isComplete: true };
   } catch (error) {
     const faults = await onHost();
@@ -63,11 +63,11 @@ export async function listFaults(folder: NodeFolder): Promise<AgentResult<'listF
 }
 
 /** The fault that keeps the node down or crashing, if there is one. */
-export async function downtimeOf(folder: NodeFolder): Promise<ActiveFault[]> {
+export async function downtimeFaultsOf(folder: NodeFolder): Promise<ActiveFault[]> {
   const note = await readDowntime(folder.downtimePath);
   if (note === null) return [];
   const { faultId, fault, node } = note;
-  const hasBitten = identify(node.pid)?.startTime !== node.startTime;
+  const hasBitten = identifyProcess(node.pid)?.startTime !== node.startTime;
   return [{ faultId, fault, remainingMs: remainingMsOf(note), droppedMessages: 0, hasBitten }];
 }
 

@@ -4,9 +4,9 @@ import { createInterface } from 'node:readline';
 import type { LogEntry, LogPage, LogPageRequest } from '../../shared/contract/calls/log-page.ts';
 import { journalctlArguments, journalRecord } from '../../shared/formats/journalctl.ts';
 import { failCall } from '../supervisor/socket-call.ts';
-import { limitMs } from './limits.ts';
-import { shortenLine, TOTAL_BYTES_AT_MOST } from './log-tail.ts';
-import { patienceWith } from './still-working.ts';
+import { agentTimeoutsMs } from './limits.ts';
+import { shortenLine, MAX_TAIL_BYTES } from './log-tail.ts';
+import { timeoutWhileBusy } from './still-working.ts';
 
 export async function pageOfJournal(unit: string, request: LogPageRequest): Promise<LogPage> {
   const words = ['--quiet', '--unit', unit, ...journalctlArguments(request)];
@@ -15,7 +15,7 @@ export async function pageOfJournal(unit: string, request: LogPageRequest): Prom
     env: { ...process.env, LC_ALL: 'C.UTF-8' },
   });
   const lines = createInterface({ input: child.stdout });
-  const patience = patienceWith({ pids: [child.pid] }, 1.5 * limitMs.answer, () => {
+  const patience = timeoutWhileBusy({ pids: [child.pid] }, 1.5 * agentTimeoutsMs.answer, () => {
     child.kill('SIGKILL');
     lines.close();
   });
@@ -58,7 +58,7 @@ class PageInTheMaking {
 
   get isFull(): boolean {
     const { take, lines } = this.#request;
-    return take !== 'newest' && (this.#entries.length >= lines || this.#bytes > TOTAL_BYTES_AT_MOST);
+    return take !== 'newest' && (this.#entries.length >= lines || this.#bytes > MAX_TAIL_BYTES);
   }
 
   /** Returns false when no more lines are needed. */
@@ -69,7 +69,7 @@ class PageInTheMaking {
     const entry = { ...record, line: shortenLine(record.line) };
     this.#entries.push(entry);
     this.#bytes += Buffer.byteLength(entry.line);
-    while (this.#request.take === 'newest' && (this.#entries.length > lines || this.#bytes > TOTAL_BYTES_AT_MOST)) {
+    while (this.#request.take === 'newest' && (this.#entries.length > lines || this.#bytes > MAX_TAIL_BYTES)) {
       this.#bytes -= Buffer.byteLength(this.#entries.shift()?.line ?? '');
       this.#skipped += 1;
     }

@@ -2,29 +2,29 @@
 import { execFile } from 'node:child_process';
 import { access, readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
-import { type HostPlace, lingerFileOf, wantsOf } from '../../shared/contract/host/host-layout.ts';
+import { type HostPaths, lingerFileOf, unitWantsLinkOf } from '../../shared/contract/host/host-layout.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
-import { isInSession, killsAtLogout, logindQuestion } from '../../shared/formats/logind.ts';
-import { within } from '../../server/process/bounded.ts';
-import { limitMs } from './limits.ts';
+import { isInSession, killsAtLogout, logindQueryArguments } from '../../shared/formats/logind.ts';
+import { withTimeout } from '../../server/process/bounded.ts';
+import { agentTimeoutsMs } from './limits.ts';
 
 const ASK_AGAIN_AFTER_MS = 60_000;
 /** A sample waits this long for logind. A later one has the answer. */
 const SAMPLE_WAITS_MS = 200;
 
-export class Lifetimes {
-  readonly #place: HostPlace;
+export class LogoutSurvivalCheck {
+  readonly #place: HostPaths;
   readonly #user = loginName();
   #asked: { readonly atMs: number; readonly kills: Promise<boolean> } | null = null;
 
-  constructor(place: HostPlace) {
+  constructor(place: HostPaths) {
     this.#place = place;
   }
 
   /** For a node that is down, tells what would hold after a start by this agent. undefined: it outlives both. */
   async endOf({ nodeId, pid }: ServiceState): Promise<ServiceState['endsAt']> {
     const { unit } = this.#place.node(nodeId);
-    const isEnabled = await exists(wantsOf(unit));
+    const isEnabled = await exists(unitWantsLinkOf(unit));
     if (unit.scope === 'system') return isEnabled ? undefined : 'reboot';
     const lingers = await exists(lingerFileOf(this.#user));
     const cgroups = await cgroupsOf(pid ?? 'self');
@@ -38,7 +38,7 @@ export class Lifetimes {
     const atMs = performance.now();
     if (this.#asked === null || atMs > this.#asked.atMs + ASK_AGAIN_AFTER_MS)
       this.#asked = { atMs, kills: askLogind(this.#user) };
-    return within(this.#asked.kills, SAMPLE_WAITS_MS, false);
+    return withTimeout(this.#asked.kills, SAMPLE_WAITS_MS, false);
   }
 }
 
@@ -49,8 +49,11 @@ export function cgroupsOf(pid: number | 'self'): Promise<string> {
 
 function askLogind(user: string): Promise<boolean> {
   return new Promise((resolve) => {
-    execFile('busctl', logindQuestion, { timeout: limitMs.answer, killSignal: 'SIGKILL' }, (_error, stdout) =>
-      resolve(killsAtLogout(stdout, user) === true),
+    execFile(
+      'busctl',
+      logindQueryArguments,
+      { timeout: agentTimeoutsMs.answer, killSignal: 'SIGKILL' },
+      (_error, stdout) => resolve(killsAtLogout(stdout, user) === true),
     );
   });
 }

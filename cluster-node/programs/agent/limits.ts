@@ -1,5 +1,5 @@
 /** How long the agent waits without progress, in milliseconds. `still-working.ts` stretches waits for a known process. */
-export const limitMs = {
+export const agentTimeoutsMs = {
   /** For a disk's figure in a sample, which goes without it then. */
   diskInSample: 300,
   /** For a node's or its keeper's part of a sample, or an answer that is asked for again anyway. Never stretched. */

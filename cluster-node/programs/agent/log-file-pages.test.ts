@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { LogPage, LogPageRequest } from '../../shared/contract/calls/log-page.ts';
-import { turnLogOver } from '../supervisor/node-log.ts';
+import { rotateLog } from '../supervisor/node-log.ts';
 import { pageOfLogFile } from './log-file-pages.ts';
 
 const START = Date.parse('2026-11-26T03:00:00.000Z');
@@ -54,7 +54,7 @@ it('goes on where it was after the log was turned over, and back into the older 
   writeFileSync(path, records(1, 20));
   const seen = await page({ lines: 5 });
   appendFileSync(path, records(21, 22));
-  await turnLogOver(path, { fileBytes: 1, files: 3 });
+  await rotateLog(path, { fileBytes: 1, files: 3 });
   expect(numbers(await page({ from: after(seen), take: 'newest' }))).toEqual([21, 22]);
   appendFileSync(path, records(23, 24));
   expect(numbers(await page({ from: after(seen), take: 'newest' }))).toEqual(range(21, 24));

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import type { LogCursor, LogEntry, LogPage, LogPageRequest } from '../../shared/contract/calls/log-page.ts';
 import { defaultLogBounds, logFiles } from '../supervisor/node-log.ts';
-import { countNewlines, openIfThere, readBackwards, readRange, shortenLine, TOTAL_BYTES_AT_MOST } from './log-tail.ts';
+import { countNewlines, openIfExists, readBackwards, readRange, shortenLine, MAX_TAIL_BYTES } from './log-tail.ts';
 
 const FIRST_LINE_BYTES = 4096;
 const CHUNK_BYTES = 64 * 1024;
@@ -26,7 +26,7 @@ interface Spot {
 
 /** Empty if there is no log. A position that has been rotated away maps to the oldest line still kept. */
 export async function pageOfLogFile(path: string, request: LogPageRequest): Promise<LogPage> {
-  const found = await Promise.all(logFiles(path, defaultLogBounds.files).map(openIfThere));
+  const found = await Promise.all(logFiles(path, defaultLogBounds.files).map(openIfExists));
   const handles = found.filter((file) => file !== null).reverse();
   if (handles.length === 0) return { entries: [], skippedLines: 0 };
   try {
@@ -91,7 +91,7 @@ async function entriesBefore(
 ): Promise<LogEntry[]> {
   const { from, end, lines } = range;
   let entries: LogEntry[] = [];
-  let bytesLeft = TOTAL_BYTES_AT_MOST;
+  let bytesLeft = MAX_TAIL_BYTES;
   for (let index = end.index; index >= from.index && entries.length < lines && bytesLeft > 0; index--) {
     const { file, size, name } = files[index] as LogFile;
     const wanted = { from: index === from.index ? from.offset : 0, end: index === end.index ? end.offset : size };
@@ -108,7 +108,7 @@ async function entriesBefore(
 
 async function entriesAfter(files: readonly LogFile[], from: Spot, lines: number): Promise<LogEntry[]> {
   const entries: LogEntry[] = [];
-  let bytesLeft = TOTAL_BYTES_AT_MOST;
+  let bytesLeft = MAX_TAIL_BYTES;
   for (const [index, { file, size, name }] of files.entries()) {
     let offset = index === from.index ? from.offset : 0;
     while (index >= from.index && offset < size && entries.length < lines && bytesLeft > 0) {
@@ -142,7 +142,7 @@ function entriesIn(bytes: Buffer, start: number, name: string): LogEntry[] {
   let from = 0;
   for (let end = bytes.indexOf(10); end !== -1; end = bytes.indexOf(10, from)) {
     const position = `${name}.${start + from}.${start + end + 1}`;
-    entries.push({ position, ...datedLine(shortenLine(bytes.toString('utf8', from, end))) });
+    entries.push({ position, ...parseDatedLine(shortenLine(bytes.toString('utf8', from, end))) });
     from = end + 1;
   }
   return entries;
@@ -154,7 +154,7 @@ function entriesIn(bytes: Buffer, start: number, name: string): LogEntry[] {
  */
 const BEGINNING = /^\{"level":(\d+),"time":"([^"]+)"/;
 
-export function datedLine(line: string): Omit<LogEntry, 'position'> {
+export function parseDatedLine(line: string): Omit<LogEntry, 'position'> {
   const [, level, time] = BEGINNING.exec(line) ?? [];
   const atUnixMs = Date.parse(time ?? '');
   return {

@@ -4,13 +4,13 @@ import { defaultLogBounds, logFiles } from '../supervisor/node-log.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 /** Total size of all lines. They must fit into one line of the protocol, with room for JSON's escapes. */
-export const TOTAL_BYTES_AT_MOST = 400 * 1024;
-const LINE_CHARACTERS_AT_MOST = 8 * 1024;
+export const MAX_TAIL_BYTES = 400 * 1024;
+const MAX_LINE_CHARACTERS = 8 * 1024;
 
 /** At most `lines` lines, oldest first; continues into the older files of a rotated log. Empty without a log. */
 export async function tailLogFile(path: string, lines: number): Promise<string[]> {
   let tail: string[] = [];
-  let bytesLeft = TOTAL_BYTES_AT_MOST;
+  let bytesLeft = MAX_TAIL_BYTES;
   for (const file of logFiles(path, defaultLogBounds.files)) {
     if (tail.length >= lines || bytesLeft <= 0) break;
     const older = await tailFile(file, lines - tail.length, bytesLeft);
@@ -21,7 +21,7 @@ export async function tailLogFile(path: string, lines: number): Promise<string[]
 }
 
 async function tailFile(path: string, lines: number, bytesAtMost: number) {
-  const file = await openIfThere(path);
+  const file = await openIfExists(path);
   if (!file) return { lines: [], readBytes: 0 };
   try {
     const { size } = await file.stat();
@@ -35,7 +35,7 @@ async function tailFile(path: string, lines: number, bytesAtMost: number) {
 }
 
 /** null: there is no such file. */
-export async function openIfThere(path: string): Promise<FileHandle | null> {
+export async function openIfExists(path: string): Promise<FileHandle | null> {
   return open(path, 'r').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return null;
     throw error;
@@ -86,6 +86,6 @@ export function countNewlines(bytes: Buffer): number {
 }
 
 export function shortenLine(line: string): string {
-  if (line.length <= LINE_CHARACTERS_AT_MOST) return line;
-  return `${line.slice(0, LINE_CHARACTERS_AT_MOST)}… (${line.length} characters)`;
+  if (line.length <= MAX_LINE_CHARACTERS) return line;
+  return `${line.slice(0, MAX_LINE_CHARACTERS)}… (${line.length} characters)`;
 }

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import type { RunEnd } from '../../shared/contract/calls/recording.ts';
-import { exitsIn, lastExitIn, withExits } from './logged-exits.ts';
+import type { NodeRunEnd } from '../../shared/contract/calls/recording.ts';
+import { exitsIn, lastExitIn, withExitReasons } from './logged-exits.ts';
 
 const fatal = (exitCode: number) => JSON.stringify({ level: 60, exitCode, msg: 'in any words' });
 
 /** The record ended at second 100. It is now second 160. */
-function ended(way: RunEnd['way'], lines: Record<number, string>, bootSecond = 0): RunEnd {
+function ended(way: NodeRunEnd['way'], lines: Record<number, string>, bootSecond = 0): NodeRunEnd {
   const entries = Object.entries(lines).map(([at, line]) => ({ position: at, atUnixMs: +at * 1000, level: 0, line }));
   const times = { atUnixMs: 160_000, bootUnixMs: bootSecond * 1000 };
-  return withExits({ way, text: '', agoMs: 60_000 }, exitsIn(entries), times);
+  return withExitReasons({ way, text: '', agoMs: 60_000 }, exitsIn(entries), times);
 }
 
 test('a run whose record breaks off has failed if its log says so, by the first exit that says why', () => {

@@ -4,8 +4,8 @@
  */
 import { type ExitReason, exitReasonOf } from '../../shared/contract/common/exit-codes.ts';
 import type { LogEntry } from '../../shared/contract/calls/log-page.ts';
-import type { RunEnd } from '../../shared/contract/calls/recording.ts';
-import { failureInWords } from '../../monitoring/recorder/last-run.ts';
+import type { NodeRunEnd } from '../../shared/contract/calls/recording.ts';
+import { describeExitReason } from '../../monitoring/recorder/last-run.ts';
 import { exitInJournal } from './unit-status.ts';
 import type { SystemError } from '../../shared/contract/common/system-error.ts';
 import { readFatalLine } from '../supervisor/fatal-line.ts';
@@ -15,14 +15,14 @@ const RESTART_MS = 5000;
 /** These say only that something failed, so a later exit may say more. */
 const VAGUE: ReadonlySet<ExitReason> = new Set(['crashed', 'unknown', 'startLimit']);
 
-export interface Exit {
+export interface ExitLogEntry {
   readonly exitReason: ExitReason;
   readonly systemError?: SystemError | undefined;
   readonly atUnixMs: number;
 }
 
 /** The exits with an error, oldest first. */
-export function exitsIn(entries: readonly LogEntry[]): Exit[] {
+export function exitsIn(entries: readonly LogEntry[]): ExitLogEntry[] {
   return entries.flatMap(({ line, atUnixMs }) => {
     const own = readFatalLine(line);
     const exitReason = line.startsWith('{')
@@ -33,7 +33,7 @@ export function exitsIn(entries: readonly LogEntry[]): Exit[] {
 }
 
 /** The newest exit. systemd's line on it follows the node's own, which has the system's error. */
-export function lastExitIn(entries: readonly LogEntry[]): Exit | undefined {
+export function lastExitIn(entries: readonly LogEntry[]): ExitLogEntry | undefined {
   const [last, before] = exitsIn(entries)
     .filter(({ exitReason }) => exitReason !== 'signal')
     .reverse();
@@ -50,7 +50,7 @@ interface Times {
 }
 
 /** Adds why the run ended, and what the latest starts failed on if that is another error of the system. */
-export function withExits(inferred: RunEnd, exits: readonly Exit[], times: Times): RunEnd {
+export function withExitReasons(inferred: NodeRunEnd, exits: readonly ExitLogEntry[], times: Times): NodeRunEnd {
   const end = withFirstExit(inferred, exits, times);
   const typed = exits.filter(
     ({ systemError, atUnixMs }) => systemError && atUnixMs <= times.atUnixMs && atUnixMs >= times.atUnixMs - end.agoMs,
@@ -62,7 +62,7 @@ export function withExits(inferred: RunEnd, exits: readonly Exit[], times: Times
   return { ...end, failedStart: { ...why, agoMs: times.atUnixMs - atUnixMs } };
 }
 
-function withFirstExit(end: RunEnd, exits: readonly Exit[], { atUnixMs, bootUnixMs }: Times): RunEnd {
+function withFirstExit(end: NodeRunEnd, exits: readonly ExitLogEntry[], { atUnixMs, bootUnixMs }: Times): NodeRunEnd {
   const { way, agoMs } = end;
   const fromUnixMs = atUnixMs - agoMs;
   const within = exits.filter((exit) => exit.exitReason !== 'stopped' && exit.exitReason !== 'signal');
@@ -84,5 +84,5 @@ function withFirstExit(end: RunEnd, exits: readonly Exit[], { atUnixMs, bootUnix
     (way === 'hostRestarted' && first.atUnixMs > bootUnixMs);
   return hadEndedBefore
     ? { ...end, failedStart: { exitReason, systemError, agoMs: atUnixMs - first.atUnixMs } }
-    : { way: 'failed', text: failureInWords(exitReason), exitReason, systemError, agoMs };
+    : { way: 'failed', text: describeExitReason(exitReason), exitReason, systemError, agoMs };
 }

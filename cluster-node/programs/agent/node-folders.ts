@@ -4,7 +4,7 @@
 import { access, lstat, readdir, readFile, realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
-import { type HostPlace, nodeLayout } from '../../shared/contract/host/host-layout.ts';
+import { type HostPaths, nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { nodeConfigSchema } from '../../shared/contract/cluster/node-config.ts';
 import { diskExitsPathOf } from '../../monitoring/recorder/disk-exits.ts';
 import { assertSocketPath } from '../supervisor/control.ts';
@@ -40,19 +40,19 @@ export interface UnitFolder extends Folder {
 export type NodeFolder = SupervisedFolder | UnitFolder;
 
 /** A folder named like a node; `folder` is null, with a reason, if it cannot be used. */
-export type FoundFolder =
+export type FoundNodeFolder =
   | { readonly nodeId: string; readonly folder: NodeFolder }
   | { readonly nodeId: string; readonly folder: null; readonly why: string };
 
 const nodeIdPattern = /^n-[a-z0-9]{8}$/;
 
 /** Sorted by node id; empty when Synod has put nothing here. */
-export async function listNodeFolders(place: HostPlace): Promise<FoundFolder[]> {
+export async function listNodeFolders(place: HostPaths): Promise<FoundNodeFolder[]> {
   const names = await readdir(place.nodesDir).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
     throw error;
   });
-  const found: FoundFolder[] = [];
+  const found: FoundNodeFolder[] = [];
   // One after another: on a disk that hangs this takes one thread of the pool, not all.
   for (const nodeId of names.filter((name) => nodeIdPattern.test(name)).sort()) {
     try {
@@ -65,7 +65,7 @@ export async function listNodeFolders(place: HostPlace): Promise<FoundFolder[]> 
 }
 
 /** Throws CallFailedError: `notFound` without such a folder, `failed` when its configuration cannot be used. */
-export async function openNodeFolder(place: HostPlace, nodeId: string): Promise<NodeFolder> {
+export async function openNodeFolder(place: HostPaths, nodeId: string): Promise<NodeFolder> {
   const { configDir, unit } = place.node(nodeId);
   const stat = await lstat(configDir).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code === 'ENOENT') throw failCall('notFound', `there is no node ${nodeId} on this host (${configDir})`);

@@ -5,9 +5,9 @@
 import type { Writable } from 'node:stream';
 import { type AgentMessage, MAX_AGENT_LINE_BYTES } from '../../shared/contract/calls/agent.ts';
 
-const WAITING_BYTES_AT_MOST = 256 * 1024;
+const MAX_WAITING_BYTES = 256 * 1024;
 
-export class Outbox {
+export class AgentOutbox {
   readonly #stream: Writable;
   #dropped = 0;
 
@@ -17,7 +17,7 @@ export class Outbox {
 
   /** Whether so much is waiting that samples are dropped. */
   get congested(): boolean {
-    return this.#stream.writableLength > WAITING_BYTES_AT_MOST;
+    return this.#stream.writableLength > MAX_WAITING_BYTES;
   }
 
   /** Counts a sample that was not even taken. */

@@ -1,30 +1,36 @@
 /** Pausing nodes. The pause is held by a process of its own (supervisor/pause-holder.ts), which outlives this agent. */
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { spawn } from 'node:child_process';
-import { type ActiveFault, type FaultLease, LONGEST_PAUSE_MS } from '../../shared/contract/faults/fault.ts';
+import { type ActiveFault, type FaultLease, MAX_PAUSE_MS } from '../../shared/contract/faults/fault.ts';
 import { inheritedEnvironment } from '../supervisor/launch.ts';
-import { findPause, NOT_NOTED_EXIT_CODE, pauseArguments } from '../supervisor/pause-holder.ts';
+import { findPause, PAUSE_NOT_SAVED_EXIT_CODE, pauseArguments } from '../supervisor/pause-holder.ts';
 import { endAbandonedPause, type HeldPause, uptimeMs } from '../supervisor/pause-note.ts';
-import { identify, isAlive, isStopped, type ProcessIdentity, signalProcess } from '../supervisor/process-identity.ts';
-import { findNode } from '../supervisor/run-records.ts';
+import {
+  identifyProcess,
+  isAlive,
+  isStopped,
+  type ProcessIdentity,
+  signalProcess,
+} from '../supervisor/process-identity.ts';
+import { findNodeProcess } from '../supervisor/run-records.ts';
 import { type CallFailedError, failCall } from '../supervisor/socket-call.ts';
-import { limitMs } from './limits.ts';
+import { agentTimeoutsMs } from './limits.ts';
 import type { NodeFolder } from './node-folders.ts';
-import { serviceOf } from './service.ts';
+import { nodeServiceOf } from './service.ts';
 import { pollUntil } from './still-working.ts';
 
 /** From SIGTERM to SIGKILL. */
 const HOLDER_GRACE_MS = 2000;
 const HOLDER_ENDS = new Map<number | null, string>([
   [0, 'the pause expired before the process was suspended'],
-  [NOT_NOTED_EXIT_CODE, 'the pause cannot be recorded in the node directory'],
+  [PAUSE_NOT_SAVED_EXIT_CODE, 'the pause cannot be recorded in the node directory'],
 ]);
 const WHAT_TO_CHECK = 'check whether its host is low on disk space, memory or CPU, then try again';
 
 /** Resolves when the node is paused. Otherwise throws CallFailedError and leaves no pause holder behind. */
 export async function pauseNode(folder: NodeFolder, lease: FaultLease): Promise<ActiveFault> {
   const { nodeId } = folder;
-  const longestMs = LONGEST_PAUSE_MS[folder.keeper === 'systemd' ? 'system' : 'home'];
+  const longestMs = MAX_PAUSE_MS[folder.keeper === 'systemd' ? 'system' : 'home'];
   if (lease.ttlMs > longestMs) {
     const message = `systemd's watchdog would restart ${nodeId} during a pause of ${lease.ttlMs} ms`;
     throw failCall('refused', message, `pause it for ${longestMs} ms at most`);
@@ -62,7 +68,7 @@ async function holdIn(nodeId: string, node: ProcessIdentity, words: readonly str
   });
   const beganAtMs = performance.now();
   const working = { pids: [holder.pid, node.pid], orDisk: true };
-  const hasEnded = await pollUntil(() => why !== null || isStopped(node), limitMs.answer, working);
+  const hasEnded = await pollUntil(() => why !== null || isStopped(node), agentTimeoutsMs.answer, working);
   if (hasEnded && why === null) return;
   // The holder first resumes the node if it has paused it meanwhile.
   holder.kill('SIGTERM');
@@ -71,14 +77,14 @@ async function holdIn(nodeId: string, node: ProcessIdentity, words: readonly str
 }
 
 /** The pause of this node; null: it is not paused by Synod. */
-export async function pauseOf(folder: NodeFolder): Promise<ActiveFault | null> {
+export async function activePauseOf(folder: NodeFolder): Promise<ActiveFault | null> {
   const held = heldOn((await processOf(folder)).node);
   return held && activeOf(held);
 }
 
-/** Like `pauseOf`, for a process whose pid is known. */
+/** Like `activePauseOf`, for a process whose pid is known. */
 export function pauseOfProcess(pid: number): ActiveFault | null {
-  const held = heldOn(identify(pid));
+  const held = heldOn(identifyProcess(pid));
   return held && activeOf(held);
 }
 
@@ -94,28 +100,28 @@ export async function endPause(folder: NodeFolder, faultId?: string): Promise<bo
   // The holder resumes the node before it exits, unless it is stuck.
   signalProcess(held.holder, 'SIGKILL');
   signalProcess(held.node, 'SIGCONT');
-  await pollUntil(() => !isStopped(held.node), limitMs.answer);
+  await pollUntil(() => !isStopped(held.node), agentTimeoutsMs.answer);
   return true;
 }
 
 /** Ends a pause whose holder has died. If systemd runs the node, its watchdog does that instead. */
 async function endAbandoned(folder: NodeFolder): Promise<HeldPause | null> {
   const pause = folder.keeper === 'supervisor' ? await endAbandonedPause(folder.nodeDir) : null;
-  if (pause) await pollUntil(() => !isStopped(pause.node), limitMs.answer);
+  if (pause) await pollUntil(() => !isStopped(pause.node), agentTimeoutsMs.answer);
   return pause;
 }
 
-interface Looked {
+interface Checked {
   /** null: the node is not running, or that cannot be determined. */
   readonly node: ProcessIdentity | null;
   readonly whyUnknown: string | null;
 }
 
-async function processOf(folder: NodeFolder): Promise<Looked> {
+async function processOf(folder: NodeFolder): Promise<Checked> {
   // A supervisor may be too busy to answer, and is not needed for this.
-  if (folder.keeper === 'supervisor') return { node: await findNode(folder.nodeDir), whyUnknown: null };
-  const { pid, state, reason } = await serviceOf(folder).state();
-  return { node: pid === null ? null : identify(pid), whyUnknown: state === 'unknown' ? reason : null };
+  if (folder.keeper === 'supervisor') return { node: await findNodeProcess(folder.nodeDir), whyUnknown: null };
+  const { pid, state, reason } = await nodeServiceOf(folder).state();
+  return { node: pid === null ? null : identifyProcess(pid), whyUnknown: state === 'unknown' ? reason : null };
 }
 
 /** The process table is searched only for a process that is stopped. */

@@ -6,8 +6,8 @@ import type {
   RecordedPeriod,
   RecordingPage,
   RecordingRequest,
-  RecordSurvey,
-  RunEnd,
+  FlightRecordSummary,
+  NodeRunEnd,
 } from '../../shared/contract/calls/recording.ts';
 import { readProc } from '../../monitoring/metrics/read-proc.ts';
 import { readDiskExits } from '../../monitoring/recorder/disk-exits.ts';
@@ -16,11 +16,11 @@ import { recorderFolder } from '../../monitoring/recorder/format.ts';
 import { readLastRun } from '../../monitoring/recorder/last-run.ts';
 import { readRecording } from '../../monitoring/recorder/read.ts';
 import { RecordFiles } from '../../monitoring/recorder/record-files.ts';
-import { surveyRecord } from '../../monitoring/recorder/survey.ts';
-import { KeyedQueue, within } from '../../server/process/bounded.ts';
-import { type Exit, exitsIn, withExits } from './logged-exits.ts';
+import { summarizeFlightRecord } from '../../monitoring/recorder/survey.ts';
+import { KeyedQueue, withTimeout } from '../../server/process/bounded.ts';
+import { type ExitLogEntry, exitsIn, withExitReasons } from './logged-exits.ts';
 import type { NodeFolder } from './node-folders.ts';
-import { serviceOf } from './service.ts';
+import { nodeServiceOf } from './service.ts';
 
 /** A character of a sample takes one byte, and any other character at most three. */
 const PAGE_LENGTH = MAX_AGENT_LINE_BYTES / 4;
@@ -55,11 +55,11 @@ function cacheOf({ dataDir }: NodeFolder): FileCache {
   return entry.cache;
 }
 
-export function recordSurvey(folder: NodeFolder, period: RecordedPeriod): Promise<RecordSurvey> {
+export function readFlightRecordSummary(folder: NodeFolder, period: RecordedPeriod): Promise<FlightRecordSummary> {
   return reads.run(folder.nodeId, async () => {
     const files = new RecordFiles(folder.dataDir, { cache: cacheOf(folder) });
-    const survey = await surveyRecord(files, period);
-    const { state, pid } = await serviceOf(folder).state();
+    const survey = await summarizeFlightRecord(files, period);
+    const { state, pid } = await nodeServiceOf(folder).state();
     const endUnixMs = await files.endOf('seconds');
     // A node without a process is known to have been down since its last sample.
     if (state !== 'unknown' && pid === null && endUnixMs > 0)
@@ -93,8 +93,8 @@ async function readPage(folder: NodeFolder, request: RecordingRequest): Promise<
 }
 
 /** null: its process is still there, or the record does not say. */
-async function endOfNewestRun(folder: NodeFolder): Promise<RunEnd | null> {
-  const { state, pid, exitReason, systemError } = await serviceOf(folder).state();
+async function endOfNewestRun(folder: NodeFolder): Promise<NodeRunEnd | null> {
+  const { state, pid, exitReason, systemError } = await nodeServiceOf(folder).state();
   const lastRun = state === 'unknown' ? null : await readLastRun(folder.dataDir);
   // A process that is younger than the last line is a new run that has not recorded its start yet.
   const hasEnded = lastRun !== null && (pid === null || ageMs(pid) < lastRun.agoMs);
@@ -106,17 +106,17 @@ async function endOfNewestRun(folder: NodeFolder): Promise<RunEnd | null> {
 /** `known`: exits that the service manager tells of. */
 async function withLog(
   folder: NodeFolder,
-  end: RunEnd,
-  { atUnixMs, known }: { readonly atUnixMs: number; readonly known: readonly Exit[] },
-): Promise<RunEnd> {
+  end: NodeRunEnd,
+  { atUnixMs, known }: { readonly atUnixMs: number; readonly known: readonly ExitLogEntry[] },
+): Promise<NodeRunEnd> {
   if (end.way === 'stopped' && end.agoMs < PLAIN_RESTART_MS && known.length === 0) return end;
   const from = { kind: 'time', unixMs: Math.max(0, Math.floor(atUnixMs - end.agoMs)) } as const;
-  const noted = within(readDiskExits(folder.diskExitsPath), SEARCH_MS, null);
-  const read = serviceOf(folder).logPage({ from, take: 'after', lines: SEARCHED_LINES });
-  const page = await within(read, SEARCH_MS, null).catch(() => null);
+  const noted = withTimeout(readDiskExits(folder.diskExitsPath), SEARCH_MS, null);
+  const read = nodeServiceOf(folder).logPage({ from, take: 'after', lines: SEARCHED_LINES });
+  const page = await withTimeout(read, SEARCH_MS, null).catch(() => null);
   const bootUnixMs = Date.now() - uptime() * 1000;
   const exits = [...((await noted) ?? []), ...exitsIn(page?.entries ?? [])].sort((a, b) => a.atUnixMs - b.atUnixMs);
-  return withExits(end, [...exits, ...known], { atUnixMs, bootUnixMs });
+  return withExitReasons(end, [...exits, ...known], { atUnixMs, bootUnixMs });
 }
 
 /** Field 22 of proc_pid_stat(5) is the start, in hundredths of a second since boot. NaN: unknown. */

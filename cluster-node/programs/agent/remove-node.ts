@@ -7,20 +7,20 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readdir, realpath, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
-import { dataDirOn, type HostPlace, type NodePlace, type NodeUnit } from '../../shared/contract/host/host-layout.ts';
+import { dataDirOn, type HostPaths, type NodePaths, type NodeUnit } from '../../shared/contract/host/host-layout.ts';
 import { NODE_USER_FUNCTIONS } from '../../shared/contract/host/node-user.ts';
-import { findNode, findRecorded } from '../supervisor/run-records.ts';
+import { findNodeProcess, findRecordedProcess } from '../supervisor/run-records.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
-import { limitMs } from './limits.ts';
+import { agentTimeoutsMs } from './limits.ts';
 import { type NodeFolder, openNodeFolder } from './node-folders.ts';
 import { endPacketFaults } from './packets/packet-faults.ts';
-import { serviceOf } from './service.ts';
+import { nodeServiceOf } from './service.ts';
 import { runSystemctl } from './systemctl.ts';
 
 const REMOVING_PREFIX = '.removing-';
 
 export interface RemoveRequest {
-  readonly place: HostPlace;
+  readonly place: HostPaths;
   readonly nodeId: string;
   readonly confirmNodeId: string;
 }
@@ -46,7 +46,7 @@ export async function removeNode(request: RemoveRequest): Promise<{ removed: boo
   return { removed: folder !== null };
 }
 
-async function openIfThere(place: HostPlace, nodeId: string): Promise<NodeFolder | null> {
+async function openIfThere(place: HostPaths, nodeId: string): Promise<NodeFolder | null> {
   try {
     return await openNodeFolder(place, nodeId);
   } catch (error) {
@@ -56,7 +56,7 @@ async function openIfThere(place: HostPlace, nodeId: string): Promise<NodeFolder
 }
 
 /** Checks that the folder is not reached through a symbolic link, and that its data is where Synod puts data. */
-async function assertOwnFolder(place: HostPlace, { nodeId, nodeDir, dataDir }: NodeFolder): Promise<void> {
+async function assertOwnFolder(place: HostPaths, { nodeId, nodeDir, dataDir }: NodeFolder): Promise<void> {
   const { configDir, stateDir } = place.node(nodeId);
   const above = dirname(place.roots.find((root) => isInside(root, configDir)) as string);
   const expected = join(await realpath(above), relative(above, configDir));
@@ -74,8 +74,8 @@ async function assertOwnFolder(place: HostPlace, { nodeId, nodeDir, dataDir }: N
 }
 
 function isInside(folder: string, path: string): boolean {
-  const way = relative(folder, path);
-  return way !== '..' && !way.startsWith(`..${sep}`);
+  const relativePath = relative(folder, path);
+  return relativePath !== '..' && !relativePath.startsWith(`..${sep}`);
 }
 
 /** Whether the last three path components show that the folder belongs to this node alone. */
@@ -86,18 +86,19 @@ function isChosenDataDir(nodeId: string, dataDir: string): boolean {
 async function assertStopped(folder: NodeFolder): Promise<void> {
   const { nodeId, nodeDir } = folder;
   if (folder.keeper === 'systemd') {
-    const { state } = await serviceOf(folder).state();
+    const { state } = await nodeServiceOf(folder).state();
     if (state === 'stopped' || state === 'failed') return;
     throw failCall('refused', `node ${nodeId} is not stopped (${state})`, 'stop it first');
   }
-  const alive = (await findRecorded(nodeDir, 'supervisor')) ?? (await findNode(nodeDir));
+  const alive = (await findRecordedProcess(nodeDir, 'supervisor')) ?? (await findNodeProcess(nodeDir));
   if (alive) throw failCall('refused', `node ${nodeId} is not stopped (pid ${alive.pid})`, 'stop it first');
 }
 
 /** Done first: the next boot must not start a half-removed node. */
 async function removeUnit({ scope, name, path }: NodeUnit): Promise<void> {
   if (!existsSync(path)) return;
-  const systemctl = (...words: readonly string[]) => runSystemctl({ scope, arguments: words, timeoutMs: limitMs.disk });
+  const systemctl = (...words: readonly string[]) =>
+    runSystemctl({ scope, arguments: words, timeoutMs: agentTimeoutsMs.disk });
   try {
     await systemctl('disable', name);
   } catch (error) {
@@ -112,7 +113,7 @@ async function removeUnit({ scope, name, path }: NodeUnit): Promise<void> {
 }
 
 /** Removes the node's files outside its configuration folder. */
-async function removeOutside({ configDir, stateDir, runDir, versionLinks }: NodePlace, dataDir: string): Promise<void> {
+async function removeOutside({ configDir, stateDir, runDir, versionLinks }: NodePaths, dataDir: string): Promise<void> {
   for (const path of [dataDir, stateDir, runDir]) if (!isInside(configDir, path)) await removeNodeFolder(path);
   await rm(versionLinks.dir, { recursive: true, force: true });
   for (const path of [dirname(dataDir), dirname(dirname(dataDir)), dirname(versionLinks.dir)])

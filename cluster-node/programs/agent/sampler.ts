@@ -3,31 +3,31 @@
  * takes long makes the next one late. A node that does not answer in time has no figures in this round, never old ones.
  */
 import { stat } from 'node:fs/promises';
-import { shortageOf } from '../../monitoring/metrics/cgroup-pressure.ts';
+import { cgroupShortageOf } from '../../monitoring/metrics/cgroup-pressure.ts';
 import { LONG_PAUSE_MS } from '../../shared/contract/common/conditions.ts';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CallError } from '../../shared/contract/calls/admin.ts';
 import { type ActiveFault, faultName } from '../../shared/contract/faults/fault.ts';
-import { auditLogOf, type HostPlace } from '../../shared/contract/host/host-layout.ts';
-import type { Sample, ServiceState } from '../../shared/contract/calls/sample.ts';
-import { unknownState } from './answering.ts';
-import { singleFlight, within } from '../../server/process/bounded.ts';
+import { auditLogPathOf, type HostPaths } from '../../shared/contract/host/host-layout.ts';
+import type { AgentSample, ServiceState } from '../../shared/contract/calls/sample.ts';
+import { unknownServiceState } from './answering.ts';
+import { singleFlight, withTimeout } from '../../server/process/bounded.ts';
 import { CallFailedError } from '../supervisor/socket-call.ts';
-import { askNode } from './ask-node.ts';
-import { listRecords } from './cluster-records.ts';
-import { downtimeOf } from './faults.ts';
+import { callNodeAdmin } from './ask-node.ts';
+import { listClusterRecords } from './cluster-records.ts';
+import { downtimeFaultsOf } from './faults.ts';
 import { HostSampler } from './host/host-sampler.ts';
-import { Lifetimes } from './lifetime.ts';
-import { limitMs } from './limits.ts';
-import { type FoundFolder, listNodeFolders, type NodeFolder } from './node-folders.ts';
-import type { Outbox } from './outbox.ts';
-import { notedPacketFaults, sweepPacketFaults } from './packets/packet-faults.ts';
+import { LogoutSurvivalCheck } from './lifetime.ts';
+import { agentTimeoutsMs } from './limits.ts';
+import { type FoundNodeFolder, listNodeFolders, type NodeFolder } from './node-folders.ts';
+import type { AgentOutbox } from './outbox.ts';
+import { savedPacketFaults, sweepPacketFaults } from './packets/packet-faults.ts';
 import { pauseOfProcess } from './pauses.ts';
-import { stateOfFound } from './service.ts';
-import { cpuSecondsOf, takeSlowWait } from './still-working.ts';
+import { serviceStateOfFolder } from './service.ts';
+import { cpuSecondsOf, takeSlowWaitFlag } from './still-working.ts';
 
 /** Longer than the supervisor's timeout, so anything that hangs beyond it is the disk. */
-const STATE_TIMEOUT_MS = limitMs.answerInSample + 150;
+const STATE_TIMEOUT_MS = agentTimeoutsMs.answerInSample + 150;
 
 /** How far a node's events have been sent. */
 interface EventCursor {
@@ -35,38 +35,38 @@ interface EventCursor {
   readonly afterSequence: number;
 }
 
-export interface SamplerOptions {
-  readonly place: HostPlace;
+export interface AgentSamplerOptions {
+  readonly place: HostPaths;
   readonly intervalMs: number;
-  readonly outbox: Outbox;
+  readonly outbox: AgentOutbox;
   /** Writes a message for people to standard error. */
   readonly log: (message: string) => void;
 }
 
-export class Sampler {
-  readonly #options: SamplerOptions;
+export class AgentSampler {
+  readonly #options: AgentSamplerOptions;
   readonly #host: HostSampler;
-  readonly #lifetimes: Lifetimes;
-  readonly #listFolders: () => Promise<FoundFolder[]>;
-  readonly #listRecords: () => Promise<Sample['records']>;
+  readonly #lifetimes: LogoutSurvivalCheck;
+  readonly #listFolders: () => Promise<FoundNodeFolder[]>;
+  readonly #listRecords: () => Promise<AgentSample['records']>;
   readonly #sweep = singleFlight((folders: readonly NodeFolder[]) =>
     Promise.all(folders.map(sweepPacketFaults)).catch((error) =>
       this.#options.log(`the rules of an ended fault could not be removed: ${String(error)}`),
     ),
   );
-  #folders: FoundFolder[] = [];
+  #folders: FoundNodeFolder[] = [];
   readonly #cursors = new Map<string, EventCursor>();
   readonly #auditSizes = new Map<string, () => Promise<number | undefined>>();
   /** Service state by node. Each node has one query at a time, because queries that hang on a disk would use up the threads. */
-  readonly #states = new Map<string, (found: FoundFolder) => Promise<Kept>>();
+  readonly #states = new Map<string, (found: FoundNodeFolder) => Promise<Kept>>();
 
-  constructor(options: SamplerOptions) {
+  constructor(options: AgentSamplerOptions) {
     this.#options = options;
     this.#host = new HostSampler(options.log);
-    this.#lifetimes = new Lifetimes(options.place);
+    this.#lifetimes = new LogoutSurvivalCheck(options.place);
     this.#listFolders = singleFlight(() => listNodeFolders(options.place));
     // A console reads the records itself while they are unknown, and reports the error.
-    this.#listRecords = singleFlight(() => listRecords(options.place).catch(() => undefined));
+    this.#listRecords = singleFlight(() => listClusterRecords(options.place).catch(() => undefined));
   }
 
   /** Runs until aborted. */
@@ -87,29 +87,35 @@ export class Sampler {
   }
 
   async #round(): Promise<void> {
-    this.#folders = await within(this.#listFolders(), limitMs.diskInSample, this.#folders).catch((error) => {
-      // The host's figures matter most when its disk is failing.
-      this.#options.log(`the node directories could not be listed: ${String(error)}`);
-      return this.#folders;
-    });
+    this.#folders = await withTimeout(this.#listFolders(), agentTimeoutsMs.diskInSample, this.#folders).catch(
+      (error) => {
+        // The host's figures matter most when its disk is failing.
+        this.#options.log(`the node directories could not be listed: ${String(error)}`);
+        return this.#folders;
+      },
+    );
     const capturedAtUnixMs = Date.now();
     const usable = this.#folders.flatMap(({ folder }) => (folder ? [folder] : []));
     void this.#sweep(usable);
     const [host, nodes, records] = await Promise.all([
       this.#host.sample(usable),
       Promise.all(this.#folders.map((found) => this.#sampleNode(found))),
-      within(this.#listRecords(), limitMs.diskInSample, undefined),
+      withTimeout(this.#listRecords(), agentTimeoutsMs.diskInSample, undefined),
       ...usable.map((folder) => this.#pushEvents(folder)),
     ]);
     const sample = { capturedAtUnixMs, host, nodes, ...(records && { records }) };
-    if (this.#options.outbox.offer({ kind: 'sample', sample, ...(takeSlowWait() && { waitsForSlowWork: true }) }))
+    if (this.#options.outbox.offer({ kind: 'sample', sample, ...(takeSlowWaitFlag() && { waitsForSlowWork: true }) }))
       this.#host.given(host);
   }
 
   async #pushEvents(folder: NodeFolder): Promise<void> {
     const { nodeId } = folder;
     const params = this.#cursors.get(nodeId) ?? { boot: null, afterSequence: 0 };
-    const news = await askNode(folder, { call: 'events', params, timeoutMs: limitMs.answerInSample }).catch(() => null);
+    const news = await callNodeAdmin(folder, {
+      call: 'events',
+      params,
+      timeoutMs: agentTimeoutsMs.answerInSample,
+    }).catch(() => null);
     const last = news?.events.at(-1);
     if (!news || !last) return;
     // Dropped events are asked for again in the next round.
@@ -117,25 +123,27 @@ export class Sampler {
     this.#cursors.set(nodeId, { boot: news.boot, afterSequence: last.sequence });
   }
 
-  async #sampleNode(found: FoundFolder): Promise<Sample['nodes'][number]> {
+  async #sampleNode(found: FoundNodeFolder): Promise<AgentSample['nodes'][number]> {
     const { folder, nodeId } = found;
     let refusal = null as CallError | null;
     const [{ service, downtime }, node, auditBytes] = await Promise.all([
-      within(this.#stateOf(found), STATE_TIMEOUT_MS, {
-        service: unknownState(nodeId, 'its directory cannot be read: the disk may be hung'),
+      withTimeout(this.#stateOf(found), STATE_TIMEOUT_MS, {
+        service: unknownServiceState(nodeId, 'its directory cannot be read: the disk may be hung'),
         downtime: [],
       }),
       folder &&
-        askNode(folder, { call: 'sample', params: {}, timeoutMs: limitMs.answerInSample }).catch((error: unknown) => {
-          if (error instanceof CallFailedError) refusal = error.callError;
-          return null;
-        }),
-      within(this.#auditBytesOf(nodeId), STATE_TIMEOUT_MS, undefined),
+        callNodeAdmin(folder, { call: 'sample', params: {}, timeoutMs: agentTimeoutsMs.answerInSample }).catch(
+          (error: unknown) => {
+            if (error instanceof CallFailedError) refusal = error.callError;
+            return null;
+          },
+        ),
+      withTimeout(this.#auditBytesOf(nodeId), STATE_TIMEOUT_MS, undefined),
     ]);
     const paused = node === null && service.pid !== null ? pauseOfProcess(service.pid) : null;
     const pid = node?.pid ?? service.pid;
     const isStalling = node === null || (node.eventLoopLagMs ?? 0) >= LONG_PAUSE_MS;
-    const shortage = isStalling && pid !== null && shortageOf(pid);
+    const shortage = isStalling && pid !== null && cgroupShortageOf(pid);
     return {
       service: { ...(node === null ? withWork(service, refusal) : service), ...(shortage && { shortage }) },
       node: node?.nodeId === nodeId ? node : null,
@@ -150,22 +158,22 @@ export class Sampler {
 
   #auditBytesOf(nodeId: string): Promise<number | undefined> {
     const measure = () =>
-      stat(auditLogOf(this.#options.place.node(nodeId))).then(
+      stat(auditLogPathOf(this.#options.place.node(nodeId))).then(
         ({ size }) => size,
         (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? 0 : undefined),
       );
-    const look = this.#auditSizes.get(nodeId) ?? singleFlight(measure);
-    this.#auditSizes.set(nodeId, look);
-    return look();
+    const poll = this.#auditSizes.get(nodeId) ?? singleFlight(measure);
+    this.#auditSizes.set(nodeId, poll);
+    return poll();
   }
 
-  #stateOf(found: FoundFolder): Promise<Kept> {
-    let look = this.#states.get(found.nodeId);
-    if (!look) {
-      look = singleFlight((one: FoundFolder) => keptStateOf(one, this.#lifetimes));
-      this.#states.set(found.nodeId, look);
+  #stateOf(found: FoundNodeFolder): Promise<Kept> {
+    let poll = this.#states.get(found.nodeId);
+    if (!poll) {
+      poll = singleFlight((one: FoundNodeFolder) => keptStateOf(one, this.#lifetimes));
+      this.#states.set(found.nodeId, poll);
     }
-    return look(found);
+    return poll(found);
   }
 }
 
@@ -184,12 +192,12 @@ interface Kept {
 }
 
 /** A process that only waits for the end of a fault does not count as a running node. */
-async function keptStateOf(found: FoundFolder, lifetimes: Lifetimes): Promise<Kept> {
-  const state = await stateOfFound(found);
+async function keptStateOf(found: FoundNodeFolder, lifetimes: LogoutSurvivalCheck): Promise<Kept> {
+  const state = await serviceStateOfFolder(found);
   const endsAt = found.folder ? await lifetimes.endOf(state) : undefined;
   const service = endsAt === undefined ? state : { ...state, endsAt };
   const downtime = found.folder
-    ? [...(await downtimeOf(found.folder)), ...(await notedPacketFaults(found.folder))]
+    ? [...(await downtimeFaultsOf(found.folder)), ...(await savedPacketFaults(found.folder))]
     : [];
   const down = downtime.find(({ fault, hasBitten }) => hasBitten && fault.kind !== 'crashLoop');
   if (!down || !['running', 'restarting'].includes(service.state)) return { service, downtime };

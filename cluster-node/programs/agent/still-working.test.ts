@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { isStillWorking, patienceWith, takeSlowWait } from './still-working.ts';
+import { isUsingCpu, timeoutWhileBusy, takeSlowWaitFlag } from './still-working.ts';
 
 let child: ChildProcess | null = null;
 afterEach(() => child?.kill('SIGKILL'));
@@ -10,27 +10,27 @@ function start(script: string): number {
   return child.pid as number;
 }
 
-async function turnsOut(pid: number, wanted: boolean): Promise<boolean> {
-  for (let tries = 0; tries < 50; tries++) if ((await isStillWorking(pid, 200)) === wanted) return true;
+async function roundsOut(pid: number, wanted: boolean): Promise<boolean> {
+  for (let tries = 0; tries < 50; tries++) if ((await isUsingCpu(pid, 200)) === wanted) return true;
   return false;
 }
 
-it('sees that a process works', async () => expect(await turnsOut(start('for (;;);'), true)).toBe(true));
+it('sees that a process works', async () => expect(await roundsOut(start('for (;;);'), true)).toBe(true));
 
 it('sees that a process stands still, or is gone', async () => {
-  expect(await turnsOut(start('setInterval(() => {}, 100_000)'), false)).toBe(true);
-  expect(await isStillWorking(2 ** 22 + 1, 1)).toBe(false);
+  expect(await roundsOut(start('setInterval(() => {}, 100_000)'), false)).toBe(true);
+  expect(await isUsingCpu(2 ** 22 + 1, 1)).toBe(false);
 });
 
 it('waits longer for a process that runs than for one that is gone, and says so once', () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const ended: string[] = [];
-  patienceWith({ pids: [2 ** 22 + 1] }, 1000, () => ended.push('gone'));
+  timeoutWhileBusy({ pids: [2 ** 22 + 1] }, 1000, () => ended.push('gone'));
   // This process runs while it reads its own state.
-  patienceWith({ pids: [process.pid] }, 1000, () => ended.push('running'));
+  timeoutWhileBusy({ pids: [process.pid] }, 1000, () => ended.push('running'));
   vi.advanceTimersByTime(10_000);
-  expect([ended, takeSlowWait(), takeSlowWait()]).toEqual([['gone'], true, false]);
+  expect([ended, takeSlowWaitFlag(), takeSlowWaitFlag()]).toEqual([['gone'], true, false]);
   vi.advanceTimersByTime(600_000);
   expect(ended).toEqual(['gone', 'running']);
 });

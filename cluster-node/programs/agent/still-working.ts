@@ -1,6 +1,6 @@
 /** Tells a busy process from a stalled one by its state and its CPU time (proc(5), `stat`). */
 import { setTimeout as pause } from 'node:timers/promises';
-import { Patience } from '../../shared/basics/patience.ts';
+import { ProgressTimeout } from '../../shared/basics/patience.ts';
 import { readProc } from '../../monitoring/metrics/read-proc.ts';
 import { parseProcessStat } from '../supervisor/process-identity.ts';
 
@@ -9,7 +9,7 @@ const BUSY_TICKS = 2;
 const POLL_MS = 10;
 
 /** Whether the process used processor time during the next `forMs` milliseconds; false where that cannot be seen. */
-export async function isStillWorking(pid: number, forMs: number): Promise<boolean> {
+export async function isUsingCpu(pid: number, forMs: number): Promise<boolean> {
   const before = cpuTicksOf(pid);
   await pause(forMs);
   return cpuTicksOf(pid) - before >= BUSY_TICKS;
@@ -24,18 +24,18 @@ interface Working {
 let hasStretched = false;
 
 /** A wait that is stretched while one of these processes runs or waits for a CPU. */
-export function patienceWith({ pids, orDisk }: Working, limitMs: number, onEnd: () => void): Patience {
+export function timeoutWhileBusy({ pids, orDisk }: Working, limitMs: number, onEnd: () => void): ProgressTimeout {
   const states = orDisk ? ['R', 'D'] : ['R'];
   const isSlow = () => {
     const isOneSlow = pids.some((pid) => states.includes(parseProcessStat(readProc(`${pid}/stat`))?.state ?? ''));
     hasStretched ||= isOneSlow;
     return isOneSlow;
   };
-  return new Patience(limitMs, onEnd, { isSlow });
+  return new ProgressTimeout(limitMs, onEnd, { isSlow });
 }
 
 /** Whether a wait was stretched since the last call. */
-export function takeSlowWait(): boolean {
+export function takeSlowWaitFlag(): boolean {
   const was = hasStretched;
   hasStretched = false;
   return was;
@@ -48,7 +48,7 @@ export async function pollUntil(
   working: Working = { pids: [] },
 ): Promise<boolean> {
   const late = new AbortController();
-  const patience = patienceWith(working, limitMs, () => late.abort());
+  const patience = timeoutWhileBusy(working, limitMs, () => late.abort());
   try {
     for (; !isDone(); await pause(POLL_MS)) if (late.signal.aborted) return false;
     return true;

@@ -8,30 +8,30 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { CallError } from '../../shared/contract/calls/admin.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
-import { askSupervisor, type SupervisorCall, type SupervisorStatus } from '../supervisor/control.ts';
-import { launchRelease, programId, readLaunch, supervisorArguments } from '../supervisor/launch.ts';
-import { appendSupervisorLine, lineInWords, openLog } from '../supervisor/node-log.ts';
+import { callSupervisor, type SupervisorCall, type SupervisorStatus } from '../supervisor/control.ts';
+import { launchRelease, programId, readLaunchConfig, supervisorArguments } from '../supervisor/launch.ts';
+import { appendSupervisorLine, logLineMessage, openLogFile } from '../supervisor/node-log.ts';
 import {
   currentBootId,
   hasExited,
-  identify,
+  identifyProcess,
   isAlive,
   type ProcessIdentity,
   signalProcess,
 } from '../supervisor/process-identity.ts';
-import { findNode, findRecorded, readRecord, removeRecord } from '../supervisor/run-records.ts';
+import { findNodeProcess, findRecordedProcess, readPidFile, removePidFile } from '../supervisor/run-records.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import { ALREADY_SUPERVISED_EXIT_CODE } from '../supervisor/supervise.ts';
-import { lookAtAdmin, STILL_READING, unknownState } from './answering.ts';
+import { probeAdminSocket, STILL_LOADING_MESSAGE, unknownServiceState } from './answering.ts';
 import { cgroupsOf } from './lifetime.ts';
-import { limitMs } from './limits.ts';
+import { agentTimeoutsMs } from './limits.ts';
 import { pageOfLogFile } from './log-file-pages.ts';
 import { tailLogFile } from './log-tail.ts';
 import type { SupervisedFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
-import { isStillWorking, pollUntil } from './still-working.ts';
+import { isUsingCpu, pollUntil } from './still-working.ts';
 import { runSystemctl } from './systemctl.ts';
-import { failureInWords } from '../../monitoring/recorder/last-run.ts';
+import { describeExitReason } from '../../monitoring/recorder/last-run.ts';
 
 const WORKING_FOR_MS = 500;
 const POLL_MS = 25;
@@ -53,23 +53,23 @@ export function supervisedService(folder: SupervisedFolder): NodeService {
 /** The supervisor's answer; null when there is no supervisor. */
 async function askIfThere<C extends SupervisorCall>(folder: SupervisedFolder, call: C, timeoutMs: number) {
   try {
-    return await askSupervisor(folder.supervisorSocket, call, timeoutMs);
+    return await callSupervisor(folder.supervisorSocket, call, timeoutMs);
   } catch (error) {
     if (error instanceof CallFailedError && error.callError.kind === 'notRunning') return null;
     throw error;
   }
 }
 
-async function serviceState(folder: SupervisedFolder, timeoutMs = limitMs.answer): Promise<ServiceState> {
+async function serviceState(folder: SupervisedFolder, timeoutMs = agentTimeoutsMs.answer): Promise<ServiceState> {
   try {
     const status = await askIfThere(folder, 'status', timeoutMs);
-    if (status?.triedAfter?.systemError && (await lookAtAdmin(folder))?.starting !== null) {
-      const reason = `the node ${failureInWords(status.triedAfter.exitReason)}`;
+    if (status?.triedAfter?.systemError && (await probeAdminSocket(folder))?.starting !== null) {
+      const reason = `the node ${describeExitReason(status.triedAfter.exitReason)}`;
       return stateOfStatus(folder, { ...status, ...status.triedAfter, state: 'restarting', node: null, reason });
     }
     return status ? stateOfStatus(folder, status) : await stateWithoutSupervisor(folder);
   } catch (error) {
-    return unknownState(folder.nodeId, `the supervisor cannot be queried: ${(error as Error).message}`);
+    return unknownServiceState(folder.nodeId, `the supervisor cannot be queried: ${(error as Error).message}`);
   }
 }
 
@@ -81,7 +81,7 @@ function stateOfStatus(folder: SupervisedFolder, status: SupervisorStatus): Serv
 
 async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<ServiceState> {
   const absent = { nodeId: folder.nodeId, pid: null, restarts: 0 };
-  const node = await findRecorded(folder.nodeDir, 'node');
+  const node = await findRecordedProcess(folder.nodeDir, 'node');
   if (node) {
     const reason =
       'its supervisor is gone, so it would not be restarted automatically; "start" creates a new supervisor';
@@ -89,7 +89,7 @@ async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<Service
   }
   const misplaced = whyMisplaced(folder);
   if (misplaced !== null) return { ...absent, state: 'failed', reason: misplaced, exitReason: 'badConfig' };
-  const supervisor = await readRecord(folder.nodeDir, 'supervisor');
+  const supervisor = await readPidFile(folder.nodeDir, 'supervisor');
   // A supervisor records its pid before it listens, and removes the record after it has closed its socket.
   if (!supervisor || !hasExited(supervisor)) return { ...absent, state: 'stopped', reason: null };
   const why = supervisor.bootId === currentBootId() ? 'its supervisor was killed' : 'the host was restarted';
@@ -100,7 +100,7 @@ async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<Service
 function whyMisplaced({ nodeDir }: SupervisedFolder): string | null {
   let runtime: string;
   try {
-    ({ runtime } = readLaunch(nodeDir));
+    ({ runtime } = readLaunchConfig(nodeDir));
   } catch {
     return null;
   }
@@ -113,14 +113,14 @@ function isFailing({ state, isFailing }: SupervisorStatus): boolean {
 }
 
 async function startNode(folder: SupervisedFolder): Promise<ServiceState> {
-  const status = await askIfThere(folder, 'status', limitMs.answer);
+  const status = await askIfThere(folder, 'status', agentTimeoutsMs.answer);
   if (status && isFailing(status)) return restartNode(folder);
   return waitUntilAnswering(folder, status ? () => SUPERVISOR_LEFT : await startSupervisor(folder));
 }
 
 /** True if the supervisor was started before the node had a unit. It may then end with the session that started it. */
 async function runsBesideUnit({ userUnit, nodeDir }: SupervisedFolder): Promise<boolean> {
-  const supervisor = userUnit === null ? null : await findRecorded(nodeDir, 'supervisor');
+  const supervisor = userUnit === null ? null : await findRecordedProcess(nodeDir, 'supervisor');
   return supervisor !== null && !(await cgroupsOf(supervisor.pid)).includes(`/${userUnit}`);
 }
 
@@ -128,7 +128,7 @@ async function restartNode(folder: SupervisedFolder): Promise<ServiceState> {
   if (await runsBesideUnit(folder)) await stopNode(folder);
   await endOutdatedSupervisor(folder);
   await superviseOrphan(folder);
-  const restarted = await askIfThere(folder, 'restart', limitMs.stop);
+  const restarted = await askIfThere(folder, 'restart', agentTimeoutsMs.stop);
   return waitUntilAnswering(folder, restarted ? () => SUPERVISOR_LEFT : await startSupervisor(folder));
 }
 
@@ -137,17 +137,17 @@ async function restartNode(folder: SupervisedFolder): Promise<ServiceState> {
  * the node stays up if this agent loses its session before the next supervisor has taken over.
  */
 async function endOutdatedSupervisor(folder: SupervisedFolder): Promise<void> {
-  const status = await askIfThere(folder, 'status', limitMs.answer);
+  const status = await askIfThere(folder, 'status', agentTimeoutsMs.answer);
   if (status === null || status.state === 'stopping') return;
-  const wanted = programId(readLaunch(folder.nodeDir));
-  const supervisor = identify(status.supervisorPid);
+  const wanted = programId(readLaunchConfig(folder.nodeDir));
+  const supervisor = identifyProcess(status.supervisorPid);
   if (wanted === undefined || wanted === status.programId || supervisor === null) return;
   appendSupervisorLine(folder.logPath, 'info', `replacing the supervisor with ${wanted}`);
   signalProcess(supervisor, 'SIGKILL');
   // Its socket and its lock stay open until its last thread has ended.
-  const deadline = performance.now() + limitMs.stop;
+  const deadline = performance.now() + agentTimeoutsMs.stop;
   for (;;) {
-    const answer = await askIfThere(folder, 'status', limitMs.answerInSample).catch(() => status);
+    const answer = await askIfThere(folder, 'status', agentTimeoutsMs.answerInSample).catch(() => status);
     if (answer?.supervisorPid !== supervisor.pid) return;
     if (performance.now() > deadline)
       throw failCall(
@@ -161,10 +161,10 @@ async function endOutdatedSupervisor(folder: SupervisedFolder): Promise<void> {
 
 /** Starts a supervisor for a node that runs without one, and waits until it has adopted the node. */
 async function superviseOrphan(folder: SupervisedFolder): Promise<void> {
-  if ((await askIfThere(folder, 'status', limitMs.answer)) || !(await findNode(folder.nodeDir))) return;
+  if ((await askIfThere(folder, 'status', agentTimeoutsMs.answer)) || !(await findNodeProcess(folder.nodeDir))) return;
   const whyNoSupervisor = await startSupervisor(folder);
-  const deadline = performance.now() + limitMs.start;
-  while (!(await askIfThere(folder, 'status', limitMs.answerInSample).catch(lateAsUnknown))) {
+  const deadline = performance.now() + agentTimeoutsMs.start;
+  while (!(await askIfThere(folder, 'status', agentTimeoutsMs.answerInSample).catch(lateAsUnknown))) {
     const why = whyNoSupervisor();
     if (why !== null) throw await startFailure(folder, why, { kind: 'failed' });
     if (performance.now() > deadline)
@@ -192,7 +192,7 @@ async function startSupervisor(folder: SupervisedFolder): Promise<() => string |
 async function startUserUnit({ userUnit, logPath }: SupervisedFolder): Promise<boolean> {
   if (userUnit === null) return false;
   const ask = (words: readonly string[]) =>
-    runSystemctl({ scope: 'user', arguments: words, timeoutMs: limitMs.answer });
+    runSystemctl({ scope: 'user', arguments: words, timeoutMs: agentTimeoutsMs.answer });
   try {
     // Clear the unit's failure count, since an operator requested this start.
     await ask(['reset-failed', userUnit]).catch(() => '');
@@ -206,9 +206,9 @@ async function startUserUnit({ userUnit, logPath }: SupervisedFolder): Promise<b
 
 function spawnSupervisor(folder: SupervisedFolder): () => string | null {
   let why: string | null = null;
-  const output = openLog(folder.logPath);
+  const output = openLogFile(folder.logPath);
   try {
-    const supervisor = launchRelease(readLaunch(folder.nodeDir), {
+    const supervisor = launchRelease(readLaunchConfig(folder.nodeDir), {
       nodeDir: folder.nodeDir,
       arguments: supervisorArguments(folder.nodeDir),
       output: output ?? 'ignore',
@@ -238,17 +238,17 @@ async function waitUntilAnswering(
   folder: SupervisedFolder,
   whyNoSupervisor: () => string | null,
 ): Promise<ServiceState> {
-  const deadline = performance.now() + limitMs.start;
+  const deadline = performance.now() + agentTimeoutsMs.start;
   let firstPid: number | undefined;
   for (;;) {
-    const status = await askIfThere(folder, 'status', limitMs.answerInSample).catch(lateAsUnknown);
+    const status = await askIfThere(folder, 'status', agentTimeoutsMs.answerInSample).catch(lateAsUnknown);
     firstPid ??= status?.node?.pid;
     if (status && isFailing(status))
       throw await startFailure(folder, status.reason ?? 'for an unknown reason', {
         kind: 'failed',
         exitReason: status.exitReason,
       });
-    const admin = status?.node ? await lookAtAdmin(folder) : null;
+    const admin = status?.node ? await probeAdminSocket(folder) : null;
     if (status && admin?.starting === null) return stateOfStatus(folder, status);
     const why = status === null ? whyNoSupervisor() : null;
     if (why !== null) throw await startFailure(folder, why, { kind: 'failed' });
@@ -257,9 +257,9 @@ async function waitUntilAnswering(
       if (status && admin) return { ...stateOfStatus(folder, status), reason: admin.starting };
       // A long log takes time to read; the admin socket opens only afterwards.
       const pid = status?.state === 'running' ? status.node?.pid : undefined;
-      if (status && pid !== undefined && pid === firstPid && (await isStillWorking(pid, WORKING_FOR_MS)))
-        return { ...stateOfStatus(folder, status), reason: STILL_READING };
-      const waited = `it did not respond on ${folder.adminSocket} within ${formatDuration(limitMs.start)}`;
+      if (status && pid !== undefined && pid === firstPid && (await isUsingCpu(pid, WORKING_FOR_MS)))
+        return { ...stateOfStatus(folder, status), reason: STILL_LOADING_MESSAGE };
+      const waited = `it did not respond on ${folder.adminSocket} within ${formatDuration(agentTimeoutsMs.start)}`;
       throw await startFailure(folder, status?.reason ? `${waited}; ${status.reason}` : waited, {
         kind: 'timeout',
         exitReason: status?.exitReason,
@@ -276,33 +276,35 @@ async function startFailure(
 ): Promise<CallFailedError> {
   // The supervisor's reason ends with the node's last log lines, if it had any.
   const lines = why.includes('\n') ? [] : await tailLogFile(folder.logPath, REASON_LINES).catch(() => []);
-  const log = lines.length > 0 ? ['last lines of its log:', ...lines.map(lineInWords)] : [];
+  const log = lines.length > 0 ? ['last lines of its log:', ...lines.map(logLineMessage)] : [];
   const message = [`node ${folder.nodeId} did not start: ${why}`, ...log].join('\n');
   const nextStep = `check ${folder.logPath}, fix the cause, then start the node again`;
   return new CallFailedError({ ...facts, message, nextStep });
 }
 
 async function stopNode(folder: SupervisedFolder): Promise<ServiceState> {
-  const status = await askIfThere(folder, 'status', limitMs.answer);
-  const supervisor = status ? identify(status.supervisorPid) : await findRecorded(folder.nodeDir, 'supervisor');
-  await askIfThere(folder, 'stop', limitMs.stop);
-  if (supervisor && !(await endsWithin(supervisor, limitMs.stop))) {
+  const status = await askIfThere(folder, 'status', agentTimeoutsMs.answer);
+  const supervisor = status
+    ? identifyProcess(status.supervisorPid)
+    : await findRecordedProcess(folder.nodeDir, 'supervisor');
+  await askIfThere(folder, 'stop', agentTimeoutsMs.stop);
+  if (supervisor && !(await endsWithin(supervisor, agentTimeoutsMs.stop))) {
     throw failCall(
       'timeout',
       `the supervisor (pid ${supervisor.pid}) of ${folder.nodeId} did not exit; check its state again`,
     );
   }
-  const leftRunning = await findNode(folder.nodeDir);
+  const leftRunning = await findNodeProcess(folder.nodeDir);
   if (leftRunning) await endProcess(folder, leftRunning);
-  for (const record of ['node', 'supervisor'] as const) removeRecord(folder.nodeDir, record);
+  for (const record of ['node', 'supervisor'] as const) removePidFile(folder.nodeDir, record);
   return serviceState(folder);
 }
 
 async function endProcess(folder: SupervisedFolder, node: ProcessIdentity): Promise<void> {
   signalProcess(node, 'SIGTERM');
-  if (await pollUntil(() => !isAlive(node), limitMs.answer)) return;
+  if (await pollUntil(() => !isAlive(node), agentTimeoutsMs.answer)) return;
   signalProcess(node, 'SIGKILL');
-  if (await endsWithin(node, limitMs.answer)) return;
+  if (await endsWithin(node, agentTimeoutsMs.answer)) return;
   throw failCall(
     'timeout',
     `node ${folder.nodeId} (pid ${node.pid}) is still running after SIGKILL: its disk may be hung`,
@@ -314,9 +316,9 @@ function endsWithin(process: ProcessIdentity, timeoutMs: number): Promise<boolea
 }
 
 async function killNode(folder: SupervisedFolder): Promise<{ killedPid: number }> {
-  const killed = await askIfThere(folder, 'kill', limitMs.answer);
+  const killed = await askIfThere(folder, 'kill', agentTimeoutsMs.answer);
   if (killed) return killed;
-  const node = await findNode(folder.nodeDir);
+  const node = await findNodeProcess(folder.nodeDir);
   if (!node || !signalProcess(node, 'SIGKILL')) {
     throw failCall('notRunning', `node ${folder.nodeId} is not running`, 'start it first');
   }

@@ -2,10 +2,10 @@
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { execFile } from 'node:child_process';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
-import { limitMs } from './limits.ts';
-import { patienceWith } from './still-working.ts';
+import { agentTimeoutsMs } from './limits.ts';
+import { timeoutWhileBusy } from './still-working.ts';
 
-const OUTPUT_BYTES_AT_MOST = 8 << 20;
+const MAX_OUTPUT_BYTES = 8 << 20;
 const SYSTEMD_PID = 1;
 const STDERR_CHARACTERS = 400;
 
@@ -24,7 +24,7 @@ export function runSystemctl(call: SystemctlCall): Promise<string> {
   const words = call.scope === 'user' ? ['--user', ...call.arguments] : call.arguments;
   const command = ['systemctl', ...words].join(' ');
   const options = {
-    maxBuffer: OUTPUT_BYTES_AT_MOST,
+    maxBuffer: MAX_OUTPUT_BYTES,
     env: { ...process.env, LC_ALL: 'C.UTF-8', SYSTEMD_COLORS: '0', XDG_RUNTIME_DIR: runtimeDir() },
   } as const;
   return new Promise((resolve, reject) => {
@@ -33,8 +33,8 @@ export function runSystemctl(call: SystemctlCall): Promise<string> {
       if (error === null) return resolve(stdout);
       reject(error.killed === true ? tooLate(command, call.timeoutMs) : toolFailure(command, error, stderr));
     });
-    const pids = call.timeoutMs > limitMs.answerInSample ? [child.pid, SYSTEMD_PID] : [];
-    const patience = patienceWith({ pids }, call.timeoutMs, () => child.kill('SIGKILL'));
+    const pids = call.timeoutMs > agentTimeoutsMs.answerInSample ? [child.pid, SYSTEMD_PID] : [];
+    const patience = timeoutWhileBusy({ pids }, call.timeoutMs, () => child.kill('SIGKILL'));
   });
 }
 

@@ -7,32 +7,32 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { CallError } from '../../shared/contract/calls/admin.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
-import { lineInWords } from '../supervisor/node-log.ts';
-import { identify, isAlive, type ProcessIdentity, signalProcess } from '../supervisor/process-identity.ts';
+import { logLineMessage } from '../supervisor/node-log.ts';
+import { identifyProcess, isAlive, type ProcessIdentity, signalProcess } from '../supervisor/process-identity.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
-import { lookAtAdmin, STILL_READING, unknownState } from './answering.ts';
-import { singleFlight, within } from '../../server/process/bounded.ts';
+import { probeAdminSocket, STILL_LOADING_MESSAGE, unknownServiceState } from './answering.ts';
+import { singleFlight, withTimeout } from '../../server/process/bounded.ts';
 import { pageOfJournal, tailJournal } from './journal-pages.ts';
-import { limitMs } from './limits.ts';
+import { agentTimeoutsMs } from './limits.ts';
 import type { UnitFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
-import { isStillWorking } from './still-working.ts';
+import { isUsingCpu } from './still-working.ts';
 import { runSystemctl } from './systemctl.ts';
-import { parseUnitStatus, SHOWN_PROPERTIES, serviceStateOf, type UnitStatus } from './unit-status.ts';
+import { parseUnitStatus, UNIT_PROPERTIES, serviceStateOf, type UnitStatus } from './unit-status.ts';
 import type { LogEntry } from '../../shared/contract/calls/log-page.ts';
 import { lastExitIn } from './logged-exits.ts';
-import { failureInWords, readLastRun } from '../../monitoring/recorder/last-run.ts';
-import { NEXT_TRY_MS } from '../supervisor/restart-policy.ts';
+import { describeExitReason, readLastRun } from '../../monitoring/recorder/last-run.ts';
+import { RESTART_ATTEMPT_MS } from '../supervisor/restart-policy.ts';
 
 /** A node counts as failing once systemd has restarted it this many times since the start request. */
 const FAILING_RESTARTS = 3;
 const WORKING_FOR_MS = 500;
 /** Polling systemd more often would load a busy host as much as the start itself. */
-const ASK_WHILE_STARTING_EVERY_MS = 1_000;
-const ASK_WHILE_ENDING_EVERY_MS = 200;
-const ASK_NODE_EVERY_MS = 100;
+const ASK_WHILE_STARTING_INTERVAL_MS = 1_000;
+const ASK_WHILE_ENDING_INTERVAL_MS = 200;
+const ASK_NODE_INTERVAL_MS = 100;
 /** systemd may have given up on a unit whose process does not exit, for example on a hanging disk. */
-const ASK_OF_RUNNING_EVERY_MS = 10_000;
+const ASK_OF_RUNNING_INTERVAL_MS = 10_000;
 const REASON_LINES = 5;
 /** Reaches back over the beginning of the next run. */
 const EXIT_LINES = 30;
@@ -63,18 +63,19 @@ const running = new Map<string, SeenRunning>();
 /** Units last seen between two tries. systemd forgets how a run ended as soon as it starts the next. */
 const failing = new Map<string, Omit<SeenRunning, 'process'>>();
 
-async function serviceState(folder: UnitFolder, timeoutMs = limitMs.answer): Promise<ServiceState> {
+async function serviceState(folder: UnitFolder, timeoutMs = agentTimeoutsMs.answer): Promise<ServiceState> {
   const known = running.get(folder.unit);
-  if (known && performance.now() - known.atMs < ASK_OF_RUNNING_EVERY_MS && isAlive(known.process)) return known.state;
+  if (known && performance.now() - known.atMs < ASK_OF_RUNNING_INTERVAL_MS && isAlive(known.process))
+    return known.state;
   running.delete(folder.unit);
   try {
     const status = await showUnit(folder, timeoutMs);
     const state = serviceStateOf(folder.nodeId, folder.unit, status);
-    const process = status.state === 'running' && status.mainPid !== null ? identify(status.mainPid) : null;
+    const process = status.state === 'running' && status.mainPid !== null ? identifyProcess(status.mainPid) : null;
     if (process !== null) running.set(folder.unit, { process, state, atMs: performance.now() });
     const failed = failing.get(folder.unit);
     const isNextTry = status.state === 'starting' && status.restarts > 1;
-    if (isNextTry && failed && performance.now() - failed.atMs < NEXT_TRY_MS) return failed.state;
+    if (isNextTry && failed && performance.now() - failed.atMs < RESTART_ATTEMPT_MS) return failed.state;
     failing.delete(folder.unit);
     if (isNextTry) return { ...state, ...(await whyTriedAgain(folder, status)) };
     if (status.state !== 'failed' && status.state !== 'restarting') return state;
@@ -82,12 +83,12 @@ async function serviceState(folder: UnitFolder, timeoutMs = limitMs.answer): Pro
     if (status.state === 'restarting') failing.set(folder.unit, { state: down, atMs: performance.now() });
     return down;
   } catch (error) {
-    return unknownState(folder.nodeId, `systemd cannot be queried: ${(error as Error).message}`);
+    return unknownServiceState(folder.nodeId, `systemd cannot be queried: ${(error as Error).message}`);
   }
 }
 
 async function showUnit({ unit }: UnitFolder, timeoutMs: number): Promise<UnitStatus> {
-  const shown = ['show', '--property', SHOWN_PROPERTIES, unit];
+  const shown = ['show', '--property', UNIT_PROPERTIES, unit];
   return parseUnitStatus(await systemctl(shown, timeoutMs));
 }
 
@@ -116,16 +117,17 @@ async function whyDown(folder: UnitFolder, status: UnitStatus): Promise<Partial<
   const forMemory = status.exitReason === 'signal' ? await endForMemory(folder) : null;
   return {
     ...forMemory,
-    reason: [(forMemory ?? status).reason, ...entries.slice(-REASON_LINES).map(({ line }) => lineInWords(line))].join(
-      '\n',
-    ),
+    reason: [
+      (forMemory ?? status).reason,
+      ...entries.slice(-REASON_LINES).map(({ line }) => logLineMessage(line)),
+    ].join('\n'),
     systemError: exit?.exitReason === status.exitReason ? exit?.systemError : undefined,
   };
 }
 
 /** systemd tells a kill for memory from any other only with control groups of version 2, which RHEL 8 does not use. */
 async function endForMemory({ dataDir }: UnitFolder): Promise<Pick<ServiceState, 'reason' | 'exitReason'> | null> {
-  const end = await within(lastRunIn(dataDir), limitMs.diskInSample, null);
+  const end = await withTimeout(lastRunIn(dataDir), agentTimeoutsMs.diskInSample, null);
   return end?.dataDir === dataDir && end.way === 'outOfMemory'
     ? { reason: `the node ${end.text}`, exitReason: end.way }
     : null;
@@ -139,20 +141,26 @@ const lastRunIn = singleFlight(async (dataDir: string) => ({
 /** For an agent that has not seen the unit between two tries. Empty: no run has just failed. */
 async function whyTriedAgain(folder: UnitFolder, status: UnitStatus): Promise<Partial<ServiceState>> {
   const exit = lastExitIn(await tailOf(folder, status));
-  if (exit === undefined || exit.exitReason === 'stopped' || Date.now() - exit.atUnixMs > NEXT_TRY_MS) return {};
+  if (exit === undefined || exit.exitReason === 'stopped' || Date.now() - exit.atUnixMs > RESTART_ATTEMPT_MS) return {};
   const { exitReason, systemError } = exit;
-  return { state: 'restarting', pid: null, reason: `the node ${failureInWords(exitReason)}`, exitReason, systemError };
+  return {
+    state: 'restarting',
+    pid: null,
+    reason: `the node ${describeExitReason(exitReason)}`,
+    exitReason,
+    systemError,
+  };
 }
 
 async function startNode(folder: UnitFolder): Promise<ServiceState> {
-  const before = await showUnit(folder, limitMs.answer);
+  const before = await showUnit(folder, agentTimeoutsMs.answer);
   await takeUpAgain(folder, before);
   await ask('start', folder);
   return waitUntilAnswering(folder, { restarts: before.state === 'running' ? before.restarts : 0, endedLife: null });
 }
 
 async function restartNode(folder: UnitFolder): Promise<ServiceState> {
-  const before = await showUnit(folder, limitMs.answer);
+  const before = await showUnit(folder, agentTimeoutsMs.answer);
   await takeUpAgain(folder, before);
   await ask('restart', folder);
   return waitUntilAnswering(folder, { restarts: 0, endedLife: before.invocation || null });
@@ -168,7 +176,7 @@ async function takeUpAgain(folder: UnitFolder, { state }: UnitStatus): Promise<v
 async function ask(verb: 'start' | 'restart' | 'reset-failed', { unit }: UnitFolder): Promise<void> {
   running.delete(unit);
   const words = verb === 'reset-failed' ? [verb, unit] : [verb, '--no-block', unit];
-  await systemctl(words, limitMs.answer);
+  await systemctl(words, agentTimeoutsMs.answer);
 }
 
 interface Before {
@@ -178,10 +186,10 @@ interface Before {
 }
 
 async function waitUntilAnswering(folder: UnitFolder, before: Before): Promise<ServiceState> {
-  const deadline = performance.now() + limitMs.start;
+  const deadline = performance.now() + agentTimeoutsMs.start;
   let firstPid: number | null = null;
   for (;;) {
-    const status = await showUnit(folder, limitMs.answer);
+    const status = await showUnit(folder, agentTimeoutsMs.answer);
     const { state, mainPid, invocation } = status;
     const isNewLife = invocation !== '' && invocation !== before.endedLife;
     const failedAgain = state === 'restarting' && status.restarts - before.restarts >= FAILING_RESTARTS;
@@ -191,31 +199,31 @@ async function waitUntilAnswering(folder: UnitFolder, before: Before): Promise<S
         exitReason: status.exitReason,
       });
     firstPid ??= mainPid;
-    const admin = isNewLife && mainPid !== null ? await lookAtAdmin(folder) : null;
+    const admin = isNewLife && mainPid !== null ? await probeAdminSocket(folder) : null;
     if (state === 'running' && admin?.starting === null) return serviceStateOf(folder.nodeId, folder.unit, status);
     if (performance.now() > deadline) {
       const running = serviceStateOf(folder.nodeId, folder.unit, status);
       // It may have to wait for a snapshot from a peer, and says so.
       if (admin?.starting) return { ...running, reason: admin.starting };
       // A long log takes time to read; the admin socket opens only afterwards.
-      if (mainPid !== null && mainPid === firstPid && (await isStillWorking(mainPid, WORKING_FOR_MS)))
-        return { ...running, reason: STILL_READING };
-      const waited = `it did not respond on ${folder.adminSocket} within ${formatDuration(limitMs.start)}`;
+      if (mainPid !== null && mainPid === firstPid && (await isUsingCpu(mainPid, WORKING_FOR_MS)))
+        return { ...running, reason: STILL_LOADING_MESSAGE };
+      const waited = `it did not respond on ${folder.adminSocket} within ${formatDuration(agentTimeoutsMs.start)}`;
       throw await startFailure(folder, status.reason ? `${waited}; ${status.reason}` : waited, {
         kind: 'timeout',
         exitReason: status.exitReason,
       });
     }
     // The process that is stopping may still answer.
-    await (isNewLife ? untilAnswering(folder) : pause(ASK_WHILE_ENDING_EVERY_MS));
+    await (isNewLife ? untilAnswering(folder) : pause(ASK_WHILE_ENDING_INTERVAL_MS));
   }
 }
 
 /** Waits until the node answers, or until it is time to poll systemd again. */
 async function untilAnswering(folder: UnitFolder): Promise<void> {
-  const until = performance.now() + ASK_WHILE_STARTING_EVERY_MS;
-  do await pause(ASK_NODE_EVERY_MS);
-  while ((await lookAtAdmin(folder))?.starting !== null && performance.now() < until);
+  const until = performance.now() + ASK_WHILE_STARTING_INTERVAL_MS;
+  do await pause(ASK_NODE_INTERVAL_MS);
+  while ((await probeAdminSocket(folder))?.starting !== null && performance.now() < until);
 }
 
 function whyFailing({ reason, restarts }: UnitStatus, failedAgain: boolean): string {
@@ -228,7 +236,7 @@ async function startFailure(folder: UnitFolder, why: string, facts: Pick<CallErr
   const message = [
     `node ${folder.nodeId} did not start: ${why}`,
     'last lines of its log:',
-    ...lines.map(lineInWords),
+    ...lines.map(logLineMessage),
   ].join('\n');
   const nextStep = `check 'journalctl -u ${folder.unit}', fix the cause, then start the node again`;
   return new CallFailedError({ ...facts, message, nextStep });
@@ -236,17 +244,17 @@ async function startFailure(folder: UnitFolder, why: string, facts: Pick<CallErr
 
 async function stopNode(folder: UnitFolder): Promise<ServiceState> {
   const { unit } = folder;
-  if ((await showUnit(folder, limitMs.answer)).state !== 'absent') {
-    await systemctl(['stop', unit], limitMs.stop);
+  if ((await showUnit(folder, agentTimeoutsMs.answer)).state !== 'absent') {
+    await systemctl(['stop', unit], agentTimeoutsMs.stop);
     // The stop was requested, so do not leave the unit marked as failed.
-    if ((await showUnit(folder, limitMs.answer)).state === 'failed') await ask('reset-failed', folder);
+    if ((await showUnit(folder, agentTimeoutsMs.answer)).state === 'failed') await ask('reset-failed', folder);
   }
   return serviceState(folder);
 }
 
 async function killNode(folder: UnitFolder): Promise<{ killedPid: number }> {
-  const { mainPid } = await showUnit(folder, limitMs.answer);
-  const node = mainPid === null ? null : identify(mainPid);
+  const { mainPid } = await showUnit(folder, agentTimeoutsMs.answer);
+  const node = mainPid === null ? null : identifyProcess(mainPid);
   if (!node || !signalProcess(node, 'SIGKILL')) {
     throw failCall('notRunning', `node ${folder.nodeId} is not running`, 'start it first');
   }

@@ -1,6 +1,6 @@
 /** Parses systemd's status of a node's unit and describes it in words. Pure. */
 import { constants } from 'node:os';
-import { type ExitReason, exitReasonOf, restartIsFutile } from '../../shared/contract/common/exit-codes.ts';
+import { type ExitReason, exitReasonOf, noRestartExitCodes } from '../../shared/contract/common/exit-codes.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 import { describeExit, whyLeftDown } from '../supervisor/restart-policy.ts';
 import { failCall } from '../supervisor/socket-call.ts';
@@ -19,7 +19,7 @@ const properties = [
   'InvocationID',
 ] as const;
 type Property = (typeof properties)[number];
-export const SHOWN_PROPERTIES = properties.join(',');
+export const UNIT_PROPERTIES = properties.join(',');
 
 export interface UnitStatus {
   readonly state: 'absent' | 'stopped' | 'starting' | 'running' | 'stopping' | 'restarting' | 'failed';
@@ -127,7 +127,7 @@ function whyExited(code: number | null): Down {
       bySystemdCode[code] ?? `systemd could not start the program (exit code ${code}, see systemd.exec(5))`,
     ];
   const exit = { code, signal: null };
-  const isFutile = code !== null && restartIsFutile.has(code);
+  const isFutile = code !== null && noRestartExitCodes.has(code);
   return [exitReasonOf(exit), describeExit(exit) + (isFutile ? whyLeftDown(code) : '')];
 }
 

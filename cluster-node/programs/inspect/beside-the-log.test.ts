@@ -2,11 +2,11 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, truncateSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { checkKind, checkKinds } from '../../storage/folder-check.ts';
+import { checkFileType, checkFileTypes } from '../../storage/folder-check.ts';
 import { encodeKnownDisks, encodeQuarantine, type Quarantine } from '../../storage/notes.ts';
 import { openSnapshotStore } from '../../storage/snapshot-store.ts';
 import { openStorage } from '../../storage/storage.ts';
-import { inWords, runInspect } from './command.ts';
+import { formatInspectReport, runInspect } from './command.ts';
 import { inspectData } from './inspect.ts';
 
 let folder: string;
@@ -18,7 +18,7 @@ beforeEach(async () => {
   dataDir = join(folder, 'data');
   const identity = { clusterId, nodeId: 'n-test0001', memberSlot: 1 };
   const events = { onDurable: () => {}, onStalled: () => {}, onFatal: () => {} };
-  await (await openStorage({ dataDir, birthPath: join(folder, 'born.json'), identity, events })).close();
+  await (await openStorage({ dataDir, firstStartPath: join(folder, 'born.json'), identity, events })).close();
   await snapshot(1024);
   await snapshot(2048);
 });
@@ -142,17 +142,17 @@ test('what goes while one looks is passed over, and a link that leads nowhere is
   const vanish = (path: string, expected: 'file' | 'folder') => {
     seen.push(path);
     if (expected === 'file') rmSync(path);
-    checkKind(path, expected);
+    checkFileType(path, expected);
   };
-  checkKinds(dataDir, vanish);
+  checkFileTypes(dataDir, vanish);
   expect(seen.length).toBeGreaterThan(5);
   symlinkSync('nowhere', join(dataDir, 'disk-failed'));
-  expect(() => checkKinds(dataDir)).toThrow(/disk-failed cannot be accessed and may be a broken link/);
+  expect(() => checkFileTypes(dataDir)).toThrow(/disk-failed cannot be accessed and may be a broken link/);
 });
 
 test('a folder of a node without its log says to replace the node, and one that is none does not', async () => {
   rmSync(join(dataDir, 'log'), { recursive: true });
-  const words = async () => inWords(await inspect(), null);
+  const words = async () => formatInspectReport(await inspect(), null);
   expect(await words()).toMatch(/superblock {4}4 of 4 copies intact[^]*verdict {7}refuses[^]*replace the node/);
   rmSync(join(dataDir, 'superblock'));
   const nobodys = await words();
@@ -162,5 +162,5 @@ test('a folder of a node without its log says to replace the node, and one that 
 
 test('a note of known disks that names none is told as nobody met', async () => {
   writeFileSync(join(dataDir, 'peers.json'), encodeKnownDisks({}));
-  expect(inWords(await inspect(), null)).toContain('known disks   no other member has connected yet');
+  expect(formatInspectReport(await inspect(), null)).toContain('known disks   no other member has connected yet');
 });

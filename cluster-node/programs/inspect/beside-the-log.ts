@@ -26,22 +26,22 @@ export interface SnapshotReport {
 }
 
 /** A note that exists: its contents, or what is wrong with it. */
-export type NoteReport<T> =
+export type MetadataFileReport<T> =
   | { readonly contents: T; readonly damage: null }
   | { readonly contents: null; readonly damage: string };
 
-export interface BesideTheLog {
+export interface AuxiliaryFilesReport {
   /** Newest first. */
   readonly snapshots: readonly SnapshotReport[];
   /** Snapshots that were partly fetched from a peer. */
   readonly incoming: readonly { readonly file: string; readonly sizeBytes: number }[];
   /** null if the file does not exist; likewise for the next field. */
-  readonly knownDisks: NoteReport<DisksByMember> | null;
-  readonly quarantine: NoteReport<Quarantine> | null;
+  readonly knownDisks: MetadataFileReport<DisksByMember> | null;
+  readonly quarantine: MetadataFileReport<Quarantine> | null;
 }
 
 /** `clusterId` is null if the folder's cluster is unknown. */
-export async function besideTheLog(dataDir: string, clusterId: string | null): Promise<BesideTheLog> {
+export async function inspectAuxiliaryFiles(dataDir: string, clusterId: string | null): Promise<AuxiliaryFilesReport> {
   const names = existing(() => readdirSync(join(dataDir, 'snapshots'))) ?? [];
   const snapshots: SnapshotReport[] = [];
   for (const name of names.sort().reverse()) {
@@ -61,7 +61,10 @@ export async function besideTheLog(dataDir: string, clusterId: string | null): P
 }
 
 /** What the next start would do about it, in words; `firstSlot` is that of the log. */
-export function troublesOf({ snapshots, knownDisks, quarantine }: BesideTheLog, firstSlot: Slot): string[] {
+export function auxiliaryFileProblems(
+  { snapshots, knownDisks, quarantine }: AuxiliaryFilesReport,
+  firstSlot: Slot,
+): string[] {
   const damaged = snapshots.filter(({ damage }) => damage !== null);
   const troubles = damaged.map(({ file }) => `${file} is damaged and is skipped`);
   const newest = snapshots.find(({ damage }) => damage === null)?.slot ?? 0;
@@ -96,7 +99,7 @@ async function snapshotReport(
   }
 }
 
-function noteReport<T>(path: string, parse: (text: string) => T): NoteReport<T> | null {
+function noteReport<T>(path: string, parse: (text: string) => T): MetadataFileReport<T> | null {
   const text = existing(() => readFileSync(path, 'utf8'));
   if (text === null) return null;
   try {
@@ -116,9 +119,9 @@ function sized(dataDir: string, name: string): { file: string; sizeBytes: number
 }
 
 /** null if the file does not exist, or no longer does. */
-function existing<T>(look: () => T): T | null {
+function existing<T>(poll: () => T): T | null {
   try {
-    return look();
+    return poll();
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw error;

@@ -6,7 +6,13 @@ import { statSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { formatBallot } from '../../shared/contract/cluster/ballot.ts';
 import { nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
-import { type InspectReport, inspectData, ownerOf, type RecordRange, type SegmentReport } from './inspect.ts';
+import {
+  type InspectReport,
+  inspectData,
+  dataFolderOwnerPid,
+  type RecordRange,
+  type SegmentReport,
+} from './inspect.ts';
 import { showRecording } from './recording.ts';
 
 const exitCodes = { sound: 0, faulty: 1, refuses: nodeExitCodes.dataRefused } as const;
@@ -31,9 +37,11 @@ export async function runInspect(argv: readonly string[]): Promise<number> {
   }
   if (values.from !== undefined || values.to !== undefined) throw new Error('--from and --to need --recording');
   const records = values.records === undefined ? null : rangeOf(values.records);
-  const owner = ownerOf(values.data);
+  const owner = dataFolderOwnerPid(values.data);
   const report = await inspectData(values.data, records);
-  const output = values.json ? JSON.stringify({ ...report, isInUse: owner !== null }, null, 2) : inWords(report, owner);
+  const output = values.json
+    ? JSON.stringify({ ...report, isInUse: owner !== null }, null, 2)
+    : formatInspectReport(report, owner);
   await print(output);
   return exitCodes[report.verdict];
 }
@@ -51,7 +59,7 @@ function rangeOf(text: string): RecordRange {
   return { from: Number(match[1]), upTo: Number(match[2]) };
 }
 
-export function inWords(report: InspectReport, owner: number | null): string {
+export function formatInspectReport(report: InspectReport, owner: number | null): string {
   const { superblock, mark, segments, snapshots, incoming, state, damages, faulty } = report;
   const lines = [`directory     ${report.dataDir}`];
   if (owner !== null)
@@ -74,8 +82,8 @@ export function inWords(report: InspectReport, owner: number | null): string {
         `  ${file}  ${sizeBytes} bytes  ${damage ?? `intact, SHA-256 ${sha256}`}`,
     ),
     ...incoming.map(({ file, sizeBytes }) => `  ${file}  ${sizeBytes} bytes fetched so far`),
-    `known disks   ${knownDisksInWords(report)}`,
-    `quarantine    ${quarantineInWords(report)}`,
+    `known disks   ${describeKnownDisks(report)}`,
+    `quarantine    ${describeQuarantine(report)}`,
   );
   if (state !== null)
     lines.push(
@@ -104,7 +112,7 @@ export function inWords(report: InspectReport, owner: number | null): string {
   return lines.join('\n');
 }
 
-function knownDisksInWords({ knownDisks }: InspectReport): string {
+function describeKnownDisks({ knownDisks }: InspectReport): string {
   if (knownDisks === null) return 'no other member has connected yet';
   if (knownDisks.contents === null) return `damaged: ${knownDisks.damage}`;
   const disks = Object.entries(knownDisks.contents);
@@ -114,7 +122,7 @@ function knownDisksInWords({ knownDisks }: InspectReport): string {
   return disks.map(inWord).join(', ');
 }
 
-function quarantineInWords({ quarantine }: InspectReport): string {
+function describeQuarantine({ quarantine }: InspectReport): string {
   if (quarantine === null) return 'none';
   if (quarantine.contents === null) return `damaged: ${quarantine.damage}`;
   const { reason, atUnixMs, trustedUpTo, count, isOver } = quarantine.contents;

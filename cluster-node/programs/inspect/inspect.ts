@@ -5,17 +5,17 @@
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { DataMismatchError } from '../../storage/errors.ts';
-import { checkKinds } from '../../storage/folder-check.ts';
-import { LOG_FOLDER, MARK_FILE, segmentFile, segmentOf } from '../../storage/log/commands.ts';
-import type { Damage } from '../../storage/log/damage.ts';
-import { decodeMark, decodeMarkSlots } from '../../storage/log/mark.ts';
+import { checkFileTypes } from '../../storage/folder-check.ts';
+import { LOG_FOLDER, SYNC_MARK_FILE, segmentFile, parseSegmentNumber } from '../../storage/log/commands.ts';
+import type { LogDamage } from '../../storage/log/damage.ts';
+import { decodeSyncMark, decodeSyncMarkSlots } from '../../storage/log/mark.ts';
 import { type RecordHeader, type RecordKind, recordKinds, saltOf } from '../../storage/log/record.ts';
 import { type RecoveredLog, recoverLog } from '../../storage/log/scan.ts';
 import { scanSegment } from '../../storage/log/segment-scan.ts';
-import { productSizes } from '../../storage/sizes.ts';
+import { productionLogSizes } from '../../storage/sizes.ts';
 import { superblockCopies } from '../../shared/formats/superblock-format.ts';
 import { decodeSuperblock, type Superblock } from '../../storage/superblock.ts';
-import { type BesideTheLog, besideTheLog, troublesOf } from './beside-the-log.ts';
+import { type AuxiliaryFilesReport, inspectAuxiliaryFiles, auxiliaryFileProblems } from './beside-the-log.ts';
 
 export interface SegmentReport {
   readonly file: string;
@@ -33,7 +33,7 @@ export interface RecordReport extends RecordHeader {
   readonly isWhole: boolean;
 }
 
-export interface InspectReport extends BesideTheLog {
+export interface InspectReport extends AuxiliaryFilesReport {
   readonly dataDir: string;
   readonly superblock: { readonly intactCopies: number; readonly contents: Superblock | null };
   readonly mark: { readonly slots: readonly (number | null)[]; readonly upTo: number | null };
@@ -45,7 +45,7 @@ export interface InspectReport extends BesideTheLog {
     readonly baseSlot: number;
     readonly firstSlot: number;
   } | null;
-  readonly damages: readonly Damage[];
+  readonly damages: readonly LogDamage[];
   readonly faulty: RecoveredLog['faulty'];
   readonly verdict: 'sound' | 'faulty' | 'refuses';
   readonly reason: string;
@@ -65,17 +65,17 @@ export async function inspectData(dataDir: string, records: RecordRange | null):
   if (flaw !== null) return { dataDir, ...nothing, reason: flaw };
   const superblock = readIdentity(dataDir, names);
   const salt = superblock.contents === null ? null : saltOf(superblock.contents.incarnation);
-  const markFile = salt !== null && names.has(MARK_FILE) ? readFileSync(join(dataDir, MARK_FILE)) : null;
-  const mark = markFile && salt !== null ? decodeMark(markFile, salt) : null;
-  const slots = markFile && salt !== null ? decodeMarkSlots(markFile, salt) : [];
-  const numbers = names.has(LOG_FOLDER) ? readdirSync(join(dataDir, LOG_FOLDER)).map(segmentOf) : [];
+  const markFile = salt !== null && names.has(SYNC_MARK_FILE) ? readFileSync(join(dataDir, SYNC_MARK_FILE)) : null;
+  const mark = markFile && salt !== null ? decodeSyncMark(markFile, salt) : null;
+  const slots = markFile && salt !== null ? decodeSyncMarkSlots(markFile, salt) : [];
+  const numbers = names.has(LOG_FOLDER) ? readdirSync(join(dataDir, LOG_FOLDER)).map(parseSegmentNumber) : [];
   const segments = numbers.filter((segment) => segment !== null).sort((left, right) => left - right);
   const listed: RecordReport[] = [];
   const onRecord = (record: RecordReport) => {
     if (records && record.number >= records.from && record.number <= records.upTo) listed.push(record);
   };
   const reports = segments.map((segment) => segmentReport(dataDir, segment, { salt, onRecord }));
-  const beside = await besideTheLog(dataDir, superblock.contents?.clusterId ?? null);
+  const beside = await inspectAuxiliaryFiles(dataDir, superblock.contents?.clusterId ?? null);
   const found = {
     dataDir,
     superblock: { intactCopies: superblock.intactCopies, contents: superblock.contents },
@@ -93,10 +93,11 @@ export async function inspectData(dataDir: string, records: RecordRange | null):
     reason,
   });
   if (salt === null) return refused(superblock.reason);
-  if (mark === null) return refused(`${MARK_FILE} is missing or damaged: the original length of the log is unknown`);
+  if (mark === null)
+    return refused(`${SYNC_MARK_FILE} is missing or damaged: the original length of the log is unknown`);
   const read = (segment: number) => readFileSync(join(dataDir, segmentFile(segment)));
-  const log = recoverLog({ segments, read }, { salt, mark, segmentBytes: productSizes.segmentBytes });
-  return { ...found, ...withTroubles(judge(log), troublesOf(beside, log.index.firstSlot)) };
+  const log = recoverLog({ segments, read }, { salt, mark, segmentBytes: productionLogSizes.segmentBytes });
+  return { ...found, ...withTroubles(judge(log), auxiliaryFileProblems(beside, log.index.firstSlot)) };
 }
 
 type Judgement = Pick<InspectReport, 'state' | 'damages' | 'faulty' | 'verdict' | 'reason'>;
@@ -109,7 +110,7 @@ function withTroubles(judgement: Judgement, troubles: readonly string[]): Judgem
 /** Why nothing of the folder can be read; null: it can. */
 function flawOf(dataDir: string): string | null {
   try {
-    checkKinds(dataDir);
+    checkFileTypes(dataDir);
     return null;
   } catch (error) {
     if (error instanceof DataMismatchError) return error.message;
@@ -229,7 +230,7 @@ class Range {
 }
 
 /** Whether a running node holds the folder: read from its note, not by taking its lock. */
-export function ownerOf(dataDir: string): number | null {
+export function dataFolderOwnerPid(dataDir: string): number | null {
   try {
     const handle = openSync(join(dataDir, 'lock-owner'), 'r');
     const bytes = Buffer.alloc(40);

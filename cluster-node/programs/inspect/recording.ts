@@ -1,5 +1,5 @@
 /** `inspect --recording`: the flight record of a data folder, a line for each sample and event. */
-import { type RecordedSample, unpack } from '../../shared/contract/calls/recording.ts';
+import { type RecordedSample, unpackSample } from '../../shared/contract/calls/recording.ts';
 import { readRecording } from '../../monitoring/recorder/read.ts';
 
 interface Asked {
@@ -9,12 +9,12 @@ interface Asked {
 }
 
 export async function showRecording(dataDir: string, { from, to, json }: Asked): Promise<string> {
-  const fromUnixMs = from === undefined ? 0 : momentOf('--from', from);
-  const toUnixMs = to === undefined ? Number.POSITIVE_INFINITY : momentOf('--to', to);
+  const fromUnixMs = from === undefined ? 0 : timeOf('--from', from);
+  const toUnixMs = to === undefined ? Number.POSITIVE_INFINITY : timeOf('--to', to);
   if (fromUnixMs > toUnixMs) throw new Error('--to is before --from');
   const page = await readRecording(dataDir, { fromUnixMs, toUnixMs });
   const samples = page.samples
-    .map((packed) => unpack(...packed))
+    .map((packed) => unpackSample(...packed))
     .filter(({ atUnixMs, spanMs }) => atUnixMs - spanMs <= toUnixMs);
   const events = page.events.filter(({ atUnixMs }) => atUnixMs <= toUnixMs);
   if (json) return JSON.stringify({ samples, events });
@@ -27,7 +27,7 @@ export async function showRecording(dataDir: string, { from, to, json }: Asked):
   return lines.length > 0 ? lines.join('\n') : `${dataDir} has no flight record for this period`;
 }
 
-function momentOf(option: string, text: string): number {
+function timeOf(option: string, text: string): number {
   const unixMs = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text) : Number.NaN;
   if (Number.isNaN(unixMs))
     throw new Error(`${option} ${text}: expected a date and time, such as 2026-03-01T14:02:00Z`);

@@ -2,13 +2,16 @@
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { Salvaged } from '../../shared/contract/cluster/salvage.ts';
+import type { SalvagedSnapshot } from '../../shared/contract/cluster/salvage.ts';
 import type { MachineSnapshot } from '../../kv/snapshot-view.ts';
 import { syncFolder } from '../../storage/files.ts';
 import { SnapshotEncoder } from '../../storage/snapshot-file.ts';
 
 /** The file is durable when this resolves. */
-export async function writeSeedFile(view: MachineSnapshot, path: string): Promise<Omit<Salvaged, 'revision' | 'keys'>> {
+export async function writeSeedFile(
+  view: MachineSnapshot,
+  path: string,
+): Promise<Omit<SalvagedSnapshot, 'revision' | 'keys'>> {
   const { slot } = view;
   // Whoever begins with this file has another identity and other members.
   const encoder = new SnapshotEncoder({ clusterId: '', slot, configuration: new Uint8Array(0) });

@@ -3,16 +3,21 @@ import { homedir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
-import { askNode } from '../agent/ask-node.ts';
-import { type FoundFolder, listNodeFolders } from '../agent/node-folders.ts';
-import { hostPlace } from '../../shared/contract/host/host-layout.ts';
-import { keepTrying, type NodeTurn, releaseTurns, takeTurns } from '../../shared/contract/services/host-turn.ts';
+import { callNodeAdmin } from '../agent/ask-node.ts';
+import { type FoundNodeFolder, listNodeFolders } from '../agent/node-folders.ts';
+import { hostPaths } from '../../shared/contract/host/host-layout.ts';
 import {
-  DEFAULT_TURN_MS,
-  TURN_CALL_MS,
-  type TurnResult,
-  turnBounds,
-  turnWaitBounds,
+  retryLockCall,
+  type NodeMaintenanceLock,
+  releaseMaintenanceLocks,
+  acquireMaintenanceLocks,
+} from '../../shared/contract/services/host-turn.ts';
+import {
+  DEFAULT_MAINTENANCE_MS,
+  LOCK_CALL_TIMEOUT_MS,
+  type LockResult,
+  maintenanceBounds,
+  lockWaitBounds,
 } from '../../shared/contract/services/maintenance.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { CallFailedError } from '../supervisor/socket-call.ts';
@@ -21,7 +26,7 @@ const USAGE = `usage: synod-node maintenance enter [--for 1h] [--wait 0s] [--all
        synod-node maintenance exit [--wait 10m] [--force] [--place home|system]
 exit codes: 0 done, 1 a node cannot be queried, 2 usage error, 3 another host holds the maintenance lock, 4 not safe, 5 not caught up`;
 
-const exitCodes: Readonly<Record<TurnResult['kind'] | 'wrongUse', number>> = {
+const exitCodes: Readonly<Record<LockResult['kind'] | 'wrongUse', number>> = {
   done: 0,
   noAnswer: 1,
   tooOld: 1,
@@ -36,7 +41,7 @@ const exitCodes: Readonly<Record<TurnResult['kind'] | 'wrongUse', number>> = {
 const CATCH_UP_MS = 600_000;
 const unitMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-const duration = ({ min, max }: typeof turnBounds) =>
+const duration = ({ min, max }: typeof maintenanceBounds) =>
   z
     .string()
     .regex(/^\d+[smhd]$/, 'specify a whole number and a unit, such as 90s, 30m or 2h')
@@ -47,14 +52,14 @@ const orderSchema = z.discriminatedUnion('command', [
   z.strictObject({
     command: z.literal('enter'),
     place: placeSchema,
-    wait: duration(turnWaitBounds).default(0),
-    for: duration(turnBounds).default(DEFAULT_TURN_MS),
+    wait: duration(lockWaitBounds).default(0),
+    for: duration(maintenanceBounds).default(DEFAULT_MAINTENANCE_MS),
     'allow-degraded': z.boolean().default(false),
   }),
   z.strictObject({
     command: z.literal('exit'),
     place: placeSchema,
-    wait: duration(turnWaitBounds).default(CATCH_UP_MS),
+    wait: duration(lockWaitBounds).default(CATCH_UP_MS),
     force: z.boolean().default(false),
   }),
 ]);
@@ -64,8 +69,8 @@ export async function runMaintenance(argv: readonly string[]): Promise<number> {
   if (argv.includes('--help')) return end('done', USAGE);
   const order = orderIn(argv);
   if (typeof order === 'string') return end('wrongUse', `${order}\n${USAGE}`);
-  const isOfSystem = hostPlace('system').roots.some((root) => process.argv[1]?.startsWith(`${root}/`));
-  const place = hostPlace(order.place ?? (isOfSystem ? 'system' : 'home'), homedir());
+  const isOfSystem = hostPaths('system').roots.some((root) => process.argv[1]?.startsWith(`${root}/`));
+  const place = hostPaths(order.place ?? (isOfSystem ? 'system' : 'home'), homedir());
   const found = await listNodeFolders(place).catch(() => []);
   // Success would let the wrong user reboot a host that has nodes.
   if (found.length === 0)
@@ -73,7 +78,7 @@ export async function runMaintenance(argv: readonly string[]): Promise<number> {
       'noAnswer',
       `No node was found in ${place.nodesDir}. Run this as ${place.name === 'system' ? 'root' : "the nodes' login user"}.`,
     );
-  const result = await carryOut(order, found.map(turnOf));
+  const result = await carryOut(order, found.map(lockOf));
   if (result.kind !== 'done') return end(result.kind, result.reason);
   if (order.command === 'exit') return end('done', 'This host is not in maintenance.');
   return end('done', `This host is in maintenance for ${formatDuration(order.for)} and may go down during that time.`);
@@ -99,29 +104,33 @@ function orderIn([command, ...args]: readonly string[]): Order | string {
   }
 }
 
-function carryOut(order: Order, turns: readonly NodeTurn[]): Promise<TurnResult> {
+function carryOut(order: Order, locks: readonly NodeMaintenanceLock[]): Promise<LockResult> {
   const attempt = () =>
     order.command === 'enter'
-      ? takeTurns(turns, { forMs: order.for, allowsDegraded: order['allow-degraded'] })
-      : releaseTurns(turns, order.force);
-  let told = '';
-  return keepTrying(attempt, {
+      ? acquireMaintenanceLocks(locks, { forMs: order.for, allowsDegraded: order['allow-degraded'] })
+      : releaseMaintenanceLocks(locks, order.force);
+  let reported = '';
+  return retryLockCall(attempt, {
     waitMs: order.wait,
     nowMs: () => performance.now(),
     pause: ({ kind, reason }) => {
-      if (kind !== told) process.stderr.write(`Waiting: ${reason}\n`);
-      told = kind;
+      if (kind !== reported) process.stderr.write(`Waiting: ${reason}\n`);
+      reported = kind;
       return sleep(500 + 1500 * Math.random());
     },
   });
 }
 
-function turnOf(found: FoundFolder): NodeTurn {
+function lockOf(found: FoundNodeFolder): NodeMaintenanceLock {
   const { nodeId } = found;
-  const ask = async (call: 'takeTurn' | 'releaseTurn', params: object): Promise<TurnResult> => {
+  const ask = async (call: 'takeTurn' | 'releaseTurn', params: object): Promise<LockResult> => {
     if (found.folder === null) return { kind: 'noAnswer', reason: found.why };
     try {
-      return await askNode(found.folder, { call, params: { forNodeId: nodeId, ...params }, timeoutMs: TURN_CALL_MS });
+      return await callNodeAdmin(found.folder, {
+        call,
+        params: { forNodeId: nodeId, ...params },
+        timeoutMs: LOCK_CALL_TIMEOUT_MS,
+      });
     } catch (error) {
       if (!(error instanceof CallFailedError)) throw error;
       if (error.callError.kind === 'badRequest')
@@ -130,7 +139,7 @@ function turnOf(found: FoundFolder): NodeTurn {
     }
   };
   return {
-    take: (wish) => ask('takeTurn', wish),
+    take: (request) => ask('takeTurn', request),
     release: (isForced, turnId) => ask('releaseTurn', { isForced, turnId }),
   };
 }

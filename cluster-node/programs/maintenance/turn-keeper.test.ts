@@ -1,15 +1,15 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Random } from '../../shared/basics/random.ts';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
-import { type NodeTurn, takeTurns } from '../../shared/contract/services/host-turn.ts';
-import { STOP_TURN_MS, TURN_CALL_MS, type TurnResult } from '../../shared/contract/services/maintenance.ts';
-import { TurnKeeper } from './turn-keeper.ts';
-import { TurnNote } from './turn-note.ts';
+import { type NodeMaintenanceLock, acquireMaintenanceLocks } from '../../shared/contract/services/host-turn.ts';
+import { STOP_LOCK_TTL_MS, LOCK_CALL_TIMEOUT_MS, type LockResult } from '../../shared/contract/services/maintenance.ts';
+import { MaintenanceLockManager } from './turn-keeper.ts';
+import { MaintenanceLockFile } from './turn-note.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-const WISH = { forMs: 600_000, allowsDegraded: true };
+const REQUEST = { forMs: 600_000, allowsDegraded: true };
 
 /** Nodes in virtual time, with messages that overtake each other. */
 class Site {
@@ -23,7 +23,7 @@ class Site {
   leader = 1;
   handsOver = true;
   lossRatio = 0;
-  readonly #keepers = new Map<number, TurnKeeper>();
+  readonly #keepers = new Map<number, MaintenanceLockManager>();
   readonly #disks = new Map<number, string>();
   readonly #random: Random;
   #ids = 0;
@@ -49,10 +49,10 @@ class Site {
       if (this.fullDisks.has(self)) throw new Error('full');
       this.#disks.set(self, text);
     };
-    const keeper = new TurnKeeper({
+    const keeper = new MaintenanceLockManager({
       cluster: 'orders',
       self: memberOf(self),
-      note: new TurnNote({
+      note: new MaintenanceLockFile({
         kept: this.#disks.get(self) ?? null,
         write,
         isMember: () => true,
@@ -77,20 +77,20 @@ class Site {
     this.down.delete(self);
   }
 
-  node(slot: number): TurnKeeper {
-    return this.#keepers.get(slot) as TurnKeeper;
+  node(slot: number): MaintenanceLockManager {
+    return this.#keepers.get(slot) as MaintenanceLockManager;
   }
 
-  turn(slot: number, through = slot): NodeTurn {
+  turn(slot: number, through = slot): NodeMaintenanceLock {
     const keeper = this.node(through);
     return {
-      take: (wish) => keeper.take(`n-${slot}`, wish),
-      release: (isForced, turnId) => keeper.release(`n-${slot}`, isForced, turnId),
+      take: (request) => keeper.take(`n-${slot}`, request),
+      release: (isForced, lockId) => keeper.release(`n-${slot}`, isForced, lockId),
     };
   }
 
-  take(slot: number, wish = WISH) {
-    return kindOf(this.turn(slot).take(wish));
+  take(slot: number, request = REQUEST) {
+    return kindOf(this.turn(slot).take(request));
   }
 
   get holders(): number[] {
@@ -98,8 +98,8 @@ class Site {
   }
 }
 
-async function kindOf(result: Promise<TurnResult>) {
-  await vi.advanceTimersByTimeAsync(TURN_CALL_MS);
+async function kindOf(result: Promise<LockResult>) {
+  await vi.advanceTimersByTimeAsync(LOCK_CALL_TIMEOUT_MS);
   return (await result).kind;
 }
 
@@ -108,8 +108,8 @@ test('of five nodes that ask at once over lossy links, at most one gets the turn
   for (let seed = 1; seed <= 40; seed += 1) {
     const site = new Site(5, seed);
     site.lossRatio = (seed % 3) / 10;
-    const asked = Promise.all(site.slots.map((slot) => site.turn(slot).take(WISH)));
-    await vi.advanceTimersByTimeAsync(TURN_CALL_MS);
+    const asked = Promise.all(site.slots.map((slot) => site.turn(slot).take(REQUEST)));
+    await vi.advanceTimersByTimeAsync(LOCK_CALL_TIMEOUT_MS);
     const winners = (await asked).flatMap(({ kind }, at) => (kind === 'done' ? at + 1 : []));
     expect([...new Set(site.holders)].filter(Boolean), `seed ${seed}`).toEqual(winners);
     expect(winners.length, `seed ${seed}`).toBeLessThan(2);
@@ -121,8 +121,8 @@ test('of five nodes that ask at once over lossy links, at most one gets the turn
 
 test('a turn outlives a restart of all nodes, is never shortened, and ends at its deadline', async () => {
   const site = new Site(3);
-  expect(await site.take(2, { ...WISH, forMs: 70_000 })).toBe('done');
-  expect(await site.take(2, { ...WISH, forMs: 10_000 })).toBe('done');
+  expect(await site.take(2, { ...REQUEST, forMs: 70_000 })).toBe('done');
+  expect(await site.take(2, { ...REQUEST, forMs: 10_000 })).toBe('done');
   for (const slot of site.slots) site.start(slot);
   expect(await site.take(3)).toBe('held');
   await vi.advanceTimersByTimeAsync(11_000);
@@ -134,13 +134,13 @@ test.each(['down', 'behind', 'fullDisks'] as const)('a node in the set "%s" is n
   for (const site of [three, five]) site[state].add(3);
   expect(await three.take(2)).toBe('wouldLoseQuorum');
   expect(three.holders).toEqual([0, 0, 0]);
-  expect(await five.take(2, { ...WISH, allowsDegraded: false })).toBe('degraded');
+  expect(await five.take(2, { ...REQUEST, allowsDegraded: false })).toBe('degraded');
   expect(await five.take(2)).toBe('done');
 });
 
 test('two voters have none to spare, and nothing is promised for an unknown node', async () => {
   expect(await new Site(2).take(2)).toBe('tooFewVoters');
-  expect(await kindOf(new Site(3).turn(4, 1).take(WISH))).toBe('noAnswer');
+  expect(await kindOf(new Site(3).turn(4, 1).take(REQUEST))).toBe('noAnswer');
 });
 
 test('the leader gets the turn only once another node leads', async () => {
@@ -161,9 +161,9 @@ test('asking again checks again, and a refusal then keeps the turn', async () =>
 test('a call that fails does not end the turn that another node has confirmed meanwhile', async () => {
   const site = new Site(3);
   site.unanswered.add(2);
-  const failing = site.turn(2).take(WISH);
+  const failing = site.turn(2).take(REQUEST);
   await vi.advanceTimersByTimeAsync(500);
-  expect([await kindOf(site.turn(2, 1).take(WISH)), (await failing).kind]).toEqual(['done', 'wouldLoseQuorum']);
+  expect([await kindOf(site.turn(2, 1).take(REQUEST)), (await failing).kind]).toEqual(['done', 'wouldLoseQuorum']);
   expect(await site.take(3)).toBe('held');
 });
 
@@ -175,11 +175,11 @@ test('two hosts that each ask through all nodes never both get the turn', async 
     const winners = new Set<number>();
     for (let calls = 0; calls < 20; calls += 1) {
       const slot = random.integer(1, 2);
-      const result = site.turn(slot, random.pick(site.slots)).take(WISH);
+      const result = site.turn(slot, random.pick(site.slots)).take(REQUEST);
       void result.then(({ kind }) => kind === 'done' && winners.add(slot));
       await vi.advanceTimersByTimeAsync(random.pick([10, 100, 3000]));
     }
-    await vi.advanceTimersByTimeAsync(TURN_CALL_MS);
+    await vi.advanceTimersByTimeAsync(LOCK_CALL_TIMEOUT_MS);
     expect(winners.size, `seed ${seed}`).toBeLessThan(2);
     wins += winners.size;
     vi.clearAllTimers();
@@ -200,7 +200,7 @@ test('a node that has missed the extension and the end of a turn does not bring 
 test('another node acts for a dead host, which learns of it when it is back', async () => {
   const site = new Site(3);
   site.down.add(3);
-  expect(await kindOf(site.turn(3, 1).take(WISH))).toBe('done');
+  expect(await kindOf(site.turn(3, 1).take(REQUEST))).toBe('done');
   site.start(3);
   await kindOf(site.turn(2).release(true));
   expect(site.holders).toEqual([3, 3, 3]);
@@ -215,14 +215,17 @@ test('another node acts for a dead host, which learns of it when it is back', as
 test('a host of two clusters keeps no turn if one of them refuses', async () => {
   const [free, taken] = [new Site(3), new Site(3)];
   await taken.take(3);
-  expect(await kindOf(takeTurns([free.turn(2), taken.turn(2)], WISH))).toBe('held');
+  expect(await kindOf(acquireMaintenanceLocks([free.turn(2), taken.turn(2)], REQUEST))).toBe('held');
   expect(free.holders).toEqual([0, 0, 0]);
 });
 
 test('a command that gives up leaves the turn that another command for the same host relies on', async () => {
   const site = new Site(3);
-  const second = Promise.withResolvers<TurnResult>();
-  const givingUp = takeTurns([site.turn(2), { take: () => second.promise, release: () => second.promise }], WISH);
+  const second = Promise.withResolvers<LockResult>();
+  const givingUp = acquireMaintenanceLocks(
+    [site.turn(2), { take: () => second.promise, release: () => second.promise }],
+    REQUEST,
+  );
   await vi.advanceTimersByTimeAsync(1000);
   expect(await site.take(2)).toBe('done');
   second.resolve({ kind: 'held', reason: '' });
@@ -239,10 +242,10 @@ test('without a quorum, a release names the nodes that are missing', async () =>
   expect(await result).toMatchObject({ reason: expect.stringContaining('quorum: node-1 does not respond and node-3') });
 });
 
-const STOP = { forMs: STOP_TURN_MS, allowsDegraded: true, isStop: true };
+const STOP = { forMs: STOP_LOCK_TTL_MS, allowsDegraded: true, isStop: true };
 
 /** The result, if it comes before the wait for a silent member would end. */
-async function soon(result: Promise<TurnResult>) {
+async function soon(result: Promise<LockResult>) {
   return Promise.race([result, vi.advanceTimersByTimeAsync(1000).then(() => null)]);
 }
 
@@ -253,8 +256,8 @@ test('a stop excludes other stops and maintenance until it ends by itself, and i
   expect([site.holders, site.leader]).toEqual([[0, 0, 0, 0, 0], 1]);
   const held = { kind: 'held', reason: 'node-1 (host1) of orders is being stopped or restarted.' };
   expect(await soon(site.turn(3).take(STOP))).toEqual(held);
-  expect(await soon(site.turn(4).take(WISH))).toEqual(held);
-  await vi.advanceTimersByTimeAsync(STOP_TURN_MS);
+  expect(await soon(site.turn(4).take(REQUEST))).toEqual(held);
+  await vi.advanceTimersByTimeAsync(STOP_LOCK_TTL_MS);
   expect(await site.take(3, STOP)).toBe('done');
 });
 
@@ -275,8 +278,8 @@ test('stops follow each other at once, also beside a silent member and one that 
   const first = await soon(site.turn(2, 1).take(STOP));
   await vi.advanceTimersByTimeAsync(200);
   site.down.add(2);
-  const turnId = first?.kind === 'done' ? first.turnId : undefined;
-  expect(await soon(site.turn(2, 1).release(true, turnId))).toMatchObject({ kind: 'done' });
+  const lockId = first?.kind === 'done' ? first.turnId : undefined;
+  expect(await soon(site.turn(2, 1).release(true, lockId))).toMatchObject({ kind: 'done' });
   site.start(2);
   expect(await soon(site.turn(3, 1).take(STOP))).toMatchObject({ kind: 'done' });
 });
@@ -285,7 +288,7 @@ test('a stop leaves the maintenance of its node as it is, and is told of that of
   const site = new Site(3);
   await site.take(2);
   expect(await soon(site.turn(2).take(STOP))).toMatchObject({ kind: 'done', isChanged: false });
-  await vi.advanceTimersByTimeAsync(2 * STOP_TURN_MS);
+  await vi.advanceTimersByTimeAsync(2 * STOP_LOCK_TTL_MS);
   expect(site.holders).toEqual([2, 2, 2]);
   expect(await soon(site.turn(3).take(STOP))).toMatchObject({ kind: 'held', inMaintenance: 'n-2' });
   site.behind.add(2);

@@ -7,27 +7,27 @@
  */
 import { type Configuration, type Member, majorityOf } from '../../shared/contract/cluster/configuration.ts';
 import type {
-  Turn,
-  TurnMessage,
-  TurnRefusal,
-  TurnResult,
-  TurnWish,
+  MaintenanceLock,
+  MaintenanceLockMessage,
+  LockRefusal,
+  LockResult,
+  LockRequest,
 } from '../../shared/contract/services/maintenance.ts';
-import type { TurnNote } from './turn-note.ts';
-import { type Answers, refusalOf, sayNotLevel, turnsIn } from './turn-rules.ts';
+import type { MaintenanceLockFile } from './turn-note.ts';
+import { type LockReplies, lockRefusalOf, describeNotInSync, heldLocksIn } from './turn-rules.ts';
 
-type Ask = Extract<TurnMessage, { kind: 'ask' }>;
-type Answer = Extract<TurnMessage, { kind: 'answer' }>;
+type Ask = Extract<MaintenanceLockMessage, { kind: 'ask' }>;
+type Answer = Extract<MaintenanceLockMessage, { kind: 'answer' }>;
 /** Ends the wait for further answers. */
-type IsEnough = (answers: Answers) => boolean;
+type IsEnough = (answers: LockReplies) => boolean;
 
-export interface TurnKeeperParts {
+export interface MaintenanceLockManagerParts {
   readonly cluster: string;
   readonly self: Pick<Member, 'memberSlot' | 'nodeId'>;
-  readonly note: TurnNote;
+  readonly note: MaintenanceLockFile;
   readonly configuration: () => Configuration;
   readonly isConnected: (member: number) => boolean;
-  readonly send: (to: number, message: TurnMessage) => void;
+  readonly send: (to: number, message: MaintenanceLockMessage) => void;
   /** Whether this node votes and has caught up. */
   readonly works: (isStop: boolean) => Promise<boolean>;
   /** 0: none. */
@@ -36,28 +36,28 @@ export interface TurnKeeperParts {
   readonly newId: () => string;
 }
 
-export const ANSWER_WITHIN_MS = 3000;
+export const LOCK_REPLY_TIMEOUT_MS = 3000;
 const TELL_MS = 1000;
 /** A turn near its end is not passed on, or the nodes would keep it alive between them. */
-const SHORTEST_TOLD_MS = 5000;
+const MIN_REPORTED_MS = 5000;
 /** Each hand-over makes writes wait, also one that fails. */
 const STEP_DOWN_AGAIN_MS = 10_000;
-const LEADER_LOOKS = 50;
-const LEADER_LOOK_MS = 100;
+const LEADER_POLLS = 50;
+const LEADER_POLL_MS = 100;
 
-export class TurnKeeper {
-  readonly #parts: TurnKeeperParts;
+export class MaintenanceLockManager {
+  readonly #parts: MaintenanceLockManagerParts;
   readonly #asked = new Map<string, (from: number, answer: Answer) => void>();
   #isBusy = false;
-  #toldAtMs = -Infinity;
+  #reportedAtMs = -Infinity;
   #steppedDownAtMs = -Infinity;
 
-  constructor(parts: TurnKeeperParts) {
+  constructor(parts: MaintenanceLockManagerParts) {
     this.#parts = parts;
   }
 
   /** The turn for maintenance. That of a stop concerns only those who ask for another. */
-  get turn(): Turn | null {
+  get turn(): MaintenanceLock | null {
     const { turn } = this.#parts.note;
     return turn?.isStop ? null : turn;
   }
@@ -68,20 +68,23 @@ export class TurnKeeper {
   }
 
   /** For a node that has the turn, this checks again that it may go down, and extends the turn. */
-  take(nodeId: string, { forMs, allowsDegraded, isStop }: TurnWish): Promise<TurnResult> {
+  take(nodeId: string, { forMs, allowsDegraded, isStop }: LockRequest): Promise<LockResult> {
     const { cluster, configuration, newId, leader } = this.#parts;
     return this.#alone(nodeId, async (member) => {
-      const judge = (answers: Answers) =>
-        refusalOf({ cluster, configuration: configuration(), member, allowsDegraded, isStop }, this.#current(answers));
+      const judge = (answers: LockReplies) =>
+        lockRefusalOf(
+          { cluster, configuration: configuration(), member, allowsDegraded, isStop },
+          this.#current(answers),
+        );
       // A frozen member must not delay each stop of the others.
-      const isEnough = isStop ? (answers: Answers) => judge(answers) === null : undefined;
+      const isEnough = isStop ? (answers: LockReplies) => judge(answers) === null : undefined;
       // Asking first keeps a host that only waits from writing to disks and from silencing anything.
       const before = await this.#ask({ isStop }, isEnough);
       const obstacle = judge(before);
       if (obstacle) return obstacle;
-      const held = turnsIn(this.#current(before)).filter((turn) => !turn.isStop);
-      const replaces = turnsIn(before).map(({ turnId }) => turnId);
-      const remainingMs = Math.max(forMs, ...held.map((turn) => turn.remainingMs));
+      const held = heldLocksIn(this.#current(before)).filter((lock) => !lock.isStop);
+      const replaces = heldLocksIn(before).map(({ turnId }) => turnId);
+      const remainingMs = Math.max(forMs, ...held.map((lock) => lock.remainingMs));
       // An extension gets a new id: the call that began the turn may still fail on another node, and then ends its id.
       const grant = { turnId: newId(), nodeId, remainingMs, ...(isStop && held.length === 0 && { isStop }) };
       const led = leader() === member.memberSlot;
@@ -95,15 +98,15 @@ export class TurnKeeper {
   }
 
   /** Without the turns that have ended. A node that was down at the end of its own still names it. */
-  #current(answers: Answers): Answers {
-    const isOver = (turn: Turn | null) => turn !== null && this.#parts.note.hasEnded(turn.turnId);
+  #current(answers: LockReplies): LockReplies {
+    const isOver = (lock: MaintenanceLock | null) => lock !== null && this.#parts.note.hasEnded(lock.turnId);
     return new Map([...answers].map(([slot, one]) => [slot, isOver(one.turn) ? { ...one, turn: null } : one]));
   }
 
-  async release(nodeId: string, isForced: boolean, onlyTurnId?: string): Promise<TurnResult> {
+  async release(nodeId: string, isForced: boolean, onlyLockId?: string): Promise<LockResult> {
     // This splits no grants, and must not fail because another call is waiting for this very turn.
-    if (isForced && onlyTurnId !== undefined) {
-      await this.#end([onlyTurnId], this.#isMajority);
+    if (isForced && onlyLockId !== undefined) {
+      await this.#end([onlyLockId], this.#isMajority);
       return { kind: 'done', isChanged: true };
     }
     return this.#alone(nodeId, async (member) => {
@@ -111,17 +114,17 @@ export class TurnKeeper {
       if (!isForced && !answers.get(member.memberSlot)?.works)
         return {
           kind: 'notLevel',
-          reason: `In ${this.#parts.cluster}, ${sayNotLevel(member, this.#parts.configuration(), answers)}.`,
+          reason: `In ${this.#parts.cluster}, ${describeNotInSync(member, this.#parts.configuration(), answers)}.`,
         };
-      const turnIds = turnsIn(answers)
-        .flatMap((turn) => (turn.nodeId === nodeId && !turn.isStop ? turn.turnId : []))
-        .filter((turnId) => onlyTurnId === undefined || turnId === onlyTurnId);
-      await this.#end(turnIds);
-      return { kind: 'done', isChanged: turnIds.length > 0 };
+      const lockIds = heldLocksIn(answers)
+        .flatMap((lock) => (lock.nodeId === nodeId && !lock.isStop ? lock.turnId : []))
+        .filter((lockId) => onlyLockId === undefined || lockId === onlyLockId);
+      await this.#end(lockIds);
+      return { kind: 'done', isChanged: lockIds.length > 0 };
     });
   }
 
-  hear(from: number, message: TurnMessage): void {
+  hear(from: number, message: MaintenanceLockMessage): void {
     const { note } = this.#parts;
     switch (message.kind) {
       case 'ask':
@@ -150,13 +153,13 @@ export class TurnKeeper {
       this.#steppedDownAtMs = nowMs;
       stepDown();
     }
-    if (nowMs - this.#toldAtMs < TELL_MS || turn.remainingMs < SHORTEST_TOLD_MS) return;
-    this.#toldAtMs = nowMs;
+    if (nowMs - this.#reportedAtMs < TELL_MS || turn.remainingMs < MIN_REPORTED_MS) return;
+    this.#reportedAtMs = nowMs;
     for (const member of this.#reached()) this.#send(member, { kind: 'holds', turn });
   }
 
   /** One call at a time, so that calls do not split the grants between them. */
-  async #alone(nodeId: string, work: (member: Member) => Promise<TurnResult>): Promise<TurnResult> {
+  async #alone(nodeId: string, work: (member: Member) => Promise<LockResult>): Promise<LockResult> {
     const member = this.#member(nodeId);
     if (member === undefined)
       return {
@@ -173,26 +176,26 @@ export class TurnKeeper {
     }
   }
 
-  async #awaitOtherLeader({ memberSlot, name }: Member): Promise<TurnRefusal | null> {
-    for (let looks = 0; looks < LEADER_LOOKS; looks += 1) {
+  async #awaitOtherLeader({ memberSlot, name }: Member): Promise<LockRefusal | null> {
+    for (let polls = 0; polls < LEADER_POLLS; polls += 1) {
       if (![0, memberSlot].includes(this.#parts.leader())) return null;
-      await new Promise((resolve) => setTimeout(resolve, LEADER_LOOK_MS));
+      await new Promise((resolve) => setTimeout(resolve, LEADER_POLL_MS));
     }
     return { kind: 'stillLeads', reason: `No other node of ${this.#parts.cluster} has taken leadership from ${name}.` };
   }
 
-  async #end(turnIds: readonly string[], isEnough?: IsEnough): Promise<void> {
-    await Promise.all([...new Set(turnIds)].map((end) => this.#ask({ end }, isEnough)));
+  async #end(lockIds: readonly string[], isEnough?: IsEnough): Promise<void> {
+    await Promise.all([...new Set(lockIds)].map((end) => this.#ask({ end }, isEnough)));
   }
 
   readonly #isMajority: IsEnough = ({ size }) => size >= majorityOf(this.#parts.configuration().members.length);
 
-  async #ask(question: Omit<Ask, 'kind' | 'askId'>, isEnough?: IsEnough): Promise<Answers> {
+  async #ask(question: Omit<Ask, 'kind' | 'askId'>, isEnough?: IsEnough): Promise<LockReplies> {
     const askId = this.#parts.newId();
     const members = this.#reached();
     const answers = new Map<number, Answer>();
     const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, ANSWER_WITHIN_MS);
+    const timer = setTimeout(resolve, LOCK_REPLY_TIMEOUT_MS);
     this.#asked.set(askId, (from, answer) => {
       if (answers.set(from, answer).size === members.length || isEnough?.(answers)) resolve();
     });
@@ -210,7 +213,7 @@ export class TurnKeeper {
     this.#send(to, { kind: 'answer', askId, works: isGranted && (await works(isStop)), turn: note.turn });
   }
 
-  #send(to: number, message: TurnMessage): void {
+  #send(to: number, message: MaintenanceLockMessage): void {
     if (to === this.#parts.self.memberSlot) this.hear(to, message);
     else this.#parts.send(to, message);
   }

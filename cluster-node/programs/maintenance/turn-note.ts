@@ -1,8 +1,8 @@
 /** The one turn that this node has granted, and the turns that it knows to have ended. Both survive a restart. */
 import * as z from 'zod';
-import { type Turn, turnSchema } from '../../shared/contract/services/maintenance.ts';
+import { type MaintenanceLock, maintenanceLockSchema } from '../../shared/contract/services/maintenance.ts';
 
-export interface TurnNoteParts {
+export interface MaintenanceLockFileParts {
   /** What `write` was last given. */
   readonly kept: string | null;
   readonly write: (text: string) => Promise<void>;
@@ -11,16 +11,20 @@ export interface TurnNoteParts {
   readonly unixMs: () => number;
 }
 
-const noteSchema = z.object({ atUnixMs: z.number(), turn: turnSchema.nullable(), ended: z.array(z.string()) });
-const MOST_ENDED = 256;
+const noteSchema = z.object({
+  atUnixMs: z.number(),
+  turn: maintenanceLockSchema.nullable(),
+  ended: z.array(z.string()),
+});
+const MAX_ENDED = 256;
 
-export class TurnNote {
-  readonly #parts: TurnNoteParts;
-  #granted: (Omit<Turn, 'remainingMs'> & { readonly untilMs: number }) | null = null;
+export class MaintenanceLockFile {
+  readonly #parts: MaintenanceLockFileParts;
+  #granted: (Omit<MaintenanceLock, 'remainingMs'> & { readonly untilMs: number }) | null = null;
   #ended: readonly string[];
   #written = Promise.resolve(true);
 
-  constructor(parts: TurnNoteParts) {
+  constructor(parts: MaintenanceLockFileParts) {
     this.#parts = parts;
     const note = noteIn(parts.kept);
     this.#ended = note?.ended ?? [];
@@ -28,33 +32,33 @@ export class TurnNote {
     if (note?.turn) this.#hold(note.turn, note.turn.remainingMs - Math.max(0, parts.unixMs() - note.atUnixMs));
   }
 
-  get turn(): Turn | null {
+  get turn(): MaintenanceLock | null {
     if (this.#granted === null) return null;
-    const { untilMs, ...turn } = this.#granted;
+    const { untilMs, ...lock } = this.#granted;
     const remainingMs = Math.round(untilMs - this.#parts.monotonicMs());
-    return remainingMs > 0 && this.#parts.isMember(turn.nodeId) ? { ...turn, remainingMs } : null;
+    return remainingMs > 0 && this.#parts.isMember(lock.nodeId) ? { ...lock, remainingMs } : null;
   }
 
-  hasEnded(turnId: string): boolean {
-    return this.#ended.includes(turnId);
+  hasEnded(lockId: string): boolean {
+    return this.#ended.includes(lockId);
   }
 
   /** True once the grant is on disk. It lasts at least as long as a turn that it replaces. */
-  async grant(wanted: Turn, replaces: readonly string[] = []): Promise<boolean> {
+  async grant(wanted: MaintenanceLock, replaces: readonly string[] = []): Promise<boolean> {
     const held = this.turn ?? wanted;
     if (![wanted.turnId, ...replaces].includes(held.turnId) || this.hasEnded(wanted.turnId)) return false;
     this.#hold(wanted, Math.max(wanted.remainingMs, held.remainingMs));
     return this.#write();
   }
 
-  async end(turnId: string): Promise<void> {
-    if (this.hasEnded(turnId)) return;
-    this.#ended = [...this.#ended, turnId].slice(-MOST_ENDED);
-    if (this.#granted?.turnId === turnId) this.#granted = null;
+  async end(lockId: string): Promise<void> {
+    if (this.hasEnded(lockId)) return;
+    this.#ended = [...this.#ended, lockId].slice(-MAX_ENDED);
+    if (this.#granted?.turnId === lockId) this.#granted = null;
     await this.#write();
   }
 
-  #hold({ turnId, nodeId, isStop }: Turn, forMs: number): void {
+  #hold({ turnId, nodeId, isStop }: MaintenanceLock, forMs: number): void {
     this.#granted = { turnId, nodeId, ...(isStop && { isStop }), untilMs: this.#parts.monotonicMs() + forMs };
   }
 

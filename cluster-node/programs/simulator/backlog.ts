@@ -4,21 +4,21 @@
  */
 import type { Scheduler } from './scheduler.ts';
 import type { Random } from '../../shared/basics/random.ts';
-import type { Input } from '../../paxos/interface.ts';
+import type { CoreInput } from '../../paxos/interface.ts';
 
 const CALM_WORK_MS = 1;
-const TICK: Input = { kind: 'tick' };
+const TICK: CoreInput = { kind: 'tick' };
 
-export class Backlog {
+export class SimulatedBacklog {
   readonly #time: Scheduler;
   readonly #random: Random;
-  readonly #take: (input: Input) => void;
+  readonly #take: (input: CoreInput) => void;
   #pausedUntilMs = 0;
-  #inputs: Input[] = [];
+  #inputs: CoreInput[] = [];
   #isTickDue = false;
   #work = new Set<() => void>();
 
-  constructor(time: Scheduler, random: Random, take: (input: Input) => void) {
+  constructor(time: Scheduler, random: Random, take: (input: CoreInput) => void) {
     this.#time = time;
     this.#random = random;
     this.#take = take;
@@ -31,7 +31,7 @@ export class Backlog {
   }
 
   /** Whether this input arrived during a pause and is queued for later. */
-  keeps(input: Input): boolean {
+  keeps(input: CoreInput): boolean {
     if (this.#time.nowMs >= this.#pausedUntilMs) return false;
     if (input.kind === 'tick') this.#isTickDue = true;
     else this.#inputs.push(input);

@@ -9,7 +9,7 @@ import {
   decodeConfiguration,
   isConfigurationValue,
 } from '../../shared/contract/cluster/configuration.ts';
-import type { Entry } from '../../shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
 import { Violation } from './violation.ts';
 
 const WRITE = 1;
@@ -54,7 +54,7 @@ export class DecidedLog {
   }
 
   /** Throws Violation if the slot was decided with another value. */
-  learn({ slot, value }: Entry): void {
+  learn({ slot, value }: PaxosEntry): void {
     const known = (this.#states[slot] ??= this.#apply(this.after(slot - 1), value));
     if (Buffer.compare(known.value, value) !== 0) throw new Violation('one chosen value per slot', `slot ${slot}`);
   }

@@ -1,12 +1,18 @@
 /** Elections on hosts that stall and on slow disks, with the default timeouts in virtual time. */
 import { expect, it } from 'vitest';
 import { SimulatedNode } from './node.ts';
-import { World } from './world.ts';
+import { SimulatedWorld } from './world.ts';
 
 const SEEDS = [1, 2, 3];
 
 function clusterOf(seed: number, memberCount = 3) {
-  const world = new World(seed, { memberCount, heartbeatMs: 50, electionTimeoutMs: 300, roundTripMs: 1, syncMs: 1 });
+  const world = new SimulatedWorld(seed, {
+    memberCount,
+    heartbeatMs: 50,
+    electionTimeoutMs: 300,
+    roundTripMs: 1,
+    syncMs: 1,
+  });
   const nodes = Array.from({ length: memberCount }, (_, at) => new SimulatedNode(world, at + 1));
   const pass = (ms: number) => world.runUntil(world.nowMs + ms, () => false);
   const ballot = () => Math.max(...nodes.map((node) => node.leaderBallot));

@@ -4,7 +4,7 @@
  */
 import type { Random } from '../../shared/basics/random.ts';
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { Entry } from '../../shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../paxos/interface.ts';
 
 export interface WrittenRecord {
@@ -16,7 +16,7 @@ export interface WrittenRecord {
 export class MemoryDisk {
   #promised: Ballot = 0;
   protected decidedUpTo: Slot = 0;
-  protected readonly entries: (Entry | undefined)[] = [];
+  protected readonly entries: (PaxosEntry | undefined)[] = [];
   protected unsynced: WrittenRecord[] = [];
 
   get unsyncedCount(): number {
@@ -46,12 +46,12 @@ export class MemoryDisk {
     return { promised: this.#promised, decidedUpTo, accepted, faulty: [] };
   }
 
-  entry(slot: Slot): Entry | undefined {
+  entry(slot: Slot): PaxosEntry | undefined {
     return this.entries[slot];
   }
 
   /** Consecutive decided entries from `fromSlot`. */
-  read(fromSlot: Slot, maxBytes: number): Entry[] {
+  read(fromSlot: Slot, maxBytes: number): PaxosEntry[] {
     return entriesFrom(this, { fromSlot, upTo: this.decidedUpTo, maxBytes });
   }
 
@@ -67,8 +67,8 @@ export class MemoryDisk {
 export function entriesFrom(
   disk: Pick<MemoryDisk, 'entry'>,
   range: { readonly fromSlot: Slot; readonly upTo: Slot; readonly maxBytes: number },
-): Entry[] {
-  const entries: Entry[] = [];
+): PaxosEntry[] {
+  const entries: PaxosEntry[] = [];
   let bytes = 0;
   for (let slot = range.fromSlot; slot <= range.upTo; slot++) {
     const entry = disk.entry(slot);

@@ -2,27 +2,27 @@
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
 import { PaxosCore } from '../../paxos/core.ts';
-import type { Effect } from '../../paxos/interface.ts';
+import type { CoreEffect } from '../../paxos/interface.ts';
 import { CORE_LIMITS } from '../../server/birth/create-core.ts';
 import { encodeWrite } from './decided-log.ts';
 import { MemoryDisk } from './memory-disk.ts';
 import { APPLY_MS, SimulatedRuntime } from './runtime.ts';
-import { Strain } from './strain.ts';
-import type { ClientOperation, World } from './world.ts';
+import { SimulatedSlowdown } from './strain.ts';
+import type { ClientOperation, SimulatedWorld } from './world.ts';
 
 export class SimulatedNode extends SimulatedRuntime {
-  readonly strain: Strain;
+  readonly strain: SimulatedSlowdown;
   decidedUpTo: Slot = 0;
   #appliedUpTo: Slot = 0;
-  readonly #world: World;
+  readonly #world: SimulatedWorld;
   readonly #disk = new MemoryDisk();
   /** Unanswered calls by their client's number. `readSlot` is set once a read may be answered at that applied slot. */
   readonly #waiting = new Map<number, { readonly call: ClientOperation; readSlot?: Slot }>();
 
-  constructor(world: World, member: MemberSlot) {
+  constructor(world: SimulatedWorld, member: MemberSlot) {
     super(world, member);
     this.#world = world;
-    this.strain = new Strain(world, world.options.syncMs);
+    this.strain = new SimulatedSlowdown(world, world.options.syncMs);
     world.receivers.set(member, this);
   }
 
@@ -71,7 +71,7 @@ export class SimulatedNode extends SimulatedRuntime {
   }
 
   /** No log is trimmed, so the effects about snapshots never come. */
-  protected carryOut(effect: Effect): void {
+  protected carryOut(effect: CoreEffect): void {
     const waiting = 'request' in effect ? this.#waiting.get(effect.request.sequence) : undefined;
     switch (effect.kind) {
       case 'persist':

@@ -8,11 +8,11 @@ import type { Ballot, MemberSlot } from '../../shared/contract/cluster/ballot.ts
 import type { ConfigurationChange } from '../../shared/contract/cluster/configuration.ts';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import type { PaxosCore } from '../../paxos/core.ts';
-import type { CoreStatus, Effect, Input } from '../../paxos/interface.ts';
-import { HeldMessages } from '../../server/loop/held-messages.ts';
-import { Backlog } from './backlog.ts';
+import type { CoreStatus, CoreEffect, CoreInput } from '../../paxos/interface.ts';
+import { DeferredMessages } from '../../server/loop/held-messages.ts';
+import { SimulatedBacklog } from './backlog.ts';
 import type { Scheduler } from './scheduler.ts';
-import type { Strain } from './strain.ts';
+import type { SimulatedSlowdown } from './strain.ts';
 
 const TICK_MS = 10;
 const TICKS_PER_HEALTH = 20;
@@ -22,10 +22,10 @@ export const APPLY_MS = 0.5;
 
 export abstract class SimulatedRuntime {
   readonly member: MemberSlot;
-  abstract readonly strain: Strain;
+  abstract readonly strain: SimulatedSlowdown;
   protected readonly random: Random;
-  protected readonly backlog: Backlog;
-  protected readonly held = new HeldMessages();
+  protected readonly backlog: SimulatedBacklog;
+  protected readonly held = new DeferredMessages();
   /** Counts the starts. */
   protected life = 0;
   protected ticks = 0;
@@ -42,11 +42,11 @@ export abstract class SimulatedRuntime {
     this.#time = time;
     this.member = member;
     this.random = time.stream(FIRST_NODE_STREAM + member);
-    this.backlog = new Backlog(time, this.random, (input) => this.give(input));
+    this.backlog = new SimulatedBacklog(time, this.random, (input) => this.give(input));
   }
 
   protected abstract send(to: MemberSlot, message: PeerMessage): void;
-  protected abstract carryOut(effect: Exclude<Effect, { kind: 'send' }>): void;
+  protected abstract carryOut(effect: Exclude<CoreEffect, { kind: 'send' }>): void;
   /** How many records the next fsync covers, and how much longer than usual it takes. */
   protected abstract nextBatch(): { readonly count: number; readonly extraMs: number };
   /** Makes that many records durable. Returns the sequence of the last. */
@@ -120,17 +120,17 @@ export abstract class SimulatedRuntime {
     this.#tickWhileAlive(++this.life);
   }
 
-  protected give(input: Input): void {
+  protected give(input: CoreInput): void {
     if (this.#core === null || this.backlog.keeps(input)) return;
     this.step(this.#core, input);
     this.#startSync();
   }
 
-  protected step(core: PaxosCore, input: Input): void {
+  protected step(core: PaxosCore, input: CoreInput): void {
     for (const effect of core.step(input, this.localMs)) this.obey(effect);
   }
 
-  protected obey(effect: Effect): void {
+  protected obey(effect: CoreEffect): void {
     if (effect.kind !== 'send') this.carryOut(effect);
     else if (effect.afterDurable > this.#durable) this.held.hold(effect);
     else this.send(effect.to, effect.message);

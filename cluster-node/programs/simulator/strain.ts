@@ -2,9 +2,9 @@
 import type { NodeHealth } from '../../shared/contract/cluster/peer.ts';
 import type { Scheduler } from './scheduler.ts';
 
-const USUAL_LAG_MS = 1;
+const DEFAULT_LAG_MS = 1;
 
-export class Strain {
+export class SimulatedSlowdown {
   #slowUntilMs = 0;
   #slowFactor = 1;
   #delayUntilMs = 0;
@@ -62,7 +62,7 @@ export class Strain {
 
   /** `pendingMs`: how long the fsync in progress has lasted. */
   health(pendingMs: number): NodeHealth {
-    const loopLagMs = this.#time.nowMs < this.#lagUntilMs ? this.#lagMs : USUAL_LAG_MS;
+    const loopLagMs = this.#time.nowMs < this.#lagUntilMs ? this.#lagMs : DEFAULT_LAG_MS;
     return { syncMs: Math.max(this.diskMs + this.delayMs, pendingMs), loopLagMs, isDiskFull: this.fullForMs > 0 };
   }
 }

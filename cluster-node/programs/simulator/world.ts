@@ -9,7 +9,7 @@ import { Scheduler } from './scheduler.ts';
 
 const NETWORK_STREAM = 1;
 
-export interface WorldOptions {
+export interface SimulatedWorldOptions {
   readonly memberCount: number;
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
@@ -31,8 +31,8 @@ export interface ClientOperation {
   isRefused: boolean;
 }
 
-export class World extends Scheduler {
-  readonly options: WorldOptions;
+export class SimulatedWorld extends Scheduler {
+  readonly options: SimulatedWorldOptions;
   readonly log: DecidedLog;
   readonly history: ClientOperation[] = [];
   readonly receivers = new Map<MemberSlot, SimulatedRuntime>();
@@ -41,7 +41,7 @@ export class World extends Scheduler {
   readonly #random = this.stream(NETWORK_STREAM);
   readonly #lastArrivalMs = new Map<string, number>();
 
-  constructor(seed: number, options: WorldOptions) {
+  constructor(seed: number, options: SimulatedWorldOptions) {
     super(seed);
     this.options = options;
     const voters = Array.from({ length: options.memberCount }, (_, at) => exampleMember(at + 1));

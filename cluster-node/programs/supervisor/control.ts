@@ -51,7 +51,7 @@ type ResultOf<C extends SupervisorCall> = z.infer<SupervisorCalls[C]['result']>;
 export type SupervisorActions = { readonly [C in SupervisorCall]: () => ResultOf<C> | Promise<ResultOf<C>> };
 
 /** Calls a supervisor; throws the same errors as callSocket. */
-export function askSupervisor<C extends SupervisorCall>(
+export function callSupervisor<C extends SupervisorCall>(
   socketPath: string,
   call: C,
   timeoutMs: number,
@@ -73,7 +73,7 @@ export function assertSocketPath(path: string): void {
 }
 
 /** Serves the calls on `socketPath`, whose old file the caller has removed. Resolves when it listens. */
-export async function serveControl(socketPath: string, actions: SupervisorActions): Promise<ControlServer> {
+export async function serveControlSocket(socketPath: string, actions: SupervisorActions): Promise<ControlServer> {
   assertSocketPath(socketPath);
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {

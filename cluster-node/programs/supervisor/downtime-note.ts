@@ -22,25 +22,25 @@ const noteSchema = z.object({
   fromMs: z.number(),
   untilMs: z.number(),
 });
-export type DowntimeNote = z.infer<typeof noteSchema>;
+export type DowntimeRecord = z.infer<typeof noteSchema>;
 
 /** The monotonic clock that all processes of a host share. */
 export function hostClockMs(): number {
   return Number(process.hrtime.bigint() / 1_000_000n);
 }
 
-export function downtimePathOf(birthPath: string): string {
-  return join(dirname(birthPath), nodeLayout.downtime);
+export function downtimePathOf(firstStartPath: string): string {
+  return join(dirname(firstStartPath), nodeLayout.downtime);
 }
 
 /** null: there is no valid note. An unreadable note never keeps a node down. */
-export function readDowntime(path: string): Promise<DowntimeNote | null> {
+export function readDowntime(path: string): Promise<DowntimeRecord | null> {
   return readFile(path, 'utf8')
     .then(inForce)
     .catch(() => null);
 }
 
-export function readDowntimeSync(path: string): DowntimeNote | null {
+export function readDowntimeSync(path: string): DowntimeRecord | null {
   try {
     return inForce(readFileSync(path, 'utf8'));
   } catch {
@@ -48,11 +48,11 @@ export function readDowntimeSync(path: string): DowntimeNote | null {
   }
 }
 
-export function remainingMsOf({ untilMs }: DowntimeNote): number {
+export function remainingMsOf({ untilMs }: DowntimeRecord): number {
   return Math.max(0, untilMs - hostClockMs());
 }
 
-function inForce(text: string): DowntimeNote | null {
+function inForce(text: string): DowntimeRecord | null {
   const note = noteSchema.parse(JSON.parse(text));
   return note.fromMs <= hostClockMs() && remainingMsOf(note) > 0 ? note : null;
 }

@@ -7,36 +7,36 @@ import { existsSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { AdminCallError } from '../../server/api/admin.ts';
-import { faultName, type NodeLease } from '../../shared/contract/faults/fault.ts';
+import { faultName, type NodeFaultLease } from '../../shared/contract/faults/fault.ts';
 import type { DowntimePort } from '../../server/admin/effects.ts';
-import { askSupervisor } from './control.ts';
-import { type DowntimeNote, hostClockMs, readDowntimeSync, remainingMsOf } from './downtime-note.ts';
-import { currentBootId, identify } from './process-identity.ts';
+import { callSupervisor } from './control.ts';
+import { type DowntimeRecord, hostClockMs, readDowntimeSync, remainingMsOf } from './downtime-note.ts';
+import { currentBootId, identifyProcess } from './process-identity.ts';
 import { replaceJson } from './run-records.ts';
 
-const LOOK_EVERY_MS = 50;
+const POLL_INTERVAL_MS = 50;
 const SUPERVISOR_TIMEOUT_MS = 15_000;
 /** A crash loop spares the node for this long before its deadline, because systemd takes a second to start it again. */
 const LAST_CRASH_MS = 1000;
 
-interface DowntimeOptions {
+interface DowntimeFaultOptions {
   readonly notePath: string;
   /** null: systemd runs the node. */
   readonly supervisorSocket: string | null;
   readonly logger: Logger;
 }
 
-export class Downtime implements DowntimePort {
+export class DowntimeFault implements DowntimePort {
   /** An injected fault ended the previous run. */
   readonly wasInjected: boolean;
-  readonly #options: DowntimeOptions;
+  readonly #options: DowntimeFaultOptions;
 
-  constructor(options: DowntimeOptions) {
+  constructor(options: DowntimeFaultOptions) {
     this.#options = options;
     this.wasInjected = existsSync(options.notePath);
   }
 
-  arm({ faultId, fault, ttlMs }: NodeLease): void {
+  arm({ faultId, fault, ttlMs }: NodeFaultLease): void {
     const held = this.#note();
     if (held) {
       const message = `the node already has fault ${held.faultId} (${faultName(held.fault.kind)})`;
@@ -45,7 +45,7 @@ export class Downtime implements DowntimePort {
     replaceJson(this.#options.notePath, {
       faultId,
       fault,
-      node: identify(process.pid),
+      node: identifyProcess(process.pid),
       fromMs: hostClockMs(),
       untilMs: hostClockMs() + ttlMs,
     });
@@ -57,7 +57,7 @@ export class Downtime implements DowntimePort {
     setImmediate(() => {
       if (supervisorSocket === null) return void process.kill(process.pid, signal);
       // A supervisor does not back off after its own signal. If it is gone, the node lives on.
-      askSupervisor(supervisorSocket, signal === 'SIGKILL' ? 'kill' : 'restart', SUPERVISOR_TIMEOUT_MS).catch(
+      callSupervisor(supervisorSocket, signal === 'SIGKILL' ? 'kill' : 'restart', SUPERVISOR_TIMEOUT_MS).catch(
         (err: unknown) => {
           logger.warn({ err }, 'abandoning the fault: the supervisor did not terminate this process');
           this.#removeNote();
@@ -74,7 +74,7 @@ export class Downtime implements DowntimePort {
     const doing = `fault ${note.faultId} (${faultName(note.fault.kind)}) keeps it down`;
     onProgress(doing);
     logger.warn({ remainingMs: Math.round(remainingMsOf(note)) }, doing);
-    while (this.#note()) await sleep(LOOK_EVERY_MS);
+    while (this.#note()) await sleep(POLL_INTERVAL_MS);
     logger.info(`fault ${note.faultId} ended: ${remainingMsOf(note) > 0 ? 'healed' : 'expired'}`);
   }
 
@@ -85,12 +85,12 @@ export class Downtime implements DowntimePort {
     const dueMs = performance.now() + note.fault.upMs;
     while (this.#note()?.faultId === note.faultId) {
       if (performance.now() >= dueMs && remainingMsOf(note) > LAST_CRASH_MS) return this.endProcess('SIGKILL');
-      await sleep(LOOK_EVERY_MS);
+      await sleep(POLL_INTERVAL_MS);
     }
   }
 
   /** Returns the note, and removes it if it is no longer valid. */
-  #note(): DowntimeNote | null {
+  #note(): DowntimeRecord | null {
     const note = readDowntimeSync(this.#options.notePath);
     if (note?.node.bootId === currentBootId()) return note;
     this.#removeNote();

@@ -3,10 +3,10 @@ import * as z from 'zod';
 import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import { systemErrorSchema } from '../../shared/contract/common/system-error.ts';
 
-const fatalLineSchema = z.object({ exitCode: z.number(), systemError: systemErrorSchema });
-export type FatalLine = z.infer<typeof fatalLineSchema>;
+const fatalLogLineSchema = z.object({ exitCode: z.number(), systemError: systemErrorSchema });
+export type FatalLogLine = z.infer<typeof fatalLogLineSchema>;
 
 /** null: it is another line. */
-export function readFatalLine(line: string): FatalLine | null {
-  return tryParseJson(fatalLineSchema, line);
+export function readFatalLine(line: string): FatalLogLine | null {
+  return tryParseJson(fatalLogLineSchema, line);
 }

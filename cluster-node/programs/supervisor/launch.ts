@@ -6,14 +6,14 @@ import * as z from 'zod';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { failCall } from './socket-call.ts';
 
-const launchSchema = z.object({ runtime: z.string().startsWith('/'), release: z.string().startsWith('/') });
-export type Launch = z.infer<typeof launchSchema>;
+const launchConfigSchema = z.object({ runtime: z.string().startsWith('/'), release: z.string().startsWith('/') });
+export type LaunchConfig = z.infer<typeof launchConfigSchema>;
 
 /** Reread at each start, so that an upgrade is a changed file and a restart. Throws CallFailedError with the cause. */
-export function readLaunch(nodeDir: string): Launch {
+export function readLaunchConfig(nodeDir: string): LaunchConfig {
   const path = join(nodeDir, nodeLayout.launch);
   try {
-    return launchSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+    return launchConfigSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
   } catch (cause) {
     const why = cause instanceof z.ZodError ? z.prettifyError(cause) : String(cause);
     throw failCall('failed', `${path} does not say what to start: ${why}`, 'provision the node again');
@@ -21,7 +21,7 @@ export function readLaunch(nodeDir: string): Launch {
 }
 
 /** Identifies a runtime and a release, also if they are reached through links. Undefined if either is missing. */
-export function programId({ runtime, release }: Launch): string | undefined {
+export function programId({ runtime, release }: LaunchConfig): string | undefined {
   try {
     return `${realpathSync(runtime)} ${realpathSync(release)}`;
   } catch {
@@ -46,7 +46,7 @@ export function inheritedEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv 
   return Object.fromEntries(Object.entries(env).filter(([name]) => !notInherited.test(name)));
 }
 
-export interface LaunchOptions {
+export interface LaunchConfigOptions {
   readonly nodeDir: string;
   readonly arguments: readonly string[];
   /** File descriptor for standard output and error; 'ignore' when there is no log to write to. */
@@ -56,7 +56,7 @@ export interface LaunchOptions {
 }
 
 /** Starts the release of this folder with these arguments. A program that cannot be started emits 'error' on the child. */
-export function launchRelease(launch: Launch, options: LaunchOptions): ChildProcess {
+export function launchRelease(launch: LaunchConfig, options: LaunchConfigOptions): ChildProcess {
   return spawn(launch.runtime, [launch.release, ...options.arguments], {
     cwd: options.nodeDir,
     env: inheritedEnvironment(process.env),

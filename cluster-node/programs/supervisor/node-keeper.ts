@@ -12,26 +12,26 @@ import { logExit } from '../../monitoring/recorder/exit-log.ts';
 import { oomKillsNow } from '../../monitoring/recorder/host-figures.ts';
 import type { SupervisorStatus } from './control.ts';
 import { readDowntimeSync } from './downtime-note.ts';
-import { launchRelease, nodeArguments, readLaunch } from './launch.ts';
-import { appendSupervisorLine, lastLinesSince, lineInWords, logSize, openLog } from './node-log.ts';
-import { identify, isAlive, type ProcessIdentity, signalProcess } from './process-identity.ts';
+import { launchRelease, nodeArguments, readLaunchConfig } from './launch.ts';
+import { appendSupervisorLine, lastLinesSince, logLineMessage, logSize, openLogFile } from './node-log.ts';
+import { identifyProcess, isAlive, type ProcessIdentity, signalProcess } from './process-identity.ts';
 import {
   decideRestart,
-  NEXT_TRY_MS,
+  RESTART_ATTEMPT_MS,
   describeExit,
   type NodeExit,
   type RestartDecision,
   restartAfterFastExit,
   type RestartPolicy,
 } from './restart-policy.ts';
-import { removeRecord, writeRecord } from './run-records.ts';
+import { removePidFile, writePidFile } from './run-records.ts';
 import { failCall } from './socket-call.ts';
 import { readFatalLine } from './fatal-line.ts';
 
 /** Polling interval for an adopted node, which is not a child of this process. */
 const ADOPTED_POLL_MS = 100;
 /** The kernel counts its kills for the whole host, so only one within this time is taken to be the node's. */
-const OOM_LOOK_MS = 60_000;
+const OOM_POLL_MS = 60_000;
 const REASON_LINES = 5;
 /** Temporary reasons why a process could not be started: out of memory, processes or file descriptors. */
 const passingCodes: ReadonlySet<unknown> = new Set(['EAGAIN', 'ENOMEM', 'EMFILE', 'ENFILE']);
@@ -47,15 +47,15 @@ interface Life {
   endRequested: boolean;
 }
 
-export interface NodeKeeperOptions {
+export interface NodeProcessManagerOptions {
   readonly nodeDir: string;
   readonly policy: RestartPolicy;
   /** Time from SIGTERM to SIGKILL. */
   readonly stopGraceMs: number;
 }
 
-export class NodeKeeper {
-  readonly #options: NodeKeeperOptions;
+export class NodeProcessManager {
+  readonly #options: NodeProcessManagerOptions;
   readonly #logPath: string;
   #life: Life | null = null;
   #state: SupervisorStatus['state'] = 'restarting';
@@ -66,13 +66,13 @@ export class NodeKeeper {
   #isFailing = false;
   #pause: NodeJS.Timeout | null = null;
 
-  constructor(options: NodeKeeperOptions) {
+  constructor(options: NodeProcessManagerOptions) {
     this.#options = options;
     this.#logPath = join(options.nodeDir, nodeLayout.logFile);
   }
 
   status(): SupervisorStatus {
-    const isYoung = this.#life !== null && performance.now() - this.#life.startedAtMs < NEXT_TRY_MS;
+    const isYoung = this.#life !== null && performance.now() - this.#life.startedAtMs < RESTART_ATTEMPT_MS;
     return {
       supervisorPid: process.pid,
       state: this.#state,
@@ -106,9 +106,9 @@ export class NodeKeeper {
     const { nodeDir } = this.#options;
     this.#pause = null;
     let child: ChildProcess;
-    const output = openLog(this.#logPath);
+    const output = openLogFile(this.#logPath);
     try {
-      const launch = readLaunch(nodeDir);
+      const launch = readLaunchConfig(nodeDir);
       this.#say('info', `starting ${launch.runtime} ${launch.release}`);
       child = launchRelease(launch, {
         nodeDir,
@@ -167,20 +167,20 @@ export class NodeKeeper {
     });
     if (child.pid === undefined) return;
     // A child stays in the process table until this process has seen its end, so it is always found here, if only as a zombie.
-    const identity = identify(child.pid) ?? { pid: child.pid, startTime: 'ended at once', bootId: '' };
+    const identity = identifyProcess(child.pid) ?? { pid: child.pid, startTime: 'ended at once', bootId: '' };
     this.#begin(identity, ended, () => exit);
   }
 
   #begin(identity: ProcessIdentity, ended: Promise<void>, exit: () => Pick<NodeExit, 'code' | 'signal'>): void {
     // The kernel counts before the process ends, so the reading before the last one is compared.
     let oomKills = [oomKillsNow(), oomKillsNow()];
-    const looking = setInterval(() => (oomKills = [...oomKills.slice(1), oomKillsNow()]), OOM_LOOK_MS / 2).unref();
+    const checking = setInterval(() => (oomKills = [...oomKills.slice(1), oomKillsNow()]), OOM_POLL_MS / 2).unref();
     const life: Life = {
       identity,
       startedAtMs: performance.now(),
       logOffset: logSize(this.#logPath),
       ended: ended.then(() => {
-        clearInterval(looking);
+        clearInterval(checking);
         const isKilled = exit().signal === 'SIGKILL' && !life.endRequested;
         this.#end(life, { ...exit(), isOutOfMemory: isKilled && (oomKillsNow() ?? 0) > (oomKills[0] ?? Infinity) });
       }),
@@ -191,7 +191,7 @@ export class NodeKeeper {
     this.#isFailing = false;
     this.#reason = null;
     try {
-      writeRecord(this.#options.nodeDir, 'node', identity);
+      writePidFile(this.#options.nodeDir, 'node', identity);
     } catch (error) {
       // On a full disk the node is found by its command line instead.
       this.#say('warn', `the node's pid could not be recorded: ${(error as Error).message}`);
@@ -200,7 +200,7 @@ export class NodeKeeper {
 
   #end(life: Life, exit: Pick<NodeExit, 'code' | 'signal' | 'isOutOfMemory'>): void {
     this.#life = null;
-    removeRecord(this.#options.nodeDir, 'node');
+    removePidFile(this.#options.nodeDir, 'node');
     const status = life.endRequested ? 'requested' : String(exit.signal?.slice('SIG'.length) ?? exit.code ?? '');
     logExit(join(this.#options.nodeDir, nodeLayout.exits), { atUnixMs: Date.now(), status });
     if (this.#state === 'stopping') {
@@ -219,7 +219,7 @@ export class NodeKeeper {
       exitReason: exit.isOutOfMemory ? 'outOfMemory' : exitReasonOf(exit),
       systemError: lastLines.map(readFatalLine).findLast(Boolean)?.systemError,
     };
-    this.#carryOut(decision, lastLines.map(lineInWords));
+    this.#carryOut(decision, lastLines.map(logLineMessage));
   }
 
   #failToStart(error: Error): void {

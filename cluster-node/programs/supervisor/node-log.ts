@@ -22,7 +22,7 @@ export function logFiles(path: string, files: number): string[] {
 }
 
 /** A descriptor that appends; null when the log cannot be opened, which must not keep a node from running. */
-export function openLog(path: string): number | null {
+export function openLogFile(path: string): number | null {
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     return openSync(path, constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND, 0o600);
@@ -33,7 +33,7 @@ export function openLog(path: string): number | null {
 
 /** Appends one of the supervisor's own lines, in the same JSON shape as the node's lines. A full disk loses it silently. */
 export function appendSupervisorLine(path: string, level: 'info' | 'warn' | 'error', msg: string): void {
-  const fd = openLog(path);
+  const fd = openLogFile(path);
   if (fd === null) return;
   try {
     const line = {
@@ -78,7 +78,7 @@ export function lastLinesSince(path: string, offset: number, lines: number): str
 }
 
 /** The message of a log line, without the surrounding fields. Other kinds of lines are returned unchanged. */
-export function lineInWords(line: string): string {
+export function logLineMessage(line: string): string {
   try {
     const { msg } = JSON.parse(line) as { msg?: unknown };
     return typeof msg === 'string' ? msg : line;
@@ -88,7 +88,7 @@ export function lineInWords(line: string): string {
 }
 
 /** Rotates the log if it has grown beyond its limit. */
-export async function turnLogOver(path: string, bounds: LogBounds): Promise<boolean> {
+export async function rotateLog(path: string, bounds: LogBounds): Promise<boolean> {
   const size = await stat(path).then(
     (found) => found.size,
     () => 0,

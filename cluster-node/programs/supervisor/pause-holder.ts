@@ -7,22 +7,22 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
-import { type HeldPause, removePauseNote, uptimeMs, writePauseNote } from './pause-note.ts';
-import { currentBootId, identify, isAlive, type ProcessIdentity, signalProcess } from './process-identity.ts';
+import { type HeldPause, removePauseFile, uptimeMs, writePauseFile } from './pause-note.ts';
+import { currentBootId, identifyProcess, isAlive, type ProcessIdentity, signalProcess } from './process-identity.ts';
 
 /** How often the holder checks that the node still exists. */
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /** The exit code if the pause's note cannot be written: the node was not stopped. */
-export const NOT_NOTED_EXIT_CODE = 3;
+export const PAUSE_NOT_SAVED_EXIT_CODE = 3;
 
-export interface Pause extends Omit<HeldPause, 'holder'> {
+export interface PauseRequest extends Omit<HeldPause, 'holder'> {
   /** Where the node's supervisor finds the note; null: systemd runs the node. */
   readonly nodeDir: string | null;
 }
 
 /** What follows the release on the command line of the holder. */
-export function pauseArguments({ faultId, node, untilUptimeMs, nodeDir }: Pause): string[] {
+export function pauseArguments({ faultId, node, untilUptimeMs, nodeDir }: PauseRequest): string[] {
   const { pid, startTime } = node;
   const words = ['pause', '--fault', faultId, '--pid', `${pid}`, '--start', startTime, '--until', `${untilUptimeMs}`];
   return nodeDir === null ? words : [...words, '--node-dir', nodeDir];
@@ -37,7 +37,7 @@ const argumentsSchema = z.object({
 });
 
 /** null: these are not the arguments of a pause. */
-function parsePause(argv: readonly string[]): Pause | null {
+function parsePause(argv: readonly string[]): PauseRequest | null {
   try {
     const text = { type: 'string' } as const;
     const options = { fault: text, pid: text, start: text, until: text, 'node-dir': text };
@@ -51,7 +51,7 @@ function parsePause(argv: readonly string[]): Pause | null {
 
 /**
  * `argv` is what follows `pause`. Exit codes: 0 the node was resumed, 1 there was no such process, 2 usage error, 3
- * `NOT_NOTED_EXIT_CODE`.
+ * `PAUSE_NOT_SAVED_EXIT_CODE`.
  */
 export async function holdPause(argv: readonly string[]): Promise<number> {
   const pause = parsePause(argv);
@@ -67,19 +67,19 @@ export async function holdPause(argv: readonly string[]): Promise<number> {
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(signal, () => healed.abort());
   const leftMs = () => pause.untilUptimeMs - uptimeMs();
   const { nodeDir, ...noted } = pause;
-  const holder = identify(process.pid) as ProcessIdentity;
+  const holder = identifyProcess(process.pid) as ProcessIdentity;
   try {
-    if (nodeDir !== null) writePauseNote(nodeDir, { ...noted, holder });
+    if (nodeDir !== null) writePauseFile(nodeDir, { ...noted, holder });
   } catch {
-    return NOT_NOTED_EXIT_CODE;
+    return PAUSE_NOT_SAVED_EXIT_CODE;
   }
   try {
     if (!signalProcess(pause.node, 'SIGSTOP')) return 1;
     while (leftMs() > 0 && !healed.signal.aborted && isAlive(pause.node))
-      await delay(Math.min(LOOK_EVERY_MS, leftMs()), undefined, { signal: healed.signal }).catch(() => undefined);
+      await delay(Math.min(POLL_INTERVAL_MS, leftMs()), undefined, { signal: healed.signal }).catch(() => undefined);
   } finally {
     signalProcess(pause.node, 'SIGCONT');
-    if (nodeDir !== null) removePauseNote(nodeDir, { holder });
+    if (nodeDir !== null) removePauseFile(nodeDir, { holder });
   }
   return 0;
 }
@@ -90,13 +90,13 @@ export function findPause(node: ProcessIdentity): HeldPause | null {
     if (!/^\d+$/.test(entry)) continue;
     const pause = pauseOfCommandLine(entry);
     if (pause?.node.pid !== node.pid || pause.node.startTime !== node.startTime) continue;
-    const holder = identify(Number(entry));
+    const holder = identifyProcess(Number(entry));
     if (holder) return { ...pause, holder };
   }
   return null;
 }
 
-function pauseOfCommandLine(pid: string): Pause | null {
+function pauseOfCommandLine(pid: string): PauseRequest | null {
   try {
     const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').slice(0, -1);
     const at = words.indexOf('pause');

@@ -6,20 +6,20 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { until } from '../../../test/fixtures/until.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
-import { endAbandonedPause, type HeldPause, removePauseNote, uptimeMs, writePauseNote } from './pause-note.ts';
-import { identify, isStopped, type ProcessIdentity } from './process-identity.ts';
+import { endAbandonedPause, type HeldPause, removePauseFile, uptimeMs, writePauseFile } from './pause-note.ts';
+import { identifyProcess, isStopped, type ProcessIdentity } from './process-identity.ts';
 
 let nodeDir: string;
 let child: ChildProcess;
 let node: ProcessIdentity;
-const self = identify(process.pid) as ProcessIdentity;
+const self = identifyProcess(process.pid) as ProcessIdentity;
 const gone: ProcessIdentity = { ...self, startTime: '1' };
 
 beforeEach(async () => {
   nodeDir = mkdtempSync(join(tmpdir(), 'synod-pause-'));
   child = spawn('sleep', ['60'], { stdio: 'ignore' });
   await once(child, 'spawn');
-  node = identify(child.pid as number) as ProcessIdentity;
+  node = identifyProcess(child.pid as number) as ProcessIdentity;
   child.kill('SIGSTOP');
   await until('the stop', () => isStopped(node));
 });
@@ -29,7 +29,7 @@ afterEach(() => {
 });
 
 const note = (pause: Partial<HeldPause>) =>
-  writePauseNote(nodeDir, { faultId: 'f-aaaaaaaa', node, untilUptimeMs: uptimeMs() + 60_000, holder: self, ...pause });
+  writePauseFile(nodeDir, { faultId: 'f-aaaaaaaa', node, untilUptimeMs: uptimeMs() + 60_000, holder: self, ...pause });
 const isNoted = () => existsSync(join(nodeDir, nodeLayout.pause));
 
 it('leaves a node stopped that is held, or that somebody else has stopped', async () => {
@@ -54,7 +54,7 @@ it('lets a node go on when its holder was killed and is still giving back its me
   // Freeing a large buffer keeps a process in this state for some tens of milliseconds.
   const large = spawn('dd', ['if=/dev/zero', 'bs=400M'], { stdio: ['ignore', 'pipe', 'ignore'] });
   await once(large.stdout, 'readable');
-  note({ holder: identify(large.pid as number) as ProcessIdentity });
+  note({ holder: identifyProcess(large.pid as number) as ProcessIdentity });
   large.kill('SIGKILL');
   while (readFileSync(`/proc/${large.pid}/cmdline`).length > 0);
   expect(await endAbandonedPause(nodeDir)).toMatchObject({ faultId: 'f-aaaaaaaa' });
@@ -69,8 +69,8 @@ it('leaves another process alone that has got the pid meanwhile', async () => {
 
 it('removes only the note of the pause that is named', () => {
   note({});
-  removePauseNote(nodeDir, { holder: gone });
+  removePauseFile(nodeDir, { holder: gone });
   expect(isNoted()).toBe(true);
-  removePauseNote(nodeDir, { holder: self });
+  removePauseFile(nodeDir, { holder: self });
   expect(isNoted()).toBe(false);
 });

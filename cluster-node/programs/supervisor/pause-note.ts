@@ -35,12 +35,12 @@ function notePath(nodeDir: string): string {
 }
 
 /** Must be written before the node is stopped. */
-export function writePauseNote(nodeDir: string, pause: HeldPause): void {
+export function writePauseFile(nodeDir: string, pause: HeldPause): void {
   replaceJson(notePath(nodeDir), pause);
 }
 
 /** Leaves the note of another pause, which may have begun meanwhile. */
-export function removePauseNote(nodeDir: string, { holder }: Pick<HeldPause, 'holder'>): void {
+export function removePauseFile(nodeDir: string, { holder }: Pick<HeldPause, 'holder'>): void {
   const path = notePath(nodeDir);
   try {
     const noted = tryParseJson(heldPauseSchema, readFileSync(path, 'utf8'))?.holder;
@@ -59,6 +59,6 @@ export async function endAbandonedPause(nodeDir: string): Promise<HeldPause | nu
   if (pause === null) return null;
   if (!hasExited(pause.holder) && uptimeMs() < pause.untilUptimeMs + LATE_MS) return null;
   const wasStopped = isStopped(pause.node) && signalProcess(pause.node, 'SIGCONT');
-  removePauseNote(nodeDir, pause);
+  removePauseFile(nodeDir, pause);
   return wasStopped ? pause : null;
 }

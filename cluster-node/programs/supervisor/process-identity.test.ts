@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
-import { identify, isAlive, parseProcessStat, signalProcess } from './process-identity.ts';
+import { identifyProcess, isAlive, parseProcessStat, signalProcess } from './process-identity.ts';
 
 // `cat /proc/self/stat`, Linux 6.18.44.
 const captured =
@@ -28,7 +28,7 @@ it('refuses what is no stat line', () => {
 it('never signals a process that merely has the pid', async () => {
   const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], { stdio: 'ignore' });
   try {
-    const identity = identify(child.pid ?? 0);
+    const identity = identifyProcess(child.pid ?? 0);
     if (!identity) throw new Error('the child is not alive');
     expect(isAlive(identity)).toBe(true);
     expect(signalProcess({ ...identity, startTime: '1' }, 'SIGKILL')).toBe(false);

@@ -60,7 +60,7 @@ function startTimeOf(pid: number): string | null {
 }
 
 /** The identity of the live process with this pid; null when there is none. */
-export function identify(pid: number): ProcessIdentity | null {
+export function identifyProcess(pid: number): ProcessIdentity | null {
   const startTime = startTimeOf(pid);
   return startTime === null ? null : { pid, startTime, bootId: currentBootId() };
 }

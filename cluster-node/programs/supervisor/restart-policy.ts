@@ -5,7 +5,7 @@
  * restart cannot help is left down.
  */
 import { formatDuration } from '../../shared/contract/common/wording.ts';
-import { exitReasonOf, nodeExitCodes, restartIsFutile } from '../../shared/contract/common/exit-codes.ts';
+import { exitReasonOf, nodeExitCodes, noRestartExitCodes } from '../../shared/contract/common/exit-codes.ts';
 
 export interface RestartPolicy {
   /** A run shorter than this counts as a fast exit. */
@@ -23,7 +23,7 @@ export const defaultRestartPolicy: RestartPolicy = {
   failingFrom: 6,
   firstPauseMs: 200,
   longestPauseMs: 30_000,
-  fatalExitCodes: restartIsFutile,
+  fatalExitCodes: noRestartExitCodes,
 };
 
 export interface NodeExit {
@@ -82,4 +82,4 @@ export function describeExit(exit: Pick<NodeExit, 'code' | 'signal' | 'isOutOfMe
 }
 
 /** A start that has lasted longer than this is not just the next failure. */
-export const NEXT_TRY_MS = 6_000;
+export const RESTART_ATTEMPT_MS = 6_000;

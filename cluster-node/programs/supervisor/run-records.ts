@@ -7,15 +7,15 @@ import { dirname, join } from 'node:path';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { replaceFileSync } from '../../storage/files.ts';
 import { nodeArguments } from './launch.ts';
-import { identify, isAlive, type ProcessIdentity, processIdentitySchema } from './process-identity.ts';
+import { identifyProcess, isAlive, type ProcessIdentity, processIdentitySchema } from './process-identity.ts';
 
-export type RecordName = 'supervisor' | 'node';
+export type PidFileName = 'supervisor' | 'node';
 
-function recordPath(nodeDir: string, name: RecordName): string {
+function recordPath(nodeDir: string, name: PidFileName): string {
   return join(nodeDir, name === 'supervisor' ? nodeLayout.supervisorPid : nodeLayout.nodePid);
 }
 
-export function writeRecord(nodeDir: string, name: RecordName, identity: ProcessIdentity): void {
+export function writePidFile(nodeDir: string, name: PidFileName, identity: ProcessIdentity): void {
   replaceJson(recordPath(nodeDir, name), identity);
 }
 
@@ -25,12 +25,12 @@ export function replaceJson(path: string, value: unknown): void {
   replaceFileSync(path, JSON.stringify(value));
 }
 
-export function removeRecord(nodeDir: string, name: RecordName): void {
+export function removePidFile(nodeDir: string, name: PidFileName): void {
   rmSync(recordPath(nodeDir, name), { force: true });
 }
 
 /** null if there is no record or it cannot be parsed. */
-export async function readRecord(nodeDir: string, name: RecordName): Promise<ProcessIdentity | null> {
+export async function readPidFile(nodeDir: string, name: PidFileName): Promise<ProcessIdentity | null> {
   try {
     return processIdentitySchema.parse(JSON.parse(await readFile(recordPath(nodeDir, name), 'utf8')));
   } catch {
@@ -39,8 +39,8 @@ export async function readRecord(nodeDir: string, name: RecordName): Promise<Pro
 }
 
 /** The recorded process if it lives: cheap enough for every sample. */
-export async function findRecorded(nodeDir: string, name: RecordName): Promise<ProcessIdentity | null> {
-  const recorded = await readRecord(nodeDir, name);
+export async function findRecordedProcess(nodeDir: string, name: PidFileName): Promise<ProcessIdentity | null> {
+  const recorded = await readPidFile(nodeDir, name);
   return recorded && isAlive(recorded) ? recorded : null;
 }
 
@@ -48,8 +48,8 @@ export async function findRecorded(nodeDir: string, name: RecordName): Promise<P
  * The live node process of this folder, whoever started it. The record is missing when a supervisor was killed between
  * starting the node and writing it down: then the process table is searched for the node's command line.
  */
-export async function findNode(nodeDir: string): Promise<ProcessIdentity | null> {
-  return (await findRecorded(nodeDir, 'node')) ?? (await searchProcessTable(nodeDir));
+export async function findNodeProcess(nodeDir: string): Promise<ProcessIdentity | null> {
+  return (await findRecordedProcess(nodeDir, 'node')) ?? (await searchProcessTable(nodeDir));
 }
 
 async function searchProcessTable(nodeDir: string): Promise<ProcessIdentity | null> {
@@ -58,7 +58,7 @@ async function searchProcessTable(nodeDir: string): Promise<ProcessIdentity | nu
   for (const entry of await readdir('/proc')) {
     if (!/^\d+$/.test(entry)) continue;
     try {
-      if ((await readFile(`/proc/${entry}/cmdline`, 'utf8')).endsWith(wanted)) return identify(Number(entry));
+      if ((await readFile(`/proc/${entry}/cmdline`, 'utf8')).endsWith(wanted)) return identifyProcess(Number(entry));
     } catch {
       // It ended while we were looking, or it is another user's: not ours either way.
     }

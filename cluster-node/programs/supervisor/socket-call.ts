@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import type { z } from 'zod';
 import { LineSplitter } from '../../server/api/line-splitter.ts';
-import { Patience } from '../../shared/basics/patience.ts';
+import { ProgressTimeout } from '../../shared/basics/patience.ts';
 import { adminReplySchema, type CallError } from '../../shared/contract/calls/admin.ts';
 
 const MAX_REPLY_BYTES = 1 << 20;
@@ -72,7 +72,7 @@ function exchangeLine(request: AnySocketCall): Promise<string> {
       socket.destroy();
       reject(error);
     };
-    const patience = new Patience(request.timeoutMs, () =>
+    const patience = new ProgressTimeout(request.timeoutMs, () =>
       fail(failCall('timeout', `${describe(request)} did not respond within ${request.timeoutMs} ms`)),
     );
     socket.on('connect', () => {

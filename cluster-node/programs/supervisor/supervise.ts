@@ -13,14 +13,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { takeFileLock } from '../../storage/file-lock.ts';
-import { assertSocketPath, serveControl } from './control.ts';
+import { assertSocketPath, serveControlSocket } from './control.ts';
 import { programId } from './launch.ts';
-import { NodeKeeper } from './node-keeper.ts';
-import { appendSupervisorLine, defaultLogBounds, turnLogOver } from './node-log.ts';
+import { NodeProcessManager } from './node-keeper.ts';
+import { appendSupervisorLine, defaultLogBounds, rotateLog } from './node-log.ts';
 import { endAbandonedPause } from './pause-note.ts';
-import { identify } from './process-identity.ts';
+import { identifyProcess } from './process-identity.ts';
 import { defaultRestartPolicy } from './restart-policy.ts';
-import { findNode, removeRecord, writeRecord } from './run-records.ts';
+import { findNodeProcess, removePidFile, writePidFile } from './run-records.ts';
 
 const LOG_CHECK_MS = 2_000;
 /** The longest time that a node stays paused after its pause's holder was killed. */
@@ -45,19 +45,19 @@ export async function runSupervisor(argv: readonly string[]): Promise<number> {
     complain(`another supervisor already manages ${nodeDir}`);
     return ALREADY_SUPERVISED_EXIT_CODE;
   }
-  const keeper = new NodeKeeper({ nodeDir, policy: defaultRestartPolicy, stopGraceMs: STOP_GRACE_MS });
+  const keeper = new NodeProcessManager({ nodeDir, policy: defaultRestartPolicy, stopGraceMs: STOP_GRACE_MS });
   recordSelf(nodeDir);
 
   await serveUntilStopped(nodeDir, socketPath, keeper);
-  removeRecord(nodeDir, 'supervisor');
+  removePidFile(nodeDir, 'supervisor');
   lock.release();
   return 0;
 }
 
 function recordSelf(nodeDir: string): void {
-  const self = identify(process.pid);
+  const self = identifyProcess(process.pid);
   try {
-    if (self) writeRecord(nodeDir, 'supervisor', self);
+    if (self) writePidFile(nodeDir, 'supervisor', self);
   } catch (error) {
     // Keep running: on a full disk the node's own error is more useful than this one, and it is reported on the socket.
     appendSupervisorLine(
@@ -68,7 +68,7 @@ function recordSelf(nodeDir: string): void {
   }
 }
 
-async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: NodeKeeper): Promise<void> {
+async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: NodeProcessManager): Promise<void> {
   // An upgrade changes the links, so they are resolved now.
   const ownProgram = programId({ runtime: process.execPath, release: process.argv[1] ?? '' });
   const stopped = Promise.withResolvers<void>();
@@ -79,10 +79,10 @@ async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: No
     return {};
   };
   // Do this before serving any call: a `stop` must find the existing node, and a `restart` must not start a second one.
-  const leftRunning = await findNode(nodeDir);
+  const leftRunning = await findNodeProcess(nodeDir);
   // We hold the lock, so an existing socket file belongs to a dead supervisor.
   rmSync(socketPath, { force: true });
-  const control = await serveControl(socketPath, {
+  const control = await serveControlSocket(socketPath, {
     status: () => ({ ...keeper.status(), programId: ownProgram }),
     restart: () => keeper.restart(),
     kill: () => ({ killedPid: keeper.kill() }),
@@ -95,7 +95,7 @@ async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: No
   process.on('SIGHUP', () => {});
   const logPath = join(nodeDir, nodeLayout.logFile);
   const logCheck = setInterval(() => {
-    turnLogOver(logPath, defaultLogBounds).catch((error) =>
+    rotateLog(logPath, defaultLogBounds).catch((error) =>
       appendSupervisorLine(logPath, 'warn', `the log could not be rotated: ${String(error)}`),
     );
   }, LOG_CHECK_MS);

@@ -1,46 +1,46 @@
 /** Handlers for the calls on the admin socket. Their parameters have been parsed already. */
-import type { HostWatch } from '../../monitoring/hardware/host-watch.ts';
+import type { HostMonitor } from '../../monitoring/hardware/host-watch.ts';
 import { prefixSizes } from '../../monitoring/metrics/clients/prefix-sizes.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
-import type { NodeGlance } from '../../shared/contract/calls/sample.ts';
-import { type AcceptorFrontiers, type HeldValue, kindOfValue } from '../../shared/contract/cluster/held-slots.ts';
+import type { BriefNodeSample } from '../../shared/contract/calls/sample.ts';
+import { type AcceptorFrontiers, type StoredSlotValue, kindOfValue } from '../../shared/contract/cluster/held-slots.ts';
 import { faultName, type NodeFault } from '../../shared/contract/faults/fault.ts';
 import type { AlertTest } from '../../shared/contract/services/alerts.ts';
-import type { TurnResult, TurnWish } from '../../shared/contract/services/maintenance.ts';
-import type { HeldReader } from '../../storage/held-reader.ts';
+import type { LockResult, LockRequest } from '../../shared/contract/services/maintenance.ts';
+import type { StoredSlotReader } from '../../storage/held-reader.ts';
 import type { Storage } from '../../storage/storage.ts';
 import { AdminCallError, type AdminHandlers } from '../api/admin.ts';
 import type { NodePort } from '../api/port.ts';
 import type { LoadedConfig } from '../birth/load-config.ts';
-import type { ServingWatch } from '../clients/serving-watch.ts';
+import type { ServingMonitor } from '../clients/serving-watch.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { Handover } from '../members/handover.ts';
 import type { LeaderPlacement } from '../members/leader-placement.ts';
-import type { Membership } from '../members/membership.ts';
-import type { Reconfiguring } from '../members/reconfiguring.ts';
+import type { NodeMembership } from '../members/membership.ts';
+import type { Reconfigurer } from '../members/reconfiguring.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import type { NodeFaults } from './node-faults.ts';
-import { shownValue } from './shown-value.ts';
+import { toDisplayValue } from './shown-value.ts';
 
 export interface AdminParts extends AcceptorSources {
   readonly loaded: Pick<LoadedConfig, 'config'>;
   readonly boot: number;
   readonly alerts: { test(receiver: string | null, testId?: string): Promise<AlertTest[]> };
-  readonly turns: {
-    take(nodeId: string, wish: TurnWish): Promise<TurnResult>;
-    release(nodeId: string, isForced: boolean, turnId?: string): Promise<TurnResult>;
+  readonly locks: {
+    take(nodeId: string, request: LockRequest): Promise<LockResult>;
+    release(nodeId: string, isForced: boolean, lockId?: string): Promise<LockResult>;
   };
-  readonly host: Pick<HostWatch, 'acceptDrives'>;
+  readonly host: Pick<HostMonitor, 'acceptDrives'>;
   readonly sharing: { readonly limit: AdminHandlers['limitClient'] };
   readonly eventLog: EventLog;
   readonly faults: NodeFaults;
   readonly handover: Handover;
   readonly placement: Pick<LeaderPlacement, 'choose' | 'hold'>;
-  readonly reconfiguring: Reconfiguring;
+  readonly reconfiguring: Reconfigurer;
   readonly meters: NodeMeters;
-  readonly glance: () => NodeGlance;
+  readonly glance: () => BriefNodeSample;
   readonly port: Pick<NodePort, 'meter' | 'machine'>;
-  readonly serving: Pick<ServingWatch, 'unwatchBroken'>;
+  readonly serving: Pick<ServingMonitor, 'unwatchBroken'>;
   /** null: the cluster takes none. */
   readonly backups: { readonly test: AdminHandlers['testBackup'] } | null;
 }
@@ -72,8 +72,8 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
     unwatchPorts: () => ({ memberSlots: parts.serving.unwatchBroken() }),
     testAlerts: async ({ receiver, testId }) => ({ results: await parts.alerts.test(receiver, testId) }),
     testBackup: (params) => parts.backups?.test(params) ?? { state: 'failed', reason: 'This node takes no backups.' },
-    takeTurn: ({ forNodeId, ...wish }) => parts.turns.take(forNodeId, wish),
-    releaseTurn: ({ forNodeId, isForced, turnId }) => parts.turns.release(forNodeId, isForced, turnId),
+    takeTurn: ({ forNodeId, ...request }) => parts.locks.take(forNodeId, request),
+    releaseTurn: ({ forNodeId, isForced, turnId }) => parts.locks.release(forNodeId, isForced, turnId),
     acceptDrives: ({ seen }) => parts.host.acceptDrives(seen),
     injectFault: (lease) => {
       const active = faults.inject(lease);
@@ -92,7 +92,7 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
       // Read after the slots: slots that were trimmed meanwhile must not look like holes.
       return { frontiers: { ...frontiers, firstSlot: parts.storage.firstSlot }, slots };
     },
-    heldValue: async ({ slot }) => heldValueOf(await parts.storage.held.entry(slot)),
+    heldValue: async ({ slot }) => storedSlotValueOf(await parts.storage.held.entry(slot)),
   };
 }
 
@@ -103,7 +103,7 @@ function describeFault(fault: NodeFault, nameOf: (member: number) => string): st
 }
 
 interface AcceptorSources {
-  readonly membership: Membership;
+  readonly membership: NodeMembership;
   readonly status: () => CoreStatus;
   readonly storage: Pick<Storage, 'held' | 'firstSlot'>;
 }
@@ -123,9 +123,9 @@ function frontiersOf({ membership, status, storage }: AcceptorSources): Acceptor
   };
 }
 
-function heldValueOf(found: Awaited<ReturnType<HeldReader['entry']>>): HeldValue {
+function storedSlotValueOf(found: Awaited<ReturnType<StoredSlotReader['entry']>>): StoredSlotValue {
   if (found === null || 'state' in found) return { held: found, value: null };
   const { slot, ballot, digest, value } = found;
   const held = { slot, state: 'value', ballot, digest, kind: kindOfValue(value), valueBytes: value.length } as const;
-  return { held, value: shownValue(value) };
+  return { held, value: toDisplayValue(value) };
 }

@@ -3,8 +3,8 @@
  * undoes it.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { FaultOf, NodeFault, NodeLease } from '../../shared/contract/faults/fault.ts';
-import { type DiskGate, InjectedDiskError } from '../../storage/disk-gate.ts';
+import type { FaultOf, NodeFault, NodeFaultLease } from '../../shared/contract/faults/fault.ts';
+import { type DiskFaultGate, InjectedDiskError } from '../../storage/disk-gate.ts';
 import type { ClientFilter } from '../net/client-filter.ts';
 import type { LinkFilter } from '../peer/link-filter.ts';
 
@@ -14,7 +14,7 @@ const PERIOD_MS = 100;
 /** Holds the faults that outlast this process. */
 export interface DowntimePort {
   /** Makes the following processes of this node keep the lease. Throws if it cannot. */
-  arm(lease: NodeLease): void;
+  arm(lease: NodeFaultLease): void;
   /** Ends this process soon, so that another one is started at once. */
   endProcess(signal: 'SIGTERM' | 'SIGKILL'): void;
 }
@@ -22,7 +22,7 @@ export interface DowntimePort {
 export interface FaultTargets {
   readonly filter: LinkFilter;
   readonly clients: Pick<ClientFilter, 'add'>;
-  readonly gate: DiskGate;
+  readonly gate: DiskFaultGate;
   readonly downtime: DowntimePort;
   /** From 0 up to 1. */
   readonly random: () => number;
@@ -51,7 +51,10 @@ const effects: { readonly [K in NodeFault['kind']]: Effect<FaultOf<K>> } = {
   resetClients: ({ networks }, { clients, bites }) =>
     clients.add({ networks, holdMs: () => (bites() ? Infinity : 0), resets: bites }),
   slowClients: (fault, grip) =>
-    grip.clients.add({ networks: fault.networks, holdMs: (way) => (way === 'out' ? drawDelay(fault, grip) : 0) }),
+    grip.clients.add({
+      networks: fault.networks,
+      holdMs: (direction) => (direction === 'out' ? drawDelay(fault, grip) : 0),
+    }),
   slowDisk: ({ delayMs }, grip) => delayWrites(grip, delayMs),
   stalledDisk: (_, grip) => delayWrites(grip, grip.remainingMs()),
   fullDisk: (_, { gate, bites, faultId }) =>
@@ -66,7 +69,8 @@ const effects: { readonly [K in NodeFault['kind']]: Effect<FaultOf<K>> } = {
   powerCut: endingWith('SIGKILL'),
 };
 
-export const beginEffect: Effect<NodeFault> = (fault, grip) => (effects[fault.kind] as Effect<NodeFault>)(fault, grip);
+export const applyFaultEffect: Effect<NodeFault> = (fault, grip) =>
+  (effects[fault.kind] as Effect<NodeFault>)(fault, grip);
 
 function drawDelay({ delayMs, jitterMs }: FaultOf<'slowLinks' | 'slowClients'>, { bites, random }: Grip): number {
   return bites() ? Math.max(0, delayMs + (2 * random() - 1) * jitterMs) : 0;

@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { NodeLease, Link } from '../../shared/contract/faults/fault.ts';
+import type { NodeFaultLease, Link } from '../../shared/contract/faults/fault.ts';
 import { LinkFilter } from '../peer/link-filter.ts';
-import { DiskGate } from '../../storage/disk-gate.ts';
+import { DiskFaultGate } from '../../storage/disk-gate.ts';
 import { NodeFaults } from './node-faults.ts';
 
 let nowMs = 0;
 let ended: string[] = [];
 let filter: LinkFilter;
-let gate: DiskGate;
+let gate: DiskFaultGate;
 let faults: NodeFaults;
 let draws: number[] = [];
 const downtime = { arm: vi.fn(), endProcess: vi.fn() };
@@ -17,7 +17,7 @@ beforeEach(() => {
   nowMs = 1000;
   ended = [];
   filter = new LinkFilter(1);
-  gate = new DiskGate();
+  gate = new DiskFaultGate();
   faults = new NodeFaults({
     filter,
     clients: { add: vi.fn() },
@@ -38,7 +38,7 @@ function pass(ms: number): void {
   vi.advanceTimersByTime(ms);
 }
 
-const cut = (faultId: string, ttlMs: number, ...links: [number, number][]): NodeLease => ({
+const cut = (faultId: string, ttlMs: number, ...links: [number, number][]): NodeFaultLease => ({
   faultId,
   fault: { kind: 'partition', links: links.map(([from, to]): Link => ({ from, to })) },
   ttlMs,
@@ -95,7 +95,7 @@ const links = [
   { from: 1, to: 2 },
   { from: 2, to: 1 },
 ];
-const inject = (fault: NodeLease['fault']) => faults.inject({ faultId, fault, ttlMs: 60_000 });
+const inject = (fault: NodeFaultLease['fault']) => faults.inject({ faultId, fault, ttlMs: 60_000 });
 
 test('only the sender loses messages on a lossy link, so that the share is not applied twice', () => {
   inject({ kind: 'lossyLinks', links, lossRatio: 0.3 });

@@ -1,11 +1,11 @@
 /**
  * The leases of the faults that this process holds. Each ends by the monotonic clock, regardless of who injected it.
  */
-import type { ActiveNodeFault, NodeLease } from '../../shared/contract/faults/fault.ts';
-import { beginEffect, type FaultTargets } from './effects.ts';
+import type { ActiveNodeFault, NodeFaultLease } from '../../shared/contract/faults/fault.ts';
+import { applyFaultEffect, type FaultTargets } from './effects.ts';
 
 interface Held {
-  readonly lease: NodeLease;
+  readonly lease: NodeFaultLease;
   readonly untilMs: number;
   readonly timer: NodeJS.Timeout;
   readonly ended: AbortController;
@@ -28,7 +28,7 @@ export class NodeFaults {
   }
 
   /** Arms the deadline, then begins the effect. Renews and replaces a fault with the same id. */
-  inject(lease: NodeLease): ActiveNodeFault {
+  inject(lease: NodeFaultLease): ActiveNodeFault {
     const { faultId, ttlMs } = lease;
     const known = this.#release(faultId);
     const held: Held = {
@@ -76,7 +76,7 @@ export class NodeFaults {
       return true;
     };
     const { fault, faultId } = held.lease;
-    return beginEffect(fault, { ...this.#options, faultId, ended: held.ended.signal, remainingMs, bites, drops });
+    return applyFaultEffect(fault, { ...this.#options, faultId, ended: held.ended.signal, remainingMs, bites, drops });
   }
 
   #end(faultId: string, reason: 'healed' | 'expired'): boolean {

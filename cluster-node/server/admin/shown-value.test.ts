@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { encodeConfiguration, firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { Compare_CompareResult, Compare_CompareTarget } from '../../shared/contract/etcd/rpc.ts';
-import { encodeCommand, type Operation } from '../../kv/command.ts';
-import { shownBytes, shownValue } from './shown-value.ts';
+import { encodeCommand, type KvOperation } from '../../kv/command.ts';
+import { toDisplayBytes, toDisplayValue } from './shown-value.ts';
 
 const request = { origin: 2, boot: 77, sequence: 5 };
-const command = (operation: Operation) => shownValue(encodeCommand({ request, acknowledgedBelow: 1 }, operation));
+const command = (operation: KvOperation) => toDisplayValue(encodeCommand({ request, acknowledgedBelow: 1 }, operation));
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 const put = (key: string, value: string) => ({
   key: bytes(key),
@@ -36,7 +36,7 @@ test('a write is shown with its key, its value and who took it in', () => {
 });
 
 test('leases are named as etcdctl writes them', () => {
-  const nameOf = (operation: Operation) => {
+  const nameOf = (operation: KvOperation) => {
     const shown = command(operation);
     const [first] = shown.kind === 'command' ? shown.operations : [];
     return first?.operation.kind === 'other' ? first.operation.name : first?.operation;
@@ -78,22 +78,25 @@ test('a transaction is shown with its condition in words and its branches, of ma
 });
 
 test('bytes that could play tricks are shown as hexadecimal digits, long ones by their beginning', () => {
-  expect(shownBytes(bytes('a\u001b[31m'))).toEqual({ text: '611b5b33316d', form: 'hex', byteCount: 6 });
-  expect(shownBytes(bytes('\u202egnp.exe')).form).toBe('hex');
-  expect(shownBytes(Uint8Array.of(0xff, 0xfe))).toEqual({ text: 'fffe', form: 'hex', byteCount: 2 });
-  expect(shownBytes(bytes('two\nlines\t'))).toMatchObject({ form: 'text' });
+  expect(toDisplayBytes(bytes('a\u001b[31m'))).toEqual({ text: '611b5b33316d', form: 'hex', byteCount: 6 });
+  expect(toDisplayBytes(bytes('\u202egnp.exe')).form).toBe('hex');
+  expect(toDisplayBytes(Uint8Array.of(0xff, 0xfe))).toEqual({ text: 'fffe', form: 'hex', byteCount: 2 });
+  expect(toDisplayBytes(bytes('two\nlines\t'))).toMatchObject({ form: 'text' });
   // The cut goes through a character.
-  const long = shownBytes(bytes(`x${'ü'.repeat(4000)}`));
+  const long = toDisplayBytes(bytes(`x${'ü'.repeat(4000)}`));
   expect(long).toEqual({ text: `x${'ü'.repeat(2047)}`, form: 'text', byteCount: 8001 });
 });
 
 test('no-ops, configurations and what cannot be read have their own form', () => {
-  expect(shownValue(new Uint8Array(0))).toEqual({ kind: 'noOp' });
+  expect(toDisplayValue(new Uint8Array(0))).toEqual({ kind: 'noOp' });
   const member = { memberSlot: 1, nodeId: 'n-test0001', name: 'a', address: '127.0.0.1', peerPort: 1, clientPort: 2 };
-  expect(shownValue(encodeConfiguration(firstConfiguration([member])))).toEqual({
+  expect(toDisplayValue(encodeConfiguration(firstConfiguration([member])))).toEqual({
     kind: 'stopEntry',
     configId: 1,
     members: [{ name: 'a', memberSlot: 1, role: 'voter' }],
   });
-  expect(shownValue(Uint8Array.of(7, 7))).toMatchObject({ kind: 'unreadable', bytes: { text: '0707', form: 'hex' } });
+  expect(toDisplayValue(Uint8Array.of(7, 7))).toMatchObject({
+    kind: 'unreadable',
+    bytes: { text: '0707', form: 'hex' },
+  });
 });

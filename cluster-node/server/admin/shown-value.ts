@@ -14,12 +14,12 @@ import {
 } from '../../shared/contract/etcd/rpc.ts';
 import {
   kindOfValue,
-  type ShownBytes,
-  type ShownOperation,
-  type ShownValue,
+  type DisplayBytes,
+  type DisplayOperation,
+  type DisplayValue,
 } from '../../shared/contract/cluster/held-slots.ts';
 import type { AdminChange } from '../../kv/admin/admin-change.ts';
-import { decodeCommand, type Operation } from '../../kv/command.ts';
+import { decodeCommand, type KvOperation } from '../../kv/command.ts';
 
 const TEXT_BYTES = 4096;
 const HEX_BYTES = 512;
@@ -29,10 +29,10 @@ const LEASES = 8;
 /** Control characters except line feed and tab, and characters that change the writing direction. */
 const UNSAFE = /(?![\n\t])[\p{Cc}\u202a-\u202e\u2066-\u2069]/u;
 
-type CommandView = Extract<ShownValue, { kind: 'command' }>;
+type CommandView = Extract<DisplayValue, { kind: 'command' }>;
 type Branched = CommandView['operations'][number];
 
-export function shownValue(value: Uint8Array): ShownValue {
+export function toDisplayValue(value: Uint8Array): DisplayValue {
   try {
     switch (kindOfValue(value)) {
       case 'noOp':
@@ -45,11 +45,11 @@ export function shownValue(value: Uint8Array): ShownValue {
       }
     }
   } catch (error) {
-    return { kind: 'unreadable', reason: (error as Error).message, bytes: shownBytes(value) };
+    return { kind: 'unreadable', reason: (error as Error).message, bytes: toDisplayBytes(value) };
   }
 }
 
-export function shownBytes(bytes: Uint8Array): ShownBytes {
+export function toDisplayBytes(bytes: Uint8Array): DisplayBytes {
   const byteCount = bytes.length;
   const text = textOf(bytes.subarray(0, TEXT_BYTES));
   if (text !== null) return { text, form: 'text', byteCount };
@@ -66,7 +66,7 @@ function textOf(bytes: Uint8Array): string | null {
   }
 }
 
-function shownConfiguration({ configId, members }: Configuration): ShownValue {
+function shownConfiguration({ configId, members }: Configuration): DisplayValue {
   return {
     kind: 'stopEntry',
     configId,
@@ -74,7 +74,7 @@ function shownConfiguration({ configId, members }: Configuration): ShownValue {
   };
 }
 
-function shownOperations(operation: Operation): Pick<CommandView, 'condition' | 'operations' | 'operationCount'> {
+function shownOperations(operation: KvOperation): Pick<CommandView, 'condition' | 'operations' | 'operationCount'> {
   if (operation.kind === 'txn') return shownTransaction(operation.request);
   return {
     condition: null,
@@ -88,13 +88,13 @@ function shownTransaction({ compare, success, failure }: TxnRequest) {
     ops.slice(0, OPERATIONS).map((op) => ({ branch: name, operation: shownRequest(op) }));
   const more = compare.length > COMPARES ? ` and ${compare.length - COMPARES} more` : '';
   return {
-    condition: compare.length === 0 ? null : compare.slice(0, COMPARES).map(compareInWords).join(' and ') + more,
+    condition: compare.length === 0 ? null : compare.slice(0, COMPARES).map(describeCompare).join(' and ') + more,
     operations: [...branch('then', success), ...branch('else', failure)].slice(0, OPERATIONS),
     operationCount: success.length + failure.length,
   };
 }
 
-function shownOperation(operation: Exclude<Operation, { kind: 'txn' }>): ShownOperation {
+function shownOperation(operation: Exclude<KvOperation, { kind: 'txn' }>): DisplayOperation {
   switch (operation.kind) {
     case 'put':
       return put(operation.request);
@@ -116,7 +116,7 @@ function shownOperation(operation: Exclude<Operation, { kind: 'txn' }>): ShownOp
         name: operation.request.wrongUnixMs === 0 ? 'record the time' : 'reset wrong timestamps',
       };
     case 'admin':
-      return { kind: 'other', name: changeInWords(operation.request) };
+      return { kind: 'other', name: describeChange(operation.request) };
     case 'leaseEnd': {
       const { request: ends } = operation;
       const [first] = ends;
@@ -127,7 +127,7 @@ function shownOperation(operation: Exclude<Operation, { kind: 'txn' }>): ShownOp
 }
 
 /** Shows only the verb and the names, never a password's hash. */
-function changeInWords(change: AdminChange): string {
+function describeChange(change: AdminChange): string {
   const names = [...('user' in change ? [change.user] : []), ...('role' in change ? [change.role] : [])];
   return [change.verb, ...names.map((name) => JSON.stringify(brief(Buffer.from(name))))].join(' ');
 }
@@ -142,7 +142,7 @@ function leaseNames(ids: readonly bigint[]): string {
   return `lease${ids.length === 1 ? '' : 's'} ${ids.slice(0, LEASES).map(leaseName).join(', ')}${more}`;
 }
 
-function shownRequest({ request }: RequestOp): ShownOperation {
+function shownRequest({ request }: RequestOp): DisplayOperation {
   switch (request?.$case) {
     case 'requestPut':
       return put(request.value);
@@ -155,13 +155,13 @@ function shownRequest({ request }: RequestOp): ShownOperation {
   }
 }
 
-function put({ key, value, lease }: PutRequest): ShownOperation {
-  const shown = { kind: 'put', key: shownBytes(key), value: shownBytes(value) } as const;
+function put({ key, value, lease }: PutRequest): DisplayOperation {
+  const shown = { kind: 'put', key: toDisplayBytes(key), value: toDisplayBytes(value) } as const;
   return lease === 0n ? shown : { ...shown, lease: leaseName(lease) };
 }
 
-function keys(kind: 'delete' | 'range', { key, rangeEnd }: DeleteRangeRequest | RangeRequest): ShownOperation {
-  return { kind, key: shownBytes(key), rangeEnd: rangeEnd.length === 0 ? null : shownBytes(rangeEnd) };
+function keys(kind: 'delete' | 'range', { key, rangeEnd }: DeleteRangeRequest | RangeRequest): DisplayOperation {
+  return { kind, key: toDisplayBytes(key), rangeEnd: rangeEnd.length === 0 ? null : toDisplayBytes(rangeEnd) };
 }
 
 const signs: { readonly [C in Comparison]?: string } = {
@@ -178,7 +178,7 @@ const targets = {
   lease: 'lease',
 } as const;
 
-function compareInWords({ key, result, targetUnion }: Compare): string {
+function describeCompare({ key, result, targetUnion }: Compare): string {
   const of = JSON.stringify(brief(key));
   if (targetUnion === undefined) return `${of} compared with nothing`;
   const { $case, value } = targetUnion;
@@ -189,6 +189,6 @@ function compareInWords({ key, result, targetUnion }: Compare): string {
 const BRIEF_CHARACTERS = 64;
 
 function brief(bytes: Uint8Array): string {
-  const { text } = shownBytes(bytes);
+  const { text } = toDisplayBytes(bytes);
   return text.length > BRIEF_CHARACTERS ? `${text.slice(0, BRIEF_CHARACTERS)}…` : text;
 }

@@ -21,7 +21,7 @@ import { LineSplitter } from './line-splitter.ts';
 const MAX_LINE_BYTES = 1 << 20;
 const MAX_UNREAD_BYTES = 4 << 20;
 /** The agent opens one for each call; several consoles may be connected. */
-const CONNECTIONS_AT_MOST = 64;
+const MAX_CONNECTIONS = 64;
 /** Longer than any call takes, so that forgotten connections do not lock out others. */
 const IDLE_MS = 60_000;
 
@@ -78,7 +78,7 @@ export function createAdminServer(options: {
     };
     readLines(socket, (line) => void reply(line));
   });
-  server.maxConnections = CONNECTIONS_AT_MOST;
+  server.maxConnections = MAX_CONNECTIONS;
   return {
     listen: () => {
       mkdirSync(dirname(options.socketPath), { recursive: true, mode: 0o700 });

@@ -4,31 +4,31 @@ import { type AdminChange, adminChangeSchema } from '../../kv/admin/admin-change
 import { AdminState } from '../../kv/admin/admin-state.ts';
 import { rootOnly } from '../../kv/admin/rights.ts';
 import { authErrors, etcdErrors } from '../../kv/errors.ts';
-import { explain, fail } from './calls.ts';
-import type { Call } from './grpc-server.ts';
+import { rethrowAsGrpcError, throwEtcdError } from './calls.ts';
+import type { GrpcCall } from './grpc-server.ts';
 import type { NodePort } from './port.ts';
 import { refuseWhileUpgrading } from './upgrading.ts';
 
 /** Resolves with false if nothing had to change. Rejects with GrpcError. */
-export async function administer(
+export async function proposeAdminChange(
   port: NodePort,
   change: AdminChange,
-  { caller, timeoutMs, counted }: Call,
+  { caller, timeoutMs, counted }: GrpcCall,
 ): Promise<boolean> {
   // An entry that cannot be decoded would stop every node, and protobuf lets any number pass for an enum.
-  if (!adminChangeSchema.safeParse(change).success) fail(authErrors.invalidManagement);
-  if (Buffer.byteLength(JSON.stringify(change)) > DEFAULT_REQUEST_BYTES) fail(etcdErrors.requestTooLarge);
-  await port.readBarrier(timeoutMs, caller).catch(explain);
+  if (!adminChangeSchema.safeParse(change).success) throwEtcdError(authErrors.invalidManagement);
+  if (Buffer.byteLength(JSON.stringify(change)) > DEFAULT_REQUEST_BYTES) throwEtcdError(etcdErrors.requestTooLarge);
+  await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
   caller.require(rootOnly);
   if (!port.machine.admin.isUsed) {
     // A request that changes nothing stays out of the log, so that the cluster keeps its older formats.
     const outcome = new AdminState(port.machine.leases).change(change);
-    if (outcome !== true) return outcome && fail(outcome);
+    if (outcome !== true) return outcome && throwEtcdError(outcome);
     refuseWhileUpgrading(port, 'administration');
   }
   const by = { user: caller.user(), isPatient: caller.isPatient, call: counted };
-  const result = await port.propose({ kind: 'admin', request: change }, timeoutMs, by).catch(explain);
-  if (result.kind === 'error') fail(result.error);
+  const result = await port.propose({ kind: 'admin', request: change }, timeoutMs, by).catch(rethrowAsGrpcError);
+  if (result.kind === 'error') throwEtcdError(result.error);
   if (result.kind !== 'admin') throw new Error(`${change.verb} was answered with the result of a ${result.kind}`);
   return result.response.hasChanged;
 }

@@ -3,19 +3,19 @@ import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import { isRevoked, NO_TRUST } from '../../shared/contract/cluster/trust.ts';
-import { addressOf } from '../net/address.ts';
-import { certificatesIn, isOfAny, shownBy, type TlsTexts } from '../net/current-tls.ts';
+import { remoteAddressOf } from '../net/address.ts';
+import { parseCertificates, isSignedByAny, presentedChainOf, type TlsPems } from '../net/current-tls.ts';
 import { commonNameOf } from './caller.ts';
-import type { OnRefused } from './refused-handshakes.ts';
+import type { OnRefusedHandshake } from './refused-handshakes.ts';
 
 /** The returned function says whether a new connection stays. One that is refused, then or later, is closed. */
-export function admission(texts: TlsTexts, onRefused: OnRefused): (socket: TLSSocket) => boolean {
+export function createTlsAdmission(texts: TlsPems, onRefused: OnRefusedHandshake): (socket: TLSSocket) => boolean {
   const open = new Set<TLSSocket>();
   let trust = parsedTrust(texts);
   const stays = (socket: TLSSocket) => {
     const refusal = refusalOf(socket, trust);
     if (refusal === null) return true;
-    onRefused(addressOf(socket), refusal, commonNameOf(socket));
+    onRefused(remoteAddressOf(socket), refusal, commonNameOf(socket));
     socket.destroy();
     return false;
   };
@@ -30,18 +30,18 @@ export function admission(texts: TlsTexts, onRefused: OnRefused): (socket: TLSSo
   };
 }
 
-export function parsedTrust({ ca, trust: { revoked, clientCas } = NO_TRUST }: TlsTexts) {
-  return { revoked, own: certificatesIn(ca), clientCas: certificatesIn(clientCas.join('')) };
+export function parsedTrust({ ca, trust: { revoked, clientCas } = NO_TRUST }: TlsPems) {
+  return { revoked, own: parseCertificates(ca), clientCas: parseCertificates(clientCas.join('')) };
 }
 
 function refusalOf(socket: TLSSocket, trust: ReturnType<typeof parsedTrust>): 'revoked' | 'untrusted' | null {
   const { revoked, own, clientCas } = trust;
   if (revoked.length === 0 && clientCas.length === 0) return null;
-  const [shown, ...sent] = shownBy(socket);
+  const [shown, ...sent] = presentedChainOf(socket);
   if (shown === undefined) return 'untrusted';
   if (isRevoked(revoked, shown)) return 'revoked';
   // The cluster's own authority is replaced, never revoked.
-  if (isOfAny(shown, own)) return null;
+  if (isSignedByAny(shown, own)) return null;
   if (chainOf(shown, [...sent, ...clientCas]).some((one) => isRevoked(revoked, one))) return 'revoked';
   // The console's name gives root's rights, so only the cluster's own authority may grant it.
   return commonNameOf(socket) === CONSOLE_USER ? 'untrusted' : null;

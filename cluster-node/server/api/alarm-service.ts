@@ -4,9 +4,9 @@
  */
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { grpcCode } from '../../kv/errors.ts';
-import { administer } from './administer.ts';
-import { fail, Headers, unary } from './calls.ts';
-import type { Call, UnaryMethod } from './grpc-server.ts';
+import { proposeAdminChange } from './administer.ts';
+import { throwEtcdError, ResponseHeaders, unaryMethod } from './calls.ts';
+import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
 import { memberIdOf } from './identity.ts';
 import type { NodePort } from './port.ts';
 
@@ -16,17 +16,17 @@ const { NONE, NOSPACE, CORRUPT } = pb.AlarmType;
 const CATCH_UP_MS = 1000;
 
 export function alarmMethods(port: NodePort): [string, UnaryMethod][] {
-  const headers = new Headers(port);
-  const method = unary({ request: pb.AlarmRequest, response: pb.AlarmResponse }, async (request, call) => {
+  const headers = new ResponseHeaders(port);
+  const method = unaryMethod({ request: pb.AlarmRequest, response: pb.AlarmResponse }, async (request, call) => {
     const alarms = await (request.action === GET ? list(port, request, call) : change(port, request, call));
     return { header: headers.now(), alarms };
   });
   return [['/etcdserverpb.Maintenance/Alarm', method]];
 }
 
-async function list(port: NodePort, { memberID, alarm }: pb.AlarmRequest, call: Call): Promise<pb.AlarmMember[]> {
+async function list(port: NodePort, { memberID, alarm }: pb.AlarmRequest, call: GrpcCall): Promise<pb.AlarmMember[]> {
   await port.readBarrier(Math.min(CATCH_UP_MS, call.timeoutMs / 2)).catch(() => undefined);
-  return alarmsOf(port).filter(
+  return etcdAlarmsOf(port).filter(
     (one) => (memberID === 0n || memberID === one.memberID) && (alarm === NONE || alarm === one.alarm),
   );
 }
@@ -34,18 +34,18 @@ async function list(port: NodePort, { memberID, alarm }: pb.AlarmRequest, call: 
 async function change(
   port: NodePort,
   { action, memberID, alarm }: pb.AlarmRequest,
-  call: Call,
+  call: GrpcCall,
 ): Promise<pb.AlarmMember[]> {
   if (alarm === NONE) return [];
   if ((action !== ACTIVATE && action !== DEACTIVATE) || (alarm !== NOSPACE && alarm !== CORRUPT))
-    fail({ code: grpcCode.invalidArgument, message: 'unknown alarm or action' });
+    throwEtcdError({ code: grpcCode.invalidArgument, message: 'unknown alarm or action' });
   const verb = action === ACTIVATE ? 'alarm activate' : 'alarm disarm';
-  const hasChanged = await administer(port, { verb, alarm: { memberId: String(memberID), type: alarm } }, call);
+  const hasChanged = await proposeAdminChange(port, { verb, alarm: { memberId: String(memberID), type: alarm } }, call);
   return hasChanged || action === ACTIVATE ? [{ memberID, alarm }] : [];
 }
 
 /** The nodes' own alarms and the activated ones, each once. */
-export function alarmsOf(port: NodePort): pb.AlarmMember[] {
+export function etcdAlarmsOf(port: NodePort): pb.AlarmMember[] {
   const own = port.troubles().flatMap(({ nodeId, noSpace, corrupt }) =>
     [...(noSpace ? [NOSPACE] : []), ...(corrupt ? [CORRUPT] : [])].map((alarm) => ({
       memberID: memberIdOf(nodeId),

@@ -7,51 +7,51 @@ import * as pb from '../../shared/contract/etcd/rpc.ts';
 import type { AuthChange } from '../../kv/admin/admin-change.ts';
 import type { AuthStore } from '../../kv/admin/auth-store.ts';
 import { etcdPermission, permissionOf } from '../../kv/admin/etcd-auth.ts';
-import { rootOnly, textOf } from '../../kv/admin/rights.ts';
+import { rootOnly, keyRangeAsText } from '../../kv/admin/rights.ts';
 import { authErrors, etcdErrors } from '../../kv/errors.ts';
-import { administer } from './administer.ts';
-import type { Caller } from './caller.ts';
-import { type Decoder, explain, fail, Headers, unary } from './calls.ts';
-import type { Call, UnaryMethod } from './grpc-server.ts';
+import { proposeAdminChange } from './administer.ts';
+import type { ApiCaller } from './caller.ts';
+import { type Decoder, rethrowAsGrpcError, throwEtcdError, ResponseHeaders, unaryMethod } from './calls.ts';
+import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
 import type { NodePort } from './port.ts';
-import type { Tokens } from './tokens.ts';
+import type { AuthTokens } from './tokens.ts';
 
 /** bcrypt ignores the bytes after these. */
 const MAX_PASSWORD_BYTES = 72;
 /** Up to cost 15. Each step doubles the time for which one login holds up the others. */
 const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|1[0-5])\$[./A-Za-z0-9]{53}$/;
 
-export function authMethods(port: NodePort, tokens: Tokens): [string, UnaryMethod][] {
+export function authMethods(port: NodePort, tokens: AuthTokens): [string, UnaryMethod][] {
   const methods = { Authenticate: login(port, tokens), ...changes(port), ...queries(port) };
   return Object.entries(methods).map(([name, method]) => [`/etcdserverpb.Auth/${name}`, method]);
 }
 
-function login(port: NodePort, tokens: Tokens): UnaryMethod {
-  const headers = new Headers(port);
+function login(port: NodePort, tokens: AuthTokens): UnaryMethod {
+  const headers = new ResponseHeaders(port);
   const codecs = { request: pb.AuthenticateRequest, response: pb.AuthenticateResponse };
-  return unary(codecs, async ({ name, password }, { timeoutMs, caller, counted }) => {
-    await port.readBarrier(timeoutMs, caller).catch(explain);
+  return unaryMethod(codecs, async ({ name, password }, { timeoutMs, caller, counted }) => {
+    await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
     const { auth } = port.machine.admin;
-    if (!auth.isEnabled) fail(etcdErrors.authNotEnabled);
+    if (!auth.isEnabled) throwEtcdError(etcdErrors.authNotEnabled);
     const hash = name === CONSOLE_USER ? undefined : auth.users.get(name)?.passwordHash;
-    if (hash === null) fail(authErrors.noPasswordUser);
+    if (hash === null) throwEtcdError(authErrors.noPasswordUser);
     const owner = { key: counted.who.key, client: { ...counted.who.client, user: name } };
-    if (hash === undefined || !(await port.passwords.matches(password, hash, owner).catch(explain)))
-      fail(authErrors.failed);
-    const token = await tokens.issue(name, hash).catch(explain);
+    if (hash === undefined || !(await port.passwords.matches(password, hash, owner).catch(rethrowAsGrpcError)))
+      throwEtcdError(authErrors.failed);
+    const token = await tokens.issue(name, hash).catch(rethrowAsGrpcError);
     return { header: headers.now(), token };
   });
 }
 
 function changes(port: NodePort): Record<string, UnaryMethod> {
-  const headers = new Headers(port);
+  const headers = new ResponseHeaders(port);
   // The answers to all changes are the same message under different names: a header.
   const change = <Request>(
     request: Decoder<Request>,
-    changeOf: (request: Request, call: Call) => AuthChange | Promise<AuthChange>,
+    changeOf: (request: Request, call: GrpcCall) => AuthChange | Promise<AuthChange>,
   ) =>
-    unary({ request, response: pb.AuthEnableResponse }, async (asked, call) => {
-      await administer(port, await changeOf(asked, call), call);
+    unaryMethod({ request, response: pb.AuthEnableResponse }, async (asked, call) => {
+      await proposeAdminChange(port, await changeOf(asked, call), call);
       return { header: headers.now() };
     });
   return {
@@ -75,13 +75,13 @@ function changes(port: NodePort): Record<string, UnaryMethod> {
     RoleAdd: change(pb.AuthRoleAddRequest, ({ name }) => ({ verb: 'role add', role: name })),
     RoleDelete: change(pb.AuthRoleDeleteRequest, ({ role }) => ({ verb: 'role delete', role })),
     RoleGrantPermission: change(pb.AuthRoleGrantPermissionRequest, ({ name, perm }) => {
-      const permission = permissionOf(perm ?? fail(authErrors.permissionNotGiven));
+      const permission = permissionOf(perm ?? throwEtcdError(authErrors.permissionNotGiven));
       return { verb: 'role grant-permission', role: name, permission };
     }),
     RoleRevokePermission: change(pb.AuthRoleRevokePermissionRequest, (request) => ({
       verb: 'role revoke-permission',
       role: request.role,
-      ...textOf(request),
+      ...keyRangeAsText(request),
     })),
   };
 }
@@ -89,57 +89,57 @@ function changes(port: NodePort): Record<string, UnaryMethod> {
 async function hashOf(
   port: NodePort,
   { password, hashedPassword }: pb.AuthUserChangePasswordRequest,
-  call: Call,
+  call: GrpcCall,
 ): Promise<string> {
   // Hashing is expensive, so a caller who would be refused is refused first.
-  await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
+  await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
   call.caller.require(rootOnly);
-  if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) fail(authErrors.passwordTooLong);
-  if (password !== '' || hashedPassword === '') return port.passwords.hash(password).catch(explain);
+  if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) throwEtcdError(authErrors.passwordTooLong);
+  if (password !== '' || hashedPassword === '') return port.passwords.hash(password).catch(rethrowAsGrpcError);
   const hash = Buffer.from(hashedPassword, 'base64').toString();
-  return BCRYPT_HASH.test(hash) ? hash : fail(authErrors.notAHash);
+  return BCRYPT_HASH.test(hash) ? hash : throwEtcdError(authErrors.notAHash);
 }
 
 function queries(port: NodePort): Record<string, UnaryMethod> {
-  const headers = new Headers(port);
+  const headers = new ResponseHeaders(port);
   const query =
-    <Request, Fields>(answer: (auth: AuthStore, caller: Caller, request: Request) => Fields) =>
-    async (request: Request, { caller, timeoutMs }: Call) => {
-      await port.readBarrier(timeoutMs, caller).catch(explain);
+    <Request, Fields>(answer: (auth: AuthStore, caller: ApiCaller, request: Request) => Fields) =>
+    async (request: Request, { caller, timeoutMs }: GrpcCall) => {
+      await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
       return { header: headers.now(), ...answer(port.machine.admin.auth, caller, request) };
     };
   return {
-    AuthStatus: unary({ request: pb.AuthStatusRequest, response: pb.AuthStatusResponse }, query(status)),
-    UserList: unary({ request: pb.AuthUserListRequest, response: pb.AuthUserListResponse }, query(userList)),
-    RoleList: unary({ request: pb.AuthRoleListRequest, response: pb.AuthRoleListResponse }, query(roleList)),
-    UserGet: unary({ request: pb.AuthUserGetRequest, response: pb.AuthUserGetResponse }, query(userGet)),
-    RoleGet: unary({ request: pb.AuthRoleGetRequest, response: pb.AuthRoleGetResponse }, query(roleGet)),
+    AuthStatus: unaryMethod({ request: pb.AuthStatusRequest, response: pb.AuthStatusResponse }, query(status)),
+    UserList: unaryMethod({ request: pb.AuthUserListRequest, response: pb.AuthUserListResponse }, query(userList)),
+    RoleList: unaryMethod({ request: pb.AuthRoleListRequest, response: pb.AuthRoleListResponse }, query(roleList)),
+    UserGet: unaryMethod({ request: pb.AuthUserGetRequest, response: pb.AuthUserGetResponse }, query(userGet)),
+    RoleGet: unaryMethod({ request: pb.AuthRoleGetRequest, response: pb.AuthRoleGetResponse }, query(roleGet)),
   };
 }
 
-function status(auth: AuthStore, caller: Caller) {
+function status(auth: AuthStore, caller: ApiCaller) {
   caller.require(rootOnly);
   return { enabled: auth.isEnabled, authRevision: BigInt(auth.revision) };
 }
 
-function userList(auth: AuthStore, caller: Caller) {
+function userList(auth: AuthStore, caller: ApiCaller) {
   caller.require(rootOnly);
   return { users: auth.users.sortedNames() };
 }
 
-function roleList(auth: AuthStore, caller: Caller) {
+function roleList(auth: AuthStore, caller: ApiCaller) {
   caller.require(rootOnly);
   return { roles: auth.roles.sortedNames() };
 }
 
 /** Users may look at themselves. */
-function userGet(auth: AuthStore, caller: Caller, { name }: pb.AuthUserGetRequest) {
+function userGet(auth: AuthStore, caller: ApiCaller, { name }: pb.AuthUserGetRequest) {
   if (caller.user() !== name) caller.require(rootOnly);
-  return { roles: auth.users.get(name)?.roles ?? fail(authErrors.userNotFound) };
+  return { roles: auth.users.get(name)?.roles ?? throwEtcdError(authErrors.userNotFound) };
 }
 
 /** Users may look at their own roles. */
-function roleGet(auth: AuthStore, caller: Caller, { role }: pb.AuthRoleGetRequest) {
+function roleGet(auth: AuthStore, caller: ApiCaller, { role }: pb.AuthRoleGetRequest) {
   if (!auth.users.get(caller.user() ?? '')?.roles.includes(role)) caller.require(rootOnly);
-  return { perm: auth.roles.get(role)?.permissions.map(etcdPermission) ?? fail(authErrors.roleNotFound) };
+  return { perm: auth.roles.get(role)?.permissions.map(etcdPermission) ?? throwEtcdError(authErrors.roleNotFound) };
 }

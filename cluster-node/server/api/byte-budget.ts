@@ -1,4 +1,4 @@
-export interface Budget {
+export interface BudgetAccount {
   /** The used share, 0 to 1, of this budget or of a parent, whichever is fuller. */
   readonly usedRatio: number;
   /** Less than a quarter is free, and this holder should leave it to others. */
@@ -11,12 +11,12 @@ export interface Budget {
 /**
  * A limit on the bytes held at once. Callers must return what they take. A sub-budget also takes from all its parents.
  */
-export class ByteBudget implements Budget {
-  readonly #wholes: readonly Budget[];
+export class ByteBudget implements BudgetAccount {
+  readonly #wholes: readonly BudgetAccount[];
   readonly #bytes: number;
   #left: number;
 
-  constructor(bytes: number, ...wholes: readonly Budget[]) {
+  constructor(bytes: number, ...wholes: readonly BudgetAccount[]) {
     // A capacity that was computed as a fraction would make V8 use floating-point arithmetic for all budgets.
     this.#bytes = Math.floor(bytes);
     this.#left = this.#bytes;
@@ -57,11 +57,11 @@ export class ByteBudget implements Budget {
  * taken.
  */
 export class ByteAccount {
-  readonly #budget: Budget;
+  readonly #budget: BudgetAccount;
   #taken = 0;
   #isClosed = false;
 
-  constructor(budget: Budget) {
+  constructor(budget: BudgetAccount) {
     this.#budget = budget;
   }
 

@@ -4,7 +4,7 @@ import { PROBE_HEADER } from '../../shared/contract/clients/client-calls.ts';
 import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
 import { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import { MethodMeter, type MethodType, UNKNOWN_METHOD } from '../../monitoring/metrics/clients/method-meter.ts';
-import type { Caller } from './caller.ts';
+import type { ApiCaller } from './caller.ts';
 import type { ClientConnection } from './client-connection.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 
@@ -12,7 +12,7 @@ export const RENEWAL_METHOD = 'Lease/LeaseKeepAlive';
 /** The conversations that give up a lock or a leadership. */
 const RELEASE_METHODS = new Set(['Lock/Unlock', 'Election/Resign']);
 /** Neither a block nor a shortage of memory stops these conversations, because locks and leases depend on them. */
-export const isEssential = ({ name }: MethodMeter) => name === RENEWAL_METHOD || RELEASE_METHODS.has(name);
+export const isEssentialMethod = ({ name }: MethodMeter) => name === RENEWAL_METHOD || RELEASE_METHODS.has(name);
 /** A client's library opens this stream by itself, so it counts as a probe. */
 export const HEALTH_WATCH_PATH = '/grpc.health.v1.Health/Watch';
 /** The header hides no other call. */
@@ -25,7 +25,7 @@ const conversationTypes: Readonly<Record<string, MethodType>> = {
   [HEALTH_WATCH_PATH]: 'server_stream',
 };
 
-export type BeginCall = (path: string, headers: RequestHeaders, caller: Caller) => CountedCall;
+export type BeginCall = (path: string, headers: RequestHeaders, caller: ApiCaller) => CountedCall;
 
 /** Returns a function for each new connection, whose result begins the counting of its calls. */
 export function countCalls(

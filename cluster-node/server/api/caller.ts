@@ -5,70 +5,70 @@
 import type { Socket } from 'node:net';
 import { unescape } from 'node:querystring';
 import { TLSSocket } from 'node:tls';
-import { IMPATIENT_HEADER, PROBE_HEADER } from '../../shared/contract/clients/client-calls.ts';
+import { FAIL_FAST_HEADER, PROBE_HEADER } from '../../shared/contract/clients/client-calls.ts';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import {
   type AuthorText,
   authorText,
-  MOST_OPERATOR_LENGTH,
-  MOST_WHY_LENGTH,
+  MAX_OPERATOR_LENGTH,
+  MAX_REASON_LENGTH,
   OPERATOR_HEADER,
-  WHY_HEADER,
+  REASON_HEADER,
 } from '../../shared/contract/clients/stamp.ts';
 import { lastCommonName } from '../../shared/contract/cluster/trust.ts';
-import type { Need } from '../../kv/admin/rights.ts';
+import type { PermissionCheck } from '../../kv/admin/rights.ts';
 import { authErrors, type EtcdError } from '../../kv/errors.ts';
-import { addressOf } from '../net/address.ts';
-import { shownBy } from '../net/current-tls.ts';
+import { remoteAddressOf } from '../net/address.ts';
+import { presentedChainOf } from '../net/current-tls.ts';
 import { GrpcError } from './grpc-frame.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
-import { isLocal } from './local-socket.ts';
+import { isLocalSocket } from './local-socket.ts';
 import type { NodePort } from './port.ts';
-import { type Login, slotOf, type Tokens } from './tokens.ts';
+import { type TokenClaims, tokenSlotOf, type AuthTokens } from './tokens.ts';
 
 interface Connection {
   readonly port: Pick<NodePort, 'machine'>;
-  readonly tokens: Tokens;
+  readonly tokens: AuthTokens;
   readonly commonName: () => string;
   readonly authorOf: (user: string | null) => AuthorText;
 }
 
 /** Longer names of certificates and users are cut, so that samples and stamps stay small. */
-export const MOST_NAME_LENGTH = 64;
+export const MAX_NAME_LENGTH = 64;
 
-export type CallerOf = (headers: RequestHeaders) => Caller;
+export type CallerResolver = (headers: RequestHeaders) => ApiCaller;
 
 /** For the requests of one connection. */
-export function callersOn(socket: Socket, node: Pick<Connection, 'port' | 'tokens'>): CallerOf {
+export function createCallerResolver(socket: Socket, node: Pick<Connection, 'port' | 'tokens'>): CallerResolver {
   const name = commonNameOf(socket);
   // A socket that has closed no longer tells its address.
-  const address = isLocal(socket) ? '' : addressOf(socket);
-  const certificate = name.slice(0, MOST_NAME_LENGTH) || null;
+  const address = isLocalSocket(socket) ? '' : remoteAddressOf(socket);
+  const certificate = name.slice(0, MAX_NAME_LENGTH) || null;
   let last: { user: string | null; author: AuthorText } | undefined;
   const authorOf = (user: string | null) => {
     if (last === undefined || last.user !== user)
-      last = { user, author: authorText({ address, certificate, user: user?.slice(0, MOST_NAME_LENGTH) ?? null }) };
+      last = { user, author: authorText({ address, certificate, user: user?.slice(0, MAX_NAME_LENGTH) ?? null }) };
     return last.author;
   };
   const connection = { ...node, commonName: () => name, authorOf };
-  const usual = new Caller(connection, null, true);
+  const usual = new ApiCaller(connection, null, true);
   return (headers) => {
     const token = headers.get('token') ?? headers.get('authorization');
-    const isPatient = !needsLeader(headers) && !headers.has(IMPATIENT_HEADER) && !headers.has(PROBE_HEADER);
+    const isPatient = !needsLeader(headers) && !headers.has(FAIL_FAST_HEADER) && !headers.has(PROBE_HEADER);
     if (certificate === CONSOLE_USER && !token) {
       const authorOf = () => authorText({ address, certificate, user: null, ...namedIn(headers) });
-      return new Caller({ ...connection, authorOf }, null, isPatient);
+      return new ApiCaller({ ...connection, authorOf }, null, isPatient);
     }
     if (!token && isPatient) return usual;
     // Some clients send the header twice. As in etcd, the first counts.
-    return new Caller(connection, token ? token.replace(/^Bearer |,.*/g, '') : null, isPatient);
+    return new ApiCaller(connection, token ? token.replace(/^Bearer |,.*/g, '') : null, isPatient);
   };
 }
 
 /** What a console says of a change. */
 function namedIn(headers: RequestHeaders) {
   const read = (header: string, length: number) => unescape(headers.get(header) ?? '').slice(0, length) || undefined;
-  return { operator: read(OPERATOR_HEADER, MOST_OPERATOR_LENGTH), why: read(WHY_HEADER, MOST_WHY_LENGTH) };
+  return { operator: read(OPERATOR_HEADER, MAX_OPERATOR_LENGTH), why: read(REASON_HEADER, MAX_REASON_LENGTH) };
 }
 
 /** A client may ask to be told when there is no leader (clientv3.WithRequireLeader). */
@@ -78,17 +78,17 @@ export function needsLeader(headers: RequestHeaders): boolean {
 
 /** Empty: the client has no certificate, or it has no common name. */
 export function commonNameOf(socket: Socket): string {
-  if (isLocal(socket)) return CONSOLE_USER;
-  return socket instanceof TLSSocket ? (lastCommonName(shownBy(socket)[0]?.subject) ?? '') : '';
+  if (isLocalSocket(socket)) return CONSOLE_USER;
+  return socket instanceof TLSSocket ? (lastCommonName(presentedChainOf(socket)[0]?.subject) ?? '') : '';
 }
 
-export class Caller {
+export class ApiCaller {
   /** See Requester. */
   readonly isPatient: boolean;
   readonly #connection: Connection;
   readonly #token: string | null;
   /** Kept, so that the token of an open stream does not expire. */
-  #login: Login | null = null;
+  #login: TokenClaims | null = null;
 
   constructor(connection: Connection, token: string | null, isPatient: boolean) {
     this.isPatient = isPatient;
@@ -98,7 +98,7 @@ export class Caller {
 
   /** The token comes from a node that had applied more of the log than this one has. */
   get isAhead(): boolean {
-    return this.#token !== null && slotOf(this.#token) > this.#connection.port.machine.appliedUpTo;
+    return this.#token !== null && tokenSlotOf(this.#token) > this.#connection.port.machine.appliedUpTo;
   }
 
   /**
@@ -121,7 +121,7 @@ export class Caller {
   }
 
   /** Decides by this node's applied state; null: permitted. */
-  denial(need: Need): EtcdError | null {
+  denial(need: PermissionCheck): EtcdError | null {
     const { admin } = this.#connection.port.machine;
     if (!admin.auth.isEnabled) return null;
     const name = this.#name();
@@ -129,7 +129,7 @@ export class Caller {
   }
 
   /** Throws the denial as a GrpcError. */
-  require(need: Need): void {
+  require(need: PermissionCheck): void {
     const denial = this.denial(need);
     if (denial !== null) refuse(denial);
   }

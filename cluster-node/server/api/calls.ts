@@ -6,8 +6,8 @@ import { encodeMessage } from '../../shared/basics/encode-message.ts';
 import type { ResponseHeader } from '../../shared/contract/etcd/rpc.ts';
 import { type EtcdError, etcdErrors, grpcCode } from '../../kv/errors.ts';
 import { GrpcError, MalformedRequestError } from './grpc-frame.ts';
-import type { Call, UnaryMethod } from './grpc-server.ts';
-import { clusterIdOf, memberIdOf, termOf } from './identity.ts';
+import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
+import { etcdClusterIdOf, memberIdOf, termOf } from './identity.ts';
 import { type NodePort, NodeUnavailableError } from './port.ts';
 
 interface Encoder<T> {
@@ -17,9 +17,9 @@ export interface Decoder<T> {
   decode(bytes: Uint8Array): T;
 }
 
-export function unary<Request, Response>(
+export function unaryMethod<Request, Response>(
   codecs: { readonly request: Decoder<Request>; readonly response: Encoder<Response> },
-  answer: (request: Request, call: Call & { readonly requestBytes: number }) => Response | Promise<Response>,
+  answer: (request: Request, call: GrpcCall & { readonly requestBytes: number }) => Response | Promise<Response>,
 ): UnaryMethod {
   const encode = (response: Response) => encodeMessage(codecs.response, response);
   return (bytes, call) => {
@@ -30,7 +30,7 @@ export function unary<Request, Response>(
 }
 
 /** Names the fields, because V8 adds a field to a spread object on a slow path. */
-export function withRequestBytes({ timeoutMs, keepAnswer, caller, counted }: Call, requestBytes: number) {
+export function withRequestBytes({ timeoutMs, keepAnswer, caller, counted }: GrpcCall, requestBytes: number) {
   return { timeoutMs, keepAnswer, caller, counted, requestBytes };
 }
 
@@ -42,12 +42,12 @@ export function decodeRequest<Request>(codec: Decoder<Request>, bytes: Uint8Arra
   }
 }
 
-export function fail(error: EtcdError): never {
+export function throwEtcdError(error: EtcdError): never {
   throw new GrpcError(error.code, error.message);
 }
 
 /** Converts "node unavailable" into the error that etcd's clients expect. Other errors pass unchanged. */
-export function explain(cause: unknown): never {
+export function rethrowAsGrpcError(cause: unknown): never {
   if (!(cause instanceof NodeUnavailableError)) throw cause;
   const { code, message } = cause.mayHaveHappened ? outcomeUnknown[cause.reason] : unavailable[cause.reason];
   throw new GrpcError(code, message, { cause });
@@ -56,7 +56,9 @@ export function explain(cause: unknown): never {
 /** Rethrows an error of a call that has already written something. "Node unavailable" becomes an unknown outcome. */
 export function failAfterWrite(error: unknown): never {
   const cause = error instanceof GrpcError ? error.cause : null;
-  return explain(cause instanceof NodeUnavailableError ? new NodeUnavailableError(cause.reason, true) : error);
+  return rethrowAsGrpcError(
+    cause instanceof NodeUnavailableError ? new NodeUnavailableError(cause.reason, true) : error,
+  );
 }
 
 /**
@@ -65,7 +67,7 @@ export function failAfterWrite(error: unknown): never {
  */
 const TRY_ANOTHER_NODE: EtcdError = { code: grpcCode.unavailable, message: 'there is no connection available' };
 
-export function tryAnotherNode(): GrpcError {
+export function tryAnotherNodeError(): GrpcError {
   return new GrpcError(TRY_ANOTHER_NODE.code, TRY_ANOTHER_NODE.message);
 }
 
@@ -89,7 +91,7 @@ const outcomeUnknown: Record<NodeUnavailableError['reason'], EtcdError> = {
 };
 
 /** Fills in the fields of a response's header that the state machine does not know. */
-export class Headers {
+export class ResponseHeaders {
   readonly #port: NodePort;
   readonly #clusterId: bigint;
   readonly #memberId: bigint;
@@ -98,7 +100,7 @@ export class Headers {
 
   constructor(port: NodePort) {
     this.#port = port;
-    this.#clusterId = clusterIdOf(port.clusterId);
+    this.#clusterId = etcdClusterIdOf(port.clusterId);
     this.#memberId = memberIdOf(port.self.nodeId);
   }
 

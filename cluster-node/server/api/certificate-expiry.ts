@@ -1,15 +1,18 @@
 /** Tells the client meter which certificates clients present, and how long the node will accept them. */
 import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
-import type { PresentedCertificates, Validity } from '../../monitoring/metrics/clients/presented-certificates.ts';
+import type {
+  PresentedCertificates,
+  CertificateValidity,
+} from '../../monitoring/metrics/clients/presented-certificates.ts';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import { PROBE_SERVER_NAME } from '../../shared/contract/clients/probes.ts';
-import { isRevoked, plainSerial } from '../../shared/contract/cluster/trust.ts';
+import { isRevoked, normalizeSerial } from '../../shared/contract/cluster/trust.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../shared/contract/common/conditions.ts';
-import { addressOf } from '../net/address.ts';
-import { isOfAny, shownBy, type TlsTexts } from '../net/current-tls.ts';
+import { remoteAddressOf } from '../net/address.ts';
+import { isSignedByAny, presentedChainOf, type TlsPems } from '../net/current-tls.ts';
 import { parsedTrust } from './admission.ts';
-import { commonNameOf, MOST_NAME_LENGTH } from './caller.ts';
+import { commonNameOf, MAX_NAME_LENGTH } from './caller.ts';
 
 /** Automatic renewal is expected to happen before only this share of a certificate's lifetime is left. */
 const DUE_RATIO = 0.1;
@@ -17,7 +20,10 @@ const DUE_RATIO = 0.1;
 type Trust = ReturnType<typeof parsedTrust>;
 
 /** Returns a listener for `secureConnection`. Add it after the listener that closes refused connections. */
-export function watchExpiry(texts: TlsTexts, certificates: PresentedCertificates): (socket: TLSSocket) => void {
+export function trackCertificateExpiry(
+  texts: TlsPems,
+  certificates: PresentedCertificates,
+): (socket: TLSSocket) => void {
   let trust = parsedTrust(texts);
   texts.onChange?.(() => {
     trust = parsedTrust(texts);
@@ -25,15 +31,15 @@ export function watchExpiry(texts: TlsTexts, certificates: PresentedCertificates
   });
   return (socket) => {
     if (socket.destroyed) return;
-    const [leaf, ...sent] = shownBy(socket);
+    const [leaf, ...sent] = presentedChainOf(socket);
     const name = commonNameOf(socket);
     // The certificates of consoles and peers have a warning of their own.
     if (leaf === undefined || name === CONSOLE_USER || socket.servername === PROBE_SERVER_NAME) return;
-    const address = addressOf(socket);
+    const address = remoteAddressOf(socket);
     const onClose = certificates.connected({
-      name: name.slice(0, MOST_NAME_LENGTH) || address,
+      name: name.slice(0, MAX_NAME_LENGTH) || address,
       address,
-      serial: plainSerial(leaf.serialNumber).slice(0, MOST_NAME_LENGTH),
+      serial: normalizeSerial(leaf.serialNumber).slice(0, MAX_NAME_LENGTH),
       fingerprint: [leaf, ...sent].map(({ fingerprint256 }) => fingerprint256).join(),
       validity: () => validityOf(leaf, sent, trust),
     });
@@ -42,10 +48,10 @@ export function watchExpiry(texts: TlsTexts, certificates: PresentedCertificates
 }
 
 /** The validity of the certificate in the chain that must be renewed first. Null if the chain is not accepted. */
-function validityOf(leaf: X509Certificate, sent: readonly X509Certificate[], trust: Trust): Validity | null {
-  const chain = isOfAny(leaf, trust.own) ? [leaf] : pathToClientCa(leaf, sent, trust.clientCas);
+function validityOf(leaf: X509Certificate, sent: readonly X509Certificate[], trust: Trust): CertificateValidity | null {
+  const chain = isSignedByAny(leaf, trust.own) ? [leaf] : pathToClientCa(leaf, sent, trust.clientCas);
   if (chain === null || chain.some((one) => isRevoked(trust.revoked, one))) return null;
-  const all = chain.map((one): Validity => {
+  const all = chain.map((one): CertificateValidity => {
     const expiresAtUnixMs = one.validToDate.getTime();
     // Only an operator can replace a client CA, so it always gets the full notice.
     const lifetimeMs = trust.clientCas.includes(one) ? Infinity : expiresAtUnixMs - one.validFromDate.getTime();

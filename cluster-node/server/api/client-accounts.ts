@@ -1,10 +1,10 @@
 /** Accounts for what each connected client holds, and gives it its share of connections, memory and processing time. */
-import { applicationOf, type Client, clientKey, isConsole } from '../../shared/contract/clients/client-calls.ts';
-import type { Holding, Resource } from '../../shared/contract/clients/holdings.ts';
+import { applicationOf, type Client, clientKey, isConsoleClient } from '../../shared/contract/clients/client-calls.ts';
+import type { ClientResourceUse, ClientResource } from '../../shared/contract/clients/holdings.ts';
 import { hasApiServerName } from '../../shared/contract/clients/kubernetes.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 import { FairBudget } from './fair-budget.ts';
-import { TalkTime, Turns } from './turns.ts';
+import { TaskThrottle, TimeSliceQueue } from './turns.ts';
 
 /** An application that holds this share of a capacity is reported. One connection can hold half of the memory. */
 const EXCESSIVE_RATIO = 0.4;
@@ -18,14 +18,14 @@ interface Capacities {
   readonly lastingBytes: number;
 }
 
-type Share = Record<keyof Capacities, FairBudget> & { readonly turns: Turns };
+type Share = Record<keyof Capacities, FairBudget> & { readonly timeSlices: TimeSliceQueue };
 
-function partOf({ connections, bytes, lastingBytes, turns }: Share): Share {
+function partOf({ connections, bytes, lastingBytes, timeSlices }: Share): Share {
   return {
     connections: connections.part(),
     bytes: bytes.part(),
     lastingBytes: lastingBytes.part(),
-    turns: new Turns(turns),
+    timeSlices: new TimeSliceQueue(timeSlices),
   };
 }
 
@@ -60,7 +60,7 @@ export class ClientAccounts {
       connections: new FairBudget(capacities.connections, 15),
       bytes: new FairBudget(capacities.bytes, 15),
       lastingBytes: new FairBudget(capacities.lastingBytes, 7),
-      turns: new Turns(new TalkTime()),
+      timeSlices: new TimeSliceQueue(new TaskThrottle()),
     };
   }
 
@@ -79,7 +79,7 @@ export class ClientAccounts {
   }
 
   /** Without leases, and without the single connection of a peer's probe. */
-  holdings(): Holding[] {
+  holdings(): ClientResourceUse[] {
     const accounts = [...this.#accounts.values()].filter(({ hasCalled, connections }) => hasCalled || connections > 1);
     return [...Map.groupBy(accounts, ({ application }) => application).values()].flatMap((same) => {
       const allConnections = same.reduce((sum, { connections }) => sum + connections, 0);
@@ -98,12 +98,12 @@ export class ClientAccounts {
           bufferedBytes: bufferedBytesOf(share),
           ...(isKubernetes && { isKubernetes }),
         };
-        return excessive.length === 0 || isConsole(client) ? row : { ...row, excessive };
+        return excessive.length === 0 || isConsoleClient(client) ? row : { ...row, excessive };
       });
     });
   }
 
-  #excessiveMemory({ share, application, watches }: ClientAccount): Resource[] {
+  #excessiveMemory({ share, application, watches }: ClientAccount): ClientResource[] {
     const { bytes, lastingBytes } = this.#capacities;
     const hasWatches = watches > 0 && share.lastingBytes.isHeavy;
     if (hasWatches && application.share.lastingBytes.held > EXCESSIVE_RATIO * lastingBytes) return ['watches'];

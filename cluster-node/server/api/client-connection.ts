@@ -1,29 +1,29 @@
 /** Charges what a connection holds to its client. The client changes when a request names another user. */
 import type { Socket } from 'node:net';
-import { type Client, isConsole } from '../../shared/contract/clients/client-calls.ts';
-import { addressOf } from '../net/address.ts';
-import { type Budget, ByteBudget } from './byte-budget.ts';
-import { commonNameOf, MOST_NAME_LENGTH } from './caller.ts';
+import { type Client, isConsoleClient } from '../../shared/contract/clients/client-calls.ts';
+import { remoteAddressOf } from '../net/address.ts';
+import { type BudgetAccount, ByteBudget } from './byte-budget.ts';
+import { commonNameOf, MAX_NAME_LENGTH } from './caller.ts';
 import type { ClientAccount, ClientAccounts } from './client-accounts.ts';
-import { Turns } from './turns.ts';
+import { TimeSliceQueue } from './turns.ts';
 
 /** Share of a byte budget that long-lived streams may use; the rest is left to calls. */
-export const LASTING_SHARE = 0.5;
+export const STREAM_BUDGET_SHARE = 0.5;
 
 /** A leaked connection has usually carried a login and one request. */
 const MAX_CALLS_OF_UNUSED = 2;
 
 /** What the requests of one client on one connection draw from. */
-export interface Allowance {
+export interface ClientAllowance {
   /** For memory that a stream holds until it is closed. */
-  readonly budget: Budget;
+  readonly budget: BudgetAccount;
   /** The part of `budget` for memory that the client may hold indefinitely. */
-  readonly lasting: Budget;
+  readonly lasting: BudgetAccount;
   /** Schedules the messages of its conversations. */
-  readonly turns: Turns;
+  readonly timeSlices: TimeSliceQueue;
 }
 
-type Binding = Allowance & { readonly account: ClientAccount };
+type Binding = ClientAllowance & { readonly account: ClientAccount };
 
 export class ClientConnection {
   /** Belongs to the client that sent the latest request. */
@@ -37,19 +37,22 @@ export class ClientConnection {
   readonly #maxBytes: number;
   readonly #origin: Omit<Client, 'user'>;
   readonly #bindings = new Map<string | null, Binding>();
-  readonly #connectionShare: Budget;
+  readonly #connectionShare: BudgetAccount;
   #user: string | null = null;
   #calls = 0;
 
   constructor(socket: Socket, accounts: ClientAccounts, maxBytes: number) {
     this.#accounts = accounts;
     this.#maxBytes = maxBytes;
-    this.#origin = { address: addressOf(socket), certificate: commonNameOf(socket).slice(0, MOST_NAME_LENGTH) || null };
+    this.#origin = {
+      address: remoteAddressOf(socket),
+      certificate: commonNameOf(socket).slice(0, MAX_NAME_LENGTH) || null,
+    };
     this.current = this.#bind(null);
     const { share, client } = this.current.account;
     this.#connectionShare = share.connections;
-    const isCharged = !isConsole(client) && share.connections.take(1);
-    this.isWithinShare = isCharged || isConsole(client);
+    const isCharged = !isConsoleClient(client) && share.connections.take(1);
+    this.isWithinShare = isCharged || isConsoleClient(client);
     this.#count(1);
     socket.once('close', () => {
       if (isCharged) share.connections.give(1);
@@ -88,10 +91,10 @@ export class ClientConnection {
   }
 
   #bind(user: string | null): Binding {
-    const account = this.#accounts.acquire({ ...this.#origin, user: user?.slice(0, MOST_NAME_LENGTH) ?? null });
+    const account = this.#accounts.acquire({ ...this.#origin, user: user?.slice(0, MAX_NAME_LENGTH) ?? null });
     const budget = new ByteBudget(this.#maxBytes, account.share.bytes);
-    const lasting = new ByteBudget(this.#maxBytes * LASTING_SHARE, budget, account.share.lastingBytes);
-    const binding = { account, budget, lasting, turns: new Turns(account.share.turns) };
+    const lasting = new ByteBudget(this.#maxBytes * STREAM_BUDGET_SHARE, budget, account.share.lastingBytes);
+    const binding = { account, budget, lasting, timeSlices: new TimeSliceQueue(account.share.timeSlices) };
     this.#bindings.set(user, binding);
     return binding;
   }

@@ -2,12 +2,12 @@
  * The operator's limits on clients, as this node enforces them. The rate of a limit is divided equally among the nodes
  * that its client currently uses.
  */
-import { type Client, isConsole, selectorsOf } from '../../shared/contract/clients/client-calls.ts';
+import { type Client, isConsoleClient, clientSelectorsOf } from '../../shared/contract/clients/client-calls.ts';
 import {
   type ActiveLimit,
-  type AgedOrders,
+  type AgedLimitRequests,
   LIMIT_EFFECT_SECONDS,
-  type LimitOrder,
+  type LimitRequest,
   MAX_CLIENT_LIMITS,
   MAX_LIMIT_TTL_MS,
 } from '../../shared/contract/clients/client-limits.ts';
@@ -16,7 +16,7 @@ import {
 const PEER_USE_MS = 3000;
 
 interface Limit {
-  readonly order: LimitOrder;
+  readonly order: LimitRequest;
   readonly setAtMs: number;
   /** A token bucket that holds the requests of one second. */
   tokens: number;
@@ -44,14 +44,14 @@ export class ClientLimits {
   }
 
   /** It replaces the known order even if that came from a console whose clock is ahead. */
-  set(order: LimitOrder): void {
+  set(order: LimitRequest): void {
     const known = this.#limits.get(order.client)?.order;
     const isRepeated = known?.version === order.version && known.rate === order.rate && known.ttlMs === order.ttlMs;
     if (!isRepeated) this.merge([{ ...order, version: Math.max(order.version, (known?.version ?? 0) + 1), ageMs: 0 }]);
   }
 
   /** Returns true if an order was new. */
-  merge(orders: AgedOrders): boolean {
+  merge(orders: AgedLimitRequests): boolean {
     const nowMs = this.#nowMs();
     const news = orders.filter(
       (order) => order.ageMs < MAX_LIMIT_TTL_MS && supersedes(order, this.#limits.get(order.client)?.order),
@@ -71,7 +71,7 @@ export class ClientLimits {
     return true;
   }
 
-  orders(): AgedOrders {
+  orders(): AgedLimitRequests {
     return [...this.#limits.values()]
       .map(({ order, setAtMs }) => ({ ...order, ageMs: Math.round(this.#nowMs() - setAtMs) }))
       .filter(({ ageMs }) => ageMs < MAX_LIMIT_TTL_MS);
@@ -148,7 +148,9 @@ export class ClientLimits {
   #limitsOf(client: Client, nowMs: number): Limit[] {
     let limits = this.#matching.get(client);
     if (limits === undefined) {
-      limits = isConsole(client) ? [] : selectorsOf(client).flatMap((selector) => this.#limits.get(selector) ?? []);
+      limits = isConsoleClient(client)
+        ? []
+        : clientSelectorsOf(client).flatMap((selector) => this.#limits.get(selector) ?? []);
       this.#matching.set(client, limits);
     }
     return limits.filter((limit) => nowMs < endOf(limit));
@@ -179,7 +181,7 @@ const isExhausted = ({ tokens, isReserved }: Limit) => tokens < 1 || isReserved;
 const endOf = ({ setAtMs, order }: Limit) => setAtMs + order.ttlMs;
 
 /** Orders with the same version are ranked too, so that all nodes keep the same one. */
-function supersedes(order: LimitOrder, known: LimitOrder | undefined): boolean {
+function supersedes(order: LimitRequest, known: LimitRequest | undefined): boolean {
   return !known || (order.version - known.version || known.ttlMs - order.ttlMs || order.rate - known.rate) > 0;
 }
 

@@ -7,35 +7,35 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import type { TLSSocket } from 'node:tls';
 import { etcdErrors } from '../../kv/errors.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
-import { sumHoldings } from '../../shared/contract/clients/holdings.ts';
+import { sumResourceUse } from '../../shared/contract/clients/holdings.ts';
 import { REPORT_PROTOCOL } from '../../shared/contract/clients/probes.ts';
 import {
   type ClusterSettings,
-  DEFAULT_CONNECTIONS,
+  DEFAULT_MAX_CONNECTIONS,
   DEFAULT_REQUEST_BYTES,
   DEFAULT_TXN_OPS,
   DEFAULT_WATCH_PROGRESS_MS,
 } from '../../shared/contract/cluster/cluster-settings.ts';
-import { addressOf } from '../net/address.ts';
+import { remoteAddressOf } from '../net/address.ts';
 import { ClientFilter } from '../net/client-filter.ts';
-import { createTlsServer, type TlsTexts } from '../net/current-tls.ts';
+import { createTlsServer, type TlsPems } from '../net/current-tls.ts';
 import { HandshakeQueue } from '../net/handshake-queue.ts';
 import { listenOn } from '../net/listen.ts';
-import { Newcomers } from '../net/newcomers.ts';
-import { admission } from './admission.ts';
+import { PendingConnections } from '../net/newcomers.ts';
+import { createTlsAdmission } from './admission.ts';
 import { alarmMethods } from './alarm-service.ts';
 import { authMethods } from './auth-service.ts';
 import { countCalls } from './call-counting.ts';
-import { callersOn, needsLeader } from './caller.ts';
-import { watchExpiry } from './certificate-expiry.ts';
+import { createCallerResolver, needsLeader } from './caller.ts';
+import { trackCertificateExpiry } from './certificate-expiry.ts';
 import { ClientAccounts } from './client-accounts.ts';
-import { ClientConnection, LASTING_SHARE } from './client-connection.ts';
+import { ClientConnection, STREAM_BUDGET_SHARE } from './client-connection.ts';
 import { clusterMethods } from './cluster-service.ts';
 import { downgradeMethods } from './downgrade-service.ts';
 import { FairSharing } from './fair-sharing.ts';
-import { ConversationCall } from './grpc-conversation.ts';
+import { BidiCall } from './grpc-conversation.ts';
 import { serveGrpc } from './grpc-server.ts';
-import { guarded } from './guard.ts';
+import { guardMethods } from './guard.ts';
 import { healthCheckMethod, healthWatchMethod, isInService } from './health-service.ts';
 import { Http2Connection } from './http2/connection.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
@@ -47,21 +47,21 @@ import { listenLocally } from './local-socket.ts';
 import { lockMethods } from './lock-service.ts';
 import { maintenanceMethods } from './maintenance-service.ts';
 import { memberMethods } from './member-service.ts';
-import { OpenConversations } from './open-conversations.ts';
-import { PlainEndpoint } from './plain/endpoint.ts';
+import { OpenBidiCalls } from './open-conversations.ts';
+import { HttpEndpoint } from './plain/endpoint.ts';
 import type { NodePort } from './port.ts';
-import { type OnRefused, watchHandshakes } from './refused-handshakes.ts';
-import { revokeGrantedMethod } from './revoke-granted.ts';
-import { revokeUnchangedMethod } from './revoke-unchanged.ts';
+import { type OnRefusedHandshake, watchHandshakes } from './refused-handshakes.ts';
+import { revokeClientLeasesMethod } from './revoke-granted.ts';
+import { revokeIfUnchangedMethod } from './revoke-unchanged.ts';
 import { snapshotMethods } from './snapshot-service.ts';
-import { Tokens } from './tokens.ts';
+import { AuthTokens } from './tokens.ts';
 import { watchMethods } from './watch-service.ts';
-import { writeUnchangedMethod } from './write-unchanged.ts';
+import { writeIfUnchangedMethod } from './write-unchanged.ts';
 
 /** A blocked client keeps these, because it would otherwise reconnect without end and never see the refusal. */
 const BLOCKED_CONNECTIONS = 8;
 
-export type ClientTls = TlsTexts;
+export type ClientTls = TlsPems;
 
 export interface ClientServer {
   /** For counting and limiting its connections. */
@@ -121,7 +121,7 @@ export const defaultClientBounds: ClientBounds = {
   keptBytes: 256 << 20,
   keptBytesOfOne: 128 << 20,
   stalledMs: 10_000,
-  connections: DEFAULT_CONNECTIONS,
+  connections: DEFAULT_MAX_CONNECTIONS,
   newcomers: 1024,
   // As long as gRPC's clients wait. Closing the handshakes of a slow crowd would only make it repeat them.
   newcomerMs: 20_000,
@@ -133,7 +133,7 @@ export const defaultClientBounds: ClientBounds = {
 export function clientBoundsOf(settings: ClusterSettings): ClientBounds {
   const {
     watchProgressMs: progressMs = DEFAULT_WATCH_PROGRESS_MS,
-    maxConnections: connections = DEFAULT_CONNECTIONS,
+    maxConnections: connections = DEFAULT_MAX_CONNECTIONS,
     maxTxnOps = DEFAULT_TXN_OPS,
     maxRequestBytes = DEFAULT_REQUEST_BYTES,
   } = settings;
@@ -145,13 +145,13 @@ export function createClientServer(
   tlsTexts: ClientTls | null,
   bounds: ClientBounds = defaultClientBounds,
 ): ClientServer {
-  const openConversations = new OpenConversations();
+  const openConversations = new OpenBidiCalls();
   const hasLeader = () => port.status().believedLeader !== 0;
-  const tokens = new Tokens(port, Date.now);
+  const tokens = new AuthTokens(port, Date.now);
   const accounts = new ClientAccounts({
     connections: bounds.connections,
     bytes: bounds.keptBytes,
-    lastingBytes: bounds.keptBytes * LASTING_SHARE,
+    lastingBytes: bounds.keptBytes * STREAM_BUDGET_SHARE,
   });
   const openConnections = new OpenConnections(accounts, bounds.keptBytesOfOne);
   const isBlocked = (client: Client) => sharing.limits.blocks(client);
@@ -160,7 +160,7 @@ export function createClientServer(
     openConnections.closeSurplus(isBlocked);
   };
   const sharing: FairSharing = new FairSharing(port, onLimitsChanged, bounds.keptBytes * DELAYED_SHARE);
-  const methods = guarded(port, {
+  const methods = guardMethods(port, {
     methods: new Map([
       ...kvMethods(port, bounds),
       ...leaseMethods(port),
@@ -172,9 +172,9 @@ export function createClientServer(
       ...alarmMethods(port),
       ...authMethods(port, tokens),
       ...inspectionMethods(port),
-      writeUnchangedMethod(port, bounds),
-      revokeGrantedMethod(port),
-      revokeUnchangedMethod(port),
+      writeIfUnchangedMethod(port, bounds),
+      revokeClientLeasesMethod(port),
+      revokeIfUnchangedMethod(port),
     ]),
     streams: new Map(snapshotMethods(port)),
     conversations: new Map([
@@ -198,22 +198,26 @@ export function createClientServer(
   const { meter } = port;
   const countOn = countCalls(meter, methods);
   meter.queuedRequests = () => sharing.queuedRequests;
-  meter.holdings = () => sumHoldings([...accounts.holdings(), ...sharing.leases.holdings()]);
+  meter.holdings = () => sumResourceUse([...accounts.holdings(), ...sharing.leases.holdings()]);
   meter.everySecond.add(() => {
     for (const stream of port.watches.blockedStreams)
-      if (stream instanceof ConversationCall) stream.counted.note('watchLagSeconds');
+      if (stream instanceof BidiCall) stream.counted.note('watchLagSeconds');
   });
   /** null: the connection is closed. */
   const partsOf = (socket: Socket) => {
     if (socket.destroyed) return null;
     const connection = openConnections.add(socket);
     if (connection.isWithinShare)
-      return { connection, callerOf: callersOn(socket, { port, tokens }), beginCall: countOn(connection, socket) };
-    onOverLimit(addressOf(socket));
+      return {
+        connection,
+        callerOf: createCallerResolver(socket, { port, tokens }),
+        beginCall: countOn(connection, socket),
+      };
+    onOverLimit(remoteAddressOf(socket));
     socket.destroy();
     return null;
   };
-  const plain = new PlainEndpoint({
+  const plain = new HttpEndpoint({
     node: port,
     onRequest: (socket) => newcomers.admit(socket),
     stalledMs: bounds.stalledMs,
@@ -225,14 +229,14 @@ export function createClientServer(
     const connection = new Http2Connection(socket, {
       onReady: () => newcomers.admit(socket),
       onStream: (stream, headers) => {
-        if (PlainEndpoint.wants(headers)) plain.serveStream(stream, headers, { service, ...own });
+        if (HttpEndpoint.wants(headers)) plain.serveStream(stream, headers, { service, ...own });
         else serveGrpc(stream, headers, ownService);
       },
     });
     connections.add(connection);
     socket.on('close', () => connections.delete(connection));
   };
-  const onRefused: OnRefused = (...refusal) => meter.onHandshakeRefused(...refusal);
+  const onRefused: OnRefusedHandshake = (...refusal) => meter.onHandshakeRefused(...refusal);
   const onOverLimit = (address: string) => {
     onRefused(address, 'overLimit');
     port.onOverload();
@@ -245,8 +249,8 @@ export function createClientServer(
   };
   const filter = new ClientFilter();
   const server = createSocketServer(tlsTexts, { onHttp1, onHttp2, onReport, onRefused }, filter);
-  if (tlsTexts) server.on('secureConnection', watchExpiry(tlsTexts, meter.certificates));
-  const newcomers = new Newcomers(server, {
+  if (tlsTexts) server.on('secureConnection', trackCertificateExpiry(tlsTexts, meter.certificates));
+  const newcomers = new PendingConnections(server, {
     atMost: bounds.newcomers,
     deadlineMs: bounds.newcomerMs,
     onTurnedAway: (address, _, { kind, bytesRead }) => {
@@ -264,11 +268,11 @@ export function createClientServer(
     socket.on('close', () => (meter.connections -= 1));
     handshakes.add(socket);
   });
-  listener.on('drop', (remote) => onOverLimit(addressOf(remote ?? {})));
+  listener.on('drop', (remote) => onOverLimit(remoteAddressOf(remote ?? {})));
   listener.maxConnections = bounds.connections;
   let local: Server | null = null;
   const rounds = setInterval(() => {
-    if (isInService(port)) openConversations.look(hasLeader());
+    if (isInService(port)) openConversations.poll(hasLeader());
     else openConversations.endAll();
     openConnections.closeSurplus(isBlocked);
     for (const connection of connections) connection.resetStalled(STALL_ROUNDS);
@@ -307,7 +311,7 @@ interface Spoken {
   readonly onHttp1: (socket: Socket) => void;
   readonly onHttp2: (socket: Socket) => void;
   readonly onReport: (socket: TLSSocket) => void;
-  readonly onRefused: OnRefused;
+  readonly onRefused: OnRefusedHandshake;
 }
 
 /**
@@ -325,7 +329,7 @@ function createSocketServer(
     socket.setMaxListeners(MAX_SOCKET_LISTENERS);
     filter.watch(socket);
     const refuse = () => {
-      onRefused(addressOf(socket), 'protocol');
+      onRefused(remoteAddressOf(socket), 'protocol');
       socket.destroy();
     };
     readPreface(socket, {
@@ -341,7 +345,7 @@ function createSocketServer(
     ecdhCurve: KEY_EXCHANGE_GROUPS,
     ALPNProtocols: ['h2', 'http/1.1', REPORT_PROTOCOL],
   } as const;
-  const admits = admission(tlsTexts, onRefused);
+  const admits = createTlsAdmission(tlsTexts, onRefused);
   return createTlsServer(tlsTexts, options, (socket) => {
     if (!admits(socket)) return;
     if (socket.alpnProtocol === REPORT_PROTOCOL) return onReport(socket);

@@ -1,29 +1,29 @@
 /** etcdserverpb.Maintenance/Status: this node's status. */
 import * as pb from '../../shared/contract/etcd/rpc.ts';
-import { alarmsOf } from './alarm-service.ts';
-import { Headers, unary } from './calls.ts';
+import { etcdAlarmsOf } from './alarm-service.ts';
+import { ResponseHeaders, unaryMethod } from './calls.ts';
 import { ETCD_VERSION } from './etcd-version.ts';
 import type { UnaryMethod } from './grpc-server.ts';
 import { memberIdOf, termOf } from './identity.ts';
 import type { NodePort } from './port.ts';
 
 export function clusterMethods(port: NodePort): [string, UnaryMethod][] {
-  const headers = new Headers(port);
+  const headers = new ResponseHeaders(port);
   return [
     [
       '/etcdserverpb.Maintenance/Status',
-      unary({ request: pb.StatusRequest, response: pb.StatusResponse }, () => statusOf(port, headers)),
+      unaryMethod({ request: pb.StatusRequest, response: pb.StatusResponse }, () => statusOf(port, headers)),
     ],
   ];
 }
 
 /** etcd's Raft figures in our terms: term = ballot (unique, growing), index = decided slot, applied index = applied slot. */
-function statusOf(port: NodePort, headers: Headers): pb.StatusResponse {
+function statusOf(port: NodePort, headers: ResponseHeaders): pb.StatusResponse {
   const status = port.status();
   const leader = port.members.find((member) => member.memberSlot === status.believedLeader);
   const { totalBytes, unusedBytes } = port.machine.held;
   // Same wording as etcd, including the trailing space.
-  const alarms = alarmsOf(port).map(
+  const alarms = etcdAlarmsOf(port).map(
     ({ memberID, alarm }) => `memberID:${memberID} alarm:${pb.alarmTypeToJSON(alarm)} `,
   );
   return {

@@ -1,20 +1,25 @@
 /** Records conflicts between clients over leases and locks, so that an explanation can name the responsible client. */
-import { type Client, clientKey, identityOf, isConsole } from '../../shared/contract/clients/client-calls.ts';
-import { authorIn } from '../../shared/contract/clients/stamp.ts';
+import {
+  type Client,
+  clientKey,
+  clientIdentityOf,
+  isConsoleClient,
+} from '../../shared/contract/clients/client-calls.ts';
+import { parseAuthor } from '../../shared/contract/clients/stamp.ts';
 import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
 import type { NodePort } from './port.ts';
 
 /** null: the lease does not exist, or is not known to belong to a client. */
 export function leaseOwner({ machine }: Pick<NodePort, 'machine'>, id: bigint): Client | null {
   const text = machine.leases.get(id)?.grantor.author;
-  const author = text ? authorIn(text) : null;
+  const author = text ? parseAuthor(text) : null;
   return author?.kind === 'client'
     ? { address: author.address, certificate: author.certificate, user: author.user }
     : null;
 }
 
 export function noteRevocation({ meter }: NodePort, revoker: Client, owner: Client | null): void {
-  if (owner !== null && !isConsole(revoker) && identityOf(owner) !== identityOf(revoker))
+  if (owner !== null && !isConsoleClient(revoker) && clientIdentityOf(owner) !== clientIdentityOf(revoker))
     meter.onConflict({ ...revoker, kind: 'revokedLease' });
 }
 
@@ -26,7 +31,7 @@ export function leasedKeys({ machine }: Pick<NodePort, 'machine'>, id: bigint) {
 }
 
 /** Call it before the end of the lease is proposed, and the result afterwards. A renewal may still save the lease. */
-export function expiryNote(port: Pick<NodePort, 'machine' | 'meter'>, id: bigint): () => void {
+export function prepareExpiryEvent(port: Pick<NodePort, 'machine' | 'meter'>, id: bigint): () => void {
   const { prefix } = leasedKeys(port, id);
   const client = prefix === null ? null : leaseOwner(port, id);
   return () => {

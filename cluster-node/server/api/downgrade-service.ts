@@ -3,13 +3,18 @@
  */
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { downgradeErrors } from '../../kv/errors.ts';
-import { fail, unary } from './calls.ts';
+import { throwEtcdError, unaryMethod } from './calls.ts';
 import type { UnaryMethod } from './grpc-server.ts';
 
 export function downgradeMethods(): [string, UnaryMethod][] {
-  const method = unary({ request: pb.DowngradeRequest, response: pb.DowngradeResponse }, ({ action, version }) => {
-    if (action === pb.DowngradeRequest_DowngradeAction.CANCEL) fail(downgradeErrors.noneRunning);
-    return fail(/^\d+\.\d+(\.\d+)?$/.test(version) ? downgradeErrors.invalidTarget : downgradeErrors.wrongFormat);
-  });
+  const method = unaryMethod(
+    { request: pb.DowngradeRequest, response: pb.DowngradeResponse },
+    ({ action, version }) => {
+      if (action === pb.DowngradeRequest_DowngradeAction.CANCEL) throwEtcdError(downgradeErrors.noneRunning);
+      return throwEtcdError(
+        /^\d+\.\d+(\.\d+)?$/.test(version) ? downgradeErrors.invalidTarget : downgradeErrors.wrongFormat,
+      );
+    },
+  );
   return [['/etcdserverpb.Maintenance/Downgrade', method]];
 }

@@ -3,9 +3,9 @@
  * while it holds less than a multiple of what is still free. So the largest holder is refused first, and a holder that
  * is alone gets all but a reserve. Switches share packet buffers in this way ("dynamic thresholds").
  */
-import type { Budget } from './byte-budget.ts';
+import type { BudgetAccount } from './byte-budget.ts';
 
-export class FairBudget implements Budget {
+export class FairBudget implements BudgetAccount {
   /** Read-only outside this class. */
   held = 0;
   readonly #capacity: number;

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
-import { explain } from './calls.ts';
+import { rethrowAsGrpcError } from './calls.ts';
 import { FairSharing } from './fair-sharing.ts';
-import type { Call, UnaryMethod } from './grpc-server.ts';
+import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
 import { type NodePort, NodeUnavailableError } from './port.ts';
 
 const PUT = '/etcdserverpb.KV/Put';
@@ -29,11 +29,11 @@ function node() {
   const sharing = new FairSharing(port as unknown as NodePort, () => {}, 0);
   const method: UnaryMethod = (request, { timeoutMs, caller }) =>
     request === REJECTED || (status.believedLeader === 0 && !caller.isPatient)
-      ? explain(new NodeUnavailableError('noLeader', false))
-      : write(timeoutMs).catch(explain);
+      ? rethrowAsGrpcError(new NodeUnavailableError('noLeader', false))
+      : write(timeoutMs).catch(rethrowAsGrpcError);
   const { methods } = sharing.wrap({ methods: new Map([[PUT, method]]), streams: new Map(), conversations: new Map() });
   const send = async (name: string, request: Uint8Array, timeoutMs: number, isPatient = true) =>
-    methods.get(PUT)?.(request, { timeoutMs, caller: { isPatient }, counted: countedOf(name) } as Call);
+    methods.get(PUT)?.(request, { timeoutMs, caller: { isPatient }, counted: countedOf(name) } as GrpcCall);
   const put = (name: string, count: number) => {
     for (let sent = 0; sent < count; sent++) void send(name, SMALL, Infinity);
   };
@@ -59,7 +59,7 @@ function node() {
 
 function countedOf(certificate: string) {
   const who = { key: certificate, client: { address: '10.0.0.1', certificate, user: null } };
-  return { counts: true, isWrite: true, who, startedAtMs: performance.now() } as Call['counted'];
+  return { counts: true, isWrite: true, who, startedAtMs: performance.now() } as GrpcCall['counted'];
 }
 
 /** 64 callers send large writes to a disk that completes `perSync` writes in each of 100 syncs. */
@@ -262,7 +262,7 @@ test('a backlogged disk also sends a queued lock request to another node', async
   for (const name of ['shop', 'shop', 'quiet']) putLarge(name);
   const onFailure = vi.fn();
   sharing
-    .takeSeats({ ...countedOf('shop'), method: { name: 'Lock/Lock' } } as Call['counted'], SMALL.length)
+    .takeSeats({ ...countedOf('shop'), method: { name: 'Lock/Lock' } } as GrpcCall['counted'], SMALL.length)
     .catch(onFailure);
   await reportAfter(500);
   expect(onFailure).not.toHaveBeenCalled();

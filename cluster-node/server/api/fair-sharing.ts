@@ -2,22 +2,22 @@
  * Decides before every method whether a request runs now, waits, or is refused, for gRPC and the gateway alike.
  * Consoles, probes and lease renewals are never queued or refused.
  */
-import { isConsole } from '../../shared/contract/clients/client-calls.ts';
-import type { SharingReport } from '../../shared/contract/clients/client-limits.ts';
+import { isConsoleClient } from '../../shared/contract/clients/client-calls.ts';
+import type { FairSharingReport } from '../../shared/contract/clients/client-limits.ts';
 import { etcdErrors } from '../../kv/errors.ts';
 import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
-import { fail, tryAnotherNode } from './calls.ts';
+import { throwEtcdError, tryAnotherNodeError } from './calls.ts';
 import { ClientLimits } from './client-limits.ts';
-import type { ConversationMethod } from './grpc-conversation.ts';
+import type { BidiMethod } from './grpc-conversation.ts';
 import { GrpcError } from './grpc-frame.ts';
-import type { Answer, Call, UnaryMethod } from './grpc-server.ts';
-import type { Methods } from './guard.ts';
+import type { GrpcResponse, GrpcCall, UnaryMethod } from './grpc-server.ts';
+import type { GrpcMethods } from './guard.ts';
 import { LeaseRenewals, NO_LEASE } from './lease-renewals.ts';
-import { LeaseShares } from './lease-shares.ts';
-import { LimitGate } from './limit-gate.ts';
+import { ClientLeaseQuotas } from './lease-shares.ts';
+import { RateLimitGate } from './limit-gate.ts';
 import { type NodePort, NodeUnavailableError } from './port.ts';
-import { type Pace, RenewalPace } from './renewal-pace.ts';
-import { MAX_SEATS, type Release, RequestLane } from './request-lane.ts';
+import { type RenewalPriority, RenewalPace } from './renewal-pace.ts';
+import { MAX_LANE_SEATS, type ReleaseSeats, RequestLane } from './request-lane.ts';
 import { WriteWindow } from './write-window.ts';
 
 /** Clients compete for this long after two of them have sent requests to any nodes. */
@@ -40,12 +40,12 @@ const WRITES = /\/(Put|Txn|DeleteRange|Compact|LeaseGrant|LeaseRevoke)$/;
 const HOLDS_SEAT = /^\/etcdserverpb\.(KV|Lease)\//;
 
 const nowMs = () => performance.now();
-const isExempt = ({ counts, who }: CountedCall) => !counts || isConsole(who.client);
+const isExempt = ({ counts, who }: CountedCall) => !counts || isConsoleClient(who.client);
 
 export class FairSharing {
   readonly limits: ClientLimits;
-  readonly gate: LimitGate;
-  readonly leases: LeaseShares;
+  readonly gate: RateLimitGate;
+  readonly leases: ClientLeaseQuotas;
   /** How long a write takes without load, as disk and network allow. */
   idleLatencyMs = 0;
   readonly #port: NodePort;
@@ -66,12 +66,17 @@ export class FairSharing {
   constructor(port: NodePort, onLimitsChanged: () => void, maxDelayedBytes: number) {
     this.#port = port;
     this.limits = new ClientLimits(nowMs, onLimitsChanged);
-    this.gate = new LimitGate({ port, limits: this.limits, maxDelayedBytes, idleLatencyMs: () => this.idleLatencyMs });
-    this.leases = new LeaseShares(port);
+    this.gate = new RateLimitGate({
+      port,
+      limits: this.limits,
+      maxDelayedBytes,
+      idleLatencyMs: () => this.idleLatencyMs,
+    });
+    this.leases = new ClientLeaseQuotas(port);
     this.#barriers = new LeaseRenewals(port, { isPatient: false });
     const common = {
       nowMs,
-      afterTurn: (run: () => void) => void setImmediate(run),
+      afterSlice: (run: () => void) => void setImmediate(run),
       targetMs: () => this.idleLatencyMs + TOLERATED_DELAY_MS,
       isContended: (atMs: number) => this.#isContended(atMs),
     };
@@ -86,7 +91,7 @@ export class FairSharing {
   }
 
   /** Call it about twice a second, and send the result to the peers. */
-  report(): Omit<SharingReport, 'orders'> {
+  report(): Omit<FairSharingReport, 'orders'> {
     this.#hasLeader = this.#port.status().believedLeader !== 0;
     this.#divideWriteSeats();
     for (const lane of Object.values(this.#lanes)) lane.resume();
@@ -98,7 +103,7 @@ export class FairSharing {
     return { active, isWriting, inUse: this.limits.takeInUse() };
   }
 
-  onPeerReport(memberSlot: number, { active, isWriting, inUse }: Omit<SharingReport, 'orders'>): void {
+  onPeerReport(memberSlot: number, { active, isWriting, inUse }: Omit<FairSharingReport, 'orders'>): void {
     for (const key of active) this.#noteAnywhere(key, nowMs());
     if (isWriting) this.#writingPeers.set(memberSlot, nowMs());
     this.#divideWriteSeats();
@@ -106,14 +111,14 @@ export class FairSharing {
   }
 
   /** Counts a renewal. A client that is alone may renew as often as it likes. */
-  paceRenewal(counted: CountedCall, lease: bigint, atMs: number): Pace {
+  paceRenewal(counted: CountedCall, lease: bigint, atMs: number): RenewalPriority {
     if (!this.#isContended(atMs) || isExempt(counted)) return 'immediate';
     return this.#renewalPace.next(counted.who.key, lease, atMs);
   }
 
   /** Call it before granting a lease. Throws GrpcError if the client's leases are about to fill the quota. */
   checkLeaseShare({ who }: CountedCall): void {
-    if (!this.leases.mayGrant(who.key, nowMs())) fail(etcdErrors.tooManyRequests);
+    if (!this.leases.mayGrant(who.key, nowMs())) throwEtcdError(etcdErrors.tooManyRequests);
   }
 
   /**
@@ -123,13 +128,13 @@ export class FairSharing {
   async takeSeats(counted: CountedCall, bytes: number): Promise<() => void> {
     if (isExempt(counted)) return () => {};
     const lane = this.#lanes[counted.method.name === 'Election/Leader' ? 'reads' : 'writes'];
-    let release: Release | null = lane.enter(bytes, nowMs())
+    let release: ReleaseSeats | null = lane.enter(bytes, nowMs())
       ? () => lane.leave(bytes)
-      : await new Promise<Release>((start, reject) => {
+      : await new Promise<ReleaseSeats>((start, reject) => {
           const expires = () => {
             if (!this.#port.isDiskBacklogged) return false;
             if (lane === this.#lanes.writes) this.#port.onWriteFailed('slowDisk');
-            reject(tryAnotherNode());
+            reject(tryAnotherNodeError());
             return true;
           };
           lane.submit({ who: counted.who, bytes, start, expires });
@@ -140,7 +145,7 @@ export class FairSharing {
     };
   }
 
-  wrap({ methods, streams, conversations }: Methods): Methods {
+  wrap({ methods, streams, conversations }: GrpcMethods): GrpcMethods {
     return {
       methods: new Map([...methods].map(([path, method]) => [path, this.#unary(path, method)])),
       streams: new Map([...streams].map(([path, method]) => [path, this.gate.stream(method)])),
@@ -160,7 +165,7 @@ export class FairSharing {
   }
 
   /** A write that has timed out stays in the leader's backlog, so it keeps its seats until that has been written. */
-  #releaseAfterFailure(release: Release): (error: unknown) => void {
+  #releaseAfterFailure(release: ReleaseSeats): (error: unknown) => void {
     return (failure) => {
       const cause = failure instanceof GrpcError ? failure.cause : null;
       if (this.#hasLeader && cause instanceof NodeUnavailableError && cause.mayHaveHappened)
@@ -175,11 +180,14 @@ export class FairSharing {
   /** All writes go to one leader, which has no more room for them than a single node has. */
   #divideWriteSeats(): void {
     for (const [peer, atMs] of this.#writingPeers) if (nowMs() - atMs >= CONTENDED_MS) this.#writingPeers.delete(peer);
-    this.#lanes.writes.maxSeats = MAX_SEATS / (1 + this.#writingPeers.size);
+    this.#lanes.writes.maxSeats = MAX_LANE_SEATS / (1 + this.#writingPeers.size);
   }
 
   /** A console skips the lanes, but not the backlog behind them, which shrinks only while clients compete. */
-  #competeIfSlow({ counts, who }: CountedCall, answer: Answer | Promise<Answer>): Answer | Promise<Answer> {
+  #competeIfSlow(
+    { counts, who }: CountedCall,
+    answer: GrpcResponse | Promise<GrpcResponse>,
+  ): GrpcResponse | Promise<GrpcResponse> {
     if (!counts || !(answer instanceof Promise)) return answer;
     const timer = setTimeout(() => this.#note(who.key, nowMs()), this.idleLatencyMs + CONSOLE_DELAY_MS).unref();
     return answer.finally(() => clearTimeout(timer));
@@ -191,8 +199,8 @@ export class FairSharing {
     const holdsSeat = HOLDS_SEAT.test(path);
     const isGrant = path.endsWith('/LeaseGrant');
     const lacksLeader = () => isWrite && this.#isStillLeaderless();
-    const run = (request: Uint8Array, call: Call, release: Release) => {
-      let answer: Answer | Promise<Answer> | undefined;
+    const run = (request: Uint8Array, call: GrpcCall, release: ReleaseSeats) => {
+      let answer: GrpcResponse | Promise<GrpcResponse> | undefined;
       try {
         if (isGrant) this.checkLeaseShare(call.counted);
         return (answer = method(request, call));
@@ -222,7 +230,7 @@ export class FairSharing {
     };
   }
 
-  #conversation(method: ConversationMethod): ConversationMethod {
+  #conversation(method: BidiMethod): BidiMethod {
     return (speaker) => {
       const { counted } = speaker;
       if (isExempt(counted)) return method(speaker);
@@ -253,7 +261,7 @@ export class FairSharing {
 }
 
 interface QueuedCall {
-  readonly call: Call;
+  readonly call: GrpcCall;
   readonly bytes: number;
   readonly isWrite: boolean;
   readonly lacksLeader: () => boolean;
@@ -268,15 +276,15 @@ interface QueuedCall {
 function queued(
   lane: RequestLane,
   { call, bytes, isWrite, lacksLeader, port }: QueuedCall,
-  run: (call: Call, release: Release) => Answer | Promise<Answer>,
-): Promise<Answer> {
+  run: (call: GrpcCall, release: ReleaseSeats) => GrpcResponse | Promise<GrpcResponse>,
+): Promise<GrpcResponse> {
   const queuedAtMs = nowMs();
   return new Promise((resolve, reject) => {
     const leftMs = () => call.timeoutMs - (nowMs() - queuedAtMs);
     const skipsQueue = () => {
       if (port.isDiskBacklogged) {
         if (isWrite) port.onWriteFailed('slowDisk');
-        reject(tryAnotherNode());
+        reject(tryAnotherNodeError());
         return true;
       }
       if (call.caller.isPatient || !lacksLeader()) return false;
@@ -294,7 +302,7 @@ function queued(
       reject(new GrpcError(code, message));
       return true;
     };
-    const start = (release: Release) => {
+    const start = (release: ReleaseSeats) => {
       try {
         resolve(run({ ...call, timeoutMs: leftMs() }, release));
       } catch (error) {

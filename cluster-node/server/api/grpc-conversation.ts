@@ -5,15 +5,15 @@
 import { etcdErrors } from '../../kv/errors.ts';
 import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import type { ByteAccount } from './byte-budget.ts';
-import type { Caller } from './caller.ts';
-import { FrameReader, frame, frameHead, GrpcError, MalformedRequestError } from './grpc-frame.ts';
-import type { AnswerEnds } from './grpc-stream.ts';
+import type { ApiCaller } from './caller.ts';
+import { FrameReader, grpcFrame, grpcFrameHead, GrpcError, MalformedRequestError } from './grpc-frame.ts';
+import type { ResponseCallbacks } from './grpc-stream.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
-import type { Talker, Turns } from './turns.ts';
+import type { TimeSlicedTask, TimeSliceQueue } from './turns.ts';
 import { errorCode } from './http2/wire.ts';
 
 /** A service's handler for one call. An error that it throws ends the call. */
-export interface Conversation {
+export interface BidiHandler {
   onMessage(message: Uint8Array): void;
   /** All sent messages have left the send queue. */
   onDrained?(): void;
@@ -24,8 +24,8 @@ export interface Conversation {
 }
 
 /** The service's side of one call. */
-export interface Speaker {
-  readonly caller: Caller;
+export interface BidiStream {
+  readonly caller: ApiCaller;
   readonly counted: CountedCall;
   /** False once the call has ended or is ending. */
   readonly isOpen: boolean;
@@ -46,17 +46,17 @@ export interface Speaker {
   hasRoomFor(messages: number, bytes: number): boolean;
 }
 
-export type ConversationMethod = (speaker: Speaker) => Conversation;
+export type BidiMethod = (speaker: BidiStream) => BidiHandler;
 
-export interface ConversationParts {
-  readonly method: ConversationMethod;
-  readonly caller: Caller;
+export interface BidiCallParts {
+  readonly method: BidiMethod;
+  readonly caller: ApiCaller;
   readonly counted: CountedCall;
-  readonly ends: AnswerEnds;
+  readonly ends: ResponseCallbacks;
   readonly room: ByteAccount;
   readonly lastingRoom: ByteAccount;
   readonly maxMessageBytes: number;
-  readonly turns: Turns;
+  readonly timeSlices: TimeSliceQueue;
   readonly onClose: () => void;
 }
 
@@ -71,31 +71,31 @@ const SMALL_BYTES = 12 * 1024;
 const COPIED_BYTES = 2048;
 const NO_TAIL = new Uint8Array(0);
 
-export function noRoom(): GrpcError {
+export function budgetExhaustedError(): GrpcError {
   return new GrpcError(etcdErrors.noRoom.code, etcdErrors.noRoom.message);
 }
 
 /** Takes bytes, or gives them back if the number is negative. */
 function settle(account: ByteAccount, bytes: number): void {
-  if (bytes > 0 && !account.take(bytes)) throw noRoom();
+  if (bytes > 0 && !account.take(bytes)) throw budgetExhaustedError();
   if (bytes < 0) account.give(-bytes);
 }
 
-export class ConversationCall implements StreamListener, Speaker, Talker {
+export class BidiCall implements StreamListener, BidiStream, TimeSlicedTask {
   unsentBytes = 0;
   /** The client has sent messages that are not processed yet. */
   isBehind = false;
   readonly room: ByteAccount;
   readonly lastingRoom: ByteAccount;
   readonly #stream: Http2Stream;
-  readonly #parts: ConversationParts;
+  readonly #parts: BidiCallParts;
   readonly #reader: FrameReader;
-  readonly #conversation: Conversation;
+  readonly #conversation: BidiHandler;
   /** Unprocessed bytes that are charged to the budget. */
   #unheardBytes = 0;
   #isEnded = false;
 
-  constructor(stream: Http2Stream, parts: ConversationParts) {
+  constructor(stream: Http2Stream, parts: BidiCallParts) {
     this.#stream = stream;
     this.#parts = parts;
     this.room = parts.room;
@@ -104,7 +104,7 @@ export class ConversationCall implements StreamListener, Speaker, Talker {
     this.#conversation = parts.method(this);
   }
 
-  get caller(): Caller {
+  get caller(): ApiCaller {
     return this.#parts.caller;
   }
 
@@ -129,12 +129,12 @@ export class ConversationCall implements StreamListener, Speaker, Talker {
     this.#begin();
     const length = message.length + tail.length;
     const bytes = length + UNSENT_BYTES;
-    if (!this.room.take(bytes)) return this.fail(noRoom());
+    if (!this.room.take(bytes)) return this.fail(budgetExhaustedError());
     this.unsentBytes += bytes;
     this.counted.sent(length);
     // `onDrained` may be called before this returns.
-    if (tail.length > COPIED_BYTES) this.#stream.write(frameHead(message, tail.length), tail);
-    else this.#stream.write(frame(message, tail));
+    if (tail.length > COPIED_BYTES) this.#stream.write(grpcFrameHead(message, tail.length), tail);
+    else this.#stream.write(grpcFrame(message, tail));
   }
 
   end(): void {
@@ -165,7 +165,7 @@ export class ConversationCall implements StreamListener, Speaker, Talker {
     if (!this.isOpen) return;
     this.isBehind = true;
     this.#try(() => this.#reader.push(chunk));
-    this.#parts.turns.ask(this);
+    this.#parts.timeSlices.ask(this);
     this.#try(() => this.#payForUnheard());
   }
 
@@ -211,7 +211,7 @@ export class ConversationCall implements StreamListener, Speaker, Talker {
 
   onClose(): void {
     this.counted.closed();
-    this.#parts.turns.delete(this);
+    this.#parts.timeSlices.delete(this);
     this.#conversation.onClose();
     this.room.close();
     this.lastingRoom.close();

@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
-import { encodeGrpcMessage, FrameReader, frame, parseGrpcTimeout } from './grpc-frame.ts';
+import { encodeGrpcMessage, FrameReader, grpcFrame, parseGrpcTimeout } from './grpc-frame.ts';
 
 const messages = ['', 'a', 'some more bytes', 'x'.repeat(1000)].map((text) => Buffer.from(text));
-const body = Buffer.concat(messages.map((message) => frame(message)));
+const body = Buffer.concat(messages.map((message) => grpcFrame(message)));
 
 function readAll(reader: FrameReader, chunk: Buffer): Uint8Array[] {
   reader.push(chunk);
@@ -24,7 +24,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 100, 2000])(
 
 test('what waits for the end of its message takes hardly more memory than its bytes, however it came', () => {
   const reader = new FrameReader(50_000);
-  const sent = frame(Buffer.from(Array.from({ length: 50_000 }, (_, at) => at % 251)));
+  const sent = grpcFrame(Buffer.from(Array.from({ length: 50_000 }, (_, at) => at % 251)));
   const made = vi.spyOn(Buffer, 'allocUnsafeSlow');
   for (const byte of sent.subarray(0, -1)) expect(readAll(reader, Buffer.of(byte))).toEqual([]);
   const sizes = made.mock.calls.map(([size]) => size);
@@ -36,7 +36,7 @@ test('what waits for the end of its message takes hardly more memory than its by
 
 test('what follows a large message does not keep its memory', () => {
   const reader = new FrameReader(50_000);
-  const sent = Buffer.concat([frame(Buffer.alloc(50_000)), Buffer.of(0)]);
+  const sent = Buffer.concat([grpcFrame(Buffer.alloc(50_000)), Buffer.of(0)]);
   readAll(reader, sent.subarray(0, 20_000));
   const made = vi.spyOn(Buffer, 'allocUnsafeSlow');
   expect(readAll(reader, sent.subarray(20_000))).toHaveLength(1);
@@ -46,7 +46,7 @@ test('what follows a large message does not keep its memory', () => {
 });
 
 test('a message past the bound is refused from its length alone', () => {
-  expect(() => readAll(new FrameReader(999), frame(Buffer.alloc(1000)).subarray(0, 5))).toThrow(
+  expect(() => readAll(new FrameReader(999), grpcFrame(Buffer.alloc(1000)).subarray(0, 5))).toThrow(
     'grpc: received message larger than max (1000 vs. 999)',
   );
 });

@@ -25,7 +25,7 @@ export class MalformedRequestError extends GrpcError {
 }
 
 /** The status that a call ends with. Any other error than a GrpcError is an internal one. */
-export function statusOf(error: unknown): EtcdError {
+export function grpcStatusOf(error: unknown): EtcdError {
   const message = error instanceof Error ? error.message : String(error);
   if (error instanceof MalformedRequestError) return { code: error.code, message, isMalformed: true };
   return { code: error instanceof GrpcError ? error.code : grpcCode.internal, message };
@@ -36,7 +36,7 @@ export function tooManyRequests(): GrpcError {
 }
 
 /** The prefix followed by the message, which `tail` continues. */
-export function frame(message: Uint8Array, tail?: Uint8Array): Buffer {
+export function grpcFrame(message: Uint8Array, tail?: Uint8Array): Buffer {
   const length = message.length + (tail?.length ?? 0);
   const framed = Buffer.allocUnsafe(PREFIX_BYTES + length);
   writePrefix(framed, length);
@@ -46,12 +46,12 @@ export function frame(message: Uint8Array, tail?: Uint8Array): Buffer {
 }
 
 /** The prefix followed by the start of a message whose tail is written separately. */
-export function frameHead(start: Uint8Array, tailBytes: number): Buffer {
-  return writePrefix(frame(start), start.length + tailBytes);
+export function grpcFrameHead(start: Uint8Array, tailBytes: number): Buffer {
+  return writePrefix(grpcFrame(start), start.length + tailBytes);
 }
 
 /** The prefix alone, for a message that is too large to copy and is written separately. */
-export function prefixOf(messageBytes: number): Buffer {
+export function grpcLengthPrefix(messageBytes: number): Buffer {
   return writePrefix(Buffer.allocUnsafe(PREFIX_BYTES), messageBytes);
 }
 

@@ -4,33 +4,33 @@
  * ("/etcdserverpb.KV/Put"); any other path is Unimplemented. Compression is not offered. Tested against etcd's Go
  * client and grpc-js.
  */
-import { ETCD_SNAPSHOT, OWN_SNAPSHOT } from '../../shared/contract/cluster/snapshot-preamble.ts';
+import { ETCD_SNAPSHOT_METHOD, SYNOD_SNAPSHOT_METHOD } from '../../shared/contract/cluster/snapshot-preamble.ts';
 import { type EtcdError, etcdErrors, grpcCode } from '../../kv/errors.ts';
 import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import { ByteAccount } from './byte-budget.ts';
-import { type BeginCall, isEssential } from './call-counting.ts';
-import type { Caller, CallerOf } from './caller.ts';
-import { ConversationCall, type ConversationMethod } from './grpc-conversation.ts';
+import { type BeginCall, isEssentialMethod } from './call-counting.ts';
+import type { ApiCaller, CallerResolver } from './caller.ts';
+import { BidiCall, type BidiMethod } from './grpc-conversation.ts';
 import {
   encodeGrpcMessage,
   FrameReader,
-  frame,
+  grpcFrame,
   MalformedRequestError,
   parseGrpcTimeout,
-  prefixOf,
-  statusOf,
+  grpcLengthPrefix,
+  grpcStatusOf,
   tooManyRequests,
 } from './grpc-frame.ts';
-import { type AnswerEnds, StreamingCall, type StreamingMethod } from './grpc-stream.ts';
+import { type ResponseCallbacks, StreamingCall, type StreamingMethod } from './grpc-stream.ts';
 import { headerBlock } from './http2/header-block.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
-import { LongAnswer } from './long-answer.ts';
-import type { OpenConversations } from './open-conversations.ts';
-import type { Allowance } from './client-connection.ts';
+import { ChunkedResponse } from './long-answer.ts';
+import type { OpenBidiCalls } from './open-conversations.ts';
+import type { ClientAllowance } from './client-connection.ts';
 
-export interface Call {
-  readonly caller: Caller;
+export interface GrpcCall {
+  readonly caller: ApiCaller;
   readonly counted: CountedCall;
   /** Milliseconds left for this call at its start, the caller's deadline bounded by the server's. */
   readonly timeoutMs: number;
@@ -49,10 +49,10 @@ export interface Call {
   readonly discard?: () => void;
 }
 
-export type Answer = Uint8Array | LongAnswer;
+export type GrpcResponse = Uint8Array | ChunkedResponse;
 
 /** One request, one response, both in protobuf. Throws or rejects with GrpcError. */
-export type UnaryMethod = (request: Uint8Array, call: Call) => Answer | Promise<Answer>;
+export type UnaryMethod = (request: Uint8Array, call: GrpcCall) => GrpcResponse | Promise<GrpcResponse>;
 
 export interface GrpcLimits {
   /** Largest request message. */
@@ -64,15 +64,15 @@ export interface GrpcLimits {
 export interface GrpcService {
   readonly methods: ReadonlyMap<string, UnaryMethod>;
   readonly streams: ReadonlyMap<string, StreamingMethod>;
-  readonly conversations: ReadonlyMap<string, ConversationMethod>;
-  readonly openConversations: OpenConversations;
+  readonly conversations: ReadonlyMap<string, BidiMethod>;
+  readonly openConversations: OpenBidiCalls;
   readonly limits: GrpcLimits;
-  readonly callerOf: CallerOf;
+  readonly callerOf: CallerResolver;
   readonly beginCall: BeginCall;
   /** Returns why a call with these headers is refused outright, or null. */
   readonly refuse: (headers: RequestHeaders) => EtcdError | null;
   /** `beginCall` makes the allowance of the call's client the current one. */
-  readonly connection: { readonly current: Allowance; readonly areConnectionsScarce?: boolean };
+  readonly connection: { readonly current: ClientAllowance; readonly areConnectionsScarce?: boolean };
 }
 
 /** Approximate overhead of a stream besides large bodies, and of a chunk besides its bytes. */
@@ -99,14 +99,14 @@ const notGrpcBlock = headerBlock({ ':status': '415' });
 const longCalls = new Set(['Defragment', 'Hash', 'HashKV'].map((name) => `/etcdserverpb.Maintenance/${name}`));
 
 /** The longest time that the server allows for a call. */
-export function longestMsOf(path: string, limits: GrpcLimits): number {
+export function maxCallTimeoutMs(path: string, limits: GrpcLimits): number {
   return longCalls.has(path) ? Infinity : limits.maxTimeoutMs;
 }
 
 /** Consoles ask for Synod's snapshot by etcd's method, which nodes of every release know. Unlike gRPC libraries, they send no user-agent. */
 function methodOf(headers: RequestHeaders): string {
   const path = headers.get(':path') ?? '';
-  return path === ETCD_SNAPSHOT && !headers.has('user-agent') ? OWN_SNAPSHOT : path;
+  return path === ETCD_SNAPSHOT_METHOD && !headers.has('user-agent') ? SYNOD_SNAPSHOT_METHOD : path;
 }
 
 /** Serves one stream. The stream must be fresh: nothing read, nothing answered. */
@@ -122,20 +122,20 @@ export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service:
     return endWithStatus(stream, counted, { code: grpcCode.unimplemented, message: `unknown method ${path}` });
   const refusal = service.refuse(headers);
   if (refusal) return endWithStatus(stream, counted, refusal);
-  const { budget, lasting, turns } = service.connection.current;
+  const { budget, lasting, timeSlices } = service.connection.current;
   const room = new ByteAccount(budget);
-  const mayConverse = conversing && (!room.isScarce || isEssential(counted.method) || !counted.counts);
+  const mayConverse = conversing && (!room.isScarce || isEssentialMethod(counted.method) || !counted.counts);
   const hasRoom = conversing ? mayConverse && room.take(CONVERSATION_BYTES) : room.take(STREAM_BYTES);
   if (!hasRoom) return endWithStatus(stream, counted, conversing ? etcdErrors.noRoom : etcdErrors.tooManyRequests);
   const { maxMessageBytes } = service.limits;
   const askedMs = parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity;
-  const timeoutMs = method ? Math.min(askedMs, longestMsOf(path, service.limits)) : askedMs;
+  const timeoutMs = method ? Math.min(askedMs, maxCallTimeoutMs(path, service.limits)) : askedMs;
   counted.deadlineMs = counted.startedAtMs + timeoutMs;
   if (conversing) {
     const lastingRoom = new ByteAccount(lasting);
     const onClose = () => service.openConversations.delete(call);
     const parts = { method: conversing, ends: endsOf(counted), room, lastingRoom, maxMessageBytes, onClose };
-    const call = new ConversationCall(stream, { ...parts, caller, counted, turns });
+    const call = new BidiCall(stream, { ...parts, caller, counted, timeSlices });
     service.openConversations.add(call, headers);
     return stream.listen(call);
   }
@@ -147,21 +147,21 @@ export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service:
     stream.listen(new UnaryCall(stream, { method, caller, counted, room, timeoutMs, askedMs, maxMessageBytes }));
 }
 
-function endsOf(counted: CountedCall): AnswerEnds {
+function endsOf(counted: CountedCall): ResponseCallbacks {
   return {
     begin: (stream) => stream.respond(answerBlock),
     succeed: (stream) => {
       counted.succeeded();
       stream.end(okBlock);
     },
-    fail: (stream, error) => endWithStatus(stream, counted, statusOf(error)),
+    fail: (stream, error) => endWithStatus(stream, counted, grpcStatusOf(error)),
   };
 }
 
 class UnaryCall implements StreamListener {
   readonly #stream: Http2Stream;
   readonly #method: UnaryMethod;
-  readonly #call: Call;
+  readonly #call: GrpcCall;
   readonly #room: ByteAccount;
   readonly #reader: FrameReader;
   #request: Uint8Array | null = null;
@@ -169,11 +169,11 @@ class UnaryCall implements StreamListener {
   #answerBytes = 0;
   /** The method has not answered yet. */
   #isWorking = false;
-  #long: LongAnswer | null = null;
+  #long: ChunkedResponse | null = null;
 
   constructor(
     stream: Http2Stream,
-    call: Pick<Call, 'caller' | 'counted' | 'timeoutMs'> & {
+    call: Pick<GrpcCall, 'caller' | 'counted' | 'timeoutMs'> & {
       readonly askedMs: number;
       readonly method: UnaryMethod;
       readonly room: ByteAccount;
@@ -247,7 +247,7 @@ class UnaryCall implements StreamListener {
   }
 
   #fail(error: unknown): void {
-    endWithStatus(this.#stream, this.#call.counted, statusOf(error));
+    endWithStatus(this.#stream, this.#call.counted, grpcStatusOf(error));
   }
 
   #discard(): void {
@@ -260,25 +260,25 @@ class UnaryCall implements StreamListener {
     if (!this.#stream.isOpen) this.#room.close();
   }
 
-  #answerInPieces(answer: LongAnswer): void {
+  #answerInChunks(answer: ChunkedResponse): void {
     const stream = this.#stream;
     const { counted } = this.#call;
     if (!stream.isOpen) return answer.close();
     stream.respond(answerBlock);
-    stream.write(prefixOf(answer.bytes));
+    stream.write(grpcLengthPrefix(answer.bytes));
     this.#long = answer;
     answer.send('protobuf', {
-      write: (piece) => {
-        counted.sent(piece.length);
-        stream.write(piece);
+      write: (chunk) => {
+        counted.sent(chunk.length);
+        stream.write(chunk);
       },
       end: () => endsOf(counted).succeed(stream),
       fail: (error) => this.#fail(error),
     });
   }
 
-  #answer(response: Answer): void {
-    if (response instanceof LongAnswer) return this.#answerInPieces(response);
+  #answer(response: GrpcResponse): void {
+    if (response instanceof ChunkedResponse) return this.#answerInChunks(response);
     const stream = this.#stream;
     const { counted } = this.#call;
     if (!stream.isOpen) return;
@@ -289,8 +289,8 @@ class UnaryCall implements StreamListener {
     counted.sent(response.length);
     counted.succeeded();
     stream.respond(answerBlock);
-    if (response.length <= COPIED_BYTES) stream.write(frame(response));
-    else stream.write(prefixOf(response.length), response);
+    if (response.length <= COPIED_BYTES) stream.write(grpcFrame(response));
+    else stream.write(grpcLengthPrefix(response.length), response);
     stream.end(okBlock);
   }
 

@@ -5,12 +5,12 @@
 
 import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import type { ByteAccount } from './byte-budget.ts';
-import type { Caller } from './caller.ts';
-import { FrameReader, MalformedRequestError, prefixOf } from './grpc-frame.ts';
+import type { ApiCaller } from './caller.ts';
+import { FrameReader, MalformedRequestError, grpcLengthPrefix } from './grpc-frame.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
 
 /** Yields answers until `next` returns null. `close` is called once, however the call ends. */
-export interface AnswerSource {
+export interface ResponseSource {
   /** An answer is valid until the next is requested. */
   readonly next: () => Uint8Array | null;
   /** A figure that changes when the node has worked for others. */
@@ -19,10 +19,10 @@ export interface AnswerSource {
 }
 
 /** Throws or rejects with GrpcError. */
-export type StreamingMethod = (request: Uint8Array, caller: Caller, counted: CountedCall) => Promise<AnswerSource>;
+export type StreamingMethod = (request: Uint8Array, caller: ApiCaller, counted: CountedCall) => Promise<ResponseSource>;
 
 /** How an answer is begun and ended. */
-export interface AnswerEnds {
+export interface ResponseCallbacks {
   readonly begin: (stream: Http2Stream) => void;
   readonly succeed: (stream: Http2Stream) => void;
   readonly fail: (stream: Http2Stream, error: unknown) => void;
@@ -30,24 +30,24 @@ export interface AnswerEnds {
 
 export interface StreamingParts {
   readonly method: StreamingMethod;
-  readonly caller: Caller;
+  readonly caller: ApiCaller;
   readonly counted: CountedCall;
-  readonly ends: AnswerEnds;
+  readonly ends: ResponseCallbacks;
   readonly room: ByteAccount;
   /** Largest request message. */
   readonly maxMessageBytes: number;
 }
 
 /** The pause after work for others. An answer takes about a millisecond, so a busy node gives it a third of its time. */
-const GIVE_WAY_MS = 2;
+const YIELD_MS = 2;
 
 export class StreamingCall implements StreamListener {
   readonly #stream: Http2Stream;
   readonly #parts: StreamingParts;
   readonly #reader: FrameReader;
   #request: Uint8Array | null = null;
-  #source: AnswerSource | null = null;
-  #isTurnDue = false;
+  #source: ResponseSource | null = null;
+  #isSliceDue = false;
   #otherWork = 0;
 
   constructor(stream: Http2Stream, parts: StreamingParts) {
@@ -85,16 +85,16 @@ export class StreamingCall implements StreamListener {
 
   /** Everything written has left the send queue. */
   onDrained(): void {
-    if (this.#isTurnDue || this.#source === null) return;
-    this.#isTurnDue = true;
-    const turn = () => {
-      this.#isTurnDue = false;
+    if (this.#isSliceDue || this.#source === null) return;
+    this.#isSliceDue = true;
+    const slice = () => {
+      this.#isSliceDue = false;
       this.#sendNext();
     };
     const before = this.#otherWork;
     this.#otherWork = this.#source.otherWork();
-    if (this.#otherWork === before) setImmediate(turn);
-    else setTimeout(turn, GIVE_WAY_MS);
+    if (this.#otherWork === before) setImmediate(slice);
+    else setTimeout(slice, YIELD_MS);
   }
 
   onClose(): void {
@@ -113,7 +113,7 @@ export class StreamingCall implements StreamListener {
       }
       if (answer.length === 0) return this.onDrained();
       this.#parts.counted.sent(answer.length);
-      this.#stream.write(prefixOf(answer.length), answer);
+      this.#stream.write(grpcLengthPrefix(answer.length), answer);
     } catch (error) {
       this.#closeSource();
       this.#parts.ends.fail(this.#stream, error);

@@ -3,11 +3,11 @@
  * unless it is listed here, so a new one is closed by default. A call whose token is newer than this node's state waits
  * until the node has caught up. A node that may not serve answers only what its operator needs.
  */
-import { KNOWN_SNAPSHOT } from '../../shared/contract/cluster/snapshot-preamble.ts';
+import { LOCAL_SNAPSHOT_METHOD } from '../../shared/contract/cluster/snapshot-preamble.ts';
 import { rootOnly } from '../../kv/admin/rights.ts';
-import type { Caller } from './caller.ts';
-import { explain } from './calls.ts';
-import { type Conversation, type ConversationMethod, noRoom, type Speaker } from './grpc-conversation.ts';
+import type { ApiCaller } from './caller.ts';
+import { rethrowAsGrpcError } from './calls.ts';
+import { type BidiHandler, type BidiMethod, budgetExhaustedError, type BidiStream } from './grpc-conversation.ts';
 import type { GrpcService, UnaryMethod } from './grpc-server.ts';
 import type { StreamingMethod } from './grpc-stream.ts';
 import type { NodePort } from './port.ts';
@@ -34,23 +34,23 @@ const FOR_OPERATORS = [
   '/etcdserverpb.Maintenance/Alarm',
   '/etcdserverpb.Maintenance/Hash',
   '/synod.Inspection/',
-  KNOWN_SNAPSHOT,
+  LOCAL_SNAPSHOT_METHOD,
 ];
 
-export const CATCH_UP_MS = 7000;
+export const CATCH_UP_TIMEOUT_MS = 7000;
 /** Overhead in bytes of one waiting message. */
 const MESSAGE_BYTES = 256;
 
-export type Methods = Pick<GrpcService, 'methods' | 'streams' | 'conversations'>;
+export type GrpcMethods = Pick<GrpcService, 'methods' | 'streams' | 'conversations'>;
 
-export function guarded(port: NodePort, { methods, streams, conversations }: Methods): Methods {
-  const catchUp = (caller: Caller, timeoutMs: number) =>
-    port.readBarrier(Math.min(timeoutMs, CATCH_UP_MS), caller).catch(explain);
+export function guardMethods(port: NodePort, { methods, streams, conversations }: GrpcMethods): GrpcMethods {
+  const catchUp = (caller: ApiCaller, timeoutMs: number) =>
+    port.readBarrier(Math.min(timeoutMs, CATCH_UP_TIMEOUT_MS), caller).catch(rethrowAsGrpcError);
   /** What a call must wait for; null: nothing. */
-  const before = (caller: Caller, timeoutMs: number, isServing: boolean): Promise<void> | null => {
+  const before = (caller: ApiCaller, timeoutMs: number, isServing: boolean): Promise<void> | null => {
     const admission = isServing ? port.admission() : null;
     if (admission !== null)
-      return admission.then(() => (caller.isAhead ? catchUp(caller, timeoutMs) : undefined), explain);
+      return admission.then(() => (caller.isAhead ? catchUp(caller, timeoutMs) : undefined), rethrowAsGrpcError);
     return caller.isAhead ? catchUp(caller, timeoutMs) : null;
   };
   return {
@@ -66,18 +66,18 @@ export function guarded(port: NodePort, { methods, streams, conversations }: Met
       streams,
       (method, { needsRoot, isServing }): StreamingMethod =>
         async (request, caller, counted) => {
-          const ready = before(caller, CATCH_UP_MS, isServing);
+          const ready = before(caller, CATCH_UP_TIMEOUT_MS, isServing);
           if (ready !== null) await ready;
           if (needsRoot) caller.require(rootOnly);
           return method(request, caller, counted);
         },
     ),
-    conversations: wrap(conversations, (method, { needsRoot, isServing }): ConversationMethod => {
+    conversations: wrap(conversations, (method, { needsRoot, isServing }): BidiMethod => {
       if (needsRoot) throw new Error('a conversation must check permissions itself');
       return (speaker) => {
         const conversation = method(speaker);
-        const ready = before(speaker.caller, CATCH_UP_MS, isServing);
-        return ready === null ? conversation : heardAfter(ready, speaker, conversation);
+        const ready = before(speaker.caller, CATCH_UP_TIMEOUT_MS, isServing);
+        return ready === null ? conversation : bufferUntilReady(ready, speaker, conversation);
       };
     }),
   };
@@ -95,7 +95,7 @@ function wrap<Method>(
 }
 
 /** Holds back the client's messages, in order, until `ready` resolves. */
-export function heardAfter(ready: Promise<void>, speaker: Speaker, conversation: Conversation): Conversation {
+export function bufferUntilReady(ready: Promise<void>, speaker: BidiStream, conversation: BidiHandler): BidiHandler {
   let waiting: (() => void)[] | null = [];
   ready
     .then(() => {
@@ -107,7 +107,7 @@ export function heardAfter(ready: Promise<void>, speaker: Speaker, conversation:
     onMessage: (message) => {
       if (waiting === null) return conversation.onMessage(message);
       const copy = Buffer.from(message);
-      if (!speaker.room.take(copy.length + MESSAGE_BYTES)) throw noRoom();
+      if (!speaker.room.take(copy.length + MESSAGE_BYTES)) throw budgetExhaustedError();
       waiting.push(() => {
         speaker.room.give(copy.length + MESSAGE_BYTES);
         conversation.onMessage(copy);

@@ -7,10 +7,10 @@ import {
 } from '../../shared/contract/etcd/health.ts';
 import { grpcCode } from '../../kv/errors.ts';
 import { HEALTH_WATCH_PATH } from './call-counting.ts';
-import { decodeRequest, fail, unary } from './calls.ts';
-import type { ConversationMethod } from './grpc-conversation.ts';
+import { decodeRequest, throwEtcdError, unaryMethod } from './calls.ts';
+import type { BidiMethod } from './grpc-conversation.ts';
 import type { UnaryMethod } from './grpc-server.ts';
-import { oneRequest } from './patient-call.ts';
+import { singleRequestHandler } from './patient-call.ts';
 import type { NodePort } from './port.ts';
 
 const SERVICES = new Set(['', 'etcdserverpb.Health']);
@@ -27,14 +27,16 @@ function statusOf(port: NodePort): Status {
 }
 
 export function healthCheckMethod(port: NodePort): [string, UnaryMethod] {
-  const method = unary({ request: HealthCheckRequest, response: HealthCheckResponse }, ({ service }) =>
-    SERVICES.has(service) ? { status: statusOf(port) } : fail({ code: grpcCode.notFound, message: 'unknown service' }),
+  const method = unaryMethod({ request: HealthCheckRequest, response: HealthCheckResponse }, ({ service }) =>
+    SERVICES.has(service)
+      ? { status: statusOf(port) }
+      : throwEtcdError({ code: grpcCode.notFound, message: 'unknown service' }),
   );
   return ['/grpc.health.v1.Health/Check', method];
 }
 
 /** Sends the current status and then each change. As in etcd, the stream of an unknown service stays open. */
-export function healthWatchMethod(port: NodePort): [string, ConversationMethod] {
+export function healthWatchMethod(port: NodePort): [string, BidiMethod] {
   const watchers = new Set<(status: Status) => void>();
   let timer: NodeJS.Timeout | undefined;
   const poll = () => {
@@ -42,11 +44,11 @@ export function healthWatchMethod(port: NodePort): [string, ConversationMethod] 
     for (const tell of watchers) tell(status);
     timer = watchers.size > 0 ? timer?.refresh() : undefined;
   };
-  const method: ConversationMethod = (speaker) => {
-    let told: Status | null = null;
+  const method: BidiMethod = (speaker) => {
+    let reported: Status | null = null;
     const tell = (status: Status) => {
-      if (status !== told) speaker.say(encodeMessage(HealthCheckResponse, { status }));
-      told = status;
+      if (status !== reported) speaker.say(encodeMessage(HealthCheckResponse, { status }));
+      reported = status;
     };
     const begin = (bytes: Uint8Array) => {
       if (!SERVICES.has(decodeRequest(HealthCheckRequest, bytes).service)) return tell(Status.SERVICE_UNKNOWN);
@@ -54,7 +56,7 @@ export function healthWatchMethod(port: NodePort): [string, ConversationMethod] 
       timer ??= setTimeout(poll, POLL_MS).unref();
       tell(statusOf(port));
     };
-    return { ...oneRequest(speaker, begin), onClose: () => void watchers.delete(tell) };
+    return { ...singleRequestHandler(speaker, begin), onClose: () => void watchers.delete(tell) };
   };
   return [HEALTH_WATCH_PATH, method];
 }

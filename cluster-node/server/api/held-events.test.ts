@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { ByteAccount, ByteBudget } from './byte-budget.ts';
-import { HeldEvents } from './held-events.ts';
+import { WatchEventBuffer } from './held-events.ts';
 
 const ROOM_BYTES = 1 << 20;
 const LARGE_CROWD = 1000;
@@ -11,7 +11,7 @@ afterEach(() => void vi.useRealTimers());
 function setUp() {
   const room = new ByteAccount(new ByteBudget(ROOM_BYTES));
   const speaker = { room, unsentBytes: 0, hasRoomFor: (_: number, bytes: number) => room.has(bytes) };
-  const held = new HeldEvents({ speaker, onRoundEnded: () => undefined });
+  const held = new WatchEventBuffer({ speaker, onRoundEnded: () => undefined });
   const sent: string[] = [];
   const watcher = (name: string) => {
     const recipient = {

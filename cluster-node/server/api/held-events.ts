@@ -3,11 +3,11 @@
  * about ten times as much as one more event in it. So after a round of responses the stream rests, and each watcher
  * then gets all its new events in one. The first event after a quiet time is sent at once.
  */
-import type { Speaker } from './grpc-conversation.ts';
-import { type EncodedEvents, RESPONSE_BYTES } from './watch-events.ts';
+import type { BidiStream } from './grpc-conversation.ts';
+import { type EncodedEvents, RESPONSE_OVERHEAD_BYTES } from './watch-events.ts';
 
 /** From this many watchers of the same keys on one node, their events are gathered. */
-export const CROWD = 32;
+export const MIN_WATCHERS_TO_BATCH = 32;
 /** About ten times what a response costs node and client together. */
 const REST_MS_PER_WATCHER = 0.15;
 const MAX_REST_MS = 50;
@@ -16,11 +16,11 @@ const MAX_RESPONSE_BYTES = 64 * 1024;
 const QUEUED_BYTES = 256 * 1024;
 
 /** Large events gain nothing by waiting for others. */
-export function isWorthHolding(eventsBytes: number, crowd: number): boolean {
-  return crowd >= CROWD && eventsBytes < MAX_RESPONSE_BYTES;
+export function shouldBatchEvents(eventsBytes: number, crowd: number): boolean {
+  return crowd >= MIN_WATCHERS_TO_BATCH && eventsBytes < MAX_RESPONSE_BYTES;
 }
 
-export interface Recipient {
+export interface EventRecipient {
   sendEvents(header: Uint8Array, events: Uint8Array): void;
 }
 
@@ -33,38 +33,38 @@ interface Held {
   bytes: number;
 }
 
-interface HeldEventsParts {
-  readonly speaker: Pick<Speaker, 'room' | 'unsentBytes' | 'hasRoomFor'>;
+interface WatchEventBufferParts {
+  readonly speaker: Pick<BidiStream, 'room' | 'unsentBytes' | 'hasRoomFor'>;
   readonly onRoundEnded: () => void;
 }
 
-export class HeldEvents {
+export class WatchEventBuffer {
   /** The size of the events of all recipients. */
   bytes = 0;
-  readonly #parts: HeldEventsParts;
-  readonly #held = new Map<Recipient, Held>();
+  readonly #parts: WatchEventBufferParts;
+  readonly #held = new Map<EventRecipient, Held>();
   /** Those that the round has not served yet, the next one last. */
-  #round: Recipient[] = [];
+  #round: EventRecipient[] = [];
   #state: 'idle' | 'resting' | 'sending' | 'waitingForClient' = 'idle';
   #restMs = 0;
   /** Most recipients of a round get the same events as the one before. */
   #joined: { readonly parts: readonly Uint8Array[]; readonly whole: Uint8Array } | null = null;
 
-  constructor(parts: HeldEventsParts) {
+  constructor(parts: WatchEventBufferParts) {
     this.#parts = parts;
   }
 
-  has(recipient: Recipient): boolean {
+  has(recipient: EventRecipient): boolean {
     return this.#held.has(recipient);
   }
 
   /** `crowd`: how many watchers get these events. Returns false and holds nothing new if there is no room. */
-  hold(recipient: Recipient, { header, events }: EncodedEvents, crowd: number): boolean {
+  hold(recipient: EventRecipient, { header, events }: EncodedEvents, crowd: number): boolean {
     const earlier = this.#held.get(recipient);
     const isFull = (earlier?.bytes ?? 0) + events.length > MAX_RESPONSE_BYTES;
     if (isFull && !this.release(recipient)) return false;
     const held = earlier === undefined || isFull ? { header, events: [], bytes: 0 } : earlier;
-    const bytes = events.length + (held.bytes === 0 ? RESPONSE_BYTES : 0);
+    const bytes = events.length + (held.bytes === 0 ? RESPONSE_OVERHEAD_BYTES : 0);
     if (!this.#parts.speaker.room.take(bytes)) return false;
     if (held.bytes === 0) this.#held.set(recipient, held);
     held.header = header;
@@ -79,7 +79,7 @@ export class HeldEvents {
   }
 
   /** Sends the recipient's events now. Returns false if there is no room for that. */
-  release(recipient: Recipient): boolean {
+  release(recipient: EventRecipient): boolean {
     const held = this.#held.get(recipient);
     if (held === undefined) return true;
     if (!this.#parts.speaker.hasRoomFor(1, held.bytes)) return false;
@@ -89,7 +89,7 @@ export class HeldEvents {
   }
 
   /** For a recipient that has ended. */
-  drop(recipient: Recipient): void {
+  drop(recipient: EventRecipient): void {
     const bytes = this.#held.get(recipient)?.bytes ?? 0;
     this.#held.delete(recipient);
     this.#parts.speaker.room.give(bytes);
@@ -119,7 +119,7 @@ export class HeldEvents {
     this.#state = 'sending';
     while (this.#round.length > 0 && this.#parts.speaker.unsentBytes < QUEUED_BYTES)
       // One that finds no room stays for the next round.
-      this.release(this.#round.pop() as Recipient);
+      this.release(this.#round.pop() as EventRecipient);
     this.#state = this.#round.length > 0 ? 'waitingForClient' : 'resting';
     if (this.#state !== 'resting') return;
     setTimeout(this.#beginRound, this.#restMs).unref();

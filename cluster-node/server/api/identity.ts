@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 
 /** A stable unsigned 64-bit id, never 0. */
-export function clusterIdOf(clusterId: string): bigint {
+export function etcdClusterIdOf(clusterId: string): bigint {
   return idOf(`cluster ${clusterId}`);
 }
 

@@ -4,22 +4,29 @@
  */
 import { encodeMessage } from '../../shared/basics/encode-message.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
-import { checkOperation, checkRange, checkTxn, isLarge } from '../../kv/check.ts';
-import type { Operation } from '../../kv/command.ts';
+import { checkOperation, checkRange, checkTxn, isLargeOperation } from '../../kv/check.ts';
+import type { KvOperation } from '../../kv/command.ts';
 import { type EtcdError, etcdErrors } from '../../kv/errors.ts';
 import type { OperationResult } from '../../kv/execute.ts';
 import { decodePut } from '../../kv/put-request.ts';
-import { type AnyResponse, isReadOnly, isSerializable, responseBytes } from '../../kv/transaction.ts';
+import { type AnyResponse, isReadOnlyTxn, isSerializable, responseBytes } from '../../kv/transaction.ts';
 import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
-import { decodeRequest, explain, fail, Headers, unary, withRequestBytes } from './calls.ts';
-import type { Answer, Call, UnaryMethod } from './grpc-server.ts';
+import {
+  decodeRequest,
+  rethrowAsGrpcError,
+  throwEtcdError,
+  ResponseHeaders,
+  unaryMethod,
+  withRequestBytes,
+} from './calls.ts';
+import type { GrpcResponse, GrpcCall, UnaryMethod } from './grpc-server.ts';
 import { noteTransaction } from './lock-waits.ts';
 import type { NodePort } from './port.ts';
-import { proposePermitted } from './propose-permitted.ts';
+import { authorizeAndPropose } from './propose-permitted.ts';
 import { refuseWhileUpgrading } from './upgrading.ts';
 import { answerRange, answerTransaction } from './read-answer.ts';
 
-type ChangeCall = Call & { readonly requestBytes: number };
+type ChangeCall = GrpcCall & { readonly requestBytes: number };
 type ResponseOf<K> = Extract<OperationResult, { kind: K; response: unknown }>['response'];
 
 export interface RequestLimits {
@@ -29,37 +36,39 @@ export interface RequestLimits {
 }
 
 export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: RequestLimits): [string, UnaryMethod][] {
-  const headers = new Headers(port);
+  const headers = new ResponseHeaders(port);
 
-  function observe(kind: 'write' | 'read', { counted }: Call): void {
+  function observe(kind: 'write' | 'read', { counted }: GrpcCall): void {
     if (counted.counts) port.observe(kind, performance.now() - counted.startedAtMs);
   }
 
   function change<T extends AnyResponse>(
-    operation: Operation,
+    operation: KvOperation,
     call: ChangeCall,
     responseIn: (result: OperationResult) => T,
   ): Promise<T> {
-    if (call.requestBytes > maxRequestBytes) fail(etcdErrors.requestTooLarge);
+    if (call.requestBytes > maxRequestBytes) throwEtcdError(etcdErrors.requestTooLarge);
     const error = operation.kind === 'txn' ? checkTxn(operation.request, maxTxnOps) : checkOperation(operation);
     if (error) reject(call, error);
-    const logged: Operation = isLarge(operation, call.requestBytes) ? { ...operation, isLarge: true } : operation;
+    const logged: KvOperation = isLargeOperation(operation, call.requestBytes)
+      ? { ...operation, isLarge: true }
+      : operation;
     if (logged.isLarge) refuseWhileUpgrading(port, 'largeRequests', port.hasLargeWrites);
-    return proposePermitted(port, logged, call).then((result) => {
+    return authorizeAndPropose(port, logged, call).then((result) => {
       const response = responseIn(result);
       // The change has happened, so the error must not look like a refusal.
-      if (!call.keepAnswer(responseBytes(response))) fail(etcdErrors.timeout);
+      if (!call.keepAnswer(responseBytes(response))) throwEtcdError(etcdErrors.timeout);
       observe('write', call);
       return headers.complete(response);
-    }, explain);
+    }, rethrowAsGrpcError);
   }
 
   function read(
-    call: Call,
+    call: GrpcCall,
     serializable: boolean,
-    makeAnswer: () => Answer | Promise<Answer>,
-  ): Answer | Promise<Answer> {
-    const observed = (answer: Answer) => {
+    makeAnswer: () => GrpcResponse | Promise<GrpcResponse>,
+  ): GrpcResponse | Promise<GrpcResponse> {
+    const observed = (answer: GrpcResponse) => {
       observe('read', call);
       return answer;
     };
@@ -68,14 +77,16 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
       return answer instanceof Promise ? answer.then(observed) : observed(answer);
     };
     if (serializable) port.onLocalRead();
-    return serializable ? answerNow() : port.readBarrier(call.timeoutMs, call.caller).then(answerNow, explain);
+    return serializable
+      ? answerNow()
+      : port.readBarrier(call.timeoutMs, call.caller).then(answerNow, rethrowAsGrpcError);
   }
 
   const range: UnaryMethod = (bytes, call) => {
     const request = decodeRequest(pb.RangeRequest, bytes);
     about(call, request.key);
     const error = checkRange(request);
-    if (error) fail(error);
+    if (error) throwEtcdError(error);
     return read(call, request.serializable, () => {
       call.caller.require((rights) => rights.mayRead(request));
       return answerRange({ machine: port.machine, headers, call }, request);
@@ -85,7 +96,7 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
   const txn: UnaryMethod = (bytes, call) => {
     const request = decodeRequest(pb.TxnRequest, bytes);
     about(call, firstKeyOf(request));
-    call.counted.isWrite = !isReadOnly(request);
+    call.counted.isWrite = !isReadOnlyTxn(request);
     if (call.counted.isWrite) {
       const changed = change({ kind: 'txn', request }, withRequestBytes(call, bytes.length), responseOf('txn'));
       return changed.then((response) => {
@@ -97,7 +108,7 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
     if (flaw) reject(call, flaw);
     return read(call, isSerializable(request), () => {
       const error = call.caller.denial((rights) => rights.mayTransact(request));
-      if (error) fail(error);
+      if (error) throwEtcdError(error);
       return answerTransaction({ machine: port.machine, headers, call }, request);
     });
   };
@@ -106,13 +117,13 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
     ['/etcdserverpb.KV/Range', range],
     [
       '/etcdserverpb.KV/Put',
-      unary({ request: { decode: (bytes) => decodePut(bytes, 0) }, response: pb.PutResponse }, (request, call) =>
+      unaryMethod({ request: { decode: (bytes) => decodePut(bytes, 0) }, response: pb.PutResponse }, (request, call) =>
         change({ kind: 'put', request }, about(call, request.key), responseOf('put')),
       ),
     ],
     [
       '/etcdserverpb.KV/DeleteRange',
-      unary({ request: pb.DeleteRangeRequest, response: pb.DeleteRangeResponse }, (request, call) =>
+      unaryMethod({ request: pb.DeleteRangeRequest, response: pb.DeleteRangeResponse }, (request, call) =>
         change({ kind: 'deleteRange', request }, about(call, request.key), (result) => {
           const response = responseOf('deleteRange')(result);
           call.counted.note('deletedKeys', Number(response.deleted));
@@ -123,7 +134,7 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
     ['/etcdserverpb.KV/Txn', txn],
     [
       '/etcdserverpb.KV/Compact',
-      unary({ request: pb.CompactionRequest, response: pb.CompactionResponse }, (request, call) => {
+      unaryMethod({ request: pb.CompactionRequest, response: pb.CompactionResponse }, (request, call) => {
         call.counted.compactsAt = Number(request.revision);
         return change({ kind: 'compact', request }, call, responseOf('compact'));
       }),
@@ -131,13 +142,13 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
   ];
 }
 
-function reject({ counted }: Call, flaw: EtcdError): never {
+function reject({ counted }: GrpcCall, flaw: EtcdError): never {
   if (flaw === etcdErrors.tooManyOps) counted.note('oversizedTransactions');
-  fail(flaw);
+  throwEtcdError(flaw);
 }
 
 /** Counts the call under the key's prefix. */
-function about<C extends Call>(call: C, key: Uint8Array | undefined): C {
+function about<C extends GrpcCall>(call: C, key: Uint8Array | undefined): C {
   if (key !== undefined) call.counted.prefix = prefixOfKey(key);
   return call;
 }
@@ -147,9 +158,9 @@ export function firstKeyOf({ compare, success, failure }: pb.TxnRequest): Uint8A
   return first !== undefined && 'key' in first ? first.key : compare[0]?.key;
 }
 
-function responseOf<K extends Operation['kind']>(kind: K): (result: OperationResult) => ResponseOf<K> {
+function responseOf<K extends KvOperation['kind']>(kind: K): (result: OperationResult) => ResponseOf<K> {
   return (result) => {
-    if (result.kind === 'error') fail(result.error);
+    if (result.kind === 'error') throwEtcdError(result.error);
     if (result.kind !== kind) throw new Error(`a ${kind} was answered with the result of a ${result.kind}`);
     return result.response as ResponseOf<K>;
   };

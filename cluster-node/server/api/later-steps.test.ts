@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { later } from './later-steps.ts';
+import { scheduleStep } from './later-steps.ts';
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -8,14 +8,14 @@ afterEach(() => {
 
 test('long reads get as much of a turn as the other work took, up to a millisecond', () => {
   let nowMs = 0;
-  const turns: (() => void)[] = [];
+  const slices: (() => void)[] = [];
   vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
-  vi.stubGlobal('setImmediate', (run: () => void) => turns.push(run));
-  for (let step = 0; step < 14; step++) later(() => (nowMs += 0.125));
+  vi.stubGlobal('setImmediate', (run: () => void) => slices.push(run));
+  for (let step = 0; step < 14; step++) scheduleStep(() => (nowMs += 0.125));
   const tookMs = [0, 0.5, 30, 0].map((otherWorkMs) => {
     const beganMs = (nowMs += otherWorkMs);
-    turns.shift()?.();
+    slices.shift()?.();
     return nowMs - beganMs;
   });
-  expect([tookMs, turns]).toEqual([[0.125, 0.5, 1, 0.125], []]);
+  expect([tookMs, slices]).toEqual([[0.125, 0.5, 1, 0.125], []]);
 });

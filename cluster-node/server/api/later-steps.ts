@@ -2,45 +2,45 @@
  * Runs the steps of all long reads in turn, for at most a millisecond in each turn of the event loop. So heartbeats and
  * small calls wait no longer for a thousand lists than for one.
  */
-import type { Steps } from '../../kv/steps.ts';
+import type { WorkSteps } from '../../kv/steps.ts';
 import { FairQueue, NO_CLIENT } from './fair-queue.ts';
 
 /**
  * A put needs four or five turns of the event loop, and waits in each. So reads get only as long as the node's other work
  * took since their last turn, within these limits.
  */
-const MIN_TURN_MS = 0.1;
-const MAX_TURN_MS = 1;
+const MIN_SLICE_MS = 0.1;
+const MAX_SLICE_MS = 1;
 
 const waiting = new FairQueue<() => void>();
-let isTurnDue = false;
+let isSliceDue = false;
 let askedAtMs = 0;
 
 /** `step` must not throw. Its `owner` takes turns with the other clients. */
-export function later(step: () => void, owner = NO_CLIENT): void {
+export function scheduleStep(step: () => void, owner = NO_CLIENT): void {
   waiting.push(owner, step);
-  if (!isTurnDue) askForTurn();
+  if (!isSliceDue) scheduleSlice();
 }
 
-function askForTurn(): void {
-  isTurnDue = true;
+function scheduleSlice(): void {
+  isSliceDue = true;
   askedAtMs = performance.now();
-  setImmediate(takeTurn);
+  setImmediate(runSlice);
 }
 
-function takeTurn(): void {
+function runSlice(): void {
   const nowMs = performance.now();
-  const untilMs = nowMs + Math.min(Math.max(nowMs - askedAtMs, MIN_TURN_MS), MAX_TURN_MS);
+  const untilMs = nowMs + Math.min(Math.max(nowMs - askedAtMs, MIN_SLICE_MS), MAX_SLICE_MS);
   for (let step = waiting.shift(); step; step = waiting.shift()) {
     step();
     if (performance.now() >= untilMs) break;
   }
-  isTurnDue = false;
-  if (waiting.size > 0) askForTurn();
+  isSliceDue = false;
+  if (waiting.size > 0) scheduleSlice();
 }
 
 /** Runs the first step now and the others later. */
-export function runSteps<Result>(steps: Steps<Result>, owner = NO_CLIENT): Result | Promise<Result> {
+export function runStepsDeferred<Result>(steps: WorkSteps<Result>, owner = NO_CLIENT): Result | Promise<Result> {
   const first = steps.next();
   if (first.done) return first.value;
   return new Promise((resolve, reject) => {
@@ -48,11 +48,11 @@ export function runSteps<Result>(steps: Steps<Result>, owner = NO_CLIENT): Resul
       try {
         const step = steps.next();
         if (step.done) resolve(step.value);
-        else later(next, owner);
+        else scheduleStep(next, owner);
       } catch (error) {
         reject(error);
       }
     };
-    later(next, owner);
+    scheduleStep(next, owner);
   });
 }

@@ -1,6 +1,10 @@
 /** Who was granted each lease, or renewed it last, through this node. That is not replicated, and not kept on disk. */
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
-import { type InspectionAnswer, type InspectionRequest, leaseIdOf } from '../../shared/contract/clients/inspection.ts';
+import {
+  type InspectionAnswer,
+  type InspectionRequest,
+  parseLeaseId,
+} from '../../shared/contract/clients/inspection.ts';
 import type { Lease } from '../../kv/leases.ts';
 import type { NodePort } from './port.ts';
 
@@ -22,7 +26,7 @@ export function leaseClients(
   request: InspectionRequest<'LeaseClients'>,
 ): InspectionAnswer<'LeaseClients'> {
   const known = request.leases.flatMap((id) => {
-    const client = leaseClientOf(port, leaseIdOf(id));
+    const client = leaseClientOf(port, parseLeaseId(id));
     return client ? [{ lease: id, client }] : [];
   });
   return { known };

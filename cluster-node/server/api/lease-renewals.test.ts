@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { Operation } from '../../kv/command.ts';
+import type { KvOperation } from '../../kv/command.ts';
 import { Leases } from '../../kv/leases.ts';
 import { LeaseRenewals } from './lease-renewals.ts';
 import type { NodePort } from './port.ts';
@@ -10,7 +10,7 @@ afterEach(() => void vi.useRealTimers());
 function renewalsOnHeldLog(port: object = {}, isCrowded = false) {
   const proposed: unknown[] = [];
   const decide: (() => void)[] = [];
-  const propose = ({ request }: Operation) =>
+  const propose = ({ request }: KvOperation) =>
     new Promise((resolve) => {
       proposed.push(request);
       decide.push(() => resolve({ kind: 'leaseRenew', response: { header: { revision: 1n }, seconds: [10, 20] } }));

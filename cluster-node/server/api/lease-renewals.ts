@@ -16,7 +16,7 @@ const PROPOSAL_MS = 7000;
 /** No lease has this ID. */
 export const NO_LEASE = 0n;
 
-export interface Renewal {
+export interface LeaseRenewal {
   /** The lease's remaining time; null: it does not exist, or is left to expire. */
   readonly seconds: number | null;
   readonly revision: bigint;
@@ -45,7 +45,7 @@ export class LeaseRenewals {
   }
 
   /** Rejects with NodeUnavailableError. */
-  async renew(id: bigint): Promise<Renewal> {
+  async renew(id: bigint): Promise<LeaseRenewal> {
     const port = this.#port;
     if (port.takenBackTo > 0 && this.#originOf(id) !== 'since') {
       // This node may lag: it may lack the restored state, or a new lease with the same id.

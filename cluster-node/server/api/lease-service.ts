@@ -7,19 +7,26 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeMessage } from '../../shared/basics/encode-message.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { checkOperation } from '../../kv/check.ts';
-import type { Operation } from '../../kv/command.ts';
+import type { KvOperation } from '../../kv/command.ts';
 import type { OperationResult } from '../../kv/execute.ts';
-import { decodeRequest, explain, fail, Headers, tryAnotherNode, unary } from './calls.ts';
+import {
+  decodeRequest,
+  rethrowAsGrpcError,
+  throwEtcdError,
+  ResponseHeaders,
+  tryAnotherNodeError,
+  unaryMethod,
+} from './calls.ts';
 import { leasedKeys, leaseOwner, noteRevocation } from './conflicts.ts';
-import { type Conversation, type ConversationMethod, noRoom, type Speaker } from './grpc-conversation.ts';
+import { type BidiHandler, type BidiMethod, budgetExhaustedError, type BidiStream } from './grpc-conversation.ts';
 import { tooManyRequests } from './grpc-frame.ts';
-import type { Call, UnaryMethod } from './grpc-server.ts';
+import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
 import { noteLeaseClient } from './lease-clients.ts';
-import { LeaseRenewals, NO_LEASE, type Renewal } from './lease-renewals.ts';
+import { LeaseRenewals, NO_LEASE, type LeaseRenewal } from './lease-renewals.ts';
 import type { NodePort } from './port.ts';
 import type { FairSharing } from './fair-sharing.ts';
-import { settled } from './settled.ts';
-import { proposePermitted } from './propose-permitted.ts';
+import { waitUntilApplied } from './settled.ts';
+import { authorizeAndPropose } from './propose-permitted.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
 
 /** Approximate overhead per key in an answer, including the memory needed to build it. */
@@ -28,16 +35,16 @@ const KEY_OVERHEAD_BYTES = 128;
 const NO_LEASE_SECONDS = -1n;
 
 export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
-  const headers = new Headers(port);
+  const headers = new ResponseHeaders(port);
 
-  async function change(operation: Operation, call: Call): Promise<OperationResult> {
+  async function change(operation: KvOperation, call: GrpcCall): Promise<OperationResult> {
     const error = checkOperation(operation);
-    if (error) fail(error);
-    const result = await proposePermitted(port, operation, call).catch(explain);
-    return result.kind === 'error' ? fail(result.error) : result;
+    if (error) throwEtcdError(error);
+    const result = await authorizeAndPropose(port, operation, call).catch(rethrowAsGrpcError);
+    return result.kind === 'error' ? throwEtcdError(result.error) : result;
   }
 
-  const grant = async ({ ID, TTL }: pb.LeaseGrantRequest, call: Call): Promise<pb.LeaseGrantResponse> => {
+  const grant = async ({ ID, TTL }: pb.LeaseGrantRequest, call: GrpcCall): Promise<pb.LeaseGrantResponse> => {
     const shortest = BigInt(port.minLeaseSeconds);
     const request = { ID: ID === 0n ? randomId() : ID, TTL: TTL < shortest ? shortest : TTL };
     const result = await change({ kind: 'leaseGrant', request, grantor: call.caller.author() }, call);
@@ -46,7 +53,7 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
     return headers.complete(result.response);
   };
 
-  const revoke = async (request: pb.LeaseRevokeRequest, call: Call): Promise<pb.LeaseRevokeResponse> => {
+  const revoke = async (request: pb.LeaseRevokeRequest, call: GrpcCall): Promise<pb.LeaseRevokeResponse> => {
     const owner = leaseOwner(port, request.ID);
     const { count, prefix } = leasedKeys(port, request.ID);
     const result = await change({ kind: 'leaseRevoke', request }, call);
@@ -58,10 +65,10 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
 
   const timeToLive = async (
     { ID, keys }: pb.LeaseTimeToLiveRequest,
-    call: Call,
+    call: GrpcCall,
   ): Promise<pb.LeaseTimeToLiveResponse> => {
-    await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
-    await settled(port, call.timeoutMs);
+    await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
+    await waitUntilApplied(port, call.timeoutMs);
     const { leases } = port.machine;
     call.caller.require((rights) => !keys || rights.mayReadLease(ID));
     const lease = leases.get(ID);
@@ -73,9 +80,9 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
     return { header, ID, TTL, grantedTTL: BigInt(lease.ttl), keys: attached };
   };
 
-  const list = async (call: Call): Promise<pb.LeaseLeasesResponse> => {
-    await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
-    await settled(port, call.timeoutMs);
+  const list = async (call: GrpcCall): Promise<pb.LeaseLeasesResponse> => {
+    await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
+    await waitUntilApplied(port, call.timeoutMs);
     const { leases } = port.machine;
     call.caller.require((rights) => [...leases.all()].every(({ id }) => rights.mayReadLease(id)));
     if (!call.keepAnswer(leases.size * 16)) throw tooManyRequests();
@@ -85,19 +92,19 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
   return [
     [
       '/etcdserverpb.Lease/LeaseGrant',
-      unary({ request: pb.LeaseGrantRequest, response: pb.LeaseGrantResponse }, grant),
+      unaryMethod({ request: pb.LeaseGrantRequest, response: pb.LeaseGrantResponse }, grant),
     ],
     [
       '/etcdserverpb.Lease/LeaseRevoke',
-      unary({ request: pb.LeaseRevokeRequest, response: pb.LeaseRevokeResponse }, revoke),
+      unaryMethod({ request: pb.LeaseRevokeRequest, response: pb.LeaseRevokeResponse }, revoke),
     ],
     [
       '/etcdserverpb.Lease/LeaseTimeToLive',
-      unary({ request: pb.LeaseTimeToLiveRequest, response: pb.LeaseTimeToLiveResponse }, timeToLive),
+      unaryMethod({ request: pb.LeaseTimeToLiveRequest, response: pb.LeaseTimeToLiveResponse }, timeToLive),
     ],
     [
       '/etcdserverpb.Lease/LeaseLeases',
-      unary({ request: pb.LeaseLeasesRequest, response: pb.LeaseLeasesResponse }, (_, call) => list(call)),
+      unaryMethod({ request: pb.LeaseLeasesRequest, response: pb.LeaseLeasesResponse }, (_, call) => list(call)),
     ],
   ];
 }
@@ -112,11 +119,11 @@ type Pacing = Pick<KeepAliveParts, 'isOverLimit' | 'paceOf'> & { readonly isCrow
 export function keepAliveMethods(
   port: NodePort,
   { isOverLimit = () => false, paceOf = () => 'immediate', isCrowded }: Partial<Pacing> = {},
-): [string, ConversationMethod][] {
-  const headers = new Headers(port);
+): [string, BidiMethod][] {
+  const headers = new ResponseHeaders(port);
   const patient = new LeaseRenewals(port, { isPatient: true }, isCrowded);
   const impatient = new LeaseRenewals(port, { isPatient: false }, isCrowded);
-  const keepAlive: ConversationMethod = (speaker) =>
+  const keepAlive: BidiMethod = (speaker) =>
     new KeepAliveStream({
       port,
       speaker,
@@ -130,8 +137,8 @@ export function keepAliveMethods(
 
 interface KeepAliveParts {
   readonly port: NodePort;
-  readonly speaker: Speaker;
-  readonly headers: Headers;
+  readonly speaker: BidiStream;
+  readonly headers: ResponseHeaders;
   readonly renewals: LeaseRenewals;
   /** Counts a renewal against the operator's limits. */
   readonly isOverLimit: (client: Client) => boolean;
@@ -152,14 +159,14 @@ const ID_BYTES = 32;
 const REDIRECT_DELAY_MS = 100;
 
 /** All leases that this node does not know are paced as one lease, `NO_LEASE`. */
-class KeepAliveStream implements Conversation {
+class KeepAliveStream implements BidiHandler {
   readonly #parts: KeepAliveParts;
   /** The number of renewals that a limit or fair sharing is delaying, by lease. */
   readonly #delayed = new Map<bigint, number>();
   /** Unknown leases whose renewals were dropped. They may exist, because this node may lag. */
   readonly #unverified: bigint[] = [];
   #redirect: NodeJS.Timeout | undefined;
-  #underWay = 0;
+  #inFlight = 0;
   #hasEnded = false;
 
   constructor(parts: KeepAliveParts) {
@@ -180,7 +187,7 @@ class KeepAliveStream implements Conversation {
     // A delay slows down a client that renews in a loop, but costs it no lease.
     if (!isDropped) return this.#renew(ID, pacedId);
     if (pacedId === NO_LEASE) {
-      if (!speaker.room.take(ID_BYTES)) throw noRoom();
+      if (!speaker.room.take(ID_BYTES)) throw budgetExhaustedError();
       this.#unverified.push(ID);
     }
     counted.isLimited = isOverLimit;
@@ -189,7 +196,7 @@ class KeepAliveStream implements Conversation {
 
   onEnd(): void {
     this.#hasEnded = true;
-    if (this.#underWay === 0) this.#parts.speaker.end();
+    if (this.#inFlight === 0) this.#parts.speaker.end();
   }
 
   onClose(): void {
@@ -200,7 +207,8 @@ class KeepAliveStream implements Conversation {
   #redirectIfBacklogged(): void {
     const { port, speaker } = this.#parts;
     this.#redirect = undefined;
-    if (port.isDiskBacklogged && port.status().believedLeader !== port.self.memberSlot) speaker.fail(tryAnotherNode());
+    if (port.isDiskBacklogged && port.status().believedLeader !== port.self.memberSlot)
+      speaker.fail(tryAnotherNodeError());
   }
 
   /** With `pacedId`, the renewal is delayed. */
@@ -208,17 +216,17 @@ class KeepAliveStream implements Conversation {
     const { port, speaker, renewals } = this.#parts;
     const askedAtMs = performance.now();
     speaker.caller.require((rights) => rights.mayWriteLease(ID));
-    if (!speaker.room.take(RENEWAL_BYTES)) throw noRoom();
+    if (!speaker.room.take(RENEWAL_BYTES)) throw budgetExhaustedError();
     noteLeaseClient(port, ID, speaker.counted.who.client);
-    this.#underWay += 1;
+    this.#inFlight += 1;
     const renewed = pacedId === undefined ? renewals.renew(ID) : this.#renewLater(ID, pacedId);
-    void renewed.catch(explain).then(
+    void renewed.catch(rethrowAsGrpcError).then(
       ({ seconds, revision }) => this.#answer(ID, { seconds: leftOf(seconds, askedAtMs), revision }),
       (error: unknown) => speaker.fail(error),
     );
   }
 
-  async #renewLater(ID: bigint, pacedId: bigint): Promise<Renewal> {
+  async #renewLater(ID: bigint, pacedId: bigint): Promise<LeaseRenewal> {
     const { port, speaker, renewals } = this.#parts;
     this.#delayed.set(pacedId, (this.#delayed.get(pacedId) ?? 0) + 1);
     await sleep(Math.min(MAX_RENEWAL_DELAY_MS, 100 * (port.machine.leases.get(ID)?.ttl ?? 1)));
@@ -242,10 +250,10 @@ class KeepAliveStream implements Conversation {
     const { speaker } = this.#parts;
     if (!speaker.isOpen) return;
     speaker.room.give(RENEWAL_BYTES);
-    this.#underWay -= 1;
+    this.#inFlight -= 1;
     speaker.counted.answered(null);
     this.#respond(ID, result);
-    if (this.#hasEnded && this.#underWay === 0) speaker.end();
+    if (this.#hasEnded && this.#inFlight === 0) speaker.end();
   }
 
   #respond(ID: bigint, { seconds, revision }: { seconds: number; revision: bigint }): void {

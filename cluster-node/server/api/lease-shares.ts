@@ -1,7 +1,7 @@
 /** How much of the quota each client's leases take. A leak of leases must not stop the puts of other clients. */
 import { applicationOf, type Client, clientKey } from '../../shared/contract/clients/client-calls.ts';
-import type { Holding } from '../../shared/contract/clients/holdings.ts';
-import { authorIn } from '../../shared/contract/clients/stamp.ts';
+import type { ClientResourceUse } from '../../shared/contract/clients/holdings.ts';
+import { parseAuthor } from '../../shared/contract/clients/stamp.ts';
 import type { NodePort } from './port.ts';
 
 /** An application whose leases take this share of the quota is reported. */
@@ -12,7 +12,7 @@ const RECOUNT_MS = 250;
 
 type Port = Pick<NodePort, 'machine' | 'quotaBytes'>;
 
-export class LeaseShares {
+export class ClientLeaseQuotas {
   readonly #port: Port;
   /** Keyed by the machine's entry for a grantor. null: the grantor is not a client. */
   readonly #clients = new WeakMap<object, Client | null>();
@@ -34,7 +34,7 @@ export class LeaseShares {
   }
 
   /** Only the leases. */
-  holdings(): Holding[] {
+  holdings(): ClientResourceUse[] {
     const { machine, quotaBytes } = this.#port;
     const grantors = [...machine.leases.grantors.values()].flatMap((grantor) => {
       const client = this.#clientOf(grantor);
@@ -43,7 +43,7 @@ export class LeaseShares {
     return [...Map.groupBy(grantors, ({ client }) => applicationOf(client)).values()].flatMap((same) => {
       const allBytes = same.reduce((sum, { bytes }) => sum + bytes, 0);
       const isExcessive = allBytes > EXCESSIVE_RATIO * (quotaBytes ?? Infinity);
-      return same.map(({ client, leases, bytes }): Holding => {
+      return same.map(({ client, leases, bytes }): ClientResourceUse => {
         const row = { ...client, connections: 0, watches: 0, leases, bufferedBytes: 0 };
         return isExcessive && 2 * bytes * same.length >= allBytes ? { ...row, excessive: ['leases'] } : row;
       });
@@ -53,7 +53,7 @@ export class LeaseShares {
   #clientOf(grantor: { readonly author: string | null }): Client | null {
     const known = this.#clients.get(grantor);
     if (known !== undefined) return known;
-    const author = grantor.author === null ? null : authorIn(grantor.author);
+    const author = grantor.author === null ? null : parseAuthor(grantor.author);
     const client =
       author?.kind === 'client'
         ? { address: author.address, certificate: author.certificate, user: author.user }

@@ -4,8 +4,8 @@ import { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
 import { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import { MethodMeter } from '../../monitoring/metrics/clients/method-meter.ts';
 import { ClientLimits } from './client-limits.ts';
-import type { Call } from './grpc-server.ts';
-import { LimitGate } from './limit-gate.ts';
+import type { GrpcCall } from './grpc-server.ts';
+import { RateLimitGate } from './limit-gate.ts';
 import type { NodePort } from './port.ts';
 
 const REFUSED = 'etcdserver: too many requests';
@@ -20,24 +20,29 @@ function limitedTo(rate: number, port: object = {}) {
   const limits = new ClientLimits(meter.nowMs, () => {});
   const order = { client: 'shop', rate, ttlMs: 600_000, version: 1 };
   limits.set(order);
-  const gate = new LimitGate({ port: port as NodePort, limits, maxDelayedBytes: 160 * 16_384, idleLatencyMs: () => 0 });
+  const gate = new RateLimitGate({
+    port: port as NodePort,
+    limits,
+    maxDelayedBytes: 160 * 16_384,
+    idleLatencyMs: () => 0,
+  });
   const method = new MethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true });
   const served: string[] = [];
   const errors: string[] = [];
   const timeouts: number[] = [];
-  const put = (key: string, { address = '10.0.0.1', ...options }: Partial<Call> & { address?: string } = {}) => {
+  const put = (key: string, { address = '10.0.0.1', ...options }: Partial<GrpcCall> & { address?: string } = {}) => {
     const counted = new CountedCall(meter, method, {
       key: address,
       client: { address, certificate: 'shop', user: null },
     });
     const request = pb.PutRequest.encode(pb.PutRequest.fromPartial({ key: Buffer.from(key) })).finish();
-    const serve = (_: Uint8Array, { timeoutMs }: Call) => {
+    const serve = (_: Uint8Array, { timeoutMs }: GrpcCall) => {
       served.push(key);
       timeouts.push(timeoutMs);
       counted.succeeded();
       return request;
     };
-    const call = { counted, timeoutMs: 7000, clientTimeoutMs: Infinity, ...options } as Call;
+    const call = { counted, timeoutMs: 7000, clientTimeoutMs: Infinity, ...options } as GrpcCall;
     gate.unary(serve, request, call).catch((error: Error) => errors.push(error.message));
     return counted;
   };
@@ -157,7 +162,7 @@ async function revokeRepeatedly(lease: object | undefined) {
         counted: new CountedCall(meter, method, who),
         caller: { isPatient: true },
         timeoutMs: 500,
-      } as Call;
+      } as GrpcCall;
       return gate.unary(serve, pb.LeaseRevokeRequest.encode({ ID: BigInt(at + 1) }).finish(), call);
     });
     await Promise.all([Promise.allSettled(answers), pass(1000)]);

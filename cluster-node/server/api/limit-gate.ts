@@ -3,17 +3,17 @@
  * or the queue is full. A release passes at once, even a block: other clients wait for the lock that it frees.
  */
 import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
-import { isEssential } from './call-counting.ts';
-import type { Caller } from './caller.ts';
-import { explain, tryAnotherNode } from './calls.ts';
+import { isEssentialMethod } from './call-counting.ts';
+import type { ApiCaller } from './caller.ts';
+import { rethrowAsGrpcError, tryAnotherNodeError } from './calls.ts';
 import type { ClientLimits } from './client-limits.ts';
-import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
+import type { BidiHandler, BidiMethod, BidiStream } from './grpc-conversation.ts';
 import { tooManyRequests } from './grpc-frame.ts';
-import type { Answer, Call, UnaryMethod } from './grpc-server.ts';
+import type { GrpcResponse, GrpcCall, UnaryMethod } from './grpc-server.ts';
 import type { StreamingMethod } from './grpc-stream.ts';
-import { CATCH_UP_MS, heardAfter } from './guard.ts';
-import { LimitQueue, type WaitResult } from './limit-queue.ts';
-import { lookUp, type Removed, readLimitedRequest } from './limited-request.ts';
+import { CATCH_UP_TIMEOUT_MS, bufferUntilReady } from './guard.ts';
+import { RateLimitQueue, type WaitResult } from './limit-queue.ts';
+import { lookUpOwnership, type RemovalTarget, readLimitedRequest } from './limited-request.ts';
 import type { NodePort } from './port.ts';
 
 /** A client that retries without a pause would otherwise load the node as much with refusals as with requests. */
@@ -38,24 +38,24 @@ interface GateParts {
 }
 
 interface LimitedCall {
-  readonly caller: Caller;
+  readonly caller: ApiCaller;
   readonly counted: CountedCall;
   readonly deadlineMs: number;
   /** The memory that it holds while it waits. Infinity: it cannot wait. */
   readonly bytes: number;
 }
 
-export class LimitGate {
+export class RateLimitGate {
   readonly #parts: GateParts;
-  readonly #queue: LimitQueue;
+  readonly #queue: RateLimitQueue;
   readonly #attempts = new Allowance(ATTEMPTS_PER_KEY);
   readonly #retries = new Allowance(RETRIES_PER_CLIENT);
   /** Invariant: these have not begun, so they cover every write that precedes a request which joins them. */
-  readonly #nextBarriers = new Map<Caller['isPatient'], Promise<void>>();
+  readonly #nextBarriers = new Map<ApiCaller['isPatient'], Promise<void>>();
 
   constructor(parts: GateParts) {
     this.#parts = parts;
-    this.#queue = new LimitQueue(parts.limits, parts.maxDelayedBytes);
+    this.#queue = new RateLimitQueue(parts.limits, parts.maxDelayedBytes);
   }
 
   /** Sends the delayed requests to another node. */
@@ -64,7 +64,7 @@ export class LimitGate {
   }
 
   /** For a client that has a limit. The node's own timeout begins when the request is admitted. */
-  async unary(method: UnaryMethod, request: Uint8Array, call: Call): Promise<Answer> {
+  async unary(method: UnaryMethod, request: Uint8Array, call: GrpcCall): Promise<GrpcResponse> {
     const { caller, counted, clientTimeoutMs = call.timeoutMs } = call;
     const deadlineMs = counted.startedAtMs + clientTimeoutMs;
     const bytes = call.mayWait === false ? Infinity : (call.room?.takenBytes ?? request.length);
@@ -85,11 +85,11 @@ export class LimitGate {
   }
 
   /** Streams of watches and renewals are charged for each message by their services. */
-  conversation(method: ConversationMethod, speaker: Speaker): Conversation {
+  conversation(method: BidiMethod, speaker: BidiStream): BidiHandler {
     const { limits } = this.#parts;
     const { counted } = speaker;
     if (!limits.appliesTo(counted.who.client)) return method(speaker);
-    if (limits.blocks(counted.who.client) && !isEssential(counted.method)) {
+    if (limits.blocks(counted.who.client) && !isEssentialMethod(counted.method)) {
       counted.isLimited = true;
       limits.noteFailure(counted.who.client);
       refuseLater(counted.deadlineMs).catch((error: unknown) => speaker.fail(error));
@@ -97,10 +97,14 @@ export class LimitGate {
     }
     const conversation = method(speaker);
     if (counted.method.type === 'bidi_stream') return conversation;
-    let delayed: Conversation | undefined;
+    let delayed: BidiHandler | undefined;
     return {
       onMessage: (request) => {
-        delayed ??= heardAfter(this.#admitOrRefuse(request, speaker, speaker.room.takenBytes), speaker, conversation);
+        delayed ??= bufferUntilReady(
+          this.#admitOrRefuse(request, speaker, speaker.room.takenBytes),
+          speaker,
+          conversation,
+        );
         delayed.onMessage(request);
       },
       onDrained: () => conversation.onDrained?.(),
@@ -120,7 +124,11 @@ export class LimitGate {
     return true;
   }
 
-  async #admitOrRefuse(request: Uint8Array, { caller, counted }: Pick<Call, 'caller' | 'counted'>, heldBytes: number) {
+  async #admitOrRefuse(
+    request: Uint8Array,
+    { caller, counted }: Pick<GrpcCall, 'caller' | 'counted'>,
+    heldBytes: number,
+  ) {
     const { deadlineMs } = counted;
     const bytes = heldBytes + request.length;
     return (await this.#admit(request, { caller, counted, deadlineMs, bytes })) ? undefined : refuseLater(deadlineMs);
@@ -139,20 +147,20 @@ export class LimitGate {
     const result = await new Promise<WaitResult>((settle) => {
       this.#queue.add({ counted, flow, bytes, startByMs, settle });
     });
-    if (result === 'closed') throw tryAnotherNode();
+    if (result === 'closed') throw tryAnotherNodeError();
     if (result === 'admitted') counted.admitted();
     else limits.noteFailure(client);
     return result === 'admitted';
   }
 
-  async #isRelease(removes: readonly Removed[], { caller, counted, deadlineMs }: LimitedCall): Promise<boolean> {
+  async #isRelease(removes: readonly RemovalTarget[], { caller, counted, deadlineMs }: LimitedCall): Promise<boolean> {
     const { port } = this.#parts;
-    const find = () => removes.flatMap((removed) => lookUp(port, counted.who.client, removed) ?? []);
+    const find = () => removes.flatMap((removed) => lookUpOwnership(port, counted.who.client, removed) ?? []);
     const areHeld = (all: ReturnType<typeof find>) => all.length > 0 && all.every(({ isHeld }) => isHeld);
     let found = find();
     if (found.length < removes.length || !areHeld(found)) {
       // The client may have taken the lock through another node, and this node may not have applied that yet.
-      await this.#catchUp(caller).catch(explain);
+      await this.#catchUp(caller).catch(rethrowAsGrpcError);
       if (performance.now() >= deadlineMs) return false;
       found = find();
     }
@@ -160,14 +168,14 @@ export class LimitGate {
     return areHeld(found) && (found.every(({ id }) => this.#attempts.take(`${key} ${id}`)) || this.#retries.take(key));
   }
 
-  #catchUp({ isPatient }: Caller): Promise<void> {
+  #catchUp({ isPatient }: ApiCaller): Promise<void> {
     const barrier =
       this.#nextBarriers.get(isPatient) ??
       new Promise<void>((resolve) => {
         setTimeout(resolve, BARRIER_INTERVAL_MS).unref();
       }).then(() => {
         this.#nextBarriers.delete(isPatient);
-        return this.#parts.port.readBarrier(CATCH_UP_MS, { isPatient });
+        return this.#parts.port.readBarrier(CATCH_UP_TIMEOUT_MS, { isPatient });
       });
     this.#nextBarriers.set(isPatient, barrier);
     return barrier;

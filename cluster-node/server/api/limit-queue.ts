@@ -13,7 +13,7 @@ const TICK_MS = 25;
 /** `refused`: its time is up, the queue is full, or its client is blocked or gone. `closed`: the node is stopping. */
 export type WaitResult = 'admitted' | 'refused' | 'closed';
 
-export interface Waiter {
+export interface QueuedRequest {
   readonly counted: Pick<CountedCall, 'who' | 'counts'>;
   /** Requests of one flow are admitted in order. */
   readonly flow: string;
@@ -25,7 +25,7 @@ export interface Waiter {
 
 interface Flow {
   readonly memory: FairBudget;
-  readonly waiters: Set<Waiter>;
+  readonly waiters: Set<QueuedRequest>;
 }
 
 interface WaitingClient {
@@ -34,7 +34,7 @@ interface WaitingClient {
   readonly flows: Map<string, Flow>;
 }
 
-export class LimitQueue {
+export class RateLimitQueue {
   readonly #limits: ClientLimits;
   readonly #memory: FairBudget;
   /** Invariant: no client or flow in it is empty. The first entries are served next. */
@@ -46,7 +46,7 @@ export class LimitQueue {
     this.#memory = new FairBudget(maxBytes, 15);
   }
 
-  add(waiter: Waiter): void {
+  add(waiter: QueuedRequest): void {
     const { key, client } = waiter.counted.who;
     const owner: WaitingClient = this.#clients.get(key) ?? { client, memory: this.#memory.part(), flows: new Map() };
     const flow = owner.flows.get(waiter.flow) ?? { memory: owner.memory.part(), waiters: new Set() };
@@ -95,7 +95,7 @@ export class LimitQueue {
     }
   }
 
-  #settle(waiter: Waiter, result: WaitResult): void {
+  #settle(waiter: QueuedRequest, result: WaitResult): void {
     const { key } = waiter.counted.who;
     const flows = this.#clients.get(key)?.flows;
     const flow = flows?.get(waiter.flow);

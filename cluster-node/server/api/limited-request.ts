@@ -1,6 +1,6 @@
 /** Reads what a limit must know about a request: its flow, and whether it releases something that its client holds. */
 import { crc32 } from 'node:zlib';
-import { type Client, identityOf } from '../../shared/contract/clients/client-calls.ts';
+import { type Client, clientIdentityOf } from '../../shared/contract/clients/client-calls.ts';
 import * as election from '../../shared/contract/etcd/election.ts';
 import * as lock from '../../shared/contract/etcd/lock.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
@@ -11,12 +11,12 @@ import { leaseClientOf } from './lease-clients.ts';
 import type { NodePort } from './port.ts';
 
 /** A lease's ID, or a key. */
-export type Removed = bigint | Uint8Array;
+export type RemovalTarget = bigint | Uint8Array;
 
 interface Subject {
   readonly key?: Uint8Array | undefined;
   /** Missing: the request does more than remove single keys or a lease. */
-  readonly removes?: readonly Removed[];
+  readonly removes?: readonly RemovalTarget[];
 }
 
 /** A lock or a registration has few keys. Each costs a lookup before the limit applies. */
@@ -38,7 +38,10 @@ const readers: Readonly<Record<string, (request: Uint8Array) => Subject>> = {
 };
 
 /** A flow is one method under one key prefix. */
-export function readLimitedRequest(method: string, request: Uint8Array): { flow: string; removes: readonly Removed[] } {
+export function readLimitedRequest(
+  method: string,
+  request: Uint8Array,
+): { flow: string; removes: readonly RemovalTarget[] } {
   try {
     const { key, removes = [] } = readers[method]?.(request) ?? {};
     return { flow: key ? `${method} ${prefixOfKey(key)}` : method, removes };
@@ -54,7 +57,7 @@ function subjectOfTransaction(txn: pb.TxnRequest): Subject {
   const operations = [...txn.success, ...txn.failure];
   if (operations.length > MAX_RELEASE_OPERATIONS || txn.compare.some(({ rangeEnd }) => rangeEnd.length > 0))
     return { key };
-  const removes: Removed[] = [];
+  const removes: RemovalTarget[] = [];
   for (const { request } of operations) {
     if (request?.$case !== 'requestDeleteRange' && request?.$case !== 'requestRange') return { key };
     if (request.value.rangeEnd.length > 0) return { key };
@@ -67,7 +70,11 @@ function subjectOfTransaction(txn: pb.TxnRequest): Subject {
  * A client holds the leases that its application has granted or renews, and the keys that are attached to them. A lease
  * of unknown origin may be its own. `id` differs each time that a lock is taken. null: no such key or lease exists here.
  */
-export function lookUp(port: NodePort, client: Client, removed: Removed): { id: string; isHeld: boolean } | null {
+export function lookUpOwnership(
+  port: NodePort,
+  client: Client,
+  removed: RemovalTarget,
+): { id: string; isHeld: boolean } | null {
   if (typeof removed === 'bigint')
     return port.machine.leases.get(removed) ? { id: `${removed}`, isHeld: holdsLease(port, client, removed) } : null;
   const result = port.machine.range(pb.RangeRequest.fromPartial({ key: removed, keysOnly: true }));
@@ -79,6 +86,7 @@ export function lookUp(port: NodePort, client: Client, removed: Removed): { id: 
 function holdsLease(port: NodePort, client: Client, id: bigint): boolean {
   const owner = leaseOwner(port, id);
   return (
-    owner === null || [owner, leaseClientOf(port, id)].some((one) => one && identityOf(one) === identityOf(client))
+    owner === null ||
+    [owner, leaseClientOf(port, id)].some((one) => one && clientIdentityOf(one) === clientIdentityOf(client))
   );
 }

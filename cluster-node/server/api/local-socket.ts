@@ -6,10 +6,10 @@ import { chmodSync, lstatSync, rmSync } from 'node:fs';
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 
-const CONNECTIONS_AT_MOST = 64;
+const MAX_CONNECTIONS = 64;
 const accepted = new WeakSet<Socket>();
 
-export function isLocal(socket: Socket): boolean {
+export function isLocalSocket(socket: Socket): boolean {
   return accepted.has(socket);
 }
 
@@ -20,7 +20,7 @@ export async function listenLocally(path: string, onSocket: (socket: Socket) => 
     accepted.add(socket);
     onSocket(socket.on('error', () => undefined));
   });
-  server.maxConnections = CONNECTIONS_AT_MOST;
+  server.maxConnections = MAX_CONNECTIONS;
   // Until its mode is set, the node's umask keeps others out.
   await once(server.listen(path), 'listening');
   chmodSync(path, 0o600);

@@ -9,20 +9,20 @@ import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
 import { DEFAULT_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import type { AuthorText } from '../../shared/contract/clients/stamp.ts';
-import type { Operation } from '../../kv/command.ts';
+import type { KvOperation } from '../../kv/command.ts';
 import { etcdErrors, grpcCode } from '../../kv/errors.ts';
 import type { KeyRange } from '../../kv/store.ts';
 import type { Watcher } from '../../kv/watches.ts';
-import type { Caller } from './caller.ts';
-import { explain, fail, failAfterWrite } from './calls.ts';
+import type { ApiCaller } from './caller.ts';
+import { rethrowAsGrpcError, throwEtcdError, failAfterWrite } from './calls.ts';
 import type { ClientCall, NodePort } from './port.ts';
-import { proposePermitted } from './propose-permitted.ts';
+import { authorizeAndPropose } from './propose-permitted.ts';
 
 const PROPOSAL_MS = 7000;
 /** Length of the lease for a client that supplied none. Nobody renews it. */
 const OWN_LEASE_SECONDS = 60n;
 
-export interface Waiter {
+export interface LockWaiter {
   readonly key: Uint8Array;
   readonly createRevision: bigint;
   readonly lease: bigint;
@@ -40,7 +40,7 @@ export class LockQueue {
   /** Throws GrpcError for an invalid token. */
   constructor(
     port: NodePort,
-    caller: Pick<Caller, 'user' | 'author' | 'isPatient'>,
+    caller: Pick<ApiCaller, 'user' | 'author' | 'isPatient'>,
     { maxRequestBytes = DEFAULT_REQUEST_BYTES, call }: { maxRequestBytes?: number; call?: ClientCall } = {},
   ) {
     this.#port = port;
@@ -61,7 +61,7 @@ export class LockQueue {
     { name, lease, value }: { name: Uint8Array; lease: bigint; value?: Uint8Array },
     signal: AbortSignal,
     onPlaced?: () => void,
-  ): Promise<Waiter> {
+  ): Promise<LockWaiter> {
     const under = lease === 0n ? await this.#grant() : lease;
     const key = Buffer.concat([prefixOf(name), Buffer.from(under.toString(16))]);
     const put = pb.PutRequest.fromPartial({ key, lease: under, ...(value && { value }) });
@@ -77,7 +77,7 @@ export class LockQueue {
     try {
       if (known && value && Buffer.compare(known.value, value) !== 0) await this.proclaim(place, value);
       onPlaced?.();
-      const hasWaited = await this.#waitForTurn(name, createRevision, signal);
+      const hasWaited = await this.#waitForLock(name, createRevision, signal);
       // A lagging node may see the caller's turn come although the lease has since ended and another client holds the
       // lock.
       if (hasWaited) await this.catchUp();
@@ -90,29 +90,29 @@ export class LockQueue {
       throw error;
     }
     if (this.#range({ key }).every((one) => one.createRevision !== createRevision))
-      fail({ code: 2, message: 'mutex: session is expired' });
+      throwEtcdError({ code: 2, message: 'mutex: session is expired' });
     return place;
   }
 
   /** Changes the value of a place that is still held. Throws GrpcError. */
-  async proclaim({ key, createRevision, lease }: Waiter, value: Uint8Array): Promise<void> {
+  async proclaim({ key, createRevision, lease }: LockWaiter, value: Uint8Array): Promise<void> {
     const { succeeded } = await this.txn({
       compare: [createdAt(key, createRevision)],
       success: [{ request: { $case: 'requestPut', value: pb.PutRequest.fromPartial({ key, value, lease }) } }],
       failure: [],
     });
-    if (!succeeded) fail({ code: grpcCode.unknown, message: 'election: not leader' });
+    if (!succeeded) throwEtcdError({ code: grpcCode.unknown, message: 'election: not leader' });
   }
 
   /** Whether the place was still held. */
-  async leave({ key, createRevision }: Pick<Waiter, 'key' | 'createRevision'>): Promise<boolean> {
+  async leave({ key, createRevision }: Pick<LockWaiter, 'key' | 'createRevision'>): Promise<boolean> {
     const { succeeded } = await this.txn(deletionOf(key, createRevision));
     return succeeded;
   }
 
   /** Resolves once this node has applied all that was acknowledged before. Throws GrpcError. */
   catchUp(): Promise<void> {
-    return this.#port.readBarrier(PROPOSAL_MS, { isPatient: this.#isPatient }).catch(explain);
+    return this.#port.readBarrier(PROPOSAL_MS, { isPatient: this.#isPatient }).catch(rethrowAsGrpcError);
   }
 
   /** The holder's key, according to this node's state; null: there is none. */
@@ -141,10 +141,10 @@ export class LockQueue {
   }
 
   async #txn(request: pb.TxnRequest, call: ClientCall | undefined): Promise<pb.TxnResponse> {
-    if (encodeMessage(pb.TxnRequest, request).length > this.#mostBytes) fail(etcdErrors.requestTooLarge);
-    const result = await this.#propose({ kind: 'txn', request }, call).catch(explain);
+    if (encodeMessage(pb.TxnRequest, request).length > this.#mostBytes) throwEtcdError(etcdErrors.requestTooLarge);
+    const result = await this.#propose({ kind: 'txn', request }, call).catch(rethrowAsGrpcError);
     // etcd passes on only the message of an error from its store.
-    if (result.kind === 'error') fail({ ...result.error, code: grpcCode.unknown });
+    if (result.kind === 'error') throwEtcdError({ ...result.error, code: grpcCode.unknown });
     if (result.kind !== 'txn') throw new Error(`a transaction was answered with the result of a ${result.kind}`);
     return result.response;
   }
@@ -153,7 +153,7 @@ export class LockQueue {
    * A place that is first in the queue is kept: the client may have repeated its call at another node, and hold the
    * lock by now.
    */
-  async #stopWaiting(name: Uint8Array, { key, createRevision }: Waiter): Promise<void> {
+  async #stopWaiting(name: Uint8Array, { key, createRevision }: LockWaiter): Promise<void> {
     const noneIsEarlier = pb.Compare.fromPartial({
       ...rangeBelow(name),
       result: pb.Compare_CompareResult.GREATER,
@@ -167,21 +167,21 @@ export class LockQueue {
     });
   }
 
-  #propose(operation: Operation, call: ClientCall | undefined) {
+  #propose(operation: KvOperation, call: ClientCall | undefined) {
     const caller = { user: () => this.#user, author: () => this.#author, isPatient: this.#isPatient };
-    return proposePermitted(this.#port, operation, { caller, timeoutMs: PROPOSAL_MS, counted: call });
+    return authorizeAndPropose(this.#port, operation, { caller, timeoutMs: PROPOSAL_MS, counted: call });
   }
 
   async #grant(): Promise<bigint> {
     const ID = BigInt.asUintN(63, randomBytes(8).readBigUInt64BE());
     const request = { ID, TTL: OWN_LEASE_SECONDS };
-    const result = await this.#propose({ kind: 'leaseGrant', request }, this.#call).catch(explain);
-    if (result.kind === 'error') fail(result.error);
+    const result = await this.#propose({ kind: 'leaseGrant', request }, this.#call).catch(rethrowAsGrpcError);
+    if (result.kind === 'error') throwEtcdError(result.error);
     return ID;
   }
 
   /** False: nobody was ahead. */
-  async #waitForTurn(name: Uint8Array, createRevision: bigint, signal: AbortSignal): Promise<boolean> {
+  async #waitForLock(name: Uint8Array, createRevision: bigint, signal: AbortSignal): Promise<boolean> {
     for (let hasWaited = false; ; hasWaited = true) {
       signal.throwIfAborted();
       const before = this.#before(name, createRevision);
@@ -206,9 +206,9 @@ export class LockQueue {
     const { machine } = this.#port;
     const whole = pb.RangeRequest.fromPartial(request);
     const denial = machine.admin.denial(this.#user ?? '', (rights) => rights.mayRead(whole));
-    if (denial) fail(denial);
+    if (denial) throwEtcdError(denial);
     const result = machine.range(whole);
-    return result.kind === 'error' ? fail(result.error) : result.response.kvs;
+    return result.kind === 'error' ? throwEtcdError(result.error) : result.response.kvs;
   }
 
   /** Resolves when the key changes next, or when nobody waits any more. */

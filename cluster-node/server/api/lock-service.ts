@@ -8,31 +8,27 @@ import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
 import * as lock from '../../shared/contract/etcd/lock.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { grpcCode } from '../../kv/errors.ts';
-import type { Caller } from './caller.ts';
-import { fail, Headers } from './calls.ts';
+import type { ApiCaller } from './caller.ts';
+import { throwEtcdError, ResponseHeaders } from './calls.ts';
 import type { FairSharing } from './fair-sharing.ts';
-import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
+import type { BidiHandler, BidiMethod, BidiStream } from './grpc-conversation.ts';
 import { LockQueue } from './lock-queue.ts';
 import { LockWaits } from './lock-waits.ts';
-import { oneRequest, patient } from './patient-call.ts';
+import { singleRequestHandler, blockingMethod } from './patient-call.ts';
 import type { NodePort } from './port.ts';
 
 const LEADER_MISSING = { code: grpcCode.unknown, message: '"leader" field must be provided' };
 
-type QueueOf = (caller: Caller, call: Pick<Speaker, 'counted'>) => LockQueue;
+type QueueOf = (caller: ApiCaller, call: Pick<BidiStream, 'counted'>) => LockQueue;
 
-export function lockMethods(
-  port: NodePort,
-  maxRequestBytes: number,
-  sharing: FairSharing,
-): [string, ConversationMethod][] {
-  const headers = new Headers(port);
+export function lockMethods(port: NodePort, maxRequestBytes: number, sharing: FairSharing): [string, BidiMethod][] {
+  const headers = new ResponseHeaders(port);
   const waits = new LockWaits(port);
   const queueOf: QueueOf = (caller, { counted }) => new LockQueue(port, caller, { maxRequestBytes, call: counted });
   return [
     [
       '/v3lockpb.Lock/Lock',
-      patient(
+      blockingMethod(
         sharing,
         { request: lock.LockRequest, response: lock.LockResponse },
         async ({ name, lease }, caller, call) => {
@@ -48,7 +44,7 @@ export function lockMethods(
     ],
     [
       '/v3lockpb.Lock/Unlock',
-      patient(
+      blockingMethod(
         sharing,
         { request: lock.UnlockRequest, response: lock.UnlockResponse },
         async ({ key }, caller, call) => {
@@ -66,11 +62,11 @@ export function lockMethods(
   ];
 }
 
-function electionMethods(headers: Headers, queueOf: QueueOf, sharing: FairSharing): [string, ConversationMethod][] {
+function electionMethods(headers: ResponseHeaders, queueOf: QueueOf, sharing: FairSharing): [string, BidiMethod][] {
   return [
     [
       '/v3electionpb.Election/Campaign',
-      patient(
+      blockingMethod(
         sharing,
         { request: election.CampaignRequest, response: election.CampaignResponse },
         async ({ name, lease, value }, caller, call) => {
@@ -83,11 +79,11 @@ function electionMethods(headers: Headers, queueOf: QueueOf, sharing: FairSharin
     ],
     [
       '/v3electionpb.Election/Proclaim',
-      patient(
+      blockingMethod(
         sharing,
         { request: election.ProclaimRequest, response: election.ProclaimResponse },
         async ({ leader, value }, caller, call) => {
-          const { key, rev, lease } = leader ?? fail(LEADER_MISSING);
+          const { key, rev, lease } = leader ?? throwEtcdError(LEADER_MISSING);
           await queueOf(caller, call).proclaim({ key, createRevision: rev, lease }, value);
           return { header: headers.now() };
         },
@@ -95,24 +91,25 @@ function electionMethods(headers: Headers, queueOf: QueueOf, sharing: FairSharin
     ],
     [
       '/v3electionpb.Election/Leader',
-      patient(
+      blockingMethod(
         sharing,
         { request: election.LeaderRequest, response: election.LeaderResponse },
         async ({ name }, caller, call) => {
           await queueOf(caller, call).catchUp();
           const kv =
-            queueOf(caller, call).first(name) ?? fail({ code: grpcCode.unknown, message: 'election: no leader' });
+            queueOf(caller, call).first(name) ??
+            throwEtcdError({ code: grpcCode.unknown, message: 'election: no leader' });
           return { header: headers.now(), kv };
         },
       ),
     ],
     [
       '/v3electionpb.Election/Resign',
-      patient(
+      blockingMethod(
         sharing,
         { request: election.ResignRequest, response: election.ResignResponse },
         async ({ leader }, caller, call) => {
-          const { key, rev } = leader ?? fail(LEADER_MISSING);
+          const { key, rev } = leader ?? throwEtcdError(LEADER_MISSING);
           await queueOf(caller, call).leave({ key, createRevision: rev });
           return { header: headers.now() };
         },
@@ -123,26 +120,26 @@ function electionMethods(headers: Headers, queueOf: QueueOf, sharing: FairSharin
 }
 
 /** Reports the election's leader, now and whenever the leader or its proclaimed value changes. */
-function observation(speaker: Speaker, headers: Headers, queueOf: QueueOf): Conversation {
+function observation(speaker: BidiStream, headers: ResponseHeaders, queueOf: QueueOf): BidiHandler {
   let stop = (): void => {};
-  let toldRevision = 0n;
+  let reportedRevision = 0n;
   const tell = (kv: KeyValue | null) => {
-    if (kv === null || !speaker.isOpen || kv.modRevision === toldRevision) return;
-    toldRevision = kv.modRevision;
+    if (kv === null || !speaker.isOpen || kv.modRevision === reportedRevision) return;
+    reportedRevision = kv.modRevision;
     speaker.say(encodeMessage(election.LeaderResponse, { header: headers.now(), kv }));
   };
   const begin = (bytes: Uint8Array) => {
     const { name } = election.LeaderRequest.decode(bytes);
     const queue = queueOf(speaker.caller, speaker);
-    const look = () => {
+    const poll = () => {
       try {
         tell(queue.first(name));
       } catch (error) {
         speaker.fail(error);
       }
     };
-    stop = queue.watch(name, look);
-    look();
+    stop = queue.watch(name, poll);
+    poll();
   };
-  return { ...oneRequest(speaker, begin), onClose: () => stop() };
+  return { ...singleRequestHandler(speaker, begin), onClose: () => stop() };
 }

@@ -10,7 +10,7 @@ import { NO_VERSION, type VersionRef } from '../../kv/versions.ts';
 import type { CountedCall, KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
 import { leaseOwner } from './conflicts.ts';
-import { lockEndsOf } from './inspection/leases.ts';
+import { lockKeySuffixes } from './inspection/leases.ts';
 import type { NodePort } from './port.ts';
 
 /** Bounds the search for holders, which also passes deleted keys. Waits for further locks are counted without a holder. */
@@ -95,7 +95,7 @@ export class LockWaits {
 function isLockKey({ machine }: NodePort, ref: VersionRef): boolean {
   const { versions } = machine.keys;
   if (ref === NO_VERSION || versions.lease(ref) === 0n || versions.value(ref).length > 0) return false;
-  return lockEndsOf(versions.lease(ref)).some((end) => keyText(versions.key(ref)).endsWith(end));
+  return lockKeySuffixes(versions.lease(ref)).some((end) => keyText(versions.key(ref)).endsWith(end));
 }
 
 function noteHolder(port: NodePort, ref: VersionRef, prefix: string | null): void {

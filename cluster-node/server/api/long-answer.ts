@@ -1,8 +1,8 @@
 /** An answer that is too large to build at once. Each piece is made when the client has taken the one before. */
-import { later } from './later-steps.ts';
+import { scheduleStep } from './later-steps.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 
-export interface AnswerContent {
+export interface ResponseContent {
   readonly owner: KeyedClient;
   /** Size of the whole answer in protobuf. */
   readonly bytes: number;
@@ -12,20 +12,20 @@ export interface AnswerContent {
   readonly close: () => void;
 }
 
-export interface AnswerSink {
-  /** The sink calls `LongAnswer.onDrained` when the piece has left. */
-  readonly write: (piece: Buffer) => void;
+export interface ResponseSink {
+  /** The sink calls `ChunkedResponse.onDrained` when the piece has left. */
+  readonly write: (chunk: Buffer) => void;
   readonly end: () => void;
   readonly fail: (error: unknown) => void;
 }
 
-export class LongAnswer {
-  readonly #content: AnswerContent;
-  #sending: { readonly pieces: Iterator<Buffer, void>; readonly sink: AnswerSink } | null = null;
+export class ChunkedResponse {
+  readonly #content: ResponseContent;
+  #sending: { readonly chunks: Iterator<Buffer, void>; readonly sink: ResponseSink } | null = null;
   /** Pieces share their memory, so a second step would overwrite the piece that the first one has written. */
   #isStepDue = false;
 
-  constructor(content: AnswerContent) {
+  constructor(content: ResponseContent) {
     this.#content = content;
   }
 
@@ -33,15 +33,15 @@ export class LongAnswer {
     return this.#content.bytes;
   }
 
-  send(format: 'protobuf' | 'json', sink: AnswerSink): void {
-    this.#sending = { pieces: this.#content[format](), sink };
+  send(format: 'protobuf' | 'json', sink: ResponseSink): void {
+    this.#sending = { chunks: this.#content[format](), sink };
     this.#sendNext();
   }
 
   onDrained(): void {
     if (this.#sending === null || this.#isStepDue) return;
     this.#isStepDue = true;
-    later(this.#sendNext, this.#content.owner);
+    scheduleStep(this.#sendNext, this.#content.owner);
   }
 
   /** Must be called however the call ends, and may be called again. */
@@ -53,10 +53,10 @@ export class LongAnswer {
   readonly #sendNext = (): void => {
     this.#isStepDue = false;
     if (this.#sending === null) return;
-    const { pieces, sink } = this.#sending;
+    const { chunks, sink } = this.#sending;
     try {
-      const piece = pieces.next();
-      if (!piece.done) return sink.write(piece.value);
+      const chunk = chunks.next();
+      if (!chunk.done) return sink.write(chunk.value);
       this.close();
       sink.end();
     } catch (error) {

@@ -3,40 +3,40 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { etcdErrors } from '../../kv/errors.ts';
-import { fail, Headers, unary } from './calls.ts';
-import type { Call, UnaryMethod } from './grpc-server.ts';
+import { throwEtcdError, ResponseHeaders, unaryMethod } from './calls.ts';
+import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
 import { memberIdOf } from './identity.ts';
 import type { NodePort } from './port.ts';
 
 const SWEPT_AT_ONCE = 10_000;
 
 export function maintenanceMethods(port: NodePort): [string, UnaryMethod][] {
-  const headers = new Headers(port);
+  const headers = new ResponseHeaders(port);
   let isBusy = false;
 
   const moveLeader = async (
     { targetID }: pb.MoveLeaderRequest,
-    { timeoutMs }: Call,
+    { timeoutMs }: GrpcCall,
   ): Promise<pb.MoveLeaderResponse> => {
     const target = port.members.find(({ nodeId }) => memberIdOf(nodeId) === targetID);
-    if (port.status().believedLeader !== port.self.memberSlot) fail(etcdErrors.notLeader);
-    if (target?.role !== 'voter') fail(etcdErrors.badTransferee);
+    if (port.status().believedLeader !== port.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
+    if (target?.role !== 'voter') throwEtcdError(etcdErrors.badTransferee);
     const outcome = await port.handOver(target.memberSlot, timeoutMs);
-    if (outcome === 'notLeader') fail(etcdErrors.notLeader);
-    if (outcome !== 'transferred') fail(etcdErrors.transferTimeout);
+    if (outcome === 'notLeader') throwEtcdError(etcdErrors.notLeader);
+    if (outcome !== 'transferred') throwEtcdError(etcdErrors.transferTimeout);
     return { header: headers.now() };
   };
 
   /** Scans all keys in small steps. One call at a time: each slows the node down. */
-  async function inSteps<T>({ timeoutMs, keepAnswer }: Call, steps: Iterator<void, T>): Promise<T> {
-    if (isBusy) fail(etcdErrors.tooManyRequests);
+  async function inSteps<T>({ timeoutMs, keepAnswer }: GrpcCall, steps: Iterator<void, T>): Promise<T> {
+    if (isBusy) throwEtcdError(etcdErrors.tooManyRequests);
     isBusy = true;
     const endMs = performance.now() + timeoutMs;
     try {
       for (let step = steps.next(); ; step = steps.next()) {
         if (step.done) return step.value;
         const isClientGone = !keepAnswer(0);
-        if (isClientGone || performance.now() > endMs) fail(etcdErrors.timeout);
+        if (isClientGone || performance.now() > endMs) throwEtcdError(etcdErrors.timeout);
         await nextTurn();
       }
     } finally {
@@ -46,22 +46,22 @@ export function maintenanceMethods(port: NodePort): [string, UnaryMethod][] {
   }
 
   /** There are no files to shrink; this frees at once the memory that compactions left behind. */
-  const defragment = async (_: pb.DefragmentRequest, call: Call): Promise<pb.DefragmentResponse> => {
+  const defragment = async (_: pb.DefragmentRequest, call: GrpcCall): Promise<pb.DefragmentResponse> => {
     await inSteps(call, sweeping(port));
     return { header: headers.now() };
   };
 
-  const hashKeys = async ({ revision }: pb.HashKVRequest, call: Call): Promise<pb.HashKVResponse> => {
+  const hashKeys = async ({ revision }: pb.HashKVRequest, call: GrpcCall): Promise<pb.HashKVResponse> => {
     const { machine } = port;
     const header = headers.now();
     const compactRevision = BigInt(machine.history.compactedUpTo);
     const hashing = machine.hashAt(revision);
-    if ('error' in hashing) fail(hashing.error);
+    if ('error' in hashing) throwEtcdError(hashing.error);
     return { header, hash: await inSteps(call, hashing), compactRevision };
   };
 
   /** Covers users, roles and alarms besides the keys. */
-  const hashAll = async (_: pb.HashRequest, call: Call): Promise<pb.HashResponse> => {
+  const hashAll = async (_: pb.HashRequest, call: GrpcCall): Promise<pb.HashResponse> => {
     const admin = JSON.stringify(port.machine.admin.content());
     const { header, hash } = await hashKeys({ revision: 0n }, call);
     return { header, hash: crc32(admin, hash) };
@@ -69,10 +69,16 @@ export function maintenanceMethods(port: NodePort): [string, UnaryMethod][] {
 
   const service = '/etcdserverpb.Maintenance';
   return [
-    [`${service}/MoveLeader`, unary({ request: pb.MoveLeaderRequest, response: pb.MoveLeaderResponse }, moveLeader)],
-    [`${service}/Defragment`, unary({ request: pb.DefragmentRequest, response: pb.DefragmentResponse }, defragment)],
-    [`${service}/Hash`, unary({ request: pb.HashRequest, response: pb.HashResponse }, hashAll)],
-    [`${service}/HashKV`, unary({ request: pb.HashKVRequest, response: pb.HashKVResponse }, hashKeys)],
+    [
+      `${service}/MoveLeader`,
+      unaryMethod({ request: pb.MoveLeaderRequest, response: pb.MoveLeaderResponse }, moveLeader),
+    ],
+    [
+      `${service}/Defragment`,
+      unaryMethod({ request: pb.DefragmentRequest, response: pb.DefragmentResponse }, defragment),
+    ],
+    [`${service}/Hash`, unaryMethod({ request: pb.HashRequest, response: pb.HashResponse }, hashAll)],
+    [`${service}/HashKV`, unaryMethod({ request: pb.HashKVRequest, response: pb.HashKVResponse }, hashKeys)],
   ];
 }
 

@@ -5,9 +5,9 @@ import { clientEndpointOf, withPort } from '../../shared/contract/cluster/node-a
 import { memberAddressSchema } from '../../shared/contract/cluster/node-config.ts';
 import { rootOnly } from '../../kv/admin/rights.ts';
 import { etcdErrors, grpcCode, memberErrors } from '../../kv/errors.ts';
-import { administer } from './administer.ts';
-import { explain, fail, Headers, unary } from './calls.ts';
-import type { Call, UnaryMethod } from './grpc-server.ts';
+import { proposeAdminChange } from './administer.ts';
+import { rethrowAsGrpcError, throwEtcdError, ResponseHeaders, unaryMethod } from './calls.ts';
+import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
 import { memberIdOf } from './identity.ts';
 import type { NodePort } from './port.ts';
 
@@ -18,40 +18,43 @@ const placeSchema = memberAddressSchema.pick({ address: true, peerPort: true });
 const CATCH_UP_MS = 1000;
 
 export function memberMethods(port: NodePort, clientScheme: 'http' | 'https'): [string, UnaryMethod][] {
-  const headers = new Headers(port);
+  const headers = new ResponseHeaders(port);
   const listOf = (members: readonly Member[]) => ({
     header: headers.now(),
     members: members.map((member) => etcdMember(member, clientScheme)),
   });
-  const list = async ({ linearizable }: pb.MemberListRequest, { timeoutMs, caller }: Call) => {
-    if (linearizable) await port.readBarrier(timeoutMs, caller).catch(explain);
+  const list = async ({ linearizable }: pb.MemberListRequest, { timeoutMs, caller }: GrpcCall) => {
+    if (linearizable) await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
     return listOf(port.members);
   };
   /** Checks a request against the newest members and permissions. */
   const changing =
-    <Request>(act: (port: NodePort, request: Request, call: Call) => Promise<readonly Member[]>) =>
-    async (request: Request, call: Call) => {
-      await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
+    <Request>(act: (port: NodePort, request: Request, call: GrpcCall) => Promise<readonly Member[]>) =>
+    async (request: Request, call: GrpcCall) => {
+      await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
       call.caller.require(rootOnly);
       return listOf(await act(port, request, call));
     };
   const methods = {
-    MemberList: unary({ request: pb.MemberListRequest, response: pb.MemberListResponse }, list),
-    MemberAdd: unary({ request: pb.MemberAddRequest, response: pb.MemberAddResponse }, async (request, call) => {
+    MemberList: unaryMethod({ request: pb.MemberListRequest, response: pb.MemberListResponse }, list),
+    MemberAdd: unaryMethod({ request: pb.MemberAddRequest, response: pb.MemberAddResponse }, async (request, call) => {
       const answer = await changing(add)(request, call);
       return { ...answer, member: answer.members.at(-1) };
     }),
-    MemberPromote: unary({ request: pb.MemberPromoteRequest, response: pb.MemberPromoteResponse }, changing(promote)),
-    MemberUpdate: unary({ request: pb.MemberUpdateRequest, response: pb.MemberUpdateResponse }, changing(update)),
-    MemberRemove: unary({ request: pb.MemberRemoveRequest, response: pb.MemberRemoveResponse }, changing(remove)),
+    MemberPromote: unaryMethod(
+      { request: pb.MemberPromoteRequest, response: pb.MemberPromoteResponse },
+      changing(promote),
+    ),
+    MemberUpdate: unaryMethod({ request: pb.MemberUpdateRequest, response: pb.MemberUpdateResponse }, changing(update)),
+    MemberRemove: unaryMethod({ request: pb.MemberRemoveRequest, response: pb.MemberRemoveResponse }, changing(remove)),
   };
   return Object.entries(methods).map(([name, method]) => [`/etcdserverpb.Cluster/${name}`, method]);
 }
 
 /** The request has only a peer URL, so the rest follows rules by which the node can be configured (docs/reference/files.md). */
-function add(port: NodePort, { peerURLs }: pb.MemberAddRequest, call: Call) {
+function add(port: NodePort, { peerURLs }: pb.MemberAddRequest, call: GrpcCall) {
   const place = placeIn(peerURLs);
-  if (port.members.some((member) => isAt(member, place))) fail(memberErrors.urlExists);
+  if (port.members.some((member) => isAt(member, place))) throwEtcdError(memberErrors.urlExists);
   const slot = port.nextMemberSlot;
   const nodeId = `n-${port.clusterId.slice(2, 6)}${String(slot).padStart(4, '0')}`;
   return change(
@@ -61,34 +64,34 @@ function add(port: NodePort, { peerURLs }: pb.MemberAddRequest, call: Call) {
   );
 }
 
-function promote(port: NodePort, { ID }: pb.MemberPromoteRequest, call: Call) {
+function promote(port: NodePort, { ID }: pb.MemberPromoteRequest, call: GrpcCall) {
   const { role, memberSlot } = memberWith(port, ID);
-  if (role !== 'learner') fail(memberErrors.notLearner);
+  if (role !== 'learner') throwEtcdError(memberErrors.notLearner);
   return change(port, { kind: 'promote', memberSlot }, call);
 }
 
-function remove(port: NodePort, { ID }: pb.MemberRemoveRequest, call: Call) {
+function remove(port: NodePort, { ID }: pb.MemberRemoveRequest, call: GrpcCall) {
   return change(port, { kind: 'remove', memberSlot: memberWith(port, ID).memberSlot }, call);
 }
 
-async function update(port: NodePort, { ID, peerURLs }: pb.MemberUpdateRequest, call: Call) {
+async function update(port: NodePort, { ID, peerURLs }: pb.MemberUpdateRequest, call: GrpcCall) {
   const place = placeIn(peerURLs);
   const member = memberWith(port, ID);
   if (isAt(member, place)) return port.members;
-  if (port.members.some((other) => isAt(other, place))) fail(memberErrors.urlExists);
+  if (port.members.some((other) => isAt(other, place))) throwEtcdError(memberErrors.urlExists);
   if (port.isConnected(member.memberSlot))
     refuse(`${member.name} is running at its current address and would be cut off: stop it first`);
-  await administer(port, { verb: 'member update', place: { nodeId: member.nodeId, ...place } }, call);
+  await proposeAdminChange(port, { verb: 'member update', place: { nodeId: member.nodeId, ...place } }, call);
   return port.members;
 }
 
-async function change(port: NodePort, wanted: ConfigurationChange, call: Call): Promise<readonly Member[]> {
+async function change(port: NodePort, wanted: ConfigurationChange, call: GrpcCall): Promise<readonly Member[]> {
   const outcome = await port.changeMembers(wanted, call.timeoutMs, call.counted);
-  if (outcome.kind === 'notLeader') fail(etcdErrors.noLeader);
-  if (outcome.kind === 'unknown') fail(etcdErrors.timeout);
+  if (outcome.kind === 'notLeader') throwEtcdError(etcdErrors.noLeader);
+  if (outcome.kind === 'unknown') throwEtcdError(etcdErrors.timeout);
   if (outcome.kind === 'refused') {
     // Tools repeat a promotion for as long as they get exactly this error.
-    if (outcome.refusal === 'learnerNotReady') fail(memberErrors.learnerNotReady);
+    if (outcome.refusal === 'learnerNotReady') throwEtcdError(memberErrors.learnerNotReady);
     refuse(outcome.reason);
   }
   // The client's next list should show the change. A node that has removed itself cannot wait for that.
@@ -101,18 +104,18 @@ async function change(port: NodePort, wanted: ConfigurationChange, call: Call): 
 }
 
 function refuse(reason: string): never {
-  fail({ code: grpcCode.failedPrecondition, message: `the members were not changed: ${reason}` });
+  throwEtcdError({ code: grpcCode.failedPrecondition, message: `the members were not changed: ${reason}` });
 }
 
 function memberWith(port: NodePort, id: bigint): Member {
-  return port.members.find(({ nodeId }) => memberIdOf(nodeId) === id) ?? fail(memberErrors.notFound);
+  return port.members.find(({ nodeId }) => memberIdOf(nodeId) === id) ?? throwEtcdError(memberErrors.notFound);
 }
 
 function placeIn(urls: readonly string[]): Endpoint {
   if (urls.length > 1) refuse('a node has exactly one peer URL');
   const [, bracketed, plain, port] = PEER_URL.exec(urls[0] ?? '') ?? [];
   const { data } = placeSchema.safeParse({ address: bracketed ?? plain, peerPort: Number(port) });
-  return data !== undefined && data.peerPort > 1 ? data : fail(memberErrors.badUrls);
+  return data !== undefined && data.peerPort > 1 ? data : throwEtcdError(memberErrors.badUrls);
 }
 
 function isAt(member: Member, { address, peerPort }: Endpoint): boolean {

@@ -4,32 +4,32 @@
  */
 import { etcdErrors } from '../../kv/errors.ts';
 import { needsLeader } from './caller.ts';
-import type { Speaker } from './grpc-conversation.ts';
+import type { BidiStream } from './grpc-conversation.ts';
 import { GrpcError, tooManyRequests } from './grpc-frame.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
-import { isEssential } from './call-counting.ts';
+import { isEssentialMethod } from './call-counting.ts';
 
 /** A leader that is missing only briefly does not end conversations. */
-const LOOKS_WITHOUT_LEADER = 2;
+const POLLS_WITHOUT_LEADER = 2;
 
-export class OpenConversations {
+export class OpenBidiCalls {
   /** For each conversation, whether its client requires a leader. */
-  readonly #needsLeader = new Map<Speaker, boolean>();
-  #looksWithoutLeader = 0;
+  readonly #needsLeader = new Map<BidiStream, boolean>();
+  #pollsWithoutLeader = 0;
 
-  add(speaker: Speaker, headers: RequestHeaders): void {
+  add(speaker: BidiStream, headers: RequestHeaders): void {
     this.#needsLeader.set(speaker, needsLeader(headers));
   }
 
-  delete(speaker: Speaker): void {
+  delete(speaker: BidiStream): void {
     this.#needsLeader.delete(speaker);
   }
 
   /** Call this every few seconds. */
-  look(hasLeader: boolean): void {
-    this.#looksWithoutLeader = hasLeader ? 0 : this.#looksWithoutLeader + 1;
-    if (this.#looksWithoutLeader < LOOKS_WITHOUT_LEADER) return;
+  poll(hasLeader: boolean): void {
+    this.#pollsWithoutLeader = hasLeader ? 0 : this.#pollsWithoutLeader + 1;
+    if (this.#pollsWithoutLeader < POLLS_WITHOUT_LEADER) return;
     const { code, message } = etcdErrors.noLeader;
     for (const [speaker, isUseless] of this.#needsLeader) if (isUseless) speaker.fail(new GrpcError(code, message));
   }
@@ -38,7 +38,7 @@ export class OpenConversations {
   endBlocked(isBlocked: (client: Client) => boolean): void {
     for (const speaker of this.#needsLeader.keys()) {
       const { counted } = speaker;
-      if (!counted.counts || isEssential(counted.method) || !isBlocked(counted.who.client)) continue;
+      if (!counted.counts || isEssentialMethod(counted.method) || !isBlocked(counted.who.client)) continue;
       counted.isLimited = true;
       speaker.abort(tooManyRequests());
     }

@@ -4,14 +4,14 @@
  */
 import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { ConfigurationChange, Member } from '../../shared/contract/cluster/configuration.ts';
-import type { ChangeOutcome } from '../../shared/contract/calls/member-call.ts';
+import type { MemberChangeOutcome } from '../../shared/contract/calls/member-call.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import type { AuthorText } from '../../shared/contract/clients/stamp.ts';
-import type { Operation } from '../../kv/command.ts';
+import type { KvOperation } from '../../kv/command.ts';
 import type { OperationResult } from '../../kv/execute.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
-import type { Watches } from '../../kv/watches.ts';
+import type { WatchRegistry } from '../../kv/watches.ts';
 import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 import type { UnavailableReason } from '../../monitoring/recorder/tally.ts';
@@ -42,7 +42,7 @@ export interface SnapshotSource {
 }
 
 /** bcrypt. Both reject with NodeUnavailableError while too many wait. */
-export interface Passwords {
+export interface PasswordHasher {
   hash(password: string): Promise<string>;
   matches(password: string, hash: string, owner?: KeyedClient): Promise<boolean>;
 }
@@ -74,7 +74,7 @@ export interface Requester {
    * Gives the part of the operation that is logged. It is called while the machine is in exactly the state that the
    * entry will be applied to, and must not throw. Such a request needs this node to lead, and is not retried.
    */
-  readonly narrow?: () => Operation;
+  readonly narrow?: () => KvOperation;
 }
 
 export interface NodePort {
@@ -89,13 +89,13 @@ export interface NodePort {
   /** True for this node itself. */
   isConnected(member: MemberSlot): boolean;
   /** Asks the leader, wherever it is. */
-  changeMembers(change: ConfigurationChange, timeoutMs: number, call?: ClientCall): Promise<ChangeOutcome>;
+  changeMembers(change: ConfigurationChange, timeoutMs: number, call?: ClientCall): Promise<MemberChangeOutcome>;
   readonly machine: KeyValueMachine;
   /** The size at which the database refuses puts. null: unknown yet. */
   readonly quotaBytes: number | null;
   /** Watchers of keys. They stay when the machine is replaced. */
-  readonly watches: Watches;
-  readonly passwords: Passwords;
+  readonly watches: WatchRegistry;
+  readonly passwords: PasswordHasher;
   /** The release that the member ran when it last connected to this node; null if it never has. */
   releaseOf(member: MemberSlot): PeerRelease | null;
   /** Whether this node knows that the cluster has executed a large write (kv/check.ts). */
@@ -120,7 +120,7 @@ export interface NodePort {
    * leader changes meanwhile. Rejects with NodeUnavailableError. This and the following calls may exceed their timeout
    * by 100 ms or one tick of the node. If the client leaves after the operation was sent, this still waits for the result.
    */
-  propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult>;
+  propose(operation: KvOperation, timeoutMs: number, by?: Requester): Promise<OperationResult>;
   /** Resolves when this node's machine has applied everything that was acknowledged anywhere before the call. */
   readBarrier(timeoutMs: number, by?: Pick<Requester, 'isPatient'>): Promise<void>;
   /** A client reads without that barrier, so this node should learn of decisions without delay. */

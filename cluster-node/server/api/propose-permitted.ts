@@ -2,25 +2,25 @@
  * Keeps a change out of the log if its user may not make it, or if it would take too long. The machine checks the
  * permissions again when the change is decided.
  */
-import type { Operation } from '../../kv/command.ts';
+import type { KvOperation } from '../../kv/command.ts';
 import type { EtcdError } from '../../kv/errors.ts';
 import type { OperationResult } from '../../kv/execute.ts';
 import { isConditionalPut } from '../../kv/transaction.ts';
-import type { Caller } from './caller.ts';
-import { runSteps } from './later-steps.ts';
+import type { ApiCaller } from './caller.ts';
+import { runStepsDeferred } from './later-steps.ts';
 import type { ClientCall, NodePort } from './port.ts';
 
 interface ProposingCall {
-  readonly caller: Pick<Caller, 'user' | 'author' | 'isPatient'>;
+  readonly caller: Pick<ApiCaller, 'user' | 'author' | 'isPatient'>;
   readonly timeoutMs: number;
   /** See `Requester.call`. */
   readonly counted: ClientCall | undefined;
 }
 
 /** Like `NodePort.propose`. Throws GrpcError for an invalid token. */
-export function proposePermitted(
+export function authorizeAndPropose(
   port: NodePort,
-  operation: Operation,
+  operation: KvOperation,
   { caller, timeoutMs, counted }: ProposingCall,
 ): Promise<OperationResult> {
   const propose = (user: string | undefined): Promise<OperationResult> => {
@@ -28,7 +28,7 @@ export function proposePermitted(
     if (operation.kind !== 'txn' || isConditionalPut(operation.request)) return port.propose(operation, timeoutMs, by);
     const afterCheck = (refusal: EtcdError | null): Promise<OperationResult> =>
       refusal ? Promise.resolve({ kind: 'error', error: refusal }) : port.propose(operation, timeoutMs, by);
-    const checked = runSteps(port.machine.checkWork(operation.request));
+    const checked = runStepsDeferred(port.machine.checkWork(operation.request));
     return checked instanceof Promise ? checked.then(afterCheck) : afterCheck(checked);
   };
   const user = caller.user();
@@ -42,6 +42,6 @@ export function proposePermitted(
   });
 }
 
-function denialOf({ machine }: NodePort, operation: Operation, user: string) {
+function denialOf({ machine }: NodePort, operation: KvOperation, user: string) {
   return machine.admin.denial(user, (rights) => rights.mayExecute(operation));
 }

@@ -11,24 +11,24 @@ import {
 } from '../../shared/contract/etcd/rpc.ts';
 import { etcdErrors, grpcCode } from '../../kv/errors.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
-import { pairsBytes, pairsOf, revisionHeader } from '../../kv/range.ts';
-import type { RangeRead, Read, Reading, ReadSteps } from '../../kv/reading.ts';
-import { STEP, type Steps } from '../../kv/steps.ts';
+import { pairsBytes, keyValuesOf, revisionHeader } from '../../kv/range.ts';
+import type { RangeRead, ReadResult, ReadTransaction, ReadSteps } from '../../kv/reading.ts';
+import { KEYS_PER_WORK_STEP, type WorkSteps } from '../../kv/steps.ts';
 import type { VersionRef } from '../../kv/versions.ts';
-import { fail, type Headers } from './calls.ts';
-import type { Answer, Call } from './grpc-server.ts';
+import { throwEtcdError, type ResponseHeaders } from './calls.ts';
+import type { GrpcResponse, GrpcCall } from './grpc-server.ts';
 import { BULK_WRITE_BYTES } from './http2/output-memory.ts';
-import { runSteps } from './later-steps.ts';
-import { LongAnswer } from './long-answer.ts';
-import { fieldHead, PairEncoder } from '../../kv/pair-encoding.ts';
+import { runStepsDeferred } from './later-steps.ts';
+import { ChunkedResponse } from './long-answer.ts';
+import { protobufFieldHeader, PairEncoder } from '../../kv/pair-encoding.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 
 /** A piece ends with the pair that fills it to this size. It should then still fit into one write to the socket. */
-const PIECE_BYTES = BULK_WRITE_BYTES - 16 * 1024;
+const CHUNK_BYTES = BULK_WRITE_BYTES - 16 * 1024;
 /** A smaller answer is built at once. */
 const LONG_BYTES = 128 * 1024;
 /** In one step. Each pair takes several times as long as finding it did. */
-const PAIRS_MEASURED = STEP / 8;
+const PAIRS_MEASURED = KEYS_PER_WORK_STEP / 8;
 /** What gRPC's libraries can receive, and etcd's limit. */
 const MAX_ANSWER_BYTES = 2 ** 31 - 1;
 /** A client that reads very slowly must not make the store grow without end. */
@@ -43,52 +43,55 @@ const OP = { range: 1, txn: 4 };
 
 interface ReadParts {
   readonly machine: KeyValueMachine;
-  readonly headers: Headers;
-  readonly call: Pick<Call, 'keepAnswer' | 'counted'>;
+  readonly headers: ResponseHeaders;
+  readonly call: Pick<GrpcCall, 'keepAnswer' | 'counted'>;
 }
 
 /** Like `answerTransaction`, throws or rejects with GrpcError. */
-export function answerRange(parts: ReadParts, request: RangeRequest): Answer | Promise<Answer> {
+export function answerRange(parts: ReadParts, request: RangeRequest): GrpcResponse | Promise<GrpcResponse> {
   if (request.rangeEnd.length > 0)
-    return runSteps(
+    return runStepsDeferred(
       answerInSteps(parts, (reading) => reading.range(request)),
       parts.call.counted.who,
     );
   // Most reads ask for one key, and need neither steps nor a view of the store.
   const result = parts.machine.range(request);
-  if (result.kind === 'error') fail(result.error);
+  if (result.kind === 'error') throwEtcdError(result.error);
   if (result.response.count === 0n) parts.call.counted.note('emptyReads');
-  if (!parts.call.keepAnswer(pairsBytes(result.response.kvs))) fail(etcdErrors.tooManyRequests);
+  if (!parts.call.keepAnswer(pairsBytes(result.response.kvs))) throwEtcdError(etcdErrors.tooManyRequests);
   return encodeMessage(RangeResponse, parts.headers.complete(result.response));
 }
 
-export function answerTransaction(parts: ReadParts, request: TxnRequest): Answer | Promise<Answer> {
-  return runSteps(
+export function answerTransaction(parts: ReadParts, request: TxnRequest): GrpcResponse | Promise<GrpcResponse> {
+  return runStepsDeferred(
     answerInSteps(parts, (reading) => reading.transaction(request)),
     parts.call.counted.who,
   );
 }
 
-function* answerInSteps({ machine, headers, call }: ReadParts, begin: (reading: Reading) => ReadSteps): Steps<Answer> {
+function* answerInSteps(
+  { machine, headers, call }: ReadParts,
+  begin: (reading: ReadTransaction) => ReadSteps,
+): WorkSteps<GrpcResponse> {
   // This also ends the read when the client has left.
-  const keep = (bytes: number) => void (call.keepAnswer(bytes) || fail(etcdErrors.tooManyRequests));
+  const keep = (bytes: number) => void (call.keepAnswer(bytes) || throwEtcdError(etcdErrors.tooManyRequests));
   const reading = machine.openReading((refs) => keep(refs * REF_BYTES));
-  let answer: Answer | null = null;
+  let answer: GrpcResponse | null = null;
   try {
     const read = yield* begin(reading);
-    if (read.kind === 'error') fail(read.error);
+    if (read.kind === 'error') throwEtcdError(read.error);
     if (read.kind === 'range' && read.count === 0) call.counted.note('emptyReads');
     const writer = new AnswerWriter(reading, keep);
     yield* writer.measure(read);
     answer = writer.answer(read, headers.at(BigInt(reading.revision)), call.counted.who);
     return answer;
   } finally {
-    if (!(answer instanceof LongAnswer)) reading.close();
+    if (!(answer instanceof ChunkedResponse)) reading.close();
   }
 }
 
 /** The pairs of one piece, by their places in the range's result. */
-interface Piece {
+interface Chunk {
   readonly read: RangeRead;
   readonly from: number;
   readonly end: number;
@@ -97,20 +100,20 @@ interface Piece {
 }
 
 class AnswerWriter {
-  readonly #reading: Reading;
+  readonly #reading: ReadTransaction;
   readonly #keep: (bytes: number) => void;
-  readonly #pieces = new Map<RangeRead, Piece[]>();
+  readonly #chunks = new Map<RangeRead, Chunk[]>();
   #pairsBytes = 0;
-  #largestPiece = 0;
+  #largestChunk = 0;
   #holdsBackSinceMs: number | null = null;
 
-  constructor(reading: Reading, keep: (bytes: number) => void) {
+  constructor(reading: ReadTransaction, keep: (bytes: number) => void) {
     this.#reading = reading;
     this.#keep = keep;
   }
 
   /** Cuts the pairs into pieces. */
-  *measure(read: Read): Steps<void> {
+  *measure(read: ReadResult): WorkSteps<void> {
     this.#keep(RESPONSE_BYTES);
     if (read.kind === 'txn') {
       for (const one of read.reads) yield* this.measure(one);
@@ -118,20 +121,20 @@ class AnswerWriter {
     }
     const { refs } = read;
     const encoder = this.#encoderOf(read);
-    const pieces: Piece[] = [];
+    const chunks: Chunk[] = [];
     for (let end = 1, from = 0, length = 0; end <= refs.length; end++) {
       length += encoder.bytesOf(refs[end - 1] as VersionRef);
       if (end % PAIRS_MEASURED === 0) yield;
-      if (length < PIECE_BYTES && end < refs.length) continue;
-      pieces.push({ read, from, end, length });
+      if (length < CHUNK_BYTES && end < refs.length) continue;
+      chunks.push({ read, from, end, length });
       this.#pairsBytes += length;
-      this.#largestPiece = Math.max(this.#largestPiece, length);
+      this.#largestChunk = Math.max(this.#largestChunk, length);
       [from, length] = [end, 0];
     }
-    this.#pieces.set(read, pieces);
+    this.#chunks.set(read, chunks);
   }
 
-  answer(read: Read, header: ResponseHeader, owner: KeyedClient): Answer {
+  answer(read: ReadResult, header: ResponseHeader, owner: KeyedClient): GrpcResponse {
     if (this.#pairsBytes < LONG_BYTES) {
       this.#keep(this.#pairsBytes);
       return encoded(this.#response(read, header, true));
@@ -140,11 +143,11 @@ class AnswerWriter {
     const bytes = lengthOf(parts);
     if (bytes > MAX_ANSWER_BYTES) {
       const message = `grpc: trying to send message larger than max (${bytes} vs. ${MAX_ANSWER_BYTES})`;
-      fail({ code: grpcCode.resourceExhausted, message });
+      throwEtcdError({ code: grpcCode.resourceExhausted, message });
     }
-    this.#keep(this.#largestPiece);
+    this.#keep(this.#largestChunk);
     const close = () => this.#reading.close();
-    return new LongAnswer({
+    return new ChunkedResponse({
       owner,
       bytes,
       close,
@@ -153,18 +156,19 @@ class AnswerWriter {
     });
   }
 
-  *#inTime(pieces: Iterable<Buffer>): Generator<Buffer, void> {
-    for (const piece of pieces) {
+  *#inTime(chunks: Iterable<Buffer>): Generator<Buffer, void> {
+    for (const chunk of chunks) {
       if (this.#reading.holdsBackCompaction) this.#holdsBackSinceMs ??= performance.now();
-      if (performance.now() - (this.#holdsBackSinceMs ?? Infinity) > HOLDS_BACK_MS) fail(etcdErrors.compacted);
-      yield piece;
+      if (performance.now() - (this.#holdsBackSinceMs ?? Infinity) > HOLDS_BACK_MS)
+        throwEtcdError(etcdErrors.compacted);
+      yield chunk;
     }
   }
 
   /** Without `isWhole`, the pairs and the nested responses are left out. */
-  #response(read: Read, header: ResponseHeader, isWhole: boolean): Response {
+  #response(read: ReadResult, header: ResponseHeader, isWhole: boolean): Response {
     if (read.kind === 'range') {
-      const kvs = isWhole ? pairsOf(this.#reading.versions, read.refs, read.keysOnly) : [];
+      const kvs = isWhole ? keyValuesOf(this.#reading.versions, read.refs, read.keysOnly) : [];
       return { $case: 'responseRange', value: { header, kvs, more: read.more, count: BigInt(read.count) } };
     }
     const responses = isWhole
@@ -174,35 +178,35 @@ class AnswerWriter {
   }
 
   /** As in etcd, a nested transaction has no revision. */
-  #nestedHeader({ kind }: Read): ResponseHeader {
+  #nestedHeader({ kind }: ReadResult): ResponseHeader {
     return revisionHeader(kind === 'range' ? this.#reading.revision : 0);
   }
 
   /** Protobuf's fields may come in any order, so the repeated one follows all others. */
-  #protobufParts(read: Read, header: ResponseHeader): (Buffer | Piece)[] {
+  #protobufParts(read: ReadResult, header: ResponseHeader): (Buffer | Chunk)[] {
     const rest = Buffer.from(encoded(this.#response(read, header, false)));
-    if (read.kind === 'range') return [rest, ...(this.#pieces.get(read) ?? [])];
+    if (read.kind === 'range') return [rest, ...(this.#chunks.get(read) ?? [])];
     const nested = read.reads.flatMap((one) => {
       const parts = this.#protobufParts(one, this.#nestedHeader(one));
-      const op = fieldHead(OP[one.kind], lengthOf(parts));
-      return [fieldHead(RESPONSES, op.length + lengthOf(parts)), op, ...parts];
+      const op = protobufFieldHeader(OP[one.kind], lengthOf(parts));
+      return [protobufFieldHeader(RESPONSES, op.length + lengthOf(parts)), op, ...parts];
     });
     return [rest, ...nested];
   }
 
-  *#protobuf(parts: readonly (Buffer | Piece)[]): Generator<Buffer, void> {
+  *#protobuf(parts: readonly (Buffer | Chunk)[]): Generator<Buffer, void> {
     // A piece has left before the next one is made.
-    const memory = Buffer.allocUnsafe(this.#largestPiece);
+    const memory = Buffer.allocUnsafe(this.#largestChunk);
     for (const part of parts)
       yield 'read' in part
         ? this.#encoderOf(part.read).encode(part.read.refs.slice(part.from, part.end), memory.subarray(0, part.length))
         : part;
   }
 
-  *#json(read: Read, header: ResponseHeader): Generator<Buffer, void> {
+  *#json(read: ReadResult, header: ResponseHeader): Generator<Buffer, void> {
     const { $case, value } = this.#response(read, header, false);
     const rest = JSON.stringify($case === 'responseRange' ? RangeResponse.toJSON(value) : TxnResponse.toJSON(value));
-    const items = read.kind === 'range' ? (this.#pieces.get(read) ?? []) : read.reads;
+    const items = read.kind === 'range' ? (this.#chunks.get(read) ?? []) : read.reads;
     if (items.length === 0) return yield Buffer.from(rest);
     let before = `${rest.slice(0, -1)},"${read.kind === 'range' ? 'kvs' : 'responses'}":[`;
     for (const item of items) {
@@ -217,8 +221,8 @@ class AnswerWriter {
     yield Buffer.from(']}');
   }
 
-  #pairsAsJson({ read, from, end }: Piece): string {
-    const pairs = pairsOf(this.#reading.versions, read.refs.slice(from, end), read.keysOnly);
+  #pairsAsJson({ read, from, end }: Chunk): string {
+    const pairs = keyValuesOf(this.#reading.versions, read.refs.slice(from, end), read.keysOnly);
     return JSON.stringify(pairs.map((pair) => KeyValue.toJSON(pair))).slice(1, -1);
   }
 

@@ -3,11 +3,11 @@ import { type Server, Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { HandshakeRefusal } from '../../shared/contract/clients/client-calls.ts';
 import { PROBE_SERVER_NAME } from '../../shared/contract/clients/probes.ts';
-import { addressOf } from '../net/address.ts';
+import { remoteAddressOf } from '../net/address.ts';
 import { commonNameOf } from './caller.ts';
 
 /** `name`: the common name that the refused certificate claims. */
-export type OnRefused = (address: string, reason: HandshakeRefusal, name?: string) => void;
+export type OnRefusedHandshake = (address: string, reason: HandshakeRefusal, name?: string) => void;
 
 const OUT_OF_DATE = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID']);
 const HUNG_UP = new Set(['ECONNRESET', 'EPIPE', 'ERR_SSL_UNEXPECTED_EOF_WHILE_READING']);
@@ -17,14 +17,17 @@ const ALERT = /^ERR_SSL_.*ALERT_/;
 /** `wasTurnedAway`: the node closed this connection itself, and has counted that. */
 export function watchHandshakes(
   server: Server,
-  { onRefused, wasTurnedAway }: { readonly onRefused: OnRefused; readonly wasTurnedAway: (raw: Socket) => boolean },
+  {
+    onRefused,
+    wasTurnedAway,
+  }: { readonly onRefused: OnRefusedHandshake; readonly wasTurnedAway: (raw: Socket) => boolean },
 ): void {
   server.on('tlsClientError', ({ code = '' }: NodeJS.ErrnoException, socket: TLSSocket) => {
     // The TLS socket is closed by now and has forgotten its address. The socket under it has not.
     const under: unknown = Reflect.get(socket, '_parent');
     const raw = under instanceof Socket ? under : socket;
     const reason = wasTurnedAway(raw) || socket.servername === PROBE_SERVER_NAME ? null : reasonOf(code, socket, raw);
-    if (reason !== null) onRefused(addressOf(raw), reason, commonNameOf(socket));
+    if (reason !== null) onRefused(remoteAddressOf(raw), reason, commonNameOf(socket));
   });
 }
 

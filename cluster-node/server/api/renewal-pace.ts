@@ -4,7 +4,7 @@
  */
 
 /** A `surplus` renewal is dropped if another renewal of its lease is waiting on the same stream, and delayed otherwise. */
-export type Pace = 'immediate' | 'delayed' | 'surplus';
+export type RenewalPriority = 'immediate' | 'delayed' | 'surplus';
 
 const PERIOD_MS = 500;
 /** Repeated renewals per client and period. */
@@ -16,7 +16,7 @@ export class RenewalPace {
   #endsAtMs = -Infinity;
 
   /** Counts one renewal. */
-  next(clientKey: string, lease: bigint, nowMs: number): Pace {
+  next(clientKey: string, lease: bigint, nowMs: number): RenewalPriority {
     if (nowMs >= this.#endsAtMs) {
       this.#clients.clear();
       this.#endsAtMs = nowMs + PERIOD_MS;

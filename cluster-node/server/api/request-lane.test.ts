@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { FairQueue } from './fair-queue.ts';
-import { MAX_SEATS, RequestLane } from './request-lane.ts';
+import { MAX_LANE_SEATS, RequestLane } from './request-lane.ts';
 
 const client = (certificate: string, address = '10.0.0.1') => ({
   key: `${certificate} ${address}`,
@@ -11,7 +11,7 @@ type Who = ReturnType<typeof client>;
 /** Callers in closed loops, at a server that finishes `perMs` requests in order, each after at least `idleMs`. */
 function simulate(callers: readonly Who[], { perMs = 10, idleMs = 1, isContended = true } = {}) {
   let nowMs = 0;
-  const turns: (() => void)[] = [];
+  const slices: (() => void)[] = [];
   const running: { readonly dueMs: number; readonly finish: () => void }[] = [];
   const lane = new RequestLane({
     minSeats: 8,
@@ -19,13 +19,13 @@ function simulate(callers: readonly Who[], { perMs = 10, idleMs = 1, isContended
     targetMs: () => idleMs + 4,
     isContended: () => isContended,
     nowMs: () => nowMs,
-    afterTurn: (run) => turns.push(run),
+    afterSlice: (run) => slices.push(run),
   });
   const served: { who: Who; tookMs: number }[] = [];
   const idle = [...callers];
   for (; nowMs < 2000; nowMs++) {
     for (let count = 0; count < perMs && (running[0]?.dueMs ?? Infinity) <= nowMs; count++) running.shift()?.finish();
-    for (const turn of turns.splice(0)) turn();
+    for (const slice of slices.splice(0)) slice();
     for (const who of idle.splice(0)) {
       const sentAtMs = nowMs;
       const start = (release: () => void) => {
@@ -70,14 +70,14 @@ test('light clients that fill the lane do not starve those in the queue', () => 
 });
 
 test("a burst of short requests does not wait for another client's long ones", () => {
-  const turns: (() => void)[] = [];
+  const slices: (() => void)[] = [];
   const lane = new RequestLane({
     minSeats: 8,
     minSeatsPerMs: 0,
     targetMs: () => -1,
     isContended: () => true,
     nowMs: () => 0,
-    afterTurn: (run) => turns.push(run),
+    afterSlice: (run) => slices.push(run),
   });
   const started = { long: 0, short: 0 };
   for (const who of many(100, () => client('noisy'))) lane.submit({ who, bytes: 1, start: () => started.long++ });
@@ -86,7 +86,7 @@ test("a burst of short requests does not wait for another client's long ones", (
     release();
   };
   for (const who of many(20, () => quiet)) lane.submit({ who, bytes: 1, start });
-  for (const turn of turns) turn();
+  for (const slice of slices) slice();
   expect(started).toEqual({ long: 8, short: 20 });
 });
 
@@ -105,7 +105,7 @@ test('a client that is alone is limited only by the reserve', () => {
       many(5000, () => quiet),
       { isContended: false },
     ).running,
-  ).toHaveLength(MAX_SEATS);
+  ).toHaveLength(MAX_LANE_SEATS);
 });
 
 test('the queue serves applications in turn, and the addresses of each in turn', () => {

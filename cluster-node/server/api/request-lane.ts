@@ -12,7 +12,7 @@ import { FairQueue } from './fair-queue.ts';
 import type { WriteWindow } from './write-window.ts';
 
 /** Three quarters of what the core accepts. The rest is left to lease renewals and consoles. */
-export const MAX_SEATS = 3072;
+export const MAX_LANE_SEATS = 3072;
 const SEAT_BYTES = 16 * 1024;
 /** `minSeatsPerMs` applies to requests of up to this size. */
 const MIN_RATE_BYTES = 512;
@@ -38,24 +38,24 @@ export interface LaneOptions {
   readonly isContended: (nowMs: number) => boolean;
   readonly nowMs: () => number;
   /** Calls back at the end of this turn of the event loop. */
-  readonly afterTurn: (run: () => void) => void;
+  readonly afterSlice: (run: () => void) => void;
 }
 
 /** Frees a request's seats. `isWritten`: its bytes went through the log. */
-export type Release = (isWritten?: boolean) => void;
+export type ReleaseSeats = (isWritten?: boolean) => void;
 
 export interface LaneRequest {
   readonly who: KeyedClient;
   readonly bytes: number;
   /** Must not throw, and must call `release` once. */
-  readonly start: (release: Release) => void;
+  readonly start: (release: ReleaseSeats) => void;
   /** Called while it is queued, with the time that it would probably take. If it returns true, it is dropped. */
   readonly expires?: (latencyMs: number) => boolean;
 }
 
 export class RequestLane {
   /** The limit for a client that is alone. */
-  maxSeats = MAX_SEATS;
+  maxSeats = MAX_LANE_SEATS;
   /** Set by every request. The owner may reset it. */
   isInUse = false;
   /** The latencies of the last two rounds since the queue formed. A single slow round may be a stall that has ended. */
@@ -77,7 +77,7 @@ export class RequestLane {
     readonly isBypass: boolean;
     readonly isWritten: boolean;
   }[] = [];
-  #isTurnDue = false;
+  #isSliceDue = false;
   /** A round ends when a request that started in it has finished. */
   #round = { beganAtMs: 0, fastestMs: Infinity };
 
@@ -103,7 +103,7 @@ export class RequestLane {
   leave(bytes: number, isWritten = false): void {
     this.#seats -= seatsOf(bytes);
     this.#options.window?.give(bytes, isWritten);
-    if (this.#queue.size > 0) this.#askForTurn();
+    if (this.#queue.size > 0) this.#scheduleSlice();
   }
 
   submit(request: LaneRequest): void {
@@ -118,7 +118,7 @@ export class RequestLane {
   /** Call it regularly: requests expire and the competition ends even if no request finishes. */
   resume(): void {
     this.#queue.removeIf((request) => request.expires?.(0) ?? false);
-    if (this.#queue.size > 0) this.#askForTurn();
+    if (this.#queue.size > 0) this.#scheduleSlice();
   }
 
   #hasWindow(nowMs: number): boolean {
@@ -145,7 +145,7 @@ export class RequestLane {
     // Seats are freed after the turn. Otherwise any number of requests that are answered at once would fit into it.
     request.start((isWritten = false) => {
       this.#finished.push({ request, startedAtMs, isBypass, isWritten });
-      this.#askForTurn();
+      this.#scheduleSlice();
     });
   }
 
@@ -155,14 +155,14 @@ export class RequestLane {
     add(this.#seatsOfApplications, applicationOf(client), seats);
   }
 
-  #askForTurn(): void {
-    if (this.#isTurnDue) return;
-    this.#isTurnDue = true;
-    this.#options.afterTurn(() => this.#takeTurn());
+  #scheduleSlice(): void {
+    if (this.#isSliceDue) return;
+    this.#isSliceDue = true;
+    this.#options.afterSlice(() => this.#runSlice());
   }
 
-  #takeTurn(): void {
-    this.#isTurnDue = false;
+  #runSlice(): void {
+    this.#isSliceDue = false;
     const nowMs = this.#options.nowMs();
     let latestStartMs = -Infinity;
     const finished = this.#finished;
@@ -179,7 +179,7 @@ export class RequestLane {
     this.#finished = [];
     this.#round.fastestMs = Math.min(this.#round.fastestMs, nowMs - latestStartMs);
     if (latestStartMs >= this.#round.beganAtMs) this.#endRound(nowMs);
-    this.#startInTurn(nowMs);
+    this.#startQueued(nowMs);
     // Otherwise each request of a short burst would wait for a long request of another client to end.
     for (const { request } of finished) {
       const next = this.#queue.size > 0 && this.#queue.peekOf(request.who);
@@ -190,7 +190,7 @@ export class RequestLane {
   }
 
   /** The queue always gets `minSeats`. Otherwise light clients that together fill the lane would starve it. */
-  #startInTurn(nowMs: number): void {
+  #startQueued(nowMs: number): void {
     const limit = this.#options.isContended(nowMs) ? this.#limit : this.maxSeats;
     while (this.#seats < limit || this.#seats - this.#bypassSeats < this.#options.minSeats) {
       if (!this.#hasWindow(nowMs)) return;
@@ -206,7 +206,7 @@ export class RequestLane {
     this.#latenciesMs = [this.#latenciesMs[1], fastestMs];
     const factor = fastestMs > targetMs() ? SHRINK : this.#queue.size > 0 ? GROW : 1;
     const floor = (minSeatsPerMs * fastestMs) / Math.max(1, this.#bytesPerRequest / MIN_RATE_BYTES);
-    this.#limit = Math.min(MAX_SEATS, Math.max(minSeats, floor, this.#limit * factor));
+    this.#limit = Math.min(MAX_LANE_SEATS, Math.max(minSeats, floor, this.#limit * factor));
     this.#round = { beganAtMs: nowMs, fastestMs: Infinity };
   }
 }

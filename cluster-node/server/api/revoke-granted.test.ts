@@ -1,13 +1,13 @@
 import { expect, test, vi } from 'vitest';
-import { revokeGrantedCall, type RevokeGranted } from '../../shared/contract/clients/console-writes.ts';
+import { revokeClientLeasesCall, type RevokeClientLeases } from '../../shared/contract/clients/console-writes.ts';
 import { authorText } from '../../shared/contract/clients/stamp.ts';
-import { decodeCommand, type Operation } from '../../kv/command.ts';
+import { decodeCommand, type KvOperation } from '../../kv/command.ts';
 import { etcdErrors } from '../../kv/errors.ts';
 import { callOf, LoneNode, put, settle } from '../clients/port-under-test.ts';
 import { NodeUnavailableError } from './port.ts';
-import { revokeGrantedMethod } from './revoke-granted.ts';
+import { revokeClientLeasesMethod } from './revoke-granted.ts';
 
-function grant(ID: bigint, certificate = 'batch'): Operation {
+function grant(ID: bigint, certificate = 'batch'): KvOperation {
   const grantor = authorText({ address: '10.0.0.7', certificate, user: null });
   return { kind: 'leaseGrant', request: { ID, TTL: 60n }, grantor };
 }
@@ -17,11 +17,11 @@ async function previewed() {
   const node = await LoneNode.start();
   for (const write of [grant(1n), grant(3n, 'other'), put('shown', '', 1n), grant(2n)]) await node.write(write);
   const { appliedUpTo: grantedUpTo, revision: attachedUpTo } = node.machine;
-  const [, method] = revokeGrantedMethod(node.port);
-  const revoke = async (changed: Partial<RevokeGranted> = {}, call = callOf()) => {
+  const [, method] = revokeClientLeasesMethod(node.port);
+  const revoke = async (changed: Partial<RevokeClientLeases> = {}, call = callOf()) => {
     const request = { by: 'batch', generation: 1, grantedUpTo, attachedUpTo, total: 2, unattributed: 0, ...changed };
     const answer = (await method(Buffer.from(JSON.stringify(request)), call)) as Buffer;
-    return revokeGrantedCall.answer.parse(JSON.parse(answer.toString()));
+    return revokeClientLeasesCall.answer.parse(JSON.parse(answer.toString()));
   };
   return {
     node,
@@ -53,7 +53,7 @@ test('revokes a lease whose new key has gone again', async () => {
   expect(await revoke()).toMatchObject({ revoked: 2, spared: 0 });
 });
 
-test.for<[string, Operation[], bigint[]]>([
+test.for<[string, KvOperation[], bigint[]]>([
   ['gains a key', [put('new', '', 2n)], [2n, 3n]],
   ['is granted anew', [{ kind: 'leaseRevoke', request: { ID: 2n } }, grant(2n)], [2n, 3n]],
   ['is renewed', [{ kind: 'leaseRenew', request: [2n] }], [3n]],
@@ -68,7 +68,7 @@ test.for<[string, Operation[], bigint[]]>([
   expect(left()).toEqual(expected);
 });
 
-test.for<[string, Partial<RevokeGranted>]>([
+test.for<[string, Partial<RevokeClientLeases>]>([
   ['of another generation', { generation: 2 }],
   ['that showed fewer leases', { total: 1 }],
 ])('revokes nothing after a preview %s', async ([, changed]) => {

@@ -1,30 +1,30 @@
 /** Revokes a client's leases in batches. The entries only free space, so they are accepted at a full quota. */
 import {
-  revokeGrantedCall,
+  revokeClientLeasesCall,
   type RevokedLeases,
-  type RevokeGranted,
+  type RevokeClientLeases,
 } from '../../shared/contract/clients/console-writes.ts';
-import type { Operation } from '../../kv/command.ts';
+import type { KvOperation } from '../../kv/command.ts';
 import { etcdErrors } from '../../kv/errors.ts';
 import type { HeldLease } from '../../kv/leases.ts';
-import type { Steps } from '../../kv/steps.ts';
-import { decodeRequest, explain, fail } from './calls.ts';
-import type { Call, UnaryMethod } from './grpc-server.ts';
+import type { WorkSteps } from '../../kv/steps.ts';
+import { decodeRequest, rethrowAsGrpcError, throwEtcdError } from './calls.ts';
+import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
 import { grantorsNamed, leaseCountOf, LEASES_PER_STEP } from './inspection/grantors.ts';
-import { inTurns } from './inspection/inspection-service.ts';
+import { runTimeSliced } from './inspection/inspection-service.ts';
 import type { NodePort } from './port.ts';
 
 /** Leases and their keys in one entry. Other clients' writes wait while it is applied. */
 const MAX_BATCH = 4096;
 
-export function revokeGrantedMethod(port: NodePort): [string, UnaryMethod] {
-  const decode = (bytes: Uint8Array) => revokeGrantedCall.request.parse(JSON.parse(Buffer.from(bytes).toString()));
+export function revokeClientLeasesMethod(port: NodePort): [string, UnaryMethod] {
+  const decode = (bytes: Uint8Array) => revokeClientLeasesCall.request.parse(JSON.parse(Buffer.from(bytes).toString()));
   const method: UnaryMethod = async (bytes, call) => {
     call.counted.isWrite = true;
     const request = decodeRequest({ decode }, bytes);
-    await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
-    if (port.status().believedLeader !== port.self.memberSlot) fail(etcdErrors.notLeader);
-    const { batch, matching, spared } = await inTurns(nextBatch(port, request), port, call.timeoutMs);
+    await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
+    if (port.status().believedLeader !== port.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
+    const { batch, matching, spared } = await runTimeSliced(nextBatch(port, request), port, call.timeoutMs);
     const { generation = port.generation } = request;
     // More leases match if this node knows grantors that were unknown during the preview.
     const isOutdated = generation !== port.generation || matching > request.total;
@@ -39,7 +39,7 @@ export function revokeGrantedMethod(port: NodePort): [string, UnaryMethod] {
     };
     return Buffer.from(JSON.stringify(answer));
   };
-  return [revokeGrantedCall.path, method];
+  return [revokeClientLeasesCall.path, method];
 }
 
 function leasesGrantedBy(port: NodePort, by: string): number {
@@ -48,29 +48,29 @@ function leasesGrantedBy(port: NodePort, by: string): number {
 
 export const hasNewKeys = (
   lease: Readonly<HeldLease>,
-  { attachedUpTo = Infinity }: Pick<RevokeGranted, 'attachedUpTo'>,
+  { attachedUpTo = Infinity }: Pick<RevokeClientLeases, 'attachedUpTo'>,
 ) => lease.keys.size > 0 && lease.attachedUpTo > attachedUpTo;
 
 /** Checks the batch again in a reserved slot: until then, clients can attach keys, renew a lease or reuse its ID. */
 async function revoke(
   port: NodePort,
-  order: RevokeGranted & { readonly batch: readonly Readonly<HeldLease>[] },
-  { caller, timeoutMs, counted }: Call,
+  order: RevokeClientLeases & { readonly batch: readonly Readonly<HeldLease>[] },
+  { caller, timeoutMs, counted }: GrpcCall,
 ): Promise<number> {
   let covered = order.batch;
-  const narrow = (): Operation => {
+  const narrow = (): KvOperation => {
     covered = covered.filter((lease) => port.machine.leases.get(lease.id) === lease && !hasNewKeys(lease, order));
     return { kind: 'leaseEnd', request: covered };
   };
   const by = { user: caller.user(), author: caller.author(), isPatient: caller.isPatient, call: counted, narrow };
-  const result = await port.propose({ kind: 'leaseEnd', request: covered }, timeoutMs, by).catch(explain);
-  return result.kind === 'error' ? fail(result.error) : covered.length;
+  const result = await port.propose({ kind: 'leaseEnd', request: covered }, timeoutMs, by).catch(rethrowAsGrpcError);
+  return result.kind === 'error' ? throwEtcdError(result.error) : covered.length;
 }
 
 function* nextBatch(
   port: NodePort,
-  request: RevokeGranted,
-): Steps<{ batch: HeldLease[]; matching: number; spared: number }> {
+  request: RevokeClientLeases,
+): WorkSteps<{ batch: HeldLease[]; matching: number; spared: number }> {
   const grantors = grantorsNamed(port, request.by);
   // Counting every match for every batch takes quadratic time, so it is done only if there can be too many.
   const mustCountAll = request.unattributed !== 0 && leasesGrantedBy(port, request.by) > request.total;

@@ -1,10 +1,10 @@
 import { expect, test, vi } from 'vitest';
-import { type RevokeUnchanged, revokeUnchangedCall } from '../../shared/contract/clients/console-writes.ts';
+import { type RevokeIfUnchanged, revokeIfUnchangedCall } from '../../shared/contract/clients/console-writes.ts';
 import { decodeCommand } from '../../kv/command.ts';
 import { etcdErrors } from '../../kv/errors.ts';
 import { callOf, LoneNode, put, settle } from '../clients/port-under-test.ts';
 import { NodeUnavailableError } from './port.ts';
-import { revokeUnchangedMethod } from './revoke-unchanged.ts';
+import { revokeIfUnchangedMethod } from './revoke-unchanged.ts';
 
 /** The preview has shown lease 1 with one key. */
 async function previewed() {
@@ -12,10 +12,10 @@ async function previewed() {
   await node.write({ kind: 'leaseGrant', request: { ID: 1n, TTL: 60n } });
   await node.write(put('shown', '', 1n));
   const preview = { lease: '0000000000000001', generation: 1, attachedUpTo: node.machine.revision, mayForward: false };
-  const [, method] = revokeUnchangedMethod(node.port);
-  const revoke = async (changed: Partial<RevokeUnchanged> = {}, call = callOf()) => {
+  const [, method] = revokeIfUnchangedMethod(node.port);
+  const revoke = async (changed: Partial<RevokeIfUnchanged> = {}, call = callOf()) => {
     const answer = (await method(Buffer.from(JSON.stringify({ ...preview, ...changed })), call)) as Buffer;
-    return revokeUnchangedCall.answer.parse(JSON.parse(answer.toString())).revision;
+    return revokeIfUnchangedCall.answer.parse(JSON.parse(answer.toString())).revision;
   };
   const follow = () => vi.spyOn(node.port, 'status').mockReturnValueOnce({ ...node.port.status(), believedLeader: 2 });
   return { node, revoke, follow };

@@ -1,37 +1,37 @@
 /** Revokes one lease, with the check that revoke-granted.ts makes for a client's leases. */
-import { revokeUnchangedCall } from '../../shared/contract/clients/console-writes.ts';
-import { leaseIdOf } from '../../shared/contract/clients/inspection.ts';
-import type { Operation } from '../../kv/command.ts';
+import { revokeIfUnchangedCall } from '../../shared/contract/clients/console-writes.ts';
+import { parseLeaseId } from '../../shared/contract/clients/inspection.ts';
+import type { KvOperation } from '../../kv/command.ts';
 import { etcdErrors } from '../../kv/errors.ts';
-import { decodeRequest, explain, fail } from './calls.ts';
+import { decodeRequest, rethrowAsGrpcError, throwEtcdError } from './calls.ts';
 import type { UnaryMethod } from './grpc-server.ts';
 import type { NodePort } from './port.ts';
 import { hasNewKeys } from './revoke-granted.ts';
 
 /** A reserved slot must be filled. */
-const NO_CHANGE: Operation = { kind: 'leaseEnd', request: [] };
+const NO_CHANGE: KvOperation = { kind: 'leaseEnd', request: [] };
 
-export function revokeUnchangedMethod(port: NodePort): [string, UnaryMethod] {
-  const decode = (bytes: Uint8Array) => revokeUnchangedCall.request.parse(JSON.parse(Buffer.from(bytes).toString()));
+export function revokeIfUnchangedMethod(port: NodePort): [string, UnaryMethod] {
+  const decode = (bytes: Uint8Array) => revokeIfUnchangedCall.request.parse(JSON.parse(Buffer.from(bytes).toString()));
   const answer = (revision: number | null) => Buffer.from(JSON.stringify({ revision }));
   const method: UnaryMethod = async (bytes, { caller, counted, timeoutMs }) => {
     counted.isWrite = true;
     const request = decodeRequest({ decode }, bytes);
-    const id = leaseIdOf(request.lease);
+    const id = parseLeaseId(request.lease);
     const mustStay = () => {
       const lease = port.machine.leases.get(id);
       return request.generation !== port.generation || (lease !== undefined && hasNewKeys(lease, request));
     };
-    await port.readBarrier(timeoutMs, caller).catch(explain);
+    await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
     if (mustStay()) return answer(null);
     const leads = port.status().believedLeader === port.self.memberSlot;
-    if (!leads && !request.mayForward) fail(etcdErrors.notLeader);
-    const revocation: Operation = { kind: 'leaseRevoke', request: { ID: id } };
+    if (!leads && !request.mayForward) throwEtcdError(etcdErrors.notLeader);
+    const revocation: KvOperation = { kind: 'leaseRevoke', request: { ID: id } };
     const narrow = () => (mustStay() ? NO_CHANGE : revocation);
     const by = { user: caller.user(), author: caller.author(), isPatient: caller.isPatient, call: counted };
-    const result = await port.propose(revocation, timeoutMs, leads ? { ...by, narrow } : by).catch(explain);
-    if (result.kind === 'error') return fail(result.error);
+    const result = await port.propose(revocation, timeoutMs, leads ? { ...by, narrow } : by).catch(rethrowAsGrpcError);
+    if (result.kind === 'error') return throwEtcdError(result.error);
     return answer(result.kind === 'leaseRevoke' ? Number(result.response.header?.revision) : null);
   };
-  return [revokeUnchangedCall.path, method];
+  return [revokeIfUnchangedCall.path, method];
 }

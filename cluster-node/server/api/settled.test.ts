@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { PutRequest, RangeRequest } from '../../shared/contract/etcd/rpc.ts';
 import { encodeCommand } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
-import { settled } from './settled.ts';
+import { waitUntilApplied } from './settled.ts';
 
 test('a call waits for an unfinished entry until its timeout', async () => {
   const machine = new KeyValueMachine();
@@ -16,8 +16,8 @@ test('a call waits for an unfinished entry until its timeout', async () => {
     1,
     encodeCommand(envelope, { kind: 'txn', request: { compare: [], success: [...success], failure: [] } }),
   );
-  await expect(settled({ machine }, 1)).rejects.toThrow('timed out');
-  const waiting = settled({ machine }, 60_000);
+  await expect(waitUntilApplied({ machine }, 1)).rejects.toThrow('timed out');
+  const waiting = waitUntilApplied({ machine }, 60_000);
   while (!machine.isSettled) machine.goOn();
   await expect(waiting).resolves.toBeUndefined();
 });

@@ -1,14 +1,14 @@
 /** Lets a call wait for the end of a long entry, for no longer than its client waits. */
 import { etcdErrors } from '../../kv/errors.ts';
-import { fail } from './calls.ts';
+import { throwEtcdError } from './calls.ts';
 import type { NodePort } from './port.ts';
 
 /** Resolves when no entry is unfinished. Rejects with GrpcError. */
-export async function settled({ machine }: Pick<NodePort, 'machine'>, timeoutMs: number): Promise<void> {
+export async function waitUntilApplied({ machine }: Pick<NodePort, 'machine'>, timeoutMs: number): Promise<void> {
   if (machine.isSettled) return;
   const late = Promise.withResolvers<void>();
   const timer = setTimeout(late.resolve, timeoutMs);
   await Promise.race([machine.settled(), late.promise]);
   clearTimeout(timer);
-  if (!machine.isSettled) fail(etcdErrors.timeout);
+  if (!machine.isSettled) throwEtcdError(etcdErrors.timeout);
 }

@@ -6,15 +6,19 @@
 import { createHash } from 'node:crypto';
 import { encodeMessage } from '../../shared/basics/encode-message.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
-import { ETCD_SNAPSHOT, KNOWN_SNAPSHOT, OWN_SNAPSHOT } from '../../shared/contract/cluster/snapshot-preamble.ts';
+import {
+  ETCD_SNAPSHOT_METHOD,
+  LOCAL_SNAPSHOT_METHOD,
+  SYNOD_SNAPSHOT_METHOD,
+} from '../../shared/contract/cluster/snapshot-preamble.ts';
 import { exportDatabase } from '../../kv/etcd-database/export.ts';
 import { etcdErrors } from '../../kv/errors.ts';
-import { fieldHead } from '../../kv/pair-encoding.ts';
-import type { Caller } from './caller.ts';
-import { explain, fail, Headers } from './calls.ts';
-import type { AnswerSource, StreamingMethod } from './grpc-stream.ts';
+import { protobufFieldHeader } from '../../kv/pair-encoding.ts';
+import type { ApiCaller } from './caller.ts';
+import { rethrowAsGrpcError, throwEtcdError, ResponseHeaders } from './calls.ts';
+import type { ResponseSource, StreamingMethod } from './grpc-stream.ts';
 import type { NodePort, SnapshotSource } from './port.ts';
-import { settled } from './settled.ts';
+import { waitUntilApplied } from './settled.ts';
 
 /** A snapshot view holds memory until it has been read. */
 const AT_ONCE = 2;
@@ -26,14 +30,14 @@ const HEAD_ROOM = 128;
 const NOTHING = new Uint8Array(0);
 
 export function snapshotMethods(port: NodePort): [string, StreamingMethod][] {
-  const headers = new Headers(port);
+  const headers = new ResponseHeaders(port);
   let open = 0;
-  const send = async (barrier: () => Promise<void>, sourceOf: () => SnapshotSource): Promise<AnswerSource> => {
-    if (open >= AT_ONCE) fail(etcdErrors.tooManyRequests);
+  const send = async (barrier: () => Promise<void>, sourceOf: () => SnapshotSource): Promise<ResponseSource> => {
+    if (open >= AT_ONCE) throwEtcdError(etcdErrors.tooManyRequests);
     open++;
     try {
       await barrier();
-      await settled(port, READ_BARRIER_MS);
+      await waitUntilApplied(port, READ_BARRIER_MS);
       const source = sourceOf();
       const header = headers.at(BigInt(source.revision));
       const answers = answersOf(source.bytes, header);
@@ -50,13 +54,13 @@ export function snapshotMethods(port: NodePort): [string, StreamingMethod][] {
       throw error;
     }
   };
-  const acknowledged = (caller: Caller) => () => port.readBarrier(READ_BARRIER_MS, caller).catch(explain);
+  const acknowledged = (caller: ApiCaller) => () => port.readBarrier(READ_BARRIER_MS, caller).catch(rethrowAsGrpcError);
   const own = () => port.snapshot();
   return [
-    [ETCD_SNAPSHOT, (_, caller) => send(acknowledged(caller), () => databaseOf(port))],
-    [OWN_SNAPSHOT, (_, caller) => send(acknowledged(caller), own)],
+    [ETCD_SNAPSHOT_METHOD, (_, caller) => send(acknowledged(caller), () => databaseOf(port))],
+    [SYNOD_SNAPSHOT_METHOD, (_, caller) => send(acknowledged(caller), own)],
     // For a cluster that has lost its majority permanently.
-    [KNOWN_SNAPSHOT, () => send(() => Promise.resolve(), own)],
+    [LOCAL_SNAPSHOT_METHOD, () => send(() => Promise.resolve(), own)],
   ];
 }
 
@@ -77,7 +81,7 @@ function* answersOf(chunks: Iterable<Uint8Array>, header: pb.ResponseHeader): Ge
   let [heldBytes, totalBytes] = [0, 0];
   const heldAnswer = (remainingBytes: bigint) => {
     const fields = encodeMessage(pb.SnapshotResponse, { header, remainingBytes, blob: NOTHING });
-    const head = Buffer.concat([fields, fieldHead(BLOB_FIELD, heldBytes)]);
+    const head = Buffer.concat([fields, protobufFieldHeader(BLOB_FIELD, heldBytes)]);
     memory.set(head, HEAD_ROOM - head.length);
     return memory.subarray(HEAD_ROOM - head.length, HEAD_ROOM + heldBytes);
   };

@@ -3,18 +3,18 @@ import { Socket } from 'node:net';
 import { beforeEach, expect, test } from 'vitest';
 import type { AdminChange } from '../../kv/admin/admin-change.ts';
 import { rootOnly } from '../../kv/admin/rights.ts';
-import { encodeCommand, type Operation } from '../../kv/command.ts';
+import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { authErrors } from '../../kv/errors.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
-import { callersOn } from './caller.ts';
-import { slotOf, Tokens } from './tokens.ts';
+import { createCallerResolver } from './caller.ts';
+import { tokenSlotOf, AuthTokens } from './tokens.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
 let machine: KeyValueMachine;
 let nowUnixMs: number;
 
-function apply(operation: Operation) {
+function apply(operation: KvOperation) {
   const slot = machine.appliedUpTo + 1;
   const header = { request: { origin: 1, boot: 1, sequence: slot }, acknowledgedBelow: slot };
   const applied = machine.apply(slot, encodeCommand(header, operation));
@@ -28,9 +28,10 @@ function change(...changes: AdminChange[]): void {
 
 /** All nodes have the same machine. */
 function startNode(clusterId = 'c-00000001') {
-  const port = { clusterId, machine, propose: (operation: Operation) => Promise.resolve(apply(operation)) };
-  const tokens = new Tokens(port, () => nowUnixMs);
-  const callerWith = (token: string) => callersOn(new Socket(), { port, tokens })(new Map([['token', token]]));
+  const port = { clusterId, machine, propose: (operation: KvOperation) => Promise.resolve(apply(operation)) };
+  const tokens = new AuthTokens(port, () => nowUnixMs);
+  const callerWith = (token: string) =>
+    createCallerResolver(new Socket(), { port, tokens })(new Map([['token', token]]));
   const accepts = (token: string) => callerWith(token).denial(() => true) === null;
   return { tokens, callerWith, accepts };
 }
@@ -104,5 +105,5 @@ test('logins share one write, and a token names the slot that a node needs to ju
   const { tokens } = startNode();
   const issued = await Promise.all([tokens.issue('ann', 'first'), tokens.issue('root', 'first')]);
   issued.push(await tokens.issue('ann', 'first'));
-  expect([machine.appliedUpTo, ...issued.map(slotOf)]).toEqual([1, 1, 1, 1]);
+  expect([machine.appliedUpTo, ...issued.map(tokenSlotOf)]).toEqual([1, 1, 1, 1]);
 });

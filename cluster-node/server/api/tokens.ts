@@ -19,7 +19,7 @@ const PROPOSAL_MS = 7000;
 const TOKEN = /^(\d{1,16}\.(\d{1,16})\.([\w-]+)\.([\w-]{43}))\.([\w-]{86})$/;
 
 /** What a verified token says. */
-export interface Login {
+export interface TokenClaims {
   readonly user: string;
   readonly passwordHash: string;
   readonly signer: string;
@@ -34,15 +34,15 @@ interface SigningKey {
 type TokenPort = Pick<NodePort, 'clusterId' | 'machine' | 'propose'>;
 
 /** The slot that a node must have applied to judge the token; 0 for a malformed token. */
-export function slotOf(token: string): Slot {
+export function tokenSlotOf(token: string): Slot {
   return Number.parseInt(token, 10) || 0;
 }
 
-export class Tokens {
+export class AuthTokens {
   readonly #port: TokenPort;
   readonly #clock: () => number;
   /** Verifying a signature takes longer than answering a request. */
-  readonly #verified = new Map<string, Login>();
+  readonly #verified = new Map<string, TokenClaims>();
   #key: SigningKey | null = null;
   #publishing: Promise<SigningKey> | null = null;
 
@@ -64,7 +64,7 @@ export class Tokens {
   }
 
   /** null: the token is not this cluster's, or has expired. Also check `holds`. */
-  read(token: string): Login | null {
+  read(token: string): TokenClaims | null {
     const login = this.#verified.get(token) ?? this.#verify(token);
     const nowUnixMs = this.#clock();
     if (login === null || nowUnixMs > login.expiresAtUnixMs) return null;
@@ -73,12 +73,12 @@ export class Tokens {
   }
 
   /** False once the user is deleted, the password is changed, or authentication was disabled. */
-  holds({ user, passwordHash, signer }: Login): boolean {
+  holds({ user, passwordHash, signer }: TokenClaims): boolean {
     const { auth } = this.#port.machine.admin;
     return auth.users.get(user)?.passwordHash === passwordHash && auth.hasSigner(signer);
   }
 
-  #verify(token: string): Login | null {
+  #verify(token: string): TokenClaims | null {
     const [, claims = '', issued = '', name = '', signer = '', signature = ''] = TOKEN.exec(token) ?? [];
     const { auth } = this.#port.machine.admin;
     const user = Buffer.from(name, 'base64url').toString();

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { TalkTime, Turns } from './turns.ts';
+import { TaskThrottle, TimeSliceQueue } from './turns.ts';
 
 let nowMs = 0;
 beforeEach(() => {
@@ -32,10 +32,10 @@ function pass(ms: number): void {
 }
 
 test('who says little is heard at once', () => {
-  const turns = new Turns(new TalkTime());
+  const slices = new TimeSliceQueue(new TaskThrottle());
   for (let count = 0; count < 9; count++) {
     const little = talker(1, 0.1);
-    turns.ask(little);
+    slices.ask(little);
     expect(little.heard).toBe(1);
   }
   pass(0);
@@ -43,11 +43,11 @@ test('who says little is heard at once', () => {
 });
 
 test('who talks without end leaves most of the time, and their turn to others', () => {
-  const turns = new Turns(new TalkTime());
+  const slices = new TimeSliceQueue(new TaskThrottle());
   const endless = [talker(Infinity, 0.01), talker(Infinity, 0.01)];
-  for (const one of endless) turns.ask(one);
+  for (const one of endless) slices.ask(one);
   const little = talker(1, 0.01);
-  turns.ask(little);
+  slices.ask(little);
   expect(little.heard).toBe(0);
   pass(10);
   expect(little.heard).toBe(1);
@@ -58,8 +58,8 @@ test('who talks without end leaves most of the time, and their turn to others', 
 });
 
 test('a client with many streams has one turn where another client has one', () => {
-  const clients = new Turns(new TalkTime());
-  const [many, one] = [new Turns(clients), new Turns(clients)];
+  const clients = new TimeSliceQueue(new TaskThrottle());
+  const [many, one] = [new TimeSliceQueue(clients), new TimeSliceQueue(clients)];
   for (let count = 0; count < 100; count++) many.ask(talker(Infinity, 0.01));
   const little = talker(1, 0.01);
   one.ask(little);
@@ -71,30 +71,30 @@ test('a client with many streams has one turn where another client has one', () 
 });
 
 test('who was held up by something else does not rest for long', () => {
-  const turns = new Turns(new TalkTime());
-  turns.ask(talker(1, 30_000));
+  const slices = new TimeSliceQueue(new TaskThrottle());
+  slices.ask(talker(1, 30_000));
   const next = talker(1, 0.01);
-  turns.ask(next);
+  slices.ask(next);
   expect(next.heard).toBe(0);
   pass(20);
   expect(next.heard).toBe(1);
 });
 
 test('who has gone is not heard any more', () => {
-  const turns = new Turns(new TalkTime());
+  const slices = new TimeSliceQueue(new TaskThrottle());
   const one = talker(Infinity, 0.01);
-  turns.ask(one);
+  slices.ask(one);
   const { heard } = one;
-  turns.delete(one);
+  slices.delete(one);
   pass(10);
   expect(one.heard).toBe(heard);
 });
 
 test('short messages cause a rest only when many come in one turn of the event loop', () => {
-  const turns = new Turns(new TalkTime());
+  const slices = new TimeSliceQueue(new TaskThrottle());
   const isHeard = () => {
     const one = talker(1, 0.25);
-    turns.ask(one);
+    slices.ask(one);
     return one.heard === 1;
   };
   for (let count = 0; count < 20; count++, pass(0)) expect(isHeard()).toBe(true);
@@ -103,7 +103,7 @@ test('short messages cause a rest only when many come in one turn of the event l
 
 test('messages keep their share of the time while other work makes the event loop slow', () => {
   const endless = talker(Infinity, 0.125);
-  new Turns(new TalkTime()).ask(endless);
+  new TimeSliceQueue(new TaskThrottle()).ask(endless);
   for (let count = 0; count < 100; count++) {
     nowMs += 20;
     vi.advanceTimersToNextTimer();

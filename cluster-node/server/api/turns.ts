@@ -3,7 +3,7 @@
  * stream. A client that sends without pause is served a little at a time, so that the node has time for everything
  * else.
  */
-export interface Talker {
+export interface TimeSlicedTask {
   /**
    * Processes at least one message, and more until `untilMs` (performance.now). Returns true if more may be waiting.
    */
@@ -12,24 +12,24 @@ export interface Talker {
 
 /** Grants turns. The talker may be served before `ask` returns. */
 interface Listener {
-  ask(talker: Talker): void;
+  ask(talker: TimeSlicedTask): void;
 }
 
 /** A queue of talkers, served one after the other whenever the queue itself gets a turn. */
-export class Turns implements Talker, Listener {
+export class TimeSliceQueue implements TimeSlicedTask, Listener {
   readonly #listener: Listener;
-  readonly #waiting = new Set<Talker>();
+  readonly #waiting = new Set<TimeSlicedTask>();
 
   constructor(listener: Listener) {
     this.#listener = listener;
   }
 
-  ask(talker: Talker): void {
+  ask(talker: TimeSlicedTask): void {
     this.#waiting.add(talker);
     this.#listener.ask(this);
   }
 
-  delete(talker: Talker): void {
+  delete(talker: TimeSlicedTask): void {
     this.#waiting.delete(talker);
   }
 
@@ -43,7 +43,7 @@ export class Turns implements Talker, Listener {
   }
 }
 
-const TURN_MS = 1;
+const SLICE_MS = 1;
 /**
  * After processing messages, the node does other work for this many times as long. The rest is capped, since something
  * else may have inflated the measured time.
@@ -52,24 +52,24 @@ const REST = 2;
 const MAX_REST_MS = 20;
 
 /** Serves one talker, with rests in between. */
-export class TalkTime implements Listener {
+export class TaskThrottle implements Listener {
   /** Processing time in this turn of the event loop. So a client that waits for each answer causes no rest. */
   #heardMs = 0;
   #isResting = false;
 
-  ask(talker: Talker): void {
+  ask(talker: TimeSlicedTask): void {
     if (!this.#isResting) this.#serve(talker, 1);
   }
 
-  #serve(talker: Talker, turns: number): void {
+  #serve(talker: TimeSlicedTask, slices: number): void {
     const beganMs = performance.now();
     if (this.#heardMs === 0) setImmediate(() => (this.#heardMs = 0));
-    for (let served = 0; served < turns; served++) if (!talker.hear(performance.now() + TURN_MS)) break;
+    for (let served = 0; served < slices; served++) if (!talker.hear(performance.now() + SLICE_MS)) break;
     this.#heardMs += performance.now() - beganMs;
-    if (this.#heardMs >= TURN_MS) this.#rest(talker);
+    if (this.#heardMs >= SLICE_MS) this.#rest(talker);
   }
 
-  #rest(talker: Talker): void {
+  #rest(talker: TimeSlicedTask): void {
     this.#isResting = true;
     const restMs = Math.min(this.#heardMs * REST, MAX_REST_MS);
     this.#heardMs = 0;
@@ -78,7 +78,7 @@ export class TalkTime implements Listener {
       this.#isResting = false;
       // Without making up for a longer rest, lease renewals would starve behind other work, such as handshakes.
       const lateMs = Math.min(performance.now() - dueAtMs, MAX_REST_MS);
-      this.#serve(talker, Math.max(1, Math.floor(lateMs / (REST * TURN_MS))));
+      this.#serve(talker, Math.max(1, Math.floor(lateMs / (REST * SLICE_MS))));
     }, restMs);
   }
 }

@@ -1,17 +1,17 @@
 /** Keeps entries out of the log that some member could not execute. */
-import { isAtLeast, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import { supportsFeature, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { grpcCode } from '../../kv/errors.ts';
-import { fail } from './calls.ts';
+import { throwEtcdError } from './calls.ts';
 import type { NodePort } from './port.ts';
 
 type Port = Pick<NodePort, 'members' | 'releaseOf'>;
 
 /** The members that run an earlier release than this one, or may. */
-export function membersBefore(port: Port, needed: PeerRelease) {
+export function membersBeforeRelease(port: Port, needed: PeerRelease) {
   return port.members.filter(({ memberSlot, role }) => {
     const release = port.releaseOf(memberSlot);
     // A learner may not have been started yet. If it has an older release it cannot go on, which affects no quorum.
-    return release === null ? role !== 'learner' : !isAtLeast(release, needed);
+    return release === null ? role !== 'learner' : !supportsFeature(release, needed);
   });
 }
 
@@ -20,12 +20,12 @@ export function membersBefore(port: Port, needed: PeerRelease) {
  * entry, so they all did once, and one that has not answered need not be waited for.
  */
 export function refuseWhileUpgrading(port: NodePort, needed: PeerRelease, wasUsed = false): void {
-  const reasons = membersBefore(port, needed).flatMap(({ memberSlot, name }) => {
+  const reasons = membersBeforeRelease(port, needed).flatMap(({ memberSlot, name }) => {
     if (port.releaseOf(memberSlot) !== null) return `${name} runs an older release of Synod`;
     return wasUsed ? [] : `the release of ${name} is unknown, because it has not responded`;
   });
   if (reasons.length === 0) return;
-  fail({
+  throwEtcdError({
     code: grpcCode.failedPrecondition,
     message: `not every member can execute this yet: ${reasons.join('; ')}. Upgrade and start all members, then try again`,
   });

@@ -3,14 +3,14 @@ import { encodeMessage } from '../../shared/basics/encode-message.ts';
 import { Event_EventType as EventType } from '../../shared/contract/etcd/kv.ts';
 import { WatchResponse } from '../../shared/contract/etcd/rpc.ts';
 import type { KeyChange } from '../../kv/key-change.ts';
-import type { Versions } from '../../kv/versions.ts';
-import type { Headers } from './calls.ts';
+import type { VersionStore } from '../../kv/versions.ts';
+import type { ResponseHeaders } from './calls.ts';
 import { EventEncoder } from '../../kv/pair-encoding.ts';
 
 /** Largest response for clients that ask for fragments; the same limit as etcd's. */
 const MAX_FRAGMENT_BYTES = 2 * 1024 * 1024;
 /** Upper bound on a response besides its events. */
-export const RESPONSE_BYTES = 128;
+export const RESPONSE_OVERHEAD_BYTES = 128;
 
 export const emptyResponse = WatchResponse.create();
 
@@ -28,8 +28,8 @@ export interface EncodedEvents {
 
 interface Changes {
   readonly changes: readonly KeyChange[];
-  readonly versions: Versions;
-  readonly headers: Headers;
+  readonly versions: VersionStore;
+  readonly headers: ResponseHeaders;
 }
 
 class EventBatch {
@@ -68,13 +68,13 @@ class EventBatch {
 export class EventBatches {
   #changes: readonly KeyChange[] | null = null;
   readonly #byOptions = new Map<number, EventBatch>();
-  readonly #headers: Headers;
+  readonly #headers: ResponseHeaders;
 
-  constructor(headers: Headers) {
+  constructor(headers: ResponseHeaders) {
     this.#headers = headers;
   }
 
-  of(changes: readonly KeyChange[], versions: Versions, options: EventOptions): EventBatch {
+  of(changes: readonly KeyChange[], versions: VersionStore, options: EventOptions): EventBatch {
     if (this.#changes !== changes) {
       if (this.#changes === null) queueMicrotask(() => this.#forget(null));
       this.#forget(changes);
@@ -106,7 +106,7 @@ function cut(events: readonly KeyChange[], encoder: EventEncoder): KeyChange[][]
   let bytes = 0;
   for (const event of events) {
     const length = encoder.bytesOf([event]);
-    if (bytes > 0 && RESPONSE_BYTES + bytes + length > MAX_FRAGMENT_BYTES) {
+    if (bytes > 0 && RESPONSE_OVERHEAD_BYTES + bytes + length > MAX_FRAGMENT_BYTES) {
       parts.push([]);
       bytes = 0;
     }

@@ -4,8 +4,8 @@
  */
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { decodeRequest } from './calls.ts';
-import { noRoom, type Speaker } from './grpc-conversation.ts';
-import type { LimitGate } from './limit-gate.ts';
+import { budgetExhaustedError, type BidiStream } from './grpc-conversation.ts';
+import type { RateLimitGate } from './limit-gate.ts';
 
 /** Approximate memory of a delayed request besides its bytes. */
 const DELAYED_BYTES = 512;
@@ -15,8 +15,8 @@ const RESUMED_AT_ONCE = 100;
 export type WatchRequest = pb.WatchRequest['requestUnion'];
 
 interface WatchRequestsParts {
-  readonly speaker: Speaker;
-  readonly delays: LimitGate['delaysWatch'];
+  readonly speaker: BidiStream;
+  readonly delays: RateLimitGate['delaysWatch'];
   readonly watchers: ReadonlyMap<bigint, unknown>;
   readonly handle: (request: WatchRequest) => void;
 }
@@ -34,7 +34,7 @@ export class WatchRequests {
     const { requestUnion: request } = decodeRequest(pb.WatchRequest, bytes);
     const isRelease = request?.$case === 'cancelRequest' && watchers.has(request.value.watchId);
     if (isRelease || (this.#delayed.length === 0 && !this.#isDelayed(request))) return handle(request);
-    if (!speaker.lastingRoom.take(DELAYED_BYTES + bytes.length)) throw noRoom();
+    if (!speaker.lastingRoom.take(DELAYED_BYTES + bytes.length)) throw budgetExhaustedError();
     // The bytes may be part of a larger block.
     this.#delayed.push(new Uint8Array(bytes));
   }

@@ -7,14 +7,14 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Random } from '../../shared/basics/random.ts';
 import { type Event, Event_EventType as EventType, KeyValue } from '../../shared/contract/etcd/kv.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
-import { encodeCommand, type Operation } from '../../kv/command.ts';
+import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { keyText } from '../../kv/ordered-map.ts';
 import type { KeyRange } from '../../kv/store.ts';
-import { Watches } from '../../kv/watches.ts';
+import { WatchRegistry } from '../../kv/watches.ts';
 import { ByteAccount, ByteBudget } from './byte-budget.ts';
-import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
-import { CROWD } from './held-events.ts';
+import type { BidiHandler, BidiMethod, BidiStream } from './grpc-conversation.ts';
+import { MIN_WATCHERS_TO_BATCH } from './held-events.ts';
 import type { NodePort } from './port.ts';
 import { watchMethods } from './watch-service.ts';
 
@@ -94,7 +94,7 @@ class Model {
     this.#append({ kind: 'compact', request: { revision: BigInt(revision), physical: false } });
   }
 
-  #append(operation: Operation): void {
+  #append(operation: KvOperation): void {
     const sequence = this.log.length + 1;
     this.log.push(encodeCommand({ request: { origin: 1, boot: 1, sequence }, acknowledgedBelow: sequence }, operation));
   }
@@ -107,12 +107,12 @@ class Node {
   machine = new KeyValueMachine();
   #readings = 0;
   /** Each turn takes one step, so that everything else happens between the steps. */
-  readonly watches = new Watches({
+  readonly watches = new WatchRegistry({
     history: () => this.machine.history,
     nowMs: () => this.#readings++,
     later: (delayMs, run) => void setTimeout(run, delayMs + 1),
   });
-  readonly watch = watchMethods(this as unknown as NodePort, PROGRESS_MS)[0]?.[1] as ConversationMethod;
+  readonly watch = watchMethods(this as unknown as NodePort, PROGRESS_MS)[0]?.[1] as BidiMethod;
 
   apply({ log }: Model, entries: number): void {
     const { machine } = this;
@@ -149,7 +149,7 @@ class Client {
   readonly #model: Model;
   /** A byte counts this many times, so that the queue fills soon. */
   readonly #slowness: number;
-  #stream: Conversation | null = null;
+  #stream: BidiHandler | null = null;
   #lastId = 0n;
 
   constructor(model: Model, slowness: number) {
@@ -159,7 +159,7 @@ class Client {
 
   connect(node: Node): void {
     this.close();
-    this.#stream = node.watch(this as unknown as Speaker);
+    this.#stream = node.watch(this as unknown as BidiStream);
     for (const { request, next } of this.watches.values())
       this.send({ $case: 'createRequest', value: { ...request, startRevision: BigInt(next) } });
   }
@@ -243,7 +243,11 @@ function act(client: Client, model: Model, random: Random): void {
   if (!random.chance(0.05)) return;
   const from = random.pick([Math.max(...model.compactions), model.events.length - random.integer(-20, 400)]);
   const range = randomRange(random);
-  for (let count = range.rangeEnd.length === 0 && random.chance(0.1) ? CROWD + 8 : 1; count > 0; count--)
+  for (
+    let count = range.rangeEnd.length === 0 && random.chance(0.1) ? MIN_WATCHERS_TO_BATCH + 8 : 1;
+    count > 0;
+    count--
+  )
     client.create({
       ...range,
       startRevision: BigInt(Math.max(1, from)),

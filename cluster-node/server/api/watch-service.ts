@@ -6,20 +6,20 @@ import { encodeMessage } from '../../shared/basics/encode-message.ts';
 import { isApiServerWatch } from '../../shared/contract/clients/kubernetes.ts';
 import { Event_EventType as EventType } from '../../shared/contract/etcd/kv.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
-import type { Need } from '../../kv/admin/rights.ts';
+import type { PermissionCheck } from '../../kv/admin/rights.ts';
 import { type EtcdError, etcdErrors, grpcCode, statusText } from '../../kv/errors.ts';
 import type { KeyChange } from '../../kv/key-change.ts';
-import { isFromKeyOn, type KeyRange } from '../../kv/store.ts';
-import type { Versions } from '../../kv/versions.ts';
+import { isOpenEndedRange, type KeyRange } from '../../kv/store.ts';
+import type { VersionStore } from '../../kv/versions.ts';
 import type { Watcher } from '../../kv/watches.ts';
 import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
-import { Headers } from './calls.ts';
-import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
-import { HeldEvents, isWorthHolding, type Recipient } from './held-events.ts';
-import type { LimitGate } from './limit-gate.ts';
+import { ResponseHeaders } from './calls.ts';
+import type { BidiHandler, BidiMethod, BidiStream } from './grpc-conversation.ts';
+import { WatchEventBuffer, shouldBatchEvents, type EventRecipient } from './held-events.ts';
+import type { RateLimitGate } from './limit-gate.ts';
 import { LockWaits } from './lock-waits.ts';
 import type { NodePort } from './port.ts';
-import { EventBatches, type EventOptions, emptyResponse, RESPONSE_BYTES } from './watch-events.ts';
+import { EventBatches, type EventOptions, emptyResponse, RESPONSE_OVERHEAD_BYTES } from './watch-events.ts';
 import { type WatchRequest, WatchRequests } from './watch-requests.ts';
 
 /**
@@ -42,9 +42,9 @@ const everythingFrom = new Uint8Array(1);
 export function watchMethods(
   port: NodePort,
   progressMs: number,
-  delays: LimitGate['delaysWatch'] = () => false,
-): [string, ConversationMethod][] {
-  const headers = new Headers(port);
+  delays: RateLimitGate['delaysWatch'] = () => false,
+): [string, BidiMethod][] {
+  const headers = new ResponseHeaders(port);
   const batches = new EventBatches(headers);
   const lockWaits = new LockWaits(port);
   return [
@@ -57,17 +57,17 @@ export function watchMethods(
 
 interface WatchStreamParts {
   readonly port: NodePort;
-  readonly headers: Headers;
+  readonly headers: ResponseHeaders;
   readonly batches: EventBatches;
   readonly lockWaits: LockWaits;
-  readonly speaker: Speaker;
+  readonly speaker: BidiStream;
   readonly progressMs: number;
-  readonly delays: LimitGate['delaysWatch'];
+  readonly delays: RateLimitGate['delaysWatch'];
 }
 
-type StreamParts = WatchStreamParts & { readonly held: HeldEvents };
+type StreamParts = WatchStreamParts & { readonly held: WatchEventBuffer };
 
-class WatchStream implements Conversation {
+class WatchStream implements BidiHandler {
   readonly #parts: StreamParts;
   readonly #watchers = new Map<bigint, StreamWatcher>();
   readonly #progress: NodeJS.Timeout;
@@ -77,7 +77,7 @@ class WatchStream implements Conversation {
   #isProgressDue = false;
 
   constructor(parts: WatchStreamParts) {
-    const held = new HeldEvents({ speaker: parts.speaker, onRoundEnded: () => this.#tellProgressSoon() });
+    const held = new WatchEventBuffer({ speaker: parts.speaker, onRoundEnded: () => this.#tellProgressSoon() });
     this.#parts = { ...parts, held };
     this.#requests = new WatchRequests({ ...parts, watchers: this.#watchers, handle: (one) => this.#handle(one) });
     this.#progress = setInterval(() => this.#tellProgressOfEach(), parts.progressMs).unref();
@@ -164,7 +164,7 @@ class WatchStream implements Conversation {
 
   /** In etcd's words. */
   #flawOf({ watchId }: pb.WatchCreateRequest, { key, rangeEnd }: KeyRange): string | null {
-    const isEmpty = rangeEnd.length > 0 && !isFromKeyOn(rangeEnd) && Buffer.compare(key, rangeEnd) >= 0;
+    const isEmpty = rangeEnd.length > 0 && !isOpenEndedRange(rangeEnd) && Buffer.compare(key, rangeEnd) >= 0;
     if (isEmpty) return 'mvcc: watcher range is empty';
     return this.#watchers.has(watchId) && watchId !== 0n
       ? 'mvcc: duplicate watch ID provided on the WatchStream'
@@ -226,7 +226,7 @@ class WatchStream implements Conversation {
   }
 }
 
-function countRequest({ counted }: Speaker, prefix: string, error: EtcdError | null): void {
+function countRequest({ counted }: BidiStream, prefix: string, error: EtcdError | null): void {
   counted.prefix = prefix;
   counted.answered(error);
   counted.prefix = null;
@@ -245,7 +245,7 @@ interface WatcherParts extends EventOptions {
   readonly onLost: () => void;
 }
 
-class StreamWatcher implements Watcher, Recipient {
+class StreamWatcher implements Watcher, EventRecipient {
   endLockWait: (() => void) | null = null;
   readonly #stream: StreamParts;
   readonly #parts: WatcherParts;
@@ -262,7 +262,7 @@ class StreamWatcher implements Watcher, Recipient {
     return this.#parts.range;
   }
 
-  get stream(): Speaker {
+  get stream(): BidiStream {
     return this.#stream.speaker;
   }
 
@@ -290,7 +290,7 @@ class StreamWatcher implements Watcher, Recipient {
     return isIdle && this.#parts.progressNotify;
   }
 
-  tell(changes: readonly KeyChange[], versions: Versions, crowd: number): boolean {
+  tell(changes: readonly KeyChange[], versions: VersionStore, crowd: number): boolean {
     if (this.#endIfDenied()) return false;
     const { speaker, batches, held } = this.#stream;
     const batch = batches.of(changes, versions, this.#parts);
@@ -299,8 +299,9 @@ class StreamWatcher implements Watcher, Recipient {
       return false;
     }
     // Holding charges the budget itself.
-    const isHeld = isWorthHolding(batch.bytes, crowd);
-    if (!isHeld && !speaker.hasRoomFor(batch.responses, batch.bytes + batch.responses * RESPONSE_BYTES)) return false;
+    const isHeld = shouldBatchEvents(batch.bytes, crowd);
+    if (!isHeld && !speaker.hasRoomFor(batch.responses, batch.bytes + batch.responses * RESPONSE_OVERHEAD_BYTES))
+      return false;
     const { encoded } = batch;
     if (encoded[0] === undefined) return true;
     if (isHeld) return held.hold(this, encoded[0], crowd);
@@ -326,7 +327,7 @@ class StreamWatcher implements Watcher, Recipient {
     const { admin } = port.machine;
     if (!admin.auth.isEnabled) return false;
     const { user } = this.#parts;
-    const need: Need = (rights) => rights.mayRead(this.range);
+    const need: PermissionCheck = (rights) => rights.mayRead(this.range);
     const denial = user ? admin.denial(user, need) : speaker.caller.denial(need);
     if (denial === null) return false;
     countRequest(speaker, this.#parts.prefix, denial);

@@ -1,30 +1,30 @@
 import { expect, test, vi } from 'vitest';
-import { writeUnchangedCall } from '../../shared/contract/clients/console-writes.ts';
-import { UNDO_GROUP } from '../../shared/contract/clients/key-changes.ts';
+import { writeIfUnchangedCall } from '../../shared/contract/clients/console-writes.ts';
+import { UNDO_GROUP_SIZE } from '../../shared/contract/clients/key-changes.ts';
 import { DeleteRangeRequest, type RequestOp, TxnRequest } from '../../shared/contract/etcd/rpc.ts';
-import { decodeCommand, type Operation } from '../../kv/command.ts';
+import { decodeCommand, type KvOperation } from '../../kv/command.ts';
 import { etcdErrors } from '../../kv/errors.ts';
 import { bytes, op, span, times, txnOf } from '../../kv/machine-under-test.ts';
 import { callOf, LoneNode, put, settle } from '../clients/port-under-test.ts';
 import { MalformedRequestError } from './grpc-frame.ts';
 import { NodeUnavailableError } from './port.ts';
-import { writeUnchangedMethod } from './write-unchanged.ts';
+import { writeIfUnchangedMethod } from './write-unchanged.ts';
 
 const MAX_REQUEST_BYTES = 4 * 1024 * 1024;
 const restore = (key: string) => op.put(key, { value: bytes('undone') });
-const remove = (key: string): Operation => ({ kind: 'deleteRange', request: DeleteRangeRequest.create(span(key)) });
-const compact = (revision: bigint): Operation => ({ kind: 'compact', request: { revision, physical: false } });
+const remove = (key: string): KvOperation => ({ kind: 'deleteRange', request: DeleteRangeRequest.create(span(key)) });
+const compact = (revision: bigint): KvOperation => ({ kind: 'compact', request: { revision, physical: false } });
 
 /** The keys a and b were written in the revisions 2 and 3. */
 async function started(parts: Parameters<typeof LoneNode.start>[0] = {}) {
   const node = await LoneNode.start(parts);
   for (const key of ['a', 'b']) await node.write(put(key, 'first'));
-  const [, method] = writeUnchangedMethod(node.port, { maxRequestBytes: MAX_REQUEST_BYTES, maxTxnOps: 128 });
+  const [, method] = writeIfUnchangedMethod(node.port, { maxRequestBytes: MAX_REQUEST_BYTES, maxTxnOps: 128 });
   const undo = async (since: bigint, success: RequestOp[], call = callOf()) => {
     const request = Buffer.concat([Buffer.alloc(8), TxnRequest.encode(txnOf({ success })).finish()]);
     request.writeBigInt64BE(since);
     const answer = (await method(request, call)) as Buffer;
-    return writeUnchangedCall.answer.parse(JSON.parse(answer.toString()));
+    return writeIfUnchangedCall.answer.parse(JSON.parse(answer.toString()));
   };
   return { node, undo };
 }
@@ -105,7 +105,7 @@ test('writes nothing for a client that has gone', async () => {
 
 test('writes as many keys as fit into one transaction', async () => {
   const { undo } = await started();
-  const writes = times(UNDO_GROUP ** 2, (at) => restore(`key-${at}`));
+  const writes = times(UNDO_GROUP_SIZE ** 2, (at) => restore(`key-${at}`));
   expect(await undo(3n, writes)).toEqual({ written: writes.length, revision: 4 });
 });
 
@@ -133,7 +133,7 @@ test.for<[string, bigint, RequestOp[], string | typeof MalformedRequestError]>([
   ['a read', 3n, [op.range(span('a'))], MalformedRequestError],
   ['an empty operation', 3n, [{ request: undefined }], MalformedRequestError],
   ['one key twice', 3n, [restore('a'), restore('a')], etcdErrors.duplicateKey.message],
-  ['too many keys', 3n, times(UNDO_GROUP ** 2 + 1, (at) => restore(`key-${at}`)), etcdErrors.tooManyOps.message],
+  ['too many keys', 3n, times(UNDO_GROUP_SIZE ** 2 + 1, (at) => restore(`key-${at}`)), etcdErrors.tooManyOps.message],
   ['too many bytes', 3n, [op.put('a', { value: new Uint8Array(MAX_REQUEST_BYTES) })], 'too large'],
 ])('logs nothing for %s', async ([, since, writes, error]) => {
   const { node, undo } = await started();

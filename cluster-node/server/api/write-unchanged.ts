@@ -2,14 +2,14 @@
  * Writes keys only if they have not changed since a revision. Unlike etcd's compares, the check sees a key that was
  * created and deleted again. The leader makes it on the state that the entry is applied to, and logs a plain transaction.
  */
-import { writeUnchangedCall, type WrittenKeys } from '../../shared/contract/clients/console-writes.ts';
-import { UNDO_GROUP, undoGroups } from '../../shared/contract/clients/key-changes.ts';
+import { writeIfUnchangedCall, type WrittenKeys } from '../../shared/contract/clients/console-writes.ts';
+import { UNDO_GROUP_SIZE, undoGroups } from '../../shared/contract/clients/key-changes.ts';
 import { type RequestOp, TxnRequest } from '../../shared/contract/etcd/rpc.ts';
-import { checkOperation, isLarge } from '../../kv/check.ts';
-import type { Operation } from '../../kv/command.ts';
+import { checkOperation, isLargeOperation } from '../../kv/check.ts';
+import type { KvOperation } from '../../kv/command.ts';
 import { type EtcdError, etcdErrors } from '../../kv/errors.ts';
 import { revisionError } from '../../kv/range.ts';
-import { decodeRequest, explain, fail } from './calls.ts';
+import { decodeRequest, rethrowAsGrpcError, throwEtcdError } from './calls.ts';
 import type { UnaryMethod } from './grpc-server.ts';
 import type { RequestLimits } from './kv-service.ts';
 import type { NodePort } from './port.ts';
@@ -20,21 +20,21 @@ interface Write {
   readonly op: RequestOp;
 }
 
-export function writeUnchangedMethod(port: NodePort, { maxRequestBytes }: RequestLimits): [string, UnaryMethod] {
+export function writeIfUnchangedMethod(port: NodePort, { maxRequestBytes }: RequestLimits): [string, UnaryMethod] {
   const method: UnaryMethod = async (bytes, { caller, timeoutMs, counted }) => {
     counted.isWrite = true;
-    if (bytes.length > maxRequestBytes) fail(etcdErrors.requestTooLarge);
+    if (bytes.length > maxRequestBytes) throwEtcdError(etcdErrors.requestTooLarge);
     const { since, writes } = decodeRequest({ decode }, bytes);
     const all = transactionOf(writes);
-    const flaw = writes.length > UNDO_GROUP ** 2 ? etcdErrors.tooManyOps : checkOperation(all);
-    if (flaw) fail(flaw);
-    const size = isLarge(all, bytes.length) ? ({ isLarge: true } as const) : null;
+    const flaw = writes.length > UNDO_GROUP_SIZE ** 2 ? etcdErrors.tooManyOps : checkOperation(all);
+    if (flaw) throwEtcdError(flaw);
+    const size = isLargeOperation(all, bytes.length) ? ({ isLarge: true } as const) : null;
     if (size) refuseWhileUpgrading(port, 'largeRequests', port.hasLargeWrites);
-    await port.readBarrier(timeoutMs, caller).catch(explain);
-    if (port.status().believedLeader !== port.self.memberSlot) fail(etcdErrors.notLeader);
+    await port.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
+    if (port.status().believedLeader !== port.self.memberSlot) throwEtcdError(etcdErrors.notLeader);
 
     const checked = { error: null as EtcdError | null, written: 0 };
-    const narrow = (): Operation => {
+    const narrow = (): KvOperation => {
       const { keys } = port.machine;
       // Compaction drops deletions, so before it a missing key cannot be told from an unchanged one.
       checked.error = revisionError(keys, since);
@@ -43,20 +43,20 @@ export function writeUnchangedMethod(port: NodePort, { maxRequestBytes }: Reques
       return { ...transactionOf(unchanged), ...size };
     };
     const by = { user: caller.user(), author: caller.author(), isPatient: caller.isPatient, call: counted };
-    const result = await port.propose(all, timeoutMs, { ...by, narrow }).catch(explain);
-    if (result.kind === 'error') fail(result.error);
-    if (checked.error) fail(checked.error);
+    const result = await port.propose(all, timeoutMs, { ...by, narrow }).catch(rethrowAsGrpcError);
+    if (result.kind === 'error') throwEtcdError(result.error);
+    if (checked.error) throwEtcdError(checked.error);
     const answer: WrittenKeys = { written: checked.written, revision: Number(result.response.header?.revision) };
     return Buffer.from(JSON.stringify(answer));
   };
-  return [writeUnchangedCall.path, method];
+  return [writeIfUnchangedCall.path, method];
 }
 
 function decode(bytes: Uint8Array): { since: bigint; writes: Write[] } {
   const copy = Buffer.from(bytes);
   const since = copy.readBigInt64BE();
   if (since < 1n) throw new RangeError('revisions begin at 1');
-  const writes = TxnRequest.decode(copy.subarray(writeUnchangedCall.revisionBytes)).success.map((op) => {
+  const writes = TxnRequest.decode(copy.subarray(writeIfUnchangedCall.revisionBytes)).success.map((op) => {
     const { request } = op;
     if (request?.$case === 'requestPut') return { key: request.value.key, op };
     if (request?.$case === 'requestDeleteRange' && request.value.rangeEnd.length === 0)
@@ -66,7 +66,7 @@ function decode(bytes: Uint8Array): { since: bigint; writes: Write[] } {
   return { since, writes };
 }
 
-function transactionOf(writes: readonly Write[]): Operation {
+function transactionOf(writes: readonly Write[]): KvOperation {
   const groups = undoGroups(writes.map(({ op }) => op)).map(
     (success): RequestOp => ({ request: { $case: 'requestTxn', value: { compare: [], success, failure: [] } } }),
   );

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { temporaryDisk } from '../../../test/fixtures/temporary-disk.ts';
-import { dutiesText } from '../../shared/contract/services/duties.ts';
-import { DutiesWatch } from './duties-watch.ts';
+import { serializeDuties } from '../../shared/contract/services/duties.ts';
+import { DutiesMonitor } from './duties-watch.ts';
 
 test.each([
-  ['valid', dutiesText({ duties: { revision: 7 }, secrets: {} }), 7],
+  ['valid', serializeDuties({ duties: { revision: 7 }, secrets: {} }), 7],
   ['damaged', '{', 0],
   ['missing', null, 0],
 ])('a starting node can wait for the revision of a %s file', async (_, text, revision) => {
@@ -15,7 +15,7 @@ test.each([
   onTestFinished(() => void vi.useRealTimers());
   const path = join(temporaryDisk(), 'duties.json');
   if (text !== null) writeFileSync(path, text);
-  const watch = new DutiesWatch(path, pino({ enabled: false }));
+  const watch = new DutiesMonitor(path, pino({ enabled: false }));
   const started = watch.start();
   await watch.loaded;
   expect(watch.revision).toBe(revision);
@@ -24,10 +24,10 @@ test.each([
 
 test('the duties are never unknown while their first file arrives', async () => {
   const path = join(temporaryDisk(), 'duties.json');
-  const watch = new DutiesWatch(path, pino({ enabled: false }));
-  await watch.look();
-  writeFileSync(path, dutiesText({ duties: { revision: 1 }, secrets: {} }));
-  const reading = watch.look();
+  const watch = new DutiesMonitor(path, pino({ enabled: false }));
+  await watch.poll();
+  writeFileSync(path, serializeDuties({ duties: { revision: 1 }, secrets: {} }));
+  const reading = watch.poll();
   expect([watch.areUnknown, watch.revision]).toEqual([false, 0]);
   await reading;
   expect([watch.areUnknown, watch.revision]).toEqual([false, 1]);
@@ -38,8 +38,8 @@ test.each([
   ['unreadable', (path: string) => mkdirSync(path)],
 ])('the duties are unknown before the first check, and while the file is %s', async (_, create) => {
   const path = join(temporaryDisk(), 'duties.json');
-  const watch = new DutiesWatch(path, pino({ enabled: false }));
-  const check = () => watch.look().then(() => watch.areUnknown);
+  const watch = new DutiesMonitor(path, pino({ enabled: false }));
+  const check = () => watch.poll().then(() => watch.areUnknown);
   expect([watch.areUnknown, await check()]).toEqual([true, false]);
   create(path);
   expect([await check(), await check()]).toEqual([true, true]);

@@ -5,7 +5,7 @@ import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 
 type Listener = (file: DutiesFile | null) => void;
 
-export class DutiesWatch {
+export class DutiesMonitor {
   /** Resolves when the file has been read, so that `revision` is known. */
   loaded: Promise<void> = Promise.resolve();
   readonly #path: string;
@@ -39,11 +39,11 @@ export class DutiesWatch {
 
   /** Reads the file for the first time. */
   async start(): Promise<void> {
-    this.loaded = this.look();
+    this.loaded = this.poll();
     await this.loaded;
   }
 
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const found = await this.#readChanged().catch((error: NodeJS.ErrnoException) =>
       // Other errors, such as a lack of descriptors, may pass.
       error.code === 'ENOENT' ? { identity: null, file: null } : null,
@@ -64,7 +64,7 @@ export class DutiesWatch {
     const { ino, ctimeMs, size } = await stat(this.#path);
     const identity = `${ino}/${ctimeMs}/${size}`;
     if (identity === this.#identity) return null;
-    const { dutiesIn } = await import('../../shared/contract/services/duties.ts');
-    return { identity, file: dutiesIn(await readFile(this.#path, 'utf8')) };
+    const { parseDuties } = await import('../../shared/contract/services/duties.ts');
+    return { identity, file: parseDuties(await readFile(this.#path, 'utf8')) };
   }
 }

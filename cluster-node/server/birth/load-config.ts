@@ -6,12 +6,12 @@ import { API_SOCKET, nodeLayout } from '../../shared/contract/host/host-layout.t
 import { listenAddressesOf } from '../../shared/contract/cluster/node-addresses.ts';
 import {
   type MemberAddress,
-  namedIn,
+  membersInConfig,
   type NodeConfig,
   nodeConfigSchema,
 } from '../../shared/contract/cluster/node-config.ts';
 import { TRUST_FILE } from '../../shared/contract/cluster/trust.ts';
-import type { TlsTexts } from '../net/current-tls.ts';
+import type { TlsPems } from '../net/current-tls.ts';
 import { CertificateError, NodeCertificates, type PemFile } from './node-certificates.ts';
 
 /** Linux takes 108 bytes with the terminating zero; other systems fewer. */
@@ -21,7 +21,7 @@ export class ConfigError extends Error {
   override readonly name = 'ConfigError';
 }
 
-export interface Seed {
+export interface SeedSnapshot {
   /** Absolute. */
   readonly path: string;
   readonly slot: number;
@@ -39,26 +39,26 @@ export interface LoadedConfig {
   /** Absolute. */
   readonly dataDir: string;
   /** The note that this node has run before. It is outside the data folder. */
-  readonly birthPath: string;
+  readonly firstStartPath: string;
   readonly dutiesPath: string;
   readonly drivesPath: string;
   readonly devicesPath: string;
   readonly adminSocket: string;
   readonly apiSocket: string;
   /** The snapshot that this node begins with; null: it begins empty, or joins others. */
-  readonly seed: Seed | null;
+  readonly seed: SeedSnapshot | null;
   readonly certificates: NodeCertificates;
   /** Both always have the texts of `certificates` that are in use now. */
-  readonly peerTls: TlsTexts;
+  readonly peerTls: TlsPems;
   /** null: clients speak plain HTTP/2. */
-  readonly clientTls: TlsTexts | null;
+  readonly clientTls: TlsPems | null;
 }
 
 /** Throws ConfigError. */
 export function loadConfig(path: string): LoadedConfig {
   const config = parseConfig(path);
   const at = (file: string) => resolve(dirname(path), file);
-  const named = namedIn(config);
+  const named = membersInConfig(config);
   const self = named.find((member) => member.nodeId === config.nodeId) as MemberAddress;
   const adminSocket = at(config.adminSocket);
   if (Buffer.byteLength(adminSocket) > MAX_SOCKET_PATH_BYTES)
@@ -72,7 +72,7 @@ export function loadConfig(path: string): LoadedConfig {
     listen: listenAddressesOf({ ...config, ...self }),
     contacts: named,
     dataDir: at(config.dataDir),
-    birthPath: at(config.birthFile),
+    firstStartPath: at(config.birthFile),
     dutiesPath: at(nodeLayout.duties),
     drivesPath: join(dirname(at(config.birthFile)), nodeLayout.drives),
     devicesPath: join(dirname(at(config.birthFile)), nodeLayout.devices),

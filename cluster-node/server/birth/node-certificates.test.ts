@@ -7,18 +7,18 @@ import { join } from 'node:path';
 import tls from 'node:tls';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
-  clientApiLeaf,
+  clientApiLeafRequest,
   createAuthority,
-  issue,
+  issueCertificate,
   type KeyPair,
-  operatorLeaf,
+  operatorLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { createTlsServer } from '../net/current-tls.ts';
 import { NodeCertificates } from './node-certificates.ts';
 
 const DAY_MS = 86_400_000;
 const leafOf = (authority: KeyPair, atUnixMs = Date.now()) =>
-  issue(authority, clientApiLeaf('n-aaaaaaaa', '127.0.0.1'), atUnixMs);
+  issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), atUnixMs);
 const endOf = ({ certificate }: KeyPair) => new X509Certificate(certificate).validToDate.getTime();
 
 /** A server that echoes, on the certificates of a folder. */
@@ -38,10 +38,10 @@ async function serving(authority: KeyPair, leaf: KeyPair) {
   );
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const heard: string[] = [];
-  const look = () =>
-    certificates.look({ onUsable: (isNew) => isNew && heard.push('new'), onUnusable: (why) => heard.push(why) });
+  const poll = () =>
+    certificates.poll({ onUsable: (isNew) => isNew && heard.push('new'), onUnusable: (why) => heard.push(why) });
   const connect = async (signer: KeyPair, more: tls.ConnectionOptions = {}) => {
-    const { certificate: cert, key } = await issue(signer, operatorLeaf(), Date.now());
+    const { certificate: cert, key } = await issueCertificate(signer, operatorLeafRequest(), Date.now());
     const { port } = server.address() as AddressInfo;
     const socket = tls.connect({ host: '127.0.0.1', port, ca: authority.certificate, cert, key, ...more });
     onTestFinished(() => void socket.destroy());
@@ -51,7 +51,7 @@ async function serving(authority: KeyPair, leaf: KeyPair) {
     server.close();
     rmSync(dir, { recursive: true });
   });
-  return { certificates, write, look, heard, connect };
+  return { certificates, write, poll, heard, connect };
 }
 
 function isServed(socket: tls.TLSSocket): Promise<boolean> {
@@ -68,7 +68,7 @@ describe('the certificates of a running node', () => {
     const renew = async () => {
       const { certificate: cert, key } = await leafOf(authority);
       node.write({ cert, key });
-      await node.look();
+      await node.poll();
       return cert;
     };
     const cert = await renew();
@@ -78,7 +78,7 @@ describe('the certificates of a running node', () => {
     const open = await node.connect(authority);
     expect(await isServed(open)).toBe(true);
     await renew();
-    await node.look();
+    await node.poll();
     expect(await isServed(open)).toBe(true);
     expect(node.heard).toEqual(['new', 'new']);
   });
@@ -89,15 +89,15 @@ describe('the certificates of a running node', () => {
     const before = node.certificates.loaded;
     const next = await leafOf(authority);
     node.write({ cert: next.certificate });
-    await node.look();
-    await node.look();
+    await node.poll();
+    await node.poll();
     expect(node.heard).toEqual([]);
-    await node.look();
+    await node.poll();
     expect(node.heard).toEqual(['key is not the key of the certificate in cert']);
     expect(node.certificates.loaded).toEqual(before);
     expect(await isServed(await node.connect(authority))).toBe(true);
     node.write({ key: next.key });
-    await node.look();
+    await node.poll();
     expect(node.certificates.loaded.digest).not.toBe(before.digest);
   });
 
@@ -105,7 +105,7 @@ describe('the certificates of a running node', () => {
     const authority = await createAuthority('c-aaaaaaaa', Date.now());
     const node = await serving(authority, await leafOf(authority));
     node.write({ ca: (await createAuthority('c-bbbbbbbb', Date.now())).certificate });
-    for (let looks = 0; looks < 3; looks++) await node.look();
+    for (let polls = 0; polls < 3; polls++) await node.poll();
     expect(node.heard).toEqual(['no CA in ca has signed cert']);
     expect(await isServed(await node.connect(authority))).toBe(true);
   });
@@ -115,13 +115,13 @@ describe('the certificates of a running node', () => {
     const next = await createAuthority('c-aaaaaaaa', Date.now());
     const node = await serving(old, await leafOf(old));
     node.write({ ca: old.certificate + next.certificate });
-    await node.look();
+    await node.poll();
     const [ofOld, ofNext] = [await node.connect(old), await node.connect(next)];
     expect([await isServed(ofOld), await isServed(ofNext)]).toEqual([true, true]);
     const session = ofOld.getSession();
     const leaf = await leafOf(next);
     node.write({ ca: next.certificate, cert: leaf.certificate, key: leaf.key });
-    await node.look();
+    await node.poll();
     expect([await isServed(ofOld), await isServed(ofNext)]).toEqual([false, true]);
     expect(await isServed(await node.connect(old, { session, ca: next.certificate }))).toBe(false);
   });

@@ -12,12 +12,12 @@ import {
   NO_TRUST,
   type NodeTrust,
   nodeTrustSchema,
-  type Revoked,
+  type RevokedCertificate,
 } from '../../shared/contract/cluster/trust.ts';
-import { certificatesIn, CurrentTls, type TlsTexts } from '../net/current-tls.ts';
+import { parseCertificates, CurrentTls, type TlsPems } from '../net/current-tls.ts';
 
 /** The files are replaced one by one, so for a moment a key does not match its certificate. */
-const FAILED_LOOKS_TOLERATED = 2;
+const FAILED_POLLS_TOLERATED = 2;
 /** File times are coarse, so a file this young may change again without showing it. */
 const YOUNG_MS = 3000;
 
@@ -62,8 +62,8 @@ export class NodeCertificates {
   readonly #files: Files;
   #loaded: LoadedCertificates;
   #texts: Found;
-  #revoked: readonly Revoked[];
-  #failedLooks = 0;
+  #revoked: readonly RevokedCertificate[];
+  #failedPolls = 0;
   /** Identifies the files that were last found usable. */
   #identity: string | null = null;
 
@@ -83,19 +83,19 @@ export class NodeCertificates {
   }
 
   /** From its file and from its peers. It never shrinks. */
-  get revoked(): readonly Revoked[] {
+  get revoked(): readonly RevokedCertificate[] {
     return this.#revoked;
   }
 
   /** Refuses these too from now on. True if one of them is new. */
-  revoke(more: readonly Revoked[]): boolean {
+  revoke(more: readonly RevokedCertificate[]): boolean {
     const isNew = this.#note(more);
     if (isNew && this.client !== null) this.#useForClients(this.client);
     return isNew;
   }
 
   /** Reads and uses the files if they have changed. */
-  async look({ onUsable, onUnusable }: CertificateListener): Promise<void> {
+  async poll({ onUsable, onUnusable }: CertificateListener): Promise<void> {
     const identity = await identityOf(this.#files);
     if (identity !== null && identity === this.#identity) return onUsable(false);
     this.#identity = null;
@@ -105,14 +105,14 @@ export class NodeCertificates {
         if (!found.has(file.path)) found.set(file.path, await readLater(file, this.#files));
       const isNew = [...found].some(([path, text]) => this.#texts.get(path) !== text);
       if (isNew) this.#use(found);
-      this.#failedLooks = 0;
+      this.#failedPolls = 0;
       this.#identity = identity;
       onUsable(isNew);
     } catch (error) {
       // A lack of descriptors says nothing about the files.
       const { code } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;
       if (code === 'EMFILE' || code === 'ENFILE') return;
-      if (++this.#failedLooks > FAILED_LOOKS_TOLERATED) onUnusable((error as Error).message);
+      if (++this.#failedPolls > FAILED_POLLS_TOLERATED) onUnusable((error as Error).message);
     }
   }
 
@@ -128,7 +128,7 @@ export class NodeCertificates {
     if (texts.client !== null) this.#useForClients(texts.client);
   }
 
-  #note(more: readonly Revoked[]): boolean {
+  #note(more: readonly RevokedCertificate[]): boolean {
     const known = Map.groupBy(this.#revoked, ({ serial }) => serial);
     const added = more.filter(
       ({ serial, issuer }) => !isRevoked(known.get(serial) ?? [], { serialNumber: serial, issuer }),
@@ -137,7 +137,7 @@ export class NodeCertificates {
     return added.length > 0;
   }
 
-  #useForClients({ ca, cert, key, trust = NO_TRUST }: TlsTexts): void {
+  #useForClients({ ca, cert, key, trust = NO_TRUST }: TlsPems): void {
     this.client?.replace({ ca, cert, key, trust: { ...trust, revoked: [...this.#revoked] } });
   }
 }
@@ -157,7 +157,7 @@ function filesOf({ peer, client, trust }: Files): PemFile[] {
   return [...Object.values(peer), ...Object.values(client ?? {}), ...(trust ? [trust] : [])];
 }
 
-function checked(files: Files, found: Found): Both<TlsTexts> {
+function checked(files: Files, found: Found): Both<TlsPems> {
   const { peer, client } = files;
   return { peer: tlsOf(peer, found), client: client && { ...tlsOf(client, found), trust: trustIn(files, found) } };
 }
@@ -179,9 +179,9 @@ function trustIn(files: Files, found: Found): NodeTrust {
 }
 
 /** Returns the PEM texts after checking that TLS accepts them, because TLS itself would not say which file is wrong. */
-function tlsOf(files: TlsFiles, found: Found): TlsTexts {
+function tlsOf(files: TlsFiles, found: Found): TlsPems {
   const [ca = '', cert = '', key = ''] = [files.ca, files.cert, files.key].map(({ path }) => found.get(path));
-  parse(files.ca, 'certificate', () => [new X509Certificate(ca), certificatesIn(ca)]);
+  parse(files.ca, 'certificate', () => [new X509Certificate(ca), parseCertificates(ca)]);
   const certificate = parse(files.cert, 'certificate', () => new X509Certificate(cert));
   const privateKey = parse(files.key, 'private key', () => createPrivateKey(key));
   if (!certificate.checkPrivateKey(privateKey))
@@ -190,23 +190,23 @@ function tlsOf(files: TlsFiles, found: Found): TlsTexts {
   return { ca, cert, key };
 }
 
-function describe({ peer, client }: Both<TlsTexts>, trustText: string): LoadedCertificates {
+function describe({ peer, client }: Both<TlsPems>, trustText: string): LoadedCertificates {
   const digest = createHash('sha256').update(`${peer.ca}${peer.cert}${client?.cert ?? ''}${trustText}`);
   return {
     digest: digest.digest('hex'),
     expireAtUnixMs: Math.min(endOf(peer), endOf(client ?? peer)),
-    trustsSinceUnixMs: Math.min(...certificatesIn(peer.ca).map(({ validFromDate }) => validFromDate.getTime())),
+    trustsSinceUnixMs: Math.min(...parseCertificates(peer.ca).map(({ validFromDate }) => validFromDate.getTime())),
   };
 }
 
-function isSignedByOne({ ca, cert }: TlsTexts): boolean {
-  return certificatesIn(cert).some((one) => certificatesIn(ca).some(({ publicKey }) => one.verify(publicKey)));
+function isSignedByOne({ ca, cert }: TlsPems): boolean {
+  return parseCertificates(cert).some((one) => parseCertificates(ca).some(({ publicKey }) => one.verify(publicKey)));
 }
 
 /** A certificate is useless after its own end, and after that of the authority that signed it. */
-function endOf({ ca, cert }: TlsTexts): number {
+function endOf({ ca, cert }: TlsPems): number {
   const certificate = new X509Certificate(cert);
-  const signers = certificatesIn(ca).filter((authority) => certificate.verify(authority.publicKey));
+  const signers = parseCertificates(ca).filter((authority) => certificate.verify(authority.publicKey));
   return Math.min(...[certificate, ...signers].map(({ validToDate }) => validToDate.getTime()));
 }
 

@@ -10,9 +10,9 @@ import { LogTrimmedError } from '../../storage/errors.ts';
 import { openSnapshotStore } from '../../storage/snapshot-store.ts';
 import { accepted, open } from '../../storage/storage-under-test.ts';
 import { Alarms } from '../events/alarms.ts';
-import { helloOf } from '../peer/codec.ts';
-import { LogNotes } from '../state/log-notes.ts';
-import { Snapshots } from '../state/snapshots.ts';
+import { createHelloFrame } from '../peer/codec.ts';
+import { LogComparisonFiles } from '../state/log-notes.ts';
+import { SnapshotManager } from '../state/snapshots.ts';
 import { StateAudit } from '../state/state-audit.ts';
 import { waitForLog } from '../state/wait-for-log.ts';
 import { WorkMeter } from '../telemetry/work-meter.ts';
@@ -27,10 +27,10 @@ async function start(dataDir: string) {
   const { storage, write } = await open(dataDir, 0, { sizes: { segmentBytes: 2 ** 20, batchBytes: 2 ** 18 } });
   const store = await openSnapshotStore({ dataDir, clusterId, reservedBytes: 0 });
   const common = { store, work: new WorkMeter(), logger: pino({ enabled: false }) };
-  const snapshots = new Snapshots({
+  const snapshots = new SnapshotManager({
     ...common,
     grantors: { save: () => Promise.resolve(), load: () => Promise.resolve() },
-    hello: helloOf(self, { clusterId, incarnation: 'first', log: storage }),
+    hello: createHelloFrame(self, { clusterId, incarnation: 'first', log: storage }),
     tls: { ca: '', cert: '', key: '' },
     rule: undefined,
     recorder: { event: () => undefined },
@@ -40,7 +40,7 @@ async function start(dataDir: string) {
     waitForLog: waitForLog(storage, 3_600_000),
     trim: () => undefined,
   });
-  const logNotes = new LogNotes(dataDir, common.logger);
+  const logNotes = new LogComparisonFiles(dataDir, common.logger);
   const { core } = await recoverNode({
     ...common,
     storage,
@@ -126,9 +126,13 @@ test.for([
   await logNotes.close();
   while (machine.appliedUpTo < 80_000) machine.apply(machine.appliedUpTo + 1, new Uint8Array(0));
   onTestFinished(() => void vi.restoreAllMocks());
-  vi.spyOn(Snapshots.prototype, 'askForAdvice').mockImplementation((_slot, _signal, onAdvised) => onAdvised(self));
-  vi.spyOn(Snapshots.prototype, 'fetchAsAdvised').mockResolvedValue(isFetched ? { machine, configuration } : null);
-  const load = vi.spyOn(Snapshots.prototype, 'loadNewest');
+  vi.spyOn(SnapshotManager.prototype, 'askForAdvice').mockImplementation((_slot, _signal, onAdvised) =>
+    onAdvised(self),
+  );
+  vi.spyOn(SnapshotManager.prototype, 'fetchAsAdvised').mockResolvedValue(
+    isFetched ? { machine, configuration } : null,
+  );
+  const load = vi.spyOn(SnapshotManager.prototype, 'loadNewest');
   const { core, snapshots } = await restart();
   expect(core).toMatchObject({ decidedUpTo, promised: 1 });
   expect(load).toHaveBeenCalledTimes(loads);

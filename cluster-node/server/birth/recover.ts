@@ -16,12 +16,12 @@ import type { WorkMeter } from '../telemetry/work-meter.ts';
 import { isAheadOfLog } from './ahead-of-log.ts';
 import type { LoadedConfig } from './load-config.ts';
 import { configurationAfter } from '../members/membership.ts';
-import { Checksums } from '../state/checksums.ts';
-import type { LogNotes } from '../state/log-notes.ts';
+import { LogChecksums } from '../state/checksums.ts';
+import type { LogComparisonFiles } from '../state/log-notes.ts';
 import { leaveQuarantine, readQuarantine } from '../state/quarantine.ts';
-import { withSlabsReady } from '../state/ready-slabs.ts';
+import { withPreallocatedSlabs } from '../state/ready-slabs.ts';
 import { FETCH_COST_BYTES, logCostBytes } from '../state/snapshot-offers.ts';
-import type { InstalledState, Snapshots } from '../state/snapshots.ts';
+import type { InstalledState, SnapshotManager } from '../state/snapshots.ts';
 
 const REPLAY_BYTES = 1024 * 1024;
 
@@ -34,7 +34,7 @@ export interface RecoveredNode extends InstalledState {
   /** The configuration is certainly in force from this slot on. */
   readonly configurationFrom: Slot;
   readonly core: RecoveredState;
-  readonly checksums: Checksums;
+  readonly checksums: LogChecksums;
   /** The slot at which an earlier run found that the log differs from the majority's, or null. */
   readonly oddAt: Slot | null;
   /** The members whose logs an earlier run found to differ from this one. */
@@ -46,8 +46,8 @@ interface RecoveryParts {
   readonly storage: Storage;
   readonly store: SnapshotStore;
   readonly logger: Logger;
-  readonly snapshots: Snapshots;
-  readonly logNotes: LogNotes;
+  readonly snapshots: SnapshotManager;
+  readonly logNotes: LogComparisonFiles;
   readonly work: WorkMeter;
   /** Asks the peers until one gives a snapshot of this slot or later. */
   readonly fetch: (minSlot: Slot) => Promise<InstalledState>;
@@ -121,7 +121,7 @@ async function rebuild(
   }
   if (isAheadOfLog(state.machine.appliedUpTo, storage.recovered))
     await storage.installSnapshot(state.machine.appliedUpTo);
-  const checksums = new Checksums();
+  const checksums = new LogChecksums();
   const saved = await parts.logNotes.readChecksums();
   const execute = () => {
     checksums.begin(state.machine.appliedUpTo, state.machine.checksum, saved);
@@ -132,7 +132,7 @@ async function rebuild(
       work.done = slot - fromSlot;
       onProgress(`it is replaying its log: slot ${slot} of ${lastSlot}`);
     };
-    return withSlabsReady(() => replay(storage, state, { checksums, onSlot }));
+    return withPreallocatedSlabs(() => replay(storage, state, { checksums, onSlot }));
   };
   const { configuration, fromSlot: configurationFrom } = await execute().catch(async (error: unknown) => {
     // Damaged entries below a snapshot matter only when the snapshot is gone.
@@ -164,7 +164,7 @@ async function rebuild(
 async function replay(
   storage: Storage,
   { machine, configuration }: InstalledState,
-  { checksums, onSlot }: { readonly checksums: Checksums; readonly onSlot: (slot: Slot) => void },
+  { checksums, onSlot }: { readonly checksums: LogChecksums; readonly onSlot: (slot: Slot) => void },
 ): Promise<{ configuration: Configuration; fromSlot: Slot }> {
   let current = configuration;
   let fromSlot = machine.appliedUpTo + 1;

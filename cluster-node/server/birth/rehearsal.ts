@@ -8,7 +8,7 @@ import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { PaxosCore } from '../../paxos/core.ts';
-import type { CoreOptions, Input } from '../../paxos/interface.ts';
+import type { CoreOptions, CoreInput } from '../../paxos/interface.ts';
 import { decodeFrame, encodeFrame, FRAME_LENGTH_BYTES } from '../peer/codec.ts';
 
 const LEADERS = 3;
@@ -17,11 +17,11 @@ const TICK_MS = 10;
 const GIVE_UP_MS = 10_000;
 
 /** Resolves with the members that led, in turn. Other work of the event loop goes on meanwhile. */
-export async function rehearseElections(): Promise<MemberSlot[]> {
+export async function warmUpElections(): Promise<MemberSlot[]> {
   const members = [1, 2, 3];
   const cores = members.map((self) => new PaxosCore(optionsOf(self, members), null));
   const core = (member: MemberSlot) => cores[member - 1] as PaxosCore;
-  const inputs: { readonly to: MemberSlot; readonly input: Input }[] = [];
+  const inputs: { readonly to: MemberSlot; readonly input: CoreInput }[] = [];
   for (const to of members)
     for (const member of members) if (member !== to) inputs.push({ to, input: { kind: 'link', member, up: true } });
   const leaders: MemberSlot[] = [];
@@ -45,7 +45,7 @@ export async function rehearseElections(): Promise<MemberSlot[]> {
 
 /** Disks and links of the rehearsal take no time. */
 function processAll(
-  inputs: { readonly to: MemberSlot; readonly input: Input }[],
+  inputs: { readonly to: MemberSlot; readonly input: CoreInput }[],
   core: (member: MemberSlot) => PaxosCore,
   nowMs: number,
 ): void {

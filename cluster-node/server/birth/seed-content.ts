@@ -3,18 +3,21 @@ import { readSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { importDatabase } from '../../kv/etcd-database/import.ts';
-import { beginsAsBolt, metaAt } from '../../shared/formats/bolt-format.ts';
+import { hasBoltHeader, metaOffsets } from '../../shared/formats/bolt-format.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { readSnapshotFile } from '../../storage/snapshot-file.ts';
-import { counted } from '../telemetry/work-meter.ts';
+import { meterChunks } from '../telemetry/work-meter.ts';
 
 /** Throws an error that says what is wrong with the file. */
 export async function machineOfSeed(path: string, revisionBump: number, work = { done: 0 }): Promise<KeyValueMachine> {
-  return asSeed(await KeyValueMachine.restore(counted(chunksOf(path, revisionBump === 0), work)), revisionBump);
+  return prepareSeedMachine(
+    await KeyValueMachine.restore(meterChunks(chunksOf(path, revisionBump === 0), work)),
+    revisionBump,
+  );
 }
 
 /** Changes the machine that a seed holds into the one that a new generation begins with. */
-export function asSeed(machine: KeyValueMachine, revisionBump: number): KeyValueMachine {
+export function prepareSeedMachine(machine: KeyValueMachine, revisionBump: number): KeyValueMachine {
   if (revisionBump > 0) machine.raiseRevision(revisionBump);
   // Alarms, addresses and the keys that sign tokens belong to the members of the old cluster.
   const admin = machine.admin.content();
@@ -37,7 +40,7 @@ async function* chunksOf(path: string, keepsHistory: boolean): AsyncGenerator<Ui
     return bytes.subarray(0, readSync(handle.fd, bytes, 0, length, position));
   };
   try {
-    if (!beginsAsBolt(read(0, metaAt.end))) {
+    if (!hasBoltHeader(read(0, metaOffsets.end))) {
       yield* readSnapshotFile(path);
       return;
     }

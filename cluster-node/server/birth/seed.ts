@@ -10,15 +10,15 @@ import { rm, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { encodeConfiguration, firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
-import { DataDamagedError, WHEN_REPLACED } from '../../storage/errors.ts';
+import { DataDamagedError, REPLACE_NODE_NOTE } from '../../storage/errors.ts';
 import type { SnapshotStore } from '../../storage/snapshot-store.ts';
 import type { Storage } from '../../storage/storage.ts';
-import { counted, type WorkMeter } from '../telemetry/work-meter.ts';
-import type { LoadedConfig, Seed } from './load-config.ts';
+import { meterChunks, type WorkMeter } from '../telemetry/work-meter.ts';
+import type { LoadedConfig, SeedSnapshot } from './load-config.ts';
 import { leaveSlotZero, machineOfSeed } from './seed-content.ts';
 
 /** Call this before the state is read. It makes the seed the first snapshot of a node that has no data yet. Throws DataDamagedError. */
-export async function plantSeed({
+export async function installSeedSnapshot({
   loaded,
   storage,
   store,
@@ -43,18 +43,18 @@ export async function plantSeed({
     const nextMemberSlot = Math.max(first.nextMemberSlot, config.generation?.nextMemberSlot ?? 0);
     const configuration = encodeConfiguration({ ...first, nextMemberSlot });
     const view = machine.snapshot();
-    const chunks = counted(view.chunks(), work.begin('write', view.estimatedBytes));
+    const chunks = meterChunks(view.chunks(), work.begin('write', view.estimatedBytes));
     await store.write({ slot: seed.slot, configuration, chunks });
   }
   await rm(seed.path, { force: true });
 }
 
-async function read({ path, slot, sha256, revisionBump }: Seed, work: WorkMeter): Promise<KeyValueMachine> {
+async function read({ path, slot, sha256, revisionBump }: SeedSnapshot, work: WorkMeter): Promise<KeyValueMachine> {
   const hash = createHash('sha256');
   const checked = work.begin('check', null);
   try {
     checked.total = (await stat(path)).size;
-    await pipeline(counted(createReadStream(path, { highWaterMark: 1 << 20 }), checked), hash);
+    await pipeline(meterChunks(createReadStream(path, { highWaterMark: 1 << 20 }), checked), hash);
   } catch (cause) {
     throw unusable(path, `it cannot be read: ${(cause as Error).message}`, cause as Error);
   }
@@ -71,15 +71,15 @@ async function read({ path, slot, sha256, revisionBump }: Seed, work: WorkMeter)
 function unusable(path: string, what: string, cause?: Error): DataDamagedError {
   return new DataDamagedError(
     `this node must start from the snapshot ${path}, but ${what}. Without the snapshot it would contradict the other nodes, so it does not start. ` +
-      `If it never ran, put the file back; otherwise replace the node: ${WHEN_REPLACED}.`,
+      `If it never ran, put the file back; otherwise replace the node: ${REPLACE_NODE_NOTE}.`,
     cause && { cause },
   );
 }
 
 /** Call this after the state is read. A state older than the seed cannot be this cluster's. Throws DataDamagedError. */
-export function refuseLessThanSeed(seed: Seed | null, appliedUpTo: number): void {
+export function assertSeedApplied(seed: SeedSnapshot | null, appliedUpTo: number): void {
   if (seed === null || appliedUpTo >= seed.slot) return;
   throw new DataDamagedError(
-    `this cluster starts at slot ${seed.slot}, but this node's data only reaches slot ${appliedUpTo}: it must not vote. Replace it: ${WHEN_REPLACED}.`,
+    `this cluster starts at slot ${seed.slot}, but this node's data only reaches slot ${appliedUpTo}: it must not vote. Replace it: ${REPLACE_NODE_NOTE}.`,
   );
 }

@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
 import { PutRequest } from '../../shared/contract/etcd/rpc.ts';
-import { encodeCommand, type Operation } from '../../kv/command.ts';
+import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { AutoCompactor } from './auto-compactor.ts';
 import { revisionAgesFile } from './revision-ages.ts';
@@ -13,12 +13,12 @@ import { revisionAgesFile } from './revision-ages.ts';
 /** A node that makes one revision a second. */
 function nodeWith(rule: AutoCompaction) {
   const machine = new KeyValueMachine();
-  const apply = (operation: Operation) => {
+  const apply = (operation: KvOperation) => {
     const slot = machine.appliedUpTo + 1;
     const envelope = { request: { origin: 1, boot: 1, sequence: slot }, acknowledgedBelow: slot };
     return machine.apply(slot, encodeCommand(envelope, operation))!.result;
   };
-  const propose = (operation: Operation) => {
+  const propose = (operation: KvOperation) => {
     node.proposals++;
     return node.hasQuorum ? Promise.resolve(apply(operation)) : Promise.reject(new Error('no quorum'));
   };

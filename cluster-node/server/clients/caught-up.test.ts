@@ -1,13 +1,13 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { CaughtUpWatch } from './caught-up.ts';
+import { CaughtUpMonitor } from './caught-up.ts';
 
 const START = 1_700_000_000_000;
 
 function watched() {
   const clocks = { ms: 0, unixMs: START };
   const reads: PromiseWithResolvers<void>[] = [];
-  const watch = new CaughtUpWatch({
+  const watch = new CaughtUpMonitor({
     read: () => {
       const read = Promise.withResolvers<void>();
       reads.push(read);
@@ -41,7 +41,7 @@ test('a node is caught up as of the start of a read, and only once that is answe
 test('a wall clock that was set back dates the read by the time that has passed since', async () => {
   const clock = { ms: 5000, unixMs: 900_000 };
   const read = () => Promise.resolve();
-  const watch = new CaughtUpWatch({
+  const watch = new CaughtUpMonitor({
     read,
     hasLeader: () => true,
     nowMs: () => clock.ms,

@@ -14,7 +14,7 @@ export interface CaughtUpParts {
   readonly nowUnixMs: () => number;
 }
 
-export class CaughtUpWatch {
+export class CaughtUpMonitor {
   readonly #parts: CaughtUpParts;
   #isReading = false;
   /** When the last answered read began. */

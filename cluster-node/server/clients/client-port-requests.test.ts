@@ -1,11 +1,11 @@
 /** The port with the real loop and core behind it. */
 import { expect, test, vi } from 'vitest';
-import { decodeCommand, type Operation } from '../../kv/command.ts';
+import { decodeCommand, type KvOperation } from '../../kv/command.ts';
 import { batch, op } from '../../kv/machine-under-test.ts';
 import { callOf, LoneNode, put, settle, TIMEOUT_MS } from './port-under-test.ts';
 
-const grant: Operation = { kind: 'leaseGrant', request: { ID: 1n, TTL: 10n } };
-const renewal: Operation = { kind: 'leaseRenew', request: [1n] };
+const grant: KvOperation = { kind: 'leaseGrant', request: { ID: 1n, TTL: 10n } };
+const renewal: KvOperation = { kind: 'leaseRenew', request: [1n] };
 const lastCommand = (node: LoneNode) => decodeCommand(node.values.at(-1) as Uint8Array);
 
 test('a write is acknowledged once it is durable and applied, with its own result', async () => {
@@ -95,7 +95,7 @@ test('a backlog refuses writes, but no renewal', async () => {
   await expect(node.write(renewal)).resolves.toMatchObject({ kind: 'leaseRenew' });
 });
 
-test.for<[string, object, Operation, boolean]>([
+test.for<[string, object, KvOperation, boolean]>([
   ['a put without memory', { memory: { isShort: true } }, put('a'), true],
   ['a put in a transaction without memory', { memory: { isShort: true } }, batch([op.put('a')]), true],
   ['a grant without memory', { memory: { isShort: true } }, grant, true],

@@ -18,7 +18,7 @@ test('a snapshot holds the state at its slot, whatever is written while it is re
   const folder = await mkdtemp(join(tmpdir(), 'synod-port-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const file = await open(join(folder, 'snapshot'), 'w');
-  for (const piece of source.bytes) await file.write(piece);
+  for (const chunk of source.bytes) await file.write(chunk);
   await file.close();
   const restore = (stream: AsyncIterable<Uint8Array>) => KeyValueMachine.restore(stream);
   const { info, built } = await buildFromSnapshotFile(join(folder, 'snapshot'), restore, {});

@@ -11,11 +11,11 @@ import type { ConfigurationChange, Member } from '../../shared/contract/cluster/
 import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
 import type { MemberCall } from '../../shared/contract/calls/member-call.ts';
 import type { RequestId } from '../../shared/contract/cluster/peer.ts';
-import { encodeCommand, type Operation } from '../../kv/command.ts';
+import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import type { OperationResult } from '../../kv/execute.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import { hasPut } from '../../kv/transaction.ts';
-import { Watches } from '../../kv/watches.ts';
+import { WatchRegistry } from '../../kv/watches.ts';
 import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
 import type { Storage } from '../../storage/storage.ts';
 import type { LoadedConfig } from '../birth/load-config.ts';
@@ -27,25 +27,25 @@ import type { PeerLinks } from '../loop/peer-links.ts';
 import type { Handover } from '../members/handover.ts';
 import type { LeaderPlacement } from '../members/leader-placement.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
-import type { Membership } from '../members/membership.ts';
+import type { NodeMembership } from '../members/membership.ts';
 import { AutoCompactor } from './auto-compactor.ts';
-import { CaughtUpWatch } from './caught-up.ts';
-import { GrantorExchange } from './grantor-exchange.ts';
-import { LeaseWarden } from './lease-warden.ts';
+import { CaughtUpMonitor } from './caught-up.ts';
+import { LeaseGrantorExchange } from './grantor-exchange.ts';
+import { LeaseExpirer } from './lease-warden.ts';
 import { LocalReaders } from './local-readers.ts';
 import { type MetricSources, nodeMetrics } from '../telemetry/node-metrics.ts';
 import { ThreadedPasswords } from './passwords.ts';
 import type { PendingCalls } from './pending.ts';
-import type { MemoryWatch } from '../telemetry/memory-watch.ts';
+import type { MemoryMonitor } from '../telemetry/memory-watch.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import type { RevisionAges } from './revision-ages.ts';
 import type { ServingGate } from './serving-gate.ts';
 import { snapshotSource } from './snapshot-source.ts';
-import { Stamper } from './stamper.ts';
+import { RevisionStamper } from './stamper.ts';
 import type { LargeWrites } from '../state/large-writes.ts';
 import type { ReplicaCheck } from '../state/replica-check.ts';
-import type { StateKeeper } from '../state/state-keeper.ts';
-import { isOnlyGeneration, mayProposeOwn } from './own-proposals.ts';
+import type { StateManager } from '../state/state-keeper.ts';
+import { isOnlyGeneration, mayProposeHousekeeping } from './own-proposals.ts';
 
 /** Maximum number of client requests that may wait at this node; further ones are told to try later. */
 const MAX_PENDING_CALLS = 20_000;
@@ -71,15 +71,15 @@ export interface ClientPortParts {
   readonly boot: number;
   readonly meters: NodeMeters;
   readonly pending: PendingCalls;
-  readonly membership: Pick<Membership, 'configuration' | 'members' | 'slots'>;
+  readonly membership: Pick<NodeMembership, 'configuration' | 'members' | 'slots'>;
   /** Its machine is replaced when a snapshot comes from a peer. */
-  readonly state: Pick<StateKeeper, 'machine'>;
+  readonly state: Pick<StateManager, 'machine'>;
   readonly check: Pick<ReplicaCheck, 'isOdd'>;
   readonly gate: Pick<ServingGate, 'isShut' | 'admission'>;
   readonly loop: Pick<CoreLoop, 'status' | 'leaderBallot' | 'submit' | 'reserve' | 'isBacklogged'>;
   readonly storage: Pick<Storage, 'dataBytes'>;
   readonly logDisk: Pick<LogDisk, 'isFull' | 'isBacklogged'>;
-  readonly memory: Pick<MemoryWatch, 'isShort' | 'quotaBytes'>;
+  readonly memory: Pick<MemoryMonitor, 'isShort' | 'quotaBytes'>;
   readonly handover: Pick<Handover, 'to'>;
   readonly placement: Pick<LeaderPlacement, 'choose'>;
   readonly links: Pick<PeerLinks, 'releaseOf' | 'isConnected' | 'expectAt' | 'isOvertaken' | 'sendCall'>;
@@ -93,37 +93,37 @@ export interface ClientPortParts {
 }
 
 export class ClientPort implements NodePort {
-  readonly watches: Watches;
+  readonly watches: WatchRegistry;
   readonly passwords = new ThreadedPasswords();
-  readonly leases: LeaseWarden;
-  readonly stamper: Stamper;
-  readonly grantors = new GrantorExchange(this, (to, grantors) => this.#parts.links.sendCall(to, { grantors }));
+  readonly leases: LeaseExpirer;
+  readonly stamper: RevisionStamper;
+  readonly grantors = new LeaseGrantorExchange(this, (to, grantors) => this.#parts.links.sendCall(to, { grantors }));
   isStopping = false;
   readonly #parts: ClientPortParts;
   readonly #periodic = new PeriodicWork();
-  readonly #caughtUp: CaughtUpWatch;
+  readonly #caughtUp: CaughtUpMonitor;
   readonly #compactor: AutoCompactor | undefined;
   readonly #localReaders = new LocalReaders({
     hasWatchers: () => this.watches.size > 0,
     report: (hasLocalReaders) => this.#tellPeers({ hasLocalReaders }),
   });
-  readonly #leads = () => mayProposeOwn(this.#parts.loop.status(), this.#parts.config);
+  readonly #leads = () => mayProposeHousekeeping(this.#parts.loop.status(), this.#parts.config);
 
   constructor(parts: ClientPortParts) {
     this.#parts = parts;
-    this.leases = new LeaseWarden(this, {
+    this.leases = new LeaseExpirer(this, {
       ballot: () => (isOnlyGeneration(this.machine.appliedUpTo, parts.config) ? this.leaderBallot : 0),
       leads: this.#leads,
       tellPeers: (call) => this.#tellPeers(call),
     });
-    this.stamper = new Stamper(this, {
+    this.stamper = new RevisionStamper(this, {
       isWanted: parts.config.recordChanges ?? false,
       nowMs: () => performance.now(),
       nowUnixMs: () => Date.now(),
       leads: this.#leads,
       tell: (member, unixMs) => parts.links.sendCall(member, { unixMs }),
     });
-    this.#caughtUp = new CaughtUpWatch({
+    this.#caughtUp = new CaughtUpMonitor({
       read: (timeoutMs) => parts.pending.ownRead(timeoutMs),
       hasLeader: () => this.#refusal() === null && parts.loop.status().believedLeader !== 0,
       nowMs: () => performance.now(),
@@ -131,7 +131,7 @@ export class ClientPort implements NodePort {
     });
     const { autoCompaction } = parts.config;
     this.#compactor = autoCompaction && new AutoCompactor(this, autoCompaction, parts.revisionAges);
-    this.watches = new Watches({
+    this.watches = new WatchRegistry({
       history: () => this.machine.history,
       nowMs: () => performance.now(),
       onAdded: () => this.onLocalRead(),
@@ -258,7 +258,7 @@ export class ClientPort implements NodePort {
     return this.#parts.gate.admission();
   }
 
-  propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
+  propose(operation: KvOperation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
     if (!this.stamper.isUnchecked) return this.#propose(operation, timeoutMs, by);
     // The request needs a leader anyway, and by then the others have told their clocks.
     const deadlineMs = performance.now() + timeoutMs;
@@ -271,7 +271,7 @@ export class ClientPort implements NodePort {
     );
   }
 
-  #propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
+  #propose(operation: KvOperation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
     const { pending, loop, meters } = this.#parts;
     const refusal = this.#refusal(operation.kind === 'leaseRenew') ?? this.#refusalOfChange(operation);
     if (refusal) {
@@ -391,7 +391,7 @@ export class ClientPort implements NodePort {
     return membership.slots.includes(self.memberSlot);
   }
 
-  #refusalOfChange({ kind, request }: Operation): NodeUnavailableError | null {
+  #refusalOfChange({ kind, request }: KvOperation): NodeUnavailableError | null {
     const { logDisk, memory, state, loop } = this.#parts;
     const isPut = kind === 'put' || (kind === 'txn' && hasPut(request));
     // Requests that free space are admitted. So is one put after a full compaction: the next compaction needs a newer revision.

@@ -9,7 +9,7 @@ import { CoreLoop } from '../loop/core-loop.ts';
 import { PendingCalls } from './pending.ts';
 
 const nothing = () => {};
-const turn = () => new Promise((resolve) => setImmediate(resolve));
+const round = () => new Promise((resolve) => setImmediate(resolve));
 const who = { key: 'app', client: { address: '10.0.0.1', certificate: 'app', user: null } };
 
 function nodeOver(lone = new LoneCore()) {
@@ -69,7 +69,7 @@ function nodeOver(lone = new LoneCore()) {
   const hearLeader = (ballot: Ballot) =>
     loop.submit({ kind: 'message', from: 2, message: { kind: 'accept', ballot, entries: [], decidedUpTo: 0 } });
   /** Lets the loop take its inputs, also after a stall. */
-  const settle = () => turn().then(turn).then(turn);
+  const settle = () => round().then(round).then(round);
   return { lone, pending, sent, failures, call, write, hearLeader, settle };
 }
 
@@ -137,7 +137,7 @@ test('after a stall, a closed connection is noticed before its last request is s
   await node.settle();
   node.lone.nowMs += 300;
   const { client } = node.write('gone');
-  await turn();
+  await round();
   client.closed();
   await node.settle();
   expect(node.sent).toEqual(['before']);

@@ -1,18 +1,18 @@
 /** A node that got leases from a snapshot asks the other members who granted them. */
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import type { GrantorCall } from '../../shared/contract/cluster/lease-grantors.ts';
-import { isAtLeast } from '../../shared/contract/cluster/peer-release.ts';
+import type { LeaseGrantorCall } from '../../shared/contract/cluster/lease-grantors.ts';
+import { supportsFeature } from '../../shared/contract/cluster/peer-release.ts';
 import { applyGrantorPage, grantorPageOf, leasePages } from '../../kv/grantor-pages.ts';
 import type { NodePort } from '../api/port.ts';
 
-const PAGE_EVERY_MS = 100;
+const PAGE_INTERVAL_MS = 100;
 /** The pause between two passes doubles, because nobody may know the grantor of a lease from before an upgrade. */
 const PAUSE_MS = { first: 1000, longest: 600_000 };
 
 type Port = Pick<NodePort, 'machine' | 'self' | 'members' | 'releaseOf' | 'isConnected'>;
-type Send = (to: MemberSlot, call: GrantorCall) => void;
+type Send = (to: MemberSlot, call: LeaseGrantorCall) => void;
 
-export class GrantorExchange {
+export class LeaseGrantorExchange {
   readonly #port: Port;
   readonly #send: Send;
   #search: { machine: Port['machine']; pages: ReturnType<typeof leasePages>; dueAtMs: number; pauseMs: number } | null =
@@ -33,7 +33,7 @@ export class GrantorExchange {
     const peers = this.#peers();
     if (peers.length === 0) return;
     const page = search.pages.next();
-    search.dueAtMs = nowMs + (page.done ? search.pauseMs : PAGE_EVERY_MS);
+    search.dueAtMs = nowMs + (page.done ? search.pauseMs : PAGE_INTERVAL_MS);
     if (page.done) {
       search.pages = leasePages(machine);
       search.pauseMs = Math.min(2 * search.pauseMs, PAUSE_MS.longest);
@@ -43,7 +43,7 @@ export class GrantorExchange {
     if (ids.length > 0) for (const peer of peers) this.#send(peer, ids);
   }
 
-  hear(from: MemberSlot, call: GrantorCall): void {
+  hear(from: MemberSlot, call: LeaseGrantorCall): void {
     const { machine } = this.#port;
     if (!Array.isArray(call)) return applyGrantorPage(machine, call);
     const leases = call.flatMap((id) => machine.leases.get(BigInt(id)) ?? []);
@@ -56,6 +56,6 @@ export class GrantorExchange {
     return port.members
       .map(({ memberSlot }) => memberSlot)
       .filter((member) => member !== port.self.memberSlot && port.isConnected(member))
-      .filter((member) => isAtLeast(port.releaseOf(member), 'checkedWrites'));
+      .filter((member) => supportsFeature(port.releaseOf(member), 'checkedWrites'));
   }
 }

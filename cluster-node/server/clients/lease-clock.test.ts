@@ -8,7 +8,7 @@ const FIRST_BALLOT = 1;
 function ends(clock: LeaseClock, leases: Leases, times: { from: number; to: number; ballot?: number }) {
   const found: [number, bigint][] = [];
   for (let nowMs = times.from; nowMs <= times.to; nowMs += 250)
-    for (const { id } of clock.look(leases, times.ballot ?? FIRST_BALLOT, nowMs)) {
+    for (const { id } of clock.poll(leases, times.ballot ?? FIRST_BALLOT, nowMs)) {
       found.push([nowMs, id]);
       leases.remove(id);
     }
@@ -48,8 +48,8 @@ test('a new leader keeps the time used, and gives holders five seconds to reconn
 
 test('leases end although the leader changes every second', () => {
   const [clock, leases] = [new LeaseClock(), leasesOf(2, 6, 20)];
-  const turns = Array.from({ length: 60 }, (_, at) => ({ from: at * 1000, to: at * 1000 + 750, ballot: at + 1 }));
-  expect(turns.flatMap((turn) => ends(clock, leases, turn))).toEqual([
+  const rounds = Array.from({ length: 60 }, (_, at) => ({ from: at * 1000, to: at * 1000 + 750, ballot: at + 1 }));
+  expect(rounds.flatMap((round) => ends(clock, leases, round))).toEqual([
     [5000, 2n],
     [12_000, 6n],
     [30_000, 20n],
@@ -81,12 +81,12 @@ test('a restarted node learns the time used from few figures, nearly all of it a
   const [clock, leases, restarted, copies] = [new LeaseClock(), new Leases(), new LeaseClock(), new Leases()];
   for (let at = 1; at <= 900; at++) {
     for (const table of [leases, copies]) table.grant({ id: BigInt(at), ttl: 1000, renewedAt: at });
-    clock.look(leases, FIRST_BALLOT, at * 500);
+    clock.poll(leases, FIRST_BALLOT, at * 500);
   }
   expect(clock.ages().length).toBeLessThan(150);
-  restarted.look(copies, FIRST_BALLOT, 0);
+  restarted.poll(copies, FIRST_BALLOT, 0);
   restarted.hear(clock.ages());
-  restarted.look(copies, FIRST_BALLOT, 500);
+  restarted.poll(copies, FIRST_BALLOT, 500);
   for (const copy of [...copies.all()].slice(0, -1)) {
     const used = (900 - copy.renewedAt) / 2;
     expect(restarted.secondsLeft(copy)).toBeGreaterThanOrEqual(Math.floor(1000 - used));
@@ -108,7 +108,7 @@ test('many leases are looked at bit by bit, and each of them in its turn', () =>
   for (let id = 1; id <= 5000; id++) leases.grant({ id: BigInt(id), ttl: 1, renewedAt: id });
   const found: number[] = [];
   for (let nowMs = 0; nowMs < 2000; nowMs += 10) {
-    const ended = clock.look(leases, FIRST_BALLOT, nowMs);
+    const ended = clock.poll(leases, FIRST_BALLOT, nowMs);
     expect(ended.length).toBeLessThanOrEqual(1000);
     for (const { id } of ended) {
       leases.remove(id);

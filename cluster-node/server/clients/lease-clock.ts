@@ -5,7 +5,7 @@
  */
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { SlotAges } from '../../shared/contract/calls/member-call.ts';
-import type { LeaseEnd } from '../../kv/lease-request.ts';
+import type { LeaseExpiry } from '../../kv/lease-request.ts';
 import type { HeldLease, Leases } from '../../kv/leases.ts';
 import { SlotTimes } from './slot-times.ts';
 
@@ -48,7 +48,7 @@ export class LeaseClock {
   }
 
   /** Returns some of the leases that have expired. Call this often. `ballot` is the leader's, or 0; `nowMs` is monotonic. */
-  look(leases: Pick<Leases, 'all'>, ballot: Ballot, nowMs: number): LeaseEnd[] {
+  poll(leases: Pick<Leases, 'all'>, ballot: Ballot, nowMs: number): LeaseExpiry[] {
     if (ballot !== 0 && this.#ballot !== 0) this.#timeMs += Math.min(nowMs - this.#calledAtMs, MAX_STEP_MS);
     this.#calledAtMs = nowMs;
     if (ballot !== this.#ballot) this.beginGrace();
@@ -60,7 +60,7 @@ export class LeaseClock {
       this.#rest = leases.all();
       this.#oldestInPass = Number.POSITIVE_INFINITY;
     }
-    return this.#lookOn();
+    return this.#continueScan();
   }
 
   /** Holders may have been unable to get through until now. */
@@ -84,10 +84,10 @@ export class LeaseClock {
     return Math.max(0, Math.floor((this.#endOf(reckoning.sinceMs, ttl) - this.#timeMs) / 1000));
   }
 
-  #lookOn(): LeaseEnd[] {
-    const ended: LeaseEnd[] = [];
+  #continueScan(): LeaseExpiry[] {
+    const ended: LeaseExpiry[] = [];
     let newest = 0;
-    for (let looked = 0; looked < LEASES_AT_ONCE && this.#rest !== null; looked++) {
+    for (let checked = 0; checked < LEASES_AT_ONCE && this.#rest !== null; checked++) {
       const next = this.#rest.next();
       if (next.done) {
         this.#rest = null;

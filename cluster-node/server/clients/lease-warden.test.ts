@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import type { Leases } from '../../kv/leases.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
-import { memberCallIn } from '../../shared/contract/calls/member-call.ts';
-import { LeaseWarden } from './lease-warden.ts';
+import { parseMemberCall } from '../../shared/contract/calls/member-call.ts';
+import { LeaseExpirer } from './lease-warden.ts';
 
 /** When the leader proposes to end a lease of 15 s that is never renewed, and how many overloads were announced. */
 function expiry(overloaded: 'leader' | 'follower', untilMs: number) {
@@ -12,12 +12,12 @@ function expiry(overloaded: 'leader' | 'follower', untilMs: number) {
   const seen = { atMs: 0, announcements: 0 };
   let nowMs = 0;
   const port = { machine, meter: new ClientMeter(), propose: () => new Promise<never>(() => (seen.atMs = nowMs)) };
-  const wardenOf = (leads: boolean): LeaseWarden =>
-    new LeaseWarden(port, {
+  const wardenOf = (leads: boolean): LeaseExpirer =>
+    new LeaseExpirer(port, {
       ballot: () => 1,
       leads: () => leads,
       tellPeers: (sent) => {
-        const call = memberCallIn({ kind: 'memberCall', json: JSON.stringify(sent) });
+        const call = parseMemberCall({ kind: 'memberCall', json: JSON.stringify(sent) });
         if (call === null || !('leaseGrace' in call)) return;
         seen.announcements += 1;
         nodes[leads ? 'follower' : 'leader'].hear(call);

@@ -1,14 +1,14 @@
 /** Ends expired leases: the leader proposes their end. */
-import { expiryNote } from '../api/conflicts.ts';
+import { prepareExpiryEvent } from '../api/conflicts.ts';
 import type { NodePort } from '../api/port.ts';
 import type { Ballot } from '../../shared/contract/cluster/ballot.ts';
 import type { LeaseCall } from '../../shared/contract/calls/member-call.ts';
 import { LeaseClock } from './lease-clock.ts';
 
 const PROPOSAL_MS = 5000;
-const TELL_EVERY_MS = 1000;
+const TELL_INTERVAL_MS = 1000;
 /** Well below the grace period of the shortest lease, which is a second. */
-const ANNOUNCE_OVERLOAD_EVERY_MS = 250;
+const ANNOUNCE_OVERLOAD_INTERVAL_MS = 250;
 
 interface WardenParts {
   /** The leader's ballot; 0 while the time of leases must not pass. */
@@ -17,12 +17,12 @@ interface WardenParts {
   readonly tellPeers: (call: LeaseCall) => void;
 }
 
-export class LeaseWarden {
+export class LeaseExpirer {
   readonly clock = new LeaseClock();
   readonly #port: Pick<NodePort, 'machine' | 'meter' | 'propose'>;
   readonly #parts: WardenParts;
   #isProposing = false;
-  #toldAtMs = Number.NEGATIVE_INFINITY;
+  #reportedAtMs = Number.NEGATIVE_INFINITY;
   #isOverloaded = false;
   #announcedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -46,19 +46,19 @@ export class LeaseWarden {
   tick(nowMs: number): void {
     const { ballot, leads, tellPeers } = this.#parts;
     const { leases } = this.#port.machine;
-    const ended = this.clock.look(leases, ballot(), nowMs);
-    if (leases.size > 0 && nowMs - this.#toldAtMs >= TELL_EVERY_MS) {
-      this.#toldAtMs = nowMs;
+    const ended = this.clock.poll(leases, ballot(), nowMs);
+    if (leases.size > 0 && nowMs - this.#reportedAtMs >= TELL_INTERVAL_MS) {
+      this.#reportedAtMs = nowMs;
       tellPeers({ leaseAges: this.clock.ages() });
     }
-    if (this.#isOverloaded && nowMs - this.#announcedAtMs >= ANNOUNCE_OVERLOAD_EVERY_MS) {
+    if (this.#isOverloaded && nowMs - this.#announcedAtMs >= ANNOUNCE_OVERLOAD_INTERVAL_MS) {
       this.#isOverloaded = false;
       this.#announcedAtMs = nowMs;
       tellPeers({ leaseGrace: true });
     }
     if (ended.length === 0 || this.#isProposing || !leads()) return;
     this.#isProposing = true;
-    const notes = ended.map(({ id }) => expiryNote(this.#port, id));
+    const notes = ended.map(({ id }) => prepareExpiryEvent(this.#port, id));
     // A failed proposal is repeated after the next check.
     void this.#port
       .propose({ kind: 'leaseEnd', request: ended }, PROPOSAL_MS)

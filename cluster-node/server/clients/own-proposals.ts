@@ -1,5 +1,5 @@
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
-import { hasServed } from '../../shared/contract/cluster/generation.ts';
+import { generationHasServed } from '../../shared/contract/cluster/generation.ts';
 import type { NodeConfig } from '../../shared/contract/cluster/node-config.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 
@@ -7,7 +7,7 @@ import type { CoreStatus } from '../../paxos/interface.ts';
  * Whether this node ends leases and compacts now. The first slot of a later generation supersedes the earlier one, so it
  * is left to a client: the mere passing of time must not stop a majority that has returned.
  */
-export function mayProposeOwn(
+export function mayProposeHousekeeping(
   { role, decidedUpTo }: Pick<CoreStatus, 'role' | 'decidedUpTo'>,
   config: Pick<NodeConfig, 'generation' | 'seed'>,
 ): boolean {
@@ -16,5 +16,5 @@ export function mayProposeOwn(
 
 /** Until then, an earlier generation may still serve, and renew its leases. */
 export function isOnlyGeneration(upTo: Slot, { generation, seed }: Pick<NodeConfig, 'generation' | 'seed'>): boolean {
-  return generation === undefined || hasServed(upTo, seed);
+  return generation === undefined || generationHasServed(upTo, seed);
 }

@@ -3,7 +3,7 @@
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
-import { NodeUnavailableError, type Passwords } from '../api/port.ts';
+import { NodeUnavailableError, type PasswordHasher } from '../api/port.ts';
 import type { PasswordJob } from './password-thread.ts';
 import { FairQueue, NO_CLIENT } from '../api/fair-queue.ts';
 
@@ -17,7 +17,7 @@ const READ_CHARACTERS = 73;
 
 type Task = PromiseWithResolvers<unknown> & { readonly job: PasswordJob };
 
-export class ThreadedPasswords implements Passwords {
+export class ThreadedPasswords implements PasswordHasher {
   readonly #waiting = new FairQueue<Task>();
   #running: Task | undefined;
   /** Running and successful checks by a keyed digest, so that a thousand clients of one user cost one hash. */

@@ -10,13 +10,13 @@ const READ_LIFE_MS = 10_000;
 type UnavailableReason = NodeUnavailableError['reason'];
 
 /** Minimum time between two scans for overdue calls: on an overloaded node a scan takes milliseconds. */
-const LOOK_AGAIN_MS = 100;
+const RECHECK_MS = 100;
 
 /** Values by sequence number, each with a deadline. A timer for each would be the most expensive part of a single waiting call. */
 class Dated<Value extends { readonly deadlineMs: number }> extends NumberMap<Value> {
   /** Lower bound of all deadlines. */
   #earliestMs = Infinity;
-  #lookedAtMs = -Infinity;
+  #checkedAtMs = -Infinity;
 
   override set(sequence: number, value: Value): void {
     this.#earliestMs = Math.min(this.#earliestMs, value.deadlineMs);
@@ -25,8 +25,8 @@ class Dated<Value extends { readonly deadlineMs: number }> extends NumberMap<Val
 
   /** Sequence numbers whose deadline has passed; empty if the last scan was too recent. */
   overdue(nowMs: number): number[] {
-    if (nowMs < this.#earliestMs || nowMs < this.#lookedAtMs + LOOK_AGAIN_MS) return [];
-    this.#lookedAtMs = nowMs;
+    if (nowMs < this.#earliestMs || nowMs < this.#checkedAtMs + RECHECK_MS) return [];
+    this.#checkedAtMs = nowMs;
     const overdue: number[] = [];
     this.#earliestMs = Infinity;
     for (const sequence of this.keys()) {

@@ -5,7 +5,7 @@ import tls from 'node:tls';
 import * as z from 'zod';
 import { Prober, type ProberParts, type ProbeTarget } from '../../shared/contract/clients/prober.ts';
 import { PROBE_SERVER_NAME, probeTimeoutMs } from '../../shared/contract/clients/probes.ts';
-import { PROBE_CURVE, probeOver } from '../../shared/formats/probe-call.ts';
+import { PROBE_CURVE, probeOverSocket } from '../../shared/formats/probe-call.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import { WATCHED_PORTS_FILE } from '../../storage/notes.ts';
 import type { LoadedConfig } from '../birth/load-config.ts';
@@ -14,10 +14,10 @@ export type ProbingConfig = Pick<LoadedConfig, 'config' | 'dataDir' | 'peerTls' 
 
 export function createProber(loaded: ProbingConfig, onChange: NonNullable<ProberParts['onChange']>): Prober {
   const file = new StateFile(join(loaded.dataDir, WATCHED_PORTS_FILE), jsonCodec(z.array(z.string())));
-  const connect = connector(loaded, 'h2');
+  const connect = probeConnector(loaded, 'h2');
   const options = { isTls: loaded.clientTls !== null, timeoutMs: probeTimeoutMs(loaded.config.electionTimeoutMs) };
   return new Prober({
-    call: (target) => probeOver(connect(target), options),
+    call: (target) => probeOverSocket(connect(target), options),
     nowMs: () => performance.now(),
     watched: file.readSync() ?? [],
     onWatched: (watched) => void file.write([...watched]),
@@ -26,7 +26,7 @@ export function createProber(loaded: ProbingConfig, onChange: NonNullable<Prober
 }
 
 /** The node shows its peer certificate, which is of the clients' authority, and names no user. */
-export function connector(
+export function probeConnector(
   { peerTls, clientTls }: ProbingConfig,
   protocol: string,
 ): (target: Pick<ProbeTarget, 'address' | 'clientPort'>) => net.Socket {

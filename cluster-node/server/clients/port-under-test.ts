@@ -1,12 +1,12 @@
 /** A cluster of one real node without sockets or files: port, pending calls, loop, core and machine. The test controls its disk. */
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { OWN_RELEASE } from '../../shared/contract/cluster/peer-release.ts';
-import type { Operation } from '../../kv/command.ts';
+import type { KvOperation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { bytes } from '../../kv/machine-under-test.ts';
 import { PutRequest, RangeRequest } from '../../shared/contract/etcd/rpc.ts';
 import { PaxosCore } from '../../paxos/core.ts';
-import type { Call } from '../api/grpc-server.ts';
+import type { GrpcCall } from '../api/grpc-server.ts';
 import type { ClientCall } from '../api/port.ts';
 import { CORE_LIMITS } from '../birth/create-core.ts';
 import { CoreLoop } from '../loop/core-loop.ts';
@@ -19,20 +19,20 @@ const nothing = () => undefined;
 
 export const TIMEOUT_MS = 5000;
 
-export const put = (key: string, value = '', lease = 0n): Operation => ({
+export const put = (key: string, value = '', lease = 0n): KvOperation => ({
   kind: 'put',
   request: PutRequest.create({ key: bytes(key), value: bytes(value), lease }),
 });
 
-export function callOf(user?: string, departure: ClientCall['departure'] = null): Call {
+export function callOf(user?: string, departure: ClientCall['departure'] = null): GrpcCall {
   const caller = { isPatient: true, user: () => user, author: () => '' };
   const counted: ClientCall = { departure, deadlineMs: Infinity, proposal: 0, onDeparture: null };
-  return { caller, counted, timeoutMs: TIMEOUT_MS } as unknown as Call;
+  return { caller, counted, timeoutMs: TIMEOUT_MS } as unknown as GrpcCall;
 }
 
 /** Lets the loop and all promises come to rest. */
 export async function settle(): Promise<void> {
-  for (let turn = 0; turn < 8; turn++) await new Promise(setImmediate);
+  for (let round = 0; round < 8; round++) await new Promise(setImmediate);
 }
 
 export class LoneNode {
@@ -129,7 +129,7 @@ export class LoneNode {
     this.loop.submit({ kind: 'durable', upTo: this.#written });
   }
 
-  write(operation: Operation) {
+  write(operation: KvOperation) {
     return this.port.propose(operation, TIMEOUT_MS);
   }
 

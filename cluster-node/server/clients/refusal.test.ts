@@ -5,7 +5,7 @@ import { authErrors, type EtcdError, etcdErrors } from '../../kv/errors.ts';
 import { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
 import { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import { MethodMeter } from '../../monitoring/metrics/clients/method-meter.ts';
-import { refusalIn } from './refusal.ts';
+import { mainRefusalIn } from './refusal.ts';
 
 type Row = ClientsSample['top'][number];
 
@@ -27,7 +27,7 @@ const timedOut = { lastFailure: { method: 'KV/Put', outcome: 'timedOut' } } as c
 
 function among(rows: readonly Partial<Row>[], calls: Row['calls'] = {}, unchangedMs = 0) {
   const top = rows.map((row) => ({ ...denied, ...row }));
-  return refusalIn({ top, recent: { calls, refusedHandshakes: {} }, failedMsAgo: 100, series: [] }, unchangedMs);
+  return mainRefusalIn({ top, recent: { calls, refusedHandshakes: {} }, failedMsAgo: 100, series: [] }, unchangedMs);
 }
 
 test.each<[string, Partial<Row>, string | undefined]>([
@@ -81,7 +81,7 @@ describe('as the meter counts them', () => {
       act(meter, second);
       nowMs += 1000;
       meter.endSecond();
-      return refusalIn({ ...meter.sample(0), series: meter.failureSeries() }, 0);
+      return mainRefusalIn({ ...meter.sample(0), series: meter.failureSeries() }, 0);
     });
   }
 

@@ -1,28 +1,30 @@
 /** Finds the clients that keep failing at this node. Whether that matters is judged for the cluster as a whole. */
 import {
   type ClientsSample,
-  failuresIn,
-  isConsole,
+  countFailures,
+  isConsoleClient,
   RECENT_CALLS_MS,
   totalOf,
 } from '../../shared/contract/clients/client-calls.ts';
-import type { Refusal, RefusalReason } from '../../shared/contract/clients/serving.ts';
+import type { ClientRefusal, ClientRefusalReason } from '../../shared/contract/clients/serving.ts';
 import {
   type FailureKind,
-  FEWEST_FAILURES,
+  MIN_REPORTED_FAILURES,
   keepsFailing,
-  type Series,
-  WRITES,
+  type FailureRun,
+  WRITE_METHODS,
 } from '../../monitoring/metrics/clients/failure-series.ts';
 
-type CountedClients = Pick<ClientsSample, 'top' | 'recent' | 'failedMsAgo'> & { readonly series: readonly Series[] };
+type CountedClients = Pick<ClientsSample, 'top' | 'recent' | 'failedMsAgo'> & {
+  readonly series: readonly FailureRun[];
+};
 type CountedClient = ClientsSample['top'][number];
 
 /** For failures that a passing trouble leaves behind. */
 const JUST_NOW_MS = 2000;
 
 /** The quorum and the alarms explain the other failures. A connection that says nothing may be a port check. */
-const reasons: Partial<Record<FailureKind, RefusalReason>> = {
+const reasons: Partial<Record<FailureKind, ClientRefusalReason>> = {
   expired: 'handshake',
   untrusted: 'handshake',
   noCertificate: 'handshake',
@@ -41,9 +43,9 @@ const reasons: Partial<Record<FailureKind, RefusalReason>> = {
  * One that was served before tells more than one that never was, and a new one more than an old one. `unchangedMs`: how
  * long no key of the cluster has changed.
  */
-export function refusalIn(counted: CountedClients, unchangedMs: number): Refusal | null {
+export function mainRefusalIn(counted: CountedClients, unchangedMs: number): ClientRefusal | null {
   const lasting = [
-    ...counted.top.flatMap((client) => (isConsole(client) ? [] : (refusalOf(client) ?? []))),
+    ...counted.top.flatMap((client) => (isConsoleClient(client) ? [] : (refusalOf(client) ?? []))),
     ...counted.series.flatMap((series) => refusalOfAll(series) ?? []),
   ].sort((a, b) => Number(b.wasServed) - Number(a.wasServed) || a.forMs - b.forMs);
   const own = ownFault(counted);
@@ -51,46 +53,46 @@ export function refusalIn(counted: CountedClients, unchangedMs: number): Refusal
   return lasting[0] ?? (unchangedMs >= RECENT_CALLS_MS ? deniedWrites(counted) : null);
 }
 
-function refusalOf(client: CountedClient): Refusal | null {
+function refusalOf(client: CountedClient): ClientRefusal | null {
   const { failingForMs, failedMsAgo, servedMsAgo } = client;
   const reason = reasonOf(client);
   if (reason === undefined || failingForMs === null || failedMsAgo === null) return null;
-  const failures = failuresIn(client.calls) + totalOf(client.refusedHandshakes);
+  const failures = countFailures(client.calls) + totalOf(client.refusedHandshakes);
   const lastedMs = failingForMs - failedMsAgo;
   if (!isLasting(reason, { failures, failedMsAgo, lastedMs, longestPauseMs: 0 })) return null;
   return { reason, forMs: failingForMs, wasServed: servedMsAgo !== null };
 }
 
-function refusalOfAll(series: Series): Refusal | null {
+function refusalOfAll(series: FailureRun): ClientRefusal | null {
   const { kind, forMs, wasServed } = series;
   const reason = reasons[kind];
   return reason !== undefined && isLasting(reason, series) ? { reason, forMs, wasServed } : null;
 }
 
-function reasonOf({ lastFailure, refusedHandshakes }: CountedClient): RefusalReason | undefined {
+function reasonOf({ lastFailure, refusedHandshakes }: CountedClient): ClientRefusalReason | undefined {
   if (lastFailure !== null) return reasons[lastFailure.outcome];
   if (refusedHandshakes.overLimit) return 'connectionLimit';
   return totalOf(refusedHandshakes) > (refusedHandshakes.slow ?? 0) ? 'handshake' : undefined;
 }
 
-function isLasting(reason: RefusalReason, failures: Parameters<typeof keepsFailing>[0]): boolean {
+function isLasting(reason: ClientRefusalReason, failures: Parameters<typeof keepsFailing>[0]): boolean {
   return keepsFailing(failures) && (reason !== 'timedOut' || failures.failedMsAgo <= JUST_NOW_MS);
 }
 
 /** The node refuses calls for its own reasons, perhaps only one kind of call of a client that is otherwise served. */
-function ownFault({ recent, failedMsAgo }: CountedClients): Refusal | null {
+function ownFault({ recent, failedMsAgo }: CountedClients): ClientRefusal | null {
   if (failedMsAgo === null || failedMsAgo > JUST_NOW_MS) return null;
-  const reason = (['internal', 'overloaded'] as const).find((one) => (recent.calls[one] ?? 0) >= FEWEST_FAILURES);
+  const reason = (['internal', 'overloaded'] as const).find((one) => (recent.calls[one] ?? 0) >= MIN_REPORTED_FAILURES);
   return reason === undefined ? null : { reason, forMs: failedMsAgo, wasServed: false };
 }
 
 /** A client that may read is served between its failures, so it never seems to keep failing. */
-function deniedWrites({ top, recent }: CountedClients): Refusal | null {
+function deniedWrites({ top, recent }: CountedClients): ClientRefusal | null {
   const isReadOnly = ({ lastFailure, servedMsAgo, failedMsAgo }: CountedClient) =>
     lastFailure?.outcome === 'denied' &&
-    WRITES.has(lastFailure.method) &&
+    WRITE_METHODS.has(lastFailure.method) &&
     (servedMsAgo ?? Infinity) <= RECENT_CALLS_MS &&
     (failedMsAgo ?? Infinity) <= JUST_NOW_MS;
-  const isDenied = (recent.calls.denied ?? 0) >= FEWEST_FAILURES && top.some(isReadOnly);
+  const isDenied = (recent.calls.denied ?? 0) >= MIN_REPORTED_FAILURES && top.some(isReadOnly);
   return isDenied ? { reason: 'denied', forMs: 0, wasServed: false } : null;
 }

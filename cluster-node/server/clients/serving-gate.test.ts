@@ -1,11 +1,11 @@
 import { expect, it, vi } from 'vitest';
 import type { OperationResult } from '../../kv/execute.ts';
-import type { Standing } from '../state/log-comparison.ts';
+import type { LogAgreement } from '../state/log-comparison.ts';
 import { PendingCalls } from './pending.ts';
 import { ServingGate } from './serving-gate.ts';
 
 function started() {
-  const comparison = { standing: 'unconfirmed' as Standing, follow: () => undefined };
+  const comparison = { standing: 'unconfirmed' as LogAgreement, follow: () => undefined };
   const nothing = () => undefined;
   const pending: PendingCalls = new PendingCalls({
     nowMs: () => 0,
@@ -33,7 +33,7 @@ function started() {
       () => (ends[at] = 'fails'),
     );
   /** What has become of a new call, of a write that is applied, and of a read that is ready. */
-  return async (standing: Standing, nowMs = 0) => {
+  return async (standing: LogAgreement, nowMs = 0) => {
     comparison.standing = standing;
     gate.tick(nowMs);
     await new Promise(setImmediate);
@@ -57,17 +57,17 @@ it('lets a node that finds nobody take calls, but not answer for the cluster', a
 });
 
 it('tells the comparison of a new leader before it allows an answer', () => {
-  const comparison = { standing: 'agreed' as Standing, follow: vi.fn(() => (comparison.standing = 'unconfirmed')) };
+  const comparison = { standing: 'agreed' as LogAgreement, follow: vi.fn(() => (comparison.standing = 'unconfirmed')) };
   const gate = new ServingGate({ comparison, leaderBallot: () => 2050, onOpen: vi.fn(), onShut: vi.fn() });
   expect(gate.mayAnswer()).toBe(false);
   expect(comparison.follow).toHaveBeenCalledWith(2050);
 });
 
 it('judges a new call by the present standing, also long after the start', async () => {
-  const comparison = { standing: 'agreed' as Standing, follow: vi.fn() };
+  const comparison = { standing: 'agreed' as LogAgreement, follow: vi.fn() };
   const gate = new ServingGate({ comparison, leaderBallot: () => 1025, onOpen: vi.fn(), onShut: vi.fn() });
   gate.tick(0);
-  const admissionIf = (standing: Standing) => ((comparison.standing = standing), gate.admission());
+  const admissionIf = (standing: LogAgreement) => ((comparison.standing = standing), gate.admission());
   expect([admissionIf('agreed'), admissionIf('unconfirmed')]).toEqual([null, null]);
   await expect(admissionIf('odd')).rejects.toMatchObject({ reason: 'stopping', mayHaveHappened: false });
   for (let round = 0; round < 2; round++) {
@@ -77,14 +77,14 @@ it('judges a new call by the present standing, also long after the start', async
     await new Promise(setImmediate);
     expect(admitted).not.toHaveBeenCalled();
     comparison.standing = 'agreed';
-    gate.look();
+    gate.poll();
     await new Promise(setImmediate);
     expect(admitted).toHaveBeenCalled();
   }
 });
 
 it('counts the wait at the start from its first tick', () => {
-  const comparison = { standing: 'unconfirmed' as Standing, follow: vi.fn() };
+  const comparison = { standing: 'unconfirmed' as LogAgreement, follow: vi.fn() };
   const gate = new ServingGate({ comparison, leaderBallot: () => 0, onOpen: vi.fn(), onShut: vi.fn() });
   for (const nowMs of [9000, 10_499]) gate.tick(nowMs);
   expect(gate.admission()).not.toBeNull();

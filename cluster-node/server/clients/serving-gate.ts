@@ -6,7 +6,7 @@ import type { LogComparison } from '../state/log-comparison.ts';
 /** A node that finds nobody to compare with answers serializable reads after this long, as a cluster without quorum does. */
 const ALONE_MS = 1500;
 
-export interface GateParts {
+export interface ServingGateParts {
   readonly comparison: Pick<LogComparison, 'standing' | 'follow'>;
   readonly leaderBallot: () => Ballot;
   /** Answers that were held back may leave now. */
@@ -16,12 +16,12 @@ export interface GateParts {
 }
 
 export class ServingGate {
-  readonly #parts: GateParts;
+  readonly #parts: ServingGateParts;
   #isStarting = true;
   #startedAtMs: number | null = null;
   #entry: PromiseWithResolvers<void> | null = null;
 
-  constructor(parts: GateParts) {
+  constructor(parts: ServingGateParts) {
     this.#parts = parts;
   }
 
@@ -31,7 +31,7 @@ export class ServingGate {
     return standing === 'odd' || standing === 'split';
   }
 
-  /** Whether a write may be acknowledged, or a linearizable read answered. Call `look` when that may have changed. */
+  /** Whether a write may be acknowledged, or a linearizable read answered. Call `poll` when that may have changed. */
   mayAnswer(): boolean {
     const { comparison, leaderBallot } = this.#parts;
     comparison.follow(leaderBallot());
@@ -47,10 +47,10 @@ export class ServingGate {
   /** Call this often; `nowMs` is monotonic. */
   tick(nowMs: number): void {
     if (nowMs - (this.#startedAtMs ??= nowMs) >= ALONE_MS) this.#isStarting = false;
-    this.look();
+    this.poll();
   }
 
-  look(): void {
+  poll(): void {
     if (this.mayAnswer()) {
       this.#isStarting = false;
       this.#parts.onOpen();

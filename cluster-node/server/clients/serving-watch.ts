@@ -1,48 +1,48 @@
 /** Probes the peers' client ports, and reports what this node knows about whether clients are served. */
 import type { Logger } from 'pino';
-import { stops } from '../../shared/contract/common/alarms.ts';
+import { isStoppedByAlarm } from '../../shared/contract/common/alarms.ts';
 import { clientAddressOf } from '../../shared/contract/cluster/node-addresses.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
 import type { Prober, ProbeTarget } from '../../shared/contract/clients/prober.ts';
-import { isBroken, type PathState, PROBE_INTERVAL_MS } from '../../shared/contract/clients/probes.ts';
+import { isProbeFailure, type ProbePathState, PROBE_INTERVAL_MS } from '../../shared/contract/clients/probes.ts';
 import type { ServingReport } from '../../shared/contract/clients/serving.ts';
 import { silenceLimitMs } from '../../shared/judgement/evidence.ts';
-import { mayBeOfStrangers } from '../../shared/judgement/client-service.ts';
+import { mayBeUnknownClients } from '../../shared/judgement/client-service.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
-import type { Recorder } from '../../monitoring/recorder/recorder.ts';
+import type { FlightRecorder } from '../../monitoring/recorder/recorder.ts';
 import type { LoadedConfig } from '../birth/load-config.ts';
 import type { Alarms } from '../events/alarms.ts';
-import type { Membership } from '../members/membership.ts';
+import type { NodeMembership } from '../members/membership.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import { createProber } from './port-probes.ts';
-import { refusalIn } from './refusal.ts';
-import { Stall } from './stall.ts';
+import { mainRefusalIn } from './refusal.ts';
+import { StallDetector } from './stall.ts';
 import type { ClientLimits } from '../api/client-limits.ts';
-import { type Holding, topHoldings } from '../../shared/contract/clients/holdings.ts';
+import { type ClientResourceUse, topResourceUsers } from '../../shared/contract/clients/holdings.ts';
 
 const REPORTED_HOLDERS = 10;
 const REPORTED_API_SERVERS = 50;
 
 export interface ServingParts {
   readonly loaded: LoadedConfig;
-  readonly membership: Pick<Membership, 'members' | 'nameOf'>;
+  readonly membership: Pick<NodeMembership, 'members' | 'nameOf'>;
   readonly alarms: Pick<Alarms, 'list'>;
-  readonly recorder: Pick<Recorder, 'event'>;
+  readonly recorder: Pick<FlightRecorder, 'event'>;
   readonly logger: Logger;
   readonly status: () => CoreStatus;
   readonly limits: Pick<ClientLimits, 'report'>;
   readonly meters: Pick<NodeMeters, 'tally'>;
 }
 
-export class ServingWatch {
+export class ServingMonitor {
   readonly #parts: ServingParts;
   readonly #prober: Prober;
   /** Spreads the probes of several clusters on one host. */
   readonly #phaseMs: number;
-  readonly #stall = new Stall();
-  #lookedAtMs = -Infinity;
-  #turn = 0;
-  #largeHolders: Holding[] = [];
+  readonly #stall = new StallDetector();
+  #checkedAtMs = -Infinity;
+  #round = 0;
+  #largeHolders: ClientResourceUse[] = [];
   #apiServers: Client[] = [];
   #changed = { revision: -1, atMs: 0 };
 
@@ -54,8 +54,8 @@ export class ServingWatch {
 
   /** `nowMs` is monotonic. */
   check(nowMs: number, revision: number): void {
-    const passedMs = nowMs - this.#lookedAtMs;
-    this.#lookedAtMs = nowMs;
+    const passedMs = nowMs - this.#checkedAtMs;
+    this.#checkedAtMs = nowMs;
     if (revision !== this.#changed.revision) this.#changed = { revision, atMs: nowMs };
     const holdings = this.#parts.meters.tally.clients.holdings();
     this.#apiServers = holdings
@@ -63,16 +63,16 @@ export class ServingWatch {
       .slice(0, REPORTED_API_SERVERS)
       .map(({ address, certificate, user }) => ({ address, certificate, user }));
     const holders = holdings.filter(({ excessive }) => excessive);
-    this.#largeHolders = topHoldings(holders, REPORTED_HOLDERS);
+    this.#largeHolders = topResourceUsers(holders, REPORTED_HOLDERS);
     const core = this.#parts.status();
-    this.#stall.look(core, passedMs);
+    this.#stall.poll(core, passedMs);
     // Each node goes round its peers, beginning after itself. So every port is called in every turn, at a cost that
     // does not grow with the cluster.
     const targets = this.#targets(core);
-    const turn = Math.floor((Date.now() + this.#phaseMs) / PROBE_INTERVAL_MS);
-    const due = turn === this.#turn ? undefined : targets[turn % targets.length];
-    this.#turn = turn;
-    this.#prober.look(targets, (target) => target === due);
+    const round = Math.floor((Date.now() + this.#phaseMs) / PROBE_INTERVAL_MS);
+    const due = round === this.#round ? undefined : targets[round % targets.length];
+    this.#round = round;
+    this.#prober.poll(targets, (target) => target === due);
   }
 
   report(): ServingReport {
@@ -80,16 +80,16 @@ export class ServingWatch {
     const counted = { ...clients.sample(0), series: clients.failureSeries() };
     const lockedOut = clients.lockouts.read(clients.nowMs());
     const expiringCertificates = clients.certificates.expiring();
-    const refusal = refusalIn(counted, this.#lookedAtMs - this.#changed.atMs);
+    const refusal = mainRefusalIn(counted, this.#checkedAtMs - this.#changed.atMs);
     // A node that has just started knows nobody. Only an empty store then shows that nobody was served before.
     const isUnused = counted.servedMsAgo === null && this.#changed.revision <= 1;
     const isOfStrangers =
-      refusal !== null && mayBeOfStrangers(refusal) && (isUnused || clients.lockouts.refusesOnlyStrangers);
+      refusal !== null && mayBeUnknownClients(refusal) && (isUnused || clients.lockouts.refusesOnlyStrangers);
     return {
       probes: this.#prober.paths,
       servedMsAgo: counted.servedMsAgo,
       refusal: isOfStrangers ? null : refusal,
-      refusesPuts: stops(this.#parts.alarms.list(), 'puts'),
+      refusesPuts: isStoppedByAlarm(this.#parts.alarms.list(), 'puts'),
       stalledMs: this.#stall.stalledMs,
       ...(lockedOut.length > 0 && { lockedOut }),
       ...(expiringCertificates.length > 0 && { expiringCertificates }),
@@ -120,8 +120,8 @@ export class ServingWatch {
     }));
   }
 
-  #tell({ memberSlot, address, clientPort }: ProbeTarget, state: PathState, before: PathState): void {
-    if (!isBroken(state) && !isBroken(before)) return;
+  #tell({ memberSlot, address, clientPort }: ProbeTarget, state: ProbePathState, before: ProbePathState): void {
+    if (!isProbeFailure(state) && !isProbeFailure(before)) return;
     const { membership, recorder, logger } = this.#parts;
     const port = `the client port of ${membership.nameOf(memberSlot)} (${address}:${clientPort})`;
     const text = state === 'ok' ? `reaches ${port} again` : `gets no response from ${port}: ${state}`;

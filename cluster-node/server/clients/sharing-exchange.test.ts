@@ -1,11 +1,11 @@
 import { beforeEach, expect, test } from 'vitest';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
 import { ClientLimits } from '../api/client-limits.ts';
-import { SharingExchange } from './sharing-exchange.ts';
+import { FairSharingExchange } from './sharing-exchange.ts';
 
 const shop = { address: '10.0.0.7', certificate: 'apps', user: 'shop' };
 const block = { client: 'shop', rate: 0, ttlMs: 60_000, version: 10 };
-const running = new Map<number, SharingExchange>();
+const running = new Map<number, FairSharingExchange>();
 const files = new Map<number, string>();
 let nowMs = 0;
 
@@ -26,7 +26,7 @@ function start(self: number) {
     report: () => ({ active: [], isWriting: false, inUse: limits.takeInUse() }),
     onPeerReport: (from: number, { inUse }: { inUse: string[] }) => limits.onPeerUse(from, inUse),
   };
-  const exchange = new SharingExchange({
+  const exchange = new FairSharingExchange({
     sharing,
     peers: () => [...running.keys()].filter((member) => member !== self).map((member) => ({ ...host, member })),
     send: (member, report) => running.get(member)?.onReport(self, report),

@@ -7,9 +7,9 @@ import * as z from 'zod';
 import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import {
   type ActiveLimit,
-  agedOrdersSchema,
-  type LimitOrder,
-  type SharingReport,
+  agedLimitRequestsSchema,
+  type LimitRequest,
+  type FairSharingReport,
 } from '../../shared/contract/clients/client-limits.ts';
 import type { FairSharing } from '../api/fair-sharing.ts';
 
@@ -19,13 +19,13 @@ const REPEAT_MS = 5000;
 const MEASUREMENTS = 240;
 const BUSY_RATIO = 0.25;
 
-const fileSchema = z.object({ atUnixMs: z.number(), orders: agedOrdersSchema });
+const fileSchema = z.object({ atUnixMs: z.number(), orders: agedLimitRequestsSchema });
 
-export interface ExchangeParts {
+export interface FairSharingExchangeParts {
   readonly sharing: Pick<FairSharing, 'limits' | 'report' | 'onPeerReport' | 'idleLatencyMs'>;
   /** The connected peers. */
   readonly peers: () => readonly { readonly member: number; readonly roundTripMs: number | null }[];
-  readonly send: (member: number, report: SharingReport) => void;
+  readonly send: (member: number, report: FairSharingReport) => void;
   /** What `write` was last given. */
   readonly stored: string | null;
   readonly write: (text: string) => Promise<void>;
@@ -34,8 +34,8 @@ export interface ExchangeParts {
   readonly takeBusyRatio: () => number;
 }
 
-export class SharingExchange {
-  readonly #parts: ExchangeParts;
+export class FairSharingExchange {
+  readonly #parts: FairSharingExchangeParts;
   /** When each connected peer was last sent the limits. */
   #sentAtMs = new Map<number, number>();
   #fastestSyncMs = Infinity;
@@ -43,7 +43,7 @@ export class SharingExchange {
   #activeLimits = 0;
   #written = Promise.resolve(true);
 
-  constructor(parts: ExchangeParts) {
+  constructor(parts: FairSharingExchangeParts) {
     this.#parts = parts;
     // A node whose file is damaged learns the limits from its peers.
     const file = tryParseJson(fileSchema, parts.stored);
@@ -54,14 +54,14 @@ export class SharingExchange {
   }
 
   /** The limit is in effect at once, also if it cannot be stored. */
-  async limit(order: LimitOrder): Promise<{ limits: ActiveLimit[]; isStored: boolean; replaced?: ActiveLimit }> {
+  async limit(order: LimitRequest): Promise<{ limits: ActiveLimit[]; isStored: boolean; replaced?: ActiveLimit }> {
     const { limits } = this.#parts.sharing;
     const replaced = limits.active().find(({ client }) => client === order.client);
     limits.set(order);
     return { limits: limits.active(), isStored: await this.#onChanged(), ...(replaced && { replaced }) };
   }
 
-  onReport(member: number, report: SharingReport): void {
+  onReport(member: number, report: FairSharingReport): void {
     const { sharing } = this.#parts;
     if (sharing.limits.merge(report.orders)) void this.#onChanged();
     sharing.onPeerReport(member, report);

@@ -4,7 +4,7 @@ import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 /** Old marks are thinned out, which makes a slot look younger by at most this share of its age. */
 const PRECISION = 1 / 16;
 
-export interface SlotMark {
+export interface SlotTime {
   readonly slot: Slot;
   /** This slot and all before it were applied by then. */
   readonly atMs: number;
@@ -12,21 +12,21 @@ export interface SlotMark {
 
 export class SlotTimes {
   /** Invariant: slots and times both ascend. */
-  marks: readonly SlotMark[] = [];
+  marks: readonly SlotTime[] = [];
 
   /** Infinity: unknown. */
   of(slot: Slot): number {
     let [low, high] = [0, this.marks.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((this.marks[middle] as SlotMark).slot < slot) low = middle + 1;
+      if ((this.marks[middle] as SlotTime).slot < slot) low = middle + 1;
       else high = middle;
     }
     return this.marks[low]?.atMs ?? Number.POSITIVE_INFINITY;
   }
 
-  add(more: readonly SlotMark[], nowMs: number): void {
-    const kept: SlotMark[] = [];
+  add(more: readonly SlotTime[], nowMs: number): void {
+    const kept: SlotTime[] = [];
     for (const mark of [...this.marks, ...more].sort((a, b) => a.atMs - b.atMs || b.slot - a.slot)) {
       if (mark.slot <= (kept.at(-1)?.slot ?? -1)) continue;
       const before = kept.at(-2);

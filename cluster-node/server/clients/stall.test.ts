@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Stall } from './stall.ts';
+import { StallDetector } from './stall.ts';
 
 // One character a second: w a proposal waits, c a commit, f the node follows, . nothing.
 it.each([
@@ -8,11 +8,11 @@ it.each([
   ['wwwcwwwcwwc', '12301233330'],
   ['wwwcwwwc....', '123012333300'],
 ])('%s is a stall of %s seconds', (story, wanted) => {
-  const stall = new Stall();
+  const stall = new StallDetector();
   let decidedUpTo = 0;
   const seconds = story.split('').map((sign) => {
     if (sign === 'c') decidedUpTo += 1;
-    stall.look({ role: sign === 'f' ? 'follower' : 'leader', undecidedSlots: Number(sign === 'w'), decidedUpTo }, 1000);
+    stall.poll({ role: sign === 'f' ? 'follower' : 'leader', undecidedSlots: Number(sign === 'w'), decidedUpTo }, 1000);
     return stall.stalledMs / 1000;
   });
   expect(seconds.join('')).toBe(wanted);

@@ -3,9 +3,9 @@ import { STALLED_MS } from '../../shared/judgement/client-service.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 
 /** Longer gaps between two looks are time in which this process stood still. */
-const LONGEST_STEP_MS = 1000;
+const MAX_STEP_MS = 1000;
 
-export class Stall {
+export class StallDetector {
   #decidedUpTo = 0;
   #waitedMs = 0;
   #idleMs = 0;
@@ -18,7 +18,7 @@ export class Stall {
     return Math.max(waitingMs, this.#lateCommits > 1 ? STALLED_MS : 0);
   }
 
-  look(
+  poll(
     { role, undecidedSlots, decidedUpTo }: Pick<CoreStatus, 'role' | 'undecidedSlots' | 'decidedUpTo'>,
     passedMs: number,
   ): void {
@@ -27,7 +27,7 @@ export class Stall {
     if (decidedUpTo !== this.#decidedUpTo) {
       this.#lateCommits = this.#waitedMs >= STALLED_MS ? this.#lateCommits + 1 : 0;
       this.#waitedMs = 0;
-    } else if (isWaiting) this.#waitedMs += Math.min(passedMs, LONGEST_STEP_MS);
+    } else if (isWaiting) this.#waitedMs += Math.min(passedMs, MAX_STEP_MS);
     if (this.#idleMs > STALLED_MS) this.#lateCommits = 0;
     this.#decidedUpTo = decidedUpTo;
   }

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { PutRequest } from '../../shared/contract/etcd/rpc.ts';
-import { encodeCommand, type Operation } from '../../kv/command.ts';
+import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
-import { Stamper } from './stamper.ts';
+import { RevisionStamper } from './stamper.ts';
 
 const NOON = Date.UTC(2026, 0, 1, 12);
 const HOUR = 3_600_000;
-const put: Operation = { kind: 'put', request: PutRequest.create({ key: Buffer.from('a') }) };
+const put: KvOperation = { kind: 'put', request: PutRequest.create({ key: Buffer.from('a') }) };
 
 /** The leader of three, whose clocks are wrong by these amounts. null: that member was never heard. */
 function leaderWith(wrongByMs: (number | null)[], isWanted = true) {
@@ -22,12 +22,12 @@ function leaderWith(wrongByMs: (number | null)[], isWanted = true) {
     peerPort: 1,
     clientPort: 2,
   }));
-  const propose = (operation: Operation, stamp = stamper.stamp('ann')) => {
+  const propose = (operation: KvOperation, stamp = stamper.stamp('ann')) => {
     const sequence = machine.appliedUpTo + 1;
     const envelope = { request: { origin: 1, boot: 1, sequence }, acknowledgedBelow: sequence, stamp };
     return Promise.resolve(machine.apply(sequence, encodeCommand(envelope, operation))!.result);
   };
-  const stamper: Stamper = new Stamper(
+  const stamper: RevisionStamper = new RevisionStamper(
     {
       machine,
       members,
@@ -50,7 +50,7 @@ function leaderWith(wrongByMs: (number | null)[], isWanted = true) {
       for (const [at, byMs] of node.wrongByMs.entries())
         if (at > 0 && byMs !== null) stamper.hear(at + 1, NOON + node.nowMs + byMs);
       stamper.tick(node.nowMs);
-      for (let turn = 0; turn < 4; turn++) await Promise.resolve();
+      for (let round = 0; round < 4; round++) await Promise.resolve();
     }
   };
   const errorMs = () => stamper.stamp()!.atUnixMs - NOON - node.nowMs;
@@ -92,12 +92,12 @@ test('one late reading of the others, or their absence, moves no time', async ()
 test.for<[PeerRelease | null, number[]]>([
   ['logReports', [2]],
   [null, [2]],
-])('stamps nothing while a member runs the release %s, and tells it no time', async ([release, told]) => {
+])('stamps nothing while a member runs the release %s, and tells it no time', async ([release, reported]) => {
   const { node, stamper, machine, propose, pass } = leaderWith([0, 0, 0]);
   node.release = release;
   await propose(put);
   await pass(5000);
-  expect([stamper.stamp(), machine.stamps.isUsed, node.told]).toEqual([undefined, false, told]);
+  expect([stamper.stamp(), machine.stamps.isUsed, node.told]).toEqual([undefined, false, reported]);
   node.release = 'stamps';
   await pass(10_000);
   expect([machine.appliedUpTo, machine.revisionAt(NOON + 10_000)]).toEqual([2, { kind: 'known', revision: 2 }]);

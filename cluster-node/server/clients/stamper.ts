@@ -1,20 +1,20 @@
 /** Gives this node's commands their time and author, once the cluster records them and all members can read them. */
 import type { NodePort } from '../api/port.ts';
-import { membersBefore } from '../api/upgrading.ts';
+import { membersBeforeRelease } from '../api/upgrading.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import { isAtLeast } from '../../shared/contract/cluster/peer-release.ts';
+import { supportsFeature } from '../../shared/contract/cluster/peer-release.ts';
 import { type AuthorText, NODE_AUTHOR } from '../../shared/contract/clients/stamp.ts';
 import type { StoredStamp } from '../../kv/stamps.ts';
 import { MajorityClock } from './majority-clock.ts';
 
-const TELL_EVERY_MS = 5000;
+const TELL_INTERVAL_MS = 5000;
 const PROPOSAL_MS = 5000;
 /** Times are set back if a majority's clocks have been this far behind the last stamp, for this long. */
 const WRONG = { byMs: 60_000, forMs: 600_000 };
 
 type Port = Pick<NodePort, 'machine' | 'propose' | 'self' | 'members' | 'releaseOf' | 'isConnected'>;
 
-interface StamperParts {
+interface RevisionStamperParts {
   /** The setting `recordChanges`. */
   readonly isWanted: boolean;
   readonly nowMs: () => number;
@@ -23,17 +23,17 @@ interface StamperParts {
   readonly tell: (to: MemberSlot, unixMs: number) => void;
 }
 
-export class Stamper {
+export class RevisionStamper {
   readonly #clock = new MajorityClock();
   readonly #port: Port;
-  readonly #parts: StamperParts;
+  readonly #parts: RevisionStamperParts;
   /** Only members that are connected. */
-  readonly #toldAtMs = new Map<MemberSlot, number>();
+  readonly #reportedAtMs = new Map<MemberSlot, number>();
   #adjustedAtMs = Number.NEGATIVE_INFINITY;
   #behindSinceMs: number | null = null;
   #isProposing = false;
 
-  constructor(port: Port, parts: StamperParts) {
+  constructor(port: Port, parts: RevisionStamperParts) {
     this.#port = port;
     this.#parts = parts;
   }
@@ -78,7 +78,7 @@ export class Stamper {
 
   get #isRecording(): boolean {
     const port = this.#port;
-    return this.#parts.isWanted && (port.machine.stamps.isUsed || membersBefore(port, 'stamps').length === 0);
+    return this.#parts.isWanted && (port.machine.stamps.isUsed || membersBeforeRelease(port, 'stamps').length === 0);
   }
 
   /** The time that a stamp would get now. */
@@ -97,10 +97,10 @@ export class Stamper {
   #tellOthers(nowMs: number): void {
     const port = this.#port;
     for (const { memberSlot } of port.members) {
-      const listens = port.isConnected(memberSlot) && isAtLeast(port.releaseOf(memberSlot), 'stamps');
-      if (!listens || memberSlot === port.self.memberSlot) this.#toldAtMs.delete(memberSlot);
-      else if (nowMs - (this.#toldAtMs.get(memberSlot) ?? Number.NEGATIVE_INFINITY) >= TELL_EVERY_MS) {
-        this.#toldAtMs.set(memberSlot, nowMs);
+      const listens = port.isConnected(memberSlot) && supportsFeature(port.releaseOf(memberSlot), 'stamps');
+      if (!listens || memberSlot === port.self.memberSlot) this.#reportedAtMs.delete(memberSlot);
+      else if (nowMs - (this.#reportedAtMs.get(memberSlot) ?? Number.NEGATIVE_INFINITY) >= TELL_INTERVAL_MS) {
+        this.#reportedAtMs.set(memberSlot, nowMs);
         this.#parts.tell(memberSlot, this.#parts.nowUnixMs());
       }
     }

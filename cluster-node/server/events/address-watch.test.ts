@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { AddressWatch, hostHas } from './address-watch.ts';
+import { AddressMonitor, hostHasAddress } from './address-watch.ts';
 
-function alarmsAfter(looks: readonly (boolean | null)[]): boolean[] {
+function alarmsAfter(polls: readonly (boolean | null)[]): boolean[] {
   let isRaised = false;
-  const watch = new AddressWatch([], { raise: () => (isRaised = true), clear: () => (isRaised = false) });
-  return looks.map((isOwn) => {
+  const watch = new AddressMonitor([], { raise: () => (isRaised = true), clear: () => (isRaised = false) });
+  return polls.map((isOwn) => {
     watch.take('10.0.0.1', isOwn);
     // The address on its other card stays.
     watch.take('10.1.0.1', true);
@@ -21,5 +21,5 @@ it('says nothing of an address that the host never had', () => {
 });
 
 it("tells this computer's address from one for documentation, and does not judge a name", async () => {
-  expect(await Promise.all(['127.0.0.1', '203.0.113.77', 'db1'].map(hostHas))).toEqual([true, false, null]);
+  expect(await Promise.all(['127.0.0.1', '203.0.113.77', 'db1'].map(hostHasAddress))).toEqual([true, false, null]);
 });

@@ -7,7 +7,7 @@ import type { Alarms } from './alarms.ts';
 const kind = 'addressLost';
 
 /** Tries to bind, because the system unit forbids the call that lists the interfaces. null: unknown. */
-export async function hostHas(address: string): Promise<boolean | null> {
+export async function hostHasAddress(address: string): Promise<boolean | null> {
   if (isIP(address) === 0) return null;
   const socket = createSocket(isIP(address) === 6 ? 'udp6' : 'udp4');
   try {
@@ -20,7 +20,7 @@ export async function hostHas(address: string): Promise<boolean | null> {
   }
 }
 
-export class AddressWatch {
+export class AddressMonitor {
   readonly #addresses: readonly string[];
   readonly #alarms: Pick<Alarms, 'raise' | 'clear'>;
   /** An address that is translated on the way was never the host's own. */
@@ -33,7 +33,7 @@ export class AddressWatch {
   }
 
   async check(): Promise<void> {
-    for (const address of this.#addresses) this.take(address, await hostHas(address));
+    for (const address of this.#addresses) this.take(address, await hostHasAddress(address));
   }
 
   take(address: string, isOwn: boolean | null): void {

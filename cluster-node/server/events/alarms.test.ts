@@ -1,9 +1,9 @@
 import { pino } from 'pino';
 import { expect, it } from 'vitest';
-import { alarmKindIn } from '../../shared/contract/calls/earlier-releases.ts';
+import { parseAlarmKind } from '../../shared/contract/calls/earlier-releases.ts';
 import { activatedAlarm } from '../clients/client-port.ts';
 import { LogDisk } from '../loop/log-disk.ts';
-import { MemoryWatch } from '../telemetry/memory-watch.ts';
+import { MemoryMonitor } from '../telemetry/memory-watch.ts';
 import { Alarms } from './alarms.ts';
 import { alarmEvent, logMessageOf } from './event-text.ts';
 
@@ -43,10 +43,13 @@ it('keeps the words by which consoles of earlier releases know that votes or put
   const { alarms } = watched();
   const logger = pino({ enabled: false });
   new LogDisk({ dataDir: '/d', storage: { unsyncedBytes: 0 }, alarms, logger }).onStalled(true, null);
-  const memory = new MemoryWatch({ quotaBytes: 1, onChange: (_, text) => alarms.raise({ kind: 'memoryShort', text }) });
-  memory.look({ keys: 1, versions: 1, heapBytes: 1, totalBytes: 2 }, 0);
+  const memory = new MemoryMonitor({
+    quotaBytes: 1,
+    onChange: (_, text) => alarms.raise({ kind: 'memoryShort', text }),
+  });
+  memory.poll({ keys: 1, versions: 1, heapBytes: 1, totalBytes: 2 }, 0);
   alarms.raise(activatedAlarm);
-  expect(alarms.list().map(({ text }) => alarmKindIn(text))).toEqual(['diskFull', 'memoryShort', 'activated']);
+  expect(alarms.list().map(({ text }) => parseAlarmKind(text))).toEqual(['diskFull', 'memoryShort', 'activated']);
 });
 
 it('the log says that an alarm was cleared', () => {

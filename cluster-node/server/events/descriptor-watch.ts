@@ -15,11 +15,11 @@ const LEAST_CONNECTIONS = 4;
 /** Longer than the time between two checks. */
 const EXHAUSTED_ALARM_MS = 2000;
 /** A flood of connections could use up the reserve between two looks. */
-const LOOK_EVERY_CONNECTIONS = 16;
+const POLL_EVERY_CONNECTIONS = 16;
 /** The alarm ends this long after the last refused connection. */
 const QUIET_MS = 5000;
 
-export class DescriptorWatch {
+export class DescriptorMonitor {
   readonly #clients: Server;
   readonly #alarms: Alarms;
   readonly #mostConnections: number;
@@ -34,7 +34,7 @@ export class DescriptorWatch {
     clients.on('connection', (socket) => {
       this.#connections += 1;
       socket.once('close', () => (this.#connections -= 1));
-      if (++this.#accepted % LOOK_EVERY_CONNECTIONS === 0) this.check();
+      if (++this.#accepted % POLL_EVERY_CONNECTIONS === 0) this.check();
     });
     clients.on('drop', () => {
       if (clients.maxConnections === this.#mostConnections) return;

@@ -1,13 +1,13 @@
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { Tally } from '../../monitoring/recorder/tally.ts';
+import { SampleCounters } from '../../monitoring/recorder/tally.ts';
 import { EventLog } from './event-log.ts';
 
 test('what another node does wrong a thousand times is told a few times, and everything else always', () => {
   const lines: string[] = [];
   const eventLog = new EventLog({
     logger: pino({}, { write: (line: string) => void lines.push(line) }),
-    meters: { leaderChanges: 0, tally: new Tally() },
+    meters: { leaderChanges: 0, tally: new SampleCounters() },
     nameOf: (member) => `node-${member}`,
   });
   for (let slot = 1; slot <= 1000; slot++) eventLog.onCoreEvent({ kind: 'digestMismatch', from: 2, slot });
@@ -18,7 +18,7 @@ test('what another node does wrong a thousand times is told a few times, and eve
 });
 
 test('a leader that steps down after it stood still says how late that is, before and after its first tick', () => {
-  const tally = new Tally();
+  const tally = new SampleCounters();
   const eventLog = new EventLog({
     logger: pino({ level: 'silent' }),
     meters: { leaderChanges: 0, tally },

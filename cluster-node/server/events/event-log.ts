@@ -3,8 +3,8 @@ import type { Logger } from 'pino';
 import type { CoreEvent } from '../../paxos/interface.ts';
 import type { NodeEvent } from '../../shared/contract/calls/admin.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import { type Damage, damageAlarms } from '../../storage/log/damage.ts';
-import { LineLimit } from '../net/line-limit.ts';
+import { type LogDamage, damageAlarms } from '../../storage/log/damage.ts';
+import { LogRateLimiter } from '../net/line-limit.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import { alarmEvent, logMessageOf, nodeEventOf } from './event-text.ts';
 
@@ -15,7 +15,7 @@ const KEPT_EVENTS = 500;
 export class EventLog {
   readonly #events = new EventRing();
   readonly #listeners = new Set<(event: CoreEvent) => void>();
-  readonly #complaints = new LineLimit(COMPLAINTS);
+  readonly #complaints = new LogRateLimiter(COMPLAINTS);
   readonly #logger: Logger;
   readonly #nameOf: (member: MemberSlot) => string;
   readonly #meters: Pick<NodeMeters, 'leaderChanges' | 'tally'>;
@@ -57,7 +57,7 @@ export class EventLog {
    * Reports damage found in the log. Entries that were repaired still look damaged until their segment is trimmed, so
    * they raise no alarm.
    */
-  onDamages(damages: readonly Damage[], isDataMissing: boolean): void {
+  onDamages(damages: readonly LogDamage[], isDataMissing: boolean): void {
     for (const alarm of damageAlarms(damages))
       if (isDataMissing) this.record(alarmEvent(alarm));
       else this.#logger.warn(`nothing to repair, no data is missing; ${alarm.text}`);
@@ -67,9 +67,9 @@ export class EventLog {
   onCoreEvent(event: CoreEvent): void {
     if (event.kind === 'becameLeader' || event.kind === 'leaderChanged') this.#meters.leaderChanges += 1;
     const lateMs = event.kind === 'steppedDown' ? this.#meters.tally.sinceStandstillMs(performance.now()) : 0;
-    const told = { ...nodeEventOf(event, this.#nameOf), ...(lateMs > 0 && { lateMs: Math.round(lateMs) }) };
-    if (event.kind === 'digestMismatch' || event.kind === 'absurdPromise') this.complain(told);
-    else this.record(told);
+    const content = { ...nodeEventOf(event, this.#nameOf), ...(lateMs > 0 && { lateMs: Math.round(lateMs) }) };
+    if (event.kind === 'digestMismatch' || event.kind === 'absurdPromise') this.complain(content);
+    else this.record(content);
     for (const listener of this.#listeners) listener(event);
   }
 

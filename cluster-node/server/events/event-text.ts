@@ -4,7 +4,7 @@ import type { Alarm } from '../../shared/contract/common/alarms.ts';
 import { ballotMemberSlot, formatBallot, type MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { CoreEvent } from '../../paxos/interface.ts';
 
-type Told = Omit<NodeEvent, 'sequence' | 'atUnixMs'>;
+type EventContent = Omit<NodeEvent, 'sequence' | 'atUnixMs'>;
 
 /** The console of 0.1.1 recognizes the event of a cleared alarm by this prefix. It does not parse the log. */
 const CLEARED_PREFIX = 'over: ';
@@ -36,7 +36,7 @@ const healthTexts = {
 };
 
 /** `nameOf` returns a member's display name. */
-export function nodeEventOf(event: CoreEvent, nameOf: (member: MemberSlot) => string): Told {
+export function nodeEventOf(event: CoreEvent, nameOf: (member: MemberSlot) => string): EventContent {
   switch (event.kind) {
     case 'electionStarted': {
       const why = electionReasons[event.reason];
@@ -93,7 +93,10 @@ export function nodeEventOf(event: CoreEvent, nameOf: (member: MemberSlot) => st
   }
 }
 
-export function alarmEvent({ kind, memberSlot, text, systemError }: Alarm, { isOver } = { isOver: false }): Told {
+export function alarmEvent(
+  { kind, memberSlot, text, systemError }: Alarm,
+  { isOver } = { isOver: false },
+): EventContent {
   const alarm = { kind, isOver };
   return {
     kind: 'alarm',
@@ -105,7 +108,7 @@ export function alarmEvent({ kind, memberSlot, text, systemError }: Alarm, { isO
   };
 }
 
-export function logMessageOf({ alarm, text }: Told): string {
+export function logMessageOf({ alarm, text }: EventContent): string {
   return alarm?.isOver ? `alarm cleared: ${text.slice(CLEARED_PREFIX.length)}` : text;
 }
 

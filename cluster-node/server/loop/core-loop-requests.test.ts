@@ -2,12 +2,12 @@
 import { expect, test } from 'vitest';
 import { handleViolations } from '../../shared/basics/invariant.ts';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
-import type { Applied } from '../../kv/machine.ts';
-import type { Effect } from '../../paxos/interface.ts';
+import type { AppliedEntry } from '../../kv/machine.ts';
+import type { CoreEffect } from '../../paxos/interface.ts';
 import { entryOf, log, persist, scripted, send, turn } from './loop-under-test.ts';
 
 const request = (sequence: number) => ({ origin: 1, boot: 1, sequence });
-const deliver = (slot: number): Effect => ({ kind: 'deliver', entry: entryOf(slot) });
+const deliver = (slot: number): CoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
 const link = { kind: 'link', member: 2, up: true } as const;
 
 /** The invariants that the loop reports as violated while `work` runs. */
@@ -19,22 +19,22 @@ async function violationsOf(work: () => Promise<unknown>): Promise<string[]> {
 }
 
 test('a read index is closed to further reads before the core takes it, and not when it is answered', async () => {
-  const told: string[] = [];
+  const reported: string[] = [];
   const { loop, inputs } = scripted([[], [], [{ kind: 'readReady', request: request(1), readSlot: 7 }]], {
-    onReadTaken: () => told.push(`taken after ${inputs.length} inputs`),
-    onReadReady: ({ sequence }, slot) => told.push(`read ${sequence} waits for ${slot}`),
+    onReadTaken: () => reported.push(`taken after ${inputs.length} inputs`),
+    onReadReady: ({ sequence }, slot) => reported.push(`read ${sequence} waits for ${slot}`),
   });
   loop.submit(link);
   loop.submit({ kind: 'read', request: request(1) });
   await turn();
-  expect(told).toEqual(['taken after 1 inputs']);
+  expect(reported).toEqual(['taken after 1 inputs']);
   loop.submit(link);
   await turn();
-  expect(told).toEqual(['taken after 1 inputs', 'read 1 waits for 7']);
+  expect(reported).toEqual(['taken after 1 inputs', 'read 1 waits for 7']);
 });
 
 test('the value of a reservation is made when its slot is offered, and fills it in the same turn', async () => {
-  const offer = (sequence: number): Effect => ({ kind: 'slotReserved', request: request(sequence), slot: 8 });
+  const offer = (sequence: number): CoreEffect => ({ kind: 'slotReserved', request: request(sequence), slot: 8 });
   const { loop, inputs, done } = scripted([[], [], [deliver(7)], [offer(2)]]);
   for (const sequence of [1, 2])
     loop.reserve(request(sequence), () => {
@@ -51,7 +51,7 @@ test('the value of a reservation is made when its slot is offered, and fills it 
   expect(inputs.at(-1)).toEqual({ kind: 'fill', request: request(2), value: Uint8Array.of(2) });
 });
 
-test.for<[string, Effect]>([
+test.for<[string, CoreEffect]>([
   ['filled', { kind: 'slotReserved', request: request(1), slot: 7 }],
   ['refused', { kind: 'refuse', request: request(1), reason: 'noLeader' }],
 ])('a reservation that was %s gets no further slot', async ([, first]) => {
@@ -82,35 +82,35 @@ test('the core hears of a departure once, and not after a stop', async () => {
 });
 
 test('a refused request is told apart from one whose outcome is unknown', async () => {
-  const told: string[] = [];
-  const effects: Effect[] = [
+  const reported: string[] = [];
+  const effects: CoreEffect[] = [
     { kind: 'refuse', request: request(1), reason: 'busy' },
     { kind: 'lost', request: request(2) },
     { kind: 'fetchSnapshot', from: 3, slot: 40 },
   ];
   const { loop } = scripted([effects], {
-    onRefused: ({ sequence }, reason) => told.push(`${sequence} ${reason}`),
-    onLost: ({ sequence }) => told.push(`${sequence} lost`),
-    onFetchSnapshot: (from, slot) => told.push(`fetch ${slot} from ${from}`),
+    onRefused: ({ sequence }, reason) => reported.push(`${sequence} ${reason}`),
+    onLost: ({ sequence }) => reported.push(`${sequence} lost`),
+    onFetchSnapshot: (from, slot) => reported.push(`fetch ${slot} from ${from}`),
   });
   loop.submit(link);
   await turn();
-  expect(told).toEqual(['1 busy', '2 lost', 'fetch 40 from 3']);
+  expect(reported).toEqual(['1 busy', '2 lost', 'fetch 40 from 3']);
 });
 
 test('an entry is applied once, and its result is told only when it is finished', async () => {
-  const result = { request: request(1) } as Applied;
+  const result = { request: request(1) } as AppliedEntry;
   const steps = ['unfinished' as const, 'unfinished' as const, result, null];
-  const told: unknown[] = [];
+  const reported: unknown[] = [];
   const { loop, done } = scripted([[deliver(1), deliver(2)]], {
-    apply: (slot) => (told.push(slot), steps.shift() ?? null),
-    onApplied: (applied) => told.push(applied),
+    apply: (slot) => (reported.push(slot), steps.shift() ?? null),
+    onApplied: (applied) => reported.push(applied),
   });
   loop.submit(link);
   await turn();
   loop.submit(link);
   await turn();
-  expect(told).toEqual([1, 1, 1, result, 2]);
+  expect(reported).toEqual([1, 1, 1, result, 2]);
   expect(done).toEqual(['applied 2']);
 });
 
@@ -121,7 +121,7 @@ test('the core and waiting reads hear only of slots that are applied whole', asy
     apply: (slot) => (slot === 8 && done.length < 2 ? 'unfinished' : null),
   });
   loop.submit(link);
-  for (let turns = 0; turns < 3; turns++) await turn();
+  for (let iterations = 0; iterations < 3; iterations++) await turn();
   expect(done).toEqual(['applied 7', 'applied 7', 'applied 8', 'applied 9']);
   expect(inputs.slice(1)).toEqual([7, 8, 9].map((upTo) => ({ kind: 'applied', upTo })));
 });
@@ -165,7 +165,7 @@ test('a snapshot waits for all decided entries, however long they take', async (
 
 test('a snapshot waits for the entries behind a long one that has just ended', async () => {
   let [nowMs, isLong] = [0, true];
-  const event: Effect = { kind: 'event', event: { kind: 'leaderChanged', leader: 2, ballot: 1026 } };
+  const event: CoreEffect = { kind: 'event', event: { kind: 'leaderChanged', leader: 2, ballot: 1026 } };
   const { loop, done } = scripted([[deliver(1), deliver(2)], [event]], {
     nowMs: () => (nowMs += 10),
     apply: () => (isLong ? 'unfinished' : null),
@@ -190,7 +190,7 @@ test('a long entry whose last step stops the node is not applied again', async (
 
 test('each record is given to the log once, in order', async () => {
   const { loop, records } = scripted([[persist(1)], [persist(2), persist(3)]]);
-  for (let turns = 0; turns < 3; turns++) {
+  for (let iterations = 0; iterations < 3; iterations++) {
     loop.submit(link);
     await turn();
   }

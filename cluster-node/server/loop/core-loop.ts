@@ -3,18 +3,18 @@
  * contains a promise or an acceptance waits here until that is on disk.
  */
 import { crc32 } from 'node:zlib';
-import { violated } from '../../shared/basics/invariant.ts';
+import { reportViolation } from '../../shared/basics/invariant.ts';
 import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { Entry, PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
-import type { Applied, Progress } from '../../kv/machine.ts';
-import type { CoreEvent, CoreStatus, Effect, Input } from '../../paxos/interface.ts';
+import type { PaxosEntry, PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
+import type { AppliedEntry, ApplyProgress } from '../../kv/machine.ts';
+import type { CoreEvent, CoreStatus, CoreEffect, CoreInput } from '../../paxos/interface.ts';
 import { EntryDamagedError, LogTrimmedError } from '../../storage/errors.ts';
 import type { AppendedRecord } from '../../storage/log/planner.ts';
-import { HeldMessages } from './held-messages.ts';
+import { DeferredMessages } from './held-messages.ts';
 
 /** The core as the loop needs it; PaxosCore is one. */
 export interface Core {
-  step(input: Input, nowMs: number, isGathering?: boolean): Effect[];
+  step(input: CoreInput, nowMs: number, isGathering?: boolean): CoreEffect[];
   status(nowMs: number): CoreStatus;
   readonly leaderBallot: Ballot;
 }
@@ -27,10 +27,10 @@ export interface CoreParts {
     /** See Storage.flush and Storage.attend. */
     flush(isAwaited: boolean): void;
     attend(): void;
-    readEntries(fromSlot: Slot, maxBytes: number): Promise<Entry[]>;
+    readEntries(fromSlot: Slot, maxBytes: number): Promise<PaxosEntry[]>;
   };
   /** Takes one step of the entry, and is called again while that is unfinished. */
-  readonly apply: (slot: Slot, value: Uint8Array) => Progress;
+  readonly apply: (slot: Slot, value: Uint8Array) => ApplyProgress;
   readonly peers: {
     send(to: MemberSlot, message: PeerMessage): void;
     /** Sends everything given to `send` now. */
@@ -38,7 +38,7 @@ export interface CoreParts {
   };
   /** Whether this node alone is a quorum, so that a decision waits only for its own disk. */
   readonly decidesAlone: () => boolean;
-  readonly onApplied: (applied: Applied) => void;
+  readonly onApplied: (applied: AppliedEntry) => void;
   /** Everything up to this slot has been executed, and perhaps a part of the next. */
   readonly onAppliedUpTo: (slot: Slot) => void;
   /** The core is about to take a read. */
@@ -78,20 +78,20 @@ const BACKLOG = { slots: 65_536, bytes: 64 * 1024 * 1024 };
 /** Ticks come about every 100 ms or sooner. After this long without a turn, the process has stood still. */
 const STALL_MS = 250;
 /** The end of a connection is read one turn of the event loop after its last request, which may itself take two. */
-const TURNS_AFTER_STALL = 2;
+const ITERATIONS_AFTER_STALL = 2;
 /** Fills a reserved slot whose request was abandoned. */
 const NO_OP = new Uint8Array(0);
 
-function isProposal(input: Input | undefined): boolean {
+function isProposal(input: CoreInput | undefined): boolean {
   return input?.kind === 'propose' || (input?.kind === 'message' && input.message.kind === 'forward');
 }
 
 export class CoreLoop {
   readonly #core: Core;
   readonly #parts: CoreParts;
-  #inputs: Input[] = [];
+  #inputs: CoreInput[] = [];
   /** Decided entries that are not applied yet. */
-  #decided: Entry[] = [];
+  #decided: PaxosEntry[] = [];
   /** The first of them is partly applied. */
   #isBegun = false;
   #decidedBytes = 0;
@@ -107,7 +107,7 @@ export class CoreLoop {
   #drainedAtMs = Number.POSITIVE_INFINITY;
   #isTickDue = false;
   #durableUpTo = 0;
-  readonly #held = new HeldMessages();
+  readonly #held = new DeferredMessages();
   #records: AppendedRecord[] = [];
   #mustFlush = false;
   #lazyFlush: NodeJS.Timeout | null = null;
@@ -123,7 +123,7 @@ export class CoreLoop {
    * late reads the messages that have arrived meanwhile before it decides that the others are silent. An `abandon` comes
    * first, because any other input may make the core send the request.
    */
-  submit(input: Input): void {
+  submit(input: CoreInput): void {
     if (this.#isStopped) return;
     if (input.kind === 'tick') this.#isTickDue = true;
     else if (input.kind === 'abandon') this.#abandoned.set(input.request.sequence, input.request);
@@ -159,21 +159,21 @@ export class CoreLoop {
     this.#inputs = [];
     this.#held.clear();
     if (this.#lazyFlush) clearTimeout(this.#lazyFlush);
-    while (this.#isBegun) this.#apply(this.#decided[0] as Entry);
+    while (this.#isBegun) this.#apply(this.#decided[0] as PaxosEntry);
   }
 
   #drainSoon(): void {
     if (this.#isDrainDue) return;
     this.#isDrainDue = true;
     this.#parts.log.attend();
-    setImmediate(() => this.#onTurn(TURNS_AFTER_STALL));
+    setImmediate(() => this.#onIteration(ITERATIONS_AFTER_STALL));
   }
 
   /** After a stall, the sockets may hold requests whose clients have left since. Those departures are read first. */
-  #onTurn(spareTurns: number): void {
+  #onIteration(spareIterations: number): void {
     const nowMs = this.#parts.nowMs();
-    if (spareTurns > 0 && nowMs - this.#drainedAtMs > STALL_MS)
-      return void setImmediate(() => this.#onTurn(spareTurns - 1));
+    if (spareIterations > 0 && nowMs - this.#drainedAtMs > STALL_MS)
+      return void setImmediate(() => this.#onIteration(spareIterations - 1));
     this.#drainedAtMs = nowMs;
     this.#parts.onDraining?.();
     this.#isDrainDue = false;
@@ -210,7 +210,7 @@ export class CoreLoop {
     let done = 0;
     const wasBegun = this.#isBegun;
     while (done < decided.length && !this.#isResting) {
-      if (this.#apply(decided[done] as Entry)) done++;
+      if (this.#apply(decided[done] as PaxosEntry)) done++;
       if (wasBegun && done > 0 && Number.isFinite(forMs)) this.#isResting = true;
       // Applying an entry may have shown that this node must stop.
       if (this.#isStopped) return false;
@@ -259,7 +259,7 @@ export class CoreLoop {
     if (this.#abandoned.size > 0 && !this.#isStopped) this.#takeAbandoned();
     // Carrying out an effect may add inputs; they are processed in the same turn.
     for (let at = 0; at < this.#inputs.length && !this.#isStopped; at++) {
-      const input = this.#inputs[at] as Input;
+      const input = this.#inputs[at] as CoreInput;
       if (input.kind === 'durable') this.#release(input.upTo);
       if (input.kind === 'read') this.#parts.onReadTaken();
       if (input.kind === 'snapshotInstalled') {
@@ -275,11 +275,11 @@ export class CoreLoop {
     this.#inputs = [];
   }
 
-  #obeyAll(effects: readonly Effect[]): void {
+  #obeyAll(effects: readonly CoreEffect[]): void {
     for (const effect of effects) this.#obey(effect);
   }
 
-  #obey(effect: Effect): void {
+  #obey(effect: CoreEffect): void {
     switch (effect.kind) {
       case 'deliver':
         this.#decided.push(effect.entry);
@@ -318,8 +318,9 @@ export class CoreLoop {
    * Takes one step, and returns whether the entry is done. A value that changed after it was proposed must never reach
    * the machine.
    */
-  #apply({ slot, value, digest }: Entry): boolean {
-    if (!this.#isBegun && crc32(value) !== digest) violated('a chosen value in memory matches its checksum', { slot });
+  #apply({ slot, value, digest }: PaxosEntry): boolean {
+    if (!this.#isBegun && crc32(value) !== digest)
+      reportViolation('a chosen value in memory matches its checksum', { slot });
     // The last step may call `stop`.
     this.#isBegun = false;
     const progress = this.#parts.apply(slot, value);
@@ -329,9 +330,9 @@ export class CoreLoop {
     return !this.#isBegun;
   }
 
-  #fill({ request, slot }: Extract<Effect, { kind: 'slotReserved' }>): void {
+  #fill({ request, slot }: Extract<CoreEffect, { kind: 'slotReserved' }>): void {
     const makeValue = this.#reserved.get(request.sequence);
-    if (makeValue === undefined) return violated('a reservation is offered one slot', { slot });
+    if (makeValue === undefined) return reportViolation('a reservation is offered one slot', { slot });
     this.#reserved.delete(request.sequence);
     this.#inputs.push({ kind: 'fill', request, value: makeValue() });
   }
@@ -340,7 +341,7 @@ export class CoreLoop {
     this.#durableUpTo = Math.max(this.#durableUpTo, durableUpTo);
     const durableRecord = this.#durableUpTo;
     for (const { to, message, afterDurable: record } of this.#held.release(durableRecord)) {
-      if (record > durableRecord) violated('a vote is durable before it is sent', { record, durableRecord });
+      if (record > durableRecord) reportViolation('a vote is durable before it is sent', { record, durableRecord });
       this.#parts.peers.send(to, message);
     }
   }
@@ -361,8 +362,8 @@ export class CoreLoop {
     this.#parts.log.flush(this.#held.count > 0 || this.#parts.decidesAlone());
   }
 
-  #readLog({ to, fromSlot, maxBytes }: Extract<Effect, { kind: 'readLog' }>): void {
-    const answer = (entries: readonly Entry[], snapshotSlot: Slot) =>
+  #readLog({ to, fromSlot, maxBytes }: Extract<CoreEffect, { kind: 'readLog' }>): void {
+    const answer = (entries: readonly PaxosEntry[], snapshotSlot: Slot) =>
       this.submit({ kind: 'logRead', to, fromSlot, entries, snapshotSlot });
     if (this.#parts.offersSnapshot(to, fromSlot)) return answer([], this.#parts.snapshotSlot());
     this.#parts.log.readEntries(fromSlot, maxBytes).then(

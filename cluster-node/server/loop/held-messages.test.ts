@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { type HeldMessage, HeldMessages } from './held-messages.ts';
+import { type DeferredMessage, DeferredMessages } from './held-messages.ts';
 
 test('no acceptance replaces another, and each leaves once, when its own record is durable', () => {
-  const held = new HeldMessages();
+  const held = new DeferredMessages();
   const votes = [1, 2, 3].map(
-    (record): HeldMessage => ({
+    (record): DeferredMessage => ({
       to: 2,
       message: { kind: 'accepted', ballot: 1026, durableUpTo: record, receivedUpTo: record },
       afterDurable: record,

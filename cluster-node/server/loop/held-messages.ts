@@ -8,22 +8,22 @@
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 
-export interface HeldMessage {
+export interface DeferredMessage {
   readonly to: MemberSlot;
   readonly message: PeerMessage;
   /** Number of the record that must be on disk before the message is sent, with all records before it. */
   readonly afterDurable: number;
 }
 
-export class HeldMessages {
+export class DeferredMessages {
   /** Messages in the order in which they will be sent. */
-  #held: HeldMessage[] = [];
+  #held: DeferredMessage[] = [];
 
   get count(): number {
     return this.#held.length;
   }
 
-  hold(held: HeldMessage): void {
+  hold(held: DeferredMessage): void {
     const question = questionOf(held);
     const earlier = question === null ? undefined : this.#held.find((other) => questionOf(other) === question);
     if (earlier !== undefined) {
@@ -35,7 +35,7 @@ export class HeldMessages {
   }
 
   /** Returns the messages that may be sent now that every record up to this one is on disk, in their original order. */
-  release(durableUpTo: number): HeldMessage[] {
+  release(durableUpTo: number): DeferredMessage[] {
     const released = this.#held.filter((held) => held.afterDurable <= durableUpTo);
     if (released.length > 0) this.#held = this.#held.filter((held) => held.afterDurable > durableUpTo);
     return released;
@@ -50,7 +50,7 @@ export class HeldMessages {
  * Messages with the same key replace each other: they are the same request or answer for the same member. null: must
  * not be replaced.
  */
-function questionOf({ to, message }: HeldMessage): string | null {
+function questionOf({ to, message }: DeferredMessage): string | null {
   if (message.kind === 'prepare') return `prepare ${to}`;
   return message.kind === 'promise' ? `promise ${to} ${message.page}` : null;
 }

@@ -1,7 +1,7 @@
 /** The real loop around a core whose effects the test dictates. */
 import { crc32 } from 'node:zlib';
-import type { Entry, PeerMessage } from '../../shared/contract/cluster/peer.ts';
-import type { Effect, Input } from '../../paxos/interface.ts';
+import type { PaxosEntry, PeerMessage } from '../../shared/contract/cluster/peer.ts';
+import type { CoreEffect, CoreInput } from '../../paxos/interface.ts';
 import type { AppendedRecord } from '../../storage/log/planner.ts';
 import { CoreLoop, type CoreParts } from './core-loop.ts';
 
@@ -9,17 +9,17 @@ export const log = {
   append: () => {},
   flush: () => {},
   attend: () => {},
-  readEntries: () => Promise.resolve([] as Entry[]),
+  readEntries: () => Promise.resolve([] as PaxosEntry[]),
 };
 
 /** A core that answers each input with the next of the given lists of effects. */
-export function scripted(script: Effect[][], parts: Partial<CoreParts> = {}) {
-  const inputs: Input[] = [];
+export function scripted(script: CoreEffect[][], parts: Partial<CoreParts> = {}) {
+  const inputs: CoreInput[] = [];
   const gathering: boolean[] = [];
   const done: string[] = [];
   const records: AppendedRecord[] = [];
   const core = {
-    step: (input: Input, _nowMs: number, isGathering = false) => {
+    step: (input: CoreInput, _nowMs: number, isGathering = false) => {
       gathering.push(isGathering);
       inputs.push(input);
       return input.kind === 'applied' ? [] : (script.shift() ?? []);
@@ -59,13 +59,18 @@ export function scripted(script: Effect[][], parts: Partial<CoreParts> = {}) {
 
 export const turn = () => new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
 const nack: PeerMessage = { kind: 'nack', ballot: 1, promised: 2, configId: 1 };
-export const send = (to: number, afterDurable: number): Effect => ({ kind: 'send', to, message: nack, afterDurable });
-export const persist = (sequence: number): Effect => ({
+export const send = (to: number, afterDurable: number): CoreEffect => ({
+  kind: 'send',
+  to,
+  message: nack,
+  afterDurable,
+});
+export const persist = (sequence: number): CoreEffect => ({
   kind: 'persist',
   sequence,
   record: { kind: 'promised', ballot: 1025 },
 });
-export const entryOf = (slot: number): Entry => {
+export const entryOf = (slot: number): PaxosEntry => {
   const value = Uint8Array.of(slot);
   return { slot, ballot: 1025, value, digest: crc32(value) };
 };

@@ -6,9 +6,9 @@ import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { OWN_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { exampleMember } from '../../programs/simulator/example-member.ts';
 import { Alarms } from '../events/alarms.ts';
-import { Membership } from '../members/membership.ts';
-import type { DigestFrame, Hello } from '../peer/codec.ts';
-import type { Transport, TransportOptions } from '../peer/transport.ts';
+import { NodeMembership } from '../members/membership.ts';
+import type { DigestFrame, HelloFrame } from '../peer/codec.ts';
+import type { PeerTransport, PeerTransportOptions } from '../peer/transport.ts';
 import { PeerLinks, type PeerLinksParts } from './peer-links.ts';
 
 const STRANGER = 9;
@@ -31,7 +31,7 @@ function started() {
     self: exampleMember(1),
     promised: 0,
     loaded: { config: { generation: { number: 2, formerQuorum: 1 } } },
-    membership: new Membership(firstConfiguration([1, 2, 3].map(exampleMember)), { named: [], contacts: [] }),
+    membership: new NodeMembership(firstConfiguration([1, 2, 3].map(exampleMember)), { named: [], contacts: [] }),
     disks: { meet: vi.fn((): string | null => null), follow: vi.fn((): string | null => null), keep: vi.fn(() => [3]) },
     revocations: { hear: vi.fn(), frame: () => revoked, due: vi.fn((): unknown => null) },
     check: { logs, onDigest: vi.fn(), onReport: vi.fn(), onConnected: vi.fn() },
@@ -48,13 +48,13 @@ function started() {
     serveSnapshot: vi.fn(),
   };
   const transport = { send: vi.fn(), reach: vi.fn(), isConnected: (member: number) => member === 2 };
-  let peers!: TransportOptions;
+  let peers!: PeerTransportOptions;
   const links = new PeerLinks(parts as unknown as PeerLinksParts, (options) => {
     peers = options;
-    return transport as unknown as Transport;
+    return transport as unknown as PeerTransport;
   });
   /** Returns why the member is refused. */
-  const meet = (memberSlot: number, release = OWN_RELEASE) => peers.flawOf({ memberSlot } as Hello, release);
+  const meet = (memberSlot: number, release = OWN_RELEASE) => peers.flawOf({ memberSlot } as HelloFrame, release);
   return { ...parts, logs, machine, transport, links, peers, meet };
 }
 
@@ -185,7 +185,7 @@ test('a node whose log differs gives nobody its snapshot', () => {
 test('a recovery is overtaken when the former majority returns before the first write', () => {
   const { links, peers, hasServed } = started();
   expect(links.isOvertaken).toBe(false);
-  peers.onFormer?.({ nodeId: 'n-aaaaaaaa', clusterId: 'c-aaaaaaaa' } as Hello);
+  peers.onFormer?.({ nodeId: 'n-aaaaaaaa', clusterId: 'c-aaaaaaaa' } as HelloFrame);
   expect(links.isOvertaken).toBe(true);
   hasServed.mockReturnValue(true);
   expect(links.isOvertaken).toBe(false);

@@ -4,58 +4,58 @@ import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
 import type { MemberEndpoint } from '../../kv/admin/admin-change.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
-import type { Recorder } from '../../monitoring/recorder/recorder.ts';
-import type { Input } from '../../paxos/interface.ts';
+import type { FlightRecorder } from '../../monitoring/recorder/recorder.ts';
+import type { CoreInput } from '../../paxos/interface.ts';
 import {
-  type Gossip,
+  type MemberGossip,
   type MemberCall,
   type MemberCallFrame,
-  memberCallIn,
+  parseMemberCall,
 } from '../../shared/contract/calls/member-call.ts';
 import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { Configuration } from '../../shared/contract/cluster/configuration.ts';
-import { RecentPathFlaws } from '../../shared/contract/cluster/link-flaws.ts';
+import { RecentPathProblems } from '../../shared/contract/cluster/link-flaws.ts';
 import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
-import { isAtLeast, OWN_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
-import { type SystemError, systemErrorInWords } from '../../shared/contract/common/system-error.ts';
+import { supportsFeature, OWN_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import { type SystemError, describeSystemError } from '../../shared/contract/common/system-error.ts';
 import type { Alarms } from '../events/alarms.ts';
 import type { EventLog } from '../events/event-log.ts';
 import { diskChecks } from '../members/disk-checks.ts';
-import { Door } from '../members/door.ts';
+import { PeerMessageFilter } from '../members/door.ts';
 import { FormerQuorum } from '../members/former-quorum.ts';
 import type { KnownDisks } from '../members/known-disks.ts';
-import type { Membership } from '../members/membership.ts';
-import type { Revocations } from '../members/revocations.ts';
-import type { DigestFrame, Hello } from '../peer/codec.ts';
+import type { NodeMembership } from '../members/membership.ts';
+import type { CertificateRevocations } from '../members/revocations.ts';
+import type { DigestFrame, HelloFrame } from '../peer/codec.ts';
 import type { PeerTls } from '../peer/identity.ts';
 import type { LinkFilter } from '../peer/link-filter.ts';
-import type { OwnLog } from '../peer/told-length.ts';
-import { Transport, type TransportOptions } from '../peer/transport.ts';
+import type { LocalLogLength } from '../peer/told-length.ts';
+import { PeerTransport, type PeerTransportOptions } from '../peer/transport.ts';
 import type { ReplicaCheck } from '../state/replica-check.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import type { LogDisk } from './log-disk.ts';
 
 export interface PeerLinksParts {
-  readonly hello: Hello;
-  readonly storage: OwnLog;
+  readonly hello: HelloFrame;
+  readonly storage: LocalLogLength;
   readonly self: MemberAddress;
   readonly tls: PeerTls;
   /** The highest ballot that this node had promised when it started. */
   readonly promised: Ballot;
-  readonly membership: Membership;
+  readonly membership: NodeMembership;
   readonly disks: KnownDisks;
-  readonly revocations: Revocations;
+  readonly revocations: CertificateRevocations;
   readonly filter: LinkFilter;
   readonly check: Pick<ReplicaCheck, 'logs' | 'onDigest' | 'onReport' | 'onConnected'>;
   readonly logDisk: LogDisk;
   readonly isLoopBacklogged: () => boolean;
-  readonly isAbandoned: NonNullable<TransportOptions['isAbandoned']>;
+  readonly isAbandoned: NonNullable<PeerTransportOptions['isAbandoned']>;
   readonly eventLog: EventLog;
   readonly alarms: Alarms;
-  readonly recorder: Pick<Recorder, 'event'>;
+  readonly recorder: Pick<FlightRecorder, 'event'>;
   readonly meters: Pick<NodeMeters, 'tally'>;
   readonly logger: Logger;
-  readonly submit: (input: Input) => void;
+  readonly submit: (input: CoreInput) => void;
   readonly onMemberCall: (
     from: MemberSlot,
     call: Exclude<MemberCall, { log: unknown } | { hasLocalReaders: boolean }>,
@@ -71,20 +71,20 @@ export interface PeerLinksParts {
 }
 
 export class PeerLinks {
-  readonly #pathFlaws = new RecentPathFlaws();
-  readonly transport: Transport;
+  readonly #pathFlaws = new RecentPathProblems();
+  readonly transport: PeerTransport;
   readonly #parts: PeerLinksParts;
   readonly #releases = new Map<MemberSlot, PeerRelease>();
   readonly #former: FormerQuorum;
   #places: readonly MemberEndpoint[] = [];
 
-  constructor(parts: PeerLinksParts, createTransport = (options: TransportOptions) => new Transport(options)) {
+  constructor(parts: PeerLinksParts, createTransport = (options: PeerTransportOptions) => new PeerTransport(options)) {
     const { membership, logDisk, eventLog, alarms, submit, check } = parts;
     this.#parts = parts;
     this.#former = new FormerQuorum(parts.loaded.config.generation);
     const nameOf = (member: MemberSlot) => membership.nameOf(member);
     const isBacklogged = () => logDisk.isBacklogged || parts.isLoopBacklogged();
-    const door = new Door({ promised: parts.promised, nameOf, eventLog, alarms, isBacklogged });
+    const door = new PeerMessageFilter({ promised: parts.promised, nameOf, eventLog, alarms, isBacklogged });
     const checks = diskChecks(parts);
     this.transport = createTransport({
       ...parts,
@@ -102,7 +102,7 @@ export class PeerLinks {
         if (membership.slots.includes(from)) check.onDigest(from, frame);
       },
       onMemberCall: (from, frame) => {
-        const call = memberCallIn(frame);
+        const call = parseMemberCall(frame);
         // A node that was away may have to catch up from members that it has never heard of.
         if (call !== null && 'log' in call) return check.onReport(from, call.log);
         if (!membership.slots.includes(from)) return;
@@ -149,7 +149,7 @@ export class PeerLinks {
 
   get hasOlderMember(): boolean {
     return this.#parts.membership.slots.some(
-      (member) => !isAtLeast(this.releaseOf(member) ?? OWN_RELEASE, 'snapshotsByBytes'),
+      (member) => !supportsFeature(this.releaseOf(member) ?? OWN_RELEASE, 'snapshotsByBytes'),
     );
   }
 
@@ -157,7 +157,7 @@ export class PeerLinks {
     return member === this.#parts.self.memberSlot || this.transport.isConnected(member);
   }
 
-  sendCall(to: MemberSlot, call: MemberCall | Gossip): void {
+  sendCall(to: MemberSlot, call: MemberCall | MemberGossip): void {
     if ((this.releaseOf(to) ?? 'first') !== 'first')
       this.transport.send(to, { kind: 'memberCall', json: JSON.stringify(call) });
   }
@@ -208,8 +208,8 @@ export class PeerLinks {
     const name = membership.nameOf(member);
     this.#releases.set(member, release);
     const unread =
-      (machine().admin.isUsed && !isAtLeast(release, 'administration') && 'users, roles and alarms') ||
-      (machine().stamps.isUsed && !isAtLeast(release, 'stamps') && 'times and authors of changes');
+      (machine().admin.isUsed && !supportsFeature(release, 'administration') && 'users, roles and alarms') ||
+      (machine().stamps.isUsed && !supportsFeature(release, 'stamps') && 'times and authors of changes');
     if (!unread) {
       alarms.clear({ kind: 'peerRelease', memberSlot: member, text: `${name} is upgraded` });
       return null;
@@ -241,11 +241,11 @@ export class PeerLinks {
     const what = `the host name of ${membership.nameOf(memberSlot)}`;
     if (systemError === null || !membership.slots.includes(memberSlot))
       return alarms.clear({ ...about, text: `${what} resolves, or is no longer needed` });
-    const text = `it cannot resolve ${what} (${systemErrorInWords(systemError)}); check DNS and /etc/hosts`;
+    const text = `it cannot resolve ${what} (${describeSystemError(systemError)}); check DNS and /etc/hosts`;
     alarms.raise({ ...about, text, systemError });
   }
 
   #compareWith(member: MemberSlot): void {
-    this.#parts.check.onConnected(member, { isEarlier: !isAtLeast(this.releaseOf(member), 'logReports') });
+    this.#parts.check.onConnected(member, { isEarlier: !supportsFeature(this.releaseOf(member), 'logReports') });
   }
 }

@@ -2,7 +2,7 @@
 import { TICKS_PER_HEARTBEAT } from '../../paxos/interface.ts';
 
 /** Deadlines, leases and samples need ticks too, however long the heartbeat is. An idle follower's default round fits. */
-const LONGEST_REST_MS = 110;
+const MAX_REST_MS = 110;
 /** Lateness shows only at ticks. So after a late one this many come quickly, to measure how starved the node is. */
 const TICKS_AFTER_LATE = 10;
 
@@ -42,7 +42,7 @@ export class Ticker {
 
   /** Plans the next tick, or brings it forward. Call this whenever the core has taken inputs. */
   wakeBy(atMs: number): void {
-    const restMs = this.#quickTicks > 0 ? 0 : Math.min(LONGEST_REST_MS, atMs - this.#tickedAtMs);
+    const restMs = this.#quickTicks > 0 ? 0 : Math.min(MAX_REST_MS, atMs - this.#tickedAtMs);
     const wantedMs = Math.max(this.shortestMs, restMs);
     if (wantedMs >= this.#plannedMs || !this.#isRunning) return;
     const passedMs = this.#parts.nowMs() - this.#tickedAtMs;

@@ -1,10 +1,10 @@
 /** Checks that a connecting member still has its own disk and everything that was on it. Otherwise an alarm is raised and the member is refused. */
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import type { Hello } from '../peer/codec.ts';
-import type { TransportOptions } from '../peer/transport.ts';
+import type { HelloFrame } from '../peer/codec.ts';
+import type { PeerTransportOptions } from '../peer/transport.ts';
 import type { Alarms } from '../events/alarms.ts';
 import type { KnownDisks } from './known-disks.ts';
-import type { Membership } from './membership.ts';
+import type { NodeMembership } from './membership.ts';
 
 export function diskChecks({
   disks,
@@ -12,12 +12,12 @@ export function diskChecks({
   alarms,
 }: {
   readonly disks: KnownDisks;
-  readonly membership: Membership;
+  readonly membership: NodeMembership;
   readonly alarms: Alarms;
-}): Pick<TransportOptions, 'flawOf' | 'flawOfLog'> {
+}): Pick<PeerTransportOptions, 'flawOf' | 'flawOfLog'> {
   const named = new Set<MemberSlot>();
   return {
-    flawOf: ({ memberSlot, incarnation }: Hello) => {
+    flawOf: ({ memberSlot, incarnation }: HelloFrame) => {
       // A node that is not a member yet may be misconfigured. Noting its disk could lock out the real member of that slot.
       const flaw = membership.slots.includes(memberSlot) ? disks.meet(memberSlot, incarnation) : null;
       const text = flaw ?? `${membership.nameOf(memberSlot)} is back with its own disk`;

@@ -1,8 +1,8 @@
 /** Decides which messages of other nodes are admitted. Paxos tolerates the loss of the others, and their senders repeat them. */
 import { decodeCommand, isLeaseRenewal } from '../../kv/command.ts';
 import type { Ballot, MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import { MOST_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';
-import type { Forward, PeerMessage } from '../../shared/contract/cluster/peer.ts';
+import { MAX_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';
+import type { ForwardMessage, PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import type { Alarms } from '../events/alarms.ts';
 import type { EventLog } from '../events/event-log.ts';
 import { alarmEvent } from '../events/event-text.ts';
@@ -11,9 +11,9 @@ import { BallotGuard } from './ballot-guard.ts';
 /** A node with an absurd ballot sends it with every heartbeat. */
 const QUIET_MS = 10_000;
 /** Largest value in the peer protocol, whatever this node's own clients may send. */
-export const MAX_VALUE_BYTES = MOST_REQUEST_BYTES + 512 * 1024;
+export const MAX_VALUE_BYTES = MAX_REQUEST_BYTES + 512 * 1024;
 
-export interface DoorParts {
+export interface PeerMessageFilterParts {
   /** The highest ballot that the node had promised when it started. */
   readonly promised: Ballot;
   readonly nameOf: (member: MemberSlot) => string;
@@ -23,11 +23,11 @@ export interface DoorParts {
   readonly isBacklogged: () => boolean;
 }
 
-export class Door {
-  readonly #parts: DoorParts;
+export class PeerMessageFilter {
+  readonly #parts: PeerMessageFilterParts;
   readonly #ballots: BallotGuard;
 
-  constructor(parts: DoorParts) {
+  constructor(parts: PeerMessageFilterParts) {
     this.#parts = parts;
     this.#ballots = new BallotGuard(parts.promised);
   }
@@ -35,7 +35,7 @@ export class Door {
   admits(from: MemberSlot, message: PeerMessage): boolean {
     const { nameOf, eventLog, alarms, isBacklogged } = this.#parts;
     const { kind } = message;
-    const flaw = kind === 'forward' ? flawOf(message) : null;
+    const flaw = kind === 'forward' ? validateForward(message) : null;
     if (flaw !== null) {
       const text = `dropped a request forwarded by ${nameOf(from)}: ${flaw}`;
       eventLog.complain(alarmEvent({ kind: 'peerMessage', memberSlot: from, text }));
@@ -59,7 +59,7 @@ export class Door {
  * A node's own requests need no check, because it has just encoded them; proposals from a leader were checked there.
  * Why a forwarded request must not be proposed; null when it may be.
  */
-export function flawOf({ request, value }: Forward): string | null {
+export function validateForward({ request, value }: ForwardMessage): string | null {
   if (value.length > MAX_VALUE_BYTES)
     return `its value has ${value.length} bytes; at most ${MAX_VALUE_BYTES} are allowed`;
   try {

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
-import type { CoreEvent, CoreStatus, Input } from '../../paxos/interface.ts';
+import type { CoreEvent, CoreStatus, CoreInput } from '../../paxos/interface.ts';
 import { exampleMember } from '../../programs/simulator/example-member.ts';
 import { bestSuccessor, Handover } from './handover.ts';
 
 function leading() {
   const listeners = new Set<(event: CoreEvent) => void>();
-  const submitted: Input[] = [];
+  const submitted: CoreInput[] = [];
   let status = { role: 'leader', believedLeader: 1, transferTarget: 0 } as CoreStatus;
   const handover = new Handover({
     self: 1,

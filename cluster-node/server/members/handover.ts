@@ -2,14 +2,14 @@
 import type { AdminResult } from '../../shared/contract/calls/admin.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { votersOf } from '../../shared/contract/cluster/configuration.ts';
-import type { CoreEvent, CoreStatus, Input } from '../../paxos/interface.ts';
+import type { CoreEvent, CoreStatus, CoreInput } from '../../paxos/interface.ts';
 
 type Outcome = AdminResult<'transferLeadership'>;
 
 export interface HandoverParts {
   readonly self: MemberSlot;
   readonly status: () => CoreStatus;
-  readonly submit: (input: Input) => void;
+  readonly submit: (input: CoreInput) => void;
   /** Calls back at every protocol event until the returned function is called. */
   readonly onEvent: (listener: (event: CoreEvent) => void) => () => void;
   readonly nameOf: (member: MemberSlot) => string;
@@ -17,7 +17,7 @@ export interface HandoverParts {
 
 export class Handover {
   readonly #parts: HandoverParts;
-  #underWay: { readonly target: MemberSlot; readonly outcome: Promise<Outcome> } | null = null;
+  #inFlight: { readonly target: MemberSlot; readonly outcome: Promise<Outcome> } | null = null;
 
   constructor(parts: HandoverParts) {
     this.#parts = parts;
@@ -25,7 +25,7 @@ export class Handover {
 
   /** Outcome of the current hand-over; null when there is none. */
   get underWay(): Promise<Outcome> | null {
-    return this.#underWay?.outcome ?? null;
+    return this.#inFlight?.outcome ?? null;
   }
 
   /**
@@ -41,7 +41,7 @@ export class Handover {
     }
     if (target === self)
       return { outcome: 'transferred', believedLeader: self, reason: `${nameOf(self)} is already the leader` };
-    const busyWith = this.#underWay?.target ?? transferTarget;
+    const busyWith = this.#inFlight?.target ?? transferTarget;
     if (busyWith !== 0)
       return {
         outcome: 'failed',
@@ -49,11 +49,11 @@ export class Handover {
         reason: `a leadership transfer to ${nameOf(busyWith)} is in progress`,
       };
     const outcome = this.#follow(target, timeoutMs);
-    this.#underWay = { target, outcome };
+    this.#inFlight = { target, outcome };
     try {
       return await outcome;
     } finally {
-      this.#underWay = null;
+      this.#inFlight = null;
     }
   }
 

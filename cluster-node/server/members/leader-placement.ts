@@ -1,9 +1,9 @@
 /** Runs a node's `LeaderSite` in real time. Without a preferred site it does nothing. */
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import type { SiteCall, SiteReport } from '../../shared/contract/cluster/leader-site.ts';
+import type { LeaderSiteCall, LeaderSiteReport } from '../../shared/contract/cluster/leader-site.ts';
 import type { NodeConfig } from '../../shared/contract/cluster/node-config.ts';
 import type { NodeHealth } from '../../shared/contract/cluster/peer.ts';
-import { UNMEASURED } from '../../paxos/health-comparison.ts';
+import { UNMEASURED_HEALTH } from '../../paxos/health-comparison.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { Handover } from './handover.ts';
 import { LeaderSite, type LeaderSiteParts } from './leader-site.ts';
@@ -19,7 +19,7 @@ export interface LeaderPlacementParts extends Pick<LeaderSiteParts, 'self' | 'st
 
 export class LeaderPlacement {
   /** This node's own figures. */
-  health: NodeHealth = UNMEASURED;
+  health: NodeHealth = UNMEASURED_HEALTH;
   readonly #site: LeaderSite | undefined;
   readonly #heartbeatMs: number;
   #tickedAtMs = 0;
@@ -48,7 +48,7 @@ export class LeaderPlacement {
     this.#site?.tick(nowMs);
   }
 
-  onCall(from: MemberSlot, call: SiteCall): void {
+  onCall(from: MemberSlot, call: LeaderSiteCall): void {
     this.#site?.onCall(from, call, performance.now());
   }
 
@@ -64,7 +64,7 @@ export class LeaderPlacement {
     return this.#site?.isInSite(member) ?? false;
   }
 
-  report(): SiteReport | undefined {
+  report(): LeaderSiteReport | undefined {
     return this.#site?.report();
   }
 }

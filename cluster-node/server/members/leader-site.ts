@@ -5,11 +5,16 @@
  */
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { votersOf } from '../../shared/contract/cluster/configuration.ts';
-import type { SiteCall, SiteNote, SiteObstacle, SiteReport } from '../../shared/contract/cluster/leader-site.ts';
+import type {
+  LeaderSiteCall,
+  SiteAnnouncement,
+  LeaderSiteObstacle,
+  LeaderSiteReport,
+} from '../../shared/contract/cluster/leader-site.ts';
 import type { NodeHealth } from '../../shared/contract/cluster/peer.ts';
-import { whyWorse } from '../../paxos/health-comparison.ts';
+import { handOverReason } from '../../paxos/health-comparison.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
-import { SitePatience } from './site-patience.ts';
+import { LeaderSiteBackoff } from './site-patience.ts';
 
 /** In election timeouts: how long a note counts, and how long a hand-over may take. */
 const NOTE_LASTS = 3;
@@ -23,28 +28,28 @@ export interface LeaderSiteParts {
   readonly status: () => CoreStatus;
   /** `hasFault`: an injected one. `isStrained`: it is short of memory, or stopping. */
   readonly condition: () => { readonly health: NodeHealth; readonly hasFault: boolean; readonly isStrained: boolean };
-  readonly send: (to: MemberSlot, call: SiteCall) => void;
+  readonly send: (to: MemberSlot, call: LeaderSiteCall) => void;
   readonly handOver: (target: MemberSlot) => void;
 }
 
 export class LeaderSite {
   readonly #parts: LeaderSiteParts;
-  readonly #patience: SitePatience;
+  readonly #patience: LeaderSiteBackoff;
   /** The last note of each member, and this node's own. */
-  readonly #notes = new Map<MemberSlot, { readonly note: SiteNote; readonly atMs: number }>();
+  readonly #notes = new Map<MemberSlot, { readonly note: SiteAnnouncement; readonly atMs: number }>();
   /** Counts until `untilMs`, and from then on until another node leads. */
   #chosen: { readonly member: MemberSlot; readonly untilMs: number } | null = null;
   #heldUntilMs = 0;
   #handingOverUntilMs = 0;
   #round: { readonly atMs: number; readonly decidedUpTo: Slot } = { atMs: Number.NEGATIVE_INFINITY, decidedUpTo: 0 };
-  #obstacle: SiteObstacle | undefined;
+  #obstacle: LeaderSiteObstacle | undefined;
 
   constructor(parts: LeaderSiteParts) {
     this.#parts = parts;
-    this.#patience = new SitePatience(parts.electionTimeoutMs);
+    this.#patience = new LeaderSiteBackoff(parts.electionTimeoutMs);
   }
 
-  report(): SiteReport {
+  report(): LeaderSiteReport {
     const { site, isInSite } = this.#parts;
     return { site, isInSite, ...(this.#obstacle && { obstacle: this.#obstacle }) };
   }
@@ -66,7 +71,7 @@ export class LeaderSite {
     if (status.role === 'leader') this.#tell(status, { chosenLeader: member }, nowMs);
   }
 
-  onCall(from: MemberSlot, call: SiteCall, nowMs: number): void {
+  onCall(from: MemberSlot, call: LeaderSiteCall, nowMs: number): void {
     if ('siteNote' in call) this.#notes.set(from, { note: call.siteNote, atMs: nowMs });
     else this.#chosen = { member: call.chosenLeader, untilMs: nowMs + HAND_OVER_LASTS * this.#parts.electionTimeoutMs };
   }
@@ -81,7 +86,7 @@ export class LeaderSite {
     if (nowMs - this.#round.atMs < electionTimeoutMs) return;
 
     const { health, hasFault, isStrained } = condition();
-    const siteNote: SiteNote = {
+    const siteNote: SiteAnnouncement = {
       site,
       isInSite,
       isFit: !isStrained && status.behind === null && status.faultySlots === 0,
@@ -104,7 +109,7 @@ export class LeaderSite {
     handOver(next);
   }
 
-  #tell({ configuration }: CoreStatus, call: SiteCall, nowMs: number): void {
+  #tell({ configuration }: CoreStatus, call: LeaderSiteCall, nowMs: number): void {
     const { self, send } = this.#parts;
     this.onCall(self, call, nowMs);
     for (const { memberSlot } of configuration.members) if (memberSlot !== self) send(memberSlot, call);
@@ -128,12 +133,12 @@ export class LeaderSite {
     }
   }
 
-  #freshNote(member: MemberSlot, nowMs: number): SiteNote | undefined {
+  #freshNote(member: MemberSlot, nowMs: number): SiteAnnouncement | undefined {
     const last = this.#notes.get(member);
     return last && nowMs - last.atMs <= NOTE_LASTS * this.#parts.electionTimeoutMs ? last.note : undefined;
   }
 
-  #successor(status: CoreStatus, hears: readonly MemberSlot[], nowMs: number): MemberSlot | SiteObstacle {
+  #successor(status: CoreStatus, hears: readonly MemberSlot[], nowMs: number): MemberSlot | LeaderSiteObstacle {
     // Nodes of earlier releases send no notes.
     const notes = hears.flatMap((member) => this.#freshNote(member, nowMs) ?? []);
     if (notes.some(({ isLeaderChosen }) => isLeaderChosen)) return { kind: 'chosen' };
@@ -144,7 +149,7 @@ export class LeaderSite {
       const hearsAsMany = hears.every((voter) => note.hears.includes(voter));
       const isHeardByAll = notes.every((other) => other.hears.includes(member));
       // The core would make a slow leader hand over again.
-      const isSlow = notes.some((other) => whyWorse(note.health, other.health) !== null);
+      const isSlow = notes.some((other) => handOverReason(note.health, other.health) !== null);
       return hearsAsMany && isHeardByAll && !isSlow && decidedUpTo >= this.#round.decidedUpTo;
     });
     if (candidate === undefined) return { kind: 'noCandidate' };

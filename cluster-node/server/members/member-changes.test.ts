@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { CoreEvent } from '../../paxos/interface.ts';
 import { MemberChanges } from './member-changes.ts';
-import { Reconfiguring } from './reconfiguring.ts';
+import { Reconfigurer } from './reconfiguring.ts';
 
 type Refused = Extract<CoreEvent, { kind: 'reconfigureRefused' }>;
 
@@ -11,7 +11,7 @@ function outcomeAfter(answer: Pick<Refused, 'refusal' | 'reason'>) {
   let listener: (event: CoreEvent) => void;
   const change = { kind: 'promote', memberSlot: 2 } as const;
   const shared = { status: () => ({ role: 'leader', believedLeader: 1 }) as const, nameOf: String };
-  const reconfiguring = new Reconfiguring({
+  const reconfiguring = new Reconfigurer({
     ...shared,
     configuration: () => firstConfiguration([]),
     submit: () => listener({ kind: 'reconfigureRefused', change, ...answer }),

@@ -6,11 +6,11 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { ConfigurationChange } from '../../shared/contract/cluster/configuration.ts';
-import type { ChangeCall, ChangeOutcome } from '../../shared/contract/calls/member-call.ts';
+import type { MemberChangeCall, MemberChangeOutcome } from '../../shared/contract/calls/member-call.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import type { ClientCall } from '../api/port.ts';
-import type { Reconfiguring } from './reconfiguring.ts';
+import type { Reconfigurer } from './reconfiguring.ts';
 
 const DECIDED_WITHIN_MS = 5000;
 const ASK_AGAIN_MS = 50;
@@ -19,24 +19,24 @@ export interface MemberChangesParts {
   readonly self: MemberSlot;
   readonly status: () => Pick<CoreStatus, 'role' | 'believedLeader'>;
   readonly nameOf: (member: MemberSlot) => string;
-  readonly reconfiguring: Reconfiguring;
+  readonly reconfiguring: Reconfigurer;
   readonly stepDown: () => Promise<void>;
   readonly links: {
     releaseOf(member: MemberSlot): PeerRelease | null;
-    sendCall(to: MemberSlot, call: ChangeCall): void;
+    sendCall(to: MemberSlot, call: MemberChangeCall): void;
   };
 }
 
 export class MemberChanges {
   readonly #parts: MemberChangesParts;
-  readonly #waiting = new Map<number, (outcome: ChangeOutcome) => void>();
+  readonly #waiting = new Map<number, (outcome: MemberChangeOutcome) => void>();
 
   constructor(parts: MemberChangesParts) {
     this.#parts = parts;
   }
 
   /** Asks again only after `notLeader`, which means that nothing was proposed, and only while the client waits. */
-  async request(change: ConfigurationChange, timeoutMs: number, call?: ClientCall): Promise<ChangeOutcome> {
+  async request(change: ConfigurationChange, timeoutMs: number, call?: ClientCall): Promise<MemberChangeOutcome> {
     const endMs = Math.min(performance.now() + timeoutMs, call?.deadlineMs ?? Infinity);
     while (performance.now() < endMs) {
       if (call?.departure) break;
@@ -47,13 +47,13 @@ export class MemberChanges {
     return { kind: 'notLeader' };
   }
 
-  onCall(from: MemberSlot, call: ChangeCall): void {
+  onCall(from: MemberSlot, call: MemberChangeCall): void {
     const { id } = call;
     if ('outcome' in call) this.#waiting.get(id)?.(call.outcome);
     else void this.#lead(call.change).then((outcome) => this.#parts.links.sendCall(from, { id, outcome }));
   }
 
-  async #askLeader(change: ConfigurationChange, timeoutMs: number): Promise<ChangeOutcome> {
+  async #askLeader(change: ConfigurationChange, timeoutMs: number): Promise<MemberChangeOutcome> {
     const { self, status, links, nameOf } = this.#parts;
     const leader = status().believedLeader;
     if (leader === self) return this.#lead(change);
@@ -66,7 +66,7 @@ export class MemberChanges {
         reason: `the leader ${nameOf(leader)} runs an older release of Synod: upgrade it first`,
       };
     const id = randomInt(2 ** 47);
-    const { promise, resolve } = Promise.withResolvers<ChangeOutcome>();
+    const { promise, resolve } = Promise.withResolvers<MemberChangeOutcome>();
     const timer = setTimeout(() => resolve({ kind: 'unknown' }), timeoutMs);
     this.#waiting.set(id, resolve);
     links.sendCall(leader, { id, change });
@@ -76,7 +76,7 @@ export class MemberChanges {
     return outcome;
   }
 
-  async #lead(change: ConfigurationChange): Promise<ChangeOutcome> {
+  async #lead(change: ConfigurationChange): Promise<MemberChangeOutcome> {
     const { self, status, stepDown, reconfiguring } = this.#parts;
     if (change.kind === 'remove' && change.memberSlot === self) await stepDown();
     if (status().role !== 'leader') return { kind: 'notLeader' };

@@ -18,7 +18,7 @@ const REMOVED_GRACE_MS = 10 * 60 * 1000;
 
 type Endpoint = Pick<MemberAddress, 'address' | 'peerPort'>;
 
-export class Membership {
+export class NodeMembership {
   #configuration: Configuration;
   #fromSlot: Slot = 1;
   readonly #known = new Map<MemberSlot, MemberAddress>();

@@ -6,37 +6,37 @@
 import type { AdminResult } from '../../shared/contract/calls/admin.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { Configuration, ConfigurationChange } from '../../shared/contract/cluster/configuration.ts';
-import type { CoreEvent, CoreStatus, Input } from '../../paxos/interface.ts';
+import type { CoreEvent, CoreStatus, CoreInput } from '../../paxos/interface.ts';
 
 type Outcome = AdminResult<'reconfigure'>;
 type Verdict = Pick<Outcome, 'outcome' | 'refusal' | 'reason'>;
 
 const busy = (reason: string): Verdict => ({ outcome: 'refused', refusal: 'busy', reason });
 
-export interface ReconfiguringParts {
+export interface ReconfigurerParts {
   readonly status: () => Pick<CoreStatus, 'believedLeader'>;
   readonly configuration: () => Configuration;
-  readonly submit: (input: Input) => void;
+  readonly submit: (input: CoreInput) => void;
   /** Returns the function that stops listening. */
   readonly onEvent: (listener: (event: CoreEvent) => void) => () => void;
   readonly nameOf: (member: MemberSlot) => string;
 }
 
-export class Reconfiguring {
-  readonly #parts: ReconfiguringParts;
-  #isUnderWay = false;
+export class Reconfigurer {
+  readonly #parts: ReconfigurerParts;
+  #isInProgress = false;
 
-  constructor(parts: ReconfiguringParts) {
+  constructor(parts: ReconfigurerParts) {
     this.#parts = parts;
   }
 
   async change(change: ConfigurationChange, timeoutMs: number): Promise<Outcome> {
-    if (this.#isUnderWay) return this.#outcome(busy('another configuration change is in progress on this node'));
-    this.#isUnderWay = true;
+    if (this.#isInProgress) return this.#outcome(busy('another configuration change is in progress on this node'));
+    this.#isInProgress = true;
     try {
       return await this.#follow(change, timeoutMs);
     } finally {
-      this.#isUnderWay = false;
+      this.#isInProgress = false;
     }
   }
 

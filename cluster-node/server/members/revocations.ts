@@ -7,7 +7,7 @@ import type { Logger } from 'pino';
 import * as z from 'zod';
 import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
-import { type Revoked, revokedSchema } from '../../shared/contract/cluster/trust.ts';
+import { type RevokedCertificate, revokedCertificateSchema } from '../../shared/contract/cluster/trust.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import { REVOKED_FILE } from '../../storage/notes.ts';
 
@@ -15,21 +15,24 @@ import { REVOKED_FILE } from '../../storage/notes.ts';
 const TELL_AGAIN_MS = 5000;
 
 /** Nodes of earlier releases ignore a call that they do not know. */
-const listSchema = z.object({ revoked: z.array(revokedSchema) });
+const listSchema = z.object({ revoked: z.array(revokedCertificateSchema) });
 
-export interface RevocationsParts {
+export interface CertificateRevocationsParts {
   /** `revoke` returns whether any was new. */
-  readonly certificates: { readonly revoked: readonly Revoked[]; revoke(more: readonly Revoked[]): boolean };
+  readonly certificates: {
+    readonly revoked: readonly RevokedCertificate[];
+    revoke(more: readonly RevokedCertificate[]): boolean;
+  };
   readonly dataDir: string;
   readonly logger: Logger;
 }
 
-export class Revocations {
-  readonly #parts: RevocationsParts;
+export class CertificateRevocations {
+  readonly #parts: CertificateRevocationsParts;
   readonly #file: StateFile<z.infer<typeof listSchema>>;
-  #told = { count: 0, atMs: 0 };
+  #reported = { count: 0, atMs: 0 };
 
-  constructor(parts: RevocationsParts) {
+  constructor(parts: CertificateRevocationsParts) {
     this.#parts = parts;
     this.#file = new StateFile(join(parts.dataDir, REVOKED_FILE), jsonCodec(listSchema), parts.logger);
     parts.certificates.revoke(this.#file.readSync()?.revoked ?? []);
@@ -44,8 +47,8 @@ export class Revocations {
   /** The frame, if all members are to get it now. `nowMs` is monotonic. */
   due(nowMs: number): MemberCallFrame | null {
     const count = this.#parts.certificates.revoked.length;
-    if (count === this.#told.count && nowMs - this.#told.atMs < TELL_AGAIN_MS) return null;
-    this.#told = { count, atMs: nowMs };
+    if (count === this.#reported.count && nowMs - this.#reported.atMs < TELL_AGAIN_MS) return null;
+    this.#reported = { count, atMs: nowMs };
     return this.frame();
   }
 

@@ -8,9 +8,9 @@ const FIRST_WAIT = 10;
 const SECOND_WAIT = 100;
 const GROWTH = 4;
 /** The wait grows no further. A site that has led for this long starts afresh. */
-export const LONGEST_WAIT_MS = 4 * 3_600_000;
+export const MAX_SITE_BACKOFF_MS = 4 * 3_600_000;
 
-export class SitePatience {
+export class LeaderSiteBackoff {
   readonly #electionTimeoutMs: number;
   #setbacks = 0;
   #calm = { view: '', sinceMs: 0 };
@@ -29,7 +29,7 @@ export class SitePatience {
   /** A node of the site leads, or has been asked to. */
   onLeaderInSite(nowMs: number): void {
     this.#inSiteSinceMs ??= nowMs;
-    if (nowMs - this.#inSiteSinceMs >= LONGEST_WAIT_MS) this.#setbacks = 0;
+    if (nowMs - this.#inSiteSinceMs >= MAX_SITE_BACKOFF_MS) this.#setbacks = 0;
   }
 
   /** `isIntended`: an operator is the cause. */
@@ -43,7 +43,7 @@ export class SitePatience {
   /** The whole time that it needs. 0: that time has passed. */
   needsCalmMs(nowMs: number): number {
     const timeouts = this.#setbacks === 0 ? FIRST_WAIT : SECOND_WAIT * GROWTH ** (this.#setbacks - 1);
-    const waitMs = Math.min(LONGEST_WAIT_MS, timeouts * this.#electionTimeoutMs);
+    const waitMs = Math.min(MAX_SITE_BACKOFF_MS, timeouts * this.#electionTimeoutMs);
     return nowMs - this.#calm.sinceMs >= waitMs ? 0 : waitMs;
   }
 }

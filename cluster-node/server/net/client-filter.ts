@@ -1,12 +1,12 @@
 /** Applies injected faults to the connections of the client port, by the address that they come from. */
 import { BlockList, isIPv6, Socket } from 'node:net';
-import { addressOf } from './address.ts';
-import { type Hold, holdSocket } from './held-socket.ts';
+import { remoteAddressOf } from './address.ts';
+import { type SocketDelay, delaySocket } from './held-socket.ts';
 
 interface ClientRule {
   /** IP addresses, and networks such as 10.0.0.0/24. */
   readonly networks: readonly string[];
-  readonly holdMs: Hold;
+  readonly holdMs: SocketDelay;
   /** Asked once for each connection. */
   readonly resets?: () => boolean;
 }
@@ -26,14 +26,14 @@ export class ClientFilter {
     if (socket.destroyed) return;
     this.#connections.set(socket, null);
     socket.once('close', () => this.#connections.delete(socket));
-    for (const [rule, matches] of this.#rules) if (matches(addressOf(socket))) this.#apply(rule, socket);
+    for (const [rule, matches] of this.#rules) if (matches(remoteAddressOf(socket))) this.#apply(rule, socket);
   }
 
   /** Returns the function that removes the rule. What it has held back is delivered then. */
   add(rule: ClientRule): () => void {
     const matches = matcherOf(rule.networks);
     this.#rules.set(rule, matches);
-    for (const socket of this.#connections.keys()) if (matches(addressOf(socket))) this.#apply(rule, socket);
+    for (const socket of this.#connections.keys()) if (matches(remoteAddressOf(socket))) this.#apply(rule, socket);
     return () => {
       this.#rules.delete(rule);
       for (const connection of this.#connections.values()) if (connection?.rules.delete(rule)) connection.reconsider();
@@ -51,8 +51,8 @@ export class ClientFilter {
 
 function connectionOf(socket: Socket): Connection {
   const rules = new Set<ClientRule>();
-  const hold: Hold = (direction) => [...rules].reduce((sum, { holdMs }) => sum + holdMs(direction), 0);
-  return { rules, reconsider: holdSocket(socket, hold) };
+  const hold: SocketDelay = (direction) => [...rules].reduce((sum, { holdMs }) => sum + holdMs(direction), 0);
+  return { rules, reconsider: delaySocket(socket, hold) };
 }
 
 function reset(socket: Socket): void {

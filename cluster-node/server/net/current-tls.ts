@@ -14,7 +14,7 @@ const CIPHERS = tls.DEFAULT_CIPHERS.split(':')
   .join(':');
 
 /** PEM texts. Read them for each connection and keep no copy, because they change when the files do. */
-export interface TlsTexts {
+export interface TlsPems {
   /** One authority, or several while one replaces another. */
   readonly ca: string;
   readonly cert: string;
@@ -26,14 +26,14 @@ export interface TlsTexts {
 }
 
 /** Spreading it into the options of `tls.connect` gives the three texts of that moment. */
-export class CurrentTls implements TlsTexts {
+export class CurrentTls implements TlsPems {
   ca: string;
   cert: string;
   key: string;
   trust: NodeTrust | undefined;
   readonly #listeners = new Set<() => void>();
 
-  constructor({ ca, cert, key, trust }: TlsTexts) {
+  constructor({ ca, cert, key, trust }: TlsPems) {
     this.ca = ca;
     this.cert = cert;
     this.key = key;
@@ -45,7 +45,7 @@ export class CurrentTls implements TlsTexts {
     return () => void this.#listeners.delete(listener);
   }
 
-  replace({ ca, cert, key, trust }: TlsTexts): void {
+  replace({ ca, cert, key, trust }: TlsPems): void {
     Object.assign(this, { ca, cert, key, trust });
     for (const listener of this.#listeners) listener();
   }
@@ -56,7 +56,7 @@ export class CurrentTls implements TlsTexts {
  * authority is no longer trusted.
  */
 export function createTlsServer(
-  texts: TlsTexts,
+  texts: TlsPems,
   options: tls.TlsOptions,
   onSocket: (socket: tls.TLSSocket) => void,
 ): tls.Server {
@@ -79,7 +79,7 @@ export function createTlsServer(
   const isWithdrawn = (socket: tls.TLSSocket) =>
     since !== null &&
     !since.has(Reflect.get(socket, '_parent')) &&
-    !isOfAny(shownBy(socket)[0], certificatesIn(trusted));
+    !isSignedByAny(presentedChainOf(socket)[0], parseCertificates(trusted));
   const server = tls.createServer(current(), (socket) => {
     // A handshake that began before the change was judged by the authorities of then.
     if (isWithdrawn(socket)) return void socket.destroy();
@@ -100,9 +100,10 @@ export function createTlsServer(
 }
 
 /** For a certificate without a chain, OpenSSL would find and verify the issuer anew in every handshake. */
-function withIssuer({ cert, ca }: TlsTexts): string {
-  const [leaf, ...chain] = certificatesIn(cert);
-  const issuer = chain.length === 0 && certificatesIn(ca).find((one) => one.checkIssued(one) && isOfAny(leaf, [one]));
+function withIssuer({ cert, ca }: TlsPems): string {
+  const [leaf, ...chain] = parseCertificates(cert);
+  const issuer =
+    chain.length === 0 && parseCertificates(ca).find((one) => one.checkIssued(one) && isSignedByAny(leaf, [one]));
   return issuer ? `${cert}\n${issuer.toString()}` : cert;
 }
 
@@ -113,11 +114,11 @@ const shownOn = new WeakMap<tls.TLSSocket, readonly X509Certificate[]>();
  * closes a socket with a bad certificate before it reports that. `keylog` is the only event that has the socket before then.
  */
 function keepChain(_secret: Buffer, socket: tls.TLSSocket): void {
-  socket.prependOnceListener('secure', () => shownBy(socket));
+  socket.prependOnceListener('secure', () => presentedChainOf(socket));
 }
 
 /** A client's certificate, and then the others that it has sent. They outlast the socket. */
-export function shownBy(socket: tls.TLSSocket): readonly X509Certificate[] {
+export function presentedChainOf(socket: tls.TLSSocket): readonly X509Certificate[] {
   const known = shownOn.get(socket);
   if (known !== undefined) return known;
   const shown: X509Certificate[] = [];
@@ -127,13 +128,13 @@ export function shownBy(socket: tls.TLSSocket): readonly X509Certificate[] {
 }
 
 /** Connects with the current certificate. The connection stays until the server's authority is no longer trusted. */
-export function connectTls(texts: TlsTexts, options: tls.ConnectionOptions): tls.TLSSocket {
+export function connectTls(texts: TlsPems, options: tls.ConnectionOptions): tls.TLSSocket {
   const { ca, cert, key } = texts;
   const socket = tls.connect({ ...options, ca, cert, key });
   socket.once('secureConnect', () => {
     const shown = socket.getPeerX509Certificate();
     const judge = () => {
-      if (texts.ca !== ca && isOfAny(shown, withdrawnOf(ca, texts.ca)))
+      if (texts.ca !== ca && isSignedByAny(shown, withdrawnOf(ca, texts.ca)))
         socket.destroy(new Error('its CA is no longer trusted'));
     };
     const stopListening = texts.onChange?.(judge);
@@ -152,17 +153,17 @@ function asAnchor(certificate: string): string {
 }
 
 function withdrawnOf(before: string, now: string): X509Certificate[] {
-  const kept = certificatesIn(now);
-  return certificatesIn(before).filter((old) => !kept.some((one) => one.publicKey.equals(old.publicKey)));
+  const kept = parseCertificates(now);
+  return parseCertificates(before).filter((old) => !kept.some((one) => one.publicKey.equals(old.publicKey)));
 }
 
 /** True if one of them has signed it directly. */
-export function isOfAny(shown: X509Certificate | undefined, authorities: readonly X509Certificate[]): boolean {
+export function isSignedByAny(shown: X509Certificate | undefined, authorities: readonly X509Certificate[]): boolean {
   return shown !== undefined && authorities.some(({ publicKey }) => shown.verify(publicKey));
 }
 
 /** Throws if one of them cannot be parsed. */
-export function certificatesIn(pem: string): X509Certificate[] {
+export function parseCertificates(pem: string): X509Certificate[] {
   const texts = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   return texts.map((text) => new X509Certificate(text));
 }

@@ -1,6 +1,11 @@
 import { setImmediate as iteration } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { BATCH_INTERVAL, BATCH_SIZE, HandshakeQueue, MAX_QUEUED } from './handshake-queue.ts';
+import {
+  HANDSHAKE_BATCH_INTERVAL,
+  HANDSHAKE_BATCH_SIZE,
+  HandshakeQueue,
+  MAX_QUEUED_HANDSHAKES,
+} from './handshake-queue.ts';
 
 function setUp() {
   const seen = { nowMs: 0, accepted: 0, started: [] as number[], closed: 0, overloads: 0 };
@@ -28,23 +33,23 @@ function setUp() {
 test('a connection that arrives alone does not wait', async () => {
   const { seen, accept, run } = setUp();
   accept();
-  await run(BATCH_INTERVAL.usual);
+  await run(HANDSHAKE_BATCH_INTERVAL.usual);
   accept();
   expect(seen.started).toEqual([0, 1]);
 });
 
 test('a crowd is accepted first, and then starts in order, in batches with other work in between', async () => {
   const { seen, accept, run } = setUp();
-  expect((await run(100, accept)).filter(Boolean)).toEqual([1, BATCH_SIZE]);
-  expect(await run(9)).toEqual([BATCH_SIZE, 0, 0, 0, BATCH_SIZE, 0, 0, 0, BATCH_SIZE]);
+  expect((await run(100, accept)).filter(Boolean)).toEqual([1, HANDSHAKE_BATCH_SIZE]);
+  expect(await run(9)).toEqual([HANDSHAKE_BATCH_SIZE, 0, 0, 0, HANDSHAKE_BATCH_SIZE, 0, 0, 0, HANDSHAKE_BATCH_SIZE]);
   await run(50);
   expect(seen.started).toEqual(Array.from({ length: 100 }, (_, id) => id));
 });
 
 test('the queue is bounded although connections arrive without end', async () => {
   const { seen, accept, run } = setUp();
-  await run(3 * MAX_QUEUED, accept);
-  expect(seen.accepted - seen.started.length).toBeLessThanOrEqual(MAX_QUEUED);
+  await run(3 * MAX_QUEUED_HANDSHAKES, accept);
+  expect(seen.accepted - seen.started.length).toBeLessThanOrEqual(MAX_QUEUED_HANDSHAKES);
 });
 
 test('overload is reported only while a connection has waited long', async () => {
@@ -55,7 +60,7 @@ test('overload is reported only while a connection has waited long', async () =>
   await run(1);
   queue.clear();
   await run(10);
-  expect(seen).toMatchObject({ overloads: 1, closed: 30 - 1 - BATCH_SIZE });
+  expect(seen).toMatchObject({ overloads: 1, closed: 30 - 1 - HANDSHAKE_BATCH_SIZE });
   expect(queue.isCrowded).toBe(true);
   seen.nowMs += 5000;
   expect(queue.isCrowded).toBe(false);

@@ -7,11 +7,11 @@
  */
 import type { Socket } from 'node:net';
 
-export const BATCH_SIZE = 8;
+export const HANDSHAKE_BATCH_SIZE = 8;
 /** Iterations of the event loop from one batch to the next. */
-export const BATCH_INTERVAL = { usual: 4, whileAccepting: 64 };
+export const HANDSHAKE_BATCH_INTERVAL = { usual: 4, whileAccepting: 64 };
 /** Queued connections are not authenticated, so they must not use up the limit on connections. */
-export const MAX_QUEUED = 512;
+export const MAX_QUEUED_HANDSHAKES = 512;
 /** A connection that has waited this long shows that the node is overloaded. */
 const OVERLOAD_MS = 250;
 /** The handshakes and first requests of a crowd outlast its time in the queue. */
@@ -52,7 +52,7 @@ export class HandshakeQueue<Connection extends { destroy(): unknown } = Socket> 
   }
 
   #startBatch(): void {
-    const batch = this.#queued.splice(0, BATCH_SIZE);
+    const batch = this.#queued.splice(0, HANDSHAKE_BATCH_SIZE);
     this.#isPacing = batch.length > 0;
     if (this.#isPacing) setImmediate(() => this.#afterIteration(1));
     for (const { connection } of batch) this.#parts.start(connection);
@@ -65,9 +65,9 @@ export class HandshakeQueue<Connection extends { destroy(): unknown } = Socket> 
       this.#overloadedAtMs = nowMs();
       onOverload();
     }
-    const isAccepting = this.#hasAccepted && this.#queued.length < MAX_QUEUED;
+    const isAccepting = this.#hasAccepted && this.#queued.length < MAX_QUEUED_HANDSHAKES;
     this.#hasAccepted = false;
-    if (sinceBatch >= BATCH_INTERVAL[isAccepting ? 'whileAccepting' : 'usual']) this.#startBatch();
+    if (sinceBatch >= HANDSHAKE_BATCH_INTERVAL[isAccepting ? 'whileAccepting' : 'usual']) this.#startBatch();
     else setImmediate(() => this.#afterIteration(sinceBatch + 1));
   }
 }

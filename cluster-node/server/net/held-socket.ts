@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 const HELD_BYTES = 256 * 1024;
 
 /** How long what passes now is held, in milliseconds. Infinity: until a change says otherwise. */
-export type Hold = (direction: 'in' | 'out') => number;
+export type SocketDelay = (direction: 'in' | 'out') => number;
 
 interface Waiting {
   dueMs: number;
@@ -69,7 +69,7 @@ class Lane {
 }
 
 /** Returns a function to call when `hold` may have become shorter. */
-export function holdSocket(socket: Socket, hold: Hold): () => void {
+export function delaySocket(socket: Socket, hold: SocketDelay): () => void {
   const [input, output] = [new Lane(() => hold('in')), new Lane(() => hold('out'))];
   holdInput(socket, input);
   holdOutput(socket, output);

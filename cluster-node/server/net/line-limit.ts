@@ -2,7 +2,7 @@
  * Rate-limits log lines that an outsider can trigger at will: at most `atMost` lines in `perMs`; the rest are only
  * counted.
  */
-export class LineLimit {
+export class LogRateLimiter {
   readonly #atMost: number;
   readonly #perMs: number;
   readonly #now: () => number;

@@ -1,6 +1,6 @@
 /** Listens on a port, with errors that say what to do. */
 import type { Server } from 'node:net';
-import { isUnresolved, systemErrorOf } from '../../shared/contract/common/system-error.ts';
+import { isDnsFailure, systemErrorOf } from '../../shared/contract/common/system-error.ts';
 
 /** Another process has the port, or this host does not have the address. */
 export class ListenError extends Error {
@@ -27,7 +27,7 @@ export function listenOn(
 const fields = { peer: 'peerPort', client: 'clientPort', metrics: 'listenMetrics' };
 
 /** Names the port's purpose and the next step in place of a bare EADDRINUSE. Other errors pass unchanged. */
-export async function explainListen<T>(
+export async function explainListenError<T>(
   { purpose, host, port }: { purpose: keyof typeof fields; host: string; port: number },
   listening: Promise<T>,
 ): Promise<T> {
@@ -41,7 +41,7 @@ export async function explainListen<T>(
         `the ${purpose} port ${host}:${port} is in use by another process; stop it or choose another ${field}`,
         { cause: error },
       );
-    if (isUnresolved(systemErrorOf(error)))
+    if (isDnsFailure(systemErrorOf(error)))
       throw new ListenError(`cannot listen on ${host}:${port} (${code}); make that name resolve on this host`, {
         cause: error,
       });

@@ -6,7 +6,7 @@
  */
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { Server, Socket } from 'node:net';
-import { addressOf } from './address.ts';
+import { remoteAddressOf } from './address.ts';
 
 /** Identifies a connection both before and after the TLS handshake. */
 interface RemoteEnd {
@@ -19,19 +19,19 @@ interface TurnedAway {
   readonly bytesRead: number;
 }
 
-export interface NewcomersOptions {
+export interface PendingConnectionsOptions {
   readonly atMost: number;
   /** Time allowed from connecting until `admit`. */
   readonly deadlineMs: number;
   readonly onTurnedAway?: (remoteAddress: string, reason: string, how: TurnedAway) => void;
 }
 
-export class Newcomers {
-  readonly #options: NewcomersOptions;
+export class PendingConnections {
+  readonly #options: PendingConnectionsOptions;
   readonly #waiting = new Map<string, { readonly socket: Socket; readonly deadline: NodeJS.Timeout }>();
   readonly #closed = new WeakSet<Socket>();
 
-  constructor(server: Server, options: NewcomersOptions) {
+  constructor(server: Server, options: PendingConnectionsOptions) {
     this.#options = options;
     server.on('connection', (socket) => this.#watch(socket));
   }
@@ -60,20 +60,20 @@ export class Newcomers {
     const { atMost, deadlineMs } = this.#options;
     const [oldest] = this.#waiting.keys();
     if (oldest !== undefined && this.#waiting.size >= atMost)
-      this.#turnAway(oldest, 'overLimit', `more than ${atMost} at once`);
+      this.#reject(oldest, 'overLimit', `more than ${atMost} at once`);
     const late = (): void =>
-      this.#turnAway(name, 'slow', `it did not show who it is within ${formatDuration(deadlineMs)}`);
+      this.#reject(name, 'slow', `it did not show who it is within ${formatDuration(deadlineMs)}`);
     this.#waiting.set(name, { socket, deadline: setTimeout(late, deadlineMs).unref() });
     socket.on('close', () => {
       if (this.#waiting.get(name)?.socket === socket) this.#forget(name);
     });
   }
 
-  #turnAway(name: string, kind: TurnedAway['kind'], reason: string): void {
+  #reject(name: string, kind: TurnedAway['kind'], reason: string): void {
     const socket = this.#waiting.get(name)?.socket;
     this.#forget(name);
     if (socket === undefined) return;
-    this.#options.onTurnedAway?.(addressOf(socket), reason, { kind, bytesRead: socket.bytesRead });
+    this.#options.onTurnedAway?.(remoteAddressOf(socket), reason, { kind, bytesRead: socket.bytesRead });
     this.#closed.add(socket);
     socket.destroy();
   }

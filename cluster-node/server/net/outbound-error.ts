@@ -1,17 +1,17 @@
 /** Why a service outside the cluster was not reached. Node's own messages recommend its flags, so only codes are read. */
-import type { OutboundCause } from '../../shared/contract/services/outbound.ts';
+import type { OutboundFailureCause } from '../../shared/contract/services/outbound.ts';
 
 /** Its message is a clause that follows the service's name, and holds no secret. */
 export class OutboundError extends Error {
-  readonly kind: OutboundCause;
+  readonly kind: OutboundFailureCause;
 
-  constructor(kind: OutboundCause, message: string) {
+  constructor(kind: OutboundFailureCause, message: string) {
     super(message);
     this.kind = kind;
   }
 }
 
-const causes: readonly (readonly [codes: RegExp, kind: OutboundCause, words: string])[] = [
+const causes: readonly (readonly [codes: RegExp, kind: OutboundFailureCause, words: string])[] = [
   [/^(ENOTFOUND|EAI_)/, 'unknownName', 'its host name does not resolve'],
   [/^E(HOSTUNREACH|NETUNREACH|TIMEDOUT)$/, 'unreachable', 'it is unreachable'],
   [/^ECONNREFUSED$/, 'refused', 'it refused the connection'],

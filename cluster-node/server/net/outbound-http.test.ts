@@ -4,12 +4,16 @@ import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, connect, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { clientApiLeaf, createAuthority, issue } from '../../../electron/engine/state/certificates/certificates.ts';
+import {
+  clientApiLeafRequest,
+  createAuthority,
+  issueCertificate,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 import { type OutboundRequest, outboundRequest } from './outbound-http.ts';
-import { takesProxy } from './proxy-exceptions.ts';
+import { shouldUseProxy } from './proxy-exceptions.ts';
 
 const authority = await createAuthority('c-1', Date.now());
-const leaf = await issue(authority, clientApiLeaf('n-1', '127.0.0.1'), Date.now());
+const leaf = await issueCertificate(authority, clientApiLeafRequest('n-1', '127.0.0.1'), Date.now());
 const ca = authority.certificate;
 
 async function listen(server: Server): Promise<number> {
@@ -83,5 +87,5 @@ test.for([
   ['fd00::443', '[fd00::443]', false],
   ['example.org', 'localhost', false],
 ] as const)('with the exception %s, %s takes the proxy: %s', ([exception, host, takes]) => {
-  expect(takesProxy(new URL(`https://${host}`), { url: 'http://proxy:3128', except: [exception] })).toBe(takes);
+  expect(shouldUseProxy(new URL(`https://${host}`), { url: 'http://proxy:3128', except: [exception] })).toBe(takes);
 });

@@ -9,10 +9,10 @@ import { pipeline } from 'node:stream/promises';
 import { connect as connectTls, getCACertificates } from 'node:tls';
 import { urlToHttpOptions } from 'node:url';
 import { callbackify } from 'node:util';
-import type { ReachedProxy } from '../../shared/contract/services/outbound.ts';
+import type { ProxyWithLogin } from '../../shared/contract/services/outbound.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { OutboundError, outboundErrorOf } from './outbound-error.ts';
-import { endpointOf, takesProxy } from './proxy-exceptions.ts';
+import { endpointOf, shouldUseProxy } from './proxy-exceptions.ts';
 
 export interface OutboundRequest {
   readonly method: string;
@@ -23,7 +23,7 @@ export interface OutboundRequest {
   readonly body?: AsyncIterable<Uint8Array> | Iterable<Uint8Array> | undefined;
   /** Authorities as PEM, trusted instead of the public ones. */
   readonly ca?: string | undefined;
-  readonly proxy?: ReachedProxy | undefined;
+  readonly proxy?: ProxyWithLogin | undefined;
   /** Time for the connection, the tunnel and TLS together. Default: 10 s. */
   readonly connectMs?: number;
   /** The longest time without a byte afterwards, also within the answer's body. Default: 30 s. */
@@ -37,7 +37,7 @@ export interface OutboundRequest {
 
 type Route = Pick<OutboundRequest, 'proxy' | 'ca' | 'connectMs' | 'signal'>;
 
-const proxyFor = (url: URL, { proxy }: Route) => (proxy && takesProxy(url, proxy) ? proxy : undefined);
+const proxyFor = (url: URL, { proxy }: Route) => (proxy && shouldUseProxy(url, proxy) ? proxy : undefined);
 
 /** Keeps connections to one origin open for further requests. Idle connections do not keep the process alive. */
 export function connectionPool(url: URL, route: Route): Agent {
@@ -134,7 +134,10 @@ async function open(url: URL, { proxy, ca, connectMs = 10_000, signal: cancelled
   }
 }
 
-async function tunnel(socket: Socket, { url, proxy, signal }: { url: URL; proxy: ReachedProxy; signal: AbortSignal }) {
+async function tunnel(
+  socket: Socket,
+  { url, proxy, signal }: { url: URL; proxy: ProxyWithLogin; signal: AbortSignal },
+) {
   const path = `${url.hostname}:${endpointOf(url).port}`;
   const headers = { Host: path, Connection: 'keep-alive', ...loginAt(proxy) };
   const sent = request({ method: 'CONNECT', path, headers, createConnection: () => socket });
@@ -143,12 +146,12 @@ async function tunnel(socket: Socket, { url, proxy, signal }: { url: URL; proxy:
   if (statusCode < 200 || statusCode > 299) throw refusalBy(proxy, statusCode);
 }
 
-function loginAt({ user, password = '' }: ReachedProxy): OutgoingHttpHeaders {
+function loginAt({ user, password = '' }: ProxyWithLogin): OutgoingHttpHeaders {
   if (user === undefined) return {};
   return { 'Proxy-Authorization': `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` };
 }
 
-function refusalBy({ url, user }: ReachedProxy, status: number): OutboundError {
+function refusalBy({ url, user }: ProxyWithLogin, status: number): OutboundError {
   const saying = (words: string) => `the proxy ${url} ${words} (HTTP status ${status})`;
   // Tinyproxy answers a wrong password with 401.
   if (status === 407 || status === 401)

@@ -4,7 +4,7 @@ import type { ProxySettings } from '../../shared/contract/services/outbound.ts';
 
 const LOOPBACK = ['localhost', '127.0.0.0/8', '::1'];
 
-export function takesProxy(url: URL, proxy: ProxySettings): boolean {
+export function shouldUseProxy(url: URL, proxy: ProxySettings): boolean {
   const isLoopback = (one: URL) => LOOPBACK.some((exception) => covers(exception, one));
   // A proxy on another host would connect to itself.
   if (isLoopback(url) && !isLoopback(new URL(proxy.url))) return false;

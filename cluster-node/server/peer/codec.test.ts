@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Entry, FaultySlot, PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
+import type { PaxosEntry, FaultySlot, PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
 import { FrameError } from './byte-cursor.ts';
-import { decodeFrame, encodeFrame, FRAME_LENGTH_BYTES, type Frame, MAX_FRAME_BYTES } from './codec.ts';
+import { decodeFrame, encodeFrame, FRAME_LENGTH_BYTES, type PeerFrame, MAX_FRAME_BYTES } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 
 /** mulberry32: small, and the same everywhere. */
@@ -34,7 +34,7 @@ class Draw {
   flag(): boolean {
     return this.next() < 0.5;
   }
-  entries(): Entry[] {
+  entries(): PaxosEntry[] {
     return Array.from({ length: this.below(5) }, () => ({
       slot: Math.max(1, this.integer()),
       ballot: this.integer(),
@@ -107,7 +107,7 @@ const messages: ((draw: Draw) => PeerMessage)[] = [
   (d) => ({ kind: 'transferLeadership', ballot: d.integer() }),
 ];
 
-const bodyOf = (frame: Frame) => encodeFrame(frame).subarray(FRAME_LENGTH_BYTES);
+const bodyOf = (frame: PeerFrame) => encodeFrame(frame).subarray(FRAME_LENGTH_BYTES);
 
 /** Any other error than FrameError passes and fails the test. */
 function decodesOrIsRefused(body: Buffer): boolean {
@@ -127,7 +127,7 @@ test('every message comes back as it was sent', () => {
       expect(decodeFrame(bodyOf(message)), `seed ${seed}`).toEqual(message);
     }
   }
-  const hello: Frame = {
+  const hello: PeerFrame = {
     kind: 'hello',
     protocolVersion: 1,
     clusterId: 'c-1',
@@ -139,7 +139,7 @@ test('every message comes back as it was sent', () => {
     incarnation: '0123456789abcdef',
     syncedUpTo: 70_000,
   };
-  const digest: Frame = { kind: 'stateDigest', of: 'content', slot: 2048, digest: '0123456789abcdef' };
+  const digest: PeerFrame = { kind: 'stateDigest', of: 'content', slot: 2048, digest: '0123456789abcdef' };
   for (const frame of [
     hello,
     digest,
@@ -191,12 +191,14 @@ test('numbers out of their range are not sent', () => {
 
 test('a stream is cut into the same frames wherever it is broken', () => {
   const draw = new Draw(11);
-  const frames = Array.from({ length: 40 }, () => (messages[draw.below(messages.length)] as (d: Draw) => Frame)(draw));
+  const frames = Array.from({ length: 40 }, () =>
+    (messages[draw.below(messages.length)] as (d: Draw) => PeerFrame)(draw),
+  );
   const stream = Buffer.concat(frames.map(encodeFrame));
   for (let seed = 1; seed <= 50; seed++) {
     const cut = new Draw(seed);
     const splitter = new FrameSplitter();
-    const seen: Frame[] = [];
+    const seen: PeerFrame[] = [];
     for (let at = 0; at < stream.length; ) {
       const end = Math.min(stream.length, at + 1 + cut.below(200));
       for (const body of splitter.push(stream.subarray(at, end))) seen.push(decodeFrame(body));
@@ -215,7 +217,7 @@ test.each([1000, 16_384, 70_001])(
     const request = { origin: 1, boot: 1, sequence: 1 };
     const stream = Buffer.concat(values.map((value) => encodeFrame({ kind: 'forward', request, value, hops: 0 })));
     const splitter = new FrameSplitter();
-    const seen: Frame[] = [];
+    const seen: PeerFrame[] = [];
     for (let at = 0; at < stream.length; at += step)
       seen.push(...splitter.push(stream.subarray(at, at + step)).map(decodeFrame));
     const areIntact = seen.map((frame, at) => frame.kind === 'forward' && values[at]?.equals(frame.value));
@@ -231,7 +233,7 @@ test('a frame that is empty or too long ends the stream', () => {
   }
 });
 
-test.each<[Frame, string]>([
+test.each<[PeerFrame, string]>([
   [{ kind: 'prepare', ballot: 2051, configId: 1, fromSlot: 7 }, '04030800000000000001000000000000000700000000000000'],
   [
     { kind: 'heartbeatReply', sequence: 9, promised: 2051, decidedUpTo: 6, confirms: true },

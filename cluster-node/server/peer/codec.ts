@@ -5,7 +5,7 @@
  */
 import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
-import type { Entry, FaultySlot, NodeHealth, PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
+import type { PaxosEntry, FaultySlot, NodeHealth, PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
 import { allocateValue } from '../../shared/basics/value-memory.ts';
 import { ByteReader, ByteWriter, FrameError } from './byte-cursor.ts';
 
@@ -20,14 +20,14 @@ const MAX_MEMBER_SLOT = 1023;
 const UNUSED = 0;
 
 /** First frame of both sides. */
-export interface Hello {
+export interface HelloFrame {
   readonly kind: 'hello';
   readonly protocolVersion: number;
   readonly clusterId: string;
   readonly nodeId: string;
   readonly memberSlot: number;
   /** What the connection is for. A snapshot connection continues with the frames of snapshot-frames.ts. */
-  readonly purpose: Purpose;
+  readonly purpose: ConnectionPurpose;
   /** Where the sender listens, so that a node that has not heard of it yet can answer. */
   readonly address: string;
   readonly peerPort: number;
@@ -38,10 +38,14 @@ export interface Hello {
 }
 
 /** The first frame that this node sends on every message connection. */
-export function helloOf(
+export function createHelloFrame(
   { nodeId, memberSlot, address, peerPort }: MemberAddress,
-  { clusterId, incarnation, log }: Pick<Hello, 'clusterId' | 'incarnation'> & { log: Pick<Hello, 'syncedUpTo'> },
-): Hello {
+  {
+    clusterId,
+    incarnation,
+    log,
+  }: Pick<HelloFrame, 'clusterId' | 'incarnation'> & { log: Pick<HelloFrame, 'syncedUpTo'> },
+): HelloFrame {
   const fixed = { kind: 'hello', protocolVersion: PEER_PROTOCOL_VERSION, purpose: 'messages' } as const;
   return {
     ...fixed,
@@ -58,7 +62,7 @@ export function helloOf(
   };
 }
 
-export type Purpose = 'messages' | 'snapshot';
+export type ConnectionPurpose = 'messages' | 'snapshot';
 /** Digest of the sender's state at an agreed slot. It is not a Paxos message; see server/state/state-audit.ts. */
 export interface DigestFrame {
   readonly kind: 'stateDigest';
@@ -68,7 +72,7 @@ export interface DigestFrame {
   readonly digest: string;
 }
 /** The last frame that the accepting side sends before it closes a connection. */
-export interface Refused {
+export interface RefusedFrame {
   readonly kind: 'refused';
   readonly reason: string;
   /** OpenSSL's code, if the certificate was refused. Releases before `certificateErrors` cannot decode this field. */
@@ -86,7 +90,7 @@ export interface Ping {
 export interface Pong {
   readonly kind: 'pong';
 }
-export type Frame = Hello | Refused | Ping | Pong | DigestFrame | MemberCallFrame | PeerMessage;
+export type PeerFrame = HelloFrame | RefusedFrame | Ping | Pong | DigestFrame | MemberCallFrame | PeerMessage;
 
 const types = [
   'hello',
@@ -109,16 +113,16 @@ const types = [
   'transferLeadership',
   'stateDigest',
   'memberCall',
-] as const satisfies readonly Frame['kind'][];
-const typeOf = new Map<Frame['kind'], number>(types.map((kind, index) => [kind, index]));
+] as const satisfies readonly PeerFrame['kind'][];
+const typeOf = new Map<PeerFrame['kind'], number>(types.map((kind, index) => [kind, index]));
 const refusals = ['notLeader', 'busy'] as const;
-const purposes = ['messages', 'snapshot'] as const satisfies readonly Purpose[];
+const purposes = ['messages', 'snapshot'] as const satisfies readonly ConnectionPurpose[];
 const ADDRESS = /^[A-Za-z0-9._:%-]{1,253}$/;
 const INCARNATION = /^[0-9a-f]{16}$/;
 const digestKinds = ['changes', 'content'] as const;
 
 /** The whole frame. Throws RangeError when a field is out of its range or the frame too long. */
-export function encodeFrame(frame: Frame): Buffer {
+export function encodeFrame(frame: PeerFrame): Buffer {
   const writer = new ByteWriter(FRAME_LENGTH_BYTES).u8(typeOf.get(frame.kind) as number);
   writeFields(writer, frame);
   const bytes = writer.finish();
@@ -129,7 +133,7 @@ export function encodeFrame(frame: Frame): Buffer {
 }
 
 /** Inverse of `encodeFrame`, given the frame without its length. Throws FrameError, whatever the bytes. */
-export function decodeFrame(body: Buffer): Frame {
+export function decodeFrame(body: Buffer): PeerFrame {
   const reader = new ByteReader(body);
   const type = reader.u8();
   const kind = types[type];
@@ -139,7 +143,7 @@ export function decodeFrame(body: Buffer): Frame {
   return frame;
 }
 
-function writeFields(writer: ByteWriter, frame: Frame): void {
+function writeFields(writer: ByteWriter, frame: PeerFrame): void {
   switch (frame.kind) {
     case 'hello':
       writer.u16(frame.protocolVersion).text(frame.clusterId).text(frame.nodeId).u16(frame.memberSlot);
@@ -217,7 +221,7 @@ function writeFields(writer: ByteWriter, frame: Frame): void {
   }
 }
 
-function readFields(reader: ByteReader, kind: Frame['kind']): Frame {
+function readFields(reader: ByteReader, kind: PeerFrame['kind']): PeerFrame {
   switch (kind) {
     case 'hello':
       return {
@@ -310,20 +314,20 @@ function readFields(reader: ByteReader, kind: Frame['kind']): Frame {
   }
 }
 
-function skipUnused(reader: ByteReader, frame: Frame): Frame {
+function skipUnused(reader: ByteReader, frame: PeerFrame): PeerFrame {
   reader.integer();
   return frame;
 }
 
-function writeEntries(writer: ByteWriter, entries: readonly Entry[]): void {
+function writeEntries(writer: ByteWriter, entries: readonly PaxosEntry[]): void {
   writer
     .u32(entries.length)
     .reserve(entries.reduce((bytes, { value }) => bytes + ENTRY_HEADER_BYTES + value.length, 0));
   for (const { slot, ballot, digest, value } of entries) writer.integer(slot).integer(ballot).u32(digest).bytes(value);
 }
 
-function readEntries(reader: ByteReader): Entry[] {
-  const entries: Entry[] = [];
+function readEntries(reader: ByteReader): PaxosEntry[] {
+  const entries: PaxosEntry[] = [];
   for (let left = reader.count(ENTRY_HEADER_BYTES); left > 0; left--) {
     const slot = reader.integer();
     if (slot === 0) throw new FrameError('an entry has slot 0');

@@ -1,9 +1,9 @@
 /** Identifies the other end: the node id is in the certificate as the URI `synod:<nodeId>` (SAN). */
 import { X509Certificate } from 'node:crypto';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
-import type { TlsTexts } from '../net/current-tls.ts';
+import type { TlsPems } from '../net/current-tls.ts';
 
-export type PeerTls = TlsTexts;
+export type PeerTls = TlsPems;
 
 /** The DER that precedes the authority key identifier in Synod's certificates. Node has no accessor for it. */
 const BEFORE_CA_KEY_ID = Buffer.from('0603551d23041830168014', 'hex');

@@ -7,25 +7,25 @@
 import type { Socket } from 'node:net';
 import type tls from 'node:tls';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import { supersedes } from '../../shared/contract/cluster/generation.ts';
+import { isLaterGeneration } from '../../shared/contract/cluster/generation.ts';
 import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { createTlsServer } from '../net/current-tls.ts';
 import { listenOn } from '../net/listen.ts';
-import { Newcomers } from '../net/newcomers.ts';
+import { PendingConnections } from '../net/newcomers.ts';
 import { refusalOfCertificate } from './certificate-refusal.ts';
-import { decodeFrame, type DigestFrame, encodeFrame, type Frame, type Hello } from './codec.ts';
+import { decodeFrame, type DigestFrame, encodeFrame, type PeerFrame, type HelloFrame } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 import { type PeerTls, peerNodeIds } from './identity.ts';
 import { helloMismatch } from './outbound-link.ts';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
-import { BACKUPS_PROTOCOL, releaseAt, releaseOffer } from './release.ts';
+import { BACKUPS_PROTOCOL, negotiatedRelease, releaseAlpnOptions } from './release.ts';
 
 /** Timeout for handshake and hello together. */
 const HELLO_TIMEOUT_MS = 4000;
 /** Connections that have not sent a valid hello. A cluster has a handful of members. */
-const NEWCOMERS_AT_MOST = 64;
+const MAX_NEWCOMERS = 64;
 /** A peer pings twice a second; without that its connection is dead, whatever the kernel says. */
 const SILENCE_MS = 3000;
 const LAST_CHANCE_MS = 500;
@@ -51,15 +51,15 @@ interface Arrival {
 }
 
 export interface InboundServerOptions {
-  readonly hello: Hello;
+  readonly hello: HelloFrame;
   /** A node whose certificate is valid and names it has sent this hello, which is judged next. */
-  readonly onHello?: (hello: Hello) => void;
+  readonly onHello?: (hello: HelloFrame) => void;
   /** Whether nodes of earlier generations are told to stand down. Missing: they are. */
   readonly hasServed?: (() => boolean) | undefined;
   /** The sender of this hello, or a string with the reason to refuse it. Its certificate has been checked. */
-  readonly knownAs: (hello: Hello) => MemberAddress | string;
+  readonly knownAs: (hello: HelloFrame) => MemberAddress | string;
   /** Why this authenticated node must be refused; null if it is allowed. */
-  readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
+  readonly flawOf: (hello: HelloFrame, release: PeerRelease) => string | null;
   /**
    * Why a member with this many records on its disk must be disconnected; null if it may stay. Called in the order of
    * the member's reports.
@@ -67,7 +67,7 @@ export interface InboundServerOptions {
   readonly flawOfLog: (from: MemberSlot, syncedUpTo: number) => string | null;
   readonly tls: PeerTls;
   /** This member has connected and was accepted. */
-  readonly onWelcome: (from: MemberAddress, hello: Hello) => void;
+  readonly onWelcome: (from: MemberAddress, hello: HelloFrame) => void;
   /** A part of a large message has come. */
   readonly onArriving?: (from: MemberSlot) => void;
   readonly onMessage: (
@@ -86,7 +86,7 @@ export interface InboundServerOptions {
 export class InboundServer {
   readonly #options: InboundServerOptions;
   readonly #server: tls.Server;
-  readonly #newcomers: Newcomers;
+  readonly #newcomers: PendingConnections;
   readonly #sockets = new Set<tls.TLSSocket>();
   readonly #byMember = new Map<MemberSlot, tls.TLSSocket>();
   readonly #pongedAtMs = new WeakMap<tls.TLSSocket, number>();
@@ -96,7 +96,7 @@ export class InboundServer {
     this.#server = createTlsServer(
       options.tls,
       {
-        ALPNProtocols: [BACKUPS_PROTOCOL, ...releaseOffer.ALPNProtocols],
+        ALPNProtocols: [BACKUPS_PROTOCOL, ...releaseAlpnOptions.ALPNProtocols],
         requestCert: true,
         // Unauthorized peers are refused in #accept, where the reason can be sent and logged; node:tls would drop the
         // connection silently.
@@ -106,8 +106,8 @@ export class InboundServer {
       },
       (socket) => this.#accept(socket),
     );
-    this.#newcomers = new Newcomers(this.#server, {
-      atMost: NEWCOMERS_AT_MOST,
+    this.#newcomers = new PendingConnections(this.#server, {
+      atMost: MAX_NEWCOMERS,
       deadlineMs: HELLO_TIMEOUT_MS,
       onTurnedAway: options.onRefused,
     });
@@ -177,7 +177,7 @@ export class InboundServer {
 
   /** A peer sends its hello only if it accepts this node's certificate. The deadline for newcomers ends a silent one. */
   #refuseCertificate(socket: tls.TLSSocket): void {
-    const refusal = refusalOfCertificate(String(socket.authorizationError), releaseAt(socket));
+    const refusal = refusalOfCertificate(String(socket.authorizationError), negotiatedRelease(socket));
     const claimed = peerNodeIds(socket);
     this.#options.onRefused(socket.remoteAddress ?? 'unknown address', refusal.reason);
     socket.end(encodeFrame(refusal));
@@ -194,7 +194,7 @@ export class InboundServer {
   }
 
   /** Returns the connecting member. Throws Refusal if it is not allowed. */
-  #welcome(socket: tls.TLSSocket, frame: Frame): MemberAddress {
+  #welcome(socket: tls.TLSSocket, frame: PeerFrame): MemberAddress {
     const { hello, knownAs, flawOf } = this.#options;
     if (frame.kind !== 'hello') throw new Refusal(`a ${frame.kind} came before the hello`);
     const claimed = peerNodeIds(socket);
@@ -202,7 +202,7 @@ export class InboundServer {
       throw new Refusal(`says it is ${frame.nodeId} but its certificate is for ${claimed.join(', ') || 'no node'}`);
     const { protocolVersion, clusterId } = hello;
     this.#options.onHello?.(frame);
-    if (supersedes(clusterId, frame.clusterId)) {
+    if (isLaterGeneration(clusterId, frame.clusterId)) {
       // Our hello tells a former member that it must stand down. Until we have served, it may be the real cluster.
       if (this.#options.hasServed?.() ?? true) socket.write(encodeFrame(hello));
       throw new Refusal(`${frame.nodeId} belongs to the cluster as it was before it was recovered or restored`);
@@ -211,7 +211,8 @@ export class InboundServer {
     if (mismatch !== null) throw new Refusal(mismatch);
     const peer = knownAs(frame);
     if (typeof peer === 'string') throw new Refusal(peer);
-    const other = helloMismatch(frame, { ...frame, memberSlot: peer.memberSlot }) ?? flawOf(frame, releaseAt(socket));
+    const other =
+      helloMismatch(frame, { ...frame, memberSlot: peer.memberSlot }) ?? flawOf(frame, negotiatedRelease(socket));
     if (other !== null) throw new Refusal(other);
     if (frame.purpose === 'messages') {
       this.#checkLog(peer.memberSlot, frame);
@@ -224,7 +225,7 @@ export class InboundServer {
     return peer;
   }
 
-  #checkLog(member: MemberSlot, { syncedUpTo }: Pick<Hello, 'syncedUpTo'>): void {
+  #checkLog(member: MemberSlot, { syncedUpTo }: Pick<HelloFrame, 'syncedUpTo'>): void {
     const flaw = this.#options.flawOfLog(member, syncedUpTo);
     if (flaw !== null) throw new Refusal(flaw);
   }
@@ -239,7 +240,7 @@ export class InboundServer {
     }, PONG_DELAY_MS).unref();
   }
 
-  #onFrame(socket: tls.TLSSocket, member: MemberSlot, arrival: Arrival & { frame: Frame }): void {
+  #onFrame(socket: tls.TLSSocket, member: MemberSlot, arrival: Arrival & { frame: PeerFrame }): void {
     const { frame } = arrival;
     if (frame.kind === 'ping') {
       this.#checkLog(member, frame);

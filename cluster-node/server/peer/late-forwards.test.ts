@@ -1,12 +1,16 @@
 /** Forwarded writes that have waited on their way between two real transports. */
 import { pino } from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import {
+  createAuthority,
+  issueCertificate,
+  peerLeafRequest,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../../test/fixtures/free-ports.ts';
 import { until } from '../../../test/fixtures/until.ts';
 import { PEER_PROTOCOL_VERSION } from './codec.ts';
 import { LinkFilter } from './link-filter.ts';
-import { Transport } from './transport.ts';
+import { PeerTransport } from './transport.ts';
 
 const address = '127.0.0.1';
 const clusterId = 'c-test0001';
@@ -30,7 +34,11 @@ async function connectedPair() {
   const abandoned = new Set<number>();
   const heard: string[] = [];
   const open = async (self: (typeof peers)[number]) => {
-    const { certificate: cert, key } = await issue(authority, peerLeaf(self.nodeId, address), Date.now());
+    const { certificate: cert, key } = await issueCertificate(
+      authority,
+      peerLeafRequest(self.nodeId, address),
+      Date.now(),
+    );
     const filter = new LinkFilter(self.memberSlot);
     const greeting = {
       protocolVersion: PEER_PROTOCOL_VERSION,
@@ -38,7 +46,7 @@ async function connectedPair() {
       incarnation: '0123456789abcdef',
       syncedUpTo: 0,
     };
-    const transport = new Transport({
+    const transport = new PeerTransport({
       hello: { ...self, ...greeting, kind: 'hello', purpose: 'messages' },
       storage: { foundUpTo: 0, votedUpTo: 0 },
       self,

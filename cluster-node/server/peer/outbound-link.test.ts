@@ -5,18 +5,18 @@ import tls from 'node:tls';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import {
   createAuthority,
-  issue,
+  issueCertificate,
   type KeyPair,
-  peerLeaf,
+  peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import type { SystemError } from '../../shared/contract/common/system-error.ts';
 import { CurrentTls } from '../net/current-tls.ts';
-import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from './codec.ts';
+import { encodeFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from './codec.ts';
 import { OutboundLink } from './outbound-link.ts';
-import { ToldLength } from './told-length.ts';
+import { ReportedLogLength } from './told-length.ts';
 
 const peer = { memberSlot: 2, nodeId: 'n-peer0001', address: '127.0.0.1', peerPort: 1 };
-const hello: Hello = {
+const hello: HelloFrame = {
   ...peer,
   kind: 'hello',
   protocolVersion: PEER_PROTOCOL_VERSION,
@@ -27,7 +27,11 @@ const hello: Hello = {
 };
 
 async function textsOf(signer: KeyPair, ...trusted: KeyPair[]) {
-  const { certificate: cert, key } = await issue(signer, peerLeaf(peer.nodeId, peer.address), Date.now());
+  const { certificate: cert, key } = await issueCertificate(
+    signer,
+    peerLeafRequest(peer.nodeId, peer.address),
+    Date.now(),
+  );
   return { ca: trusted.map(({ certificate }) => certificate).join(''), cert, key };
 }
 
@@ -45,7 +49,7 @@ it("stays through a renewal and a new authority, and ends when the peer's is wit
   const withdrawal = await textsOf(next, next);
   const [up, down] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
   const link = new OutboundLink({
-    length: new ToldLength({ foundUpTo: 0, votedUpTo: 0 }),
+    length: new ReportedLogLength({ foundUpTo: 0, votedUpTo: 0 }),
     peer: { ...peer, name: 'node-2', clientPort: 1, peerPort: (server.address() as AddressInfo).port },
     hello: { ...hello, nodeId: 'n-self0001', memberSlot: 1 },
     flawOf: () => null,
@@ -83,10 +87,10 @@ it('tells of a name that does not resolve, until the link is closed', async () =
     );
   });
   onTestFinished(() => lookup.mockRestore());
-  const told: (SystemError | null)[] = [];
+  const reported: (SystemError | null)[] = [];
   const first = Promise.withResolvers<number>();
   const link = new OutboundLink({
-    length: new ToldLength({ foundUpTo: 0, votedUpTo: 0 }),
+    length: new ReportedLogLength({ foundUpTo: 0, votedUpTo: 0 }),
     peer: { ...peer, name: 'node-2', clientPort: 1, address: 'localhost' },
     hello,
     flawOf: () => null,
@@ -94,10 +98,10 @@ it('tells of a name that does not resolve, until the link is closed', async () =
     onUp: () => undefined,
     onDown: () => undefined,
     onFailure: () => undefined,
-    onUnresolved: (error) => first.resolve(told.push(error)),
+    onUnresolved: (error) => first.resolve(reported.push(error)),
   });
   link.open();
   await first.promise;
   link.close();
-  expect(told).toEqual([{ code: 'ENOTFOUND', address: 'localhost' }, null]);
+  expect(reported).toEqual([{ code: 'ENOTFOUND', address: 'localhost' }, null]);
 });

@@ -6,21 +6,21 @@
 import { isIP } from 'node:net';
 import type tls from 'node:tls';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
-import { isRefusal, LINK_FLAW_AGAIN_MS, type LinkFlaw } from '../../shared/contract/cluster/link-flaws.ts';
+import { isRefusal, LINK_PROBLEM_REPEAT_MS, type LinkProblem } from '../../shared/contract/cluster/link-flaws.ts';
 import type { RequestId } from '../../shared/contract/cluster/peer.ts';
 import { connectTls } from '../net/current-tls.ts';
-import { flawInRefusal, flawOfCertificate } from './certificate-refusal.ts';
-import { decodeFrame, encodeFrame, type Frame, type Hello } from './codec.ts';
+import { linkProblemOfRefusal, linkProblemOfCertificate } from './certificate-refusal.ts';
+import { decodeFrame, encodeFrame, type PeerFrame, type HelloFrame } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 import { checkNodeIdentity, foreignCaOf, type PeerTls } from './identity.ts';
 import { OutboundQueue } from './outbound-queue.ts';
-import { isAtLeast, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
-import { PageUnderWay } from './page-under-way.ts';
-import { releaseAt, releaseOffer } from './release.ts';
+import { supportsFeature, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import { InFlightPage } from './page-under-way.ts';
+import { negotiatedRelease, releaseAlpnOptions } from './release.ts';
 import { smallPacketsPass } from './small-packets.ts';
-import type { ToldLength } from './told-length.ts';
+import type { ReportedLogLength } from './told-length.ts';
 import {
-  isUnresolved,
+  isDnsFailure,
   LOOKUP_TIMEOUT,
   type SystemError,
   systemErrorOf,
@@ -46,12 +46,12 @@ export interface PeerAddress extends MemberAddress {
 
 export interface OutboundLinkOptions {
   readonly peer: PeerAddress;
-  readonly hello: Hello;
-  readonly length: ToldLength;
+  readonly hello: HelloFrame;
+  readonly length: ReportedLogLength;
   /** The node answered with this hello, which is judged next. */
-  readonly onHello?: (hello: Hello) => void;
+  readonly onHello?: (hello: HelloFrame) => void;
   /** Why the node that answered with this hello must be refused; null if it is fine. */
-  readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
+  readonly flawOf: (hello: HelloFrame, release: PeerRelease) => string | null;
   readonly tls: PeerTls;
   /** Asked when a forwarded request is about to be written to the socket. */
   readonly isAbandoned?: ((request: RequestId) => boolean) | undefined;
@@ -60,19 +60,19 @@ export interface OutboundLinkOptions {
   readonly onDown: (reason: string) => void;
   /** The peer cannot be reached, or refuses this node: reported when the reason changes. */
   readonly onFailure: (reason: string) => void;
-  /** The peer answers, but the connection fails. Repeated every `LINK_FLAW_AGAIN_MS`. */
-  readonly onFlaw?: (flaw: LinkFlaw, reason: string) => void;
+  /** The peer answers, but the connection fails. Repeated every `LINK_PROBLEM_REPEAT_MS`. */
+  readonly onFlaw?: (flaw: LinkProblem, reason: string) => void;
   /** The peer's name does not resolve. null: that no longer keeps the link down. */
   readonly onUnresolved?: (error: SystemError | null) => void;
 }
 
 export class OutboundLink {
-  readonly page = new PageUnderWay();
+  readonly page = new InFlightPage();
   /** Why the last attempt was refused. null: it succeeded, or failed in another way. */
-  refusal: LinkFlaw | null = null;
+  refusal: LinkProblem | null = null;
   /** See `PeerRefusal`. From the last completed handshake. */
   foreignCa: string | undefined;
-  #attemptRefusal: LinkFlaw | null = null;
+  #attemptRefusal: LinkProblem | null = null;
   readonly #options: OutboundLinkOptions;
   readonly #queue = new OutboundQueue();
   #socket: tls.TLSSocket | null = null;
@@ -166,7 +166,7 @@ export class OutboundLink {
     const { peer, tls: keys, hello } = this.#options;
     const { address, peerPort } = this.#isAtBefore ? (peer.before ?? peer) : peer;
     const socket = connectTls(keys, {
-      ...releaseOffer,
+      ...releaseAlpnOptions,
       host: address,
       port: peerPort,
       minVersion: 'TLSv1.3',
@@ -178,7 +178,7 @@ export class OutboundLink {
     let unresolved: SystemError | null = isIP(address) === 0 ? { code: LOOKUP_TIMEOUT, address } : null;
     socket.once('lookup', (error) => {
       const failure = systemErrorOf(error);
-      unresolved = failure && isUnresolved(failure) ? failure : null;
+      unresolved = failure && isDnsFailure(failure) ? failure : null;
     });
     socket.setNoDelay(true);
     const guard = setTimeout(() => {
@@ -224,7 +224,7 @@ export class OutboundLink {
     socket.on('error', (error) => {
       const { code } = error as NodeJS.ErrnoException;
       reason = error.message || String(code);
-      if (socket.authorizationError) this.#tellFlaw(flawOfCertificate(error), reason);
+      if (socket.authorizationError) this.#tellFlaw(linkProblemOfCertificate(error), reason);
       // Found by this end, or reported by the other.
       else if (code?.endsWith('BAD_RECORD_MAC')) this.#tellFlaw('corrupted', 'bytes were changed on the way');
     });
@@ -237,20 +237,23 @@ export class OutboundLink {
   }
 
   /** Why the connection must end, or null. */
-  #onFrame(frame: Frame, socket: tls.TLSSocket): string | null {
+  #onFrame(frame: PeerFrame, socket: tls.TLSSocket): string | null {
     if (frame.kind === 'pong' && this.#isUp) return null;
     if (frame.kind === 'refused')
-      return this.#tellFlaw(flawInRefusal(frame, releaseAt(socket)), `refused by the peer: ${frame.reason}`);
+      return this.#tellFlaw(
+        linkProblemOfRefusal(frame, negotiatedRelease(socket)),
+        `refused by the peer: ${frame.reason}`,
+      );
     if (frame.kind !== 'hello' || this.#isUp) return `an unexpected ${frame.kind}`;
     this.#options.onHello?.(frame);
     const mismatch = helloMismatch(frame, { ...this.#options.hello, ...pick(this.#options.peer) });
     if (mismatch !== null) return this.#tellFlaw('identity', mismatch);
-    const flaw = this.#options.flawOf(frame, releaseAt(socket));
+    const flaw = this.#options.flawOf(frame, negotiatedRelease(socket));
     if (flaw !== null) return this.#tellFlaw('data', flaw);
     this.#flawDueAtMs = 0;
     this.#isUp = true;
     this.refusal = null;
-    this.#takesPings = isAtLeast(releaseAt(socket), 'logReports');
+    this.#takesPings = supportsFeature(negotiatedRelease(socket), 'logReports');
     this.#options.length.onWelcome();
     this.#failures = 0;
     this.#lastFailure = '';
@@ -272,10 +275,10 @@ export class OutboundLink {
   }
 
   /** Returns the reason. */
-  #tellFlaw(flaw: LinkFlaw, reason: string): string {
+  #tellFlaw(flaw: LinkProblem, reason: string): string {
     if (isRefusal(flaw)) this.#attemptRefusal = flaw;
     if (performance.now() < this.#flawDueAtMs || this.#isClosed) return reason;
-    this.#flawDueAtMs = performance.now() + LINK_FLAW_AGAIN_MS;
+    this.#flawDueAtMs = performance.now() + LINK_PROBLEM_REPEAT_MS;
     this.#options.onFlaw?.(flaw, reason);
     return reason;
   }
@@ -311,14 +314,14 @@ function writeTogether(socket: tls.TLSSocket, frames: readonly Buffer[]): void {
   }
 }
 
-function pick({ nodeId, memberSlot }: MemberAddress): Pick<Hello, 'nodeId' | 'memberSlot'> {
+function pick({ nodeId, memberSlot }: MemberAddress): Pick<HelloFrame, 'nodeId' | 'memberSlot'> {
   return { nodeId, memberSlot };
 }
 
 /** The first field in which a hello differs from what it should be, in words; null when none does. */
 export function helloMismatch(
-  found: Hello,
-  wanted: Pick<Hello, 'protocolVersion' | 'clusterId' | 'nodeId' | 'memberSlot'>,
+  found: HelloFrame,
+  wanted: Pick<HelloFrame, 'protocolVersion' | 'clusterId' | 'nodeId' | 'memberSlot'>,
 ): string | null {
   for (const field of ['protocolVersion', 'clusterId', 'nodeId', 'memberSlot'] as const)
     if (found[field] !== wanted[field]) return `${field} is ${found[field]} there, ${wanted[field]} was expected`;

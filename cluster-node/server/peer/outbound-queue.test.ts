@@ -20,9 +20,9 @@ test('past its bound the queue drops heartbeats first, then the oldest', () => {
 test('frames leave in order, in pieces no larger than asked for unless one frame alone is', () => {
   const queue = new OutboundQueue();
   for (const size of [3, 3, 10, 1]) queue.push({ bytes: Buffer.alloc(size, size), isEssential: true });
-  const pieces: number[] = [];
-  while (!queue.isEmpty) pieces.push(Buffer.concat(queue.take(6)).length);
-  expect(pieces).toEqual([6, 10, 1]);
+  const chunks: number[] = [];
+  while (!queue.isEmpty) chunks.push(Buffer.concat(queue.take(6)).length);
+  expect(chunks).toEqual([6, 10, 1]);
 });
 
 test('one frame above the bound waits among the others, and a second is dropped', () => {

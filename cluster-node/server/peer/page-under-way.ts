@@ -13,7 +13,7 @@ const SLOW_MS = 1000;
 /** Heartbeats may have stopped, because the configuration has changed. */
 const FORGOTTEN_MS = 60_000;
 
-export class PageUnderWay {
+export class InFlightPage {
   /** `heartbeat`: the first one that was sent after it. */
   #page: { readonly fromSlot: Slot; readonly atMs: number; heartbeat: number | null } | null = null;
   #slowAtMs = Number.NEGATIVE_INFINITY;

@@ -18,11 +18,11 @@ const protocols = new Map<string, PeerRelease>([
 ]);
 
 /** TLS options for both ends of a connection. */
-export const releaseOffer = { ALPNProtocols: [...protocols.keys()] };
+export const releaseAlpnOptions = { ALPNProtocols: [...protocols.keys()] };
 
 /** Chosen instead by a connection that asks about backups (backups/exchange.ts). */
 export const BACKUPS_PROTOCOL = 'synod-backups';
 
-export function releaseAt({ alpnProtocol }: TLSSocket): PeerRelease {
+export function negotiatedRelease({ alpnProtocol }: TLSSocket): PeerRelease {
   return protocols.get(alpnProtocol || '') ?? 'first';
 }

@@ -2,12 +2,12 @@
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
-import { isAtLeast } from '../../shared/contract/cluster/peer-release.ts';
+import { supportsFeature } from '../../shared/contract/cluster/peer-release.ts';
 import { connectTls } from '../net/current-tls.ts';
 import { ArrivingFrames } from './arriving-frames.ts';
-import { decodeFrame, encodeFrame, type Hello } from './codec.ts';
+import { decodeFrame, encodeFrame, type HelloFrame } from './codec.ts';
 import { checkNodeIdentity, type PeerTls } from './identity.ts';
-import { releaseAt, releaseOffer } from './release.ts';
+import { negotiatedRelease, releaseAlpnOptions } from './release.ts';
 import { helloMismatch } from './outbound-link.ts';
 import { decodeSnapshotFrame, encodeSnapshotFrame, type SnapshotOffer } from './snapshot-frames.ts';
 
@@ -38,17 +38,17 @@ export class SnapshotFetchError extends Error {
 
 interface ConnectionOptions {
   readonly peer: MemberAddress;
-  readonly hello: Hello;
+  readonly hello: HelloFrame;
   readonly tls: PeerTls;
   readonly signal: AbortSignal;
 }
 
 /** Whether the peer advises a node that starts with this decided slot to fetch a snapshot. False after any failure. */
-export async function advisesFetch(decidedUpTo: Slot, options: ConnectionOptions): Promise<boolean> {
+export async function peerAdvisesSnapshot(decidedUpTo: Slot, options: ConnectionOptions): Promise<boolean> {
   const { socket, bodies, close } = connect(options);
   try {
     greet(await bodies.next(), options);
-    if (!isAtLeast(releaseAt(socket), 'requestedSnapshots')) return false;
+    if (!supportsFeature(negotiatedRelease(socket), 'requestedSnapshots')) return false;
     socket.write(encodeSnapshotFrame({ kind: 'position', decidedUpTo }));
     const answer = decodeSnapshotFrame(await bodies.next());
     return answer.kind === 'advice' && answer.shouldFetch;
@@ -130,7 +130,7 @@ function connect({ peer, hello, tls, signal }: ConnectionOptions) {
   const socket = connectTls(tls, {
     host: peer.address,
     port: peer.peerPort,
-    ...releaseOffer,
+    ...releaseAlpnOptions,
     ...reading,
     minVersion: 'TLSv1.3',
     checkServerIdentity: checkNodeIdentity(peer.nodeId),
@@ -147,7 +147,7 @@ function connect({ peer, hello, tls, signal }: ConnectionOptions) {
   return { socket, bodies, close };
 }
 
-function greet(body: Buffer, { peer, hello }: { readonly peer: MemberAddress; readonly hello: Hello }): void {
+function greet(body: Buffer, { peer, hello }: { readonly peer: MemberAddress; readonly hello: HelloFrame }): void {
   const frame = decodeFrame(body);
   if (frame.kind === 'refused') throw new Error(`refused by the peer: ${frame.reason}`);
   if (frame.kind !== 'hello') throw new Error(`an unexpected ${frame.kind} came`);

@@ -28,7 +28,7 @@ export interface SnapshotOffer {
 }
 
 /** Asks for the file from this offset on; the receiver has the earlier bytes from an interrupted attempt. */
-export interface SnapshotTake {
+export interface SnapshotAccept {
   readonly kind: 'take';
   readonly offset: number;
 }
@@ -61,7 +61,7 @@ export type SnapshotFrame =
   | SnapshotAdvice
   | SnapshotRequest
   | SnapshotOffer
-  | SnapshotTake
+  | SnapshotAccept
   | SnapshotChunk
   | SnapshotNone;
 

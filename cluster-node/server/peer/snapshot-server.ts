@@ -11,7 +11,7 @@ import { decodeSnapshotFrame, encodeChunkHead, encodeSnapshotFrame, type Snapsho
 
 const CHUNK_BYTES = 128 * 1024;
 /** Each read waits for a turn of a busy event loop, so it serves several chunks. */
-const PIECE_BYTES = 8 * CHUNK_BYTES;
+const PART_BYTES = 8 * CHUNK_BYTES;
 const BYTES_PER_SECOND = 512 * 1024 * 1024;
 /** So much is sent before pacing begins. A small state then arrives at the speed of the link. */
 const UNPACED_BYTES = 64 * 1024 * 1024;
@@ -77,10 +77,10 @@ export async function serveSnapshot(
 async function send(socket: Socket, file: SnapshotFile, fromOffset: number): Promise<void> {
   const startedMs = performance.now();
   for (let offset = fromOffset; offset < file.fileBytes; ) {
-    const bytes = await file.read(offset, PIECE_BYTES);
+    const bytes = await file.read(offset, PART_BYTES);
     if (bytes.length === 0) throw new Error(`the snapshot file ends at ${offset} of its ${file.fileBytes} bytes`);
     if (socket.destroyed) throw new Error('the receiver hung up');
-    await sendPiece(socket, bytes, offset);
+    await sendChunk(socket, bytes, offset);
     offset += bytes.length;
     const aheadMs = ((offset - fromOffset - UNPACED_BYTES) / BYTES_PER_SECOND) * 1000 - (performance.now() - startedMs);
     if (aheadMs > 1) await sleep(aheadMs);
@@ -89,7 +89,7 @@ async function send(socket: Socket, file: SnapshotFile, fromOffset: number): Pro
 }
 
 /** Resolves when the socket no longer needs the bytes. */
-function sendPiece(socket: Socket, bytes: Uint8Array, offset: number): Promise<void> {
+function sendChunk(socket: Socket, bytes: Uint8Array, offset: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const onClose = () => reject(new Error('the receiver hung up'));
     const onWritten = (error?: Error | null) => {

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { ToldLength } from './told-length.ts';
+import { ReportedLogLength } from './told-length.ts';
 
 it('tells the length found at the start until a hello is accepted, and then each new vote once', () => {
   const log = { foundUpTo: 10, votedUpTo: 30 };
-  const length = new ToldLength(log);
+  const length = new ReportedLogLength(log);
   expect(length.now).toBe(10);
   length.onWelcome();
   expect([length.now, length.news(), length.news()]).toEqual([30, 30, null]);

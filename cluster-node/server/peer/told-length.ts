@@ -4,32 +4,32 @@
  */
 
 /** See Storage. */
-export interface OwnLog {
+export interface LocalLogLength {
   readonly foundUpTo: number;
   readonly votedUpTo: number;
 }
 
-export class ToldLength {
-  readonly #log: OwnLog;
+export class ReportedLogLength {
+  readonly #log: LocalLogLength;
   /** null: the peer has accepted no hello since this node started. */
-  #told: number | null = null;
+  #reported: number | null = null;
 
-  constructor(log: OwnLog) {
+  constructor(log: LocalLogLength) {
     this.#log = log;
   }
 
   /** Until a hello is accepted, this leaves out the records written since the start: they would hide lost ones. */
   get now(): number {
-    return this.#told === null ? this.#log.foundUpTo : this.#log.votedUpTo;
+    return this.#reported === null ? this.#log.foundUpTo : this.#log.votedUpTo;
   }
 
   onWelcome(): void {
-    this.#told = this.#log.foundUpTo;
+    this.#reported = this.#log.foundUpTo;
   }
 
   /** The length to send ahead of the next messages, which may rest on the newest vote. null: it was sent already. */
   news(): number | null {
     const { votedUpTo } = this.#log;
-    return votedUpTo === this.#told ? null : (this.#told = votedUpTo);
+    return votedUpTo === this.#reported ? null : (this.#reported = votedUpTo);
   }
 }

@@ -2,11 +2,15 @@ import { once } from 'node:events';
 import tls from 'node:tls';
 import { pino } from 'pino';
 import { expect, it, onTestFinished } from 'vitest';
-import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import {
+  createAuthority,
+  issueCertificate,
+  peerLeafRequest,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../../test/fixtures/free-ports.ts';
-import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from './codec.ts';
+import { encodeFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from './codec.ts';
 import { LinkFilter } from './link-filter.ts';
-import { Transport } from './transport.ts';
+import { PeerTransport } from './transport.ts';
 
 const address = '127.0.0.1';
 const clusterId = 'c-test0001';
@@ -15,7 +19,7 @@ const LATER = `${clusterId}/2/1766745000000`;
 it("believes a later generation on a member's word, and not on that of a removed node", async () => {
   const authority = await createAuthority(clusterId, Date.now());
   const keysOf = async (nodeId: string) => {
-    const { certificate: cert, key } = await issue(authority, peerLeaf(nodeId, address), Date.now());
+    const { certificate: cert, key } = await issueCertificate(authority, peerLeafRequest(nodeId, address), Date.now());
     return { ca: authority.certificate, cert, key };
   };
   const ports = await freePorts(3);
@@ -31,7 +35,7 @@ it("believes a later generation on a member's word, and not on that of a removed
     };
   };
   const [self, member, removed] = [nodeAt(1), nodeAt(2), nodeAt(3)];
-  const helloOf = (node: typeof self, generationId: string): Hello => ({
+  const helloOf = (node: typeof self, generationId: string): HelloFrame => ({
     ...node,
     kind: 'hello',
     protocolVersion: PEER_PROTOCOL_VERSION,
@@ -43,7 +47,7 @@ it("believes a later generation on a member's word, and not on that of a removed
   const heard: string[] = [];
   let hasServed = false;
   const nothing = () => null;
-  const transport = new Transport({
+  const transport = new PeerTransport({
     hello: helloOf(self, `${clusterId}/2/1`),
     storage: { foundUpTo: 0, votedUpTo: 0 },
     onInbound: () => undefined,
@@ -68,8 +72,8 @@ it("believes a later generation on a member's word, and not on that of a removed
   onTestFinished(() => transport.close());
   /** Returns whether the answer names this node's generation. */
   const sayHello = async (node: typeof self, generationId = LATER) => {
-    const way = { host: address, port: self.peerPort, checkServerIdentity: () => undefined };
-    const socket = tls.connect({ ...way, ...(await keysOf(node.nodeId)) });
+    const route = { host: address, port: self.peerPort, checkServerIdentity: () => undefined };
+    const socket = tls.connect({ ...route, ...(await keysOf(node.nodeId)) });
     const answer: Buffer[] = [];
     socket.on('data', (bytes: Buffer) => answer.push(bytes)).write(encodeFrame(helloOf(node, generationId)));
     await once(socket, 'close');

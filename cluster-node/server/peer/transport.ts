@@ -10,33 +10,33 @@
 import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import { supersedes } from '../../shared/contract/cluster/generation.ts';
+import { isLaterGeneration } from '../../shared/contract/cluster/generation.ts';
 import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
 import type { PeerMeter } from '../../monitoring/metrics/peer-meter.ts';
-import { isRefusalByPeer, type LinkFlaw, type PeerRefusal } from '../../shared/contract/cluster/link-flaws.ts';
-import { LineLimit } from '../net/line-limit.ts';
-import { type DigestFrame, encodeFrame, type Hello } from './codec.ts';
+import { isRefusalByPeer, type LinkProblem, type PeerRefusal } from '../../shared/contract/cluster/link-flaws.ts';
+import { LogRateLimiter } from '../net/line-limit.ts';
+import { type DigestFrame, encodeFrame, type HelloFrame } from './codec.ts';
 import type { PeerTls } from './identity.ts';
 import { InboundServer, type InboundServerOptions } from './inbound-server.ts';
 import type { LinkFilter } from './link-filter.ts';
 import { OutboundLink, type PeerAddress } from './outbound-link.ts';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
-import { type OwnLog, ToldLength } from './told-length.ts';
+import { type LocalLogLength, ReportedLogLength } from './told-length.ts';
 import type { SystemError } from '../../shared/contract/common/system-error.ts';
 
 const REFUSAL_LINES = { atMost: 20, perMs: 10_000 };
 /** Nodes of the cluster that this one has not learned of yet. */
-const STRANGERS_AT_MOST = 8;
+const MAX_STRANGERS = 8;
 
 /** A refused peer tries again every second. */
 const ACCEPTED_FOR_MS = 5000;
 
-export interface TransportOptions {
+export interface PeerTransportOptions {
   /** This node's own hello. */
-  readonly hello: Hello;
-  readonly storage: OwnLog;
+  readonly hello: HelloFrame;
+  readonly storage: LocalLogLength;
   readonly self: MemberAddress;
   readonly peers: readonly PeerAddress[];
   readonly tls: PeerTls;
@@ -44,7 +44,7 @@ export interface TransportOptions {
   readonly logger: Logger;
   readonly meter?: PeerMeter;
   /** Why the sender of this hello must be refused although its certificate is valid; null if it is fine. */
-  readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
+  readonly flawOf: (hello: HelloFrame, release: PeerRelease) => string | null;
   /** Likewise for a member that has this many records on its disk now. */
   readonly flawOfLog: (from: MemberSlot, syncedUpTo: number) => string | null;
   /** Whether a request that waits to be forwarded is this node's own, and no longer wanted. */
@@ -55,16 +55,16 @@ export interface TransportOptions {
   /** The member has made a new connection for its messages. */
   readonly onInbound: (member: MemberSlot) => void;
   readonly onLink: (member: MemberSlot, isUp: boolean) => void;
-  readonly onFlaw?: (member: MemberSlot, flaw: LinkFlaw, reason: string) => void;
+  readonly onFlaw?: (member: MemberSlot, flaw: LinkProblem, reason: string) => void;
   readonly onUnresolved?: (member: MemberSlot, error: SystemError | null) => void;
   /** A member with a valid certificate is in this later generation of the cluster. */
   readonly onSuperseded: (generationId: string) => void;
   /** A node with a valid certificate is in an earlier generation of the cluster. */
-  readonly onFormer?: (hello: Hello) => void;
+  readonly onFormer?: (hello: HelloFrame) => void;
   readonly onArriving?: InboundServerOptions['onArriving'];
   readonly hasServed?: InboundServerOptions['hasServed'];
   /** A member connected and reported its address. If the address is new, the handler calls `reach`. */
-  readonly onPlace: (nodeId: string, place: Pick<Hello, 'address' | 'peerPort'>) => unknown;
+  readonly onPlace: (nodeId: string, place: Pick<HelloFrame, 'address' | 'peerPort'>) => unknown;
   /**
    * A peer opened a connection for a snapshot. The handler owns the socket from here on, including any bytes read
    * beyond the hello.
@@ -73,13 +73,13 @@ export interface TransportOptions {
   readonly onBackupConnection?: InboundServerOptions['onBackupConnection'];
 }
 
-export class Transport {
-  readonly #hello: Hello;
-  readonly #options: TransportOptions;
+export class PeerTransport {
+  readonly #hello: HelloFrame;
+  readonly #options: PeerTransportOptions;
   readonly #links = new Map<MemberSlot, { readonly peer: PeerAddress; readonly link: OutboundLink }>();
   readonly #strangers = new Map<MemberSlot, MemberAddress>();
   /** These outlast the links. */
-  readonly #lengths = new Map<MemberSlot, ToldLength>();
+  readonly #lengths = new Map<MemberSlot, ReportedLogLength>();
   /** Members whose log is shorter than it was. */
   readonly #forgetful = new Set<MemberSlot>();
   /** When each member whose certificate this node refuses last accepted this node's certificate. */
@@ -89,12 +89,12 @@ export class Transport {
   #wanted: readonly PeerAddress[];
   #isOpen = false;
 
-  constructor(options: TransportOptions) {
+  constructor(options: PeerTransportOptions) {
     this.#options = options;
     this.#wanted = options.peers;
     const { filter, logger } = options;
     this.#hello = options.hello;
-    const refusals = new LineLimit(REFUSAL_LINES);
+    const refusals = new LogRateLimiter(REFUSAL_LINES);
     this.#server = new InboundServer({
       hello: this.#hello,
       onHello: (hello) => this.#onHello(hello),
@@ -215,15 +215,15 @@ export class Transport {
   }
 
   /** Only a member is believed: the key of a node that was removed long ago must not stop the cluster. */
-  #onHello(hello: Hello): void {
+  #onHello(hello: HelloFrame): void {
     const { clusterId, nodeId } = hello;
-    if (supersedes(this.#hello.clusterId, clusterId)) this.#options.onFormer?.(hello);
+    if (isLaterGeneration(this.#hello.clusterId, clusterId)) this.#options.onFormer?.(hello);
     const isMember = this.#wanted.some((peer) => peer.nodeId === nodeId);
-    if (isMember && supersedes(clusterId, this.#hello.clusterId)) this.#options.onSuperseded(clusterId);
+    if (isMember && isLaterGeneration(clusterId, this.#hello.clusterId)) this.#options.onSuperseded(clusterId);
   }
 
   /** The address of the hello's sender, or a string with the reason to refuse it. */
-  #recognize({ nodeId, memberSlot, address, peerPort, clusterId }: Hello): MemberAddress | string {
+  #recognize({ nodeId, memberSlot, address, peerPort, clusterId }: HelloFrame): MemberAddress | string {
     const { self } = this.#options;
     const known = this.#wanted.find((peer) => peer.nodeId === nodeId);
     if (known !== undefined) return known;
@@ -232,8 +232,8 @@ export class Transport {
     const holder = [...this.#wanted, self].find((peer) => peer.memberSlot === memberSlot);
     if (holder !== undefined)
       return `member slot ${memberSlot} of cluster ${clusterId} is ${holder.nodeId}'s, not ${nodeId}'s`;
-    if (!this.#strangers.has(memberSlot) && this.#strangers.size >= STRANGERS_AT_MOST)
-      return `${nodeId} is no member of cluster ${clusterId} that is known here, and ${STRANGERS_AT_MOST} such are connected`;
+    if (!this.#strangers.has(memberSlot) && this.#strangers.size >= MAX_STRANGERS)
+      return `${nodeId} is no member of cluster ${clusterId} that is known here, and ${MAX_STRANGERS} such are connected`;
     const stranger = { memberSlot, nodeId, name: `member-${memberSlot}`, address, peerPort, clientPort: peerPort };
     this.#strangers.set(memberSlot, stranger);
     this.#connect();
@@ -264,7 +264,7 @@ export class Transport {
     const { tls, logger, onLink } = this.#options;
     const where = { peer: peer.name, address: peer.address, port: peer.peerPort };
     const isStranger = () => this.#strangers.get(peer.memberSlot)?.nodeId === peer.nodeId;
-    const length = this.#lengths.get(peer.memberSlot) ?? new ToldLength(this.#options.storage);
+    const length = this.#lengths.get(peer.memberSlot) ?? new ReportedLogLength(this.#options.storage);
     this.#lengths.set(peer.memberSlot, length);
     return new OutboundLink({
       peer,

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { KeyedQueue, singleFlight, within } from './bounded.ts';
+import { KeyedQueue, singleFlight, withTimeout } from './bounded.ts';
 
 it('gives the fallback when the value does not come, and passes on a value or a rejection', async () => {
-  expect(await within(new Promise(() => {}), 1, 'late')).toBe('late');
-  expect(await within(Promise.resolve('value'), 1000, 'late')).toBe('value');
-  await expect(within(Promise.reject(new Error('broken')), 1000, 'late')).rejects.toThrow('broken');
+  expect(await withTimeout(new Promise(() => {}), 1, 'late')).toBe('late');
+  expect(await withTimeout(Promise.resolve('value'), 1000, 'late')).toBe('value');
+  await expect(withTimeout(Promise.reject(new Error('broken')), 1000, 'late')).rejects.toThrow('broken');
 });
 
 it('does not start a job again while it hangs', async () => {

@@ -1,6 +1,6 @@
 /** Bounded waits: a failing disk or a silent process costs one measurement, never the whole agent. */
 import { performance } from 'node:perf_hooks';
-import { Patience } from '../../shared/basics/patience.ts';
+import { ProgressTimeout } from '../../shared/basics/patience.ts';
 
 const BUSY_RATIO = 0.5;
 
@@ -8,7 +8,7 @@ const BUSY_RATIO = 0.5;
  * The promise's value, or `fallback` when it has not come within `timeoutMs`. A rejection is passed on. While the agent
  * computes or waits for a CPU, the delay is its own, so the wait is stretched.
  */
-export async function within<T, F>(promise: Promise<T>, timeoutMs: number, fallback: F): Promise<T | F> {
+export async function withTimeout<T, F>(promise: Promise<T>, timeoutMs: number, fallback: F): Promise<T | F> {
   const late = Promise.withResolvers<F>();
   let before = performance.eventLoopUtilization();
   const isSlow = () => {
@@ -16,7 +16,7 @@ export async function within<T, F>(promise: Promise<T>, timeoutMs: number, fallb
     before = performance.eventLoopUtilization();
     return utilization > BUSY_RATIO;
   };
-  const patience = new Patience(timeoutMs, () => late.resolve(fallback), { isSlow });
+  const patience = new ProgressTimeout(timeoutMs, () => late.resolve(fallback), { isSlow });
   return Promise.race([promise, late.promise]).finally(patience.stop);
 }
 
@@ -27,12 +27,12 @@ export async function within<T, F>(promise: Promise<T>, timeoutMs: number, fallb
 export function singleFlight<A extends readonly unknown[], T>(
   job: (...args: A) => Promise<T>,
 ): (...args: A) => Promise<T> {
-  let underWay: Promise<T> | null = null;
+  let inFlight: Promise<T> | null = null;
   return (...args) => {
-    underWay ??= job(...args).finally(() => {
-      underWay = null;
+    inFlight ??= job(...args).finally(() => {
+      inFlight = null;
     });
-    return underWay;
+    return inFlight;
   };
 }
 

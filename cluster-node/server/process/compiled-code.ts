@@ -17,7 +17,7 @@ const WRITABLE_BY_OTHERS = 0o022;
 const shared = globalThis as { synodKeepCompiled?: (() => Promise<void>) | undefined };
 
 /** Saves what has been compiled so far, once. Call it before a flag of V8 changes, or the next start rejects it. */
-export async function keepCompiled(): Promise<void> {
+export async function saveCodeCache(): Promise<void> {
   const keep = shared.synodKeepCompiled;
   shared.synodKeepCompiled = undefined;
   await keep?.();

@@ -10,7 +10,7 @@ export function createLogger(): Logger {
   const options = { base: null, timestamp: pino.stdTimeFunctions.isoTime };
   if (!isJournal(STDOUT, process.env['JOURNAL_STREAM'])) return pino(options, destination);
   return pino(options, {
-    write: (line: string) => void destination.write(`<${priorityOf(line)}>${line}`),
+    write: (line: string) => void destination.write(`<${syslogPriorityOf(line)}>${line}`),
   });
 }
 
@@ -21,7 +21,7 @@ function isJournal(fd: number, stream: string | undefined): boolean {
 }
 
 /** Priority of a line in syslog(3)'s numbers, which journalctl filters by. Every line begins with its level in pino's numbers. */
-export function priorityOf(line: string): number {
+export function syslogPriorityOf(line: string): number {
   const level = Number(/^\{"level":(\d+)/.exec(line)?.[1]);
   if (level >= 60) return 2;
   if (level >= 50) return 3;

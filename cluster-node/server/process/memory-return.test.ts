@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { MemoryReturn } from './memory-return.ts';
+import { MemoryReleaser } from './memory-return.ts';
 
 /** Returns a function that lets time pass, and tells what the process was asked meanwhile. Sizes are in MiB. */
 function node() {
   const now = { ms: 0, cpuMs: 0, resident: 0 };
   const asked: string[] = [];
-  const memory = new MemoryReturn({
+  const memory = new MemoryReleaser({
     residentBytes: () => now.resident * 2 ** 20,
     cpuMs: () => now.cpuMs,
     collect: () => asked.push('collect'),
@@ -14,7 +14,7 @@ function node() {
   return (seconds: number, { store, resident, load }: { store: number; resident: number; load: number }) => {
     for (let second = 0; second < seconds; second++) {
       Object.assign(now, { ms: now.ms + 1000, cpuMs: now.cpuMs + load * 1000, resident });
-      memory.look(store * 2 ** 20, now.ms);
+      memory.poll(store * 2 ** 20, now.ms);
     }
     return asked.splice(0);
   };

@@ -7,7 +7,7 @@ import { measureMemory } from 'node:vm';
 import { residentBytes } from './resident-bytes.ts';
 
 const MIB = 2 ** 20;
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 /** A node is calm after it has used less than this share of a core for so long. */
 const CALM = { load: 0.25, ms: 6000 };
 /** V8 shrinks its heap eight seconds after a full collection. */
@@ -36,9 +36,9 @@ const ownProcess: ProcessMemory = {
   setSaving: (isSaving) => setFlagsFromString(isSaving ? '--memory-saver-mode' : '--no-memory-saver-mode'),
 };
 
-export class MemoryReturn {
+export class MemoryReleaser {
   readonly #process: ProcessMemory;
-  #looked = { atMs: 0, cpuMs: 0 };
+  #checked = { atMs: 0, cpuMs: 0 };
   #busyAtMs = 0;
   /** The largest size of the store since the last collection. */
   #peakBytes = 0;
@@ -52,12 +52,12 @@ export class MemoryReturn {
   }
 
   /** Call this often; `nowMs` is monotonic. */
-  look(storeBytes: number, nowMs: number): void {
+  poll(storeBytes: number, nowMs: number): void {
     this.#peakBytes = Math.max(this.#peakBytes, storeBytes);
-    const before = this.#looked;
-    if (nowMs - before.atMs < LOOK_MS) return;
-    this.#looked = { atMs: nowMs, cpuMs: this.#process.cpuMs() };
-    if (this.#looked.cpuMs - before.cpuMs > CALM.load * (nowMs - before.atMs)) this.#busyAtMs = nowMs;
+    const before = this.#checked;
+    if (nowMs - before.atMs < POLL_MS) return;
+    this.#checked = { atMs: nowMs, cpuMs: this.#process.cpuMs() };
+    if (this.#checked.cpuMs - before.cpuMs > CALM.load * (nowMs - before.atMs)) this.#busyAtMs = nowMs;
     const worthBytes = Math.max(WORTH.bytes, storeBytes * WORTH.ofStore);
     const isShrinking = this.#beginsToShrink({ storeBytes, worthBytes }, nowMs);
     if (!isShrinking && this.#peakBytes - storeBytes < worthBytes) return;

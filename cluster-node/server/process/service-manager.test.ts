@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { systemd } from './service-manager.ts';
+import { systemdManager } from './service-manager.ts';
 
 beforeEach(() => vi.useFakeTimers());
 afterEach(() => vi.useRealTimers());
 
 it('asks for patience with what it is at, until it is ready', () => {
   const sent: string[] = [];
-  const manager = systemd((message) => sent.push(message), null);
+  const manager = systemdManager((message) => sent.push(message), null);
   manager.starting(() => 'it executes its log');
   vi.advanceTimersByTime(5_000);
   expect(sent).toEqual(['EXTEND_TIMEOUT_USEC=30000000', 'STATUS=it executes its log']);
@@ -17,14 +17,14 @@ it('asks for patience with what it is at, until it is ready', () => {
 
 it('gives signs of life no more often than is needed', () => {
   const sent: string[] = [];
-  const manager = systemd((message) => sent.push(message), 10_000);
+  const manager = systemdManager((message) => sent.push(message), 10_000);
   for (let nowMs = 0; nowMs < 30_000; nowMs += 10) manager.alive(nowMs);
   expect(sent).toEqual(['WATCHDOG=1', 'WATCHDOG=1', 'WATCHDOG=1']);
 });
 
 it('says again that it is ready with each sign of life, until it stops', () => {
   const sent: string[][] = [];
-  const manager = systemd((...message) => sent.push(message.filter((one) => one !== undefined)), 10_000);
+  const manager = systemdManager((...message) => sent.push(message.filter((one) => one !== undefined)), 10_000);
   manager.alive(0);
   manager.ready();
   manager.alive(10_000);
@@ -36,6 +36,6 @@ it('says again that it is ready with each sign of life, until it stops', () => {
 
 it('gives none where nobody waits for them', () => {
   const sent: string[] = [];
-  systemd((message) => sent.push(message), null).alive(1);
+  systemdManager((message) => sent.push(message), null).alive(1);
   expect(sent).toEqual([]);
 });

@@ -22,7 +22,7 @@ done`;
 /**
  * Limit on the bytes queued for a hanging service manager. Dropping the rest is fine, because later messages repeat it.
  */
-const WAITING_BYTES_AT_MOST = 4096;
+const MAX_WAITING_BYTES = 4096;
 
 export interface ServiceManager {
   /** Until `ready`, keeps asking for more time and reports what the node is doing. */
@@ -43,8 +43,10 @@ const nobody: ServiceManager = {
 /** `env` is the environment that the service manager gave this process. */
 export function serviceManagerOf(env: NodeJS.ProcessEnv, logger: Logger): ServiceManager {
   if (!env['NOTIFY_SOCKET']) return nobody;
-  const channel = new NotifyChannel((error) => logger.warn({ err: error }, 'cannot report the node status to systemd'));
-  return systemd((...message) => channel.send(...message), beatMsOf(env));
+  const channel = new SystemdNotifyChannel((error) =>
+    logger.warn({ err: error }, 'cannot report the node status to systemd'),
+  );
+  return systemdManager((...message) => channel.send(...message), beatMsOf(env));
 }
 
 /** Milliseconds between watchdog notifications; null if there is no watchdog. */
@@ -54,7 +56,10 @@ function beatMsOf(env: NodeJS.ProcessEnv): number | null {
   return isForUs && watchdogUsec > 0 ? watchdogUsec / 1000 / BEATS_PER_WATCHDOG : null;
 }
 
-export function systemd(send: (...assignments: [string, string?]) => void, beatMs: number | null): ServiceManager {
+export function systemdManager(
+  send: (...assignments: [string, string?]) => void,
+  beatMs: number | null,
+): ServiceManager {
   let patience: NodeJS.Timeout | undefined;
   let aliveAtMs = Number.NEGATIVE_INFINITY;
   let isReady = false;
@@ -93,7 +98,7 @@ export function systemd(send: (...assignments: [string, string?]) => void, beatM
  * Sends messages to systemd's notification socket. Node cannot open unix datagram sockets, so a small shell runs
  * beside the node and passes each line that it reads to systemd-notify(1). It ends with the node. docs/internals/adr/0009.
  */
-class NotifyChannel {
+class SystemdNotifyChannel {
   readonly #onTrouble: (error: Error) => void;
   #child: ChildProcess | null = null;
 
@@ -104,7 +109,7 @@ class NotifyChannel {
   /** An assignment of sd_notify(3), such as READY=1, or two at once. Never throws and never waits. */
   send(...assignments: [string, string?]): void {
     const stdin = (this.#child ??= this.#start()).stdin;
-    if (stdin && stdin.writableLength < WAITING_BYTES_AT_MOST)
+    if (stdin && stdin.writableLength < MAX_WAITING_BYTES)
       stdin.write(`${assignments.map((one = '') => one.replace(/[\t\n]/g, ' ')).join('\t')}\n`);
   }
 

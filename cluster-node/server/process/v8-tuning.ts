@@ -1,7 +1,7 @@
 /** Adjusts V8 to a node's workload. Measure any change with `npm run bench -- etcd`. */
 import { executionAsyncResource } from 'node:async_hooks';
 import { setFlagsFromString } from 'node:v8';
-import { keepCompiled } from './compiled-code.ts';
+import { saveCodeCache } from './compiled-code.ts';
 
 /**
  * V8's quick compiler (Maglev) starts early, so that a node that has just started, or has just begun to lead, soon runs
@@ -59,6 +59,6 @@ export function tuneCompilers(): void {
 }
 
 function setFlags(flags: readonly string[]): void {
-  void keepCompiled();
+  void saveCodeCache();
   for (const flag of flags) setFlagsFromString(flag);
 }

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import { Checksums } from './checksums.ts';
+import { LogChecksums } from './checksums.ts';
 
-function upTo(last: number, kept = 8): Checksums {
-  const checksums = new Checksums(kept);
+function upTo(last: number, kept = 8): LogChecksums {
+  const checksums = new LogChecksums(kept);
   for (let slot = 0; slot <= last; slot++) checksums.note(slot, 2 ** 52 + slot);
   return checksums;
 }
-const known = (checksums: Checksums) =>
+const known = (checksums: LogChecksums) =>
   Array.from({ length: 30 }, (_, slot) => slot).filter((slot) => checksums.at(slot) !== null);
 
 it('keeps the last slots, and none from before a snapshot that skipped some', () => {
@@ -19,7 +19,7 @@ it('keeps the last slots, and none from before a snapshot that skipped some', ()
 it('takes over saved checksums only if they are whole and lead to the state of the snapshot', () => {
   const saved = upTo(10).encode();
   const begun = (checksum: number, bytes: Buffer) => {
-    const checksums = new Checksums(8);
+    const checksums = new LogChecksums(8);
     checksums.begin(6, checksum, bytes);
     return known(checksums);
   };

@@ -6,7 +6,7 @@ export const CHECKSUM_SLOTS_KEPT = 65_536;
 /** The file has a CRC-32, the first slot and the checksums, each as a little-endian double. */
 const NUMBER_BYTES = 8;
 
-export class Checksums {
+export class LogChecksums {
   readonly #ring: Float64Array;
   #first: Slot = 0;
   #last: Slot = -1;

@@ -1,10 +1,10 @@
 /** How one other node's log compares with this node's, as far as is known. */
 import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { LogReport } from '../../shared/contract/cluster/log-report.ts';
+import type { LogChecksumReport } from '../../shared/contract/cluster/log-report.ts';
 import { changesHashIn } from '../../kv/running-checksum.ts';
-import type { Checksums } from './checksums.ts';
+import type { LogChecksums } from './checksums.ts';
 
-type Own = Pick<Checksums, 'at' | 'lastSlot'>;
+type Own = Pick<LogChecksums, 'at' | 'lastSlot'>;
 
 /** A peer's checksum at a slot. null: the peer has forgotten it. */
 interface Claim {
@@ -24,11 +24,11 @@ export class ComparedPeer {
   /** It has decided another value there than this node has accepted. Once that slot is applied, the checksums tell. */
   contradictsAt: Slot | null = null;
   /** The last one since it connected or was silent. */
-  report: LogReport | null = null;
+  report: LogChecksumReport | null = null;
   /** Set for every message; `tick` turns it into a time, which keeps the clock off that path. */
   wasHeard = false;
   heardAtMs: number;
-  toldAtMs = Number.NEGATIVE_INFINITY;
+  reportedAtMs = Number.NEGATIVE_INFINITY;
   isPresent = false;
   #isCompared = false;
   #agreedUpTo: Slot = -1;
@@ -79,7 +79,7 @@ export class ComparedPeer {
     if (!this.isPresent) this.#forgetAgreement();
   }
 
-  onReport(report: LogReport, own: Own): void {
+  onReport(report: LogChecksumReport, own: Own): void {
     this.report = report;
     this.saysItIsOdd = report.isOdd;
     this.wasHeard = true;

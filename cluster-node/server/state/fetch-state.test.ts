@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
-import type { Input } from '../../paxos/interface.ts';
+import type { CoreInput } from '../../paxos/interface.ts';
 import { LogClosedError } from '../../storage/errors.ts';
 import { fetchState } from './fetch-state.ts';
 
@@ -10,17 +10,17 @@ const configuration = firstConfiguration([
 ]);
 const fetched = { machine: new KeyValueMachine(), configuration };
 
-async function outcomeOf(installSnapshot: () => Promise<void>): Promise<Input[]> {
-  const told: Input[] = [];
+async function outcomeOf(installSnapshot: () => Promise<void>): Promise<CoreInput[]> {
+  const reported: CoreInput[] = [];
   const around = {
     snapshots: { fetch: async () => fetched },
     storage: { installSnapshot },
     state: { prepare: () => undefined, machine: new KeyValueMachine() },
     alarms: { raise: () => undefined },
-    submit: (input: Input) => told.push(input),
+    submit: (input: CoreInput) => reported.push(input),
   };
   await fetchState({ from: 2, minSlot: 1 }, around);
-  return told;
+  return reported;
 }
 
 test('the core hears of a state once the log says that it is on disk', async () => {

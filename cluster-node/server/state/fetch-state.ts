@@ -1,24 +1,24 @@
 /** Fetches a peer's state when this node is far behind. The core hears of it once it is on disk and built. */
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { Input } from '../../paxos/interface.ts';
+import type { CoreInput } from '../../paxos/interface.ts';
 import { LogClosedError } from '../../storage/errors.ts';
 import type { Storage } from '../../storage/storage.ts';
 import type { Alarms } from '../events/alarms.ts';
-import type { Snapshots } from './snapshots.ts';
-import type { StateKeeper } from './state-keeper.ts';
+import type { SnapshotManager } from './snapshots.ts';
+import type { StateManager } from './state-keeper.ts';
 
-export interface FetchParts {
-  readonly snapshots: Pick<Snapshots, 'fetch'>;
+export interface FetchStateParts {
+  readonly snapshots: Pick<SnapshotManager, 'fetch'>;
   readonly storage: Pick<Storage, 'installSnapshot'>;
-  readonly state: Pick<StateKeeper, 'prepare' | 'machine'>;
+  readonly state: Pick<StateManager, 'prepare' | 'machine'>;
   readonly alarms: Pick<Alarms, 'raise'>;
-  readonly submit: (input: Input) => void;
+  readonly submit: (input: CoreInput) => void;
 }
 
 /** Reports the outcome to the core. If the node stops meanwhile, nothing is reported and the next start finds the snapshot. */
 export async function fetchState(
   { from, minSlot }: { readonly from: MemberSlot; readonly minSlot: Slot },
-  { snapshots, storage, state, alarms, submit }: FetchParts,
+  { snapshots, storage, state, alarms, submit }: FetchStateParts,
 ): Promise<void> {
   const fetched = await snapshots.fetch({
     first: from,

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { accepted, open, segmentPaths } from '../../storage/storage-under-test.ts';
-import { FileGuard } from './file-guard.ts';
+import { DataFileGuard } from './file-guard.ts';
 
 /** A guard of real files, for which no snapshot can be written. */
 async function guarded() {
@@ -13,7 +13,7 @@ async function guarded() {
   const { storage, write } = await open(dataDir);
   const takeNow = vi.fn<() => Promise<void>>(() => Promise.reject(new Error('no space')));
   const acknowledged: number[] = [];
-  const guard = new FileGuard({
+  const guard = new DataFileGuard({
     dataDir,
     storage,
     snapshots: { newestFile: null, takeNow },
@@ -34,7 +34,7 @@ test('small files are written again without a snapshot, and the log stays', asyn
   await accept(1);
   for (const name of ['lock', 'synced']) rmSync(join(dataDir, name));
   for (const path of [join(dataDir, 'superblock'), `${dataDir}-born.json`]) utimesSync(path, 1, 1);
-  await guard.look();
+  await guard.poll();
   expect(await storage.files.lost(() => null)).toEqual([]);
   await accept(2);
   expect([takeNow.mock.calls.length, acknowledged.at(-1), existsSync(join(dataDir, 'lock'))]).toEqual([0, 2, true]);
@@ -49,9 +49,9 @@ test('nothing is acknowledged from the write on that finds its segment missing',
   for (const path of segmentPaths(dataDir)) rmSync(path);
   await accept(1);
   expect(acknowledged).toEqual([]);
-  await guard.look();
+  await guard.poll();
   await accept(2);
-  await guard.look();
+  await guard.poll();
   expect([takeNow.mock.calls.length, acknowledged]).toEqual([2, []]);
   await storage.close();
 });

@@ -5,25 +5,25 @@
  */
 import { relative } from 'node:path';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { Entry } from '../../shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
 import type { LostFile } from '../../storage/file-watch.ts';
 import type { Storage } from '../../storage/storage.ts';
 import type { Alarms } from '../events/alarms.ts';
-import type { InstalledState, Snapshots } from './snapshots.ts';
-import { isDenied, systemErrorOf, systemErrorInWords } from '../../shared/contract/common/system-error.ts';
+import type { InstalledState, SnapshotManager } from './snapshots.ts';
+import { isPermissionDenied, systemErrorOf, describeSystemError } from '../../shared/contract/common/system-error.ts';
 
 /** Long enough for a console or a scraper to see it. */
 const NOTICE_MS = 60_000;
-const NAMED_AT_MOST = 3;
+const MAX_NAMED = 3;
 
-export interface FileGuardParts {
+export interface DataFileGuardParts {
   readonly dataDir: string;
   readonly storage: Pick<Storage, 'files' | 'beginAnew' | 'dropOldLog'>;
-  readonly snapshots: Pick<Snapshots, 'newestFile' | 'takeNow'>;
+  readonly snapshots: Pick<SnapshotManager, 'newestFile' | 'takeNow'>;
   readonly alarms: Pick<Alarms, 'raise' | 'raiseFor' | 'clear'>;
   readonly state: () => InstalledState;
   /** What the acceptor holds above this slot; null while some of that must still be repaired from the peers. */
-  readonly acceptedAbove: (slot: Slot) => readonly Entry[] | null;
+  readonly acceptedAbove: (slot: Slot) => readonly PaxosEntry[] | null;
   /** The log's records up to this sequence number are on disk, in files that exist. */
   readonly onDurable: (upTo: number) => void;
 }
@@ -35,16 +35,16 @@ interface Loss {
   readonly isOfState: boolean;
 }
 
-export class FileGuard {
-  readonly #parts: FileGuardParts;
+export class DataFileGuard {
+  readonly #parts: DataFileGuardParts;
   /** null: nothing is known to be lost. */
   #loss: Loss | null = null;
   /** Where the new log begins. It is kept when the snapshot fails, or each attempt would take another segment. */
   #newSegment: number | null = null;
   #writtenUpTo = 0;
-  #looking: Promise<boolean> | null = null;
+  #checking: Promise<boolean> | null = null;
 
-  constructor(parts: FileGuardParts) {
+  constructor(parts: DataFileGuardParts) {
     this.#parts = parts;
   }
 
@@ -61,19 +61,19 @@ export class FileGuard {
   }
 
   /** Looks at the files and tries once to mend what is lost. Resolves with whether log or snapshot was. Never rejects. */
-  look(): Promise<boolean> {
-    this.#looking ??= this.#look().finally(() => {
-      this.#looking = null;
+  poll(): Promise<boolean> {
+    this.#checking ??= this.#poll().finally(() => {
+      this.#checking = null;
     });
-    return this.#looking;
+    return this.#checking;
   }
 
   /** The same, for a caller who must know about this moment: a look under way may have passed the file already. */
-  async lookAgain(): Promise<boolean> {
-    return (await this.#looking) === true || this.look();
+  async recheck(): Promise<boolean> {
+    return (await this.#checking) === true || this.poll();
   }
 
-  async #look(): Promise<boolean> {
+  async #poll(): Promise<boolean> {
     const { alarms, onDurable } = this.#parts;
     // A disk that cannot even be asked fails the log's next write.
     if (this.#loss === null) this.#note(await this.#lost().catch(() => []));
@@ -82,8 +82,8 @@ export class FileGuard {
       await this.#rewrite();
     } catch (error) {
       const systemError = systemErrorOf(error);
-      if (systemError && isDenied(systemError)) {
-        const text = `it has no permission to access its data (${systemErrorInWords(systemError)}). Restore the permissions (chown, chmod), and do not restart the node`;
+      if (systemError && isPermissionDenied(systemError)) {
+        const text = `it has no permission to access its data (${describeSystemError(systemError)}). Restore the permissions (chown, chmod), and do not restart the node`;
         alarms.raise({ kind: 'filesLost', text, systemError });
       } else this.#alarm(`it cannot write its state again yet: ${(error as Error).message}. Do not restart it`);
       return this.#loss.isOfState;
@@ -140,7 +140,7 @@ export class FileGuard {
 }
 
 function lossText(dataDir: string, lost: readonly LostFile[]): string {
-  const named = lost.slice(0, NAMED_AT_MOST).map(({ path, how }) => `${relative(dataDir, path)} ${how}`);
-  const more = lost.length > NAMED_AT_MOST ? [`${lost.length - NAMED_AT_MOST} more`] : [];
+  const named = lost.slice(0, MAX_NAMED).map(({ path, how }) => `${relative(dataDir, path)} ${how}`);
+  const more = lost.length > MAX_NAMED ? [`${lost.length - MAX_NAMED} more`] : [];
   return `data files in ${dataDir} were lost (${[...named, ...more].join(', ')})`;
 }

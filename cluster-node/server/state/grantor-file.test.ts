@@ -6,7 +6,7 @@ import { put } from '../../../test/fixtures/fake-engine/keys.ts';
 import { SingleMachinePort } from '../../../test/fixtures/etcd/single-machine-port.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { LEASE_GRANTORS_FILE } from '../../storage/notes.ts';
-import { GrantorFile } from './grantor-file.ts';
+import { LeaseGrantorFile } from './grantor-file.ts';
 
 async function granted(count: number) {
   const node = new SingleMachinePort();
@@ -14,7 +14,7 @@ async function granted(count: number) {
     node.propose({ kind: 'leaseGrant', request: { ID, TTL: 9n }, grantor });
   for (let id = 1; id <= count; id++) await grant(BigInt(-id), 'api');
   const dir = mkdtempSync(join(tmpdir(), 'grantors-'));
-  const file = (generation = 'c-1') => new GrantorFile(dir, generation, { warn: () => {} });
+  const file = (generation = 'c-1') => new LeaseGrantorFile(dir, generation, { warn: () => {} });
   const copy = () => KeyValueMachine.restore(node.machine.snapshot().chunks());
   const loaded = async (machine: KeyValueMachine, generation?: string) => {
     await file(generation).load(machine);

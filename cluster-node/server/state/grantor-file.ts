@@ -6,13 +6,13 @@ import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { Logger } from 'pino';
-import { grantorPageSchema } from '../../shared/contract/cluster/lease-grantors.ts';
+import { leaseGrantorPageSchema } from '../../shared/contract/cluster/lease-grantors.ts';
 import { applyGrantorPage, grantorPageOf, leasePages } from '../../kv/grantor-pages.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import { replaceFile } from '../../storage/files.ts';
 import { LEASE_GRANTORS_FILE } from '../../storage/notes.ts';
 
-export class GrantorFile {
+export class LeaseGrantorFile {
   readonly #path: string;
   /** Seeds the checksums, because slots mean something else in another generation. */
   readonly #seed: number;
@@ -43,7 +43,7 @@ export class GrantorFile {
       for await (const line of (await open(this.#path)).readLines()) {
         const json = line.slice(line.indexOf(' ') + 1);
         if (Number.parseInt(line, 10) !== crc32(json, this.#seed)) damagedLines++;
-        else applyGrantorPage(machine, grantorPageSchema.parse(JSON.parse(json)));
+        else applyGrantorPage(machine, leaseGrantorPageSchema.parse(JSON.parse(json)));
       }
       if (damagedLines > 0) this.#logger.warn({ damagedLines }, 'skipped damaged records of lease grantors');
     } catch (err) {

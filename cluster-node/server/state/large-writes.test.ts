@@ -12,7 +12,7 @@ test('a large write is remembered by a start that no longer executes it', async 
   const seen: boolean[] = [];
   for (const hasExecutedLarge of [false, false, true, false]) {
     const run = new LargeWrites(dir, logger);
-    run.look({ hasExecutedLarge });
+    run.poll({ hasExecutedLarge });
     seen.push(run.wereMade);
     await run.close();
   }

@@ -23,7 +23,7 @@ export class LargeWrites {
   }
 
   /** Call this often. */
-  look({ hasExecutedLarge }: Pick<KeyValueMachine, 'hasExecutedLarge'>): void {
+  poll({ hasExecutedLarge }: Pick<KeyValueMachine, 'hasExecutedLarge'>): void {
     if (this.#wereMade || !hasExecutedLarge) return;
     this.#wereMade = true;
     void this.#file.write(Buffer.alloc(0));

@@ -5,7 +5,7 @@ import { crc32 } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { openSnapshotStore } from '../../storage/snapshot-store.ts';
 import { accepted, open, segmentPaths } from '../../storage/storage-under-test.ts';
-import { checkLate } from './late-check.ts';
+import { runDeferredLogCheck } from './late-check.ts';
 
 /** A snapshot of slot 3, and a log whose first segment has the slots 1 and 2. */
 async function folder() {
@@ -24,7 +24,7 @@ async function folder() {
   const check = async ({ failures = 0 } = {}) => {
     const noDescriptor = Object.assign(new Error('too many open files'), { code: 'EMFILE' });
     const done: string[] = [];
-    await checkLate(3, {
+    await runDeferredLogCheck(3, {
       storage,
       store: { checkAgain: (slot) => (failures-- > 0 ? Promise.reject(noDescriptor) : store.checkAgain(slot)) },
       pause: () => Promise.resolve(),

@@ -1,16 +1,16 @@
 /** Checks what the start has put off, once the node serves: the sealed segments, and the SHA-256 of its snapshot. */
 import type { Logger } from 'pino';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
-import { DataDamagedError, isMissing, isOutOfDescriptors, SnapshotDigestError } from '../../storage/errors.ts';
+import { DataDamagedError, isNotFoundError, isOutOfDescriptors, SnapshotDigestError } from '../../storage/errors.ts';
 import type { SnapshotStore } from '../../storage/snapshot-store.ts';
 import type { Storage } from '../../storage/storage.ts';
 import type { EventLog } from '../events/event-log.ts';
-import type { Snapshots } from './snapshots.ts';
+import type { SnapshotManager } from './snapshots.ts';
 
-export interface LateCheckParts {
+export interface DeferredLogCheckParts {
   readonly storage: Pick<Storage, 'sealed' | 'trimBelow'>;
   readonly store: Pick<SnapshotStore, 'checkAgain'>;
-  readonly snapshots: Pick<Snapshots, 'renew'>;
+  readonly snapshots: Pick<SnapshotManager, 'renew'>;
   readonly eventLog: Pick<EventLog, 'onDamages'>;
   readonly logger: Pick<Logger, 'error'>;
   /** Awaited before each attempt to read the snapshot. */
@@ -19,7 +19,7 @@ export interface LateCheckParts {
 }
 
 /** `snapshotSlot`: the snapshot that the state was built from. Throws LogClosedError, or the system's error. */
-export async function checkLate(snapshotSlot: Slot, parts: LateCheckParts): Promise<void> {
+export async function runDeferredLogCheck(snapshotSlot: Slot, parts: DeferredLogCheckParts): Promise<void> {
   const { storage, snapshots, eventLog, logger } = parts;
   const snapshot = await checkSnapshot(snapshotSlot, parts);
   if (snapshot instanceof SnapshotDigestError) return parts.onStateDiverged(snapshot.message, snapshotSlot - 1);
@@ -37,13 +37,13 @@ export async function checkLate(snapshotSlot: Slot, parts: LateCheckParts): Prom
 }
 
 /** null: later snapshots have replaced it. */
-async function checkSnapshot(slot: Slot, { store, pause }: LateCheckParts) {
+async function checkSnapshot(slot: Slot, { store, pause }: DeferredLogCheckParts) {
   for (;;) {
     await pause();
     try {
       return await store.checkAgain(slot);
     } catch (error) {
-      if (isMissing(error)) return null;
+      if (isNotFoundError(error)) return null;
       if (!isOutOfDescriptors(error)) throw error;
     }
   }

@@ -1,22 +1,22 @@
 /** The alarms that follow from the comparison of logs. */
 import type { Alarm } from '../../shared/contract/common/alarms.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
-import { listed } from '../../shared/contract/common/wording.ts';
-import type { Membership } from '../members/membership.ts';
+import { formatList } from '../../shared/contract/common/wording.ts';
+import type { NodeMembership } from '../members/membership.ts';
 import type { LogComparison } from './log-comparison.ts';
 
 type Compared = Pick<LogComparison, 'standing' | 'differences' | 'oddAt'>;
-type Members = Pick<Membership, 'slots' | 'nameOf'>;
+type Members = Pick<NodeMembership, 'slots' | 'nameOf'>;
 
 const OUT = 'it serves no clients, does not vote and keeps its data. Acknowledged writes may be on one side only';
 
 /** null: this node takes part, or its doubt may pass in a moment. */
-export function ownAlarm({ standing, differences, oddAt }: Compared, members: Members): Alarm | null {
+export function localDivergenceAlarm({ standing, differences, oddAt }: Compared, members: Members): Alarm | null {
   if (standing === 'odd')
     return { kind: 'logDiffers', text: `its log differs from the majority's at slot ${oddAt} or before: ${OUT}` };
   if (standing !== 'split') return null;
   const others = differences.filter(({ isOdd }) => !isOdd);
-  const names = listed(others.map(({ member }) => members.nameOf(member)));
+  const names = formatList(others.map(({ member }) => members.nameOf(member)));
   return {
     kind: 'logsSplit',
     text: `its log differs from the log of ${names}, and no majority agrees with it: ${OUT}`,
@@ -24,7 +24,7 @@ export function ownAlarm({ standing, differences, oddAt }: Compared, members: Me
 }
 
 /** null: the member is not known to differ from the majority. */
-export function alarmAbout(
+export function peerDivergenceAlarm(
   memberSlot: MemberSlot,
   { standing, differences }: Compared,
   members: Members,

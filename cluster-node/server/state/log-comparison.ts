@@ -13,9 +13,9 @@ import {
   quorumSizesOf,
   votersOf,
 } from '../../shared/contract/cluster/configuration.ts';
-import type { LogReport } from '../../shared/contract/cluster/log-report.ts';
+import type { LogChecksumReport } from '../../shared/contract/cluster/log-report.ts';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
-import type { Checksums } from './checksums.ts';
+import type { LogChecksums } from './checksums.ts';
 import { ComparedPeer } from './compared-peer.ts';
 
 /**
@@ -24,27 +24,27 @@ import { ComparedPeer } from './compared-peer.ts';
  * - `inDoubt`: another node differs, and no majority has taken a side yet. `split`: that has lasted.
  * - `odd`: this node differs from a majority.
  */
-export type Standing = 'agreed' | 'unconfirmed' | 'inDoubt' | 'split' | 'odd';
+export type LogAgreement = 'agreed' | 'unconfirmed' | 'inDoubt' | 'split' | 'odd';
 
 const REPORT_MS = 500;
 /** The other nodes take a side within a round trip, if they are there. */
 const DOUBT_MS = 3000;
 const FORGET_STRANGER_MS = 60_000;
 
-export interface ComparisonParts {
+export interface LogComparisonParts {
   readonly self: MemberSlot;
-  readonly checksums: Pick<Checksums, 'at' | 'lastSlot'>;
+  readonly checksums: Pick<LogChecksums, 'at' | 'lastSlot'>;
   readonly configuration: () => Configuration;
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
   /** The slot at which an earlier run found this node odd, or null. */
   readonly oddAt: Slot | null;
-  readonly send: (to: MemberSlot, report: LogReport) => void;
+  readonly send: (to: MemberSlot, report: LogChecksumReport) => void;
   /** `standing` or `differences` has changed. */
   readonly onChange: () => void;
 }
 
-export interface Difference {
+export interface LogDifference {
   readonly member: MemberSlot;
   /** The logs part at this slot or before it. null: no checksums were seen to differ. */
   readonly slot: Slot | null;
@@ -53,13 +53,13 @@ export interface Difference {
 }
 
 export class LogComparison {
-  standing: Standing;
-  differences: readonly Difference[] = [];
+  standing: LogAgreement;
+  differences: readonly LogDifference[] = [];
   /** This node is odd until a majority agrees with it at this slot. */
   oddAt: Slot | null;
   /** Its checksum differs from another node's and it has no majority on its side, so it neither votes nor learns. */
   isApart: boolean;
-  readonly #parts: ComparisonParts;
+  readonly #parts: LogComparisonParts;
   readonly #peers = new Map<MemberSlot, ComparedPeer>();
   #ballot: Ballot = 0;
   /** The slot that others must confirm; null: they have. */
@@ -70,7 +70,7 @@ export class LogComparison {
   #nowMs = 0;
   #dueAtMs = 0;
 
-  constructor(parts: ComparisonParts) {
+  constructor(parts: LogComparisonParts) {
     this.#parts = parts;
     this.oddAt = parts.oddAt;
     this.isApart = parts.oddAt !== null;
@@ -123,7 +123,7 @@ export class LogComparison {
     return ballot === 0 || peer.isEarlier || peer.member === ballotMemberSlot(ballot) || peer.servesUnder(ballot);
   }
 
-  onReport(from: MemberSlot, report: LogReport): void {
+  onReport(from: MemberSlot, report: LogChecksumReport): void {
     const peer = this.#peers.get(from);
     if (peer === undefined) return;
     peer.onReport(report, this.#parts.checksums);
@@ -188,12 +188,12 @@ export class LogComparison {
     const everyMs = Math.min(REPORT_MS, electionTimeoutMs);
     for (const peer of this.#peers.values()) {
       const asks = peer.isPresent && (isWaiting || !peer.isCompared);
-      if (nowMs - peer.toldAtMs >= (asks ? heartbeatMs : everyMs)) this.#report(peer, asks);
+      if (nowMs - peer.reportedAtMs >= (asks ? heartbeatMs : everyMs)) this.#report(peer, asks);
     }
   }
 
   #report(peer: ComparedPeer, asks: boolean): void {
-    peer.toldAtMs = this.#nowMs;
+    peer.reportedAtMs = this.#nowMs;
     if (peer.isEarlier) return;
     const { checksums, send } = this.#parts;
     const slot = checksums.lastSlot;
@@ -232,7 +232,7 @@ export class LogComparison {
     for (const peer of peers) this.#report(peer, standing === 'inDoubt');
   }
 
-  #standingNow(): Standing {
+  #standingNow(): LogAgreement {
     if (this.oddAt !== null) return 'odd';
     if (this.#doubtSinceMs !== null) return this.#nowMs - this.#doubtSinceMs < DOUBT_MS ? 'inDoubt' : 'split';
     return this.#unconfirmed === null ? 'agreed' : 'unconfirmed';

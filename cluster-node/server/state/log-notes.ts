@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { rawCodec, type StateCodec, StateFile } from '../../storage/state-file.ts';
-import { CHECKSUMS_FILE, DIFFERING_FILE, ODD_FILE } from '../../storage/notes.ts';
+import { CHECKSUMS_FILE, DIVERGED_PEERS_FILE, DIVERGED_SLOT_FILE } from '../../storage/notes.ts';
 
 const slotCodec: StateCodec<Slot> = {
   decode(bytes) {
@@ -20,14 +20,14 @@ const differingCodec: StateCodec<ReadonlyMap<MemberSlot, Slot>> = {
 };
 
 /** A note that is missing or cannot be written only delays a finding until the nodes next meet. */
-export class LogNotes {
+export class LogComparisonFiles {
   readonly #oddAt: StateFile<Slot>;
   readonly #differing: StateFile<ReadonlyMap<MemberSlot, Slot>>;
   readonly #checksums: StateFile<Buffer>;
 
   constructor(dataDir: string, logger: Pick<Logger, 'warn'>) {
-    this.#oddAt = new StateFile(join(dataDir, ODD_FILE), slotCodec, logger);
-    this.#differing = new StateFile(join(dataDir, DIFFERING_FILE), differingCodec, logger);
+    this.#oddAt = new StateFile(join(dataDir, DIVERGED_SLOT_FILE), slotCodec, logger);
+    this.#differing = new StateFile(join(dataDir, DIVERGED_PEERS_FILE), differingCodec, logger);
     this.#checksums = new StateFile(join(dataDir, CHECKSUMS_FILE), rawCodec, logger);
   }
 

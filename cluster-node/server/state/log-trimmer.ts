@@ -1,7 +1,7 @@
 /** Trims the log below a snapshot, but keeps a bounded part of what the backups' store does not have yet. */
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { SnapshotRule } from '../../kv/snapshot-schedule.ts';
-import { productSizes } from '../../storage/sizes.ts';
+import { productionLogSizes } from '../../storage/sizes.ts';
 import type { Storage } from '../../storage/storage.ts';
 import { retainedSlots } from './retained-slots.ts';
 
@@ -11,7 +11,7 @@ export class LogTrimmer {
   readonly #log: Log;
   readonly #rule: SnapshotRule | null | undefined;
   #snapshotSlot: Slot;
-  #wish: { readonly fromSlot: Slot; readonly mostBytes: number } | null = null;
+  #retention: { readonly fromSlot: Slot; readonly mostBytes: number } | null = null;
 
   constructor(log: Log, rule?: SnapshotRule | null) {
     this.#log = log;
@@ -32,22 +32,22 @@ export class LogTrimmer {
   }
 
   /** `mostBytes` counts below the snapshot. What is no longer needed goes at once, since the next snapshot may be far. */
-  keep(wish: { readonly fromSlot: Slot; readonly mostBytes: number } | null): void {
-    this.#wish = wish;
+  keep(retention: { readonly fromSlot: Slot; readonly mostBytes: number } | null): void {
+    this.#retention = retention;
     const log = this.#log;
     if (this.#snapshotSlot < log.firstSlot) return;
     const freedBytes = log.bytesBetween(log.firstSlot, Math.min(this.#keptFrom(), this.#snapshotSlot));
-    if (freedBytes > productSizes.segmentBytes) this.trim(this.#snapshotSlot);
+    if (freedBytes > productionLogSizes.segmentBytes) this.trim(this.#snapshotSlot);
   }
 
   #keptFrom(): Slot {
     const [log, snapshotSlot] = [this.#log, this.#snapshotSlot];
     const forPeers = snapshotSlot + 1 - retainedSlots(log, snapshotSlot, this.#rule);
-    if (this.#wish === null) return forPeers;
-    let [low, high] = [Math.max(this.#wish.fromSlot, log.firstSlot), forPeers];
+    if (this.#retention === null) return forPeers;
+    let [low, high] = [Math.max(this.#retention.fromSlot, log.firstSlot), forPeers];
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
-      if (log.bytesBetween(middle, snapshotSlot) > this.#wish.mostBytes) low = middle + 1;
+      if (log.bytesBetween(middle, snapshotSlot) > this.#retention.mostBytes) low = middle + 1;
       else high = middle;
     }
     return high;

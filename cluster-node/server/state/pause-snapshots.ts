@@ -5,8 +5,8 @@
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { Storage } from '../../storage/storage.ts';
 import { logCostBytes } from './snapshot-offers.ts';
-import type { Snapshots } from './snapshots.ts';
-import type { StateKeeper } from './state-keeper.ts';
+import type { SnapshotManager } from './snapshots.ts';
+import type { StateManager } from './state-keeper.ts';
 
 const PAUSE_MS = 500;
 /** What a new snapshot must save a start, in bytes of a snapshot. */
@@ -19,7 +19,7 @@ interface NewestSnapshot {
   readonly compactedBytes: number;
 }
 
-export class PauseSnapshots {
+export class IdleSnapshots {
   readonly #log: Pick<Storage, 'bytesBetween'>;
   #slot: Slot | null = null;
   #dueAtMs = Number.POSITIVE_INFINITY;
@@ -29,7 +29,7 @@ export class PauseSnapshots {
   }
 
   /** Call this often; `nowMs` is monotonic. */
-  tick(state: StateKeeper, snapshots: Snapshots, nowMs: number): void {
+  tick(state: StateManager, snapshots: SnapshotManager, nowMs: number): void {
     const { isSettled, appliedUpTo } = state.machine;
     if (!isSettled || !snapshots.isAtRest) return;
     const { slot = 0, fileBytes = 0 } = snapshots.newest ?? {};

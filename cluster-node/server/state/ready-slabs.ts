@@ -3,12 +3,12 @@
  * touch the pages of the next slabs, while the event loop fills the present one.
  */
 import { open } from 'node:fs/promises';
-import { readySlabs } from '../../kv/slabs.ts';
-import { MAPPED_BYTES } from '../../storage/sizes.ts';
+import { preallocatedSlabs } from '../../kv/slabs.ts';
+import { MMAP_THRESHOLD_BYTES } from '../../storage/sizes.ts';
 
 const SLABS_AHEAD = 2;
 
-export async function withSlabsReady<T>(build: () => Promise<T>): Promise<T> {
+export async function withPreallocatedSlabs<T>(build: () => Promise<T>): Promise<T> {
   const ready: Buffer[] = [];
   let taken = 0;
   let ahead = 0;
@@ -24,16 +24,16 @@ export async function withSlabsReady<T>(build: () => Promise<T>): Promise<T> {
     taken += 1;
     return slab;
   };
-  readySlabs.take = take;
+  preallocatedSlabs.take = take;
   try {
     return await build();
   } finally {
-    if (readySlabs.take === take) readySlabs.take = null;
+    if (preallocatedSlabs.take === take) preallocatedSlabs.take = null;
   }
 }
 
 async function touchedSlab(): Promise<Buffer> {
-  const slab = Buffer.allocUnsafeSlow(MAPPED_BYTES);
+  const slab = Buffer.allocUnsafeSlow(MMAP_THRESHOLD_BYTES);
   const zeros = await open('/dev/zero', 'r');
   await zeros.read(slab, 0, slab.length).finally(() => zeros.close());
   return slab;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { PutRequest } from '../../shared/contract/etcd/rpc.ts';
-import { encodeCommand, type Operation } from '../../kv/command.ts';
+import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
-import { MemoryWatch } from '../telemetry/memory-watch.ts';
+import { MemoryMonitor } from '../telemetry/memory-watch.ts';
 import { reclaimAtStart, reclaimOnTick } from './reclaim.ts';
 
 const MIB = 2 ** 20;
@@ -10,7 +10,7 @@ const MIB = 2 ** 20;
 /** A machine that has applied 3 MiB of history without a tick in between. */
 function replayed({ quotaBytes = 2 * MIB, isCompacted = true } = {}) {
   const machine = new KeyValueMachine();
-  const apply = (operation: Operation) => {
+  const apply = (operation: KvOperation) => {
     const sequence = machine.appliedUpTo + 1;
     const envelope = { request: { origin: 1, boot: 1, sequence }, acknowledgedBelow: sequence };
     machine.apply(sequence, encodeCommand(envelope, operation));
@@ -20,7 +20,7 @@ function replayed({ quotaBytes = 2 * MIB, isCompacted = true } = {}) {
   if (isCompacted) apply({ kind: 'compact', request: { revision: BigInt(machine.revision), physical: false } });
   const alarms: boolean[] = [];
   const limits = { heapBytes: 1024 * MIB, machineBytes: 4096 * MIB, takenBytes: 0 };
-  const memory = new MemoryWatch({ quotaBytes, onChange: (isShort) => alarms.push(isShort) }, () => limits);
+  const memory = new MemoryMonitor({ quotaBytes, onChange: (isShort) => alarms.push(isShort) }, () => limits);
   return { machine, memory, alarms };
 }
 
@@ -29,7 +29,7 @@ test.for([true, false])(
   async (isCompacted) => {
     const { machine, memory, alarms } = replayed({ isCompacted });
     await reclaimAtStart(machine, memory, 0);
-    memory.look(machine.held, 0);
+    memory.poll(machine.held, 0);
     expect(alarms).toEqual(isCompacted ? [] : [true]);
   },
 );

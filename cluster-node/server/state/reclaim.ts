@@ -5,27 +5,27 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { FULL_QUOTA_RATIO } from '../../shared/contract/common/conditions.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
-import type { MemoryWatch } from '../telemetry/memory-watch.ts';
+import type { MemoryMonitor } from '../telemetry/memory-watch.ts';
 
 /** Takes a few percent of the time, so removing compacted versions delays nothing noticeably. */
 const VERSIONS_PER_MS = 100;
 /** Above the quota, accepting puts again matters more than latency. */
 const URGENT_VERSIONS_PER_MS = 1000;
-const VERSIONS_PER_TURN = 10_000;
+const VERSIONS_PER_SLICE = 10_000;
 
-export function isNearQuota(machine: KeyValueMachine, memory: MemoryWatch, nowMs: number): boolean {
+export function isNearQuota(machine: KeyValueMachine, memory: MemoryMonitor, nowMs: number): boolean {
   return memory.usedRatio(machine.held, nowMs) >= FULL_QUOTA_RATIO;
 }
 
 /** Call this before the node serves clients. It does not delay a node that is well below its quota. */
-export async function reclaimAtStart(machine: KeyValueMachine, memory: MemoryWatch, nowMs: number): Promise<void> {
-  while (isNearQuota(machine, memory, nowMs) && machine.sweep(VERSIONS_PER_TURN)) await nextTurn();
+export async function reclaimAtStart(machine: KeyValueMachine, memory: MemoryMonitor, nowMs: number): Promise<void> {
+  while (isNearQuota(machine, memory, nowMs) && machine.sweep(VERSIONS_PER_SLICE)) await nextTurn();
 }
 
 /** Does the work of one tick, then checks the quota. Returns true while there is more to free. */
-export function reclaimOnTick(machine: KeyValueMachine, memory: MemoryWatch, nowMs: number, tickMs: number): boolean {
+export function reclaimOnTick(machine: KeyValueMachine, memory: MemoryMonitor, nowMs: number, tickMs: number): boolean {
   const isUrgent = memory.isShort || memory.usedRatio(machine.held, nowMs) > 1;
   const hasMore = machine.sweep(tickMs * (isUrgent ? URGENT_VERSIONS_PER_MS : VERSIONS_PER_MS));
-  memory.look(machine.held, nowMs);
+  memory.poll(machine.held, nowMs);
   return hasMore;
 }

@@ -1,12 +1,12 @@
 /** What the simulation of forgetting disks does not play: earlier releases, snapshots and learners. */
 import { describe, expect, it } from 'vitest';
 import { type Configuration, firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
-import type { LogReport } from '../../shared/contract/cluster/log-report.ts';
+import type { LogChecksumReport } from '../../shared/contract/cluster/log-report.ts';
 import { runningChecksum } from '../../kv/running-checksum.ts';
 import type { DigestFrame } from '../peer/codec.ts';
 import { Alarms } from '../events/alarms.ts';
-import { Membership } from '../members/membership.ts';
-import { Checksums } from './checksums.ts';
+import { NodeMembership } from '../members/membership.ts';
+import { LogChecksums } from './checksums.ts';
 import { ReplicaCheck } from './replica-check.ts';
 import { StateAudit } from './state-audit.ts';
 
@@ -37,7 +37,7 @@ function nodeAt(
     differing = new Map<number, number>(),
   } = {},
 ) {
-  const checksums = new Checksums(2048);
+  const checksums = new LogChecksums(2048);
   for (let at = 0; at <= slot; at++) checksums.note(at, checksumAt(at));
   const alarms = new Alarms({ record: () => undefined });
   const seen = { digests: [] as DigestFrame[], rebuilds: 0, oddAt, differing };
@@ -50,7 +50,7 @@ function nodeAt(
     checksums,
     alarms,
     audit: new StateAudit(1),
-    membership: new Membership(configuration, { named: [], contacts: [] }),
+    membership: new NodeMembership(configuration, { named: [], contacts: [] }),
     logNotes: {
       saveOddAt: (at) => (seen.oddAt = at),
       saveDiffering: (now) => (seen.differing = new Map(now)),
@@ -62,7 +62,7 @@ function nodeAt(
   });
   check.open(0);
   for (const { memberSlot } of configuration.members.slice(1)) check.onConnected(memberSlot, { isEarlier });
-  const hear = (from: number, at: number, more: Partial<LogReport> = {}) => {
+  const hear = (from: number, at: number, more: Partial<LogChecksumReport> = {}) => {
     const rest = { echo: null, asks: false, servesUnder: null, isOdd: false, outvotes: false };
     check.onReport(from, { slot: at, checksum: checksumAt(at), ...rest, ...more });
   };

@@ -4,29 +4,30 @@
  * state builds its state again.
  */
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { LogReport } from '../../shared/contract/cluster/log-report.ts';
+import type { LogChecksumReport } from '../../shared/contract/cluster/log-report.ts';
 import { changesHashIn } from '../../kv/running-checksum.ts';
-import { AGREED_SLOT_INTERVAL } from '../../kv/snapshot-schedule.ts';
+import { HASH_CHECK_SLOT_INTERVAL } from '../../kv/snapshot-schedule.ts';
 import type { DigestFrame } from '../peer/codec.ts';
 import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
 import type { Alarms } from '../events/alarms.ts';
-import type { Membership } from '../members/membership.ts';
-import type { Checksums } from './checksums.ts';
-import { alarmAbout, ownAlarm } from './log-alarms.ts';
-import { type ComparisonParts, LogComparison } from './log-comparison.ts';
-import type { LogNotes } from './log-notes.ts';
+import type { NodeMembership } from '../members/membership.ts';
+import type { LogChecksums } from './checksums.ts';
+import { peerDivergenceAlarm, localDivergenceAlarm } from './log-alarms.ts';
+import { type LogComparisonParts, LogComparison } from './log-comparison.ts';
+import type { LogComparisonFiles } from './log-notes.ts';
 import { type AuditFinding, findingText, type StateAudit, type StateDigest } from './state-audit.ts';
 
-export interface CheckParts extends Pick<ComparisonParts, 'self' | 'heartbeatMs' | 'electionTimeoutMs' | 'oddAt'> {
-  readonly membership: Membership;
-  readonly checksums: Checksums;
+export interface ReplicaCheckParts
+  extends Pick<LogComparisonParts, 'self' | 'heartbeatMs' | 'electionTimeoutMs' | 'oddAt'> {
+  readonly membership: NodeMembership;
+  readonly checksums: LogChecksums;
   readonly audit: StateAudit;
-  readonly logNotes: Pick<LogNotes, 'saveOddAt' | 'saveDiffering' | 'saveChecksums'>;
+  readonly logNotes: Pick<LogComparisonFiles, 'saveOddAt' | 'saveDiffering' | 'saveChecksums'>;
   /** What an earlier run gave to `saveDiffering`. */
   readonly differing: ReadonlyMap<MemberSlot, Slot>;
   readonly alarms: Alarms;
   readonly links: () => {
-    sendCall(to: MemberSlot, call: { readonly log: LogReport }): void;
+    sendCall(to: MemberSlot, call: { readonly log: LogChecksumReport }): void;
     sendDigest(to: MemberSlot, frame: DigestFrame): void;
   };
   /** `logs.standing` may have changed. */
@@ -37,13 +38,13 @@ export interface CheckParts extends Pick<ComparisonParts, 'self' | 'heartbeatMs'
 
 export class ReplicaCheck {
   readonly logs: LogComparison;
-  readonly #parts: CheckParts;
+  readonly #parts: ReplicaCheckParts;
   #savedOddAt: Slot | null;
   readonly #differing: Map<MemberSlot, Slot>;
   /** Why the state must be built again, once it is certain that the log is not to blame. */
   #diverged: string | null = null;
 
-  constructor(parts: CheckParts) {
+  constructor(parts: ReplicaCheckParts) {
     this.#parts = parts;
     this.#savedOddAt = parts.oddAt;
     this.#differing = new Map(parts.differing);
@@ -64,14 +65,18 @@ export class ReplicaCheck {
   /** Whether this member, which may be this node, is known to differ. */
   isOdd(member: MemberSlot): boolean {
     const { self, audit, membership } = this.#parts;
-    const alarm = member === self ? ownAlarm(this.logs, membership) : alarmAbout(member, this.logs, membership);
+    const alarm =
+      member === self
+        ? localDivergenceAlarm(this.logs, membership)
+        : peerDivergenceAlarm(member, this.logs, membership);
     return alarm !== null || audit.isOdd(member);
   }
 
   onApplied(slot: Slot, checksum: number): void {
     this.#parts.checksums.note(slot, checksum);
     this.logs.onApplied(slot);
-    if (slot % AGREED_SLOT_INTERVAL === 0) for (const to of this.#parts.membership.slots) this.#tellChanges(to, slot);
+    if (slot % HASH_CHECK_SLOT_INTERVAL === 0)
+      for (const to of this.#parts.membership.slots) this.#tellChanges(to, slot);
   }
 
   /** A peer's snapshot has replaced the state. */
@@ -96,11 +101,11 @@ export class ReplicaCheck {
     this.logs.onConnected(member, release);
     if (!release.isEarlier) return;
     const { checksums, audit } = this.#parts;
-    this.#tellChanges(member, checksums.lastSlot - (checksums.lastSlot % AGREED_SLOT_INTERVAL));
+    this.#tellChanges(member, checksums.lastSlot - (checksums.lastSlot % HASH_CHECK_SLOT_INTERVAL));
     this.#tellContent(member, audit.newest());
   }
 
-  onReport(from: MemberSlot, report: LogReport): void {
+  onReport(from: MemberSlot, report: LogChecksumReport): void {
     const wasCompared = this.logs.isCompared(from);
     this.logs.onReport(from, report);
     this.#noteDiffering();
@@ -132,13 +137,13 @@ export class ReplicaCheck {
     const { logs } = this;
     if (logs.oddAt !== this.#savedOddAt) logNotes.saveOddAt((this.#savedOddAt = logs.oddAt));
     this.#noteDiffering();
-    const own = ownAlarm(logs, membership);
+    const own = localDivergenceAlarm(logs, membership);
     const over =
       own === null ? 'its log no longer conflicts with the logs of its peers' : 'a majority now agrees on one log';
     for (const kind of ['logDiffers', 'logsSplit'] as const) if (kind !== own?.kind) alarms.clear({ kind, text: over });
     if (own !== null) alarms.raise(own);
     for (const memberSlot of membership.slots) {
-      const alarm = alarmAbout(memberSlot, logs, membership);
+      const alarm = peerDivergenceAlarm(memberSlot, logs, membership);
       const text = `the log of ${membership.nameOf(memberSlot)} is no longer known to differ`;
       if (alarm === null) alarms.clear({ kind: 'peerLogDiffers', memberSlot, text });
       else alarms.raise(alarm);

@@ -10,13 +10,13 @@ import type { CoreStatus } from '../../paxos/interface.ts';
 import type { MemberCall } from '../../shared/contract/calls/member-call.ts';
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
-import { isAtLeast, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import { supportsFeature, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import type { Storage } from '../../storage/storage.ts';
-import type { Membership } from '../members/membership.ts';
+import type { NodeMembership } from '../members/membership.ts';
 import { CHECKSUM_SLOTS_KEPT } from './checksums.ts';
 import { FETCH_COST_BYTES, logCostBytes } from './snapshot-offers.ts';
-import type { Snapshots } from './snapshots.ts';
-import type { StateKeeper } from './state-keeper.ts';
+import type { SnapshotManager } from './snapshots.ts';
+import type { StateManager } from './state-keeper.ts';
 
 /** Receivers of all releases give up after 10 s of silence. */
 const MAX_WAIT_MS = 8000;
@@ -35,11 +35,11 @@ const CATCH_UP_GAP_MS = 10_000;
 /** A voter further behind would reach the slot too late. */
 const MAX_VOTER_LAG_SLOTS = 8192;
 
-export interface RequestParts {
-  readonly snapshots: Pick<Snapshots, 'shared' | 'isAtRest' | 'isWriting' | 'grownBytes' | 'hurry' | 'serve'>;
-  readonly state: Pick<StateKeeper, 'machine' | 'takeSnapshotAt'>;
+export interface SnapshotRequestsParts {
+  readonly snapshots: Pick<SnapshotManager, 'shared' | 'isAtRest' | 'isWriting' | 'grownBytes' | 'hurry' | 'serve'>;
+  readonly state: Pick<StateManager, 'machine' | 'takeSnapshotAt'>;
   readonly storage: Pick<Storage, 'firstSlot' | 'bytesBetween'>;
-  readonly membership: Pick<Membership, 'voters' | 'nameOf'>;
+  readonly membership: Pick<NodeMembership, 'voters' | 'nameOf'>;
   readonly links: {
     releaseOf(member: MemberSlot): PeerRelease | null;
     isConnected(member: MemberSlot): boolean;
@@ -53,11 +53,11 @@ export interface RequestParts {
 }
 
 export class SnapshotRequests {
-  readonly #parts: RequestParts;
+  readonly #parts: SnapshotRequestsParts;
   readonly #activeAtMs = new Map<MemberSlot, number>();
   #preparing: Promise<void> | null = null;
 
-  constructor(parts: RequestParts) {
+  constructor(parts: SnapshotRequestsParts) {
     this.#parts = parts;
   }
 
@@ -143,7 +143,7 @@ export class SnapshotRequests {
   }
 
   #takesRequests(member: MemberSlot): boolean {
-    return isAtLeast(this.#parts.links.releaseOf(member) ?? 'first', 'requestedSnapshots');
+    return supportsFeature(this.#parts.links.releaseOf(member) ?? 'first', 'requestedSnapshots');
   }
 
   async #until(isDone: () => boolean, deadlineMs: number): Promise<void> {

@@ -1,10 +1,10 @@
 /** Where the bytes of a peer's snapshot go. */
-import type { NodeWork } from '../../shared/contract/common/node-work.ts';
+import type { NodeWorkProgress } from '../../shared/contract/common/node-work.ts';
 import type { SnapshotSink } from '../peer/snapshot-client.ts';
 import type { BuildFromSnapshot, BuiltSnapshot } from '../../storage/snapshot-file.ts';
 import type { IncomingSnapshot, OfferedSnapshot } from '../../storage/snapshot-incoming.ts';
 import type { SnapshotStore } from '../../storage/snapshot-store.ts';
-import { counted, type WorkMeter } from '../telemetry/work-meter.ts';
+import { meterChunks, type WorkMeter } from '../telemetry/work-meter.ts';
 
 interface SinkHooks<T> {
   readonly work: WorkMeter;
@@ -14,18 +14,21 @@ interface SinkHooks<T> {
 }
 
 /** Writes a peer's snapshot to a file that is kept when the transfer is interrupted, and builds the state meanwhile. */
-export function sinkOf<T>(store: SnapshotStore, { work, onBegin, build, onComplete }: SinkHooks<T>): SnapshotSink {
+export function snapshotSinkOf<T>(
+  store: SnapshotStore,
+  { work, onBegin, build, onComplete }: SinkHooks<T>,
+): SnapshotSink {
   let incoming: IncomingSnapshot | null = null;
   let building: Promise<BuiltSnapshot<T>> | null = null;
-  const fetched: NodeWork = { kind: 'fetch', done: 0, total: null };
-  const loaded: NodeWork = { ...fetched, kind: 'load' };
+  const fetched: NodeWorkProgress = { kind: 'fetch', done: 0, total: null };
+  const loaded: NodeWorkProgress = { ...fetched, kind: 'load' };
   return {
     begin: async (offer) => {
       incoming = await store.receive(offer);
       for (const one of [fetched, loaded]) Object.assign(one, { total: offer.fileBytes, slot: offer.slot });
       fetched.done = incoming.offset;
       work.current = fetched;
-      building = incoming.follow((stream, whole) => build(counted(stream, loaded), whole));
+      building = incoming.follow((stream, whole) => build(meterChunks(stream, loaded), whole));
       onBegin(offer, incoming.offset);
       return incoming.offset;
     },

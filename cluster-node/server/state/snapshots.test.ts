@@ -5,11 +5,11 @@ import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
-import { helloOf } from '../peer/codec.ts';
+import { createHelloFrame } from '../peer/codec.ts';
 import { openSnapshotStore, SnapshotStore } from '../../storage/snapshot-store.ts';
 import { Alarms } from '../events/alarms.ts';
 import { WorkMeter } from '../telemetry/work-meter.ts';
-import { Snapshots } from './snapshots.ts';
+import { SnapshotManager } from './snapshots.ts';
 import { StateAudit } from './state-audit.ts';
 
 const self = { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: '127.0.0.1', peerPort: 1, clientPort: 2 };
@@ -21,11 +21,11 @@ test('the newest snapshot that falls due during another is written next, and an 
   const rule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
   const audit = new StateAudit(1);
   const done: string[] = [];
-  const snapshots = new Snapshots({
+  const snapshots = new SnapshotManager({
     grantors: { save: () => Promise.resolve(), load: () => Promise.resolve() },
     work: new WorkMeter(),
     store: await openSnapshotStore({ dataDir, clusterId }),
-    hello: helloOf(self, { clusterId, incarnation: 'first', log: { syncedUpTo: 0 } }),
+    hello: createHelloFrame(self, { clusterId, incarnation: 'first', log: { syncedUpTo: 0 } }),
     tls: { ca: '', cert: '', key: '' },
     rule,
     logger: pino({ enabled: false }),

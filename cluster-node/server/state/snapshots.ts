@@ -15,25 +15,25 @@ import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts
 import { KeyValueMachine } from '../../kv/machine.ts';
 import type { SnapshotRule } from '../../kv/snapshot-schedule.ts';
 import type { MachineSnapshot } from '../../kv/snapshot-view.ts';
-import type { Hello } from '../peer/codec.ts';
+import type { HelloFrame } from '../peer/codec.ts';
 import type { PeerTls } from '../peer/identity.ts';
-import { advisesFetch, fetchSnapshot } from '../peer/snapshot-client.ts';
+import { peerAdvisesSnapshot, fetchSnapshot } from '../peer/snapshot-client.ts';
 import { type SnapshotSource, serveSnapshot } from '../peer/snapshot-server.ts';
-import type { Recorder } from '../../monitoring/recorder/recorder.ts';
+import type { FlightRecorder } from '../../monitoring/recorder/recorder.ts';
 import { isNoSpace, SnapshotFailedError } from '../../storage/errors.ts';
 import type { WatchedFile } from '../../storage/file-watch.ts';
 import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
 import type { SnapshotReader, SnapshotStore, SnapshotToWrite } from '../../storage/snapshot-store.ts';
 import type { Alarms } from '../events/alarms.ts';
-import { counted, type WorkMeter } from '../telemetry/work-meter.ts';
-import type { GrantorFile } from './grantor-file.ts';
-import { pacedByLoad } from './load-pace.ts';
-import { withSlabsReady } from './ready-slabs.ts';
-import { sinkOf } from './snapshot-sink.ts';
+import { meterChunks, type WorkMeter } from '../telemetry/work-meter.ts';
+import type { LeaseGrantorFile } from './grantor-file.ts';
+import { throttledByLoad } from './load-pace.ts';
+import { withPreallocatedSlabs } from './ready-slabs.ts';
+import { snapshotSinkOf } from './snapshot-sink.ts';
 import type { StateAudit } from './state-audit.ts';
 import type { WaitForLog } from './wait-for-log.ts';
 
-const SERVED_AT_MOST = 2;
+const MAX_SERVED = 2;
 const RETRY_MS = 3000;
 /** A starting node does not vote. After this long it starts from its own state, and then resumes the transfer. */
 const MAX_EARLY_FETCH_MS = 20_000;
@@ -81,16 +81,16 @@ interface SlotRange {
   readonly maxSlot: Slot | null;
 }
 
-export interface SnapshotsParts {
+export interface SnapshotManagerParts {
   readonly store: SnapshotStore;
-  readonly grantors: Pick<GrantorFile, 'save' | 'load'>;
+  readonly grantors: Pick<LeaseGrantorFile, 'save' | 'load'>;
   readonly work: WorkMeter;
-  readonly hello: Hello;
+  readonly hello: HelloFrame;
   readonly tls: PeerTls;
   /** When restored machines take snapshots; undefined: the default rule. */
   readonly rule: SnapshotRule | undefined;
   readonly logger: Logger;
-  readonly recorder: Pick<Recorder, 'event'>;
+  readonly recorder: Pick<FlightRecorder, 'event'>;
   /** Everybody who may be asked for a snapshot; this node is left out here. */
   readonly peers: () => readonly MemberAddress[];
   /** Snapshots of disputed slots are not given to peers, and members whose state differs from the majority's are not asked. */
@@ -101,8 +101,8 @@ export interface SnapshotsParts {
   readonly alarms: Pick<Alarms, 'raise' | 'clear'>;
 }
 
-export class Snapshots {
-  readonly #parts: SnapshotsParts;
+export class SnapshotManager {
+  readonly #parts: SnapshotManagerParts;
   readonly #stop = new AbortController();
   #taking: Promise<unknown> | null = null;
   /** The newest one that fell due while another was written. */
@@ -122,7 +122,7 @@ export class Snapshots {
   #served = 0;
   #newest: SnapshotInfo | null = null;
 
-  constructor(parts: SnapshotsParts) {
+  constructor(parts: SnapshotManagerParts) {
     this.#parts = parts;
   }
 
@@ -259,7 +259,7 @@ export class Snapshots {
     const wanted = { slot, configuration: encodeConfiguration(configuration), signal: this.#stop.signal };
     const hurry = this.#hurry.signal;
     const mayWait = () => !hurry.aborted && this.#waiting === null && !isMemoryTight?.();
-    const chunks = pacedByLoad(view.chunks(), { machine, totalBytes: estimatedBytes, mayWait });
+    const chunks = throttledByLoad(view.chunks(), { machine, totalBytes: estimatedBytes, mayWait });
     // An extra one leaves room for one that is needed.
     const room = isExtra && { neededBytes: 2 * estimatedBytes };
     await this.#parts.grantors.save(machine);
@@ -302,7 +302,7 @@ export class Snapshots {
     socket: Socket,
     { shouldFetch, prepare }: Pick<SnapshotSource, 'shouldFetch'> & { readonly prepare: () => Promise<void> },
   ): Promise<void> {
-    if (this.#served >= SERVED_AT_MOST || this.#stop.signal.aborted) {
+    if (this.#served >= MAX_SERVED || this.#stop.signal.aborted) {
       socket.destroy();
       return;
     }
@@ -344,7 +344,9 @@ export class Snapshots {
   askForAdvice(decidedUpTo: Slot, signal: AbortSignal, onAdvised: (peer: MemberAddress) => void): void {
     const { hello, tls, peers } = this.#parts;
     for (const peer of peers().filter(({ nodeId }) => nodeId !== hello.nodeId))
-      void advisesFetch(decidedUpTo, { peer, hello, tls, signal }).then((isAdvised) => isAdvised && onAdvised(peer));
+      void peerAdvisesSnapshot(decidedUpTo, { peer, hello, tls, signal }).then(
+        (isAdvised) => isAdvised && onAdvised(peer),
+      );
   }
 
   /** Makes one attempt, of limited duration; null if it fails. */
@@ -403,7 +405,7 @@ export class Snapshots {
   ): Promise<InstalledState | null> {
     const { hello, tls, store, logger, alarms } = this.#parts;
     let state: InstalledState | null = null;
-    const sink = sinkOf<InstalledState>(store, {
+    const sink = snapshotSinkOf<InstalledState>(store, {
       work: this.#parts.work,
       onBegin: ({ slot, fileBytes }, fromByte) =>
         logger.info({ slot, fileBytes, fromByte, peer: peer.name }, 'fetching a snapshot'),
@@ -435,14 +437,14 @@ export class Snapshots {
       logger.error({ err: error }, 'a snapshot is damaged; continuing with an older snapshot');
     const loaded = this.#parts.work.begin('load', await store.newestBytes());
     return store.load(async (stream, whole) => {
-      const state = await this.#build(counted(stream, loaded, signal), whole);
+      const state = await this.#build(meterChunks(stream, loaded, signal), whole);
       this.#found(whole(), state.machine.storedBytes);
       return state;
     }, onDamaged);
   }
 
   async #build(stream: AsyncIterable<Uint8Array>, whole: () => SnapshotInfo): Promise<InstalledState> {
-    const machine = await withSlabsReady(() => KeyValueMachine.restore(stream, this.#parts.rule));
+    const machine = await withPreallocatedSlabs(() => KeyValueMachine.restore(stream, this.#parts.rule));
     const { slot, configuration } = whole();
     if (machine.appliedUpTo !== slot) throw new Error(`it holds slot ${machine.appliedUpTo}`);
     await this.#parts.grantors.load(machine);

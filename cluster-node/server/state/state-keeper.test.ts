@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { Alarms } from '../events/alarms.ts';
-import { Membership } from '../members/membership.ts';
-import { StateKeeper, type StateParts } from './state-keeper.ts';
+import { NodeMembership } from '../members/membership.ts';
+import { StateManager, type StateManagerParts } from './state-keeper.ts';
 
 const configuration = firstConfiguration([
   { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: '127.0.0.1', peerPort: 1, clientPort: 2 },
@@ -18,9 +18,9 @@ function machineAt(slot: number): KeyValueMachine {
 const nothing = () => undefined;
 const alarms = new Alarms({ record: () => undefined });
 
-function keeperAt(slot: number, parts: Partial<StateParts> = {}): StateKeeper {
-  return new StateKeeper(machineAt(slot), {
-    membership: new Membership(configuration, { named: [], contacts: [] }),
+function keeperAt(slot: number, parts: Partial<StateManagerParts> = {}): StateManager {
+  return new StateManager(machineAt(slot), {
+    membership: new NodeMembership(configuration, { named: [], contacts: [] }),
     snapshots: { take: () => undefined },
     check: { onApplied: nothing, onInstalled: nothing, onSnapshotDue: nothing, onSnapshot: nothing },
     alarms,

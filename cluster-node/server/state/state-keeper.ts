@@ -2,18 +2,18 @@
  * The replicated state of this node, and what follows from each applied slot: a new configuration, a snapshot that is
  * due, a comparison with the other members. Installing a peer's snapshot replaces the whole machine.
  */
-import { violated } from '../../shared/basics/invariant.ts';
+import { reportViolation } from '../../shared/basics/invariant.ts';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { Configuration } from '../../shared/contract/cluster/configuration.ts';
-import type { KeyValueMachine, Progress } from '../../kv/machine.ts';
+import type { KeyValueMachine, ApplyProgress } from '../../kv/machine.ts';
 import type { Alarms } from '../events/alarms.ts';
-import { configurationAfter, type Membership } from '../members/membership.ts';
+import { configurationAfter, type NodeMembership } from '../members/membership.ts';
 import type { ReplicaCheck } from './replica-check.ts';
-import type { InstalledState, Snapshots } from './snapshots.ts';
+import type { InstalledState, SnapshotManager } from './snapshots.ts';
 
-export interface StateParts {
-  readonly membership: Membership;
-  readonly snapshots: Pick<Snapshots, 'take'>;
+export interface StateManagerParts {
+  readonly membership: NodeMembership;
+  readonly snapshots: Pick<SnapshotManager, 'take'>;
   /** Whether a member is known to run a release that takes fewer snapshots. */
   readonly hasOlderMember: () => boolean;
   /** Whether the database is close to its quota. */
@@ -25,14 +25,14 @@ export interface StateParts {
   readonly onConfiguration: (configuration: Configuration, fromSlot: Slot) => void;
 }
 
-export class StateKeeper {
+export class StateManager {
   #machine: KeyValueMachine;
-  readonly #parts: StateParts;
+  readonly #parts: StateManagerParts;
   /** States built from peers' snapshots, by slot. */
   readonly #prepared = new Map<Slot, InstalledState>();
   #requestedSlot: Slot = 0;
 
-  constructor(machine: KeyValueMachine, parts: StateParts) {
+  constructor(machine: KeyValueMachine, parts: StateManagerParts) {
     this.#machine = machine;
     this.#parts = parts;
   }
@@ -42,10 +42,10 @@ export class StateKeeper {
   }
 
   /** Takes a step of the next slot. While that is unfinished, call this again with the same entry. */
-  apply(slot: Slot, value: Uint8Array): Progress {
+  apply(slot: Slot, value: Uint8Array): ApplyProgress {
     const { membership, onConfiguration, alarms, check } = this.#parts;
     const { appliedUpTo } = this.#machine;
-    if (slot !== appliedUpTo + 1) violated('each slot is applied once, in order', { slot, appliedUpTo });
+    if (slot !== appliedUpTo + 1) reportViolation('each slot is applied once, in order', { slot, appliedUpTo });
     const applied = this.#machine.isSettled ? this.#machine.begin(slot, value) : this.#machine.goOn();
     if (applied === 'unfinished') return applied;
     // The alarm is raised when no peer gives a snapshot. A peer whose log reaches back far enough also solves the problem.
@@ -95,7 +95,7 @@ export class StateKeeper {
     // A later state may already be waiting when a slow disk delayed both.
     for (const passed of this.#prepared.keys()) if (passed <= slot) this.#prepared.delete(passed);
     if (slot <= this.#machine.appliedUpTo) return;
-    if (state === undefined) return violated('a snapshot is loaded before it is installed', { slot });
+    if (state === undefined) return reportViolation('a snapshot is loaded before it is installed', { slot });
     this.#machine = state.machine;
     this.#parts.onConfiguration(state.configuration, slot + 1);
     this.#parts.check.onInstalled(slot, state.machine.checksum);

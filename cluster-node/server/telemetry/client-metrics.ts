@@ -1,10 +1,10 @@
 /** Prometheus metrics of the client port. No label holds a client's text, so the number of series is bounded. */
 import { outcomeNames, refusalNames } from '../../shared/contract/clients/client-calls.ts';
-import { isBroken, type ProbedPath } from '../../shared/contract/clients/probes.ts';
+import { isProbeFailure, type ProbedPath } from '../../shared/contract/clients/probes.ts';
 import { grpcCode } from '../../kv/errors.ts';
 import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
 import type { MethodMeter } from '../../monitoring/metrics/clients/method-meter.ts';
-import type { Exposition } from '../../monitoring/metrics/exposition.ts';
+import type { PrometheusExposition } from '../../monitoring/metrics/exposition.ts';
 
 /** As gRPC for Go spells them. */
 const codeNames = Object.entries(grpcCode).map(([name, code]) => {
@@ -20,7 +20,7 @@ const labelsOf = ({ type, service, method }: MethodMeter) => ({
   grpc_method: method,
 });
 
-export function putCalls(text: Exposition, meter: ClientMeter): void {
+export function writeCallMetrics(text: PrometheusExposition, meter: ClientMeter): void {
   putMethods(text, [...meter.methods.values()]);
   const { calls, refusedHandshakes, receivedBytes, sentBytes } = meter.totals();
   text.samples(
@@ -37,16 +37,16 @@ export function putCalls(text: Exposition, meter: ClientMeter): void {
 }
 
 /** A path that is not watched, or not tried now, has no series. */
-export function putProbes(text: Exposition, paths: readonly ProbedPath[]): void {
+export function writeProbeMetrics(text: PrometheusExposition, paths: readonly ProbedPath[]): void {
   text.samples(
     { name: 'synod_peer_client_port_up', help: "Whether this node's probes of a client port succeed.", type: 'gauge' },
     paths
-      .filter(({ state }) => state === 'ok' || isBroken(state))
+      .filter(({ state }) => state === 'ok' || isProbeFailure(state))
       .map(({ memberSlot, state }) => ({ labels: { peer: memberSlot }, value: Number(state === 'ok') })),
   );
 }
 
-function putMethods(text: Exposition, methods: readonly MethodMeter[]): void {
+function putMethods(text: PrometheusExposition, methods: readonly MethodMeter[]): void {
   text.samples(
     { name: 'grpc_server_started_total', help: 'Requests started, through gRPC or the gateway.', type: 'counter' },
     methods.map((method) => ({ labels: labelsOf(method), value: method.started })),

@@ -1,16 +1,16 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { NodeHealth } from '../../shared/contract/cluster/peer.ts';
-import { HealthWatch } from './health-watch.ts';
+import { HealthMonitor } from './health-watch.ts';
 
 const TICK_MS = 10;
-let told: NodeHealth;
+let reported: NodeHealth;
 let nowMs = 0;
-let watch: HealthWatch;
+let watch: HealthMonitor;
 
 beforeEach(() => {
   nowMs = 0;
-  watch = new HealthWatch(TICK_MS, (health) => {
-    told = health;
+  watch = new HealthMonitor(TICK_MS, (health) => {
+    reported = health;
   });
   for (let time = 0; time < 50; time++) write(1, 1);
 });
@@ -35,14 +35,14 @@ const SLOW_MS = 25;
 
 test('one write that is held up on an idle node is forgotten before it costs the leader its place', () => {
   write(300);
-  expect(told.syncMs).toBeGreaterThan(100);
+  expect(reported.syncMs).toBeGreaterThan(100);
   for (let rest = 0; rest < 60; rest++) tick();
-  expect(told.syncMs).toBeLessThan(SLOW_MS);
+  expect(reported.syncMs).toBeLessThan(SLOW_MS);
 });
 
 test('a disk that hangs is told of as long as it does', () => {
   for (let pendingMs = 0; pendingMs < 5000; pendingMs += TICK_MS) tick(pendingMs);
-  expect(told.syncMs).toBeGreaterThan(2500);
+  expect(reported.syncMs).toBeGreaterThan(2500);
 });
 
 test('a disk that stalls now and then while many write is slow all the time', () => {
@@ -50,7 +50,7 @@ test('a disk that stalls now and then while many write is slow all the time', ()
   for (let round = 0; round < 20; round++) {
     for (let quick = 0; quick < 9; quick++) {
       write(2);
-      expect(told.syncMs).toBeGreaterThan(SLOW_MS);
+      expect(reported.syncMs).toBeGreaterThan(SLOW_MS);
     }
     write(900);
   }
@@ -58,9 +58,9 @@ test('a disk that stalls now and then while many write is slow all the time', ()
 
 test('a disk that is slow for the few who write is slow after some ten writes, and no more when it is quick again', () => {
   for (let time = 0; time < 4; time++) write(100, 100);
-  expect(told.syncMs).toBeLessThan(SLOW_MS);
+  expect(reported.syncMs).toBeLessThan(SLOW_MS);
   for (let time = 0; time < 12; time++) write(100, 100);
-  expect(told.syncMs).toBeGreaterThan(SLOW_MS);
+  expect(reported.syncMs).toBeGreaterThan(SLOW_MS);
   for (let time = 0; time < 100; time++) write(1, 1);
-  expect(told.syncMs).toBeLessThan(10);
+  expect(reported.syncMs).toBeLessThan(10);
 });

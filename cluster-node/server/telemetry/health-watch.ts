@@ -20,7 +20,7 @@ const SURPRISE_MS = 5;
 /** Longest interval between reports to the core; a report comes sooner when a figure has doubled or halved. */
 const REPORT_MS = 1000;
 
-export class HealthWatch {
+export class HealthMonitor {
   readonly #tickMs: number;
   readonly #report: (health: NodeHealth) => void;
   /** Average over writes. Finds a disk that is slow while few clients write. */

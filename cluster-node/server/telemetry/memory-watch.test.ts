@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { MemoryWatch } from './memory-watch.ts';
+import { MemoryMonitor } from './memory-watch.ts';
 
 const MIB = 2 ** 20;
 
 function watching(quotaBytes?: number) {
   const limits = { heapBytes: 100_000_000, machineBytes: 1256 * MIB, takenBytes: 0 };
   const told: [boolean, string][] = [];
-  const watch = new MemoryWatch({ quotaBytes, onChange: (...change) => told.push(change) }, () => ({ ...limits }));
+  const watch = new MemoryMonitor({ quotaBytes, onChange: (...change) => told.push(change) }, () => ({ ...limits }));
   let nowMs = 0;
   const isShortAt = (mebibytes: number) => {
-    watch.look({ keys: 10, versions: 700, heapBytes: 500, totalBytes: mebibytes * MIB }, (nowMs += 1000));
+    watch.poll({ keys: 10, versions: 700, heapBytes: 500, totalBytes: mebibytes * MIB }, (nowMs += 1000));
     return watch.isShort;
   };
   return { watch, limits, told, isShortAt };
@@ -18,7 +18,7 @@ function watching(quotaBytes?: number) {
 test('memory is short before the heap is full, and enough only when there is room again', () => {
   const { watch, told } = watching();
   for (const keys of [500_000, 690_000, 710_000, 690_000, 640_000, 690_000])
-    watch.look({ keys, versions: 800_000, heapBytes: keys * 100, totalBytes: keys * 200 }, 0);
+    watch.poll({ keys, versions: 800_000, heapBytes: keys * 100, totalBytes: keys * 200 }, 0);
   expect(told).toEqual([
     [
       true,
@@ -46,7 +46,7 @@ test('the figures are told again while memory stays short', () => {
     [500, 8],
     [1000, 7],
   ] as const)
-    watch.look({ keys, versions: keys, heapBytes: 0, totalBytes: 2 * MIB }, nowMs);
+    watch.poll({ keys, versions: keys, heapBytes: 0, totalBytes: 2 * MIB }, nowMs);
   expect(told.map(([, text]) => /of (\d) keys/.exec(text)?.[1])).toEqual(['9', '7']);
 });
 

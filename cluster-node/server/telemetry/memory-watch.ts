@@ -4,10 +4,10 @@
  * refused while there is still enough memory to compact, to delete, and to restart.
  */
 import { getHeapStatistics } from 'node:v8';
-import { STORE_RATIO, storeBytesOn } from '../../shared/contract/cluster/store-memory.ts';
+import { STORE_MEMORY_RATIO, maxStoreBytes } from '../../shared/contract/cluster/store-memory.ts';
 import { formatBytes } from '../../shared/contract/common/wording.ts';
-import type { Held } from '../../kv/held.ts';
-import { MemoryReturn } from '../process/memory-return.ts';
+import type { StoreMemoryUsage } from '../../kv/held.ts';
+import { MemoryReleaser } from '../process/memory-return.ts';
 import { type HostMemory, readHostMemory } from './host-memory.ts';
 
 const MIB = 2 ** 20;
@@ -27,28 +27,28 @@ export interface MemoryLimits extends HostMemory {
   readonly heapBytes: number;
 }
 
-export interface MemoryWatchOptions {
+export interface MemoryMonitorOptions {
   /** The operator's quota, if there is one. */
   readonly quotaBytes: number | undefined;
   /** Called with a sentence when memory becomes short, every second while it is, and when there is enough again. */
   readonly onChange: (isShort: boolean, text: string) => void;
 }
 
-export class MemoryWatch {
+export class MemoryMonitor {
   isShort = false;
   /** The lowest of the operator's quota, what the host can spare, and the size at which keys would fill the heap. */
   quotaBytes: number | null = null;
-  readonly #options: MemoryWatchOptions;
+  readonly #options: MemoryMonitorOptions;
   readonly #readLimits: () => MemoryLimits;
-  readonly #unused: MemoryReturn | null;
-  #toldAtMs = 0;
+  readonly #unused: MemoryReleaser | null;
+  #reportedAtMs = 0;
   #known: { readonly limits: MemoryLimits; readonly atMs: number } | null = null;
 
   /** Without `readLimits` it watches this process, and also returns its unused memory. */
-  constructor(options: MemoryWatchOptions, readLimits?: () => MemoryLimits) {
+  constructor(options: MemoryMonitorOptions, readLimits?: () => MemoryLimits) {
     this.#options = options;
     this.#readLimits = readLimits ?? limitsOfProcess;
-    this.#unused = readLimits ? null : new MemoryReturn();
+    this.#unused = readLimits ? null : new MemoryReleaser();
   }
 
   get cgroupRatio(): number | null {
@@ -56,11 +56,12 @@ export class MemoryWatch {
   }
 
   /** Call this often; `nowMs` is monotonic. */
-  look(
-    held: Pick<Held, 'keys' | 'versions' | 'heapBytes' | 'totalBytes'> & Partial<Pick<Held, 'leases' | 'leaseBytes'>>,
+  poll(
+    held: Pick<StoreMemoryUsage, 'keys' | 'versions' | 'heapBytes' | 'totalBytes'> &
+      Partial<Pick<StoreMemoryUsage, 'leases' | 'leaseBytes'>>,
     nowMs: number,
   ): void {
-    this.#unused?.look(held.totalBytes, nowMs);
+    this.#unused?.poll(held.totalBytes, nowMs);
     const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
     const { onChange } = this.#options;
     const { quota, chosen, ofHost } = this.#quotaFor(held, nowMs);
@@ -68,8 +69,8 @@ export class MemoryWatch {
     const isMoved = Math.abs((this.quotaBytes ?? 0) - estimate) > STEADY_RATIO * estimate;
     if (isMoved || estimate === chosen || held.totalBytes >= estimate / 2) this.quotaBytes = Math.floor(estimate);
     const isShort = held.totalBytes > quota * (this.isShort ? ENOUGH_RATIO : 1);
-    if (isShort === this.isShort && (!isShort || nowMs - this.#toldAtMs < READ_LIMITS_MS)) return;
-    this.#toldAtMs = nowMs;
+    if (isShort === this.isShort && (!isShort || nowMs - this.#reportedAtMs < READ_LIMITS_MS)) return;
+    this.#reportedAtMs = nowMs;
     this.isShort = isShort;
     if (!isShort) return onChange(false, 'the data fits within the quota again');
     const cause =
@@ -87,16 +88,16 @@ export class MemoryWatch {
     onChange(true, `memory is short: this node holds ${content}, and puts are refused. ${cause}. ${remedy}`);
   }
 
-  /** The share of the quota that the store uses. Unlike `look`, it raises no alarm. */
-  usedRatio(held: Held, nowMs: number): number {
+  /** The share of the quota that the store uses. Unlike `poll`, it raises no alarm. */
+  usedRatio(held: StoreMemoryUsage, nowMs: number): number {
     return held.totalBytes / this.#quotaFor(held, nowMs).quota;
   }
 
-  #quotaFor(held: Pick<Held, 'heapBytes' | 'totalBytes'>, nowMs: number) {
+  #quotaFor(held: Pick<StoreMemoryUsage, 'heapBytes' | 'totalBytes'>, nowMs: number) {
     const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
     const { quotaBytes: chosen = Number.POSITIVE_INFINITY } = this.#options;
-    const ofHost = storeBytesOn(machineBytes, takenBytes);
-    const ofHeap = held.heapBytes === 0 ? ofHost : (held.totalBytes / held.heapBytes) * STORE_RATIO * heapBytes;
+    const ofHost = maxStoreBytes(machineBytes, takenBytes);
+    const ofHeap = held.heapBytes === 0 ? ofHost : (held.totalBytes / held.heapBytes) * STORE_MEMORY_RATIO * heapBytes;
     return { quota: Math.min(chosen, ofHost, ofHeap), chosen, ofHost };
   }
 

@@ -7,13 +7,13 @@ import { memberIdOf } from '../api/identity.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { ProbedPath } from '../../shared/contract/clients/probes.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
-import { Exposition } from '../../monitoring/metrics/exposition.ts';
+import { PrometheusExposition } from '../../monitoring/metrics/exposition.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
-import { putCalls, putProbes } from './client-metrics.ts';
+import { writeCallMetrics, writeProbeMetrics } from './client-metrics.ts';
 import type { NodeMeters } from './sample.ts';
 import { VERSION } from '../../shared/basics/version.ts';
-import { putHost } from '../../monitoring/hardware/host-metrics.ts';
-import type { HostWatch } from '../../monitoring/hardware/host-watch.ts';
+import { writeHostMetrics } from '../../monitoring/hardware/host-metrics.ts';
+import type { HostMonitor } from '../../monitoring/hardware/host-watch.ts';
 import { residentBytes } from '../process/resident-bytes.ts';
 
 export interface MetricSources {
@@ -27,28 +27,28 @@ export interface MetricSources {
   readonly dataBytes: number;
   readonly quotaBytes: number | null;
   readonly isDiskFull: boolean;
-  readonly host: HostWatch;
+  readonly host: HostMonitor;
   readonly probes: readonly ProbedPath[];
   readonly certificatesEndAtUnixMs: number;
 }
 
 export function nodeMetrics(sources: MetricSources): string {
-  const text = new Exposition();
+  const text = new PrometheusExposition();
   putIdentity(text, sources);
   putConsensus(text, sources);
   putClients(text, sources);
-  putCalls(text, sources.meters.tally.clients);
-  putProbes(text, sources.probes);
+  writeCallMetrics(text, sources.meters.tally.clients);
+  writeProbeMetrics(text, sources.probes);
   putPeers(text, sources);
   putLinks(text, sources);
   putStorage(text, sources);
   putMemory(text, sources);
   putProcess(text, sources);
-  putHost(text, sources.host);
+  writeHostMetrics(text, sources.host);
   return text.toString();
 }
 
-function putIdentity(text: Exposition, { clusterId, self, certificatesEndAtUnixMs }: MetricSources): void {
+function putIdentity(text: PrometheusExposition, { clusterId, self, certificatesEndAtUnixMs }: MetricSources): void {
   const { nodeId, name, memberSlot } = self;
   const labels = { cluster_id: clusterId, node_id: nodeId, node: name, member_slot: memberSlot, version: VERSION };
   text.samples({ name: 'synod_node_info', help: 'Information about this node; always 1.', type: 'gauge' }, [
@@ -58,7 +58,7 @@ function putIdentity(text: Exposition, { clusterId, self, certificatesEndAtUnixM
   text.gauge('synod_certificates_expiry_timestamp_seconds', help, certificatesEndAtUnixMs / 1000);
 }
 
-function putConsensus(text: Exposition, { self, core, meters, pendingCalls }: MetricSources): void {
+function putConsensus(text: PrometheusExposition, { self, core, meters, pendingCalls }: MetricSources): void {
   const role = core.configuration.members.find(({ memberSlot }) => memberSlot === self.memberSlot)?.role;
   text.gauge('etcd_server_has_leader', 'Whether this node has a leader.', Number(core.believedLeader !== 0));
   text.gauge('etcd_server_is_leader', 'Whether this node is the leader.', Number(core.role === 'leader'));
@@ -88,7 +88,7 @@ function putConsensus(text: Exposition, { self, core, meters, pendingCalls }: Me
   text.gauge('synod_configuration_id', 'The configuration in force.', core.configuration.configId);
 }
 
-function putClients(text: Exposition, { meters, machine, watchers }: MetricSources): void {
+function putClients(text: PrometheusExposition, { meters, machine, watchers }: MetricSources): void {
   text.counter('synod_client_writes_total', 'Writes that this node has acknowledged.', meters.writesTotal);
   text.counter('synod_client_reads_total', 'Reads received by this node and answered.', meters.readsTotal);
   const help = 'Time from a write request to its response.';
@@ -99,7 +99,7 @@ function putClients(text: Exposition, { meters, machine, watchers }: MetricSourc
   text.gauge('synod_leases', 'Leases that have not expired or been revoked.', machine.leases.size);
 }
 
-function putPeers(text: Exposition, { core }: MetricSources): void {
+function putPeers(text: PrometheusExposition, { core }: MetricSources): void {
   const of = (figure: (peer: CoreStatus['peers'][number]) => number | null) =>
     core.peers.map((peer) => ({ labels: { peer: peer.member }, value: figure(peer) }));
   const seconds = (milliseconds: number | null) => (milliseconds === null ? null : milliseconds / 1000);
@@ -118,7 +118,7 @@ function putPeers(text: Exposition, { core }: MetricSources): void {
 }
 
 /** As in etcd, a peer is named by its member id in hexadecimal. Snapshots have connections of their own and are not counted. */
-function putLinks(text: Exposition, { self, core, meters }: MetricSources): void {
+function putLinks(text: PrometheusExposition, { self, core, meters }: MetricSources): void {
   const peers = core.configuration.members
     .filter(({ memberSlot }) => memberSlot !== self.memberSlot)
     .map(({ nodeId, memberSlot }) => ({
@@ -141,7 +141,7 @@ function putLinks(text: Exposition, { self, core, meters }: MetricSources): void
   );
 }
 
-function putStorage(text: Exposition, { meters, dataBytes, isDiskFull }: MetricSources): void {
+function putStorage(text: PrometheusExposition, { meters, dataBytes, isDiskFull }: MetricSources): void {
   const help = 'Time of a group commit to the log: write and sync in one.';
   text.histogram('etcd_disk_wal_fsync_duration_seconds', help, meters.fsyncSinceStart.read());
   const ofState = 'Time of a sync of the applied state: a snapshot is synced after every 4 MiB.';
@@ -151,7 +151,7 @@ function putStorage(text: Exposition, { meters, dataBytes, isDiskFull }: MetricS
 }
 
 /** etcd's database is a file, and ours is in memory. Its alerts on size, growth and fragmentation use these names. */
-function putMemory(text: Exposition, { machine, quotaBytes }: MetricSources): void {
+function putMemory(text: PrometheusExposition, { machine, quotaBytes }: MetricSources): void {
   const { totalBytes, unusedBytes, versions } = machine.held;
   const compacted = Math.max(0, machine.history.compactedUpTo);
   text.gauge('etcd_server_quota_backend_bytes', 'Size of the database above which puts are refused.', quotaBytes);
@@ -166,7 +166,7 @@ function putMemory(text: Exposition, { machine, quotaBytes }: MetricSources): vo
 }
 
 /** Named as in Prometheus' client libraries. */
-function putProcess(text: Exposition, { meters }: MetricSources): void {
+function putProcess(text: PrometheusExposition, { meters }: MetricSources): void {
   const { user, system } = process.cpuUsage();
   text.counter('process_cpu_seconds_total', 'CPU time used.', (user + system) / 1e6);
   text.gauge('process_resident_memory_bytes', 'Resident memory.', residentBytes());

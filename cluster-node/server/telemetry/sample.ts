@@ -1,20 +1,25 @@
 /** The figures that a node reports once a second. */
 import type { PeerRefusal } from '../../shared/contract/cluster/link-flaws.ts';
-import { type Alarm, stops } from '../../shared/contract/common/alarms.ts';
+import { type Alarm, isStoppedByAlarm } from '../../shared/contract/common/alarms.ts';
 import type { MemberRole } from '../../shared/contract/cluster/configuration.ts';
 import type { ActiveNodeFault } from '../../shared/contract/faults/fault.ts';
-import type { SiteReport } from '../../shared/contract/cluster/leader-site.ts';
+import type { LeaderSiteReport } from '../../shared/contract/cluster/leader-site.ts';
 import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
-import type { LoadedCertificates, NodeGlance, Percentiles, Shortage } from '../../shared/contract/calls/sample.ts';
+import type {
+  LoadedCertificates,
+  BriefNodeSample,
+  Percentiles,
+  ResourceShortage,
+} from '../../shared/contract/calls/sample.ts';
 import type { ServingReport } from '../../shared/contract/clients/serving.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import { Histogram } from '../../monitoring/metrics/histogram.ts';
 import { LatencyWindow } from '../../monitoring/metrics/latency.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
-import { Tally } from '../../monitoring/recorder/tally.ts';
+import { SampleCounters } from '../../monitoring/recorder/tally.ts';
 import { damageAlarms } from '../../storage/log/damage.ts';
 import type { Storage } from '../../storage/storage.ts';
-import { hasServed } from '../../shared/contract/cluster/generation.ts';
+import { generationHasServed } from '../../shared/contract/cluster/generation.ts';
 import { RecentSyncs } from './recent-syncs.ts';
 import { WorkMeter } from './work-meter.ts';
 
@@ -31,12 +36,12 @@ export class NodeMeters {
   readonly work = new WorkMeter();
   readonly snapshotSyncs = new Histogram();
   /** For the flight recorder, whose intervals are not those of a console. */
-  readonly tally = new Tally();
+  readonly tally = new SampleCounters();
   writesTotal = 0;
   readsTotal = 0;
   /** Changes of leader that this node has seen. */
   leaderChanges = 0;
-  growth: NodeGlance['growth'];
+  growth: BriefNodeSample['growth'];
 
   observe(kind: 'write' | 'read', latencyMs: number): void {
     if (kind === 'read') {
@@ -79,7 +84,7 @@ export class NodeMeters {
 
 export interface SampleSources {
   /** Reads kernel files, so it is called only while syncs are slow. */
-  readonly readShortage?: () => Shortage | undefined;
+  readonly readShortage?: () => ResourceShortage | undefined;
   readonly loaded: {
     readonly config: Pick<NodeConfig, 'generation' | 'seed'>;
     readonly certificates: { readonly loaded: LoadedCertificates };
@@ -96,25 +101,25 @@ export interface SampleSources {
   readonly meters: NodeMeters;
   readonly largeWrites: { readonly wereMade: boolean };
   readonly duties: { readonly revision: number };
-  readonly alerts: NodeGlance['alerts'];
-  readonly host: { readonly report: NodeGlance['host'] };
-  readonly backups?: NodeGlance['backups'];
+  readonly alerts: BriefNodeSample['alerts'];
+  readonly host: { readonly report: BriefNodeSample['host'] };
+  readonly backups?: BriefNodeSample['backups'];
   readonly snapshotSlot: number;
   readonly alarms: readonly Alarm[];
   readonly pendingCalls: number;
   readonly watchers: number;
   readonly isConnected: (member: number) => boolean;
   readonly refusalOf?: (member: number) => PeerRefusal | null;
-  readonly pathFlaws?: NodeGlance['pathFlaws'];
-  readonly crashes?: { repeated(): NodeGlance['crashes'] };
+  readonly pathFlaws?: BriefNodeSample['pathFlaws'];
+  readonly crashes?: { repeated(): BriefNodeSample['crashes'] };
   readonly faults: readonly ActiveNodeFault[];
   readonly serving: ServingReport;
-  readonly leaderSite?: SiteReport | undefined;
-  readonly maintenance: NodeGlance['maintenance'];
+  readonly leaderSite?: LeaderSiteReport | undefined;
+  readonly maintenance: BriefNodeSample['maintenance'];
   readonly quotaBytes: number | null;
 }
 
-export function nodeGlance(sources: SampleSources): NodeGlance {
+export function briefNodeSample(sources: SampleSources): BriefNodeSample {
   const { self, core, machine, storage, meters, process } = sources;
   const slotsWith = (role: MemberRole) =>
     core.configuration.members.filter((member) => member.role === role).map(({ memberSlot }) => memberSlot);
@@ -133,14 +138,14 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     decidedUpTo: core.decidedUpTo,
     appliedUpTo: core.appliedUpTo,
     quorumConnected: core.quorumConnected,
-    votes: !stops(activeAlarms, 'votes'),
+    votes: !isStoppedByAlarm(activeAlarms, 'votes'),
     configuration: {
       configId: core.configuration.configId,
       voters: slotsWith('voter'),
       learners: slotsWith('learner'),
     },
     generation: sources.loaded.config.generation?.number,
-    hasServed: sources.loaded.config.generation && hasServed(core.decidedUpTo, sources.loaded.config.seed),
+    hasServed: sources.loaded.config.generation && generationHasServed(core.decidedUpTo, sources.loaded.config.seed),
     behind: core.behind,
     work: meters.work.current,
     faultySlots: core.faultySlots,

@@ -1,18 +1,18 @@
 /** Counts the node's long work, so that a console waits for as long as it advances. */
-import type { NodeWork } from '../../shared/contract/common/node-work.ts';
+import type { NodeWorkProgress } from '../../shared/contract/common/node-work.ts';
 
 export class WorkMeter {
-  current: NodeWork | null = null;
+  current: NodeWorkProgress | null = null;
 
   /** The caller advances `done` of the result. */
-  begin(kind: NodeWork['kind'], total: number | null): NodeWork {
+  begin(kind: NodeWorkProgress['kind'], total: number | null): NodeWorkProgress {
     return (this.current = { kind, done: 0, total });
   }
 }
 
-export async function* counted(
+export async function* meterChunks(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  work: Pick<NodeWork, 'done'>,
+  work: Pick<NodeWorkProgress, 'done'>,
   signal?: AbortSignal,
 ): AsyncGenerator<Uint8Array, void, void> {
   for await (const chunk of chunks) {

@@ -1,9 +1,17 @@
 /** A minimal gRPC client for the warm-up. With `node:http2`, much of the CPU time would go into warming the client. */
 import type { Duplex } from 'node:stream';
-import { frame } from '../api/grpc-frame.ts';
+import { grpcFrame } from '../api/grpc-frame.ts';
 import { FrameInput } from '../api/http2/frame-input.ts';
 import { headerBlock } from '../api/http2/header-block.ts';
-import { FRAME_HEAD_BYTES, type Frame, flag, frameType, MAX_FRAME_BYTES, PREFACE, uint32 } from '../api/http2/wire.ts';
+import {
+  FRAME_HEAD_BYTES,
+  type Http2Frame,
+  frameFlag,
+  frameType,
+  MAX_FRAME_BYTES,
+  HTTP2_PREFACE,
+  uint32,
+} from '../api/http2/wire.ts';
 
 const PING = Buffer.alloc(8);
 
@@ -22,7 +30,7 @@ export class ScratchClient {
   /** Calls that wait for their first response, by stream ID. */
   readonly #calls = new Map<number, PromiseWithResolvers<void>>();
   /** Frames that leave with the next request. */
-  #output: Buffer[] = [PREFACE];
+  #output: Buffer[] = [HTTP2_PREFACE];
   #streamId = -1;
 
   constructor(socket: Duplex) {
@@ -40,13 +48,18 @@ export class ScratchClient {
     // etcd's client measures the connection with pings.
     if (this.#calls.size === 0) this.#queue({ type: frameType.ping, flags: 0, streamId: 0, payload: PING });
     this.#calls.set(streamId, call);
-    this.#queue({ type: frameType.headers, flags: flag.endHeaders, streamId, payload: headers });
-    this.#queue({ type: frameType.data, flags: staysOpen ? 0 : flag.endStream, streamId, payload: frame(request) });
+    this.#queue({ type: frameType.headers, flags: frameFlag.endHeaders, streamId, payload: headers });
+    this.#queue({
+      type: frameType.data,
+      flags: staysOpen ? 0 : frameFlag.endStream,
+      streamId,
+      payload: grpcFrame(request),
+    });
     this.#socket.write(Buffer.concat(this.#output.splice(0)));
     return call.promise;
   }
 
-  #onFrame({ type, flags, streamId, payload }: Frame): void {
+  #onFrame({ type, flags, streamId, payload }: Http2Frame): void {
     const call = this.#calls.get(streamId);
     if (type === frameType.data && payload.length > 0) {
       for (const id of call ? [0] : [0, streamId])
@@ -54,11 +67,11 @@ export class ScratchClient {
       this.#calls.delete(streamId);
       call?.resolve();
     } else if (type === frameType.goaway) this.#socket.destroy(new Error('the scratch node closed the connection'));
-    else if (type === frameType.rstStream || flags & flag.endStream)
+    else if (type === frameType.rstStream || flags & frameFlag.endStream)
       call?.reject(new Error(`a scratch request failed: ${payload.toString('latin1')}`));
   }
 
-  #queue({ type, flags, streamId, payload }: Frame): void {
+  #queue({ type, flags, streamId, payload }: Http2Frame): void {
     const head = Buffer.allocUnsafe(FRAME_HEAD_BYTES);
     head.writeUIntBE(payload.length, 0, 3);
     head[3] = type;

@@ -5,14 +5,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { singleFlight } from '../../server/process/bounded.ts';
 import { type Receiver, secretNameOf, tokenNameOf } from '../../shared/contract/services/alert-settings.ts';
-import { type AlertTest, SEND_WITHIN_MS } from '../../shared/contract/services/alerts.ts';
+import { type AlertTest, SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
 import { writeFileDurably } from '../../storage/files.ts';
 import { Alerter } from './alerter.ts';
-import type { MaySend, SendFailure } from './courier.ts';
-import { deliver } from './deliver.ts';
-import { type Item, itemOf, type Sender, subjectOf, testItem } from './message.ts';
-import { vitalsOf } from './report.ts';
-import type { Configured, FromThread, ThreadData, ToThread } from './thread-messages.ts';
+import type { MaySendCheck, SendFailure } from './courier.ts';
+import { deliverAlerts } from './deliver.ts';
+import { type AlertItem, alertItemOf, type AlertSender, alertSubject, testAlertItem } from './message.ts';
+import { nodeVitalsOf } from './report.ts';
+import type { ConfigureMessage, FromAlertThread, AlertThreadData, ToAlertThread } from './thread-messages.ts';
 
 /** How long the results of a test can still be asked for. */
 const TEST_KEPT_MS = 60_000;
@@ -20,19 +20,19 @@ const TEST_KEPT_MS = 60_000;
 export async function serveAlerts(): Promise<number> {
   const parent = parentPort;
   if (parent === null) throw new Error('this command runs only as a thread of a node');
-  const data = workerData as ThreadData;
+  const data = workerData as AlertThreadData;
   const kept = await readFile(data.keptPath, 'utf8').catch(() => null);
   const thread = new AlertThread(data, kept, (message) => parent.postMessage(message));
-  parent.on('message', (message: ToThread) => thread.take(message));
+  parent.on('message', (message: ToAlertThread) => thread.take(message));
   await once(parent, 'close');
   return 0;
 }
 
 export class AlertThread {
-  readonly #data: ThreadData;
-  readonly #post: (message: FromThread) => void;
+  readonly #data: AlertThreadData;
+  readonly #post: (message: FromAlertThread) => void;
   readonly #alerter: Alerter;
-  #configured: Omit<Configured, 'kind' | 'revision'> = { settings: { receivers: [], silences: [] }, secrets: {} };
+  #configured: Omit<ConfigureMessage, 'kind' | 'revision'> = { settings: { receivers: [], silences: [] }, secrets: {} };
   #keptVersion: string;
   /** Keyed by the test's id and the receiver. */
   readonly #tests = new Map<string, Map<string, Promise<AlertTest>>>();
@@ -45,7 +45,7 @@ export class AlertThread {
     this.#keptVersion = version;
   });
 
-  constructor(data: ThreadData, kept: string | null, post: (message: FromThread) => void) {
+  constructor(data: AlertThreadData, kept: string | null, post: (message: FromAlertThread) => void) {
     this.#data = data;
     this.#post = post;
     this.#alerter = new Alerter({
@@ -55,14 +55,14 @@ export class AlertThread {
       send: (receiver, notices, maySend) =>
         this.#send(
           receiver,
-          notices.map((notice) => itemOf(notice, this.#sender)),
+          notices.map((notice) => alertItemOf(notice, this.#sender)),
           maySend,
         ),
     });
     this.#keptVersion = this.#alerter.kept.version;
   }
 
-  take(message: ToThread): void {
+  take(message: ToAlertThread): void {
     switch (message.kind) {
       case 'configure':
         this.#configured = message;
@@ -70,30 +70,30 @@ export class AlertThread {
       case 'hear':
         return this.#alerter.hear(message.from, message.gossip, message.way);
       case 'look':
-        return this.#look(message);
+        return this.#poll(message);
       case 'test':
         return void this.#test(message);
     }
   }
 
-  get #sender(): Sender {
+  get #sender(): AlertSender {
     const { cluster, self } = this.#data;
     const { consoleUrl } = this.#configured.settings;
     return { clusterId: cluster.clusterId, cluster: cluster.name, node: self.name, consoleUrl };
   }
 
-  #look({ glance, lastCrash, members }: Extract<ToThread, { kind: 'look' }>): void {
+  #poll({ glance, lastCrash, members }: Extract<ToAlertThread, { kind: 'look' }>): void {
     const monotonicMs = performance.now();
-    const vitals = { ...vitalsOf(glance, this.#data.electionTimeoutMs), lastCrash };
-    const gossip = this.#alerter.look({ monotonicMs, unixMs: Date.now(), vitals, members });
+    const vitals = { ...nodeVitalsOf(glance, this.#data.electionTimeoutMs), lastCrash };
+    const gossip = this.#alerter.poll({ monotonicMs, unixMs: Date.now(), vitals, members });
     this.#post({ kind: 'looked', gossip, status: this.#alerter.status, unheard: this.#alerter.unheard });
     // On a full disk alerts go on from memory, and the next look tries again.
     this.keep().catch(() => undefined);
   }
 
-  async #test({ id, testId, receiver: only }: Extract<ToThread, { kind: 'test' }>): Promise<void> {
+  async #test({ id, testId, receiver: only }: Extract<ToAlertThread, { kind: 'test' }>): Promise<void> {
     const tests = this.#tests.get(testId) ?? this.#beginTest(testId, only);
-    const late = sleep(SEND_WITHIN_MS, { failure: 'no response yet', cause: 'waiting' } as const, { ref: false });
+    const late = sleep(SEND_TIMEOUT_MS, { failure: 'no response yet', cause: 'waiting' } as const, { ref: false });
     const results = [...tests].map(async ([receiver, test]) => ({ receiver, ...(await Promise.race([test, late])) }));
     this.#post({ kind: 'tested', id, results: await Promise.all(results) });
   }
@@ -109,20 +109,20 @@ export class AlertThread {
   async #sendTest(receiver: Receiver): Promise<AlertTest> {
     if (receiver.kind === 'heartbeat' && !this.#alerter.isServed)
       return { receiver: receiver.name, failure: 'heartbeats are not sent while clients are not served' };
-    const failure = await this.#send(receiver, [testItem(this.#sender, Date.now())]);
+    const failure = await this.#send(receiver, [testAlertItem(this.#sender, Date.now())]);
     this.#alerter.noteTest(receiver.name, failure);
     return { receiver: receiver.name, failure: failure?.reason ?? null, cause: failure?.cause };
   }
 
-  async #send(receiver: Receiver, items: readonly Item[], maySend?: MaySend): Promise<SendFailure | null> {
+  async #send(receiver: Receiver, items: readonly AlertItem[], maySend?: MaySendCheck): Promise<SendFailure | null> {
     const { secrets, proxy } = this.#configured;
     const [secret, token] = [secrets[secretNameOf(receiver)], secrets[tokenNameOf(receiver)]];
-    const failure = await deliver({ receiver, secret, token, proxy, items, sender: this.#sender, maySend });
+    const failure = await deliverAlerts({ receiver, secret, token, proxy, items, sender: this.#sender, maySend });
     if (failure !== null || items.length > 0)
       this.#post({
         kind: 'sent',
         receiver: receiver.name,
-        subject: subjectOf(items),
+        subject: alertSubject(items),
         failure: failure?.reason ?? null,
       });
     return failure;

@@ -3,11 +3,11 @@
  * each other and merge them. So any node can send what is due, and none repeats what another has sent.
  */
 import * as z from 'zod';
-import type { Silence } from '../../shared/contract/services/alert-settings.ts';
-import { conditionNames, conditions } from '../../shared/judgement/judge.ts';
-import { incidentOf } from '../../shared/judgement/trouble.ts';
+import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
+import { conditionNames, healthConditions } from '../../shared/judgement/judge.ts';
+import { incidentKindOf } from '../../shared/judgement/trouble.ts';
 
-const toldSchema = z.object({
+const deliveredSchema = z.object({
   round: z.number().int(),
   of: z.enum(['beginning', 'end']),
   /** The later one wins. It is above the one that it replaces, whatever the clocks say. */
@@ -21,7 +21,7 @@ export const alertSchema = z.object({
   round: z.number().int(),
   /** Grows while any node sees the problem. Unlike a time, this needs no clocks that agree. */
   sightings: z.number().int(),
-  condition: z.enum(conditionNames.filter((name) => conditions[name].incident !== undefined)),
+  condition: z.enum(conditionNames.filter((name) => healthConditions[name].incident !== undefined)),
   /** The row that was found. It differs from `condition` where earlier releases have no such row. */
   finding: z.enum(conditionNames).optional().catch(undefined),
   /** The main finding behind an outage. */
@@ -48,19 +48,19 @@ export const alertSchema = z.object({
   /** The receivers that should hear of it, because it was seen while they existed and no silence covered it. */
   audience: z.array(z.string()),
   /** Keyed by receiver. */
-  told: z.record(z.string(), toldSchema),
+  told: z.record(z.string(), deliveredSchema),
 });
 export type Alert = z.infer<typeof alertSchema>;
 
-export function toldTo({ told }: Alert, receiver: string): Alert['told'][string] | undefined {
+export function deliveryStateFor({ told }: Alert, receiver: string): Alert['told'][string] | undefined {
   return Object.hasOwn(told, receiver) ? told[receiver] : undefined;
 }
 
 /** The result is the same in either order, apart from words. */
-export function merged(one: Alert, other: Alert): Alert {
+export function mergeAlerts(one: Alert, other: Alert): Alert {
   const told = { ...one.told };
   for (const [receiver, theirs] of Object.entries(other.told))
-    if (theirs.atUnixMs > (toldTo(one, receiver)?.atUnixMs ?? -Infinity)) told[receiver] = theirs;
+    if (theirs.atUnixMs > (deliveryStateFor(one, receiver)?.atUnixMs ?? -Infinity)) told[receiver] = theirs;
   if (one.round !== other.round) return { ...(one.round > other.round ? one : other), told };
   const first = (one.sinceUnixMs - other.sinceUnixMs || one.openedBy - other.openedBy) <= 0 ? one : other;
   const ends = [one, other].flatMap(({ endedAtUnixMs }) => endedAtUnixMs ?? []);
@@ -76,26 +76,26 @@ export function merged(one: Alert, other: Alert): Alert {
 }
 
 /** What the receiver has yet to be told. `missed`: it has ended, and the receiver has never heard of it. */
-export function owed(alert: Alert, receiver: string): 'beginning' | 'end' | 'missed' | null {
-  const told = toldTo(alert, receiver);
-  const isKnown = told?.round === alert.round;
+export function pendingNotification(alert: Alert, receiver: string): 'beginning' | 'end' | 'missed' | null {
+  const delivered = deliveryStateFor(alert, receiver);
+  const isKnown = delivered?.round === alert.round;
   const isMeant = alert.audience.includes(receiver);
   if (alert.endedAtUnixMs === null) return isMeant && !isKnown ? 'beginning' : null;
-  if (told?.of === 'beginning') return 'end';
+  if (delivered?.of === 'beginning') return 'end';
   return isMeant && !isKnown && !alert.wasCutOff ? 'missed' : null;
 }
 
-export function isSilenced({ nodeIds }: Pick<Alert, 'nodeIds'>, silences: readonly Silence[]): boolean {
+export function isSilenced({ nodeIds }: Pick<Alert, 'nodeIds'>, silences: readonly AlertSilence[]): boolean {
   const covers = (nodeId: string | undefined) => silences.some((silence) => silence.nodeId === nodeId);
   return covers(undefined) || (nodeIds.length > 0 && nodeIds.every(covers));
 }
 
 /** Those that are open first, and among them the worst. */
-export function byUrgency(a: Alert, b: Alert): number {
+export function compareByUrgency(a: Alert, b: Alert): number {
   const rank = ({ condition }: Alert) => conditionNames.indexOf(condition);
   return Number(a.endedAtUnixMs !== null) - Number(b.endedAtUnixMs !== null) || rank(a) - rank(b);
 }
 
-export function conditionOf({ condition }: Pick<Alert, 'condition'>) {
-  return incidentOf(condition);
+export function alertConditionOf({ condition }: Pick<Alert, 'condition'>) {
+  return incidentKindOf(condition);
 }

@@ -279,7 +279,7 @@ test('many long alerts still fit the frame between nodes', async () => {
   const vitals = { believedLeader: 1, hears: [], alarms: [], writePendingMs: 0, host };
   const alerts = site
     .alerter(1)
-    .look({ monotonicMs: site.nowMs, unixMs: START_UNIX_MS, vitals, members: site.members });
+    .poll({ monotonicMs: site.nowMs, unixMs: START_UNIX_MS, vitals, members: site.members });
   expect(site.alerter(1).status.firing).toHaveLength(54);
   expect(alerts).not.toBeNull();
   expect(Buffer.byteLength(JSON.stringify({ alerts }))).toBeLessThan(65_536);

@@ -7,36 +7,36 @@ import * as z from 'zod';
 import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
 import { type AlertStatus, DEFAULT_ALERT_AFTER_MS } from '../../shared/contract/services/alerts.ts';
-import { type Alert, alertSchema, conditionOf, isSilenced } from './alert.ts';
+import { type Alert, alertSchema, alertConditionOf, isSilenced } from './alert.ts';
 import { blackoutIn } from './blackout.ts';
-import { Board, type Moment } from './board.ts';
-import { Courier, type Send, type SendFailure } from './courier.ts';
-import { findingsOf, type Knowledge } from './findings.ts';
-import { type NamedMember, type OwnVitals, type Report, reportSchema } from './report.ts';
+import { AlertTable, type ClockTimes } from './board.ts';
+import { AlertDispatcher, type SendAlerts, type SendFailure } from './courier.ts';
+import { alertFindingsOf, type ClusterReports } from './findings.ts';
+import { type NamedMember, type NodeVitals, type VitalsReport, vitalsReportSchema } from './report.ts';
 
-export interface AlerterOptions extends Pick<Knowledge, 'cluster' | 'self'> {
-  readonly send: Send;
+export interface AlerterOptions extends Pick<ClusterReports, 'cluster' | 'self'> {
+  readonly send: SendAlerts;
   /** What `kept` returned in an earlier run. */
   readonly kept: string | null;
 }
 
-export interface Look {
+export interface AlerterInput {
   readonly monotonicMs: number;
   readonly unixMs: number;
-  readonly vitals: OwnVitals;
+  readonly vitals: NodeVitals;
   readonly members: readonly NamedMember[];
 }
 
 /** An alert of a later release is left out. */
 const alertsSchema = z.array(alertSchema.nullable().catch(null)).transform((all) => all.filter((one) => one !== null));
-const gossipSchema = z.object({ report: reportSchema, alerts: alertsSchema });
+const gossipSchema = z.object({ report: vitalsReportSchema, alerts: alertsSchema });
 
-export type Way = 'peerLink' | 'clientPort';
+export type ReportChannel = 'peerLink' | 'clientPort';
 
 const FRESH_MS = 5000;
 const FETCHED_FRESH_MS = 3000;
 /** A longer time between two looks is time in which the node stood still. */
-const LONGEST_STEP_MS = 2000;
+const MAX_STEP_MS = 2000;
 /** Escaped once more, it still fits the frame between nodes. */
 const GOSSIP_BYTES = 30_000;
 
@@ -46,22 +46,25 @@ export class Alerter {
   /** The members whose reports this node needs and does not get over its peer links. */
   unheard: readonly number[] = [];
   readonly #options: AlerterOptions;
-  readonly #board: Board;
-  readonly #heard = new Map<number, { readonly report: Report; readonly atMs: number; readonly way: Way }>();
+  readonly #board: AlertTable;
+  readonly #heard = new Map<
+    number,
+    { readonly report: VitalsReport; readonly atMs: number; readonly way: ReportChannel }
+  >();
   #settings: AlertSettings = { receivers: [], silences: [] };
   #revision = 0;
   /** When each node was last in maintenance. Its silence lasts until the reports from that time no longer count. */
   readonly #inMaintenanceAtMs = new Map<string, number>();
-  #couriers: readonly Courier[] = [];
-  #now: Moment = { nowMs: 0, unixMs: 0 };
-  #lookedAtMs: number | null = null;
+  #couriers: readonly AlertDispatcher[] = [];
+  #now: ClockTimes = { nowMs: 0, unixMs: 0 };
+  #checkedAtMs: number | null = null;
   #aloneAtMs = -Infinity;
   #isOutUnderLeader = false;
   #led: { sinceMs: number; atMs: number } | null = null;
 
   constructor(options: AlerterOptions) {
     this.#options = options;
-    this.#board = new Board(tryParseJson(alertsSchema, options.kept ?? '[]') ?? []);
+    this.#board = new AlertTable(tryParseJson(alertsSchema, options.kept ?? '[]') ?? []);
   }
 
   configure(settings: AlertSettings, revision: number): void {
@@ -70,14 +73,14 @@ export class Alerter {
     this.#couriers = settings.receivers.map(
       (receiver) =>
         this.#couriers.find((one) => JSON.stringify(one.receiver) === JSON.stringify(receiver)) ??
-        new Courier(receiver, this.#board, this.#options.send),
+        new AlertDispatcher(receiver, this.#board, this.#options.send),
     );
   }
 
-  /** Takes what `look` has returned on another member. */
-  hear(from: number, gossip: string, way: Way = 'peerLink'): void {
+  /** Takes what `poll` has returned on another member. */
+  hear(from: number, gossip: string, way: ReportChannel = 'peerLink'): void {
     const { report, alerts } = tryParseJson(gossipSchema, gossip) ?? {};
-    if (report === undefined || alerts === undefined || this.#lookedAtMs === null) return;
+    if (report === undefined || alerts === undefined || this.#checkedAtMs === null) return;
     this.#heard.set(from, { report, atMs: this.#now.nowMs, way });
     // Earlier releases say this whenever they have a leader, also one that commits nothing.
     if (report.ledForMs > 0 && !this.#isOutUnderLeader)
@@ -86,14 +89,14 @@ export class Alerter {
   }
 
   /** Call this about once a second. Returns the text for the other members. null: this node is no member. */
-  look({ monotonicMs, unixMs, vitals, members }: Look): string | null {
+  poll({ monotonicMs, unixMs, vitals, members }: AlerterInput): string | null {
     const { cluster, self } = this.#options;
     const { receivers, afterMs = DEFAULT_ALERT_AFTER_MS } = this.#settings;
-    const passedMs = monotonicMs - (this.#lookedAtMs ?? monotonicMs);
-    const nowMs = this.#now.nowMs + Math.min(passedMs, LONGEST_STEP_MS);
-    this.#lookedAtMs = monotonicMs;
+    const passedMs = monotonicMs - (this.#checkedAtMs ?? monotonicMs);
+    const nowMs = this.#now.nowMs + Math.min(passedMs, MAX_STEP_MS);
+    this.#checkedAtMs = monotonicMs;
     // A node that stood still is no witness of that time.
-    if (passedMs > LONGEST_STEP_MS) this.#led = null;
+    if (passedMs > MAX_STEP_MS) this.#led = null;
     this.#now = { nowMs, unixMs };
     if (vitals.inMaintenance !== undefined) this.#inMaintenanceAtMs.set(vitals.inMaintenance, nowMs);
     if (!members.some(({ memberSlot }) => memberSlot === self)) return null;
@@ -104,25 +107,25 @@ export class Alerter {
           : nowMs - atMs <= FRESH_MS && vitals.hears.includes(slot),
       )
       .map(([slot, { report }]) => [slot, report] as const);
-    const reports = new Map<number, OwnVitals>([[self, vitals], ...peers]);
-    const findings = findingsOf({
+    const reports = new Map<number, NodeVitals>([[self, vitals], ...peers]);
+    const findings = alertFindingsOf({
       cluster,
       self,
       members,
       reports,
-      hasStoodStill: passedMs > 2 * LONGEST_STEP_MS,
+      hasStoodStill: passedMs > 2 * MAX_STEP_MS,
       atUnixMs: unixMs,
     });
     this.isServed = findings.isServed && vitals.believedLeader !== 0;
     this.#isOutUnderLeader = vitals.believedLeader !== 0 && !findings.isServed;
     const others = members.map(({ memberSlot }) => memberSlot).filter((slot) => slot !== self);
     this.unheard = this.isServed ? [] : others.filter((slot) => !vitals.hears.includes(slot));
-    const turn = { ...this.#now, afterMs, silences: this.#silences(), isServed: this.isServed };
+    const priority = { ...this.#now, afterMs, silences: this.#silences(), isServed: this.isServed };
     // This node has the reports and the alerts of the others by then.
     const blackout = this.isServed && nowMs >= FRESH_MS ? blackoutIn({ cluster, members, reports }) : null;
-    this.#board.take({ ...turn, findings, blackout, self, receivers: receivers.map(({ name }) => name) });
+    this.#board.take({ ...priority, findings, blackout, self, receivers: receivers.map(({ name }) => name) });
     if (vitals.hears.length === 0) this.#aloneAtMs = nowMs;
-    const hasRejoined = vitals.hears.length > 0 && nowMs - this.#aloneAtMs <= LONGEST_STEP_MS;
+    const hasRejoined = vitals.hears.length > 0 && nowMs - this.#aloneAtMs <= MAX_STEP_MS;
     // A node that has just started or rejoined, or has missed a change of the settings, may know less than the others.
     const isBehind =
       hasRejoined || nowMs < Math.min(afterMs, FRESH_MS) || peers.some(([, { revision }]) => revision > this.#revision);
@@ -137,10 +140,10 @@ export class Alerter {
     );
     for (const courier of isBehind ? [] : this.#couriers) {
       const { name, kind } = courier.receiver;
-      const isOut = ({ failing, believedLeader }: Report) =>
+      const isOut = ({ failing, believedLeader }: VitalsReport) =>
         failing.includes(name) || (kind === 'heartbeat' && believedLeader === 0);
       courier.tick({
-        ...turn,
+        ...priority,
         isAlone: others.length > 0 && peers.length === 0,
         rank: before.length + beyond.size,
         isPeerSending: peers.some(([, { sending }]) => sending?.includes(name)),
@@ -164,7 +167,7 @@ export class Alerter {
             key,
             title,
             sinceUnixMs,
-            level: conditionOf(alert).level,
+            level: alertConditionOf(alert).level,
             isSilenced: isSilenced(alert, silences),
             ...(alert.recurredAtUnixMs !== undefined && { isRecurring: true }),
           };
@@ -209,7 +212,7 @@ export class Alerter {
 }
 
 /** Leaves out the least urgent alerts if they do not fit. null: not even the report does. */
-function gossipOf(report: Report, alerts: readonly Alert[]): string | null {
+function gossipOf(report: VitalsReport, alerts: readonly Alert[]): string | null {
   const text = JSON.stringify({ report, alerts });
   if (Buffer.byteLength(text) <= GOSSIP_BYTES) return text;
   return alerts.length === 0 ? null : gossipOf(report, alerts.slice(0, Math.floor(alerts.length * 0.8)));

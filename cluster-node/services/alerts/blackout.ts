@@ -1,10 +1,10 @@
 /** While every node is down, none can send an alert. Afterwards, the nodes find that outage by comparing their downtimes. */
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
-import { troubleOf } from '../../shared/judgement/trouble.ts';
-import type { Knowledge, PlacedTrouble } from './findings.ts';
+import { healthProblemOf } from '../../shared/judgement/trouble.ts';
+import type { ClusterReports, LocatedProblem } from './findings.ts';
 
 export interface Blackout {
-  readonly trouble: PlacedTrouble;
+  readonly trouble: LocatedProblem;
   readonly fromUnixMs: number;
   readonly toUnixMs: number;
 }
@@ -14,14 +14,14 @@ export function blackoutIn({
   cluster,
   members,
   reports,
-}: Pick<Knowledge, 'cluster' | 'members' | 'reports'>): Blackout | null {
+}: Pick<ClusterReports, 'cluster' | 'members' | 'reports'>): Blackout | null {
   const voters = members.filter(({ role }) => role === 'voter');
   const reporting = voters.flatMap(({ memberSlot }) => reports.get(memberSlot) ?? []);
   const crashes = reporting.flatMap(({ lastCrash }) => lastCrash ?? []);
   if (crashes.length < reporting.length || !isMajority(crashes.length, voters.length)) return null;
   const { clusterId, name } = cluster;
   const text = `The nodes were down at the same time, so the cluster accepted no writes. To find the cause, run: synod incident list --cluster ${name}`;
-  const trouble = troubleOf('noQuorum', { id: clusterId, name, clusterId, hostId: null }, { text: [text, text] });
+  const trouble = healthProblemOf('noQuorum', { id: clusterId, name, clusterId, hostId: null }, { text: [text, text] });
   return {
     trouble: { ...trouble, nodeIds: [], where: '' },
     fromUnixMs: Math.max(...crashes.map(({ fromUnixMs }) => fromUnixMs)),

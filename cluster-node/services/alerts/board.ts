@@ -1,45 +1,58 @@
 /** The alerts that a node knows. It opens one when a problem has lasted, and ends it when no node has seen it for a while. */
 import { isOutage } from '../../shared/contract/common/conditions.ts';
-import type { Silence } from '../../shared/contract/services/alert-settings.ts';
-import { conditionNames, conditions } from '../../shared/judgement/judge.ts';
-import { LONGEST_LOOK_MS, type Recurrence, Recurrences, ripeAfterMs } from '../../shared/judgement/recurrence.ts';
-import { type Alert, byUrgency, conditionOf, isSilenced, merged, owed, toldTo } from './alert.ts';
+import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
+import { conditionNames, healthConditions } from '../../shared/judgement/judge.ts';
+import {
+  MAX_OBSERVATION_MS,
+  type ProblemRecurrence,
+  RecurrenceTracker,
+  reportAfterMs,
+} from '../../shared/judgement/recurrence.ts';
+import {
+  type Alert,
+  compareByUrgency,
+  alertConditionOf,
+  isSilenced,
+  mergeAlerts,
+  pendingNotification,
+  deliveryStateFor,
+} from './alert.ts';
 import type { Blackout } from './blackout.ts';
-import type { Findings, PlacedTrouble } from './findings.ts';
-import { LONGEST_TEXT } from './report.ts';
+import type { AlertFindings, LocatedProblem } from './findings.ts';
+import { MAX_REPORT_TEXT_LENGTH } from './report.ts';
 
-const LOOKS = 10;
+const POLLS = 10;
 
 /** `nowMs` is monotonic, and leaves out time in which the node stood still. */
-export interface Moment {
+export interface ClockTimes {
   readonly nowMs: number;
   readonly unixMs: number;
 }
 
-export interface BoardLook extends Moment {
-  readonly findings: Findings;
+export interface AlertTableInput extends ClockTimes {
+  readonly findings: AlertFindings;
   readonly blackout: Blackout | null;
   readonly self: number;
   readonly afterMs: number;
   readonly receivers: readonly string[];
   /** Those in force now. */
-  readonly silences: readonly Silence[];
+  readonly silences: readonly AlertSilence[];
 }
 
 /** An alert that comes back within this time is a relapse. Each one triples the quiet time that ends a warning. */
 const RELAPSE_MS = 3_600_000;
-const LONGEST_QUIET_MS = 900_000;
+const MAX_QUIET_MS = 900_000;
 /** An alert is kept so long after its end, to correct a node that was away. */
 const KEPT_MS = 7 * 86_400_000;
-const MOST_ALERTS = 128;
+const MAX_ALERTS = 128;
 
-export class Board {
+export class AlertTable {
   readonly #alerts = new Map<string, Alert>();
   /** When each alert was last seen by any node, as far as this one has heard. */
-  readonly #sighted = new Map<string, Moment>();
+  readonly #sighted = new Map<string, ClockTimes>();
   /** Problems without an open alert. `lead`: the looks that found it, minus those that did not. */
-  readonly #suspected = new Map<string, { readonly since: Moment; lead: number }>();
-  readonly #recurrences = new Recurrences<PlacedTrouble>();
+  readonly #suspected = new Map<string, { readonly since: ClockTimes; lead: number }>();
+  readonly #recurrences = new RecurrenceTracker<LocatedProblem>();
   readonly #outage = new PrevailingOutage();
   #seen: ReadonlySet<string> = new Set();
 
@@ -49,7 +62,7 @@ export class Board {
   }
 
   get alerts(): Alert[] {
-    return [...this.#alerts.values()].sort(byUrgency);
+    return [...this.#alerts.values()].sort(compareByUrgency);
   }
 
   /** Whether this node saw the problem itself at its last look. */
@@ -57,52 +70,53 @@ export class Board {
     return this.#seen.has(key);
   }
 
-  merge(theirs: readonly Alert[], now: Moment): void {
+  merge(theirs: readonly Alert[], now: ClockTimes): void {
     for (const other of theirs) {
       const own = this.#alerts.get(other.key);
-      const alert = own === undefined ? other : merged(own, other);
+      const alert = own === undefined ? other : mergeAlerts(own, other);
       if (alert.round !== own?.round || alert.sightings > own.sightings) this.#sighted.set(alert.key, now);
       this.#alerts.set(alert.key, alert);
     }
   }
 
-  take(look: BoardLook): void {
-    const found = new Map(this.#outage.take(look.findings.found).map((trouble) => [this.#keyOf(trouble), trouble]));
-    const present = new Set(look.findings.found.map(suspectOf));
+  take(input: AlertTableInput): void {
+    const found = new Map(this.#outage.take(input.findings.found).map((trouble) => [this.#keyOf(trouble), trouble]));
+    const present = new Set(input.findings.found.map(suspectOf));
     for (const [key, suspicion] of this.#suspected)
       if (!present.has(key) && --suspicion.lead < 0) this.#suspected.delete(key);
     // The margin comes last, because it is reported with the node that is missing.
     const inOrder = [...found].toSorted(
       ([, a], [, b]) => Number(a.kind === 'noMargin') - Number(b.kind === 'noMargin'),
     );
-    for (const [key, trouble] of inOrder) this.#see(key, trouble, look);
-    for (const recurrence of this.#recurrences.take(look.findings.found, look.nowMs, look.afterMs)) {
+    for (const [key, trouble] of inOrder) this.#see(key, trouble, input);
+    for (const recurrence of this.#recurrences.take(input.findings.found, input.nowMs, input.afterMs)) {
       const key = this.#keyOf(recurrence.trouble);
-      if (this.#seeRecurring(key, recurrence, look)) found.set(key, recurrence.trouble);
+      if (this.#seeRecurring(key, recurrence, input)) found.set(key, recurrence.trouble);
     }
     this.#seen = new Set(found.keys());
     for (const alert of this.#alerts.values()) {
       if (alert.endedAtUnixMs !== null) continue;
       // An alert stays open for a while after its problem. A silence that ends in that time has still covered it.
-      const audience = found.has(alert.key) && !isSilenced(alert, look.silences) ? look.receivers : alert.audience;
-      const endedAtUnixMs = found.has(alert.key) ? null : this.#endOf(alert, look);
+      const audience = found.has(alert.key) && !isSilenced(alert, input.silences) ? input.receivers : alert.audience;
+      const endedAtUnixMs = found.has(alert.key) ? null : this.#endOf(alert, input);
       this.#alerts.set(alert.key, { ...alert, audience: [...audience], endedAtUnixMs });
     }
-    if (look.blackout) this.#addMissed(look.blackout, look);
-    this.#prune(look);
+    if (input.blackout) this.#addMissed(input.blackout, input);
+    this.#prune(input);
   }
 
   /** Adds an outage that is over, unless it was short or an alert covers it. */
-  #addMissed({ trouble, fromUnixMs, toUnixMs }: Blackout, look: BoardLook): void {
-    const covers = (alert: Alert) => isOutage(conditionOf(alert)) && (alert.endedAtUnixMs ?? Infinity) >= fromUnixMs;
-    if (toUnixMs - fromUnixMs < look.afterMs || this.alerts.some(covers)) return;
-    const alert = this.#open(trouble, fromUnixMs, look);
-    const audience = isSilenced(alert, look.silences) ? alert.audience : [...look.receivers];
+  #addMissed({ trouble, fromUnixMs, toUnixMs }: Blackout, input: AlertTableInput): void {
+    const covers = (alert: Alert) =>
+      isOutage(alertConditionOf(alert)) && (alert.endedAtUnixMs ?? Infinity) >= fromUnixMs;
+    if (toUnixMs - fromUnixMs < input.afterMs || this.alerts.some(covers)) return;
+    const alert = this.#open(trouble, fromUnixMs, input);
+    const audience = isSilenced(alert, input.silences) ? alert.audience : [...input.receivers];
     this.#alerts.set(alert.key, { ...alert, audience, endedAtUnixMs: toUnixMs });
   }
 
   /** Ends an outage that this node opened while it was cut off. `ledSinceUnixMs`: since when a peer has seen clients served. */
-  retractOutage(self: number, ledSinceUnixMs: number, now: Moment): void {
+  retractOutage(self: number, ledSinceUnixMs: number, now: ClockTimes): void {
     this.#recurrences.retractOutages(now.nowMs - (now.unixMs - ledSinceUnixMs));
     for (const alert of this.#alerts.values()) {
       const isOfQuorum = alert.condition === 'noQuorum' || alert.condition === 'noLeader';
@@ -113,21 +127,21 @@ export class Board {
   }
 
   /** `sent`: the alert as it was when it was sent. */
-  noteTold(sent: Alert, receiver: string, { of, unixMs }: { of: 'beginning' | 'end'; unixMs: number }): void {
+  markDelivered(sent: Alert, receiver: string, { of, unixMs }: { of: 'beginning' | 'end'; unixMs: number }): void {
     const alert = this.#alerts.get(sent.key);
     if (alert === undefined) return;
-    const atUnixMs = Math.max(unixMs, (toldTo(alert, receiver)?.atUnixMs ?? 0) + 1);
+    const atUnixMs = Math.max(unixMs, (deliveryStateFor(alert, receiver)?.atUnixMs ?? 0) + 1);
     this.#alerts.set(alert.key, { ...alert, told: { ...alert.told, [receiver]: { round: sent.round, of, atUnixMs } } });
   }
 
   /** An outage keeps its one alert when it changes its kind. */
-  #keyOf(trouble: PlacedTrouble): string {
-    const isOpenOutage = (alert: Alert) => alert.endedAtUnixMs === null && isOutage(conditionOf(alert));
+  #keyOf(trouble: LocatedProblem): string {
+    const isOpenOutage = (alert: Alert) => alert.endedAtUnixMs === null && isOutage(alertConditionOf(alert));
     const open = isOutage(trouble) ? this.alerts.find(isOpenOutage) : undefined;
     return open?.key ?? ownKeyOf(trouble);
   }
 
-  #see(key: string, trouble: PlacedTrouble, look: BoardLook): void {
+  #see(key: string, trouble: LocatedProblem, input: AlertTableInput): void {
     const known = this.#alerts.get(key);
     if (known?.endedAtUnixMs === null && known.recurredAtUnixMs === undefined) {
       // An outage that ends with an election is remembered for its lost quorum.
@@ -141,51 +155,55 @@ export class Board {
         trouble.condition !== 'nodeCrashing' && (wasWorse || isNewcomer || known.finding === 'nodeCrashing');
       // Receivers know it by the kind of its condition, so that stays.
       const kept = key === ownKeyOf(trouble) ? {} : { condition: known.condition };
-      this.#sight(keepsWords ? known : { ...known, ...wordsOf(trouble), ...kept }, look);
+      this.#sight(keepsWords ? known : { ...known, ...wordsOf(trouble), ...kept }, input);
       this.#suspected.delete(suspectOf(trouble));
       this.#recurrences.forget(trouble);
       return;
     }
-    const lastedMs = isOutage(trouble) ? Math.min(trouble.hasLastedMs ?? 0, look.afterMs / 2) : 0;
-    const since = { nowMs: look.nowMs - lastedMs, unixMs: look.unixMs - lastedMs };
+    const lastedMs = isOutage(trouble) ? Math.min(trouble.hasLastedMs ?? 0, input.afterMs / 2) : 0;
+    const since = { nowMs: input.nowMs - lastedMs, unixMs: input.unixMs - lastedMs };
     const suspicion = this.#suspected.get(suspectOf(trouble)) ?? { since, lead: 0 };
     // Time in which the problem was there must not keep it suspected for long after it is gone.
     suspicion.lead = Math.min(suspicion.lead + 1, 4);
     this.#suspected.set(suspectOf(trouble), suspicion);
-    if (!this.#isRipe(trouble, look.nowMs - suspicion.since.nowMs, look.afterMs)) return;
+    if (!this.#isRipe(trouble, input.nowMs - suspicion.since.nowMs, input.afterMs)) return;
     this.#suspected.delete(suspectOf(trouble));
     // A lasting spell is news, also while an alert about short ones is open.
-    this.#open(trouble, suspicion.since.unixMs, look);
+    this.#open(trouble, suspicion.since.unixMs, input);
   }
 
   /** Returns whether an alert stands for it. */
-  #seeRecurring(key: string, { trouble, beganMsAgo, seenMsAgo }: Recurrence<PlacedTrouble>, look: BoardLook): boolean {
+  #seeRecurring(
+    key: string,
+    { trouble, beganMsAgo, seenMsAgo }: ProblemRecurrence<LocatedProblem>,
+    input: AlertTableInput,
+  ): boolean {
     const known = this.#alerts.get(key);
     const isOpen = known?.endedAtUnixMs === null;
     // A spell that is still there may become a lasting one, with an alert of its own.
-    const hasJustEnded = seenMsAgo > 0 && seenMsAgo <= LONGEST_LOOK_MS;
+    const hasJustEnded = seenMsAgo > 0 && seenMsAgo <= MAX_OBSERVATION_MS;
     if (isOpen ? known.recurredAtUnixMs === undefined || key !== ownKeyOf(trouble) : !hasJustEnded) return false;
-    const alert = isOpen ? known : this.#open(trouble, look.unixMs - beganMsAgo, look);
-    this.#sight({ ...alert, ...wordsOf(trouble), recurredAtUnixMs: look.unixMs - seenMsAgo }, look);
+    const alert = isOpen ? known : this.#open(trouble, input.unixMs - beganMsAgo, input);
+    this.#sight({ ...alert, ...wordsOf(trouble), recurredAtUnixMs: input.unixMs - seenMsAgo }, input);
     return true;
   }
 
-  #sight(alert: Alert, now: Moment): void {
+  #sight(alert: Alert, now: ClockTimes): void {
     this.#alerts.set(alert.key, { ...alert, sightings: alert.sightings + 1 });
-    this.#sighted.set(alert.key, momentOf(now));
+    this.#sighted.set(alert.key, timesOf(now));
   }
 
-  #open(trouble: PlacedTrouble, sinceUnixMs: number, look: BoardLook): Alert {
+  #open(trouble: LocatedProblem, sinceUnixMs: number, input: AlertTableInput): Alert {
     const key = ownKeyOf(trouble);
     const known = this.#alerts.get(key);
-    const unheard = known?.audience.filter((receiver) => owed(known, receiver) === 'missed') ?? [];
+    const unheard = known?.audience.filter((receiver) => pendingNotification(known, receiver) === 'missed') ?? [];
     const isRelapse = known !== undefined && sinceUnixMs - (known.endedAtUnixMs ?? 0) < RELAPSE_MS;
     const alert = {
       key,
       ...wordsOf(trouble),
       round: (known?.round ?? 0) + 1,
       sightings: 0,
-      openedBy: look.self,
+      openedBy: input.self,
       sinceUnixMs,
       endedAtUnixMs: null,
       relapses: isRelapse ? known.relapses + 1 : 0,
@@ -194,68 +212,68 @@ export class Board {
       audience: unheard,
       told: known?.told ?? {},
     };
-    this.#sighted.set(key, momentOf(look));
+    this.#sighted.set(key, timesOf(input));
     this.#alerts.set(key, alert);
     return alert;
   }
 
-  #isRipe({ kind, condition, nodeIds }: PlacedTrouble, lastedMs: number, afterMs: number): boolean {
+  #isRipe({ kind, condition, nodeIds }: LocatedProblem, lastedMs: number, afterMs: number): boolean {
     const isAboutMissing = (alert: Alert) =>
       alert.endedAtUnixMs === null &&
-      (conditionOf(alert).kind === 'nodeDown' || alert.condition === 'alarmStopsVotes') &&
+      (alertConditionOf(alert).kind === 'nodeDown' || alert.condition === 'alarmStopsVotes') &&
       alert.nodeIds.length === 1 &&
       alert.nodeIds.some((nodeId) => nodeIds.includes(nodeId));
     if (kind === 'noMargin') return lastedMs >= afterMs / 2 && this.alerts.some(isAboutMissing);
-    return lastedMs >= ripeAfterMs({ condition }, afterMs);
+    return lastedMs >= reportAfterMs({ condition }, afterMs);
   }
 
   /** null: it stays open. */
-  #endOf(alert: Alert, { findings, afterMs, ...now }: BoardLook): number | null {
+  #endOf(alert: Alert, { findings, afterMs, ...now }: AlertTableInput): number | null {
     const sighted = this.#sighted.get(alert.key);
     // A warning that has come true is not over.
     const isWorse = this.#seen.has(alert.key.replace(/warn$/, 'bad'));
-    if (sighted === undefined || isWorse || findings.isUnknown({ ...alert, kind: conditionOf(alert).kind })) {
-      this.#sighted.set(alert.key, momentOf(now));
+    if (sighted === undefined || isWorse || findings.isUnknown({ ...alert, kind: alertConditionOf(alert).kind })) {
+      this.#sighted.set(alert.key, timesOf(now));
       return null;
     }
     // An outage that is held open would swallow the next one.
-    const relapses = isOutage(conditionOf(alert)) || alert.recurredAtUnixMs !== undefined ? 0 : alert.relapses;
-    const quietMs = Math.max(afterMs, Math.min(afterMs * 3 ** relapses, LONGEST_QUIET_MS));
+    const relapses = isOutage(alertConditionOf(alert)) || alert.recurredAtUnixMs !== undefined ? 0 : alert.relapses;
+    const quietMs = Math.max(afterMs, Math.min(afterMs * 3 ** relapses, MAX_QUIET_MS));
     return now.nowMs - sighted.nowMs >= quietMs
       ? Math.max(alert.recurredAtUnixMs ?? sighted.unixMs, alert.sinceUnixMs)
       : null;
   }
 
-  #prune({ unixMs, receivers }: BoardLook): void {
+  #prune({ unixMs, receivers }: AlertTableInput): void {
     for (const [at, alert] of this.alerts.entries()) {
-      if (at >= MOST_ALERTS || unixMs - (alert.endedAtUnixMs ?? unixMs) > KEPT_MS) {
+      if (at >= MAX_ALERTS || unixMs - (alert.endedAtUnixMs ?? unixMs) > KEPT_MS) {
         this.#alerts.delete(alert.key);
         this.#sighted.delete(alert.key);
       } else if (Object.keys(alert.told).some((receiver) => !receivers.includes(receiver))) {
-        const told = Object.entries(alert.told).filter(([receiver]) => receivers.includes(receiver));
-        this.#alerts.set(alert.key, { ...alert, told: Object.fromEntries(told) });
+        const delivered = Object.entries(alert.told).filter(([receiver]) => receivers.includes(receiver));
+        this.#alerts.set(alert.key, { ...alert, told: Object.fromEntries(delivered) });
       }
     }
   }
 }
 
-function ownKeyOf({ key, level }: PlacedTrouble): string {
+function ownKeyOf({ key, level }: LocatedProblem): string {
   return `${key}/${level}`;
 }
 
 /** The kinds of outages count towards one wait. */
-function suspectOf(trouble: PlacedTrouble): string {
+function suspectOf(trouble: LocatedProblem): string {
   return isOutage(trouble) ? 'outage' : ownKeyOf(trouble);
 }
 
-function momentOf({ nowMs, unixMs }: Moment): Moment {
+function timesOf({ nowMs, unixMs }: ClockTimes): ClockTimes {
   return { nowMs, unixMs };
 }
 
-function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice }: PlacedTrouble) {
-  const short = { text: text.slice(0, LONGEST_TEXT), where: where.slice(0, LONGEST_TEXT) };
+function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice }: LocatedProblem) {
+  const short = { text: text.slice(0, MAX_REPORT_TEXT_LENGTH), where: where.slice(0, MAX_REPORT_TEXT_LENGTH) };
   return {
-    condition: conditions[condition].formerly ?? condition,
+    condition: healthConditions[condition].formerly ?? condition,
     finding: condition,
     cause,
     advice,
@@ -269,23 +287,23 @@ function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice }
 /** An outage may change its condition and its nodes from look to look. Its alert names the one that prevails, not a flicker. */
 class PrevailingOutage {
   /** The newest first. undefined: that look found no outage. */
-  #seen: readonly (PlacedTrouble | undefined)[] = [];
+  #seen: readonly (LocatedProblem | undefined)[] = [];
 
   /** This node has seen the outage for long enough to know what prevails. */
   get isSettled(): boolean {
-    return this.#seen.filter(Boolean).length > LOOKS / 2;
+    return this.#seen.filter(Boolean).length > POLLS / 2;
   }
 
   /** Returns what a look has found, with its outage replaced by the prevailing one. */
-  take(found: readonly PlacedTrouble[]): PlacedTrouble[] {
+  take(found: readonly LocatedProblem[]): LocatedProblem[] {
     const outage = found.find(isOutage);
-    this.#seen = [outage, ...this.#seen].slice(0, LOOKS);
+    this.#seen = [outage, ...this.#seen].slice(0, POLLS);
     const outages = this.#seen.filter((one) => one !== undefined);
     const [prevailing] = mostFrequent(mostFrequent(outages, 'condition'), 'where');
     return found.map((trouble) => (trouble === outage ? (prevailing ?? trouble) : trouble));
   }
 }
 
-function mostFrequent(troubles: readonly PlacedTrouble[], field: keyof PlacedTrouble): PlacedTrouble[] {
+function mostFrequent(troubles: readonly LocatedProblem[], field: keyof LocatedProblem): LocatedProblem[] {
   return [...Map.groupBy(troubles, (one) => one[field]).values()].sort((a, b) => b.length - a.length)[0] ?? [];
 }

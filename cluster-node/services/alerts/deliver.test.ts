@@ -4,12 +4,12 @@ import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Receiver } from '../../shared/contract/services/alert-settings.ts';
 import type { SendFailure } from './courier.ts';
-import { deliver } from './deliver.ts';
-import { greetingName } from './mail.ts';
-import { testItem } from './message.ts';
+import { deliverAlerts } from './deliver.ts';
+import { smtpGreetingName } from './mail.ts';
+import { testAlertItem } from './message.ts';
 
 const sender = { clusterId: 'c-1', cluster: 'orders', node: 'node-1', consoleUrl: undefined };
-const items = [testItem(sender, 0)];
+const items = [testAlertItem(sender, 0)];
 const SECRET = 'hunter2';
 const PATIENT_MS = 30_000;
 
@@ -23,7 +23,7 @@ async function serve(onSocket: (socket: Socket) => void): Promise<number> {
 const reasonOf = (failure: SendFailure | null) => failure?.reason ?? null;
 
 const post = (port: number, withinMs = PATIENT_MS) =>
-  deliver(
+  deliverAlerts(
     {
       receiver: { name: 'chat', kind: 'webhook', origin: '' },
       secret: `http://127.0.0.1:${port}/${SECRET}`,
@@ -44,7 +44,7 @@ function mail(port: number, withinMs = PATIENT_MS) {
     tls: 'starttls',
     user: 'a',
   };
-  return deliver({ receiver, secret: SECRET, items, sender }, withinMs).then(reasonOf);
+  return deliverAlerts({ receiver, secret: SECRET, items, sender }, withinMs).then(reasonOf);
 }
 
 const answering = (text: string) => serve((socket) => socket.once('data', () => socket.write(text)));
@@ -65,7 +65,13 @@ test.each(['webhook', 'mail'] as const)('a %s that is held back gets no byte', a
     kind === 'mail'
       ? { name: kind, kind, to: ['a@b'], from: 'a@b', host: '127.0.0.1', port, tls: 'none' }
       : { name: kind, kind, origin: '' };
-  const failure = await deliver({ receiver, secret: `http://127.0.0.1:${port}`, items, sender, maySend: () => false });
+  const failure = await deliverAlerts({
+    receiver,
+    secret: `http://127.0.0.1:${port}`,
+    items,
+    sender,
+    maySend: () => false,
+  });
   expect([reasonOf(failure), await got.promise]).toEqual([expect.stringContaining('held back'), 0]);
 });
 
@@ -108,7 +114,7 @@ test('a mail that some recipients get is told apart from one that nobody gets', 
   });
   const server = { name: 'mail', kind: 'mail', from: 'a@b', host: '127.0.0.1', port, tls: 'none' } as const;
   const mailTo = (...to: string[]) =>
-    deliver({ receiver: { ...server, to }, secret: undefined, items, sender }, PATIENT_MS);
+    deliverAlerts({ receiver: { ...server, to }, secret: undefined, items, sender }, PATIENT_MS);
   expect(await mailTo('a@b')).toBeNull();
   expect(await mailTo('a@b', 'gone@b', 'grey@b')).toEqual({
     kind: 'partial',
@@ -150,9 +156,9 @@ test('a relay may take minutes to greet, and a repeated mail has the same id', a
     port,
     tls: 'none',
   };
-  for (const sent of [items, items, [testItem(sender, 1)]]) {
+  for (const sent of [items, items, [testAlertItem(sender, 1)]]) {
     timers.mockClear();
-    expect(await deliver({ receiver, secret: undefined, items: sent, sender })).toBeNull();
+    expect(await deliverAlerts({ receiver, secret: undefined, items: sent, sender })).toBeNull();
   }
   expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 0, 2]);
 });
@@ -162,4 +168,6 @@ test.for([
   ['db1', '127.0.0.1', 'db1'],
   ['db1', '10.0.0.1', '[10.0.0.1]'],
   ['localhost.localdomain', 'fd00::1', '[IPv6:fd00::1]'],
-] as const)('%s at %s greets as %s', ([name, address, greeting]) => expect(greetingName(name, address)).toBe(greeting));
+] as const)('%s at %s greets as %s', ([name, address, greeting]) =>
+  expect(smtpGreetingName(name, address)).toBe(greeting),
+);

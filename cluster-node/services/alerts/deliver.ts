@@ -1,26 +1,38 @@
 /** One attempt to reach a receiver. A reason never quotes the receiver's answer, which may repeat a secret. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatByAddress, type HttpReceiver, type Receiver } from '../../shared/contract/services/alert-settings.ts';
-import { type DeliveryCause, SEND_WITHIN_MS } from '../../shared/contract/services/alerts.ts';
-import type { ReachedProxy } from '../../shared/contract/services/outbound.ts';
+import {
+  detectWebhookFormat,
+  type HttpReceiver,
+  type Receiver,
+} from '../../shared/contract/services/alert-settings.ts';
+import { type DeliveryFailureCause, SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
+import type { ProxyWithLogin } from '../../shared/contract/services/outbound.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { OutboundError, outboundErrorOf } from '../../server/net/outbound-error.ts';
 import { type OutboundRequest, outboundRequest } from '../../server/net/outbound-http.ts';
-import { takesProxy } from '../../server/net/proxy-exceptions.ts';
-import { type MaySend, type SendFailure, undelivered } from './courier.ts';
-import { alertmanagerBody, fingerprintOf, type Item, messageIdOf, type Sender, subjectOf, textOf } from './message.ts';
-import { webhookForms } from './webhook-forms.ts';
+import { shouldUseProxy } from '../../server/net/proxy-exceptions.ts';
+import { type MaySendCheck, type SendFailure, sendFailure } from './courier.ts';
+import {
+  alertmanagerBody,
+  alertFingerprint,
+  type AlertItem,
+  messageIdOf,
+  type AlertSender,
+  alertSubject,
+  alertText,
+} from './message.ts';
+import { webhookFormatters } from './webhook-forms.ts';
 
-export interface Delivery {
+export interface AlertDelivery {
   readonly receiver: Receiver;
   /** The URL, or the password for mail. */
   readonly secret: string | undefined;
   readonly token?: string | undefined;
   /** Mail does not take it. */
-  readonly proxy?: ReachedProxy | undefined;
-  readonly items: readonly Item[];
-  readonly sender: Sender;
-  readonly maySend?: MaySend | undefined;
+  readonly proxy?: ProxyWithLogin | undefined;
+  readonly items: readonly AlertItem[];
+  readonly sender: AlertSender;
+  readonly maySend?: MaySendCheck | undefined;
 }
 
 const HTTP_WITHIN_MS = 30_000;
@@ -30,8 +42,8 @@ const MAIL_WITHIN_MS = 1_800_000;
 const RATE_LIMIT_WAITS_MS = 10_000;
 
 /** Resolves with why it failed, or null. */
-export async function deliver(
-  delivery: Delivery,
+export async function deliverAlerts(
+  delivery: AlertDelivery,
   withinMs = delivery.receiver.kind === 'mail' ? MAIL_WITHIN_MS : HTTP_WITHIN_MS,
 ): Promise<SendFailure | null> {
   const { receiver, secret, items, sender } = delivery;
@@ -41,20 +53,20 @@ export async function deliver(
     const { sendMail } = await import('./mail.ts');
     const mail = {
       id: messageIdOf(items, receiver.name),
-      thread: items[0] && fingerprintOf(items[0]),
-      subject: subjectOf(items),
-      text: textOf(items, sender),
+      thread: items[0] && alertFingerprint(items[0]),
+      subject: alertSubject(items),
+      text: alertText(items, sender),
     };
     return await sendMail(receiver, { ...mail, password: secret, onConnected: checkOnConnection(delivery) }, signal);
   } catch (error) {
-    if (signal.aborted) return undelivered('silent', `no response within ${formatDuration(withinMs)}`);
+    if (signal.aborted) return sendFailure('silent', `no response within ${formatDuration(withinMs)}`);
     const { kind, message } = outboundErrorOf(error);
-    return undelivered(kind, message);
+    return sendFailure(kind, message);
   }
 }
 
 /** Call this just before connecting. */
-function checkOnConnection({ maySend }: Delivery): () => void {
+function checkOnConnection({ maySend }: AlertDelivery): () => void {
   const beganMs = performance.now();
   return () => {
     if (maySend?.(performance.now() - beganMs) === false)
@@ -62,9 +74,9 @@ function checkOnConnection({ maySend }: Delivery): () => void {
   };
 }
 
-async function call(receiver: HttpReceiver, delivery: Delivery, signal: AbortSignal): Promise<SendFailure | null> {
+async function call(receiver: HttpReceiver, delivery: AlertDelivery, signal: AbortSignal): Promise<SendFailure | null> {
   const { secret = '', token = '', proxy } = delivery;
-  if (!URL.canParse(secret)) return undelivered('wrongUrl', 'its URL is missing');
+  if (!URL.canParse(secret)) return sendFailure('wrongUrl', 'its URL is missing');
   const { url, json } = contentFor(receiver, new URL(secret), delivery);
   const body = json && Buffer.from(JSON.stringify(json));
   const headers = {
@@ -73,25 +85,31 @@ async function call(receiver: HttpReceiver, delivery: Delivery, signal: AbortSig
     ...(receiver.bearer && { authorization: `Bearer ${token}` }),
     ...(receiver.header !== undefined && { [receiver.header]: token }),
   };
-  const way = { ca: receiver.ca, proxy, connectMs: SEND_WITHIN_MS, signal, onConnected: checkOnConnection(delivery) };
-  const status = await statusOf(url, { ...way, method: body ? 'POST' : 'GET', headers, body: body && [body] });
+  const channel = {
+    ca: receiver.ca,
+    proxy,
+    connectMs: SEND_TIMEOUT_MS,
+    signal,
+    onConnected: checkOnConnection(delivery),
+  };
+  const status = await statusOf(url, { ...channel, method: body ? 'POST' : 'GET', headers, body: body && [body] });
   if (status >= 200 && status < 300) return null;
   // Without a tunnel, a proxy's own refusal looks like the receiver's.
-  if (proxy && url.protocol === 'http:' && takesProxy(url, proxy) && (status === 403 || status >= 500))
-    return undelivered('proxyRefused', `it or the proxy ${proxy.url} responded with HTTP status ${status}`);
-  return undelivered(causeOf(status, receiver), `it responded with HTTP status ${status}`);
+  if (proxy && url.protocol === 'http:' && shouldUseProxy(url, proxy) && (status === 403 || status >= 500))
+    return sendFailure('proxyRefused', `it or the proxy ${proxy.url} responded with HTTP status ${status}`);
+  return sendFailure(causeOf(status, receiver), `it responded with HTTP status ${status}`);
 }
 
-function contentFor(receiver: HttpReceiver, url: URL, { items, sender }: Delivery): { url: URL; json?: object } {
+function contentFor(receiver: HttpReceiver, url: URL, { items, sender }: AlertDelivery): { url: URL; json?: object } {
   if (receiver.kind === 'heartbeat') return { url };
   if (receiver.kind === 'alertmanager') {
     url.pathname = `${url.pathname.replace(/(\/api\/v2\/alerts)?\/*$/, '')}/api/v2/alerts`;
     return { url, json: alertmanagerBody(items, sender, Date.now()) };
   }
-  const byAddress = formatByAddress(url);
+  const byAddress = detectWebhookFormat(url);
   // Otherwise Discord also confirms a message that it has not saved.
   if (byAddress === 'discord') url.searchParams.set('wait', 'true');
-  return { url, json: webhookForms[receiver.format ?? byAddress](items, sender, receiver.name) };
+  return { url, json: webhookFormatters[receiver.format ?? byAddress](items, sender, receiver.name) };
 }
 
 async function statusOf(url: URL, request: OutboundRequest): Promise<number> {
@@ -105,7 +123,7 @@ async function statusOf(url: URL, request: OutboundRequest): Promise<number> {
   }
 }
 
-function causeOf(status: number, { kind }: HttpReceiver): DeliveryCause {
+function causeOf(status: number, { kind }: HttpReceiver): DeliveryFailureCause {
   if (status === 401 || status === 403) return 'token';
   if (status < 400 || [404, 405, 410].includes(status)) return 'wrongUrl';
   return kind === 'webhook' && [400, 415, 422].includes(status) ? 'wrongFormat' : 'unknown';

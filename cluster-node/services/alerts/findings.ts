@@ -1,34 +1,44 @@
 /** Makes evidence of what one node knows: its own report and those of the members that it reaches. */
 
-import type { Capacities } from '../../shared/contract/cluster/cluster-settings.ts';
+import type { CapacitySettings } from '../../shared/contract/cluster/cluster-settings.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
-import { stops } from '../../shared/contract/common/alarms.ts';
+import { isStoppedByAlarm } from '../../shared/contract/common/alarms.ts';
 import { DISK_HANGS_AFTER_MS, type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
-import { listed } from '../../shared/contract/common/wording.ts';
+import { formatList } from '../../shared/contract/common/wording.ts';
 import { backupAlertIn } from '../../shared/contract/services/backups.ts';
-import { adviceOn } from '../../shared/judgement/causes/diagnosis.ts';
-import { nameIn } from '../../shared/judgement/condition.ts';
-import type { Evidence, NodeEvidence } from '../../shared/judgement/evidence.ts';
-import { causeBehind, causeOf, mainCauseOf } from '../../shared/judgement/headline.ts';
-import { type ConditionName, conditions, type Finding, judge, type Verdict } from '../../shared/judgement/judge.ts';
+import { adviceOnDiagnosis } from '../../shared/judgement/causes/diagnosis.ts';
+import { nodeNameLookup } from '../../shared/judgement/condition.ts';
+import type { HealthEvidence, NodeEvidence } from '../../shared/judgement/evidence.ts';
+import { describeCauseBehind, describeMainCause, mainCauseOf } from '../../shared/judgement/headline.ts';
+import {
+  type ConditionName,
+  healthConditions,
+  type HealthFinding,
+  judgeHealth,
+  type HealthVerdict,
+} from '../../shared/judgement/judge.ts';
 import { pathConditions } from '../../shared/judgement/link-conditions.ts';
 import { nodesAtFault } from '../../shared/judgement/peer-refusals.ts';
-import { type Trouble, troublesOf } from '../../shared/judgement/trouble.ts';
+import { type HealthProblem, healthProblemsOf } from '../../shared/judgement/trouble.ts';
 import type { Alert } from './alert.ts';
-import type { NamedMember, OwnVitals } from './report.ts';
+import type { NamedMember, NodeVitals } from './report.ts';
 
-export interface Knowledge {
-  readonly cluster: { readonly clusterId: string; readonly name: string; readonly settings?: Capacities | undefined };
+export interface ClusterReports {
+  readonly cluster: {
+    readonly clusterId: string;
+    readonly name: string;
+    readonly settings?: CapacitySettings | undefined;
+  };
   readonly self: number;
   readonly members: readonly NamedMember[];
   /** The own one among them. Nodes of earlier releases send none. */
-  readonly reports: ReadonlyMap<number, OwnVitals>;
+  readonly reports: ReadonlyMap<number, NodeVitals>;
   /** This node's process has just stood still. */
   readonly hasStoodStill: boolean;
   readonly atUnixMs: number;
 }
 
-export interface PlacedTrouble extends Trouble {
+export interface LocatedProblem extends HealthProblem {
   /** The nodes that it is about. Empty: the whole cluster. */
   readonly nodeIds: readonly string[];
   /** Names and addresses of those nodes, or for an outage, who hears whom. */
@@ -38,8 +48,8 @@ export interface PlacedTrouble extends Trouble {
   readonly advice?: Alert['advice'];
 }
 
-export interface Findings {
-  readonly found: readonly PlacedTrouble[];
+export interface AlertFindings {
+  readonly found: readonly LocatedProblem[];
   /** Clients can write, at this node or at others. */
   readonly isServed: boolean;
   /** Whether this node cannot tell now. Such an alert stays as it is. */
@@ -51,22 +61,22 @@ const underLeader: ReadonlySet<IncidentKind> = new Set(['nodeDown', 'noMargin', 
 /** A leader that has waited this long for a commit has not shown that an outage is over. */
 const UNPROVEN_MS = 1500;
 
-export function findingsOf(known: Knowledge): Findings {
+export function alertFindingsOf(known: ClusterReports): AlertFindings {
   const { members, reports } = known;
-  const verdict = judge(reportedEvidence(known));
+  const verdict = judgeHealth(reportedEvidence(known));
   const { hasQuorum } = verdict.situation.quorum;
   const isStalled = verdict.findings[0]?.condition === 'notCommitting';
   // Nodes that are missing belong to the outage, and what this node cannot see is nobody's trouble.
   const findings = verdict.findings.filter(
     ({ condition }) =>
-      (hasQuorum && !isStalled) || condition === 'nodeStalls' || conditions[condition].ifPlanned !== 'expected',
+      (hasQuorum && !isStalled) || condition === 'nodeStalls' || healthConditions[condition].ifPlanned !== 'expected',
   );
   const isUnheard = (nodeId: string) => members.some((one) => one.nodeId === nodeId && !reports.has(one.memberSlot));
   const isGrowthUnknown = [...reports.values()].every(({ growth }) => growth === undefined);
   const isUnproven =
     hasQuorum === null || [...reports.values()].some(({ serving }) => (serving?.stalledMs ?? 0) >= UNPROVEN_MS);
   return {
-    found: troublesOf({ ...verdict, findings })
+    found: healthProblemsOf({ ...verdict, findings })
       .filter(({ kind }) => kind === 'host' || !isReportedByPeers(verdict, known))
       .map((trouble) => placed(trouble, verdict, known)),
     isServed: hasQuorum === true && verdict.level !== 'bad',
@@ -85,8 +95,8 @@ export function findingsOf(known: Knowledge): Findings {
  * Where the refusal is mutual, the peers count as alike if they share a CA that this node lacks.
  */
 function isReportedByPeers(
-  { situation: { voters, refusedLinks, quorum } }: Verdict,
-  { self, reports }: Knowledge,
+  { situation: { voters, refusedLinks, quorum } }: HealthVerdict,
+  { self, reports }: ClusterReports,
 ): boolean {
   if (quorum.hasQuorum || !nodesAtFault(refusedLinks).has(self)) return false;
   const refusals = reports.get(self)?.refusals?.filter(({ memberSlot }) => voters.includes(memberSlot)) ?? [];
@@ -94,7 +104,14 @@ function isReportedByPeers(
   return [...alike].some(([shared, { length }]) => shared !== undefined && isMajority(length, voters.length));
 }
 
-export function reportedEvidence({ cluster, self, members, reports, hasStoodStill, atUnixMs }: Knowledge): Evidence {
+export function reportedEvidence({
+  cluster,
+  self,
+  members,
+  reports,
+  hasStoodStill,
+  atUnixMs,
+}: ClusterReports): HealthEvidence {
   const voters = members.filter(({ role }) => role === 'voter').map(({ memberSlot }) => memberSlot);
   const all = [...reports.values()];
   const nodes = members.map(({ memberSlot, nodeId, name, address }): NodeEvidence => {
@@ -105,7 +122,7 @@ export function reportedEvidence({ cluster, self, members, reports, hasStoodStil
     // Reports are up to a second old and have no ballot, so one that names another leader is taken to be outdated.
     const believedLeader = vitals.believedLeader && (reports.get(self)?.believedLeader || vitals.believedLeader);
     const { hears, alarms, serving = null, store, host } = vitals;
-    const votes = !stops(alarms, 'votes');
+    const votes = !isStoppedByAlarm(alarms, 'votes');
     const reachesQuorum = isMajority(
       voters.filter((slot) => slot === memberSlot || hears.includes(slot)).length,
       voters.length,
@@ -151,7 +168,7 @@ export function reportedEvidence({ cluster, self, members, reports, hasStoodStil
   };
 }
 
-function placed(trouble: Trouble, verdict: Verdict, known: Knowledge): PlacedTrouble {
+function placed(trouble: HealthProblem, verdict: HealthVerdict, known: ClusterReports): LocatedProblem {
   const { members, self } = known;
   const about = members.find(({ nodeId }) => nodeId === trouble.hostId);
   const alike = verdict.findings.filter(({ condition }) => condition === trouble.condition);
@@ -162,10 +179,10 @@ function placed(trouble: Trouble, verdict: Verdict, known: Knowledge): PlacedTro
       : members.filter(({ nodeId }) => finding.diagnosis?.nodes.some((node) => node.nodeId === nodeId));
     return {
       ...trouble,
-      text: [trouble.text, ...causeBehind(finding)].join(' '),
+      text: [trouble.text, ...describeCauseBehind(finding)].join(' '),
       advice: adviceIn(finding),
       nodeIds: blamed.map(({ nodeId }) => nodeId),
-      where: listed(blamed.map(placeOf)),
+      where: formatList(blamed.map(placeOf)),
     };
   }
   const alone = trouble.condition === 'noQuorum' && asAlone(verdict, known);
@@ -183,12 +200,12 @@ function placed(trouble: Trouble, verdict: Verdict, known: Knowledge): PlacedTro
     ...trouble,
     ...((isOutage(trouble) || trouble.kind === 'clientsImpaired') && explained(trouble, verdict)),
     nodeIds: trouble.kind === 'noMargin' ? missing.map(({ nodeId }) => nodeId) : [],
-    where: namesMissing ? `${listed(missing.map(placeOf))}, as seen from ${nameIn({ nodes })(self)}` : '',
+    where: namesMissing ? `${formatList(missing.map(placeOf))}, as seen from ${nodeNameLookup({ nodes })(self)}` : '',
   };
 }
 
 /** A node that hears nobody cannot tell whose fault that is, so it blames nobody. */
-function asAlone(verdict: Verdict, { members, self, reports }: Knowledge) {
+function asAlone(verdict: HealthVerdict, { members, self, reports }: ClusterReports) {
   const own = members.find(({ memberSlot }) => memberSlot === self);
   const isAlone = reports.size === 1 && reports.get(self)?.hears.length === 0;
   if (!own || !isAlone || mainCauseOf(verdict)?.condition !== 'nodeSilent') return null;
@@ -201,7 +218,7 @@ function asAlone(verdict: Verdict, { members, self, reports }: Knowledge) {
   } as const;
 }
 
-function explained({ text }: Trouble, verdict: Verdict): Pick<PlacedTrouble, 'text' | 'cause' | 'advice'> {
+function explained({ text }: HealthProblem, verdict: HealthVerdict): Pick<LocatedProblem, 'text' | 'cause' | 'advice'> {
   const main = mainCauseOf(verdict);
   if (main === undefined) {
     // The alert's own text already says why clients are refused.
@@ -209,27 +226,27 @@ function explained({ text }: Trouble, verdict: Verdict): Pick<PlacedTrouble, 'te
     const advice = refusal && verdict.situation.quorum.hasQuorum ? adviceIn(refusal) : undefined;
     return { text: [text, ...circumstancesIn(verdict)].join(' '), advice };
   }
-  const behind = main.diagnosis?.isShared ? [] : causeBehind(main);
+  const behind = main.diagnosis?.isShared ? [] : describeCauseBehind(main);
   const label = main.diagnosis && behind.length === 0 ? 'Main cause' : 'Main symptom';
-  const sentences = [text, `${label}: ${causeOf(verdict)}.`, ...behind, ...circumstancesIn(verdict)];
+  const sentences = [text, `${label}: ${describeMainCause(verdict)}.`, ...behind, ...circumstancesIn(verdict)];
   const alike = verdict.findings.filter(({ diagnosis }) => diagnosis?.name === main.diagnosis?.name);
   return { text: sentences.join(' '), cause: main.condition, advice: adviceIn(main, alike) };
 }
 
 /** `alike`: all findings that the alert stands for. */
-function adviceIn(finding: Finding, alike = [finding]): Alert['advice'] {
+function adviceIn(finding: HealthFinding, alike = [finding]): Alert['advice'] {
   if (finding.diagnosis === undefined) return undefined;
   const nodes = [...new Set(alike.flatMap(({ diagnosis }) => diagnosis?.nodes ?? []))];
-  const { text, runbook } = adviceOn({ ...finding.diagnosis, nodes });
+  const { text, runbook } = adviceOnDiagnosis({ ...finding.diagnosis, nodes });
   return { cause: finding.diagnosis.name, text, runbook };
 }
 
 /** What a console shows beside an outage, and what has no alert of its own. */
-function circumstancesIn({ findings }: Verdict): string[] {
+function circumstancesIn({ findings }: HealthVerdict): string[] {
   const busy = findings.flatMap(({ condition, node }) => (condition === 'hostBusy' && node ? node.name : []));
   return [
     ...findings.filter(({ condition }) => condition === 'faultInjected').map(({ text }) => text[0]),
-    ...(busy.length > 0 ? [`CPU is overloaded on ${listed(busy)}.`] : []),
+    ...(busy.length > 0 ? [`CPU is overloaded on ${formatList(busy)}.`] : []),
   ];
 }
 

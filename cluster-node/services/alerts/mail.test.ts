@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { headerText } from './mail.ts';
+import { encodeMailHeader } from './mail.ts';
 
 test('a subject keeps its letters, and begins no other header', () => {
-  expect(headerText('a\r\nBcc: b')).toBe('a??Bcc: b');
-  expect(headerText('Zürich is down')).toBe('=?UTF-8?B?WsO8cmljaCBpcw==?=\r\n =?UTF-8?B?IGRvd24=?=');
+  expect(encodeMailHeader('a\r\nBcc: b')).toBe('a??Bcc: b');
+  expect(encodeMailHeader('Zürich is down')).toBe('=?UTF-8?B?WsO8cmljaCBpcw==?=\r\n =?UTF-8?B?IGRvd24=?=');
 });

@@ -8,8 +8,8 @@ import SMTPConnection from 'nodemailer/lib/smtp-connection';
 import { OutboundError, outboundErrorOf } from '../../server/net/outbound-error.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { MailReceiver } from '../../shared/contract/services/alert-settings.ts';
-import { type DeliveryCause, SEND_WITHIN_MS } from '../../shared/contract/services/alerts.ts';
-import { type SendFailure, undelivered } from './courier.ts';
+import { type DeliveryFailureCause, SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
+import { type SendFailure, sendFailure } from './courier.ts';
 
 const LOOKUP_MS = 1000;
 
@@ -37,10 +37,10 @@ type MailError = Error & {
 const GREETING_MS = 300_000;
 const ANSWER_MS = 600_000;
 const QUIT_MS = 5000;
-const LONGEST_REASON = 160;
+const MAX_REASON = 160;
 
 /** What each of the library's codes means when the server has answered. */
-const refusals: Readonly<Record<string, readonly [DeliveryCause, string]>> = {
+const refusals: Readonly<Record<string, readonly [DeliveryFailureCause, string]>> = {
   EAUTH: ['mailLogin', 'it refused the login'],
   EENVELOPE: ['mailAddresses', 'it refused the sender or the recipients'],
   EMESSAGE: ['unknown', 'it refused the message'],
@@ -62,7 +62,7 @@ export async function sendMail(receiver: MailReceiver, mail: Mail, signal: Abort
     connection: socket,
     host,
     port,
-    name: greetingName(name, socket.localAddress ?? ''),
+    name: smtpGreetingName(name, socket.localAddress ?? ''),
     secure: tls === 'implicit',
     requireTLS: tls === 'starttls',
     ignoreTLS: tls === 'none',
@@ -90,7 +90,7 @@ export async function sendMail(receiver: MailReceiver, mail: Mail, signal: Abort
     setTimeout(() => socket.destroy(), QUIT_MS).unref();
     const deferred = refused.flatMap(({ recipient, responseCode = 500 }) => (responseCode < 500 && recipient) || []);
     const named = refused.map(({ recipient, responseCode }) => `${recipient} (SMTP ${responseCode})`);
-    const reason = `it refused ${named.join(', ')}`.slice(0, LONGEST_REASON);
+    const reason = `it refused ${named.join(', ')}`.slice(0, MAX_REASON);
     return refused.length === 0
       ? null
       : { kind: 'partial', cause: 'mailAddresses', reason, ...(deferred.length > 0 && { deferred }) };
@@ -105,8 +105,8 @@ export async function sendMail(receiver: MailReceiver, mail: Mail, signal: Abort
 /** The library would ask name servers by itself. A host without a way to the server soon leaves the mail to the next. */
 async function connectTo({ host, port }: MailReceiver, signal: AbortSignal): Promise<Socket> {
   const socket = connect({ host, port, signal });
-  const late = new OutboundError('unreachable', `no connection within ${formatDuration(SEND_WITHIN_MS)}`);
-  const timer = setTimeout(() => socket.destroy(late), SEND_WITHIN_MS);
+  const late = new OutboundError('unreachable', `no connection within ${formatDuration(SEND_TIMEOUT_MS)}`);
+  const timer = setTimeout(() => socket.destroy(late), SEND_TIMEOUT_MS);
   await once(socket, 'connect').finally(() => clearTimeout(timer));
   return socket;
 }
@@ -117,19 +117,19 @@ function failureOf(error: MailError): SendFailure {
     const other =
       command === 'EHLO' || command === 'HELO' ? 'it refused the greeting' : 'it sent an unexpected response';
     const [cause, words] = refusals[code] ?? ['unknown', other];
-    return undelivered(
+    return sendFailure(
       responseCode === 530 ? 'mailLogin' : cause,
       responseCode ? `${words} (SMTP ${responseCode})` : words,
     );
   }
-  if (code === 'ETIMEDOUT') return undelivered('silent', `no response for ${formatDuration(GREETING_MS)} or more`);
-  if (code === 'ECONNECTION') return undelivered('closed', 'it closed the connection');
+  if (code === 'ETIMEDOUT') return sendFailure('silent', `no response for ${formatDuration(GREETING_MS)} or more`);
+  if (code === 'ECONNECTION') return sendFailure('closed', 'it closed the connection');
   const { kind, message } = outboundErrorOf(originalCode === undefined ? error : { code: originalCode });
-  return undelivered(kind, message);
+  return sendFailure(kind, message);
 }
 
 /** RFC 2047. Nine characters always fit into an encoded word. */
-export function headerText(text: string): string {
+export function encodeMailHeader(text: string): string {
   const line = text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]/gu, '?');
   if (!/[^ -~]|=\?/.test(line)) return line;
   const words = (line.match(/.{1,9}/gu) ?? []).map((part) => `=?UTF-8?B?${Buffer.from(part).toString('base64')}?=`);
@@ -141,7 +141,7 @@ function composed({ from, to }: MailReceiver, { id, thread, subject, text }: Mai
   return [
     `From: Synod <${from}>`,
     `To: ${to.join(',\r\n ')}`,
-    `Subject: ${headerText(subject.slice(0, 900))}`,
+    `Subject: ${encodeMailHeader(subject.slice(0, 900))}`,
     `Date: ${new Date().toUTCString().replace('GMT', '+0000')}`,
     `Message-ID: <${id}@${from.split('@').at(-1)}>`,
     ...(thread ? ['In-Reply-To', 'References'].map((name) => `${name}: <${thread}@${from.split('@').at(-1)}>`) : []),
@@ -165,7 +165,7 @@ async function fullHostName(): Promise<string> {
 }
 
 /** Strict relays refuse a name without a domain. RFC 5321, 4.1.4 has the connection's own address for that case. */
-export function greetingName(name: string, ownAddress: string): string {
+export function smtpGreetingName(name: string, ownAddress: string): string {
   const isUsable = /^(?!localhost\b)[a-z0-9.-]+$/i.test(name) && !isIP(name);
   const isLoopback = /^(127\.|::1$)/.test(ownAddress);
   if (isUsable && (name.includes('.') || isLoopback)) return name;

@@ -2,12 +2,12 @@
 import { createHash } from 'node:crypto';
 import { printable } from '../../shared/basics/printable.ts';
 import { type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
-import { formatDuration, roughly } from '../../shared/contract/common/wording.ts';
-import { adviceOnFinding, type ConditionName, conditions } from '../../shared/judgement/judge.ts';
-import { conditionOf } from './alert.ts';
-import type { Notice } from './courier.ts';
+import { formatDuration, roundDuration } from '../../shared/contract/common/wording.ts';
+import { adviceOnFinding, type ConditionName, healthConditions } from '../../shared/judgement/judge.ts';
+import { alertConditionOf } from './alert.ts';
+import type { AlertNotice } from './courier.ts';
 
-export interface Sender {
+export interface AlertSender {
   readonly clusterId: string;
   readonly cluster: string;
   readonly node: string;
@@ -15,7 +15,7 @@ export interface Sender {
 }
 
 /** One alert in a message. */
-export interface Item {
+export interface AlertItem {
   readonly isFiring: boolean;
   /** The receiver has never heard of it, and it has ended. */
   readonly isMissed: boolean;
@@ -35,20 +35,22 @@ const VALID_MS = 900_000;
 const NO_TIME = '0001-01-01T00:00:00Z';
 
 /** Without a known cause, the advice is about the symptom. */
-function adviceOf({ advice, cause, finding, condition }: Notice['alert']) {
+function adviceOf({ advice, cause, finding, condition }: AlertNotice['alert']) {
   const textFor = (name: ConditionName) =>
-    conditions[name].alertAdvice ?? adviceOnFinding({ condition: name }, []).text;
+    healthConditions[name].alertAdvice ?? adviceOnFinding({ condition: name }, []).text;
   const own = finding ?? condition;
   return {
     todo: advice?.text || (cause && textFor(cause)) || textFor(own),
-    runbook: advice ? (conditions[own].runbook ?? advice.runbook) : adviceOnFinding({ condition: own }, []).runbook,
+    runbook: advice
+      ? (healthConditions[own].runbook ?? advice.runbook)
+      : adviceOnFinding({ condition: own }, []).runbook,
   };
 }
 
 /** Any text of an alert may quote a client or a host, so each is escaped to stay on its line. */
-export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): Item {
+export function alertItemOf({ alert, of }: AlertNotice, { cluster, clusterId }: AlertSender): AlertItem {
   const { key, text, where, sinceUnixMs, endedAtUnixMs, missedSinceUnixMs, wasCutOff } = alert;
-  const { kind, level } = conditionOf(alert);
+  const { kind, level } = alertConditionOf(alert);
   const { todo, runbook } = adviceOf(alert);
   const missed =
     missedSinceUnixMs === null ? '' : `The problem has been intermittent since ${timeOf(missedSinceUnixMs)}.`;
@@ -65,7 +67,7 @@ export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): I
           wasCutOff ? 'This was not an outage: one node was cut off, and the others kept their quorum.' : '',
           of === 'missed' ? `This could not be reported in time. The report was: “${text}”` : '',
           where && `Where: ${where}`,
-          `From ${timeOf(sinceUnixMs)} to ${timeOf(endedAtUnixMs)} (${formatDuration(roughly(endedAtUnixMs - sinceUnixMs))})`,
+          `From ${timeOf(sinceUnixMs)} to ${timeOf(endedAtUnixMs)} (${formatDuration(roundDuration(endedAtUnixMs - sinceUnixMs))})`,
           missed,
         ];
   return {
@@ -85,7 +87,7 @@ export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): I
   };
 }
 
-export function testItem({ cluster, clusterId, node }: Sender, unixMs: number): Item {
+export function testAlertItem({ cluster, clusterId, node }: AlertSender, unixMs: number): AlertItem {
   return {
     isFiring: true,
     isMissed: false,
@@ -97,19 +99,19 @@ export function testItem({ cluster, clusterId, node }: Sender, unixMs: number): 
   };
 }
 
-export function subjectOf(items: readonly Item[]): string {
+export function alertSubject(items: readonly AlertItem[]): string {
   const [first = ''] = items.map(headlineOf);
   return items.length > 1 ? `${first} (and ${items.length - 1} more)` : first;
 }
 
-export function textOf(items: readonly Item[], sender: Sender, leftOut = 0): string {
+export function alertText(items: readonly AlertItem[], sender: AlertSender, leftOut = 0): string {
   const paragraphs = items.map((item) => [headlineOf(item), ...item.lines].join('\n'));
   if (leftOut > 0) paragraphs.push(`And ${leftOut} more.`);
   return [...paragraphs, `Sent by ${sender.node}. Console: ${linkOf(sender)}`].join('\n\n');
 }
 
 /** Clients choose names that reach alerts. This breaks what a chat tool would make a mention, a link or a new line of. */
-export function forChat(item: Item): Item {
+export function escapeForChat(item: AlertItem): AlertItem {
   const inert = (text: string) =>
     text
       .replaceAll('<', '‹')
@@ -121,13 +123,13 @@ export function forChat(item: Item): Item {
 }
 
 /** The same from every node, from the beginning to the end, and for each kind of outage, of which nodes may see different ones. */
-export function fingerprintOf({ labels }: Item): string {
+export function alertFingerprint({ labels }: AlertItem): string {
   const identity = labels['severity'] === 'critical' ? { ...labels, alertname: 'SynodWritesStopped' } : labels;
   return createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 16);
 }
 
 /** The same from every node and in every attempt, so that a mailbox can drop a copy whose confirmation was lost. */
-export function messageIdOf(items: readonly Item[], receiver: string): string {
+export function messageIdOf(items: readonly AlertItem[], receiver: string): string {
   const facts = items.map(({ labels, sinceUnixMs, endedAtUnixMs }) => [labels, sinceUnixMs, endedAtUnixMs]);
   return createHash('sha256')
     .update(JSON.stringify([receiver, facts]))
@@ -136,7 +138,7 @@ export function messageIdOf(items: readonly Item[], receiver: string): string {
 }
 
 /** For POST /api/v2/alerts. An alert that was missed fires, because Alertmanager tells nobody of a mere end. */
-export function alertmanagerBody(items: readonly Item[], sender: Sender, unixMs: number) {
+export function alertmanagerBody(items: readonly AlertItem[], sender: AlertSender, unixMs: number) {
   return items.map((item) => ({
     ...commonOf(item, sender),
     endsAt: new Date(item.isMissed ? unixMs + VALID_MS : (item.endedAtUnixMs ?? unixMs + VALID_MS)).toISOString(),
@@ -144,12 +146,12 @@ export function alertmanagerBody(items: readonly Item[], sender: Sender, unixMs:
 }
 
 /** Version 4 of the body that Alertmanager sends to webhooks, and `text` for chat tools. */
-export function webhookBody(items: readonly Item[], sender: Sender, receiver: string) {
+export function webhookBody(items: readonly AlertItem[], sender: AlertSender, receiver: string) {
   const alerts = items.map((item) => ({
     status: item.isFiring ? 'firing' : 'resolved',
     ...commonOf(item, sender),
     endsAt: item.endedAtUnixMs === null ? NO_TIME : new Date(item.endedAtUnixMs).toISOString(),
-    fingerprint: fingerprintOf(item),
+    fingerprint: alertFingerprint(item),
   }));
   return {
     version: '4',
@@ -162,11 +164,11 @@ export function webhookBody(items: readonly Item[], sender: Sender, receiver: st
     commonAnnotations: sharedBy(alerts.map(({ annotations }) => annotations)),
     externalURL: linkOf(sender),
     alerts,
-    text: textOf(items.map(forChat), sender),
+    text: alertText(items.map(escapeForChat), sender),
   };
 }
 
-function commonOf({ labels, summary, lines, sinceUnixMs }: Item, sender: Sender) {
+function commonOf({ labels, summary, lines, sinceUnixMs }: AlertItem, sender: AlertSender) {
   const annotations = { summary, description: lines.join('\n') };
   return { labels, annotations, startsAt: new Date(sinceUnixMs).toISOString(), generatorURL: linkOf(sender) };
 }
@@ -177,11 +179,11 @@ function sharedBy([first = {}, ...others]: readonly Readonly<Record<string, stri
   );
 }
 
-function headlineOf({ isFiring, summary }: Item): string {
+function headlineOf({ isFiring, summary }: AlertItem): string {
   return `[${isFiring ? 'FIRING' : 'RESOLVED'}] ${summary}`;
 }
 
-function linkOf({ consoleUrl = DESKTOP, clusterId }: Sender): string {
+function linkOf({ consoleUrl = DESKTOP, clusterId }: AlertSender): string {
   return `${consoleUrl.replace(/\/+$/, '')}/#/cluster/${clusterId}/overview`;
 }
 

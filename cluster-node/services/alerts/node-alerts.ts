@@ -1,5 +1,5 @@
 /** A node's side of its alerts. Without receivers there is no thread and no timer. */
-import { capacitiesSchema } from '../../shared/contract/cluster/cluster-settings.ts';
+import { capacitySettingsSchema } from '../../shared/contract/cluster/cluster-settings.ts';
 import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
@@ -10,31 +10,31 @@ import { type AlertStatus, type AlertTest, DEFAULT_ALERT_AFTER_MS } from '../../
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { proxyOf } from '../../shared/contract/services/outbound.ts';
-import type { NodeGlance } from '../../shared/contract/calls/sample.ts';
-import type { DutiesWatch } from '../../server/birth/duties-watch.ts';
+import type { BriefNodeSample } from '../../shared/contract/calls/sample.ts';
+import type { DutiesMonitor } from '../../server/birth/duties-watch.ts';
 import type { LoadedConfig } from '../../server/birth/load-config.ts';
 import type { PeerLinks } from '../../server/loop/peer-links.ts';
-import type { Membership } from '../../server/members/membership.ts';
-import { SecondWay } from './second-way.ts';
-import type { Configured, FromThread, ThreadData, ToThread } from './thread-messages.ts';
+import type { NodeMembership } from '../../server/members/membership.ts';
+import { FallbackReportChannel } from './second-way.ts';
+import type { ConfigureMessage, FromAlertThread, AlertThreadData, ToAlertThread } from './thread-messages.ts';
 
 export interface NodeAlertsParts {
   readonly loaded: LoadedConfig;
-  readonly duties: DutiesWatch;
-  readonly membership: Membership;
+  readonly duties: DutiesMonitor;
+  readonly membership: NodeMembership;
   readonly logger: Logger;
-  readonly glance: () => NodeGlance;
+  readonly glance: () => BriefNodeSample;
   readonly crashes: Pick<CrashHistory, 'lastCrash'>;
   readonly links: Pick<PeerLinks, 'sendCall'>;
   readonly clients: Pick<ClientServer, 'onReportAsked'>;
 }
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 const START_AGAIN_MS = 30_000;
 /** A thread that has not answered for this many looks is ended. Until then its messages pile up. */
-const MOST_UNANSWERED = 120;
+const MAX_UNANSWERED = 120;
 /** An older report is not handed out. */
-const FRESH_LOOKS = 3;
+const FRESH_POLLS = 3;
 const THREAD_LIMITS = { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 4 };
 
 export class NodeAlerts {
@@ -44,9 +44,9 @@ export class NodeAlerts {
   readonly #tests = new Map<number, (results: AlertTest[]) => void>();
   /** The last thing that the log says of each receiver. */
   readonly #logged = new Map<string, string>();
-  readonly #secondWay: SecondWay;
+  readonly #fallback: FallbackReportChannel;
   #gossip: string | null = null;
-  #configured: Configured | null = null;
+  #configured: ConfigureMessage | null = null;
   #worker: Worker | null = null;
   #timer: NodeJS.Timeout | undefined;
   #unanswered = 0;
@@ -55,9 +55,9 @@ export class NodeAlerts {
 
   constructor(parts: NodeAlertsParts) {
     this.#parts = parts;
-    this.#secondWay = new SecondWay(parts);
+    this.#fallback = new FallbackReportChannel(parts);
     parts.clients.onReportAsked((socket) =>
-      this.#secondWay.answer(socket, this.#worker !== null && this.#unanswered <= FRESH_LOOKS ? this.#gossip : null),
+      this.#fallback.answer(socket, this.#worker !== null && this.#unanswered <= FRESH_POLLS ? this.#gossip : null),
     );
   }
 
@@ -94,7 +94,7 @@ export class NodeAlerts {
         revision: file.duties.revision,
       };
       this.#post(this.#configured);
-      this.#look();
+      this.#poll();
       return;
     }
     this.#configured = null;
@@ -103,17 +103,17 @@ export class NodeAlerts {
     this.#worker = null;
   }
 
-  #look(): void {
+  #poll(): void {
     const configured = this.#configured;
     if (configured === null) return;
     const { afterMs = DEFAULT_ALERT_AFTER_MS } = configured.settings;
-    this.#timer = setTimeout(() => this.#look(), Math.min(LOOK_MS, afterMs / 5)).unref();
+    this.#timer = setTimeout(() => this.#poll(), Math.min(POLL_MS, afterMs / 5)).unref();
     try {
       this.#worker ??= this.#start(configured);
     } catch (error) {
       return this.#onEnded(error);
     }
-    if (++this.#unanswered > MOST_UNANSWERED) void this.#worker.terminate();
+    if (++this.#unanswered > MAX_UNANSWERED) void this.#worker.terminate();
     else
       this.#post({
         kind: 'look',
@@ -123,23 +123,27 @@ export class NodeAlerts {
       });
   }
 
-  #post(message: ToThread): void {
+  #post(message: ToAlertThread): void {
     this.#worker?.postMessage(message);
   }
 
   /** The node is shipped as one file, so the thread runs this same program. */
-  #start(configured: Configured): Worker {
-    const { config, self, birthPath } = this.#parts.loaded;
-    const workerData: ThreadData = {
-      cluster: { clusterId: config.clusterId, name: config.clusterName, settings: capacitiesSchema.parse(config) },
+  #start(configured: ConfigureMessage): Worker {
+    const { config, self, firstStartPath } = this.#parts.loaded;
+    const workerData: AlertThreadData = {
+      cluster: {
+        clusterId: config.clusterId,
+        name: config.clusterName,
+        settings: capacitySettingsSchema.parse(config),
+      },
       self,
       electionTimeoutMs: config.electionTimeoutMs,
-      keptPath: join(dirname(birthPath), nodeLayout.alerts),
+      keptPath: join(dirname(firstStartPath), nodeLayout.alerts),
     };
     const options = { argv: ['alert-thread'], name: 'synod-alerts', workerData, resourceLimits: THREAD_LIMITS };
     const worker = new Worker(process.argv[1] ?? '', options);
     let cause: unknown;
-    worker.on('message', (message: FromThread) => worker === this.#worker && this.#take(message));
+    worker.on('message', (message: FromAlertThread) => worker === this.#worker && this.#take(message));
     worker.on('error', (error) => (cause = error));
     worker.on('exit', () => {
       for (const resolve of this.#tests.values()) resolve([]);
@@ -161,10 +165,10 @@ export class NodeAlerts {
     };
     this.#worker = null;
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#look(), START_AGAIN_MS).unref();
+    this.#timer = setTimeout(() => this.#poll(), START_AGAIN_MS).unref();
   }
 
-  #take(message: FromThread): void {
+  #take(message: FromAlertThread): void {
     const { membership, loaded, links, logger } = this.#parts;
     if (message.kind === 'tested') return this.#tests.get(message.id)?.(message.results);
     if (message.kind === 'looked') {
@@ -172,7 +176,7 @@ export class NodeAlerts {
       this.status = message.status;
       this.#gossip = message.gossip;
       for (const from of message.unheard)
-        this.#secondWay.ask(from, (gossip) => this.#post({ kind: 'hear', from, gossip, way: 'clientPort' }));
+        this.#fallback.ask(from, (gossip) => this.#post({ kind: 'hear', from, gossip, way: 'clientPort' }));
       for (const member of membership.slots)
         if (message.gossip !== null && member !== loaded.self.memberSlot)
           links.sendCall(member, { alerts: message.gossip });

@@ -1,6 +1,6 @@
 /** An outage pages once, and nothing else does. */
 import { expect, test } from 'vitest';
-import { fingerprintOf, itemOf } from './message.ts';
+import { alertFingerprint, alertItemOf } from './message.ts';
 import { Site, START_UNIX_MS } from './site.under-test.ts';
 
 const SENDER = { clusterId: 'c-1', cluster: 'orders', node: 'node-1', consoleUrl: undefined };
@@ -12,8 +12,8 @@ async function calm(size = 3): Promise<Site> {
   return site;
 }
 
-function told(site: Site, severity = 'critical'): string[] {
-  const items = site.messages.flatMap(({ notices }) => notices.map((notice) => itemOf(notice, SENDER)));
+function delivered(site: Site, severity = 'critical'): string[] {
+  const items = site.messages.flatMap(({ notices }) => notices.map((notice) => alertItemOf(notice, SENDER)));
   return items
     .filter(({ labels }) => labels['severity'] === severity)
     .map(({ isFiring, summary }) => `${isFiring ? '+' : '-'} ${summary}`);
@@ -39,10 +39,10 @@ test('an outage under a leader stays open until something is committed', async (
   site.extras.clear();
   site.extras.set(1, { serving: { ...quiet, stalledMs: 2000 } });
   await site.run(60);
-  expect(told(site)).toEqual([ONE_OUTAGE[0]]);
+  expect(delivered(site)).toEqual([ONE_OUTAGE[0]]);
   site.extras.clear();
   await site.run(15);
-  expect(told(site)).toEqual(ONE_OUTAGE);
+  expect(delivered(site)).toEqual(ONE_OUTAGE);
 });
 
 test('an outage that changes its kind, with alarms at all nodes, pages once', async () => {
@@ -54,7 +54,7 @@ test('an outage that changes its kind, with alarms at all nodes, pages once', as
   }
   site.extras.clear();
   await site.run(30);
-  expect(told(site)).toEqual(['+ orders refuses puts', '- orders served no clients']);
+  expect(delivered(site)).toEqual(['+ orders refuses puts', '- orders served no clients']);
   expect(
     site
       .told()
@@ -68,7 +68,7 @@ test('writes that time out on slow disks are paged as that', async () => {
   const serving = { ...quiet, writesTimeOutForMs: 9000 };
   for (const slot of [1, 2, 3]) site.extras.set(slot, { slowSyncMs: 2800, serving });
   await site.run(40);
-  const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => itemOf(notice, SENDER).lines));
+  const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => alertItemOf(notice, SENDER).lines));
   expect(lines.join()).toMatch(
     /Main cause: all 3 nodes have a slow disk.*What to do: Check what the disks .* have in common/,
   );
@@ -79,7 +79,7 @@ test.each([5, 9, 10, 11, 25])('a lost quorum in second %i does not rename an out
   for (const slot of [1, 2, 3]) site.extras.set(slot, { serving: { ...quiet, refusesPuts: true } });
   await site.run(second);
   await freeze(site, [2, 3], [2, 30]);
-  expect(told(site)).toEqual(['+ orders refuses puts']);
+  expect(delivered(site)).toEqual(['+ orders refuses puts']);
   expect(site.alerter(1).status.firing).toMatchObject([{ title: 'orders refuses puts' }]);
 });
 
@@ -87,7 +87,7 @@ test('nodes that hear nobody blame nobody, and their pages have one identity', a
   const site = await calm();
   site.cut.add('1-2').add('1-3').add('2-3');
   await site.run(30);
-  const items = site.messages.flatMap(({ notices }) => notices.map((notice) => itemOf(notice, SENDER)));
+  const items = site.messages.flatMap(({ notices }) => notices.map((notice) => alertItemOf(notice, SENDER)));
   expect(items.map(({ lines }) => [...new Set(lines.join().match(/node-\d/g))])).toEqual([
     ['node-1'],
     ['node-2'],
@@ -95,7 +95,7 @@ test('nodes that hear nobody blame nobody, and their pages have one identity', a
   ]);
   expect(items[0]?.lines.join()).toMatch(/^node-1 has lost contact with all other nodes.*network between them/);
   const otherKind = items.map((item) => ({ ...item, labels: { ...item.labels, alertname: 'SynodClientsNotServed' } }));
-  expect(new Set([...items, ...otherKind].map(fingerprintOf)).size).toBe(1);
+  expect(new Set([...items, ...otherKind].map(alertFingerprint)).size).toBe(1);
 });
 
 test('a page names a busy host and an injected fault', async () => {
@@ -110,28 +110,28 @@ test('a page names a busy host and an injected fault', async () => {
 test('each of several long outages pages', async () => {
   const site = await calm();
   await freeze(site, [2, 3], [16, 20, 5]);
-  expect(told(site)).toEqual(Array.from({ length: 5 }, () => OF_LONE_NODE).flat());
+  expect(delivered(site)).toEqual(Array.from({ length: 5 }, () => OF_LONE_NODE).flat());
   expect(site.messages.flatMap(({ notices }) => notices).filter(({ alert }) => alert.wasCutOff)).toEqual([]);
 });
 
 test.each([[[1, 2]], [[2, 3]]])('short outages of %j add up to one alert, which hides no long one', async (slots) => {
   const site = await calm();
   await freeze(site, slots, [7, 9, 3]);
-  expect(told(site)).toEqual([]);
+  expect(delivered(site)).toEqual([]);
   await freeze(site, slots, [7, 9, 5]);
   const recurring = '+ orders had no quorum on several occasions';
-  expect(told(site)).toEqual([recurring]);
+  expect(delivered(site)).toEqual([recurring]);
   await freeze(site, slots, [20, 60]);
-  expect(told(site)).toEqual([recurring, ...OF_LONE_NODE]);
+  expect(delivered(site)).toEqual([recurring, ...OF_LONE_NODE]);
 });
 
 test.each([3, 1])('a node of %i that keeps flapping is one warning', async (size) => {
   const site = await calm(size);
   await freeze(site, [size], [6, 14, 15]);
   await site.run(120);
-  expect(told(site)).toEqual([]);
+  expect(delivered(site)).toEqual([]);
   expect(
-    told(site, 'warning')
+    delivered(site, 'warning')
       .filter((one) => one.includes('node-'))
       .map((one) => one[0]),
   ).toEqual(['+', '-']);
@@ -147,21 +147,21 @@ test.each([
   await site.run(120);
   site.cut.clear();
   await site.run(60);
-  expect(told(site)).toEqual(wanted);
+  expect(delivered(site)).toEqual(wanted);
   expect(site.messages).toHaveLength(2);
 });
 
 test('a node that is down for just under a minute in every two is reported', async () => {
   const site = await calm();
   await freeze(site, [3], [55, 65, 6]);
-  expect(told(site, 'warning')[0]).toBe('+ node-3 of orders did not respond on several occasions');
+  expect(delivered(site, 'warning')[0]).toBe('+ node-3 of orders did not respond on several occasions');
 });
 
 test('a full disk pages nobody, and travels under the name that earlier releases know', async () => {
   const site = await calm();
   site.extras.set(3, { alarms: [{ kind: 'diskFull', text: 'full' }] });
   await site.run(30);
-  expect([told(site), site.told()]).toEqual([[], ['beginning alarmStopsVotes, beginning noMargin']]);
+  expect([delivered(site), site.told()]).toEqual([[], ['beginning alarmStopsVotes, beginning noMargin']]);
 });
 
 test('a node whose cable flaps pages nobody', async () => {
@@ -172,8 +172,8 @@ test('a node whose cable flaps pages nobody', async () => {
     site.cut.clear();
     await site.run(9);
   }
-  expect(told(site)).toEqual([]);
-  expect(told(site, 'warning')).toContain('+ node-1 of orders did not respond on several occasions');
+  expect(delivered(site)).toEqual([]);
+  expect(delivered(site, 'warning')).toContain('+ node-1 of orders did not respond on several occasions');
 });
 
 test('an outage that flickered does not count towards the next, which gets the advice of its cause', async () => {
@@ -182,9 +182,9 @@ test('an outage that flickered does not count towards the next, which gets the a
   await site.run(120);
   for (const slot of [2, 3]) site.extras.set(slot, { alarms: [{ kind: 'diskFull', text: 'full' }] });
   await site.run(30);
-  expect(told(site)).toEqual([...OF_LONE_NODE, ONE_OUTAGE[0]]);
+  expect(delivered(site)).toEqual([...OF_LONE_NODE, ONE_OUTAGE[0]]);
   const last = site.messages.flatMap(({ notices }) => notices).findLast(({ alert }) => alert.condition === 'noQuorum');
-  expect(itemOf(last!, SENDER).lines.at(-1)).toContain('What to do: Free up some space');
+  expect(alertItemOf(last!, SENDER).lines.at(-1)).toContain('What to do: Free up some space');
 });
 
 test.each([
@@ -195,7 +195,7 @@ test.each([
   const serving = { ...quiet, writesTimeOutForMs: 9000 };
   for (const slot of [1, 2, 3]) site.extras.set(slot, { slowSyncMs: 900, slowSyncPauseMs: 700, ...shortage, serving });
   await site.run(40);
-  const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => itemOf(notice, SENDER).lines));
+  const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => alertItemOf(notice, SENDER).lines));
   expect(lines.join()).toMatch(new RegExp(`Main cause: all 3 nodes keep stalling.*What to do: Raise any ${resource}`));
 });
 
@@ -225,7 +225,7 @@ test('the end of an outage names the same nodes as its beginning, whichever retu
   const site = await calm(5);
   await freeze(site, [3, 4, 5], [40, 0]);
   await freeze(site, [2, 4, 5], [2, 30]);
-  const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => itemOf(notice, SENDER).lines));
+  const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => alertItemOf(notice, SENDER).lines));
   const places = lines.filter((line) => line.startsWith('Where'));
   expect(places).toEqual(Array(2).fill(expect.stringMatching(/^Where: node-3.*node-4.*node-5/)));
 });
@@ -253,5 +253,5 @@ test.each([
     site.restart(slot);
   }
   await site.run(120);
-  expect(told(site)).toEqual(expected);
+  expect(delivered(site)).toEqual(expected);
 });

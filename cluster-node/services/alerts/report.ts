@@ -1,13 +1,17 @@
 /** What a node tells the others of itself, so that each of them can judge the whole cluster. */
 import * as z from 'zod';
-import { pathFlawsSchema, peerRefusalSchema } from '../../shared/contract/cluster/link-flaws.ts';
+import { pathProblemsSchema, peerRefusalSchema } from '../../shared/contract/cluster/link-flaws.ts';
 import { alarmSchema } from '../../shared/contract/common/alarms.ts';
-import { growthSchema } from '../../shared/contract/common/growth.ts';
+import { storageGrowthSchema } from '../../shared/contract/common/growth.ts';
 import { backupReportSchema } from '../../shared/contract/services/backups.ts';
 import type { Member } from '../../shared/contract/cluster/configuration.ts';
-import { type NodeGlance, repeatedCrashesSchema, shortageSchema } from '../../shared/contract/calls/sample.ts';
+import {
+  type BriefNodeSample,
+  repeatedCrashesSchema,
+  resourceShortageSchema,
+} from '../../shared/contract/calls/sample.ts';
 import { servingReportSchema } from '../../shared/contract/clients/serving.ts';
-import { longSilentIn, silenceLimitMs } from '../../shared/judgement/evidence.ts';
+import { longSilentPeers, silenceLimitMs } from '../../shared/judgement/evidence.ts';
 
 const vitalsSchema = z.object({
   believedLeader: z.number().int(),
@@ -17,7 +21,7 @@ const vitalsSchema = z.object({
   inMaintenance: z.string().optional(),
   alarms: z.array(alarmSchema),
   refusals: z.array(peerRefusalSchema).optional(),
-  pathFlaws: pathFlawsSchema,
+  pathFlaws: pathProblemsSchema,
   longSilent: z.array(z.number().int()).optional(),
   crashes: repeatedCrashesSchema.optional(),
   /** When it was down, for a few minutes after a crash. */
@@ -25,20 +29,20 @@ const vitalsSchema = z.object({
   writePendingMs: z.number(),
   slowSyncMs: z.number().optional(),
   slowSyncPauseMs: z.number().optional(),
-  slowSyncShortage: shortageSchema.optional().catch(undefined),
+  slowSyncShortage: resourceShortageSchema.optional().catch(undefined),
   isHostBusy: z.boolean().optional(),
   holdsFault: z.boolean().optional(),
   serving: servingReportSchema.optional(),
   store: z.object({ bytes: z.number(), quotaBytes: z.number().nullable() }).optional(),
   certificatesExpireAtUnixMs: z.number().optional(),
-  growth: growthSchema.optional(),
+  growth: storageGrowthSchema.optional(),
   backups: backupReportSchema.optional(),
   /** What is bad about its host. */
   host: z.array(z.object({ level: z.literal('bad'), subject: z.string(), text: z.string(), nextStep: z.string() })),
 });
-export type OwnVitals = z.infer<typeof vitalsSchema>;
+export type NodeVitals = z.infer<typeof vitalsSchema>;
 
-export const reportSchema = vitalsSchema.extend({
+export const vitalsReportSchema = vitalsSchema.extend({
   /** The revision of its duties. */
   revision: z.number().int(),
   /** How long it has seen clients served, apart from elections. */
@@ -48,14 +52,14 @@ export const reportSchema = vitalsSchema.extend({
   /** Receivers whose answer to a message it is waiting for. */
   sending: z.array(z.string()).optional(),
 });
-export type Report = z.infer<typeof reportSchema>;
+export type VitalsReport = z.infer<typeof vitalsReportSchema>;
 
 export type NamedMember = Pick<Member, 'memberSlot' | 'nodeId' | 'name' | 'address' | 'role'>;
 
-const MOST_FINDINGS = 6;
-export const LONGEST_TEXT = 600;
+const MAX_FINDINGS = 6;
+export const MAX_REPORT_TEXT_LENGTH = 600;
 
-export function vitalsOf(glance: NodeGlance, electionTimeoutMs: number): OwnVitals {
+export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number): NodeVitals {
   const host = (glance.host?.findings ?? []).flatMap(({ level, ...rest }) =>
     level === 'bad' ? { level, ...rest } : [],
   );
@@ -65,10 +69,10 @@ export function vitalsOf(glance: NodeGlance, electionTimeoutMs: number): OwnVita
     hears: glance.peers
       .filter(({ heardMsAgo }) => (heardMsAgo ?? Infinity) <= silenceMs)
       .map((peer) => peer.memberSlot),
-    alarms: glance.activeAlarms.slice(0, MOST_FINDINGS).map(shortened),
+    alarms: glance.activeAlarms.slice(0, MAX_FINDINGS).map(shortened),
     refusals: glance.refusals,
     pathFlaws: glance.pathFlaws,
-    longSilent: longSilentIn(glance.peers),
+    longSilent: longSilentPeers(glance.peers),
     crashes: glance.crashes,
     writePendingMs: glance.writePendingMs ?? 0,
     slowSyncMs: glance.slowSyncMs,
@@ -82,10 +86,10 @@ export function vitalsOf(glance: NodeGlance, electionTimeoutMs: number): OwnVita
     growth: glance.growth,
     certificatesExpireAtUnixMs: glance.certificates?.expireAtUnixMs,
     backups: glance.backups,
-    host: host.slice(0, MOST_FINDINGS).map(shortened),
+    host: host.slice(0, MAX_FINDINGS).map(shortened),
   };
 }
 
 function shortened<T extends { text: string }>(one: T): T {
-  return { ...one, text: one.text.slice(0, LONGEST_TEXT) };
+  return { ...one, text: one.text.slice(0, MAX_REPORT_TEXT_LENGTH) };
 }

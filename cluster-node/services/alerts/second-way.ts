@@ -5,31 +5,31 @@
 import type { TLSSocket } from 'node:tls';
 import { clientAddressOf } from '../../shared/contract/cluster/node-addresses.ts';
 import { REPORT_PROTOCOL } from '../../shared/contract/clients/probes.ts';
-import { certificatesIn, isOfAny } from '../../server/net/current-tls.ts';
+import { parseCertificates, isSignedByAny } from '../../server/net/current-tls.ts';
 import { peerNodeIds } from '../../server/peer/identity.ts';
 import type { LoadedConfig } from '../../server/birth/load-config.ts';
-import { connector } from '../../server/clients/port-probes.ts';
-import type { Membership } from '../../server/members/membership.ts';
+import { probeConnector } from '../../server/clients/port-probes.ts';
+import type { NodeMembership } from '../../server/members/membership.ts';
 
 const WITHIN_MS = 2500;
-const MOST_CHARACTERS = 65_536;
+const MAX_CHARACTERS = 65_536;
 
-export class SecondWay {
+export class FallbackReportChannel {
   readonly #loaded: LoadedConfig;
-  readonly #membership: Pick<Membership, 'members'>;
-  readonly #connect: ReturnType<typeof connector>;
+  readonly #membership: Pick<NodeMembership, 'members'>;
+  readonly #connect: ReturnType<typeof probeConnector>;
   readonly #asking = new Set<number>();
 
-  constructor({ loaded, membership }: { loaded: LoadedConfig; membership: Pick<Membership, 'members'> }) {
+  constructor({ loaded, membership }: { loaded: LoadedConfig; membership: Pick<NodeMembership, 'members'> }) {
     this.#loaded = loaded;
     this.#membership = membership;
-    this.#connect = connector(loaded, REPORT_PROTOCOL);
+    this.#connect = probeConnector(loaded, REPORT_PROTOCOL);
   }
 
   /** Only members get an answer, because reports name clients and receivers. */
   answer(socket: TLSSocket, gossip: string | null): void {
     const shown = socket.getPeerX509Certificate();
-    const isOfCluster = shown !== undefined && isOfAny(shown, certificatesIn(this.#loaded.peerTls.ca));
+    const isOfCluster = shown !== undefined && isSignedByAny(shown, parseCertificates(this.#loaded.peerTls.ca));
     const isMember = isOfCluster && this.#membership.members.some(({ nodeId }) => peerNodeIds(socket).includes(nodeId));
     socket.on('error', () => undefined).resume();
     socket.end(isMember && gossip !== null ? `${this.#senderLine(this.#loaded.self.nodeId)}${gossip}` : '');
@@ -45,7 +45,7 @@ export class SecondWay {
     const sender = this.#senderLine(member.nodeId);
     let text = '';
     socket.setEncoding('utf8');
-    socket.on('data', (chunk: string) => (text += chunk).length > MOST_CHARACTERS && socket.destroy());
+    socket.on('data', (chunk: string) => (text += chunk).length > MAX_CHARACTERS && socket.destroy());
     socket.on('end', () => text.startsWith(sender) && onGossip(text.slice(sender.length)));
     socket.on('error', () => undefined);
     socket.on('close', () => {

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { LinkFlaw } from '../../shared/contract/cluster/link-flaws.ts';
+import type { LinkProblem } from '../../shared/contract/cluster/link-flaws.ts';
 import { Site } from './site.under-test.ts';
 
 let site: Site;
@@ -10,7 +10,7 @@ beforeEach(async () => {
 
 const titles = () => site.messages.map(({ notices }) => notices.map(({ alert }) => alert.title));
 
-function refuse(sick: readonly number[], [own, theirs]: readonly [LinkFlaw, LinkFlaw]): void {
+function refuse(sick: readonly number[], [own, theirs]: readonly [LinkProblem, LinkProblem]): void {
   for (const self of [1, 2, 3]) {
     const isSick = sick.includes(self);
     const peers = [1, 2, 3].filter((peer) => peer !== self && (isSick || sick.includes(peer)));

@@ -2,8 +2,8 @@
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { Alerter } from './alerter.ts';
-import { type Notice, type SendFailure, undelivered } from './courier.ts';
-import type { NamedMember, OwnVitals } from './report.ts';
+import { type AlertNotice, type SendFailure, sendFailure } from './courier.ts';
+import type { NamedMember, NodeVitals } from './report.ts';
 
 export const START_UNIX_MS = Date.UTC(2026, 5, 10);
 
@@ -11,7 +11,7 @@ export interface Message {
   readonly atMs: number;
   readonly from: number;
   readonly receiver: string;
-  readonly notices: readonly Notice[];
+  readonly notices: readonly AlertNotice[];
 }
 
 export class Site {
@@ -23,7 +23,7 @@ export class Site {
   /** Pairs such as "1-3", the lower slot first. */
   readonly cut = new Set<string>();
   /** What a node reports beside its links. */
-  readonly extras = new Map<number, Partial<OwnVitals>>();
+  readonly extras = new Map<number, Partial<NodeVitals>>();
   /** Whether a message of this node gets through. */
   takes: (from: number, receiver: string) => boolean = () => true;
   connectMs = 0;
@@ -62,8 +62,8 @@ export class Site {
           new Promise<SendFailure | null>((resolve) => {
             this.#answers.set(() => resolve(failure), this.nowMs + this.answersAfterMs(self, receiver));
           });
-        if (!this.takes(self, receiver)) return answer(undelivered('refused', 'refused'));
-        if (maySend?.(this.connectMs) === false) return answer(undelivered('closed', 'held back'));
+        if (!this.takes(self, receiver)) return answer(sendFailure('refused', 'refused'));
+        if (maySend?.(this.connectMs) === false) return answer(sendFailure('closed', 'held back'));
         this.messages.push({ atMs: this.nowMs, from: self, receiver, notices });
         return answer(
           this.refusesOneRecipient ? { kind: 'partial', cause: 'mailAddresses', reason: 'refused one' } : null,
@@ -113,7 +113,7 @@ export class Site {
       };
       // The clocks disagree by seconds.
       const unixMs = START_UNIX_MS + this.nowMs + 1500 * (self % 3);
-      const gossip = this.alerter(self).look({ monotonicMs: this.nowMs, unixMs, vitals, members: this.members });
+      const gossip = this.alerter(self).poll({ monotonicMs: this.nowMs, unixMs, vitals, members: this.members });
       for (const other of heard) this.alerter(other).hear(self, gossip ?? '');
       for (const other of this.areClientPortsOpen ? up : [])
         if (this.alerter(other).unheard.includes(self)) this.alerter(other).hear(self, gossip ?? '', 'clientPort');

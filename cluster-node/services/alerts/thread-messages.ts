@@ -1,41 +1,41 @@
 /** What a node and its thread for alerts say to each other. */
-import type { Capacities } from '../../shared/contract/cluster/cluster-settings.ts';
+import type { CapacitySettings } from '../../shared/contract/cluster/cluster-settings.ts';
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
 import type { AlertStatus, AlertTest } from '../../shared/contract/services/alerts.ts';
 import type { Secrets } from '../../shared/contract/services/duties.ts';
-import type { ReachedProxy } from '../../shared/contract/services/outbound.ts';
-import type { NodeGlance } from '../../shared/contract/calls/sample.ts';
-import type { Way } from './alerter.ts';
-import type { NamedMember, OwnVitals } from './report.ts';
+import type { ProxyWithLogin } from '../../shared/contract/services/outbound.ts';
+import type { BriefNodeSample } from '../../shared/contract/calls/sample.ts';
+import type { ReportChannel } from './alerter.ts';
+import type { NamedMember, NodeVitals } from './report.ts';
 
-export interface ThreadData {
-  readonly cluster: { readonly clusterId: string; readonly name: string; readonly settings?: Capacities };
+export interface AlertThreadData {
+  readonly cluster: { readonly clusterId: string; readonly name: string; readonly settings?: CapacitySettings };
   readonly self: Pick<NamedMember, 'memberSlot' | 'name'>;
   readonly electionTimeoutMs: number;
   /** The file that keeps the alerts over a restart. */
   readonly keptPath: string;
 }
 
-export interface Configured {
+export interface ConfigureMessage {
   readonly kind: 'configure';
   readonly settings: AlertSettings;
   readonly secrets: Secrets;
-  readonly proxy?: ReachedProxy | undefined;
+  readonly proxy?: ProxyWithLogin | undefined;
   readonly revision: number;
 }
 
-export type ToThread =
-  | Configured
+export type ToAlertThread =
+  | ConfigureMessage
   | {
       readonly kind: 'look';
-      readonly glance: NodeGlance;
-      readonly lastCrash?: OwnVitals['lastCrash'];
+      readonly glance: BriefNodeSample;
+      readonly lastCrash?: NodeVitals['lastCrash'];
       readonly members: readonly NamedMember[];
     }
-  | { readonly kind: 'hear'; readonly from: number; readonly gossip: string; readonly way: Way }
+  | { readonly kind: 'hear'; readonly from: number; readonly gossip: string; readonly way: ReportChannel }
   | { readonly kind: 'test'; readonly id: number; readonly receiver: string | null; readonly testId: string };
 
-export type FromThread =
+export type FromAlertThread =
   | {
       readonly kind: 'looked';
       readonly gossip: string | null;

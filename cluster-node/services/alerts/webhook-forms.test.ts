@@ -4,14 +4,14 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import * as z from 'zod';
-import { formatByAddress, type HttpReceiver } from '../../shared/contract/services/alert-settings.ts';
-import { deliver } from './deliver.ts';
-import { alertmanagerBody, itemOf, testItem, textOf } from './message.ts';
+import { detectWebhookFormat, type HttpReceiver } from '../../shared/contract/services/alert-settings.ts';
+import { deliverAlerts } from './deliver.ts';
+import { alertmanagerBody, alertItemOf, testAlertItem, alertText } from './message.ts';
 import { Site } from './site.under-test.ts';
-import { webhookForms } from './webhook-forms.ts';
+import { webhookFormatters } from './webhook-forms.ts';
 
 const sender = { clusterId: 'c-1', cluster: 'orders', node: 'node-1', consoleUrl: undefined };
-const item = { ...testItem(sender, 0), lines: ['ü'.repeat(600), 'What to do'] };
+const item = { ...testAlertItem(sender, 0), lines: ['ü'.repeat(600), 'What to do'] };
 
 /** What each tool shows, by its documentation. */
 const card = z.object({
@@ -43,7 +43,7 @@ async function post(own: Partial<HttpReceiver>, { count = 1, statuses = [200] } 
   const secret = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const receiver: HttpReceiver = { name: 'chat', kind: 'webhook', origin: secret, ...own };
   const items = Array.from({ length: count }, () => item);
-  return { failure: await deliver({ receiver, secret, token: 'hush', items, sender }), ...got.at(-1) };
+  return { failure: await deliverAlerts({ receiver, secret, token: 'hush', items, sender }), ...got.at(-1) };
 }
 
 test.for(['discord', 'google-chat', 'teams'] as const)('%s shows or counts every alert', async (format) => {
@@ -64,7 +64,9 @@ test.for([
   ['prod-1.westeurope.logic.azure.com:443/workflows/a', 'teams'],
   ['a.b.environment.api.powerplatform.com/powerautomate', 'teams'],
   ['hooks.slack.com/services/a', 'alertmanager'],
-])('%s has the format %s', ([address, format]) => expect(formatByAddress(new URL(`https://${address}`))).toBe(format));
+])('%s has the format %s', ([address, format]) =>
+  expect(detectWebhookFormat(new URL(`https://${address}`))).toBe(format),
+);
 
 test('a token is sent only as the receiver says', async () => {
   expect((await post({ bearer: true })).headers?.authorization).toBe('Bearer hush');
@@ -78,7 +80,7 @@ test('a short rate limit is waited out, and a refusal has a cause', async () => 
   expect((await post({}, { statuses: [400] })).failure?.cause).toBe('wrongFormat');
 });
 
-test.for(Object.entries(webhookForms))("a client's name makes no mention or link in %s", ([, form]) => {
+test.for(Object.entries(webhookFormatters))("a client's name makes no mention or link in %s", ([, form]) => {
   const name = '<!channel> @all <users/all> <at>a</at> [b](c) https://d.example www.e.example';
   const body = form([{ ...item, summary: name, lines: [name] }], sender, 'chat');
   const shown = JSON.stringify('text' in body ? body.text : body);
@@ -91,9 +93,9 @@ test.for(['\n', '\r', '\r\n\n', '\v', '\f', '\x85', '\u2028', '\u2029'])('%j add
     const site = new Site(1);
     site.extras.set(1, { host: [{ level: 'bad', subject: text, text, nextStep: text }] });
     await site.run(30);
-    const items = site.messages.flatMap(({ notices }) => notices.map((notice) => itemOf(notice, sender)));
-    const hooks = Object.values(webhookForms).map((form) => form(items, sender, 'chat'));
-    return [textOf(items, sender), alertmanagerBody(items, sender, 0), ...hooks];
+    const items = site.messages.flatMap(({ notices }) => notices.map((notice) => alertItemOf(notice, sender)));
+    const hooks = Object.values(webhookFormatters).map((form) => form(items, sender, 'chat'));
+    return [alertText(items, sender), alertmanagerBody(items, sender, 0), ...hooks];
   };
   const linesIn = (body: unknown): string[] =>
     body instanceof Object ? Object.values(body).flatMap(linesIn) : String(body).split(/[\p{Cc}\p{Zl}\p{Zp}]/u);
@@ -102,7 +104,7 @@ test.for(['\n', '\r', '\r\n\n', '\v', '\f', '\x85', '\u2028', '\u2029'])('%j add
   expect(lines).toHaveLength(linesIn(await bodiesWith('app')).length);
 });
 
-test.for(Object.entries(webhookForms))('markup adds no line in %s', ([, form]) => {
+test.for(Object.entries(webhookFormatters))('markup adds no line in %s', ([, form]) => {
   const body = form([{ ...item, lines: ['a&#10;b&NewLine;c<br>d````e````'] }], sender, 'chat');
   expect(JSON.stringify('text' in body ? body.text : body)).not.toMatch(/&[#N]|<br|```/);
 });

@@ -1,14 +1,14 @@
 /** The body for each format of webhook. Chat tools refuse a message that is too long, so the last alerts are shortened. */
 import type { WebhookFormat } from '../../shared/contract/services/alert-settings.ts';
-import { forChat, type Item, type Sender, textOf, webhookBody } from './message.ts';
+import { escapeForChat, type AlertItem, type AlertSender, alertText, webhookBody } from './message.ts';
 
 const DISCORD_CHARACTERS = 2000;
 /** Google Chat takes 32,000 bytes, and Teams 28 KB with the card around the text. */
 const CHAT_CHARACTERS = 4000;
 
-type Form = (items: readonly Item[], sender: Sender, receiver: string) => object;
+type Form = (items: readonly AlertItem[], sender: AlertSender, receiver: string) => object;
 
-export const webhookForms: Readonly<Record<WebhookFormat, Form>> = {
+export const webhookFormatters: Readonly<Record<WebhookFormat, Form>> = {
   alertmanager: webhookBody,
   discord: (items, sender) => ({
     content: textWithin(DISCORD_CHARACTERS, items, sender),
@@ -42,9 +42,9 @@ function textBlocks(paragraph: string) {
 }
 
 /** From the end, alerts first lose their details, and then are only counted. */
-function textWithin(characters: number, items: readonly Item[], sender: Sender): string {
-  const shown = items.map(forChat);
-  const text = () => textOf(shown, sender, items.length - shown.length);
+function textWithin(characters: number, items: readonly AlertItem[], sender: AlertSender): string {
+  const shown = items.map(escapeForChat);
+  const text = () => alertText(shown, sender, items.length - shown.length);
   while (text().length > characters && shown.length > 1) {
     const at = shown.findLastIndex(({ lines }) => lines.length > 0);
     const detailed = shown[at];

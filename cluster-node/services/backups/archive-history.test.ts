@@ -3,52 +3,52 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type BackupNote, backupName } from '../../shared/contract/services/backups.ts';
-import { restorableOf } from '../../shared/contract/services/periods.ts';
-import { pieceName } from '../../shared/contract/services/pieces.ts';
-import { PieceWriter } from '../../shared/formats/piece-format.ts';
-import { listedPiecesIn } from '../../shared/formats/piece-listing.ts';
+import { type BackupMetadata, backupName } from '../../shared/contract/services/backups.ts';
+import { restorableRangesOf } from '../../shared/contract/services/periods.ts';
+import { segmentName } from '../../shared/contract/services/pieces.ts';
+import { ArchivedSegmentWriter } from '../../shared/formats/piece-format.ts';
+import { parseSegmentListing } from '../../shared/formats/piece-listing.ts';
 import {
   compareArchive,
-  endsToContinue,
+  findArchiveResumePoints,
   failingOnReadErrors,
-  type HistoryPort,
-  placeBackups,
+  type ArchiveHistoryPort,
+  assignBackupHistories,
   withKnownPoints,
 } from './archive-history.ts';
 import { findArchiveEnds } from './archive-points.ts';
-import { checkChain } from './check-chain.ts';
+import { checkBackupChain } from './check-chain.ts';
 import { FolderStore } from './folder-store.ts';
-import { exceptAtForks, pruneReceipts, putPiece } from './piece-jobs.ts';
-import { listPieces } from './read-many.ts';
+import { withoutForkBackups, pruneReceipts, putSegment } from './piece-jobs.ts';
+import { listSegments } from './read-many.ts';
 import { S3Store } from './s3-store.ts';
 import { S3_LOGIN, StrictS3 } from './s3-under-test.ts';
-import { notesIn, putBackup, type Store, sizeOf } from './store.ts';
+import { listValidBackups, putBackup, type BackupStorage, sizeAndDigestOf } from './store.ts';
 
 const CLUSTER = 'c-test0001';
 const bytes = [Buffer.from('bytes')];
 
-async function directory(): Promise<Store> {
+async function directory(): Promise<BackupStorage> {
   const path = mkdtempSync(join(tmpdir(), 'sy-fork-'));
   onTestFinished(() => rmSync(path, { recursive: true }));
   return new FolderStore(path);
 }
 
-async function bucket(): Promise<Store> {
+async function bucket(): Promise<BackupStorage> {
   const url = `http://127.0.0.1:${(await new StrictS3().start()).port}/bucket/prefix`;
   return new S3Store({ kind: 's3', url, region: 'eu-central-1', ...S3_LOGIN }, { onProgress: () => undefined });
 }
 
 /** Slot N makes revision N + 1, and no checksum occurs twice. */
-class Node implements HistoryPort {
+class Node implements ArchiveHistoryPort {
   readonly generationId = CLUSTER;
-  readonly store: Store;
-  disk = { checksums: [0], notes: [] as BackupNote[] };
+  readonly store: BackupStorage;
+  disk = { checksums: [0], notes: [] as BackupMetadata[] };
   /** The node has forgotten the checksums before this slot. */
   firstKnownSlot = 0;
   #clock = 1000;
 
-  constructor(store: Store) {
+  constructor(store: BackupStorage) {
     this.store = store;
   }
 
@@ -62,7 +62,7 @@ class Node implements HistoryPort {
   });
 
   catchUp = async () => {};
-  find: HistoryPort['find'] = failingOnReadErrors((search) =>
+  find: ArchiveHistoryPort['find'] = failingOnReadErrors((search) =>
     findArchiveEnds(this.store, { ...search, generationId: CLUSTER }),
   );
 
@@ -81,46 +81,52 @@ class Node implements HistoryPort {
     const { slot } = this;
     const named = { clusterId: CLUSTER, clusterName: 'test', createdAtUnixMs: ++this.#clock, isEncrypted: true };
     const place = { slot, revision: slot + 1, checksum: this.disk.checksums[slot], generationId: CLUSTER };
-    const file = { ...(await sizeOf(bytes)), snapshotBytes: 1, name: backupName(named), keyId: 'none', sentBy: 1 };
+    const file = {
+      ...(await sizeAndDigestOf(bytes)),
+      snapshotBytes: 1,
+      name: backupName(named),
+      keyId: 'none',
+      sentBy: 1,
+    };
     this.disk.notes.unshift({ ...named, ...place, ...file, nodeName: 'node-1' });
     const [placed] = isOldRelease
       ? this.disk.notes.map((note) => ({ ...note, checksum: undefined }))
-      : await placeBackups(this, this.disk.notes);
+      : await assignBackupHistories(this, this.disk.notes);
     if (placed) await putBackup(this.store, placed, bytes);
   }
 
   /** Sends a segment of the first history without a look at the destination. */
   async append(firstSlot: number, { hasLink }: { hasLink: boolean }): Promise<void> {
     const [{ checksums }, lastSlot] = [this.disk, this.slot];
-    const piece = { generationId: CLUSTER, firstSlot, lastSlot, revision: lastSlot + 1, untilUnixMs: ++this.#clock };
+    const segment = { generationId: CLUSTER, firstSlot, lastSlot, revision: lastSlot + 1, untilUnixMs: ++this.#clock };
     const link = hasLink ? { before: checksums[firstSlot - 1], after: checksums[lastSlot] ?? 0 } : undefined;
     const sender = { sentBy: 1, keyId: 'none', link };
-    await putPiece(this.store, { name: pieceName(piece, { isEncrypted: true }), sender }, bytes);
+    await putSegment(this.store, { name: segmentName(segment, { isEncrypted: true }), sender }, bytes);
   }
 
   /** Returns whether it has found a point to continue. */
   async archive({ hasLink = true, isEncrypted = true } = {}): Promise<boolean> {
-    const { backup, log } = await endsToContinue(this, 0);
+    const { backup, log } = await findArchiveResumePoints(this, 0);
     const after = log ?? backup;
     if (after === null) return false;
     const { slot: lastSlot } = this;
     const place = { generationId: after.historyId ?? '', firstSlot: after.slot + 1, lastSlot, revision: lastSlot + 1 };
     const head = { ...place, untilUnixMs: ++this.#clock, checksum: this.disk.checksums[lastSlot] ?? 0 };
     const link = hasLink ? { before: after.checksum, after: head.checksum } : undefined;
-    const order = { name: pieceName(head, { isEncrypted }), sender: { sentBy: 1, keyId: 'none', link } };
-    await putPiece(this.store, order, [new PieceWriter(head).start]);
+    const order = { name: segmentName(head, { isEncrypted }), sender: { sentBy: 1, keyId: 'none', link } };
+    await putSegment(this.store, order, [new ArchivedSegmentWriter(head).start]);
     return true;
   }
 
   async verify(): Promise<string> {
-    const found = await checkChain(this.store, { generationId: CLUSTER, keyId: 'none', known: null });
+    const found = await checkBackupChain(this.store, { generationId: CLUSTER, keyId: 'none', known: null });
     if (found.kind !== 'intact') return found.kind;
     return found.isJoined ? compareArchive(this, found.points) : 'notJoined';
   }
 
   async periods(): Promise<string[]> {
-    const pieces = listedPiecesIn(await listPieces(this.store, { clusterId: CLUSTER }));
-    const { periods, gaps } = restorableOf(await notesIn(this.store, CLUSTER), pieces);
+    const segments = parseSegmentListing(await listSegments(this.store, { clusterId: CLUSTER }));
+    const { periods, gaps } = restorableRangesOf(await listValidBackups(this.store, CLUSTER), segments);
     return [
       ...periods.map(
         ({ from, to, isDiscarded, isUnverified }) =>
@@ -132,7 +138,7 @@ class Node implements HistoryPort {
 }
 
 /** A backup at revision 1, and a segment up to revision 5. */
-async function begun(store: Store): Promise<Node> {
+async function begun(store: BackupStorage): Promise<Node> {
   const node = new Node(store);
   await node.backUp();
   await node.write(4).archive();
@@ -150,7 +156,7 @@ describe.for([
     expect(await node.verify()).toBe('same');
     restore().write(slots);
     expect([await node.verify(), await node.archive()]).toEqual(['differs', false]);
-    expect(await placeBackups(node, node.disk.notes)).toEqual([]);
+    expect(await assignBackupHistories(node, node.disk.notes)).toEqual([]);
     await node.backUp();
     await node.write(1).archive();
     expect(await node.verify()).toBe('same');
@@ -177,7 +183,7 @@ it('finds a fork among backups without a log, and keeps later backups in the new
   expect(await restore().write(3).verify()).toBe('differs');
   await node.backUp();
   await node.write(1).backUp();
-  const [newest, first, ...older] = await placeBackups(node, node.disk.notes);
+  const [newest, first, ...older] = await assignBackupHistories(node, node.disk.notes);
   expect([await node.verify(), newest?.generationId, older]).toEqual(['same', first?.generationId, []]);
   expect(newest?.fork).toMatchObject({ shared: { revision: 1 }, discarded: { revision: 4 } });
 });
@@ -236,7 +242,7 @@ it('shows no unbroken period across a fork that it cannot see, also after receip
   expect(await node.verify()).toBe('notJoined');
   await node.backUp();
   await node.write(1).archive();
-  const [oldest, newest] = [node.disk.notes.at(-1), node.disk.notes[0]] as [BackupNote, BackupNote];
+  const [oldest, newest] = [node.disk.notes.at(-1), node.disk.notes[0]] as [BackupMetadata, BackupMetadata];
   await pruneReceipts(node.store, { oldest, previous: { ...newest, createdAtUnixMs: 10 ** 9 } });
   expect(await node.periods()).toEqual(['1-8', '8-16 unverified', '16-17']);
 });
@@ -282,7 +288,7 @@ it('stays in the new history after a downgrade and a second upgrade', async () =
   await node.backUp();
   await node.write(1).archive();
   const histories = new Set(
-    (await notesIn(node.store, CLUSTER)).flatMap((note) => (note.fork ? note.generationId : [])),
+    (await listValidBackups(node.store, CLUSTER)).flatMap((note) => (note.fork ? note.generationId : [])),
   );
   expect([await node.verify(), histories.size]).toEqual(['same', 1]);
   expect(await node.periods()).toEqual(['1-12', '5-8 discarded', '12-13 unverified', '13-14']);
@@ -319,15 +325,15 @@ it.for([
 it('keeps a backup whose note cannot be read, because it may begin a history', async () => {
   const node = await forked();
   failReads(node, { code: 'EIO', times: Infinity });
-  const [first, older] = node.disk.notes as [BackupNote, BackupNote];
-  expect(await exceptAtForks(node.store, { backups: [first, older], expired: new Set([first.name]) })).toEqual(
+  const [first, older] = node.disk.notes as [BackupMetadata, BackupMetadata];
+  expect(await withoutForkBackups(node.store, { backups: [first, older], expired: new Set([first.name]) })).toEqual(
     new Set(),
   );
 });
 
 it('joins the next segment to one that these nodes wrote, also if they have forgotten its checksum', async () => {
   const node = await begun(await directory());
-  const [{ log: written }, ownLog] = [await endsToContinue(node, 0), node.log];
+  const [{ log: written }, ownLog] = [await findArchiveResumePoints(node, 0), node.log];
   node.write(3).firstKnownSlot = 6;
   node.log = () => withKnownPoints(ownLog(), [written]);
   expect([await node.archive(), await node.verify()]).toEqual([true, 'same']);
@@ -343,9 +349,9 @@ it('reads the checksum of an unencrypted segment of an earlier release', async (
 
 it('refuses a segment that follows by its slots, but not by its checksum', async () => {
   const node = await begun(await directory());
-  const piece = { generationId: CLUSTER, firstSlot: 5, lastSlot: 5, revision: 6, untilUnixMs: 9000 };
+  const segment = { generationId: CLUSTER, firstSlot: 5, lastSlot: 5, revision: 6, untilUnixMs: 9000 };
   const sender = { sentBy: 1, keyId: 'none', link: { before: 1, after: 2 } };
-  await putPiece(node.store, { name: pieceName(piece, { isEncrypted: true }), sender }, bytes);
+  await putSegment(node.store, { name: segmentName(segment, { isEncrypted: true }), sender }, bytes);
   expect(await node.verify()).toBe('broken');
 });
 
@@ -355,10 +361,10 @@ it('keeps the backups on both sides of a fork for as long as an older backup is 
   for (let count = 0; count < 2; count++) await node.write(1).backUp();
   restore();
   for (let count = 0; count < 3; count++) await node.write(1).backUp();
-  const backups = (await notesIn(node.store, CLUSTER)).sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs);
+  const backups = (await listValidBackups(node.store, CLUSTER)).sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs);
   const names = backups.map(({ name }) => name);
   const deleted = async (expired: string[]) => [
-    ...(await exceptAtForks(node.store, { backups, expired: new Set(expired) })),
+    ...(await withoutForkBackups(node.store, { backups, expired: new Set(expired) })),
   ];
   expect(await deleted(names.slice(1, 5))).toEqual([names[1], names[4]]);
   expect(await deleted(names.slice(0, 5))).toEqual(names.slice(0, 5));

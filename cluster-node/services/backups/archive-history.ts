@@ -2,36 +2,45 @@
  * Decides whether the destination holds this cluster's history (contract/services/histories.ts). The shipper, the sender of
  * backups and the verifier all ask here. A node stores nothing about it, because its disk may be returned to an earlier state.
  */
-import type { Archived, JobOf } from '../../shared/contract/services/backup-jobs.ts';
-import type { BackupNote } from '../../shared/contract/services/backups.ts';
+import type { ArchiveExtent, BackupJobOf } from '../../shared/contract/services/backup-jobs.ts';
+import type { BackupMetadata } from '../../shared/contract/services/backups.ts';
 import {
-  type Comparison,
+  type ChecksumComparison,
   comparePoints,
   compareWithLog,
-  type Fork,
+  type HistoryFork,
   historyIdOf,
   historyStartOf,
-  type OwnLog,
+  type LocalLogChecksums,
 } from '../../shared/contract/services/histories.ts';
-import type { LogPoint, StoreEnds } from '../../shared/contract/services/shipping.ts';
+import type { LogPoint, ArchiveEnds } from '../../shared/contract/services/shipping.ts';
 
-export type Search = Pick<JobOf<'findEnds'>, 'sinceUnixMs' | 'skipsUnreadable' | 'sharedUpTo'>;
+export type ArchiveSearch = Pick<BackupJobOf<'findEnds'>, 'sinceUnixMs' | 'skipsUnreadable' | 'sharedUpTo'>;
 
-export interface HistoryPort {
+export interface ArchiveHistoryPort {
   readonly generationId: string;
-  log(): OwnLog;
+  log(): LocalLogChecksums;
   /** Resolves when this node has applied all that a quorum had decided. Rejects while its log is in doubt. */
   catchUp(): Promise<void>;
   /** Rejects with a reason for the operator. */
-  find(search: Search): Promise<Archived>;
+  find(search: ArchiveSearch): Promise<ArchiveExtent>;
 }
 
-export function pointOfBackup({ slot = 0, revision, createdAtUnixMs, checksum, generationId }: BackupNote): LogPoint {
+export function logPointOfBackup({
+  slot = 0,
+  revision,
+  createdAtUnixMs,
+  checksum,
+  generationId,
+}: BackupMetadata): LogPoint {
   return { slot, revision, untilUnixMs: createdAtUnixMs, checksum, historyId: generationId };
 }
 
 /** A busy node forgets its checksums within seconds. This adds those of points that are known to be on its log. */
-export function withKnownPoints(log: OwnLog, points: readonly (LogPoint | null | undefined)[]): OwnLog {
+export function withKnownPoints(
+  log: LocalLogChecksums,
+  points: readonly (LogPoint | null | undefined)[],
+): LocalLogChecksums {
   const ofPoints = (slot: number) => points.find((one) => one?.slot === slot && one.checksum !== undefined)?.checksum;
   return { appliedUpTo: log.appliedUpTo, checksumAt: (slot) => log.checksumAt(slot) ?? ofPoints(slot) ?? null };
 }
@@ -40,7 +49,7 @@ export function withKnownPoints(log: OwnLog, points: readonly (LogPoint | null |
 const MAX_FAILED_SEARCHES = 3;
 
 /** A search that has skipped a file may name the wrong history, so it fails and is retried. But one bad file must not stop backups. */
-export function failingOnReadErrors(find: HistoryPort['find']): HistoryPort['find'] {
+export function failingOnReadErrors(find: ArchiveHistoryPort['find']): ArchiveHistoryPort['find'] {
   const failures = new Map<string, number>();
   return async (search) => {
     const found = await find(search);
@@ -54,9 +63,9 @@ export function failingOnReadErrors(find: HistoryPort['find']): HistoryPort['fin
 
 /** Rejects if the points seem to differ, and no quorum confirms this node's log. */
 export async function compareArchive(
-  port: Pick<HistoryPort, 'log' | 'catchUp'>,
+  port: Pick<ArchiveHistoryPort, 'log' | 'catchUp'>,
   points: readonly LogPoint[],
-): Promise<Comparison> {
+): Promise<ChecksumComparison> {
   const comparison = compareWithLog(points, port.log());
   if (comparison !== 'differs') return comparison;
   await port.catchUp().catch((cause: unknown) => {
@@ -66,12 +75,12 @@ export async function compareArchive(
 }
 
 /** An archive that contradicts itself has forked, even if this node has forgotten all its checksums. */
-async function hasForked(port: HistoryPort, { points, abandoned }: Archived): Promise<boolean> {
+async function hasForked(port: ArchiveHistoryPort, { points, abandoned }: ArchiveExtent): Promise<boolean> {
   return (await compareArchive(port, points)) === 'differs' || abandoned !== undefined;
 }
 
 /** Where this node may continue the archive. After a fork that is nowhere, until a backup has begun the new history. */
-export async function endsToContinue(port: HistoryPort, sinceUnixMs: number): Promise<StoreEnds> {
+export async function findArchiveResumePoints(port: ArchiveHistoryPort, sinceUnixMs: number): Promise<ArchiveEnds> {
   const archived = await port.find({ sinceUnixMs });
   if (await hasForked(port, archived)) return { backup: null, log: null };
   const log = withKnownPoints(port.log(), [archived.fork?.shared]);
@@ -89,7 +98,10 @@ export async function endsToContinue(port: HistoryPort, sinceUnixMs: number): Pr
  * The node's backups, newest first, as the destination should get them: each in its history. After a fork, a backup that is
  * newer than all at the destination begins a new history.
  */
-export async function placeBackups(port: HistoryPort, notes: readonly BackupNote[]): Promise<BackupNote[]> {
+export async function assignBackupHistories(
+  port: ArchiveHistoryPort,
+  notes: readonly BackupMetadata[],
+): Promise<BackupMetadata[]> {
   const [newest] = notes;
   if (newest === undefined) return [];
   const archived = await port.find({ sinceUnixMs: newest.createdAtUnixMs, skipsUnreadable: true });
@@ -100,11 +112,11 @@ export async function placeBackups(port: HistoryPort, notes: readonly BackupNote
     const own = notes.filter(({ createdAtUnixMs }) => createdAtUnixMs >= historyStartOf(generationId));
     return own.map((note) => ({ ...note, generationId, fork }));
   }
-  const isOwn = compareWithLog([pointOfBackup(newest)], port.log()) !== 'differs';
+  const isOwn = compareWithLog([logPointOfBackup(newest)], port.log()) !== 'differs';
   if (!isOwn || newest.createdAtUnixMs <= (backup?.untilUnixMs ?? 0)) return [];
   // The segments after an abandoned point are not part of the discarded history, and not shared with it.
   const left = abandoned && compareWithLog([abandoned], port.log()) !== 'same' ? abandoned : undefined;
-  const begun: Fork = {
+  const begun: HistoryFork = {
     generationId: port.generationId,
     shared: await sharedPoint(port, { notes, upTo: Math.min(newest.slot ?? 0, left?.slot ?? Infinity) }),
     discarded: left ?? points.reduce((a, b) => (comparePoints(a, b) > 0 ? a : b)),
@@ -114,8 +126,8 @@ export async function placeBackups(port: HistoryPort, notes: readonly BackupNote
 
 /** A backup that is in the node's own data directory is part of its history, even if it is too old for a comparison. */
 async function sharedPoint(
-  port: HistoryPort,
-  { notes, upTo }: { notes: readonly BackupNote[]; upTo: number },
+  port: ArchiveHistoryPort,
+  { notes, upTo }: { notes: readonly BackupMetadata[]; upTo: number },
 ): Promise<LogPoint | null> {
   const { points } = await port.find({ sinceUnixMs: 0, skipsUnreadable: true, sharedUpTo: upTo });
   const isHeld = ({ slot, untilUnixMs }: LogPoint) =>

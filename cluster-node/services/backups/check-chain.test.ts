@@ -2,57 +2,58 @@ import { chmodSync, globSync, mkdtempSync, rmSync, statSync, writeFileSync } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type BackupNote, backupName } from '../../shared/contract/services/backups.ts';
-import { pieceName } from '../../shared/contract/services/pieces.ts';
-import type { Chain } from '../../shared/contract/services/verification.ts';
-import { checkChain } from './check-chain.ts';
+import { type BackupMetadata, backupName } from '../../shared/contract/services/backups.ts';
+import { segmentName } from '../../shared/contract/services/pieces.ts';
+import type { BackupChain } from '../../shared/contract/services/verification.ts';
+import { checkBackupChain } from './check-chain.ts';
 import { FolderStore } from './folder-store.ts';
-import { pruneReceipts, putPiece } from './piece-jobs.ts';
+import { pruneReceipts, putSegment } from './piece-jobs.ts';
 import { keyIdOf } from './receipts.ts';
 import { S3Store } from './s3-store.ts';
 import { S3_LOGIN, StrictS3 } from './s3-under-test.ts';
-import { putBackup, type Store, sizeOf } from './store.ts';
+import { putBackup, type BackupStorage, sizeAndDigestOf } from './store.ts';
 
 const [CLUSTER, HOUR_MS] = ['c-test0001', 3_600_000];
 const keyId = keyIdOf(['age1a', 'age1b']);
 const bytes = [Buffer.from('bytes')];
 
-function directory(): Store {
+function directory(): BackupStorage {
   const path = mkdtempSync(join(tmpdir(), 'sy-chain-'));
   onTestFinished(() => rmSync(path, { recursive: true }));
   return new FolderStore(path);
 }
 
-async function bucket(): Promise<Store> {
+async function bucket(): Promise<BackupStorage> {
   const url = `http://127.0.0.1:${(await new StrictS3().start()).port}/bucket/prefix`;
   return new S3Store({ kind: 's3', url, region: 'eu-central-1', ...S3_LOGIN }, { onProgress: () => undefined });
 }
 
 /** Slot N is written in hour N. */
 const segment = (slot: number) =>
-  pieceName(
+  segmentName(
     { generationId: CLUSTER, firstSlot: slot, lastSlot: slot, revision: slot, untilUnixMs: slot * HOUR_MS },
     { isEncrypted: true },
   );
 
-async function backUp(store: Store, slot: number, more: Partial<BackupNote> = {}) {
+async function backUp(store: BackupStorage, slot: number, more: Partial<BackupMetadata> = {}) {
   const named = { clusterId: CLUSTER, clusterName: 'test', createdAtUnixMs: slot * HOUR_MS, isEncrypted: true };
-  const content = { ...(await sizeOf(bytes)), snapshotBytes: 1, revision: slot, slot, generationId: CLUSTER };
+  const content = { ...(await sizeAndDigestOf(bytes)), snapshotBytes: 1, revision: slot, slot, generationId: CLUSTER };
   const note = { ...named, ...content, name: backupName(named), nodeName: 'node-1', keyId, sentBy: 1, ...more };
   await putBackup(store, note, bytes);
   return note;
 }
 
 /** A backup at slot 1, and segments 2 and 3, each from the member with that number. */
-async function fill(store: Store): Promise<Chain> {
+async function fill(store: BackupStorage): Promise<BackupChain> {
   const { name } = await backUp(store, 1);
-  for (const slot of [2, 3]) await putPiece(store, { name: segment(slot), sender: { sentBy: slot, keyId } }, bytes);
+  for (const slot of [2, 3]) await putSegment(store, { name: segment(slot), sender: { sentBy: slot, keyId } }, bytes);
   return { backup: name, end: { slot: 3, revision: 3, untilUnixMs: 3 * HOUR_MS, historyId: CLUSTER }, lastWriter: 3 };
 }
 
-const check = (store: Store, known: Chain | null = null) => checkChain(store, { generationId: CLUSTER, keyId, known });
+const check = (store: BackupStorage, known: BackupChain | null = null) =>
+  checkBackupChain(store, { generationId: CLUSTER, keyId, known });
 
-type Harm = (store: Store, chain: Chain) => Promise<unknown>;
+type Harm = (store: BackupStorage, chain: BackupChain) => Promise<unknown>;
 const harms: [what: string, kind: string, Harm][] = [
   ['an empty segment', 'broken', (store) => store.write(segment(2), [])],
   ['a truncated last segment', 'broken', (store) => store.write(segment(3), [Buffer.from('byte')])],
@@ -60,11 +61,11 @@ const harms: [what: string, kind: string, Harm][] = [
   ['a truncated backup', 'broken', (store, { backup }) => store.write(backup, [Buffer.from('byte')])],
   ['a deleted backup', 'broken', (store, { backup }) => store.remove(backup)],
   ['a damaged note', 'broken', (store, { backup }) => store.write(`${backup}.json`, bytes)],
-  ['a segment without a receipt', 'outdated', (store) => putPiece(store, { name: segment(4) }, bytes)],
+  ['a segment without a receipt', 'outdated', (store) => putSegment(store, { name: segment(4) }, bytes)],
   [
     'a segment for other keys',
     'outdated',
-    (store) => putPiece(store, { name: segment(4), sender: { sentBy: 1, keyId: keyIdOf(['age1a']) } }, bytes),
+    (store) => putSegment(store, { name: segment(4), sender: { sentBy: 1, keyId: keyIdOf(['age1a']) } }, bytes),
   ],
   ['a backup for other keys', 'outdated', (store) => backUp(store, 1, { keyId: keyIdOf() })],
   ['a backup of 0.4.0', 'outdated', (store) => backUp(store, 1, { keyId: undefined, sentBy: undefined })],
@@ -136,9 +137,9 @@ it('keeps a segment that another node has replaced before it was read back', asy
   await fill(store);
   const overtaken = new FolderStore(store.location);
   overtaken.read = async function* (name) {
-    await putPiece(store, { name, sender: { sentBy: 2, keyId } }, [Buffer.from('other')]);
+    await putSegment(store, { name, sender: { sentBy: 2, keyId } }, [Buffer.from('other')]);
     yield* store.read(name);
   };
-  await putPiece(overtaken, { name: segment(4), sender: { sentBy: 1, keyId } }, bytes);
+  await putSegment(overtaken, { name: segment(4), sender: { sentBy: 1, keyId } }, bytes);
   expect(await check(store)).toMatchObject({ chain: { end: { slot: 4 }, lastWriter: 2 } });
 });

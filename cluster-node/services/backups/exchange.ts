@@ -7,33 +7,37 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
-import { backupNoteSchema } from '../../shared/contract/services/backups.ts';
+import { backupMetadataSchema } from '../../shared/contract/services/backups.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
-import { connectTls, type TlsTexts } from '../../server/net/current-tls.ts';
+import { connectTls, type TlsPems } from '../../server/net/current-tls.ts';
 import { checkNodeIdentity } from '../../server/peer/identity.ts';
-import { BACKUPS_PROTOCOL, releaseOffer } from '../../server/peer/release.ts';
-import { type Holding, holdingSchema } from './needs.ts';
-import { textOf } from './store.ts';
+import { BACKUPS_PROTOCOL, releaseAlpnOptions } from '../../server/peer/release.ts';
+import { type BackupInventory, backupInventorySchema } from './needs.ts';
+import { readBoundedText } from './store.ts';
 
 const ANSWER_MS = 3000;
 const STALLED_MS = 60_000;
-const MOST_QUESTION_BYTES = 1024;
-const MOST_HOLDING_BYTES = 2 * 2 ** 20;
-const PIECE_BYTES = 64 * 1024;
+const MAX_QUESTION_BYTES = 1024;
+const MAX_HOLDING_BYTES = 2 * 2 ** 20;
+const CHUNK_BYTES = 64 * 1024;
 
 const questionSchema = z.union([
-  z.object({ name: backupNoteSchema.shape.name }),
+  z.object({ name: backupMetadataSchema.shape.name }),
   z.object({ lastAtUnixMs: z.number().nullable() }),
 ]);
 
 type Peer = Pick<MemberAddress, 'nodeId' | 'address' | 'peerPort'>;
 
-export async function* ask(peer: Peer, tls: TlsTexts, question: z.infer<typeof questionSchema>): AsyncIterable<Buffer> {
+export async function* requestFromPeer(
+  peer: Peer,
+  tls: TlsPems,
+  question: z.infer<typeof questionSchema>,
+): AsyncIterable<Buffer> {
   const socket = connectTls(tls, {
     host: peer.address,
     port: peer.peerPort,
     // With these, a node of an earlier release finishes the handshake, and logs no refusal.
-    ALPNProtocols: [BACKUPS_PROTOCOL, ...releaseOffer.ALPNProtocols],
+    ALPNProtocols: [BACKUPS_PROTOCOL, ...releaseAlpnOptions.ALPNProtocols],
     minVersion: 'TLSv1.3',
     checkServerIdentity: checkNodeIdentity(peer.nodeId),
   });
@@ -50,25 +54,31 @@ export async function* ask(peer: Peer, tls: TlsTexts, question: z.infer<typeof q
 }
 
 /** null: the member does not answer, or takes no backups. */
-export async function holdingOf(peer: Peer, tls: TlsTexts, lastAtUnixMs: number | null): Promise<Holding | null> {
+export async function fetchBackupInventory(
+  peer: Peer,
+  tls: TlsPems,
+  lastAtUnixMs: number | null,
+): Promise<BackupInventory | null> {
   try {
-    return holdingSchema.parse(JSON.parse((await textOf(ask(peer, tls, { lastAtUnixMs }), MOST_HOLDING_BYTES)) ?? ''));
+    return backupInventorySchema.parse(
+      JSON.parse((await readBoundedText(requestFromPeer(peer, tls, { lastAtUnixMs }), MAX_HOLDING_BYTES)) ?? ''),
+    );
   } catch {
     return null;
   }
 }
 
 /** The caller has checked that a member asks. Never rejects. */
-export async function answer(
+export async function serveBackupRequest(
   socket: TLSSocket,
-  { folder, holding }: { folder: string; holding: (lastAtUnixMs: number | null) => Holding },
+  { folder, holding }: { folder: string; holding: (lastAtUnixMs: number | null) => BackupInventory },
 ): Promise<void> {
   socket.setTimeout(STALLED_MS);
   try {
     let line = '';
     for await (const chunk of socket.iterator({ destroyOnReturn: false })) {
       line += String(chunk);
-      if (line.endsWith('\n') || line.length > MOST_QUESTION_BYTES) break;
+      if (line.endsWith('\n') || line.length > MAX_QUESTION_BYTES) break;
     }
     const question = questionSchema.parse(JSON.parse(line));
     if ('name' in question) await sendFile(socket, join(folder, question.name));
@@ -83,15 +93,15 @@ export async function answer(
 async function sendFile(socket: TLSSocket, path: string): Promise<void> {
   const file = await open(path, 'r');
   try {
-    const buffer = Buffer.allocUnsafeSlow(PIECE_BYTES);
+    const buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
     for (let { bytesRead } = await file.read(buffer); bytesRead > 0; { bytesRead } = await file.read(buffer))
-      await written(socket, buffer.subarray(0, bytesRead));
+      await writeAndWait(socket, buffer.subarray(0, bytesRead));
   } finally {
     await file.close();
   }
 }
 
 /** Resolves when the memory of `bytes` may be used again. */
-export function written(to: NodeJS.WritableStream, bytes: Uint8Array): Promise<void> {
+export function writeAndWait(to: NodeJS.WritableStream, bytes: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => void to.write(bytes, (error) => (error ? reject(error) : resolve())));
 }

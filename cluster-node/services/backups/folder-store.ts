@@ -3,9 +3,9 @@ import { randomBytes } from 'node:crypto';
 import { access, constants, type FileHandle, lstat, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type NamedBackup, NOTE_ENDING, readBackupName } from '../../shared/contract/services/backups.ts';
+import { type ParsedBackupName, METADATA_SUFFIX, readBackupName } from '../../shared/contract/services/backups.ts';
 import { makeFolder, renameDurably, syncFolder } from '../../storage/files.ts';
-import { type Bytes, isInRange, type NameRange, type Store } from './store.ts';
+import { type ByteChunks, isInRange, type NameRange, type BackupStorage } from './store.ts';
 
 const BYTES_PER_MS = 32 * 1024;
 const SYNC_EVERY_BYTES = 2 ** 20;
@@ -21,7 +21,7 @@ export function finishedNameOf(name: string): string {
 }
 
 /** The backup that an unfinished file belongs to. null: the name is of another kind. */
-export function unfinishedOf(name: string): ReturnType<typeof readBackupName> {
+export function parsePartialBackupName(name: string): ReturnType<typeof readBackupName> {
   return UNFINISHED.test(name) ? readBackupName(finishedNameOf(name)) : null;
 }
 
@@ -29,15 +29,19 @@ export function unfinishedOf(name: string): ReturnType<typeof readBackupName> {
  * The files in a node's own folder that are of no use. A backup whose note is damaged, or of a later release, was read
  * back once and may be the last good one. It stays until a newer one is there.
  */
-export function leftoversIn(names: readonly string[], clusterId: string, good: readonly NamedBackup[]): string[] {
+export function staleBackupFiles(
+  names: readonly string[],
+  clusterId: string,
+  good: readonly ParsedBackupName[],
+): string[] {
   return names.filter((name) => {
-    const backup = unfinishedOf(name) ?? readBackupName(name);
+    const backup = parsePartialBackupName(name) ?? readBackupName(name);
     if (backup?.clusterId !== clusterId || good.some((one) => one.name === name)) return false;
-    return !names.includes(name + NOTE_ENDING) || good.some((one) => one.createdAtUnixMs > backup.createdAtUnixMs);
+    return !names.includes(name + METADATA_SUFFIX) || good.some((one) => one.createdAtUnixMs > backup.createdAtUnixMs);
   });
 }
 
-export class FolderStore implements Store {
+export class FolderStore implements BackupStorage {
   readonly location: string;
   readonly #keepFreeBytes: number;
 
@@ -88,7 +92,7 @@ export class FolderStore implements Store {
     }
   }
 
-  async write(name: string, bytes: Bytes): Promise<void> {
+  async write(name: string, bytes: ByteChunks): Promise<void> {
     const path = join(this.location, name);
     const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
     try {
@@ -132,15 +136,15 @@ export class FolderStore implements Store {
       throw new Error(`${this.location} has no free space left except the space reserved for the log`);
   }
 
-  async #fill(path: string, bytes: Bytes, gid: number | null): Promise<void> {
+  async #fill(path: string, bytes: ByteChunks, gid: number | null): Promise<void> {
     const file = await open(path, 'wx', 0o600);
     try {
       if (gid !== null) await shareWithGroup(file, gid, 0o640);
       let unsynced = 0;
       let sinceMs = performance.now();
-      for await (const piece of bytes) {
-        await file.writeFile(piece);
-        unsynced += piece.length;
+      for await (const chunk of bytes) {
+        await file.writeFile(chunk);
+        unsynced += chunk.length;
         if (unsynced < SYNC_EVERY_BYTES) continue;
         await file.datasync();
         await this.#checkRoom();

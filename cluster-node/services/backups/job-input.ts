@@ -1,31 +1,31 @@
 /** What a job or the sender is given: a line, and the bytes after it. */
-import { FILE_END, FileStreamReader, partStart } from '../../shared/formats/file-stream.ts';
-import type { Bytes } from './store.ts';
+import { FILE_END_MARKER, FileStreamReader, partHeader } from '../../shared/formats/file-stream.ts';
+import type { ByteChunks } from './store.ts';
 
 export async function firstLine(input: AsyncIterable<Buffer>): Promise<{ line: string; rest: AsyncIterable<Buffer> }> {
-  const pieces = input[Symbol.asyncIterator]();
+  const chunks = input[Symbol.asyncIterator]();
   let head = Buffer.alloc(0);
   while (!head.includes('\n')) {
-    const next = await pieces.next();
+    const next = await chunks.next();
     if (next.done) throw new Error('no job came from standard input');
     head = Buffer.concat([head, next.value]);
   }
   const end = head.indexOf('\n');
   async function* rest() {
     yield head.subarray(end + 1);
-    yield* { [Symbol.asyncIterator]: () => pieces };
+    yield* { [Symbol.asyncIterator]: () => chunks };
   }
   return { line: head.toString('utf8', 0, end), rest: rest() };
 }
 
 /** Marks the end of the bytes, so that the receiver notices if their sender dies. */
-export async function* withEnd(bytes: Bytes): AsyncIterable<Uint8Array> {
-  for await (const chunk of bytes) if (chunk.length > 0) yield* [partStart(chunk.length), chunk];
-  yield FILE_END;
+export async function* withEndMarker(bytes: ByteChunks): AsyncIterable<Uint8Array> {
+  for await (const chunk of bytes) if (chunk.length > 0) yield* [partHeader(chunk.length), chunk];
+  yield FILE_END_MARKER;
 }
 
-/** Inverse of `withEnd`. Throws if the end is missing. */
-export async function* upToEnd(input: Bytes): AsyncIterable<Uint8Array> {
+/** Inverse of `withEndMarker`. Throws if the end is missing. */
+export async function* readToEndMarker(input: ByteChunks): AsyncIterable<Uint8Array> {
   const reader = new FileStreamReader();
   for await (const chunk of input)
     for (const bytes of reader.add(chunk)) {

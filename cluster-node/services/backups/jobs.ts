@@ -10,28 +10,36 @@ import { join } from 'node:path';
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import {
-  type Archived,
+  type ArchiveExtent,
   type BackupJob,
   backupJobSchema,
-  type JobOf,
+  type BackupJobOf,
   jobExitCodeOf,
-  type ReachedStore,
-  type UnreadNote,
+  type DestinationWithLogin,
+  type UnreadableBackup,
 } from '../../shared/contract/services/backup-jobs.ts';
-import type { BackupNote } from '../../shared/contract/services/backups.ts';
-import { type Piece, pieceFolderOf, pieceName } from '../../shared/contract/services/pieces.ts';
-import type { ChainCheck } from '../../shared/contract/services/verification.ts';
-import { BACKUP_END, BACKUP_MAGIC, manifestBytes } from '../../shared/formats/backup-format.ts';
+import type { BackupMetadata } from '../../shared/contract/services/backups.ts';
+import { type ArchivedSegment, segmentFolderOf, segmentName } from '../../shared/contract/services/pieces.ts';
+import type { BackupChainCheck } from '../../shared/contract/services/verification.ts';
+import { BACKUP_END_MAGIC, BACKUP_MAGIC, manifestBytes } from '../../shared/formats/backup-format.ts';
 import { findArchiveEnds } from './archive-points.ts';
-import { checkChain } from './check-chain.ts';
-import { ask, written } from './exchange.ts';
-import { FolderStore, unfinishedOf } from './folder-store.ts';
-import { firstLine, upToEnd } from './job-input.ts';
-import { exceptAtForks, prunePieces, pruneReceipts, putPiece } from './piece-jobs.ts';
-import { listPieces, readMany } from './read-many.ts';
+import { checkBackupChain } from './check-chain.ts';
+import { requestFromPeer, writeAndWait } from './exchange.ts';
+import { FolderStore, parsePartialBackupName } from './folder-store.ts';
+import { firstLine, readToEndMarker } from './job-input.ts';
+import { withoutForkBackups, pruneSegments, pruneReceipts, putSegment } from './piece-jobs.ts';
+import { listSegments, readManyFiles } from './read-many.ts';
 import { keyIdOf } from './receipts.ts';
-import { expiredOf } from './retention.ts';
-import { type Bytes, listingOf, notedIn, prune, putBackup, type Store, verify } from './store.ts';
+import { expiredBackups } from './retention.ts';
+import {
+  type ByteChunks,
+  listBackupMetadata,
+  backupsWithMetadata,
+  pruneBackups,
+  putBackup,
+  type BackupStorage,
+  verifyStoredBackup,
+} from './store.ts';
 
 const STALLED_MS = 90_000;
 const NICENESS = 10;
@@ -87,15 +95,15 @@ function jobIn(line: string): BackupJob {
 
 async function carryOut(
   job: BackupJob,
-  { input, onProgress }: { input: Bytes; onProgress: () => void },
+  { input, onProgress }: { input: ByteChunks; onProgress: () => void },
 ): Promise<void> {
-  async function* moving(bytes: Bytes) {
-    for await (const piece of bytes) {
+  async function* moving(bytes: ByteChunks) {
+    for await (const segment of bytes) {
       onProgress();
-      yield piece;
+      yield segment;
     }
   }
-  const watched = (store: Store): Store => ({
+  const watched = (store: BackupStorage): BackupStorage => ({
     location: store.location,
     names: () => store.names().finally(onProgress),
     namesIn: (folder, range) => store.namesIn(folder, range).finally(onProgress),
@@ -104,20 +112,24 @@ async function carryOut(
     write: (name, bytes, size) => store.write(name, moving(bytes), size),
     remove: (name) => store.remove(name).finally(onProgress),
   });
-  const toWrite = async (to: JobOf<'send' | 'sendPiece'>) =>
+  const toWrite = async (to: BackupJobOf<'send' | 'sendPiece'>) =>
     watched(await storeOf(to.store, onProgress, (await isOnLogDisk(to)) ? to.keepFreeBytes : 0));
-  const print = (result: BackupNote | UnreadNote | Archived | ChainCheck) =>
-    written(process.stdout, Buffer.from(`${JSON.stringify(result)}\n`));
+  const print = (result: BackupMetadata | UnreadableBackup | ArchiveExtent | BackupChainCheck) =>
+    writeAndWait(process.stdout, Buffer.from(`${JSON.stringify(result)}\n`));
   switch (job.kind) {
     case 'take': {
       const own = new FolderStore(job.folder, job.keepFreeBytes);
       const note = await take(job, moving(input), own);
-      await verify(watched(own), note);
+      await verifyStoredBackup(watched(own), note);
       return print(note);
     }
     case 'copy': {
       const { folder, keepFreeBytes, note, peer, tls } = job;
-      return putBackup(watched(new FolderStore(folder, keepFreeBytes)), note, ask(peer, tls, { name: note.name }));
+      return putBackup(
+        watched(new FolderStore(folder, keepFreeBytes)),
+        note,
+        requestFromPeer(peer, tls, { name: note.name }),
+      );
     }
     case 'send':
       return send(job, await toWrite(job));
@@ -125,42 +137,42 @@ async function carryOut(
       const { piece, recipients, sentBy, link } = job;
       const [store, isEncrypted] = [await toWrite(job), recipients.length > 0];
       if (job.store.kind === 'folder' && !job.isFirst) await refuseEmptied(job.store.path, piece);
-      const bytes = isEncrypted ? await encrypted(upToEnd(input), recipients) : upToEnd(input);
+      const bytes = isEncrypted ? await encrypted(readToEndMarker(input), recipients) : readToEndMarker(input);
       const sender = sentBy === undefined ? undefined : { sentBy, keyId: keyIdOf(recipients), link };
-      return putPiece(store, { name: pieceName(piece, { isEncrypted }), sender }, bytes);
+      return putSegment(store, { name: segmentName(piece, { isEncrypted }), sender }, bytes);
     }
     case 'findEnds':
       if (job.store.kind === 'folder') await deviceOf(job.store.path);
       return print(await findArchiveEnds(watched(await storeOf(job.store, onProgress)), job));
     case 'checkChain':
       if (job.store.kind === 'folder') await deviceOf(job.store.path);
-      return print(await checkChain(watched(await storeOf(job.store, onProgress)), job));
+      return print(await checkBackupChain(watched(await storeOf(job.store, onProgress)), job));
     case 'list':
       if (job.store.kind === 'folder') await deviceOf(job.store.path);
-      for (const note of await listingOf(watched(await storeOf(job.store, onProgress)), job.clusterId))
+      for (const note of await listBackupMetadata(watched(await storeOf(job.store, onProgress)), job.clusterId))
         await print(note);
       return;
     case 'read':
-      for await (const piece of watched(await storeOf(job.store, onProgress)).read(job.name))
-        await written(process.stdout, piece);
+      for await (const segment of watched(await storeOf(job.store, onProgress)).read(job.name))
+        await writeAndWait(process.stdout, segment);
       return;
     case 'listPieces': {
       const store = watched(await storeOf(job.store, onProgress));
-      return written(process.stdout, Buffer.from(await listPieces(store, job)));
+      return writeAndWait(process.stdout, Buffer.from(await listSegments(store, job)));
     }
     case 'readPieces':
-      for await (const bytes of readMany(watched(await storeOf(job.store, onProgress)), job.names))
-        await written(process.stdout, bytes);
+      for await (const bytes of readManyFiles(watched(await storeOf(job.store, onProgress)), job.names))
+        await writeAndWait(process.stdout, bytes);
   }
 }
 
-async function storeOf(store: ReachedStore, onProgress: () => void, keepFreeBytes = 0): Promise<Store> {
+async function storeOf(store: DestinationWithLogin, onProgress: () => void, keepFreeBytes = 0): Promise<BackupStorage> {
   if (store.kind === 'folder') return new FolderStore(store.path, keepFreeBytes);
   return new (await import('./s3-store.ts')).S3Store(store, { onProgress });
 }
 
 /** For example because its mount is missing. */
-async function isOnLogDisk({ kind, store, folder }: JobOf<'send' | 'sendPiece'>): Promise<boolean> {
+async function isOnLogDisk({ kind, store, folder }: BackupJobOf<'send' | 'sendPiece'>): Promise<boolean> {
   if (store.kind !== 'folder') return false;
   const device = await deviceOf(store.path);
   // Pieces come without end, so they must not fill the system's disk either.
@@ -168,8 +180,8 @@ async function isOnLogDisk({ kind, store, folder }: JobOf<'send' | 'sendPiece'>)
 }
 
 /** Otherwise the pieces would go below a mount that has gone, and seem to be safe. */
-async function refuseEmptied(path: string, { generationId }: Piece): Promise<void> {
-  await stat(join(path, pieceFolderOf(parseGenerationId(generationId).clusterId))).catch((cause: unknown) => {
+async function refuseEmptied(path: string, { generationId }: ArchivedSegment): Promise<void> {
+  await stat(join(path, segmentFolderOf(parseGenerationId(generationId).clusterId))).catch((cause: unknown) => {
     throw new Error(`the earlier archived segments are not in ${path}; check its mount`, { cause });
   });
 }
@@ -184,51 +196,51 @@ async function deviceOf(path: string): Promise<number> {
   return dev;
 }
 
-async function take(job: JobOf<'take'>, snapshot: Bytes, own: FolderStore): Promise<BackupNote> {
+async function take(job: BackupJobOf<'take'>, snapshot: ByteChunks, own: FolderStore): Promise<BackupMetadata> {
   const { about, nodeVersion, slot, recipients } = job;
   const { name, isEncrypted: _, generationId: __, ...origin } = about;
   const [ofSnapshot, ofWhole, ofFile] = [createHash('sha256'), createHash('sha256'), createHash('sha256')];
   let [snapshotBytes, fileBytes] = [0, 0];
-  const counted = (piece: Uint8Array) => {
-    ofWhole.update(piece);
-    return piece;
+  const counted = (segment: Uint8Array) => {
+    ofWhole.update(segment);
+    return segment;
   };
   async function* backup() {
     yield counted(Buffer.from(BACKUP_MAGIC));
-    for await (const piece of snapshot) {
-      ofSnapshot.update(piece);
-      snapshotBytes += piece.length;
-      yield counted(piece);
+    for await (const segment of snapshot) {
+      ofSnapshot.update(segment);
+      snapshotBytes += segment.length;
+      yield counted(segment);
     }
     const snapshotSha256 = ofSnapshot.digest('hex');
     yield counted(manifestBytes({ formatVersion: 1, ...origin, nodeVersion, slot, snapshotBytes, snapshotSha256 }));
-    yield Buffer.concat([ofWhole.digest(), Buffer.from(BACKUP_END)]);
+    yield Buffer.concat([ofWhole.digest(), Buffer.from(BACKUP_END_MAGIC)]);
   }
   async function* file() {
-    for await (const piece of recipients.length === 0 ? backup() : await encrypted(backup(), recipients)) {
-      ofFile.update(piece);
-      fileBytes += piece.length;
-      yield piece;
+    for await (const segment of recipients.length === 0 ? backup() : await encrypted(backup(), recipients)) {
+      ofFile.update(segment);
+      fileBytes += segment.length;
+      yield segment;
     }
   }
   await own.write(name, file());
   return { ...about, keyId: keyIdOf(recipients), snapshotBytes, fileBytes, fileSha256: ofFile.digest('hex') };
 }
 
-async function encrypted(bytes: AsyncIterable<Uint8Array>, recipients: readonly string[]): Promise<Bytes> {
+async function encrypted(bytes: AsyncIterable<Uint8Array>, recipients: readonly string[]): Promise<ByteChunks> {
   const encrypter = new (await import('age-encryption')).Encrypter();
   for (const recipient of recipients) encrypter.addRecipient(recipient);
   return encrypter.encrypt(ReadableStream.from(bytes));
 }
 
 /** Prunes only after the newest backup has arrived, and only what a node of this cluster has put there. */
-async function send({ folder, clusterId, notes, keep }: JobOf<'send'>, store: Store): Promise<void> {
+async function send({ folder, clusterId, notes, keep }: BackupJobOf<'send'>, store: BackupStorage): Promise<void> {
   const names = await store.names();
-  const noted = notedIn(names, clusterId);
+  const noted = backupsWithMetadata(names, clusterId);
   const there = noted.filter(({ isThere }) => isThere);
-  const unwanted = expiredOf([...there, ...notes], keep, Date.now());
+  const unwanted = expiredBackups([...there, ...notes], keep, Date.now());
   const missing = notes.filter(({ name }) => !unwanted.has(name) && !there.some((one) => one.name === name));
-  const sent: BackupNote[] = [];
+  const sent: BackupMetadata[] = [];
   for (const note of missing) {
     try {
       await putBackup(store, note, new FolderStore(folder).read(note.name));
@@ -239,10 +251,10 @@ async function send({ folder, clusterId, notes, keep }: JobOf<'send'>, store: St
     }
   }
   const backups = [...there, ...sent];
-  const expired = await exceptAtForks(store, { backups, expired: expiredOf(backups, keep, Date.now()) });
+  const expired = await withoutForkBackups(store, { backups, expired: expiredBackups(backups, keep, Date.now()) });
   const isGone = ({ name, isThere }: (typeof noted)[number]) => !isThere && !sent.some((one) => one.name === name);
   const unfinished = names.filter((name) => {
-    const backup = unfinishedOf(name);
+    const backup = parsePartialBackupName(name);
     return backup?.clusterId === clusterId && backup.name !== notes[0]?.name;
   });
   const old = noted.filter((one) => expired.has(one.name) || isGone(one)).map(({ name }) => name);
@@ -250,8 +262,8 @@ async function send({ folder, clusterId, notes, keep }: JobOf<'send'>, store: St
   // Another node may still be verifying the segments after the previous backup.
   const [oldest, previous] = [kept[0], kept.at(-2)];
   const reason =
-    (await prune(store, [...old, ...unfinished])) ??
-    (oldest ? await prunePieces(store, oldest) : null) ??
+    (await pruneBackups(store, [...old, ...unfinished])) ??
+    (oldest ? await pruneSegments(store, oldest) : null) ??
     (oldest && previous ? await pruneReceipts(store, { oldest, previous }) : null);
-  if (reason !== null) await written(process.stdout, Buffer.from(reason));
+  if (reason !== null) await writeAndWait(process.stdout, Buffer.from(reason));
 }

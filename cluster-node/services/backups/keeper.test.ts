@@ -1,10 +1,15 @@
 /** Real keepers in virtual time, with hosts, links, disks and a store that fail. */
 import { expect, it } from 'vitest';
 import { Random } from '../../shared/basics/random.ts';
-import { type BackupNote, backupName, backupTroubleIn, type Keep } from '../../shared/contract/services/backups.ts';
-import { BackupKeeper, type KeeperPort } from './keeper.ts';
-import type { Policy } from './needs.ts';
-import { expiredOf } from './retention.ts';
+import {
+  type BackupMetadata,
+  backupName,
+  backupProblemIn,
+  type Retention,
+} from '../../shared/contract/services/backups.ts';
+import { BackupScheduler, type BackupSchedulerPort } from './keeper.ts';
+import type { BackupPolicy } from './needs.ts';
+import { expiredBackups } from './retention.ts';
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 /** A Monday. */
@@ -13,8 +18,8 @@ const SIZE = 100;
 const VOTERS = [1, 2, 3];
 
 class Host {
-  keeper: BackupKeeper | null = null;
-  files: BackupNote[] = [];
+  keeper: BackupScheduler | null = null;
+  files: BackupMetadata[] = [];
   isCutOff = false;
   roomBytes = 1e9;
   revision = 1;
@@ -25,13 +30,13 @@ class Site {
   leader = 1;
   isStoreUp = true;
   isMounted = true;
-  store: BackupNote[] = [];
-  readonly taken: BackupNote[] = [];
+  store: BackupMetadata[] = [];
+  readonly taken: BackupMetadata[] = [];
   readonly hosts = VOTERS.map(() => new Host());
-  readonly policy: { -readonly [Name in keyof Policy]: Policy[Name] };
+  readonly policy: { -readonly [Name in keyof BackupPolicy]: BackupPolicy[Name] };
   asked = 0;
 
-  constructor(everyMs: number, keep?: Keep) {
+  constructor(everyMs: number, keep?: Retention) {
     this.policy = { everyMs, revision: 1, store: { kind: 'folder', path: '/mnt' }, ...(keep && { keep }) };
   }
 
@@ -41,7 +46,7 @@ class Site {
 
   async start(...slots: number[]): Promise<this> {
     for (const slot of slots) {
-      const keeper = new BackupKeeper(this.#portOf(slot), this.policy.everyMs);
+      const keeper = new BackupScheduler(this.#portOf(slot), this.policy.everyMs);
       await keeper.open();
       this.host(slot).keeper = keeper;
     }
@@ -57,14 +62,14 @@ class Site {
   }
 
   get trouble() {
-    return backupTroubleIn(this.hosts.flatMap(({ keeper, isCutOff }) => (!isCutOff && keeper?.report()) || []));
+    return backupProblemIn(this.hosts.flatMap(({ keeper, isCutOff }) => (!isCutOff && keeper?.report()) || []));
   }
 
-  holders({ name }: BackupNote): number[] {
+  holders({ name }: BackupMetadata): number[] {
     return VOTERS.filter((slot) => this.host(slot).files.some((one) => one.name === name));
   }
 
-  #portOf(slot: number): KeeperPort {
+  #portOf(slot: number): BackupSchedulerPort {
     const host = this.host(slot);
     const reached = () =>
       VOTERS.map((one) => this.host(one)).filter(
@@ -95,7 +100,7 @@ class Site {
       send: async (notes, { keep = { hours: 24, days: 7, weeks: 4 } }) => {
         if (!this.isStoreUp) throw new Error('the store is down');
         const all = [...new Set([...this.store, ...notes])];
-        const expired = expiredOf(all, keep, this.nowUnixMs);
+        const expired = expiredBackups(all, keep, this.nowUnixMs);
         this.store = all.filter(({ name }) => !expired.has(name));
         return { isOnOwnDisk: !this.isMounted };
       },
@@ -106,7 +111,7 @@ class Site {
 }
 
 /** Such as "03 14:30" for the third of the month. */
-const timesOf = (notes: readonly BackupNote[]) =>
+const timesOf = (notes: readonly BackupMetadata[]) =>
   [...new Set(notes.map(({ createdAtUnixMs }) => new Date(createdAtUnixMs).toISOString().slice(8, 16)))]
     .map((time) => time.replace('T', ' '))
     .sort();
@@ -145,7 +150,7 @@ it.for([
   let kept: { name: string; createdAtUnixMs: number }[] = [];
   for (let now = START; now < START + 50 * DAY; now += HOUR) {
     kept.push({ name: String(now), createdAtUnixMs: now });
-    const expired = expiredOf(kept, keep, now);
+    const expired = expiredBackups(kept, keep, now);
     kept = kept.filter(({ name }) => !expired.has(name));
     expect(kept[0]?.createdAtUnixMs).toBeLessThanOrEqual(Math.max(START, now - spanMs));
   }
@@ -156,8 +161,8 @@ it('is not misled by a long pause or a backup from the future', () => {
   const keep = { hours: 2, days: 2, weeks: 0 };
   const backups = [0, 1, 24, 25, 26, 27, 28, 29].map((hours) => at(hours * HOUR));
   const expired = new Set([26, 25, 1].map((hours) => String(hours * HOUR)));
-  expect(expiredOf(backups, keep, START + 400 * DAY)).toEqual(expired);
-  expect(expiredOf([...backups, at(900 * DAY)], keep, START + 2 * DAY)).toEqual(expired);
+  expect(expiredBackups(backups, keep, START + 400 * DAY)).toEqual(expired);
+  expect(expiredBackups([...backups, at(900 * DAY)], keep, START + 2 * DAY)).toEqual(expired);
 });
 
 it('takes one more backup if the log asks for it, also in a new cluster', async () => {
@@ -185,7 +190,7 @@ it('makes room from the oldest on, but never with the last good one', async () =
   expect(site.trouble).toMatchObject({ condition: 'backupFailed', text: expect.stringContaining('its disk needs') });
   site.host(1).roomBytes = site.host(3).roomBytes = 3 * SIZE;
   await site.pass(25 * MINUTE);
-  expect([site.trouble, site.holders(site.taken.at(-1) as BackupNote)]).toEqual([null, [1, 3]]);
+  expect([site.trouble, site.holders(site.taken.at(-1) as BackupMetadata)]).toEqual([null, [1, 3]]);
 });
 
 it('calls a backup overdue without a quorum, and takes one when it is back', async () => {
@@ -266,12 +271,12 @@ it.each([1, 2, 3])('a day with flapping links, restarts and a failing store, see
 
 it('tells all nodes that a backup has stayed on its host, until one has left it', async () => {
   const site = await new Site(HOUR).start(...VOTERS);
-  const told = () => site.hosts.map(({ keeper }) => keeper?.report().ownDiskOf);
+  const reported = () => site.hosts.map(({ keeper }) => keeper?.report().ownDiskOf);
   site.isMounted = false;
   await site.pass(HOUR / 2);
-  expect(told()).toEqual([2, 2, 2]);
+  expect(reported()).toEqual([2, 2, 2]);
   site.isMounted = true;
   await site.host(3).keeper?.takeNow();
   await site.pass(MINUTE);
-  expect(told()).toEqual([undefined, undefined, undefined]);
+  expect(reported()).toEqual([undefined, undefined, undefined]);
 });

@@ -4,54 +4,54 @@
  * So a node that is down or fails only delays a backup, and a partition may give one too many.
  */
 import {
-  type BackupNote,
+  type BackupMetadata,
   type BackupReport,
-  type BackupTrouble,
-  DEFAULT_KEEP,
+  type BackupProblem,
+  DEFAULT_RETENTION,
 } from '../../shared/contract/services/backups.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
-import { formatBytes, formatDuration, roughly } from '../../shared/contract/common/wording.ts';
+import { formatBytes, formatDuration, roundDuration } from '../../shared/contract/common/wording.ts';
 import {
-  type Holding,
-  holds,
-  isSuitable,
-  type Need,
-  needsOf,
+  type BackupInventory,
+  hasBackup,
+  matchesBackupPolicy,
+  type DueBackupTask,
+  dueBackupTasks,
   nextDueUnixMs,
-  type Policy,
-  type Survey,
-  type Task,
-  tasks,
+  type BackupPolicy,
+  type BackupSurvey,
+  type BackupTask,
+  backupTasks,
 } from './needs.ts';
-import { expiredOf, newestFirst } from './retention.ts';
+import { expiredBackups, backupsNewestFirst } from './retention.ts';
 
 /** Everything outside the keeper. Calls reject with a reason for the operator. */
-export interface KeeperPort {
+export interface BackupSchedulerPort {
   readonly self: { readonly memberSlot: number; readonly name: string };
   nowUnixMs(): number;
   /** Monotonic. */
   nowMs(): number;
   /** Throws while the settings cannot be read. */
-  policy(): Policy;
+  policy(): BackupPolicy;
   standing(): { readonly leads: boolean; readonly hasQuorum: boolean; readonly voters: readonly number[] };
   /** The other voters that answer. It tells them the time of the newest backup that this node knows. */
-  askOthers(lastAtUnixMs: number | null): Promise<Holding[]>;
-  held(): Promise<BackupNote[]>;
+  askOthers(lastAtUnixMs: number | null): Promise<BackupInventory[]>;
+  held(): Promise<BackupMetadata[]>;
   /** `spareBytes`: free beyond what the log needs; may be negative. `stateBytes`: about the size of a new backup. */
   room(): Promise<{ readonly spareBytes: number; readonly stateBytes: number }>;
-  take(policy: Policy): Promise<BackupNote>;
-  copy(backup: BackupNote, fromMember: number): Promise<void>;
-  send(backups: readonly BackupNote[], policy: Policy): Promise<{ readonly isOnOwnDisk: boolean }>;
-  remove(backup: BackupNote, why: 'expired' | 'room'): Promise<void>;
+  take(policy: BackupPolicy): Promise<BackupMetadata>;
+  copy(backup: BackupMetadata, fromMember: number): Promise<void>;
+  send(backups: readonly BackupMetadata[], policy: BackupPolicy): Promise<{ readonly isOnOwnDisk: boolean }>;
+  remove(backup: BackupMetadata, why: 'expired' | 'room'): Promise<void>;
   onFailure(text: string): void;
 }
 
 /** A new cluster has nothing to lose yet, and many live for minutes only. */
 const FIRST_AFTER_MS = 900_000;
-const LOOKS_AT_REST = 10;
+const POLLS_AT_REST = 10;
 const NEXT_STEP = 'Fix the cause. The nodes retry automatically. To retry immediately, test the backups.';
 
-const failedTo: Readonly<Record<Task, string>> = {
+const failedTo: Readonly<Record<BackupTask, string>> = {
   take: 'could not take a backup',
   send: 'could not send the last backup to the destination',
   copy: 'could not keep a second copy of the last backup',
@@ -60,64 +60,64 @@ const failedTo: Readonly<Record<Task, string>> = {
 
 const clamp = (value: number, least: number, most: number) => Math.min(most, Math.max(least, value));
 
-export class BackupKeeper {
-  readonly #port: KeeperPort;
+export class BackupScheduler {
+  readonly #port: BackupSchedulerPort;
   readonly #everyMs: number;
-  readonly #lookMs: number;
+  readonly #pollMs: number;
   readonly #startedAtMs: number;
   /** Since when this node has seen each need. */
-  readonly #neededSinceMs = new Map<Task, number>();
-  readonly #failures = new Map<Task, { readonly text: string; readonly retryAtMs: number }>();
+  readonly #neededSinceMs = new Map<BackupTask, number>();
+  readonly #failures = new Map<BackupTask, { readonly text: string; readonly retryAtMs: number }>();
   /** Needs at which every node in line has failed. */
-  readonly #troubles = new Map<Task, string>();
-  #backups: BackupNote[] = [];
+  readonly #troubles = new Map<BackupTask, string>();
+  #backups: BackupMetadata[] = [];
   /** The backups of all nodes, at the last survey. */
-  #ofAll: BackupNote[] = [];
+  #ofAll: BackupMetadata[] = [];
   #sent = { revision: 0, unixMs: 0 };
   #ownDiskOf: number | undefined;
-  #doing: Task | null = null;
+  #doing: BackupTask | null = null;
   #lastAtUnixMs: number | null = null;
-  #looked = { lookedAtUnixMs: 0, isSettled: false };
-  #lookAtMs: number;
+  #checked = { lookedAtUnixMs: 0, isSettled: false };
+  #pollAtMs: number;
   #attempts = 0;
   #work: Promise<unknown> | null = null;
 
-  constructor(port: KeeperPort, everyMs: number) {
+  constructor(port: BackupSchedulerPort, everyMs: number) {
     this.#port = port;
     this.#everyMs = everyMs;
-    this.#lookMs = clamp(everyMs / 30, 2000, 20_000);
+    this.#pollMs = clamp(everyMs / 30, 2000, 20_000);
     this.#startedAtMs = port.nowMs();
-    this.#lookAtMs = this.#startedAtMs + Math.min(everyMs, FIRST_AFTER_MS);
+    this.#pollAtMs = this.#startedAtMs + Math.min(everyMs, FIRST_AFTER_MS);
   }
 
   async open(): Promise<void> {
     this.#backups = await this.#port.held();
-    this.#lastAtUnixMs = newestFirst(this.#backups, this.#port.nowUnixMs())[0]?.createdAtUnixMs ?? null;
-    if (this.#backups.length > 0) this.#lookAtMs = this.#startedAtMs + this.#lookMs;
+    this.#lastAtUnixMs = backupsNewestFirst(this.#backups, this.#port.nowUnixMs())[0]?.createdAtUnixMs ?? null;
+    if (this.#backups.length > 0) this.#pollAtMs = this.#startedAtMs + this.#pollMs;
   }
 
   /** Call this every second. Never rejects. */
   async tick(): Promise<void> {
-    if (this.#work !== null || this.#port.nowMs() < this.#lookAtMs) return;
-    this.#lookAtMs = Number.POSITIVE_INFINITY;
-    const restMs = await this.#alone(() => this.#look()).catch((error: Error) => {
+    if (this.#work !== null || this.#port.nowMs() < this.#pollAtMs) return;
+    this.#pollAtMs = Number.POSITIVE_INFINITY;
+    const restMs = await this.#alone(() => this.#poll()).catch((error: Error) => {
       const text = `${this.#port.self.name} cannot manage backups: ${error.message}.`;
       if (this.#troubles.get('take') !== text) this.#port.onFailure(text);
       this.#troubles.set('take', text);
-      this.#looked = { lookedAtUnixMs: this.#port.nowUnixMs(), isSettled: false };
-      return this.#lookMs;
+      this.#checked = { lookedAtUnixMs: this.#port.nowUnixMs(), isSettled: false };
+      return this.#pollMs;
     });
-    this.#lookAtMs = Math.min(this.#lookAtMs, this.#port.nowMs() + restMs);
+    this.#pollAtMs = Math.min(this.#pollAtMs, this.#port.nowMs() + restMs);
   }
 
   /** Looks at the next tick, for example because the settings have changed or the disk is full. */
   hurry(): void {
-    if (this.#lastAtUnixMs !== null) this.#lookAtMs = 0;
+    if (this.#lastAtUnixMs !== null) this.#pollAtMs = 0;
   }
 
   /** Like `hurry`, but also before a new cluster's first backup. */
   wake(): void {
-    this.#lookAtMs = 0;
+    this.#pollAtMs = 0;
   }
 
   /** The time of the newest backup that is known to be in the store, by these duties. 0: there is none. */
@@ -126,16 +126,16 @@ export class BackupKeeper {
   }
 
   /** The note of that backup, if a node that answers has it. */
-  sentNote(revision: number): BackupNote | undefined {
+  sentNote(revision: number): BackupMetadata | undefined {
     const sentUnixMs = this.sentUnixMs(revision);
     return [...this.#backups, ...this.#ofAll].find(({ createdAtUnixMs }) => createdAtUnixMs === sentUnixMs);
   }
 
   /** Answers another member, which knows of a backup from that time. */
-  answer(lastAtUnixMs: number | null): Holding {
-    const isResting = this.#lookAtMs > this.#port.nowMs() + this.#lookMs;
+  answer(lastAtUnixMs: number | null): BackupInventory {
+    const isResting = this.#pollAtMs > this.#port.nowMs() + this.#pollMs;
     const isNews = lastAtUnixMs === null ? this.#lastAtUnixMs === null : lastAtUnixMs > (this.#lastAtUnixMs ?? 0);
-    if (isNews && isResting && (lastAtUnixMs !== null || this.#work === null)) this.#lookAtMs = 0;
+    if (isNews && isResting && (lastAtUnixMs !== null || this.#work === null)) this.#pollAtMs = 0;
     return this.#holding();
   }
 
@@ -143,7 +143,7 @@ export class BackupKeeper {
     const [text] = this.#troubles.values();
     const failed = text === undefined ? null : ({ condition: 'backupFailed', text, nextStep: NEXT_STEP } as const);
     return {
-      ...this.#looked,
+      ...this.#checked,
       ownDiskOf: this.#ownDiskOf,
       lastAtUnixMs: this.#lastAtUnixMs,
       trouble: failed ?? this.#overdue(),
@@ -156,12 +156,12 @@ export class BackupKeeper {
   }
 
   /** Takes a backup now, due or not, and sends it to the store. Rejects with the reason. */
-  async takeNow(): Promise<BackupNote> {
+  async takeNow(): Promise<BackupMetadata> {
     while (this.#work !== null) await this.#work.catch(() => undefined);
     return this.#alone(async () => {
       const policy = this.#port.policy();
       this.#backups = await this.#port.held();
-      this.#lookAtMs = 0;
+      this.#pollAtMs = 0;
       const note = await this.#attempt('take', () => this.#take(policy));
       if (policy.store !== undefined) await this.#attempt('send', () => this.#send(policy));
       return note;
@@ -175,30 +175,30 @@ export class BackupKeeper {
   }
 
   /** Returns the time until the next look. */
-  async #look(): Promise<number> {
+  async #poll(): Promise<number> {
     const port = this.#port;
     this.#backups = await port.held();
     await this.#makeRoom(0);
     const policy = port.policy();
     let survey = await this.#survey(policy);
-    if (survey.holdings.some(({ revision }) => revision > policy.revision)) return this.#lookMs;
-    for (const task of tasks) {
-      const need = needsOf(survey, policy)[task];
-      if (need === undefined || !this.#isMyTurn(task, need, survey)) continue;
+    if (survey.holdings.some(({ revision }) => revision > policy.revision)) return this.#pollMs;
+    for (const task of backupTasks) {
+      const need = dueBackupTasks(survey, policy)[task];
+      if (need === undefined || !this.#isDueHere(task, need, survey)) continue;
       await this.#attempt(task, () => this.#do(task, { need, survey, policy })).catch(() => undefined);
       survey = await this.#survey(policy);
     }
     // A minority may have missed that more is to be kept.
     const hasMajority = isMajority(survey.holdings.length, survey.voters);
     const all = hasMajority ? survey.holdings.flatMap(({ backups }) => backups) : [];
-    const expired = expiredOf(all, policy.keep ?? DEFAULT_KEEP, survey.nowUnixMs);
+    const expired = expiredBackups(all, policy.keep ?? DEFAULT_RETENTION, survey.nowUnixMs);
     for (const backup of this.#backups.filter(({ name }) => expired.has(name))) await this.#remove(backup, 'expired');
-    if (this.#neededSinceMs.size > 0) return this.#lookMs;
+    if (this.#neededSinceMs.size > 0) return this.#pollMs;
     const nowUnixMs = port.nowUnixMs();
-    return Math.min(LOOKS_AT_REST * this.#lookMs, nextDueUnixMs(survey.nowUnixMs, this.#everyMs) - nowUnixMs);
+    return Math.min(POLLS_AT_REST * this.#pollMs, nextDueUnixMs(survey.nowUnixMs, this.#everyMs) - nowUnixMs);
   }
 
-  async #survey(policy: Policy): Promise<Survey> {
+  async #survey(policy: BackupPolicy): Promise<BackupSurvey> {
     const port = this.#port;
     const holdings = [...(await port.askOthers(this.#lastAtUnixMs)), this.#holding()];
     const { voters, hasQuorum } = port.standing();
@@ -207,17 +207,17 @@ export class BackupKeeper {
     const known = [...this.#ofAll, { name: '', createdAtUnixMs: this.#lastAtUnixMs ?? 0 }];
     // A backup still exists while its hosts are away.
     const counted = holdings.length < voters.length ? known : known.slice(0, -1);
-    this.#lastAtUnixMs = newestFirst(counted, survey.nowUnixMs)[0]?.createdAtUnixMs || null;
+    this.#lastAtUnixMs = backupsNewestFirst(counted, survey.nowUnixMs)[0]?.createdAtUnixMs || null;
     // Remembered, so that nobody sends it again while its sender is away.
     const sent = holdings.filter(({ revision }) => revision === policy.revision).map(({ sentUnixMs }) => sentUnixMs);
     this.#sent = { revision: policy.revision, unixMs: Math.max(0, ...sent) };
     this.#ownDiskOf = holdings.find(
       (one) => one.revision === policy.revision && one.sentUnixMs === this.#sent.unixMs && one.ownDiskOf !== undefined,
     )?.ownDiskOf;
-    const needs = needsOf(survey, policy);
+    const needs = dueBackupTasks(survey, policy);
     const isSettled = !(needs.take ?? needs.send ?? needs.copy);
-    if (hasQuorum) this.#looked = { lookedAtUnixMs: survey.nowUnixMs, isSettled };
-    for (const task of tasks) {
+    if (hasQuorum) this.#checked = { lookedAtUnixMs: survey.nowUnixMs, isSettled };
+    for (const task of backupTasks) {
       const by = needs[task]?.by;
       if (by === undefined) {
         this.#neededSinceMs.delete(task);
@@ -233,7 +233,7 @@ export class BackupKeeper {
     return survey;
   }
 
-  #isMyTurn(task: Task, { by }: Need, { holdings }: Survey): boolean {
+  #isDueHere(task: BackupTask, { by }: DueBackupTask, { holdings }: BackupSurvey): boolean {
     const { self } = this.#port;
     const { hasQuorum, voters } = this.#port.standing();
     const nowMs = this.#port.nowMs();
@@ -243,12 +243,12 @@ export class BackupKeeper {
     if (task === 'take' && !hasQuorum) this.#neededSinceMs.set(task, nowMs);
     if ((task === 'take' && !hasQuorum) || holdings.some(({ doing }) => doing === task)) return false;
     const ahead = by.slice(0, place).filter(({ failures }) => !(task in failures)).length;
-    const waitMs = (2 * ahead + (place > ahead ? 1 : 0)) * this.#lookMs;
-    const turnAtMs = (this.#neededSinceMs.get(task) ?? nowMs) + waitMs;
-    return nowMs >= Math.max(turnAtMs, this.#failures.get(task)?.retryAtMs ?? 0);
+    const waitMs = (2 * ahead + (place > ahead ? 1 : 0)) * this.#pollMs;
+    const dueAtMs = (this.#neededSinceMs.get(task) ?? nowMs) + waitMs;
+    return nowMs >= Math.max(dueAtMs, this.#failures.get(task)?.retryAtMs ?? 0);
   }
 
-  async #attempt<T>(task: Task, work: () => Promise<T>): Promise<T> {
+  async #attempt<T>(task: BackupTask, work: () => Promise<T>): Promise<T> {
     const port = this.#port;
     this.#doing = task;
     try {
@@ -267,20 +267,23 @@ export class BackupKeeper {
     }
   }
 
-  async #do(task: Task, { need, survey, policy }: { need: Need; survey: Survey; policy: Policy }): Promise<unknown> {
+  async #do(
+    task: BackupTask,
+    { need, survey, policy }: { need: DueBackupTask; survey: BackupSurvey; policy: BackupPolicy },
+  ): Promise<unknown> {
     if (task === 'take') return this.#take(policy);
     if (task === 'send') return this.#send(policy);
-    const lacking = need.backups.filter((one) => !holds(this.#holding(), one));
+    const lacking = need.backups.filter((one) => !hasBackup(this.#holding(), one));
     // In turn, so that a damaged one does not hold up the others.
     const backup = lacking[this.#attempts++ % lacking.length];
-    const from = backup && survey.holdings.find((one) => holds(one, backup));
+    const from = backup && survey.holdings.find((one) => hasBackup(one, backup));
     if (backup === undefined || from === undefined) return null;
     await this.#needRoom(backup.fileBytes, { mayDelete: task === 'copy' });
     await this.#port.copy(backup, from.memberSlot);
     return this.#backups.push(backup);
   }
 
-  async #take(policy: Policy): Promise<BackupNote> {
+  async #take(policy: BackupPolicy): Promise<BackupMetadata> {
     await this.#needRoom((await this.#port.room()).stateBytes, { mayDelete: true });
     const note = await this.#port.take(policy);
     this.#backups.push(note);
@@ -288,8 +291,10 @@ export class BackupKeeper {
     return note;
   }
 
-  async #send(policy: Policy): Promise<void> {
-    const backups = newestFirst(this.#backups, this.#port.nowUnixMs()).filter((one) => isSuitable(one, policy));
+  async #send(policy: BackupPolicy): Promise<void> {
+    const backups = backupsNewestFirst(this.#backups, this.#port.nowUnixMs()).filter((one) =>
+      matchesBackupPolicy(one, policy),
+    );
     const { isOnOwnDisk } = await this.#port.send(backups, policy);
     this.#ownDiskOf = isOnOwnDisk ? this.#port.self.memberSlot : undefined;
     this.#sent = { revision: policy.revision, unixMs: backups[0]?.createdAtUnixMs ?? 0 };
@@ -315,16 +320,16 @@ export class BackupKeeper {
   }
 
   /** All here but the last good one, newest first. */
-  #older(): BackupNote[] {
-    return newestFirst(this.#backups, this.#port.nowUnixMs()).slice(1);
+  #older(): BackupMetadata[] {
+    return backupsNewestFirst(this.#backups, this.#port.nowUnixMs()).slice(1);
   }
 
-  async #remove(backup: BackupNote, why: 'expired' | 'room'): Promise<void> {
+  async #remove(backup: BackupMetadata, why: 'expired' | 'room'): Promise<void> {
     this.#backups = this.#backups.filter((one) => one !== backup);
     await this.#port.remove(backup, why);
   }
 
-  #holding(): Holding {
+  #holding(): BackupInventory {
     const { revision } = this.#port.policy();
     return {
       memberSlot: this.#port.self.memberSlot,
@@ -338,14 +343,15 @@ export class BackupKeeper {
     };
   }
 
-  #overdue(): BackupTrouble | null {
+  #overdue(): BackupProblem | null {
     const [everyMs, last] = [this.#everyMs, this.#lastAtUnixMs];
     const graceMs = clamp(everyMs / 4, 120_000, 3_600_000);
     const upMs = this.#port.nowMs() - this.#startedAtMs;
     const ageMs = last === null ? upMs : this.#port.nowUnixMs() - last;
     // A node that was down gets time to catch up.
     if (ageMs <= everyMs + graceMs || upMs <= Math.min(graceMs, FIRST_AFTER_MS)) return null;
-    const since = last === null ? 'There is no backup' : `The last backup is ${formatDuration(roughly(ageMs))} old`;
+    const since =
+      last === null ? 'There is no backup' : `The last backup is ${formatDuration(roundDuration(ageMs))} old`;
     return {
       condition: 'backupOverdue',
       text: `${since}, and a backup is due every ${formatDuration(everyMs)}.`,

@@ -1,26 +1,26 @@
 /** What a cluster's backups need now, and which nodes can do it. Pure: each node computes it from what all of them hold. */
 import * as z from 'zod';
 import {
-  type BackupNote,
+  type BackupMetadata,
   type BackupSettings,
-  backupNoteSchema,
-  DEFAULT_KEEP,
+  backupMetadataSchema,
+  DEFAULT_RETENTION,
 } from '../../shared/contract/services/backups.ts';
 import { followersFirst } from './peer-states.ts';
 import { keyIdOf } from './receipts.ts';
-import { expiredOf, newestFirst } from './retention.ts';
+import { expiredBackups, backupsNewestFirst } from './retention.ts';
 
 /** `copy`: the newest backup to a second host. `send`: to the store. `spread`: an older one that has lost a host. */
-export const tasks = ['take', 'send', 'copy', 'spread'] as const;
-export type Task = (typeof tasks)[number];
+export const backupTasks = ['take', 'send', 'copy', 'spread'] as const;
+export type BackupTask = (typeof backupTasks)[number];
 
 /** What a member tells the others. */
-export const holdingSchema = z.object({
+export const backupInventorySchema = z.object({
   memberSlot: z.number().int(),
   leads: z.boolean(),
   /** Revision of the duties that it follows. */
   revision: z.number(),
-  backups: z.array(backupNoteSchema),
+  backups: z.array(backupMetadataSchema),
   /** The time of the newest backup that it knows to be in the store of that revision. */
   sentUnixMs: z.number(),
   /** The member that has sent it, if the folder was on its host's own disk. */
@@ -29,9 +29,9 @@ export const holdingSchema = z.object({
   /** Why its last attempt has failed, by task. */
   failures: z.record(z.string(), z.string()),
 });
-export type Holding = z.infer<typeof holdingSchema>;
+export type BackupInventory = z.infer<typeof backupInventorySchema>;
 
-export interface Policy extends BackupSettings {
+export interface BackupPolicy extends BackupSettings {
   readonly everyMs: number;
   readonly revision: number;
   readonly generationId?: string;
@@ -39,23 +39,23 @@ export interface Policy extends BackupSettings {
   readonly wantedAfterUnixMs?: number | null;
 }
 
-export interface Need {
+export interface DueBackupTask {
   /** In the order in which they try. */
-  readonly by: readonly Holding[];
+  readonly by: readonly BackupInventory[];
   /** What may be copied. */
-  readonly backups: readonly BackupNote[];
+  readonly backups: readonly BackupMetadata[];
 }
 
-export interface Survey {
+export interface BackupSurvey {
   /** One for each voter that answers. */
-  readonly holdings: readonly Holding[];
+  readonly holdings: readonly BackupInventory[];
   readonly voters: number;
   readonly nowUnixMs: number;
 }
 
 const COPIES = 2;
 
-export function holds({ backups }: Holding, { name }: BackupNote): boolean {
+export function hasBackup({ backups }: BackupInventory, { name }: BackupMetadata): boolean {
   return backups.some((one) => one.name === name);
 }
 
@@ -68,18 +68,21 @@ export function nextDueUnixMs(lastUnixMs: number, everyMs: number): number {
  * A backup no longer counts once the keys or the generation have changed. Notes of earlier releases may name neither; at the
  * destination, the verifier has those replaced.
  */
-export function isSuitable(note: BackupNote, { recipients, generationId }: Policy): boolean {
+export function matchesBackupPolicy(note: BackupMetadata, { recipients, generationId }: BackupPolicy): boolean {
   const hasKeys =
     note.keyId === undefined ? note.isEncrypted || recipients === undefined : note.keyId === keyIdOf(recipients);
   return hasKeys && (note.generationId ?? generationId) === generationId;
 }
 
-export function needsOf({ holdings, voters, nowUnixMs }: Survey, policy: Policy): Partial<Record<Task, Need>> {
-  const all = newestFirst(
+export function dueBackupTasks(
+  { holdings, voters, nowUnixMs }: BackupSurvey,
+  policy: BackupPolicy,
+): Partial<Record<BackupTask, DueBackupTask>> {
+  const all = backupsNewestFirst(
     holdings.flatMap(({ backups }) => backups),
     nowUnixMs,
   );
-  const newest = all.find((one) => isSuitable(one, policy));
+  const newest = all.find((one) => matchesBackupPolicy(one, policy));
   // A node with earlier settings might not encrypt, or send to a store that was given up.
   const latest = Math.max(...holdings.map(({ revision }) => revision));
   const able = holdings.filter(({ revision }) => revision === latest).sort(followersFirst);
@@ -89,20 +92,20 @@ export function needsOf({ holdings, voters, nowUnixMs }: Survey, policy: Policy)
     newest.createdAtUnixMs <= (policy.wantedAfterUnixMs ?? 0);
   const take = isDue && { take: { by: able, backups: [] } };
   if (newest === undefined) return { ...take };
-  const isAlone = (backup: BackupNote) =>
-    holdings.filter((one) => holds(one, backup)).length < Math.min(COPIES, holdings.length);
-  const lacking = (backups: BackupNote[]): Need => ({
-    by: able.filter((one) => backups.some((backup) => !holds(one, backup))),
+  const isAlone = (backup: BackupMetadata) =>
+    holdings.filter((one) => hasBackup(one, backup)).length < Math.min(COPIES, holdings.length);
+  const lacking = (backups: BackupMetadata[]): DueBackupTask => ({
+    by: able.filter((one) => backups.some((backup) => !hasBackup(one, backup))),
     backups,
   });
-  const expired = expiredOf(all, policy.keep ?? DEFAULT_KEEP, nowUnixMs);
+  const expired = expiredBackups(all, policy.keep ?? DEFAULT_RETENTION, nowUnixMs);
   // A member that is only away for a while still has its copies.
   const lone = holdings.length < voters ? [] : all.filter((one) => !expired.has(one.name) && isAlone(one));
   const older = lone.filter((one) => one !== newest);
   const isSent = policy.store === undefined || able.some(({ sentUnixMs }) => sentUnixMs >= newest.createdAtUnixMs);
   return {
     ...take,
-    ...(!isSent && { send: { by: able.filter((one) => holds(one, newest)), backups: [] } }),
+    ...(!isSent && { send: { by: able.filter((one) => hasBackup(one, newest)), backups: [] } }),
     ...(isAlone(newest) && { copy: lacking([newest]) }),
     ...(older.length > 0 && { spread: lacking(older) }),
   };

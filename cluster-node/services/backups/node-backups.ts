@@ -3,53 +3,53 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
 import type { SnapshotSource } from '../../server/api/port.ts';
-import type { DutiesWatch } from '../../server/birth/duties-watch.ts';
-import type { TlsTexts } from '../../server/net/current-tls.ts';
+import type { DutiesMonitor } from '../../server/birth/duties-watch.ts';
+import type { TlsPems } from '../../server/net/current-tls.ts';
 import { peerNodeIds } from '../../server/peer/identity.ts';
 import { VERSION } from '../../shared/basics/version.ts';
 import type { AdminParams, AdminResult } from '../../shared/contract/calls/admin.ts';
 import { generationIdOf } from '../../shared/contract/cluster/generation.ts';
 import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
 import {
-  archivedSchema,
-  lackOf,
-  type ReachedStore,
-  reachedStoreOf,
+  archiveExtentSchema,
+  missingSettingOf,
+  type DestinationWithLogin,
+  destinationWithLogin,
 } from '../../shared/contract/services/backup-jobs.ts';
 import {
-  type BackupNote,
+  type BackupMetadata,
   type BackupReport,
-  type BackupStore,
+  type BackupDestination,
   backupName,
-  backupNoteSchema,
-  DEFAULT_KEEP,
-  handlingOf,
+  backupMetadataSchema,
+  DEFAULT_RETENTION,
+  backupHandlingOf,
   locationOf,
 } from '../../shared/contract/services/backups.ts';
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import { beginsHistory } from '../../shared/contract/services/histories.ts';
-import type { ShipperState } from '../../shared/contract/services/shipping.ts';
+import type { ArchiverState } from '../../shared/contract/services/shipping.ts';
 import type { VerifierState } from '../../shared/contract/services/verification.ts';
 import {
   failingOnReadErrors,
-  type HistoryPort,
-  placeBackups,
-  pointOfBackup,
-  type Search,
+  type ArchiveHistoryPort,
+  assignBackupHistories,
+  logPointOfBackup,
+  type ArchiveSearch,
   withKnownPoints,
 } from './archive-history.ts';
-import { answer, holdingOf } from './exchange.ts';
-import { BackupKeeper, type KeeperPort } from './keeper.ts';
-import type { Policy } from './needs.ts';
-import { type LogSource, prepareTail, shipperOf } from './node-shipping.ts';
-import { NodeVerification } from './node-verification.ts';
-import { OwnBackups } from './own-backups.ts';
-import { PRUNE_PIECES_MS } from './piece-jobs.ts';
-import { MOST_JOB_MS, runJob } from './run-job.ts';
-import { sendToStore } from './sender.ts';
-import type { LogShipper } from './shipper.ts';
-import { removeBackup, writeNote } from './store.ts';
-import { sayFork } from './verification-problems.ts';
+import { serveBackupRequest, fetchBackupInventory } from './exchange.ts';
+import { BackupScheduler, type BackupSchedulerPort } from './keeper.ts';
+import type { BackupPolicy } from './needs.ts';
+import { type LogSource, prepareFinalSegment, createArchiver } from './node-shipping.ts';
+import { NodeBackupVerification } from './node-verification.ts';
+import { LocalBackups } from './own-backups.ts';
+import { PRUNE_SEGMENTS_MS } from './piece-jobs.ts';
+import { MAX_JOB_MS, runJob } from './run-job.ts';
+import { sendToDestination } from './sender.ts';
+import type { LogArchiver } from './shipper.ts';
+import { removeBackup, writeBackupMetadata } from './store.ts';
+import { describeFork } from './verification-problems.ts';
 
 export interface NodeBackupsParts {
   readonly loaded: {
@@ -57,19 +57,19 @@ export interface NodeBackupsParts {
     readonly self: MemberAddress;
     readonly dataDir: string;
     readonly dutiesPath: string;
-    readonly peerTls: TlsTexts;
+    readonly peerTls: TlsPems;
   };
   readonly everyMs: number;
-  readonly duties: Pick<DutiesWatch, 'follow' | 'loaded' | 'areUnknown'>;
+  readonly duties: Pick<DutiesMonitor, 'follow' | 'loaded' | 'areUnknown'>;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
-  readonly standing: KeeperPort['standing'];
+  readonly standing: BackupSchedulerPort['standing'];
   /** The other members that this node is connected to. */
   readonly peers: () => readonly MemberAddress[];
   readonly tell: (to: number, state: VerifierState) => void;
   readonly stateBytes: () => number;
   /** Everything that was acknowledged before the call. A piece is valid until the next is requested. */
   readonly snapshot: () => Promise<SnapshotSource & { readonly checksum: number }>;
-  readonly history: Omit<HistoryPort, 'find'>;
+  readonly history: Omit<ArchiveHistoryPort, 'find'>;
   /** null: the log does not follow the backups. */
   readonly log: LogSource | null;
 }
@@ -81,11 +81,11 @@ const LEAST_JOB_MS = 120_000;
 
 export class NodeBackups {
   readonly #parts: NodeBackupsParts;
-  readonly #own: OwnBackups;
-  readonly #history: HistoryPort;
-  readonly #keeper: BackupKeeper;
-  readonly #shipper: LogShipper | null;
-  readonly #verification: NodeVerification;
+  readonly #own: LocalBackups;
+  readonly #history: ArchiveHistoryPort;
+  readonly #keeper: BackupScheduler;
+  readonly #archiver: LogArchiver | null;
+  readonly #verification: NodeBackupVerification;
   #isOpen = false;
   readonly #closed = new AbortController();
   #dutiesChanged = new AbortController();
@@ -99,15 +99,15 @@ export class NodeBackups {
   constructor(parts: NodeBackupsParts) {
     const { loaded, logger, standing } = parts;
     this.#parts = parts;
-    this.#own = new OwnBackups(loaded.dataDir, loaded.config.clusterId, parts.stateBytes);
+    this.#own = new LocalBackups(loaded.dataDir, loaded.config.clusterId, parts.stateBytes);
     this.#history = {
       ...parts.history,
       log: () =>
-        withKnownPoints(parts.history.log(), [this.#verification.verifier?.written, this.#shipper?.archivedUpTo]),
+        withKnownPoints(parts.history.log(), [this.#verification.verifier?.written, this.#archiver?.archivedUpTo]),
       find: failingOnReadErrors((search) => this.#find(search)),
     };
     const warn = (text: string) => this.#closed.signal.aborted || logger.warn(text);
-    const port: KeeperPort = {
+    const port: BackupSchedulerPort = {
       self: loaded.self,
       nowUnixMs: () => Date.now(),
       nowMs: () => performance.now(),
@@ -115,7 +115,9 @@ export class NodeBackups {
       standing,
       askOthers: async (lastAtUnixMs) => {
         const voters = parts.peers().filter(({ memberSlot }) => standing().voters.includes(memberSlot));
-        const answers = await Promise.all(voters.map((peer) => holdingOf(peer, loaded.peerTls, lastAtUnixMs)));
+        const answers = await Promise.all(
+          voters.map((peer) => fetchBackupInventory(peer, loaded.peerTls, lastAtUnixMs)),
+        );
         return answers.filter((one) => one !== null);
       },
       held: () => this.#own.held(),
@@ -132,8 +134,8 @@ export class NodeBackups {
         this.#verification.verifier?.onWriteFailed();
       },
     };
-    this.#keeper = new BackupKeeper(port, parts.everyMs);
-    this.#shipper = parts.log && this.#shipperOn(parts.log, (text) => port.onFailure(text));
+    this.#keeper = new BackupScheduler(port, parts.everyMs);
+    this.#archiver = parts.log && this.#archiverOn(parts.log, (text) => port.onFailure(text));
     this.#verification = this.#verificationOn(warn);
     parts.duties.follow((file) => {
       const hasChanged = this.#verification.follow(file?.duties.backups);
@@ -151,7 +153,7 @@ export class NodeBackups {
   }
 
   report(): BackupReport {
-    const handling = handlingOf(this.#duties?.duties.backups);
+    const handling = backupHandlingOf(this.#duties?.duties.backups);
     const revision = this.#duties?.duties.revision ?? 0;
     const [atUnixMs, note] = [this.#keeper.sentUnixMs(revision), this.#keeper.sentNote(revision)];
     const isOwn = note?.generationId === generationIdOf(this.#parts.loaded.config);
@@ -161,7 +163,7 @@ export class NodeBackups {
       handling,
       ...(this.#pruning && { pruning: this.#pruning }),
       ...(atUnixMs > 0 && { sent: { atUnixMs, ...(isOwn && { revision: note.revision }) } }),
-      ...(this.#shipper && handling.location !== null && { log: this.#shipper.report() }),
+      ...(this.#archiver && handling.location !== null && { log: this.#archiver.report() }),
       verification: this.#verification.verifier?.report(),
     };
   }
@@ -170,16 +172,16 @@ export class NodeBackups {
     return this.#keeper.deletableBytes;
   }
 
-  hear(from: number, call: { shipping: ShipperState } | { verification: VerifierState }): void {
-    if ('shipping' in call) this.#shipper?.hear(from, call.shipping);
+  hear(from: number, call: { shipping: ArchiverState } | { verification: VerifierState }): void {
+    if ('shipping' in call) this.#archiver?.hear(from, call.shipping);
     else this.#verification.verifier?.hear(from, call.verification);
   }
 
-  /** See `prepareTail`. The returned function never rejects. null: the log is not archived. */
+  /** See `prepareFinalSegment`. The returned function never rejects. null: the log is not archived. */
   prepareStop(): (() => Promise<void>) | null {
     const { log, logger } = this.#parts;
-    if (log === null || this.#shipper === null || this.#duties?.duties.backups?.store === undefined) return null;
-    const sendTail = prepareTail(log, this.#shipper);
+    if (log === null || this.#archiver === null || this.#duties?.duties.backups?.store === undefined) return null;
+    const sendTail = prepareFinalSegment(log, this.#archiver);
     return () =>
       sendTail().catch(({ message }: Error) => logger.warn(`could not archive the end of the log: ${message}`));
   }
@@ -193,13 +195,17 @@ export class NodeBackups {
   serve(socket: TLSSocket): void {
     const claimed = peerNodeIds(socket);
     if (!this.#parts.peers().some(({ nodeId }) => claimed.includes(nodeId))) socket.destroy();
-    else void answer(socket, { folder: this.#own.store.location, holding: (last) => this.#keeper.answer(last) });
+    else
+      void serveBackupRequest(socket, {
+        folder: this.#own.store.location,
+        holding: (last) => this.#keeper.answer(last),
+      });
   }
 
   test({ testId, timeoutMs }: AdminParams<'testBackup'>): Promise<AdminResult<'testBackup'>> {
     if (this.#test?.testId !== testId) {
       const ended = this.#takeAndVerify().catch(
-        (error: Error) => ({ state: 'failed', reason: error.message, lack: lackOf(error) }) as const,
+        (error: Error) => ({ state: 'failed', reason: error.message, lack: missingSettingOf(error) }) as const,
       );
       this.#test = { testId, ended };
     }
@@ -233,22 +239,22 @@ export class NodeBackups {
   /** Starts the jobs that are due. */
   schedule(): void {
     if (!this.#isOpen || this.#closed.signal.aborted) return;
-    void this.#shipper?.tick();
+    void this.#archiver?.tick();
     const { verifier } = this.#verification;
     this.#verification.tick();
     // With a destination, even a new cluster takes its first backup at once.
     const wanted =
       verifier && this.#parts.standing().hasQuorum
-        ? Math.max(this.#replacedUnixMs, verifier.backupWantedAfterUnixMs, this.#shipper?.backupWantedAfter ?? 0)
+        ? Math.max(this.#replacedUnixMs, verifier.backupWantedAfterUnixMs, this.#archiver?.backupWantedAfter ?? 0)
         : null;
     if (wanted !== null && wanted !== this.#wantedAfterUnixMs) this.#keeper.wake();
     this.#wantedAfterUnixMs = wanted;
     void this.#keeper.tick();
   }
 
-  #shipperOn(log: LogSource, onFailure: (text: string) => void): LogShipper {
+  #archiverOn(log: LogSource, onFailure: (text: string) => void): LogArchiver {
     const { loaded, peers, stateBytes } = this.#parts;
-    return shipperOf({
+    return createArchiver({
       ...log,
       history: this.#history,
       self: loaded.self,
@@ -274,9 +280,9 @@ export class NodeBackups {
     });
   }
 
-  #verificationOn(onFailure: (text: string) => void): NodeVerification {
+  #verificationOn(onFailure: (text: string) => void): NodeBackupVerification {
     const { loaded, peers, standing, tell } = this.#parts;
-    return new NodeVerification({
+    return new NodeBackupVerification({
       self: loaded.self,
       history: this.#history,
       tell,
@@ -287,12 +293,12 @@ export class NodeBackups {
       prepare: () => {
         const job = { folder: loaded.dataDir, store: this.#destination(), generationId: this.#history.generationId };
         // The size of the archived log is unknown, and the job ends itself if nothing moves.
-        return { job, limits: this.#limits(MOST_JOB_MS) };
+        return { job, limits: this.#limits(MAX_JOB_MS) };
       },
     });
   }
 
-  #policy(): Policy {
+  #policy(): BackupPolicy {
     const { loaded, everyMs, duties } = this.#parts;
     // Without its duties, a node would leave backups in the clear, or delete some that are to be kept.
     if (duties.areUnknown)
@@ -307,7 +313,7 @@ export class NodeBackups {
     };
   }
 
-  async #take({ recipients = [] }: Policy): Promise<BackupNote> {
+  async #take({ recipients = [] }: BackupPolicy): Promise<BackupMetadata> {
     const { loaded, logger } = this.#parts;
     const { clusterId, clusterName } = loaded.config;
     const own = await this.#own.prepared();
@@ -320,8 +326,8 @@ export class NodeBackups {
         { kind: 'take', ...own, about, nodeVersion: VERSION, slot: source.slot, recipients },
         { input: source.bytes, ...this.#limits(this.#parts.stateBytes() / DISK_BYTES_PER_MS) },
       );
-      const note = { ...backupNoteSchema.parse(JSON.parse(printed)), checksum: source.checksum };
-      await writeNote(this.#own.store, note);
+      const note = { ...backupMetadataSchema.parse(JSON.parse(printed)), checksum: source.checksum };
+      await writeBackupMetadata(this.#own.store, note);
       logger.info({ backup: note.name, revision: note.revision, bytes: note.fileBytes }, 'took a backup');
       return note;
     } finally {
@@ -329,7 +335,7 @@ export class NodeBackups {
     }
   }
 
-  async #copy(note: BackupNote, from: number): Promise<void> {
+  async #copy(note: BackupMetadata, from: number): Promise<void> {
     const peer = this.#parts.peers().find(({ memberSlot }) => memberSlot === from);
     if (peer === undefined) throw new Error('the member that has it is no longer connected');
     const { ca, cert, key } = this.#parts.loaded.peerTls;
@@ -338,43 +344,43 @@ export class NodeBackups {
   }
 
   async #send(
-    notes: readonly BackupNote[],
-    { store, revision, keep = DEFAULT_KEEP }: Policy,
-  ): ReturnType<KeeperPort['send']> {
+    notes: readonly BackupMetadata[],
+    { store, revision, keep = DEFAULT_RETENTION }: BackupPolicy,
+  ): ReturnType<BackupSchedulerPort['send']> {
     if (store === undefined) return { isOnOwnDisk: false };
     const reached = this.#reached(store);
     const { clusterId } = this.#parts.loaded.config;
-    const placed = await placeBackups(this.#history, notes);
+    const placed = await assignBackupHistories(this.#history, notes);
     const signed = placed.map((note) => ({ ...note, sentBy: this.#parts.loaded.self.memberSlot }));
-    const sent = await sendToStore(
+    const sent = await sendToDestination(
       { kind: 'send', ...(await this.#own.prepared()), clusterId, notes: signed, store: reached, keep },
       this.#limits(
-        notes.reduce((sum, { fileBytes }) => sum + fileBytes, 0) / NETWORK_BYTES_PER_MS + 2 * PRUNE_PIECES_MS,
+        notes.reduce((sum, { fileBytes }) => sum + fileBytes, 0) / NETWORK_BYTES_PER_MS + 2 * PRUNE_SEGMENTS_MS,
       ),
     );
     this.#notePruning(sent.printed);
     const [newest] = [...placed, ...notes];
-    if (newest?.fork && beginsHistory(newest)) this.#parts.logger.warn(sayFork(newest.fork));
+    if (newest?.fork && beginsHistory(newest)) this.#parts.logger.warn(describeFork(newest.fork));
     if (newest !== undefined && revision === this.#duties?.duties.revision)
-      this.#verification.verifier?.onWritten(pointOfBackup(newest));
+      this.#verification.verifier?.onWritten(logPointOfBackup(newest));
     return sent;
   }
 
-  async #find(search: Search): ReturnType<HistoryPort['find']> {
+  async #find(search: ArchiveSearch): ReturnType<ArchiveHistoryPort['find']> {
     const job = { kind: 'findEnds', store: this.#destination(), generationId: this.#history.generationId } as const;
     const signal = AbortSignal.any([this.#closed.signal, this.#dutiesChanged.signal]);
-    const { printed } = await sendToStore({ ...job, ...search }, { ...this.#limits(0), signal });
-    return archivedSchema.parse(JSON.parse(printed));
+    const { printed } = await sendToDestination({ ...job, ...search }, { ...this.#limits(0), signal });
+    return archiveExtentSchema.parse(JSON.parse(printed));
   }
 
-  #destination(): ReachedStore {
+  #destination(): DestinationWithLogin {
     const { store } = this.#policy();
     if (store === undefined) throw new Error('the backup destination is no longer configured');
     return this.#reached(store);
   }
 
-  #reached(store: BackupStore): ReachedStore {
-    const reached = reachedStoreOf(store, this.#duties);
+  #reached(store: BackupDestination): DestinationWithLogin {
+    const reached = destinationWithLogin(store, this.#duties);
     if (reached.kind === 's3' && reached.secretKey === '')
       throw new Error(`the secret key for ${reached.url} is not set`);
     return reached;
@@ -388,6 +394,6 @@ export class NodeBackups {
   }
 
   #limits(forBytesMs: number) {
-    return { timeoutMs: Math.min(LEAST_JOB_MS + forBytesMs, MOST_JOB_MS), signal: this.#closed.signal };
+    return { timeoutMs: Math.min(LEAST_JOB_MS + forBytesMs, MAX_JOB_MS), signal: this.#closed.signal };
   }
 }

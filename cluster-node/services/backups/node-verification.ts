@@ -1,23 +1,26 @@
 /** Connects the verifier to a running node, and replaces it when the destination or the keys change. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { JobOf } from '../../shared/contract/services/backup-jobs.ts';
+import type { BackupJobOf } from '../../shared/contract/services/backup-jobs.ts';
 import { type BackupSettings, locationOf } from '../../shared/contract/services/backups.ts';
-import { chainCheckSchema, type VerificationProblem } from '../../shared/contract/services/verification.ts';
-import { compareArchive, type HistoryPort } from './archive-history.ts';
+import { backupChainCheckSchema, type VerificationProblem } from '../../shared/contract/services/verification.ts';
+import { compareArchive, type ArchiveHistoryPort } from './archive-history.ts';
 import { keyIdOf } from './receipts.ts';
 import type { JobLimits } from './run-job.ts';
-import { sendToStore } from './sender.ts';
+import { sendToDestination } from './sender.ts';
 import { RecoveryVerifier, type VerifierPort } from './verifier.ts';
 
 export interface VerificationParts extends Omit<VerifierPort, 'check' | 'nowMs' | 'nowUnixMs'> {
-  readonly history: HistoryPort;
+  readonly history: ArchiveHistoryPort;
   /** Throws with a reason for the operator. */
-  readonly prepare: () => { job: Pick<JobOf<'checkChain'>, 'folder' | 'store' | 'generationId'>; limits: JobLimits };
+  readonly prepare: () => {
+    job: Pick<BackupJobOf<'checkChain'>, 'folder' | 'store' | 'generationId'>;
+    limits: JobLimits;
+  };
 }
 
 const POLL_MS = 100;
 
-export class NodeVerification {
+export class NodeBackupVerification {
   /** null: there is no destination. */
   verifier: RecoveryVerifier | null = null;
   readonly #parts: VerificationParts;
@@ -60,8 +63,11 @@ export class NodeVerification {
     const check: VerifierPort['check'] = async (order) => {
       try {
         const { job, limits } = this.#parts.prepare();
-        const { printed, isOnOwnDisk } = await sendToStore({ kind: 'checkChain', ...job, ...order, keyId }, limits);
-        const found = chainCheckSchema.parse(JSON.parse(printed));
+        const { printed, isOnOwnDisk } = await sendToDestination(
+          { kind: 'checkChain', ...job, ...order, keyId },
+          limits,
+        );
+        const found = backupChainCheckSchema.parse(JSON.parse(printed));
         const points = 'points' in found ? found.points : [];
         const comparison = await compareArchive(this.#parts.history, points).catch(() => null);
         return { ...found, isOnOwnDisk, comparison };

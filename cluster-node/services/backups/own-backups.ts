@@ -1,9 +1,9 @@
 /** The backups in a node's data directory, and the room that its disk has for them. */
 import { stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { BACKUP_FOLDER, type BackupNote } from '../../shared/contract/services/backups.ts';
-import { FolderStore, leftoversIn } from './folder-store.ts';
-import { notesIn, removeBackup } from './store.ts';
+import { BACKUP_FOLDER, type BackupMetadata } from '../../shared/contract/services/backups.ts';
+import { FolderStore, staleBackupFiles } from './folder-store.ts';
+import { listValidBackups, removeBackup } from './store.ts';
 
 const MIB = 2 ** 20;
 /** The log grows to about the size of the state, and a new snapshot is written beside the two that are kept. */
@@ -11,14 +11,14 @@ const STATES_FOR_LOG = 3;
 const SEGMENTS_BYTES = 128 * MIB;
 /** A share of the disk stays free too, so that backups alone do not make it nearly full. */
 const FREE_RATIO = 0.2;
-const MOST_FREE_BYTES = 8192 * MIB;
+const MAX_FREE_BYTES = 8192 * MIB;
 
-export class OwnBackups {
+export class LocalBackups {
   readonly store: FolderStore;
   readonly #dataDir: string;
   readonly #clusterId: string;
   readonly #stateBytes: () => number;
-  #notes: BackupNote[] = [];
+  #notes: BackupMetadata[] = [];
 
   constructor(dataDir: string, clusterId: string, stateBytes: () => number) {
     this.store = new FolderStore(join(dataDir, BACKUP_FOLDER));
@@ -28,25 +28,25 @@ export class OwnBackups {
   }
 
   /** Also deletes what interrupted jobs have left. No job runs meanwhile. */
-  async held(): Promise<BackupNote[]> {
+  async held(): Promise<BackupMetadata[]> {
     const own = this.store;
     const names = await own.names().catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return [];
       throw error;
     });
     if (names.length === 0) return [];
-    const noted = await notesIn(own, this.#clusterId, { known: this.#notes });
+    const noted = await listValidBackups(own, this.#clusterId, { known: this.#notes });
     this.#notes = [];
     for (const note of noted)
       if ((await stat(join(own.location, note.name))).size === note.fileBytes) this.#notes.push(note);
-    for (const name of leftoversIn(names, this.#clusterId, this.#notes)) await removeBackup(own, name);
+    for (const name of staleBackupFiles(names, this.#clusterId, this.#notes)) await removeBackup(own, name);
     return [...this.#notes];
   }
 
   async disk(): Promise<{ keepFreeBytes: number; spareBytes: number }> {
     const { blocks, bavail, bsize } = await statfs(this.#dataDir);
     const forLog = STATES_FOR_LOG * this.#stateBytes() + SEGMENTS_BYTES;
-    const keepFreeBytes = Math.max(forLog, Math.min(blocks * bsize * FREE_RATIO, MOST_FREE_BYTES));
+    const keepFreeBytes = Math.max(forLog, Math.min(blocks * bsize * FREE_RATIO, MAX_FREE_BYTES));
     return { keepFreeBytes, spareBytes: bavail * bsize - keepFreeBytes };
   }
 

@@ -15,7 +15,7 @@ interface Candidate {
   readonly leads: boolean;
 }
 
-const TELL_EVERY_MS = 4000;
+const TELL_INTERVAL_MS = 4000;
 const SILENT_AFTER_MS = 10_000;
 
 /** The order in which nodes take on work. The leader is last, because it has more to do. */
@@ -27,7 +27,7 @@ export class PeerStates<State extends object> {
   readonly #links: PeerLinks<State>;
   readonly #heard = new Map<number, { readonly state: State; readonly atMs: number }>();
   #connectedAtMs = new Map<number, number>();
-  #told = { text: '', atMs: Number.NEGATIVE_INFINITY };
+  #reported = { text: '', atMs: Number.NEGATIVE_INFINITY };
 
   constructor(links: PeerLinks<State>) {
     this.#links = links;
@@ -42,8 +42,8 @@ export class PeerStates<State extends object> {
     const [nowMs, peers] = [this.#links.nowMs(), this.#links.peers()];
     const text = JSON.stringify([state, peers]);
     this.#connectedAtMs = new Map(peers.map((peer) => [peer, this.#connectedAtMs.get(peer) ?? nowMs]));
-    if (text === this.#told.text && nowMs - this.#told.atMs < TELL_EVERY_MS) return;
-    this.#told = { text, atMs: nowMs };
+    if (text === this.#reported.text && nowMs - this.#reported.atMs < TELL_INTERVAL_MS) return;
+    this.#reported = { text, atMs: nowMs };
     for (const peer of peers) this.#links.tell(peer, state);
   }
 

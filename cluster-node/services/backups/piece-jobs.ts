@@ -1,38 +1,47 @@
 /** What jobs do with the pieces of log in a store. */
 import { crc32 } from 'node:zlib';
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
-import { type BackupNote, type NamedBackup, NOTE_ENDING, noteIn } from '../../shared/contract/services/backups.ts';
-import { beginsHistory, contradictionsIn } from '../../shared/contract/services/histories.ts';
 import {
-  isUnverified,
-  type NamedPiece,
-  pieceFolderOf,
-  pieceNameStart,
-  readPieceName,
+  type BackupMetadata,
+  type ParsedBackupName,
+  METADATA_SUFFIX,
+  parseBackupMetadata,
+} from '../../shared/contract/services/backups.ts';
+import { beginsHistory, conflictingSegments } from '../../shared/contract/services/histories.ts';
+import {
+  isUnverifiedSegment,
+  type NamedSegment,
+  segmentFolderOf,
+  segmentNamePrefix,
+  readSegmentName,
 } from '../../shared/contract/services/pieces.ts';
-import { type Receipt, receiptName, withLinks } from '../../shared/formats/receipt-name.ts';
+import { type SegmentReceipt, receiptName, withSegmentChecksums } from '../../shared/formats/receipt-name.ts';
 import { finishedNameOf } from './folder-store.ts';
 import { listReceipts } from './receipts.ts';
-import { newestFirst } from './retention.ts';
-import { type Bytes, MOST_NOTE_BYTES, type Store, textOf } from './store.ts';
+import { backupsNewestFirst } from './retention.ts';
+import { type ByteChunks, MAX_METADATA_BYTES, type BackupStorage, readBoundedText } from './store.ts';
 
 /** Pieces and backups are dated by different clocks. */
-export const SKEW_MS = 600_000;
+export const MAX_CLOCK_SKEW_MS = 600_000;
 const REMOVED_AT_ONCE = 16;
 /** A store that deletes nothing collects thousands of expired backups, and must not use up the job's time. */
 const READ_NOTES_MS = 10_000;
 /** What is left then goes after the next backup. */
-export const PRUNE_PIECES_MS = 120_000;
+export const PRUNE_SEGMENTS_MS = 120_000;
 
-interface PieceOrder {
+interface SegmentOrder {
   readonly name: string;
   /** Missing: it gets no receipt. */
-  readonly sender?: Pick<Receipt, 'sentBy' | 'keyId' | 'link'> | undefined;
+  readonly sender?: Pick<SegmentReceipt, 'sentBy' | 'keyId' | 'link'> | undefined;
 }
 
 /** Writes a piece and reads it back. It compares a CRC-32, because SHA-256 would be half of the job's work. */
-export async function putPiece(store: Store, { name, sender }: PieceOrder, bytes: Bytes): Promise<void> {
-  const [sent, read] = [new Tally(), new Tally()];
+export async function putSegment(
+  store: BackupStorage,
+  { name, sender }: SegmentOrder,
+  bytes: ByteChunks,
+): Promise<void> {
+  const [sent, read] = [new StreamChecksum(), new StreamChecksum()];
   async function* tallied() {
     for await (const chunk of bytes) yield sent.add(chunk);
     if (sender === undefined) return;
@@ -51,15 +60,15 @@ export async function putPiece(store: Store, { name, sender }: PieceOrder, bytes
 }
 
 /** Nodes that stop together may each write the same segment under one name, and encryption makes their bytes differ. */
-async function matchesReceipt(store: Store, name: string, { bytes, crc }: Tally): Promise<boolean> {
-  const piece = readPieceName(name);
-  if (piece === null) return false;
-  const { clusterId } = parseGenerationId(piece.generationId);
-  const receipts = await listReceipts(store, clusterId, piece.untilUnixMs);
+async function matchesReceipt(store: BackupStorage, name: string, { bytes, crc }: StreamChecksum): Promise<boolean> {
+  const segment = readSegmentName(name);
+  if (segment === null) return false;
+  const { clusterId } = parseGenerationId(segment.generationId);
+  const receipts = await listReceipts(store, clusterId, segment.untilUnixMs);
   return receipts.some((one) => one.name === name && one.bytes === bytes && one.crc === crc);
 }
 
-export class Tally {
+export class StreamChecksum {
   bytes = 0;
   crc = 0;
 
@@ -71,29 +80,29 @@ export class Tally {
   }
 }
 
-export async function noteOf(store: Store, name: string): Promise<BackupNote | null> {
-  return noteIn((await textOf(store.read(name + NOTE_ENDING), MOST_NOTE_BYTES)) ?? '');
+export async function readBackupMetadata(store: BackupStorage, name: string): Promise<BackupMetadata | null> {
+  return parseBackupMetadata((await readBoundedText(store.read(name + METADATA_SUFFIX), MAX_METADATA_BYTES)) ?? '');
 }
 
 /** Also for an unfinished file. */
-export function pieceIn(name: string): NamedPiece | null {
-  return readPieceName(finishedNameOf(name));
+export function segmentOfFileName(name: string): NamedSegment | null {
+  return readSegmentName(finishedNameOf(name));
 }
 
 /**
  * The backups on both sides of a fork stay as long as an older backup does. The new history's segments need its first
  * backup. Without a log, the last backup before the fork is all that is left of the discarded history.
  */
-export async function exceptAtForks(
-  store: Store,
-  { expired, backups }: { expired: ReadonlySet<string>; backups: readonly NamedBackup[] },
+export async function withoutForkBackups(
+  store: BackupStorage,
+  { expired, backups }: { expired: ReadonlySet<string>; backups: readonly ParsedBackupName[] },
 ): Promise<Set<string>> {
-  const sorted = newestFirst(backups, Infinity);
+  const sorted = backupsNewestFirst(backups, Infinity);
   const untilMs = performance.now() + READ_NOTES_MS;
-  const mayBeginHistory = async (backup: NamedBackup | undefined) => {
+  const mayBeginHistory = async (backup: ParsedBackupName | undefined) => {
     if (backup === undefined) return false;
     if (performance.now() > untilMs) return true;
-    return noteOf(store, backup.name).then(
+    return readBackupMetadata(store, backup.name).then(
       (note) => note !== null && beginsHistory(note),
       () => true,
     );
@@ -108,18 +117,22 @@ export async function exceptAtForks(
 }
 
 /** Deletes the pieces that lie wholly before the oldest backup that is kept. Returns why that has failed, or null. */
-export async function prunePieces(store: Store, oldest: NamedBackup): Promise<string | null> {
+export async function pruneSegments(store: BackupStorage, oldest: ParsedBackupName): Promise<string | null> {
   const { clusterId, createdAtUnixMs } = oldest;
-  const untilMs = performance.now() + PRUNE_PIECES_MS;
+  const untilMs = performance.now() + PRUNE_SEGMENTS_MS;
   try {
-    const names = await store.namesIn(pieceFolderOf(clusterId), { before: pieceNameStart(clusterId, createdAtUnixMs) });
-    const note = names.length === 0 ? null : await noteOf(store, oldest.name).catch(() => null);
+    const names = await store.namesIn(segmentFolderOf(clusterId), {
+      before: segmentNamePrefix(clusterId, createdAtUnixMs),
+    });
+    const note = names.length === 0 ? null : await readBackupMetadata(store, oldest.name).catch(() => null);
     // The slots decide, because the backup's clock may have been ahead.
-    const isExpired = ({ generationId, lastSlot, untilUnixMs }: NamedPiece) =>
-      generationId === note?.generationId ? lastSlot <= (note.slot ?? 0) : untilUnixMs < createdAtUnixMs - SKEW_MS;
+    const isExpired = ({ generationId, lastSlot, untilUnixMs }: NamedSegment) =>
+      generationId === note?.generationId
+        ? lastSlot <= (note.slot ?? 0)
+        : untilUnixMs < createdAtUnixMs - MAX_CLOCK_SKEW_MS;
     const expired = names.filter((name) => {
-      const piece = pieceIn(name);
-      return piece !== null && isExpired(piece);
+      const segment = segmentOfFileName(name);
+      return segment !== null && isExpired(segment);
     });
     await removeUntil(store, expired, untilMs);
     return null;
@@ -133,21 +146,21 @@ export async function prunePieces(store: Store, oldest: NamedBackup): Promise<st
  * segment, because the restorable periods depend on it. Returns why the deletion has failed, or null.
  */
 export async function pruneReceipts(
-  store: Store,
-  { oldest, previous }: Record<'oldest' | 'previous', NamedBackup>,
+  store: BackupStorage,
+  { oldest, previous }: Record<'oldest' | 'previous', ParsedBackupName>,
 ): Promise<string | null> {
-  const untilMs = performance.now() + PRUNE_PIECES_MS;
+  const untilMs = performance.now() + PRUNE_SEGMENTS_MS;
   try {
     const receipts = await listReceipts(store, previous.clusterId);
-    const pieces = withLinks(
-      receipts.flatMap(({ name }) => readPieceName(name) ?? []),
+    const segments = withSegmentChecksums(
+      receipts.flatMap(({ name }) => readSegmentName(name) ?? []),
       receipts,
     );
-    const contradicting = contradictionsIn(pieces).flatMap(({ ended, next }) => [ended, next]);
-    const doubtful = new Set([...pieces.filter(isUnverified), ...contradicting].map(({ name }) => name));
-    const isExpired = ({ name }: Receipt) =>
-      (readPieceName(name)?.untilUnixMs ?? Infinity) <
-      (doubtful.has(name) ? oldest : previous).createdAtUnixMs - SKEW_MS;
+    const contradicting = conflictingSegments(segments).flatMap(({ ended, next }) => [ended, next]);
+    const doubtful = new Set([...segments.filter(isUnverifiedSegment), ...contradicting].map(({ name }) => name));
+    const isExpired = ({ name }: SegmentReceipt) =>
+      (readSegmentName(name)?.untilUnixMs ?? Infinity) <
+      (doubtful.has(name) ? oldest : previous).createdAtUnixMs - MAX_CLOCK_SKEW_MS;
     await removeUntil(store, receipts.filter(isExpired).map(receiptName), untilMs);
     return null;
   } catch (error) {
@@ -155,7 +168,7 @@ export async function pruneReceipts(
   }
 }
 
-async function removeUntil(store: Store, names: readonly string[], untilMs: number): Promise<void> {
+async function removeUntil(store: BackupStorage, names: readonly string[], untilMs: number): Promise<void> {
   for (let at = 0; at < names.length && performance.now() < untilMs; at += REMOVED_AT_ONCE)
     await Promise.all(names.slice(at, at + REMOVED_AT_ONCE).map((name) => store.remove(name)));
 }

@@ -1,21 +1,21 @@
 /** Lists the archived segments of a store, and reads many files as one stream (formats/file-stream.ts). */
-import type { JobOf } from '../../shared/contract/services/backup-jobs.ts';
-import { pieceFolderOf, pieceNameSchema } from '../../shared/contract/services/pieces.ts';
+import type { BackupJobOf } from '../../shared/contract/services/backup-jobs.ts';
+import { segmentFolderOf, segmentNameSchema } from '../../shared/contract/services/pieces.ts';
 import { ByteQueue } from '../../shared/formats/byte-queue.ts';
-import { FILE_END, partStart } from '../../shared/formats/file-stream.ts';
+import { FILE_END_MARKER, partHeader } from '../../shared/formats/file-stream.ts';
 import { receiptName } from '../../shared/formats/receipt-name.ts';
 import { listReceipts } from './receipts.ts';
-import { isLasting, type Store } from './store.ts';
+import { isPermanentReadError, type BackupStorage } from './store.ts';
 
 const SIZES_AT_ONCE = 32;
 
 /** Returns the lines of formats/piece-listing.ts. */
-export async function listPieces(
-  store: Store,
-  { clusterId, withSizes }: Pick<JobOf<'listPieces'>, 'clusterId' | 'withSizes'>,
+export async function listSegments(
+  store: BackupStorage,
+  { clusterId, withSizes }: Pick<BackupJobOf<'listPieces'>, 'clusterId' | 'withSizes'>,
 ): Promise<string> {
-  const names = (await store.namesIn(pieceFolderOf(clusterId))).filter(
-    (name) => pieceNameSchema.safeParse(name).success,
+  const names = (await store.namesIn(segmentFolderOf(clusterId))).filter(
+    (name) => segmentNameSchema.safeParse(name).success,
   );
   const lineOf = async (name: string) => {
     try {
@@ -30,7 +30,7 @@ export async function listPieces(
     lines.push(...(await Promise.all(names.slice(at, at + SIZES_AT_ONCE).map(lineOf))));
   // A replay needs no receipts, so a reader that may not list them still gets the segments.
   const receipts = await listReceipts(store, clusterId).catch((error: unknown) => {
-    if (isLasting(error)) return [];
+    if (isPermanentReadError(error)) return [];
     throw error;
   });
   return [...lines, ...receipts.flatMap((one) => (one.link ? `${receiptName(one)}\n` : []))].join('');
@@ -44,7 +44,7 @@ const BUFFER_BYTES = 64 * 1024;
 const MAX_DELAY_MS = 1000;
 
 /** Throws at the first file that cannot be read, after all before it. */
-export async function* readMany(store: Store, names: readonly string[]): AsyncIterable<Uint8Array> {
+export async function* readManyFiles(store: BackupStorage, names: readonly string[]): AsyncIterable<Uint8Array> {
   const begin = (name: string) => {
     const rest = store.read(name)[Symbol.asyncIterator]();
     const first = readSome(rest);
@@ -63,7 +63,7 @@ export async function* readMany(store: Store, names: readonly string[]): AsyncIt
           yield output.take(output.length);
           writtenAtMs = performance.now();
         }
-        if (parts.at(-1) === FILE_END) break;
+        if (parts.at(-1) === FILE_END_MARKER) break;
       }
       begun.push(...names.slice(at, at + 1).map(begin));
     }
@@ -81,8 +81,8 @@ async function readSome(file: AsyncIterator<Uint8Array>): Promise<Uint8Array[]> 
   const parts: Uint8Array[] = [];
   for (let bytes = 0; bytes < BUFFER_BYTES; ) {
     const next = await file.next();
-    if (next.done) return [...parts, FILE_END];
-    if (next.value.length > 0) parts.push(partStart(next.value.length), next.value);
+    if (next.done) return [...parts, FILE_END_MARKER];
+    if (next.value.length > 0) parts.push(partHeader(next.value.length), next.value);
     bytes += next.value.length;
   }
   return parts;

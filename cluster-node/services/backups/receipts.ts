@@ -1,8 +1,8 @@
 /** Lists the receipts of archived segments (formats/receipt-name.ts). */
 import { hash } from 'node:crypto';
-import { pieceFolderOf, pieceNameStart } from '../../shared/contract/services/pieces.ts';
-import { amongReceipts, type Receipt, readReceiptName } from '../../shared/formats/receipt-name.ts';
-import type { Store } from './store.ts';
+import { segmentFolderOf, segmentNamePrefix } from '../../shared/contract/services/pieces.ts';
+import { toReceiptPath, type SegmentReceipt, readReceiptName } from '../../shared/formats/receipt-name.ts';
+import type { BackupStorage } from './store.ts';
 
 /** The order of the public keys does not matter. */
 export function keyIdOf(recipients: readonly string[] = []): string {
@@ -10,8 +10,12 @@ export function keyIdOf(recipients: readonly string[] = []): string {
 }
 
 /** The receipts of the segments after a time. */
-export async function listReceipts(store: Store, clusterId: string, afterUnixMs = 0): Promise<Receipt[]> {
-  const after = amongReceipts(pieceNameStart(clusterId, afterUnixMs));
-  const names = await store.namesIn(amongReceipts(pieceFolderOf(clusterId)), { after });
+export async function listReceipts(
+  store: BackupStorage,
+  clusterId: string,
+  afterUnixMs = 0,
+): Promise<SegmentReceipt[]> {
+  const after = toReceiptPath(segmentNamePrefix(clusterId, afterUnixMs));
+  const names = await store.namesIn(toReceiptPath(segmentFolderOf(clusterId)), { after });
   return names.flatMap((path) => readReceiptName(path) ?? []);
 }

@@ -1,5 +1,5 @@
 /** Decides which backups are kept. Pure, so every node and the store come to the same result. */
-import type { Keep } from '../../shared/contract/services/backups.ts';
+import type { Retention } from '../../shared/contract/services/backups.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -15,7 +15,7 @@ interface Dated {
 }
 
 /** Each backup once, newest first, without those that a wrong clock has dated in the future. */
-export function newestFirst<T extends Dated>(backups: readonly T[], nowUnixMs: number): T[] {
+export function backupsNewestFirst<T extends Dated>(backups: readonly T[], nowUnixMs: number): T[] {
   return [...new Map(backups.map((one) => [one.name, one])).values()]
     .filter(({ createdAtUnixMs }) => createdAtUnixMs <= nowUnixMs + SKEW_MS)
     .sort((a, b) => b.createdAtUnixMs - a.createdAtUnixMs);
@@ -27,8 +27,8 @@ export function newestFirst<T extends Dated>(backups: readonly T[], nowUnixMs: n
  * The current hour, day and week do not count, so four weeks reach back at least 28 days.
  * Leaving some backups out of the list never makes another one expire.
  */
-export function expiredOf(backups: readonly Dated[], keep: Keep, nowUnixMs: number): Set<string> {
-  const sorted = newestFirst(backups, nowUnixMs);
+export function expiredBackups(backups: readonly Dated[], keep: Retention, nowUnixMs: number): Set<string> {
+  const sorted = backupsNewestFirst(backups, nowUnixMs);
   const firstOfEach = (durationMs: number, shiftMs = 0) => [
     ...new Map(sorted.map((one) => [Math.floor((one.createdAtUnixMs + shiftMs) / durationMs), one])),
   ];

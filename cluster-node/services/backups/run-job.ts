@@ -2,14 +2,14 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { type BackupJob, jobErrorOf, jobLine } from '../../shared/contract/services/backup-jobs.ts';
-import { formatDuration, roughly } from '../../shared/contract/common/wording.ts';
-import { written } from './exchange.ts';
-import type { Bytes } from './store.ts';
+import { type BackupJob, jobErrorOf, encodeJob } from '../../shared/contract/services/backup-jobs.ts';
+import { formatDuration, roundDuration } from '../../shared/contract/common/wording.ts';
+import { writeAndWait } from './exchange.ts';
+import type { ByteChunks } from './store.ts';
 
-const MOST_SAID = 1500;
+const MAX_STDERR = 1500;
 const EXIT_MS = 5000;
-export const MOST_JOB_MS = 86_400_000;
+export const MAX_JOB_MS = 86_400_000;
 
 export interface JobLimits {
   readonly timeoutMs: number;
@@ -18,7 +18,7 @@ export interface JobLimits {
 
 interface JobOptions extends JobLimits {
   /** A piece needs to be valid only until the next is requested. */
-  readonly input?: Bytes;
+  readonly input?: ByteChunks;
 }
 
 /** Resolves with what the job has printed. Rejects with its reason. */
@@ -39,10 +39,10 @@ export async function runJob(job: BackupJob, { input = [], timeoutMs, signal }: 
   let [printed, said] = ['', ''];
   const feed = async () => {
     child.stdout.on('data', (chunk) => (printed += String(chunk)));
-    child.stderr.on('data', (chunk) => (said = `${said}${String(chunk)}`.slice(-MOST_SAID)));
-    child.stdin.on('error', () => undefined).write(jobLine(job));
-    for await (const piece of input) {
-      if (piece.length > 0) await written(child.stdin, piece);
+    child.stderr.on('data', (chunk) => (said = `${said}${String(chunk)}`.slice(-MAX_STDERR)));
+    child.stdin.on('error', () => undefined).write(encodeJob(job));
+    for await (const segment of input) {
+      if (segment.length > 0) await writeAndWait(child.stdin, segment);
       await nextTurn();
     }
     child.stdin.end();
@@ -53,13 +53,13 @@ export async function runJob(job: BackupJob, { input = [], timeoutMs, signal }: 
     return error;
   });
   const [code, killedBy] = await ended.catch((error: unknown) => {
-    throw late.aborted ? tookTooLong(timeoutMs) : error;
+    throw late.aborted ? jobTimeoutError(timeoutMs) : error;
   });
   const unfed = await fed;
   if (code === 0 && unfed === undefined) return printed;
   throw jobErrorOf(said.trim() || (unfed?.message ?? `its process exited with ${killedBy ?? code}`), code);
 }
 
-export function tookTooLong(timeoutMs: number): Error {
-  return new Error(`it took longer than ${formatDuration(roughly(timeoutMs))}`);
+export function jobTimeoutError(timeoutMs: number): Error {
+  return new Error(`it took longer than ${formatDuration(roundDuration(timeoutMs))}`);
 }

@@ -1,22 +1,22 @@
 /** What the address of a bucket says about its region and its layout. Pure. */
 import { isIP } from 'node:net';
-import { USUAL_REGION } from '../../shared/contract/services/backups.ts';
+import { DEFAULT_REGION } from '../../shared/contract/services/backups.ts';
 
 const REGION_IN_HOST = /^(?:.*\.)?s3(?:-fips|-accesspoint)?(?:\.dualstack)?[.-]([a-z]{2}(?:-[a-z]+)+-\d+)\./;
 const AWS_HOST =
   /^((?:.+\.)?s3(?:-fips)?(?:\.dualstack)?)(?:[.-][a-z]{2}(?:-[a-z]+)+-\d+)?(\.amazonaws\.com(?:\.cn)?)$/;
 
 /** The settings have the usual region also if none was given, so the address goes before that one. */
-export function regionOf({ hostname }: URL, given: string): string {
-  return given === USUAL_REGION ? (REGION_IN_HOST.exec(hostname)?.[1] ?? given) : given;
+export function s3RegionOf({ hostname }: URL, given: string): string {
+  return given === DEFAULT_REGION ? (REGION_IN_HOST.exec(hostname)?.[1] ?? given) : given;
 }
 
 /** AWS serves a bucket only at the endpoint of its region. Any other host stays as it is. */
-export function hostIn(region: string, hostname: string): string {
+export function regionalHostname(region: string, hostname: string): string {
   return hostname.replace(AWS_HOST, `$1.${region}$2`);
 }
 
-export interface Layout {
+export interface BucketLayout {
   readonly bucketPath: string;
   readonly prefix: string;
 }
@@ -25,7 +25,7 @@ export interface Layout {
  * The bucket is the first folder of the path, or part of the host's name; only the server knows. The likelier comes
  * first. It matters for listing alone, because an object has the same URL in both.
  */
-export function layoutsOf({ hostname, pathname }: URL): Layout[] {
+export function bucketLayoutsOf({ hostname, pathname }: URL): BucketLayout[] {
   const folders = pathname.split('/').filter(Boolean);
   const prefixOf = (names: string[]) => names.map((name) => `${name}/`).join('');
   const inHost = { bucketPath: '/', prefix: prefixOf(folders) };

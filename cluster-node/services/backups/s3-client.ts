@@ -3,13 +3,17 @@ import { hash } from 'node:crypto';
 import type { Agent, IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import aws4 from 'aws4';
-import { type ReachedStore, StoreError, type StoreLack } from '../../shared/contract/services/backup-jobs.ts';
+import {
+  type DestinationWithLogin,
+  StoreError,
+  type MissingSetting,
+} from '../../shared/contract/services/backup-jobs.ts';
 import { s3StoreSchema } from '../../shared/contract/services/backups.ts';
-import type { OutboundCause } from '../../shared/contract/services/outbound.ts';
+import type { OutboundFailureCause } from '../../shared/contract/services/outbound.ts';
 import { OutboundError, outboundErrorOf } from '../../server/net/outbound-error.ts';
 import { connectionPool, outboundRequest } from '../../server/net/outbound-http.ts';
-import { hostIn, regionOf } from './s3-address.ts';
-import { textOf } from './store.ts';
+import { regionalHostname, s3RegionOf } from './s3-address.ts';
+import { readBoundedText } from './store.ts';
 
 const PAUSES_MS = [200, 500, 1000, 2000, 4000];
 const PASSING_STATUSES = new Set([408, 429, 500, 502, 503, 504]);
@@ -21,7 +25,7 @@ const PASSING_CODES = new Set([
   'OperationAborted',
 ]);
 const LOGIN_CODES = new Set(['InvalidAccessKeyId', 'SignatureDoesNotMatch', 'ExpiredToken', 'InvalidToken']);
-const LACKS: Partial<Record<OutboundCause, StoreLack>> = {
+const LACKS: Partial<Record<OutboundFailureCause, MissingSetting>> = {
   untrusted: 'ca',
   unknownName: 'route',
   unreachable: 'route',
@@ -29,12 +33,12 @@ const LACKS: Partial<Record<OutboundCause, StoreLack>> = {
   proxyLogin: 'proxy',
   proxyRefused: 'proxy',
 };
-const MOST_ANSWER_BYTES = 8 * 2 ** 20;
-const MOST_MESSAGE_LENGTH = 500;
-const PIECE_BYTES = 2 ** 18;
+const MAX_ANSWER_BYTES = 8 * 2 ** 20;
+const MAX_MESSAGE_LENGTH = 500;
+const CHUNK_BYTES = 2 ** 18;
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
 
-export type ReachedS3 = Extract<ReachedStore, { kind: 's3' }>;
+export type S3Destination = Extract<DestinationWithLogin, { kind: 's3' }>;
 
 export interface S3Parts {
   /** Bytes have moved, in either direction. */
@@ -69,7 +73,7 @@ export class S3Refusal extends StoreError {
 
 /** Its calls reject with a StoreError, which is an S3Refusal if the server has answered. */
 export class S3Client {
-  readonly #store: ReachedS3;
+  readonly #store: S3Destination;
   readonly #parts: S3Parts;
   readonly #endpoint: URL;
   /** For reads, because a restore fetches thousands of small objects. */
@@ -78,11 +82,11 @@ export class S3Client {
   #hasLearntRegion = false;
   #hasAnswered = false;
 
-  constructor(store: ReachedS3, parts: S3Parts) {
+  constructor(store: S3Destination, parts: S3Parts) {
     this.#store = store;
     this.#parts = parts;
     this.#endpoint = new URL('/', store.url);
-    this.#region = regionOf(this.#endpoint, store.region);
+    this.#region = s3RegionOf(this.#endpoint, store.region);
     this.#pool = connectionPool(new URL(this.#endpoint), store);
   }
 
@@ -90,7 +94,7 @@ export class S3Client {
     for (let failures = 0; ; failures++) {
       try {
         const response = await this.#send(request);
-        const xml = (await textOf(this.#bodyOf(response), MOST_ANSWER_BYTES)) ?? '';
+        const xml = (await readBoundedText(this.#bodyOf(response), MAX_ANSWER_BYTES)) ?? '';
         // S3 answers 200 before it joins the parts of an upload, which can still fail.
         if (/<Error[\s>]/.test(xml)) throw this.#refusalOf(request, response, xml);
         return { xml, etag: response.headers.etag ?? '' };
@@ -109,10 +113,10 @@ export class S3Client {
         const response = await this.#send({ method: 'GET', path, fromByte });
         // A server may ignore the range, and begin anew.
         let at = response.statusCode === 206 ? fromByte : 0;
-        for await (const piece of this.#bodyOf(response)) {
-          at += piece.length;
+        for await (const chunk of this.#bodyOf(response)) {
+          at += chunk.length;
           if (at <= fromByte) continue;
-          yield piece.subarray(fromByte - at);
+          yield chunk.subarray(fromByte - at);
           [fromByte, failures] = [at, 0];
         }
         return;
@@ -139,7 +143,7 @@ export class S3Client {
 
   /** Says whether that changes the next request. Only once, so that two endpoints cannot pass it back and forth. */
   #moveTo(region: string): boolean {
-    const hostname = hostIn(region, this.#endpoint.hostname);
+    const hostname = regionalHostname(region, this.#endpoint.hostname);
     if (this.#hasLearntRegion || (region === this.#region && hostname === this.#endpoint.hostname)) return false;
     this.#hasLearntRegion = true;
     this.#region = region;
@@ -173,26 +177,26 @@ export class S3Client {
       headers,
       ca,
       proxy,
-      ...(method === 'GET' ? { pool: this.#pool } : { body: this.#piecesOf(body) }),
+      ...(method === 'GET' ? { pool: this.#pool } : { body: this.#chunksOf(body) }),
     };
     const response = await outboundRequest(this.#endpoint, options);
     this.#hasAnswered = true;
     if ((response.statusCode ?? 0) < 300) return response;
-    throw this.#refusalOf(request, response, (await textOf(response, 65_536).catch(() => null)) ?? '');
+    throw this.#refusalOf(request, response, (await readBoundedText(response, 65_536).catch(() => null)) ?? '');
   }
 
-  *#piecesOf(body: Buffer): Iterable<Buffer> {
-    for (let at = 0; at < body.length; at += PIECE_BYTES) {
-      yield body.subarray(at, at + PIECE_BYTES);
+  *#chunksOf(body: Buffer): Iterable<Buffer> {
+    for (let at = 0; at < body.length; at += CHUNK_BYTES) {
+      yield body.subarray(at, at + CHUNK_BYTES);
       this.#parts.onProgress();
     }
   }
 
   async *#bodyOf(response: IncomingMessage): AsyncIterable<Buffer> {
     try {
-      for await (const piece of response) {
+      for await (const chunk of response) {
         this.#parts.onProgress();
-        yield piece;
+        yield chunk;
       }
     } catch (error) {
       throw outboundErrorOf(error);
@@ -200,12 +204,12 @@ export class S3Client {
   }
 
   #refusalOf({ method }: S3Request, { statusCode: status = 0, headers }: IncomingMessage, xml: string): S3Refusal {
-    const code = valuesIn(xml, 'Code').find((one) => /^[\w.]{1,64}$/.test(one)) ?? '';
-    const named = headers['x-amz-bucket-region'] ?? valuesIn(xml, 'Region')[0];
+    const code = xmlValuesIn(xml, 'Code').find((one) => /^[\w.]{1,64}$/.test(one)) ?? '';
+    const named = headers['x-amz-bucket-region'] ?? xmlValuesIn(xml, 'Region')[0];
     const region = s3StoreSchema.shape.region.unwrap().safeParse(named).data;
     const head = `${this.#store.url} responded to ${method} with ${status} ${code}`.trim();
-    const where = status >= 300 && status < 400 ? [...valuesIn(xml, 'Endpoint'), ...(region ? [region] : [])] : [];
-    const said = this.#shown([...valuesIn(xml, 'Message'), ...where.map((one) => `(${one})`)].join(' '));
+    const where = status >= 300 && status < 400 ? [...xmlValuesIn(xml, 'Endpoint'), ...(region ? [region] : [])] : [];
+    const said = this.#shown([...xmlValuesIn(xml, 'Message'), ...where.map((one) => `(${one})`)].join(' '));
     return new S3Refusal(said === '' ? head : `${head}: ${said}`, { status, code, region });
   }
 
@@ -216,13 +220,13 @@ export class S3Client {
       .replaceAll(sessionToken, '…')
       .replaceAll(secretKey, '…')
       .replaceAll(/[0-9a-f]{64}/g, '…')
-      .slice(0, MOST_MESSAGE_LENGTH)
+      .slice(0, MAX_MESSAGE_LENGTH)
       .replaceAll(/[\s\p{C}]+/gu, ' ')
       .replaceAll(/^ |[. ]+$/g, '');
   }
 }
 
-export function valuesIn(xml: string, element: string): string[] {
+export function xmlValuesIn(xml: string, element: string): string[] {
   return [...xml.matchAll(new RegExp(`<${element}>([^<]*)</${element}>`, 'g'))].map(([, text = '']) =>
     text.replaceAll(/&(#?)(\w+);/g, (whole, numbered: string, name: string) =>
       numbered ? String.fromCharCode(Number(`0${name}`)) : (ENTITIES[name] ?? whole),

@@ -3,12 +3,12 @@ import { randomBytes } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
 import { jobErrorOf, jobExitCodeOf } from '../../shared/contract/services/backup-jobs.ts';
-import { backupNoteSchema, s3StoreSchema, USUAL_REGION } from '../../shared/contract/services/backups.ts';
-import { readMany } from './read-many.ts';
-import { hostIn, regionOf } from './s3-address.ts';
-import type { ReachedS3 } from './s3-client.ts';
+import { backupMetadataSchema, s3StoreSchema, DEFAULT_REGION } from '../../shared/contract/services/backups.ts';
+import { readManyFiles } from './read-many.ts';
+import { regionalHostname, s3RegionOf } from './s3-address.ts';
+import type { S3Destination } from './s3-client.ts';
 import { S3Store } from './s3-store.ts';
-import { listingOf, prune, putBackup, sizeOf } from './store.ts';
+import { listBackupMetadata, pruneBackups, putBackup, sizeAndDigestOf } from './store.ts';
 import { refusal, S3_LOGIN, StrictS3 } from './s3-under-test.ts';
 
 const SMALL = Buffer.from('the backup');
@@ -16,17 +16,17 @@ const LARGE = Buffer.alloc(17 * 2 ** 20, randomBytes(1001));
 const nameOf = (day: number) => `a.c-test0001.2026110${day}T000000.000Z.backup`;
 
 /** The bucket is also the proxy, so that no name is looked up. */
-async function bucket(given: Partial<ReachedS3> = {}) {
+async function bucket(given: Partial<S3Destination> = {}) {
   const s3 = await new StrictS3().start();
   const proxy = { url: `http://127.0.0.1:${s3.port}`, except: [] };
   const store = new S3Store(
-    { kind: 's3', url: `${proxy.url}/bucket/a/b`, region: USUAL_REGION, proxy, ...S3_LOGIN, ...given },
+    { kind: 's3', url: `${proxy.url}/bucket/a/b`, region: DEFAULT_REGION, proxy, ...S3_LOGIN, ...given },
     { onProgress: () => undefined, pause: async () => undefined },
   );
   const put = async (day: number, bytes = SMALL, onDisk = bytes) => {
     const about = { clusterName: 'a', clusterId: 'c-test0001', nodeName: 'n', createdAtUnixMs: 0, isEncrypted: false };
-    const note = { ...about, ...(await sizeOf([bytes])), name: nameOf(day), revision: 1, snapshotBytes: 1 };
-    await putBackup(store, backupNoteSchema.parse(note), [onDisk.subarray(0, 3), onDisk.subarray(3)]);
+    const note = { ...about, ...(await sizeAndDigestOf([bytes])), name: nameOf(day), revision: 1, snapshotBytes: 1 };
+    await putBackup(store, backupMetadataSchema.parse(note), [onDisk.subarray(0, 3), onDisk.subarray(3)]);
   };
   return { s3, store, put };
 }
@@ -47,13 +47,13 @@ it.each([
 });
 
 it.each([
-  ['s3.amazonaws.com', USUAL_REGION, 's3.eu-west-3.amazonaws.com'],
+  ['s3.amazonaws.com', DEFAULT_REGION, 's3.eu-west-3.amazonaws.com'],
   ['s3-logs.s3-us-gov-west-1.amazonaws.com', 'us-gov-west-1', 's3-logs.s3.eu-west-3.amazonaws.com'],
   ['a.b.s3.dualstack.us-west-2.amazonaws.com', 'us-west-2', 'a.b.s3.dualstack.eu-west-3.amazonaws.com'],
   ['s3.us-west-004.example.com', 'us-west-004', 's3.us-west-004.example.com'],
 ])('reads the region in %s, and changes only an endpoint of AWS', (host, region, moved) => {
   const url = new URL(`https://${host}`);
-  expect([regionOf(url, USUAL_REGION), regionOf(url, 'ours'), hostIn('eu-west-3', host)]).toEqual([
+  expect([s3RegionOf(url, DEFAULT_REGION), s3RegionOf(url, 'ours'), regionalHostname('eu-west-3', host)]).toEqual([
     region,
     'ours',
     moved,
@@ -109,18 +109,18 @@ it('names a backup whose note is damaged', async () => {
   const { store, put } = await bucket();
   for (const day of [1, 2]) await put(day);
   const half = [Buffer.from('{')];
-  await store.write(`${nameOf(1)}.json`, half, await sizeOf(half));
-  expect(await listingOf(store, null)).toMatchObject([{ name: nameOf(2) }, { unread: nameOf(1) }]);
+  await store.write(`${nameOf(1)}.json`, half, await sizeAndDigestOf(half));
+  expect(await listBackupMetadata(store, null)).toMatchObject([{ name: nameOf(2) }, { unread: nameOf(1) }]);
 });
 
 it('lists and prunes the other backups if one is refused', async () => {
   const { s3, store, put } = await bucket();
   for (const day of [1, 2]) await put(day);
   s3.interfere = (call) => call.includes(`/${nameOf(1)}`) && refusal(403, 'AccessDenied');
-  expect(await listingOf(store, null)).toMatchObject([{ name: nameOf(2) }, { unread: nameOf(1) }]);
-  expect(await prune(store, [1, 2].map(nameOf))).toContain('DELETE with 403');
+  expect(await listBackupMetadata(store, null)).toMatchObject([{ name: nameOf(2) }, { unread: nameOf(1) }]);
+  expect(await pruneBackups(store, [1, 2].map(nameOf))).toContain('DELETE with 403');
   expect(await store.names()).toEqual([nameOf(1), `${nameOf(1)}.json`]);
-  await expect(listingOf(store, null)).rejects.toThrow('GET with 403');
+  await expect(listBackupMetadata(store, null)).rejects.toThrow('GET with 403');
 });
 
 it.each([SMALL.length, LARGE.length])('stores %i bytes where server-side encryption is required', async (length) => {
@@ -132,13 +132,13 @@ it.each([SMALL.length, LARGE.length])('stores %i bytes where server-side encrypt
     };
   await expect(plain.put(1, LARGE.subarray(0, length))).rejects.toThrow('403 AccessDenied');
   await encrypting.put(1, LARGE.subarray(0, length));
-  expect(await listingOf(encrypting.store, null)).toMatchObject([{ fileBytes: length }]);
+  expect(await listBackupMetadata(encrypting.store, null)).toMatchObject([{ fileBytes: length }]);
 });
 
 it('reads many objects over few connections, also if it must first learn the region', async () => {
   const { s3, store } = await bucket();
   const names = Array.from({ length: 400 }, (_, at) => String(1000 + at));
   for (const name of names) s3.objects.set(`a/b/${name}`, Buffer.from(name));
-  expect(await text(readMany(store, names))).toBe(names.map((name) => `4\n${name}0\n`).join(''));
+  expect(await text(readManyFiles(store, names))).toBe(names.map((name) => `4\n${name}0\n`).join(''));
   expect(s3.connections).toBeLessThan(100);
 });

@@ -1,15 +1,22 @@
 /** A prefix in a bucket of S3. A large backup goes up in parts, of which one is in memory at a time. */
 import { createHash } from 'node:crypto';
-import { type Layout, layoutsOf } from './s3-address.ts';
-import { type ReachedS3, S3Client, type S3Parts, S3Refusal, valuesIn } from './s3-client.ts';
-import { type Bytes, isInRange, type NameRange, type Size, sizeOf, type Store } from './store.ts';
+import { type BucketLayout, bucketLayoutsOf } from './s3-address.ts';
+import { type S3Destination, S3Client, type S3Parts, S3Refusal, xmlValuesIn } from './s3-client.ts';
+import {
+  type ByteChunks,
+  isInRange,
+  type NameRange,
+  type SizeAndDigest,
+  sizeAndDigestOf,
+  type BackupStorage,
+} from './store.ts';
 
 /** Each page has up to 1,000 names. */
-const MOST_PAGES = 100;
+const MAX_PAGES = 100;
 /** The pieces of two years. */
-const MOST_FOLDER_PAGES = 2000;
+const MAX_FOLDER_PAGES = 2000;
 /** S3 takes up to 10,000 parts. All but the last need 5 MiB, and some services want them equal. */
-const MOST_PARTS = 10_000;
+const MAX_PARTS = 10_000;
 const PART_BYTES = 16 * 2 ** 20;
 
 /** The last part is the result. */
@@ -21,30 +28,30 @@ interface Wanted extends NameRange {
   readonly mostPages: number;
 }
 
-export class S3Store implements Store {
+export class S3Store implements BackupStorage {
   readonly location: string;
   readonly #client: S3Client;
   readonly #url: URL;
   readonly #listedBytes = new Map<string, number>();
 
-  constructor(store: ReachedS3, parts: S3Parts) {
+  constructor(store: S3Destination, parts: S3Parts) {
     this.location = store.url;
     this.#client = new S3Client(store, parts);
     this.#url = new URL(store.url);
   }
 
   names(): Promise<string[]> {
-    return this.#list({ under: '', mostPages: MOST_PAGES });
+    return this.#list({ under: '', mostPages: MAX_PAGES });
   }
 
   async namesIn(folder: string, range: NameRange = {}): Promise<string[]> {
-    const names = await this.#list({ ...range, under: `${folder}/`, mostPages: MOST_FOLDER_PAGES });
+    const names = await this.#list({ ...range, under: `${folder}/`, mostPages: MAX_FOLDER_PAGES });
     return names.filter((name) => isInRange(name, range));
   }
 
   async #list(wanted: Wanted): Promise<string[]> {
     let refusal: S3Refusal | undefined;
-    for (const layout of layoutsOf(this.#url)) {
+    for (const layout of bucketLayoutsOf(this.#url)) {
       try {
         const names = await this.#listIn(layout, wanted);
         if (names !== null) return names;
@@ -57,14 +64,14 @@ export class S3Store implements Store {
   }
 
   async bytesOf(name: string): Promise<number> {
-    return this.#listedBytes.get(name) ?? (await sizeOf(this.read(name))).fileBytes;
+    return this.#listedBytes.get(name) ?? (await sizeAndDigestOf(this.read(name))).fileBytes;
   }
 
   read(name: string): AsyncIterable<Uint8Array> {
     return this.#client.download(this.#pathOf(name));
   }
 
-  async write(name: string, bytes: Bytes, size?: Size): Promise<void> {
+  async write(name: string, bytes: ByteChunks, size?: SizeAndDigest): Promise<void> {
     const [path, parts] = [this.#pathOf(name), partsOf(name, bytes, size)];
     const first = await parts.next();
     if (first.done) await this.#client.ask({ method: 'PUT', path, body: first.value, createsObject: true });
@@ -82,20 +89,23 @@ export class S3Store implements Store {
   }
 
   /** null: the answer is no list of objects. */
-  async #listIn({ bucketPath, prefix }: Layout, { under, mostPages, after, before }: Wanted): Promise<string[] | null> {
+  async #listIn(
+    { bucketPath, prefix }: BucketLayout,
+    { under, mostPages, after, before }: Wanted,
+  ): Promise<string[] | null> {
     const names: string[] = [];
     let from = after === undefined ? '' : `&start-after=${encodeURIComponent(prefix + after)}`;
     for (let page = 0; page < mostPages; page++) {
       const path = `${bucketPath}?list-type=2&delimiter=%2F&prefix=${encodeURIComponent(prefix + under)}${from}`;
       const { xml } = await this.#client.ask({ method: 'GET', path });
       if (!/<ListBucketResult[\s>]/.test(xml)) return null;
-      const [keys, sizes] = [valuesIn(xml, 'Key').map((key) => key.slice(prefix.length)), valuesIn(xml, 'Size')];
+      const [keys, sizes] = [xmlValuesIn(xml, 'Key').map((key) => key.slice(prefix.length)), xmlValuesIn(xml, 'Size')];
       names.push(...keys);
       if (sizes.length === keys.length) keys.forEach((key, at) => this.#listedBytes.set(key, Number(sizes[at])));
       // Keys come in order.
       if (before !== undefined && (names.at(-1) ?? '') >= before) return names;
-      if (valuesIn(xml, 'IsTruncated')[0] !== 'true') return names;
-      from = `&continuation-token=${encodeURIComponent(valuesIn(xml, 'NextContinuationToken')[0] ?? '')}`;
+      if (xmlValuesIn(xml, 'IsTruncated')[0] !== 'true') return names;
+      from = `&continuation-token=${encodeURIComponent(xmlValuesIn(xml, 'NextContinuationToken')[0] ?? '')}`;
     }
     throw new Error(`${this.location} has too many objects; use a separate prefix for backups`);
   }
@@ -103,7 +113,7 @@ export class S3Store implements Store {
   async #writeParts(objectPath: string, first: Buffer, rest: Parts): Promise<void> {
     const client = this.#client;
     const { xml } = await client.ask({ method: 'POST', path: `${objectPath}?uploads=`, createsObject: true });
-    const [uploadId] = valuesIn(xml, 'UploadId');
+    const [uploadId] = xmlValuesIn(xml, 'UploadId');
     if (uploadId === undefined) throw new Error(`${this.location} did not start a multipart upload`);
     const path = `${objectPath}?uploadId=${encodeURIComponent(uploadId)}`;
     try {
@@ -131,20 +141,20 @@ export class S3Store implements Store {
  * A part is valid until the next is requested. The last comes only if all bytes are as `size` says, because a locked
  * bucket would keep a damaged backup.
  */
-async function* partsOf(name: string, bytes: Bytes, size: Size | undefined): Parts {
-  const part = Buffer.allocUnsafe(Math.max(PART_BYTES, Math.ceil((size?.fileBytes ?? 0) / MOST_PARTS)));
+async function* partsOf(name: string, bytes: ByteChunks, size: SizeAndDigest | undefined): Parts {
+  const part = Buffer.allocUnsafe(Math.max(PART_BYTES, Math.ceil((size?.fileBytes ?? 0) / MAX_PARTS)));
   const hash = createHash('sha256');
   let [filled, total] = [0, 0];
-  for await (const piece of bytes) {
-    if (size) hash.update(piece);
-    total += piece.length;
+  for await (const chunk of bytes) {
+    if (size) hash.update(chunk);
+    total += chunk.length;
     if (size && total > size.fileBytes) break;
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < chunk.length; ) {
       if (filled === part.length) {
         yield part;
         filled = 0;
       }
-      const fitting = piece.subarray(at, at + part.length - filled);
+      const fitting = chunk.subarray(at, at + part.length - filled);
       part.set(fitting, filled);
       filled += fitting.length;
       at += fitting.length;

@@ -12,15 +12,15 @@ import * as z from 'zod';
 import {
   type BackupJob,
   backupJobSchema,
-  type JobOf,
-  jobLine,
-  SENDER_VARIABLE,
+  type BackupJobOf,
+  encodeJob,
+  SENDER_SOCKET_VARIABLE,
 } from '../../shared/contract/services/backup-jobs.ts';
-import { written } from './exchange.ts';
-import { firstLine, upToEnd, withEnd } from './job-input.ts';
+import { writeAndWait } from './exchange.ts';
+import { firstLine, readToEndMarker, withEndMarker } from './job-input.ts';
 import { isOnOwnDisk } from './mounts.ts';
-import { type JobLimits, MOST_JOB_MS, runJob, tookTooLong } from './run-job.ts';
-import type { Bytes } from './store.ts';
+import { type JobLimits, MAX_JOB_MS, runJob, jobTimeoutError } from './run-job.ts';
+import type { ByteChunks } from './store.ts';
 
 const LAST_WORD_MS = 2000;
 
@@ -29,19 +29,19 @@ type Sent = z.infer<typeof sentSchema>;
 const answerSchema = z.union([sentSchema, z.object({ reason: z.string() })]);
 
 const STORE_JOBS = ['send', 'sendPiece', 'findEnds', 'checkChain'] as const;
-type StoreJob = JobOf<(typeof STORE_JOBS)[number]>;
+type StoreJob = BackupJobOf<(typeof STORE_JOBS)[number]>;
 const isStoreJob = (job: BackupJob): job is StoreJob => STORE_JOBS.some((kind) => kind === job.kind);
 
-/** `piece`: the bytes for `sendPiece`; a chunk needs to be valid only until the next is requested. Rejects with the reason. */
-export async function sendToStore(job: StoreJob, limits: JobLimits, piece?: Bytes): Promise<Sent> {
-  const path = process.env[SENDER_VARIABLE];
-  if (path === undefined || job.store.kind !== 'folder') return sendFromHere(job, limits, piece);
+/** `segment`: the bytes for `sendPiece`; a chunk needs to be valid only until the next is requested. Rejects with the reason. */
+export async function sendToDestination(job: StoreJob, limits: JobLimits, segment?: ByteChunks): Promise<Sent> {
+  const path = process.env[SENDER_SOCKET_VARIABLE];
+  if (path === undefined || job.store.kind !== 'folder') return sendFromHere(job, limits, segment);
   const late = AbortSignal.timeout(Math.ceil(limits.timeoutMs));
   const socket = connect({ path, signal: AbortSignal.any([limits.signal, late]) });
-  socket.write(jobLine(job));
+  socket.write(encodeJob(job));
   let unread: Error | undefined;
   const feed = async () => {
-    for await (const chunk of piece ? withEnd(piece) : []) await written(socket, chunk);
+    for await (const chunk of segment ? withEndMarker(segment) : []) await writeAndWait(socket, chunk);
   };
   feed().catch((error: Error) => {
     // Otherwise the sender has ended the connection, and says why.
@@ -50,7 +50,7 @@ export async function sendToStore(job: StoreJob, limits: JobLimits, piece?: Byte
   const answer = await text(socket)
     .then((json) => answerSchema.parse(JSON.parse(json)))
     .catch(({ code = 'no response' }: NodeJS.ErrnoException) => {
-      if (late.aborted) throw tookTooLong(limits.timeoutMs);
+      if (late.aborted) throw jobTimeoutError(limits.timeoutMs);
       throw (
         unread ??
         new Error(
@@ -62,19 +62,19 @@ export async function sendToStore(job: StoreJob, limits: JobLimits, piece?: Byte
   return answer;
 }
 
-async function sendFromHere(job: StoreJob, limits: JobLimits, piece: Bytes | undefined): Promise<Sent> {
+async function sendFromHere(job: StoreJob, limits: JobLimits, segment: ByteChunks | undefined): Promise<Sent> {
   const { store } = job;
   return {
     isOnOwnDisk:
       (job.kind === 'send' || (job.kind === 'checkChain' && job.checksMount)) &&
       store.kind === 'folder' &&
       (await isOnOwnDisk(store.path, { dataDir: job.folder, signal: limits.signal })),
-    printed: await runJob(job, { ...limits, ...(piece && { input: withEnd(piece) }) }),
+    printed: await runJob(job, { ...limits, ...(segment && { input: withEndMarker(segment) }) }),
   };
 }
 
 /** `synod-node send`. Standard input is the connection, and the job ends when the node closes it. */
-export async function runSender(): Promise<number> {
+export async function runBackupSender(): Promise<number> {
   const socket = new Socket({ fd: 0 });
   const closed = new AbortController();
   socket.on('close', () => closed.abort());
@@ -83,12 +83,12 @@ export async function runSender(): Promise<number> {
   const { line, rest } = await firstLine(chunksOf(socket));
   const job = backupJobSchema.parse(JSON.parse(line));
   if (!isStoreJob(job) || job.store.kind !== 'folder') throw new Error('this only sends backups to a directory');
-  const limits = { timeoutMs: MOST_JOB_MS, signal: closed.signal };
-  const answer = await sendFromHere(job, limits, job.kind === 'sendPiece' ? upToEnd(rest) : undefined).catch(
+  const limits = { timeoutMs: MAX_JOB_MS, signal: closed.signal };
+  const answer = await sendFromHere(job, limits, job.kind === 'sendPiece' ? readToEndMarker(rest) : undefined).catch(
     ({ message }: Error) => ({ reason: message }),
   );
   if (closed.signal.aborted) return 0;
-  await written(socket, Buffer.from(JSON.stringify(answer)));
+  await writeAndWait(socket, Buffer.from(JSON.stringify(answer)));
   // systemd holds the connection open for as long as a process hangs in the mount.
   await once(socket.end(), 'finish');
   // A node that still writes would get an error instead of the answer.

@@ -1,17 +1,17 @@
 /** Real shippers in virtual time, with nodes, links and a store that fail. Clients write one slot a second. */
 import { expect, it } from 'vitest';
 import { Random } from '../../shared/basics/random.ts';
-import { backupTroubleIn } from '../../shared/contract/services/backups.ts';
-import { piecesAfter, restorableOf } from '../../shared/contract/services/periods.ts';
-import type { Piece } from '../../shared/contract/services/pieces.ts';
-import { LogShipper, type ShipperPort } from './shipper.ts';
+import { backupProblemIn } from '../../shared/contract/services/backups.ts';
+import { segmentsAfter, restorableRangesOf } from '../../shared/contract/services/periods.ts';
+import type { ArchivedSegment } from '../../shared/contract/services/pieces.ts';
+import { LogArchiver, type ArchiverPort } from './shipper.ts';
 
 const [SECOND, MINUTE, HOUR] = [1000, 60_000, 3_600_000];
 const START = Date.parse('2026-11-02T00:00:00Z');
 const generationId = 'c-test0001';
 
 class Host {
-  shipper: LogShipper | null = null;
+  shipper: LogArchiver | null = null;
   revision = 1;
   firstSlot = 1;
   isInDoubt = false;
@@ -29,7 +29,7 @@ class Site {
   mostKeptSlots = 1800;
   location: string | null = '/mnt';
   backups: { generationId: string; slot: number; revision: number; createdAtUnixMs: number }[] = [];
-  pieces: (Piece & { by: number })[] = [];
+  pieces: (ArchivedSegment & { by: number })[] = [];
   sentUnixMs = 0;
   listings = 0;
   /** Each change of the cluster's trouble. */
@@ -45,14 +45,14 @@ class Site {
   }
 
   start(...slots: number[]): void {
-    for (const slot of slots) this.host(slot).shipper = new LogShipper(this.#portOf(slot));
+    for (const slot of slots) this.host(slot).shipper = new LogArchiver(this.#portOf(slot));
   }
 
   kill(...slots: number[]): void {
     for (const slot of slots) this.host(slot).shipper = null;
   }
 
-  get running(): LogShipper[] {
+  get running(): LogArchiver[] {
     return this.hosts.flatMap(({ shipper }) => shipper ?? []);
   }
 
@@ -79,17 +79,17 @@ class Site {
 
   get trouble() {
     const reports = this.running.map((one) => one.report());
-    return backupTroubleIn(
+    return backupProblemIn(
       reports.map((log) => ({ lastAtUnixMs: 0, trouble: null, lookedAtUnixMs: 0, isSettled: true, log })),
     );
   }
 
   get shape() {
-    const { periods, gaps } = restorableOf(this.backups, this.pieces);
+    const { periods, gaps } = restorableRangesOf(this.backups, this.pieces);
     return { periods: periods.length, gaps: gaps.length, backups: this.backups.length };
   }
 
-  #portOf(slot: number): ShipperPort {
+  #portOf(slot: number): ArchiverPort {
     const host = this.host(slot);
     const reach = () => {
       if (!this.isStoreUp || !host.reachesStore) throw new Error('the store is down');
@@ -115,7 +115,7 @@ class Site {
         reach();
         const note = this.backups.at(-1);
         const before = this.pieces.findLast(({ lastSlot }) => lastSlot <= (note?.slot ?? Infinity));
-        const last = (note && piecesAfter(note, this.pieces).at(-1)) ?? before;
+        const last = (note && segmentsAfter(note, this.pieces).at(-1)) ?? before;
         return {
           backup: note ? { ...note, untilUnixMs: note.createdAtUnixMs, historyId: generationId } : null,
           log: last ? { ...last, slot: last.lastSlot, historyId: generationId } : null,
@@ -281,14 +281,14 @@ it('raises no alert while a first backup takes long, or without a quorum, and ke
 
 it('sends the tail from any node that stops, and claims no later time than a quorum has confirmed', async () => {
   const site = await begun();
-  const { lastSlot, untilUnixMs } = site.pieces.at(-1) as Piece;
+  const { lastSlot, untilUnixMs } = site.pieces.at(-1) as ArchivedSegment;
   await site.host(1).shipper?.sendTail({ slot: site.slot, revision: site.slot + 1, checksum: 0, untilUnixMs: 0 });
   expect(site.pieces.at(-1)).toMatchObject({ by: 1, firstSlot: lastSlot + 1, lastSlot: site.slot, untilUnixMs });
 });
 
 it('sends the tail from a node that stops just after its start', async () => {
   const site = await begun();
-  const { lastSlot } = site.pieces.at(-1) as Piece;
+  const { lastSlot } = site.pieces.at(-1) as ArchivedSegment;
   for (const slot of [2, 3]) site.host(slot).shipper = null;
   site.start(1);
   await site.host(1).shipper?.sendTail({ slot: site.slot, revision: site.slot + 1, checksum: 0, untilUnixMs: 0 });

@@ -5,75 +5,80 @@
  */
 
 import { formatDuration } from '../../shared/contract/common/wording.ts';
-import type { BackupTrouble, LogReport } from '../../shared/contract/services/backups.ts';
-import type { LogPoint, Progress, ShipperState, StoreEnds } from '../../shared/contract/services/shipping.ts';
+import type { BackupProblem, ArchivingReport } from '../../shared/contract/services/backups.ts';
+import type {
+  LogPoint,
+  ArchivingProgress,
+  ArchiverState,
+  ArchiveEnds,
+} from '../../shared/contract/services/shipping.ts';
 import { type PeerLinks, PeerStates } from './peer-states.ts';
 import {
   backupWantedAfter,
-  IDLE_EVERY_MS,
+  IDLE_SEGMENT_INTERVAL_MS,
   lastFailureOf,
-  PIECE_EVERY_MS,
-  restorableIn,
-  resumeAt,
-  type Situation,
-  type Step,
+  SEGMENT_INTERVAL_MS,
+  latestRestorablePoint,
+  nextSegmentStart,
+  type ArchivingState,
+  type ArchiverStep,
   sentUnixMsOf,
-  stepOf,
+  nextArchiverStep,
 } from './shipping-plan.ts';
 
 /** Where a piece can end. Only the machine knows revision and checksum, and only for the slot that it is at. */
-export interface Cut extends Omit<LogPoint, 'historyId'> {
+export interface SegmentBoundary extends Omit<LogPoint, 'historyId'> {
   readonly checksum: number;
 }
 
 /** Everything outside the shipper. Calls reject with a reason for the operator. */
-export interface ShipperPort extends PeerLinks<ShipperState> {
+export interface ArchiverPort extends PeerLinks<ArchiverState> {
   readonly self: { readonly memberSlot: number; readonly name: string };
   nowUnixMs(): number;
   /** `location` null: there is no store. null: the duties are not known. */
   duties(): { readonly revision: number; readonly location: string | null } | null;
-  standing(): Pick<ShipperState, 'leads' | 'isAble' | 'firstSlot' | 'sentUnixMs'> & { readonly appliedUpTo: number };
+  standing(): Pick<ArchiverState, 'leads' | 'isAble' | 'firstSlot' | 'sentUnixMs'> & { readonly appliedUpTo: number };
   /** About how much of the log follows this slot. */
   bytesAfter(slot: number): number;
   /** Has every write that was acknowledged before the call. Rejects while this node's log is in doubt. */
-  cut(): Promise<Cut>;
+  cut(): Promise<SegmentBoundary>;
   /** Finds only ends that this log may continue. Pieces before that time are of no interest. */
-  list(sinceUnixMs: number, options?: { readonly isStopping: boolean }): Promise<StoreEnds>;
+  list(sinceUnixMs: number, options?: { readonly isStopping: boolean }): Promise<ArchiveEnds>;
   /** `isFirst`: it follows a backup, and not another piece. */
-  send(after: LogPoint, cut: Cut, isFirst: boolean): Promise<void>;
+  send(after: LogPoint, cut: SegmentBoundary, isFirst: boolean): Promise<void>;
   /** The log should be kept from this slot on. null: none of it is needed. */
   keepFrom(slot: number | null): void;
   onFailure(text: string): void;
 }
 
 /** A piece ends after this much of the log, whose records are larger than its own. */
-const PIECE_BYTES = 64 * 2 ** 20;
+const SEGMENT_BYTES = 64 * 2 ** 20;
 /** Far more than a node keeps. */
-const MOST_CUTS = 64;
+const MAX_CUTS = 64;
 /** A node that has failed stays at the end of the line for this long. */
 const FAILURE_KEPT_MS = 3_600_000;
 const TROUBLE_AFTER_MS = 120_000;
 
-export class LogShipper {
-  readonly #port: ShipperPort;
-  readonly #peers: PeerStates<ShipperState>;
+export class LogArchiver {
+  readonly #port: ArchiverPort;
+  readonly #peers: PeerStates<ArchiverState>;
   #revision = 0;
-  #progress: Progress | null = null;
+  #progress: ArchivingProgress | null = null;
   /** Ascending. They divide what waits for the store into pieces. */
-  #cuts: Cut[] = [];
+  #cuts: SegmentBoundary[] = [];
   #isCutting = false;
   #isBusy = false;
-  #failure: ShipperState['failure'] = null;
+  #failure: ArchiverState['failure'] = null;
   #lateSinceMs: number;
-  #trouble: BackupTrouble | null = null;
+  #trouble: BackupProblem | null = null;
 
-  constructor(port: ShipperPort) {
+  constructor(port: ArchiverPort) {
     this.#port = port;
     this.#peers = new PeerStates(port);
     this.#lateSinceMs = port.nowMs();
   }
 
-  hear(from: number, state: ShipperState): void {
+  hear(from: number, state: ArchiverState): void {
     this.#peers.hear(from, state);
     const { progress } = state;
     if (progress === null || progress.location !== this.#port.duties()?.location) return;
@@ -99,12 +104,12 @@ export class LogShipper {
     const situation = this.#situation();
     const { appliedUpTo } = port.standing();
     // Where this node could go on. After a gap it keeps all that it can, for the backup that is on its way.
-    const after = situation.progress && resumeAt(situation.progress, situation.shippers.slice(0, 1));
+    const after = situation.progress && nextSegmentStart(situation.progress, situation.archivers.slice(0, 1));
     port.keepFrom((after?.slot ?? 0) + 1);
     this.#judge(situation);
-    this.#cuts = this.#cuts.filter(({ slot }) => slot > (after?.slot ?? 0)).slice(-MOST_CUTS);
+    this.#cuts = this.#cuts.filter(({ slot }) => slot > (after?.slot ?? 0)).slice(-MAX_CUTS);
     const own = { memberSlot: port.self.memberSlot, appliedUpTo, fullAtSlot: this.#cuts[0]?.slot ?? 0 };
-    const step = this.#knowsLatestDuties() ? stepOf(situation, own) : null;
+    const step = this.#knowsLatestDuties() ? nextArchiverStep(situation, own) : null;
     await (step === null ? this.#cutIfFull(after?.slot ?? 0) : this.#take(step, location));
   }
 
@@ -112,13 +117,13 @@ export class LogShipper {
    * Sends the log up to `cut` at once, whoever is first in line, because this node is about to stop and the others may be
    * stopping too. `untilUnixMs` 0: no quorum has confirmed a time for the cut. Rejects with the reason.
    */
-  async sendTail(cut: Cut): Promise<void> {
+  async sendTail(cut: SegmentBoundary): Promise<void> {
     const location = this.#port.duties()?.location;
     if (!location || !this.#knowsLatestDuties()) return;
     // Just after a start, or after the first backup, this node does not know yet where the archive ends.
     const known = this.#progress?.location === location ? this.#progress : null;
     const progress = known?.log?.historyId ? known : await this.#port.list(0, { isStopping: true });
-    const after = resumeAt(progress, this.#situation().shippers.slice(0, 1));
+    const after = nextSegmentStart(progress, this.#situation().archivers.slice(0, 1));
     if (after === null || cut.slot <= after.slot) return;
     const untilUnixMs = Math.max(cut.untilUnixMs, after.untilUnixMs);
     await this.#port.send(after, { ...cut, untilUnixMs }, after !== progress.log);
@@ -134,25 +139,25 @@ export class LogShipper {
     return this.#progress?.log ?? null;
   }
 
-  report(): LogReport {
+  report(): ArchivingReport {
     const progress = this.#progress;
     return {
       version: progress?.version ?? 0,
-      ...(progress && { restorable: restorableIn(progress) }),
+      ...(progress && { restorable: latestRestorablePoint(progress) }),
       trouble: this.#trouble,
     };
   }
 
-  #state(): ShipperState {
+  #state(): ArchiverState {
     const { leads, isAble, firstSlot, sentUnixMs } = this.#port.standing();
     const work = { progress: this.#progress, isBusy: this.#isBusy, failure: this.#failure };
     return { revision: this.#revision, leads, isAble, firstSlot, sentUnixMs, ...work };
   }
 
-  #situation(): Situation {
+  #situation(): ArchivingState {
     const own = { ...this.#state(), memberSlot: this.#port.self.memberSlot };
-    const shippers = [own, ...this.#peers.others.filter(({ revision }) => revision === own.revision)];
-    return { shippers, progress: this.#progress, nowUnixMs: this.#port.nowUnixMs() };
+    const archivers = [own, ...this.#peers.others.filter(({ revision }) => revision === own.revision)];
+    return { archivers, progress: this.#progress, nowUnixMs: this.#port.nowUnixMs() };
   }
 
   /** With earlier duties, this node might not encrypt, or send to a store that was given up. */
@@ -163,14 +168,14 @@ export class LogShipper {
   /** Every node does this, because any of them may be the one that sends after an outage. */
   async #cutIfFull(sentSlot: number): Promise<void> {
     const port = this.#port;
-    if (this.#isCutting || port.bytesAfter(this.#cuts.at(-1)?.slot ?? sentSlot) < PIECE_BYTES) return;
+    if (this.#isCutting || port.bytesAfter(this.#cuts.at(-1)?.slot ?? sentSlot) < SEGMENT_BYTES) return;
     this.#isCutting = true;
     const cut = await port.cut().catch(() => null);
     if (cut !== null) this.#cuts.push(cut);
     this.#isCutting = false;
   }
 
-  async #take(step: Step, location: string): Promise<void> {
+  async #take(step: ArchiverStep, location: string): Promise<void> {
     const port = this.#port;
     const revision = this.#revision;
     this.#isBusy = true;
@@ -190,20 +195,20 @@ export class LogShipper {
     }
   }
 
-  async #list(location: string): Promise<Omit<Progress, 'version'>> {
-    const { shippers, progress: before, nowUnixMs } = this.#situation();
-    const listed = { atUnixMs: nowUnixMs, sentUnixMs: sentUnixMsOf(shippers) };
+  async #list(location: string): Promise<Omit<ArchivingProgress, 'version'>> {
+    const { archivers, progress: before, nowUnixMs } = this.#situation();
+    const listed = { atUnixMs: nowUnixMs, sentUnixMs: sentUnixMsOf(archivers) };
     const ends = await this.#port.list((before?.log ?? before?.backup)?.untilUnixMs ?? 0);
     const { misses = 0 } = before ?? {};
     const isNewMiss =
       misses === 0
-        ? resumeAt(ends, this.#situation().shippers) === null
+        ? nextSegmentStart(ends, this.#situation().archivers) === null
         : listed.sentUnixMs > (before?.listed.sentUnixMs ?? 0);
     return { ...ends, location, listed, misses: misses + Number(isNewMiss) };
   }
 
-  async #send(after: LogPoint): Promise<Progress> {
-    const before = this.#progress as Progress;
+  async #send(after: LogPoint): Promise<ArchivingProgress> {
+    const before = this.#progress as ArchivingProgress;
     // Also for a cut from earlier, this proves that the node's log is still the cluster's.
     const now = await this.#port.cut();
     const cut = this.#cuts.find(({ slot }) => slot > after.slot) ?? now;
@@ -214,14 +219,15 @@ export class LogShipper {
   }
 
   /** A trouble keeps its condition until it ends, so that one outage gives one alert. */
-  #judge({ shippers, progress, nowUnixMs }: Situation): void {
+  #judge({ archivers, progress, nowUnixMs }: ArchivingState): void {
     const { appliedUpTo, isAble } = this.#port.standing();
     const log = progress?.log ?? null;
-    const allowedMs = PIECE_EVERY_MS + (log !== null && appliedUpTo <= log.slot ? IDLE_EVERY_MS : PIECE_EVERY_MS);
+    const allowedMs =
+      SEGMENT_INTERVAL_MS + (log !== null && appliedUpTo <= log.slot ? IDLE_SEGMENT_INTERVAL_MS : SEGMENT_INTERVAL_MS);
     const isInTime = log !== null && nowUnixMs - log.untilUnixMs < allowedMs;
-    const failure = lastFailureOf(shippers);
+    const failure = lastFailureOf(archivers);
     const hasFailed = failure !== null && failure.version >= (progress?.version ?? 0);
-    const isStuck = progress !== null && resumeAt(progress, shippers) === null;
+    const isStuck = progress !== null && nextSegmentStart(progress, archivers) === null;
     // The first backup may take long, and has troubles of its own.
     const awaitsFirst = isStuck && log === null && !hasFailed;
     if (isInTime) this.#trouble = null;
@@ -231,11 +237,11 @@ export class LogShipper {
     const isRecent = failure !== null && failure.atUnixMs > (log?.untilUnixMs ?? 0);
     const cause = hasFailed || (isRecent && !isStuck) ? failure?.text : undefined;
     const condition = this.#trouble?.condition ?? (cause === undefined ? 'backupOverdue' : 'backupFailed');
-    this.#trouble = { condition, ...sayTrouble(cause, isStuck) };
+    this.#trouble = { condition, ...describeTrouble(cause, isStuck) };
   }
 }
 
-function sayTrouble(cause: string | undefined, isStuck: boolean): Omit<BackupTrouble, 'condition'> {
+function describeTrouble(cause: string | undefined, isStuck: boolean): Omit<BackupProblem, 'condition'> {
   const gap = 'The archived log has a gap, because the nodes no longer have all the missing entries.';
   if (cause !== undefined)
     return {

@@ -1,17 +1,17 @@
 /** What folders and S3 have in common, and what is done with either. */
 import { createHash } from 'node:crypto';
-import type { UnreadNote } from '../../shared/contract/services/backup-jobs.ts';
+import type { UnreadableBackup } from '../../shared/contract/services/backup-jobs.ts';
 import {
-  type BackupNote,
-  flawOf,
-  NOTE_ENDING,
-  type NamedBackup,
-  noteIn,
+  type BackupMetadata,
+  backupCopyMismatch,
+  METADATA_SUFFIX,
+  type ParsedBackupName,
+  parseBackupMetadata,
   readBackupName,
 } from '../../shared/contract/services/backups.ts';
 
-export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
-export type Size = Pick<BackupNote, 'fileBytes' | 'fileSha256'>;
+export type ByteChunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+export type SizeAndDigest = Pick<BackupMetadata, 'fileBytes' | 'fileSha256'>;
 
 /** Only the names that sort between these. */
 export interface NameRange {
@@ -23,7 +23,7 @@ export function isInRange(name: string, { after = '', before }: NameRange): bool
   return name > after && (before === undefined || name < before);
 }
 
-export interface Store {
+export interface BackupStorage {
   /** The folder or URL. */
   readonly location: string;
   names(): Promise<string[]>;
@@ -33,7 +33,7 @@ export interface Store {
   bytesOf(name: string): Promise<number>;
   read(name: string): AsyncIterable<Uint8Array>;
   /** The name appears only when everything is written. */
-  write(name: string, bytes: Bytes, size?: Size): Promise<void>;
+  write(name: string, bytes: ByteChunks, size?: SizeAndDigest): Promise<void>;
   /** A name that does not exist is no error. */
   remove(name: string): Promise<void>;
 }
@@ -53,66 +53,66 @@ const LASTING_CODES = new Set([
 ]);
 
 /** Whether a read has failed because of the file itself, so that another attempt would fail too. */
-export function isLasting(error: unknown): boolean {
+export function isPermanentReadError(error: unknown): boolean {
   return error instanceof DamagedNoteError || LASTING_CODES.has((error as NodeJS.ErrnoException).code ?? '');
 }
 
-export const MOST_NOTE_BYTES = 4096;
+export const MAX_METADATA_BYTES = 4096;
 const NOTES_AT_ONCE = 8;
 /** A store that deletes nothing collects thousands of backups, and must not use up the job's time. */
 const FAILING_PRUNE_MS = 10_000;
 
-export async function sizeOf(bytes: Bytes): Promise<Size> {
+export async function sizeAndDigestOf(bytes: ByteChunks): Promise<SizeAndDigest> {
   const hash = createHash('sha256');
   let fileBytes = 0;
-  for await (const piece of bytes) {
-    hash.update(piece);
-    fileBytes += piece.length;
+  for await (const chunk of bytes) {
+    hash.update(chunk);
+    fileBytes += chunk.length;
   }
   return { fileBytes, fileSha256: hash.digest('hex') };
 }
 
 /** null: there is more than `mostBytes`. */
-export async function textOf(bytes: Bytes, mostBytes: number): Promise<string | null> {
-  const pieces: Uint8Array[] = [];
+export async function readBoundedText(bytes: ByteChunks, mostBytes: number): Promise<string | null> {
+  const chunks: Uint8Array[] = [];
   let length = 0;
-  for await (const piece of bytes) {
-    length += piece.length;
+  for await (const chunk of bytes) {
+    length += chunk.length;
     if (length > mostBytes) return null;
-    pieces.push(piece);
+    chunks.push(chunk);
   }
-  return Buffer.concat(pieces).toString();
+  return Buffer.concat(chunks).toString();
 }
 
 /** Reads a file back, and deletes it if it differs. */
-export async function verify(store: Store, note: BackupNote): Promise<void> {
+export async function verifyStoredBackup(store: BackupStorage, note: BackupMetadata): Promise<void> {
   const { name } = note;
-  const flaw = flawOf(await sizeOf(store.read(name)), note);
+  const flaw = backupCopyMismatch(await sizeAndDigestOf(store.read(name)), note);
   if (flaw === null) return;
   // Without a note it counts for nothing, so a store that refuses to delete it must not hide the cause.
   await store.remove(name).catch(() => undefined);
   throw new Error(`${store.location}/${name} was read back, and ${flaw}`);
 }
 
-export async function writeNote(store: Store, note: BackupNote): Promise<void> {
+export async function writeBackupMetadata(store: BackupStorage, note: BackupMetadata): Promise<void> {
   const bytes = [Buffer.from(`${JSON.stringify(note)}\n`)];
-  await store.write(`${note.name}${NOTE_ENDING}`, bytes, await sizeOf(bytes));
+  await store.write(`${note.name}${METADATA_SUFFIX}`, bytes, await sizeAndDigestOf(bytes));
 }
 
-export async function putBackup(store: Store, note: BackupNote, bytes: Bytes): Promise<void> {
+export async function putBackup(store: BackupStorage, note: BackupMetadata, bytes: ByteChunks): Promise<void> {
   await store.write(note.name, bytes, note);
-  await verify(store, note);
-  await writeNote(store, note);
+  await verifyStoredBackup(store, note);
+  await writeBackupMetadata(store, note);
 }
 
 /** The note goes last, so that what an interruption leaves is still known as a node's. */
-export async function removeBackup(store: Store, name: string): Promise<void> {
+export async function removeBackup(store: BackupStorage, name: string): Promise<void> {
   await store.remove(name);
-  await store.remove(`${name}${NOTE_ENDING}`);
+  await store.remove(`${name}${METADATA_SUFFIX}`);
 }
 
 /** Goes on after a backup that cannot be deleted. Returns the first reason, or null if all are gone. */
-export async function prune(store: Store, names: readonly string[]): Promise<string | null> {
+export async function pruneBackups(store: BackupStorage, names: readonly string[]): Promise<string | null> {
   const untilMs = performance.now() + FAILING_PRUNE_MS;
   let reason: string | null = null;
   for (const name of names) {
@@ -127,39 +127,46 @@ export async function prune(store: Store, names: readonly string[]): Promise<str
 }
 
 /** The backups that have a note among these names, and whether their file is there. `clusterId` null: of all clusters. */
-export function notedIn(names: readonly string[], clusterId: string | null): (NamedBackup & { isThere: boolean })[] {
+export function backupsWithMetadata(
+  names: readonly string[],
+  clusterId: string | null,
+): (ParsedBackupName & { isThere: boolean })[] {
   const all = new Set(names);
   return names
-    .flatMap((name) => (name.endsWith(NOTE_ENDING) && readBackupName(name.slice(0, -NOTE_ENDING.length))) || [])
+    .flatMap((name) => (name.endsWith(METADATA_SUFFIX) && readBackupName(name.slice(0, -METADATA_SUFFIX.length))) || [])
     .filter((backup) => clusterId === null || backup.clusterId === clusterId)
     .map((backup) => ({ ...backup, isThere: all.has(backup.name) }));
 }
 
 /** One unreadable note hides no other. If none can be read, that is the store's failure. */
-export async function listingOf(store: Store, clusterId: string | null): Promise<(BackupNote | UnreadNote)[]> {
+export async function listBackupMetadata(
+  store: BackupStorage,
+  clusterId: string | null,
+): Promise<(BackupMetadata | UnreadableBackup)[]> {
   const failures = new Map<string, Error>();
-  const notes = await notesIn(store, clusterId, { failures });
+  const notes = await listValidBackups(store, clusterId, { failures });
   const [first] = failures.values();
   if (notes.length === 0 && first !== undefined) throw first;
   return [...notes, ...[...failures].map(([unread, { message }]) => ({ unread, reason: message }))];
 }
 
 /** The good backups. `known`: notes that need not be read again. `failures`: takes the errors, instead of rejecting. */
-export async function notesIn(
-  store: Store,
+export async function listValidBackups(
+  store: BackupStorage,
   clusterId: string | null,
-  { known = [], failures }: { known?: readonly BackupNote[]; failures?: Map<string, Error> } = {},
-): Promise<BackupNote[]> {
-  const waiting = notedIn(await store.names(), clusterId).filter(({ isThere }) => isThere);
-  const notes: BackupNote[] = [];
-  const read = async (name: string) => noteIn((await textOf(store.read(name + NOTE_ENDING), MOST_NOTE_BYTES)) ?? '');
+  { known = [], failures }: { known?: readonly BackupMetadata[]; failures?: Map<string, Error> } = {},
+): Promise<BackupMetadata[]> {
+  const waiting = backupsWithMetadata(await store.names(), clusterId).filter(({ isThere }) => isThere);
+  const notes: BackupMetadata[] = [];
+  const read = async (name: string) =>
+    parseBackupMetadata((await readBoundedText(store.read(name + METADATA_SUFFIX), MAX_METADATA_BYTES)) ?? '');
   const work = async () => {
     for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
       const { name } = next;
       try {
         const note = known.find((one) => one.name === name) ?? (await read(name));
         if (note?.name === name) notes.push(note);
-        else failures?.set(name, new DamagedNoteError(`the metadata file ${name}${NOTE_ENDING} is damaged`));
+        else failures?.set(name, new DamagedNoteError(`the metadata file ${name}${METADATA_SUFFIX} is damaged`));
       } catch (error) {
         if (failures === undefined) throw error;
         failures.set(name, error as Error);

@@ -1,19 +1,24 @@
 /** Says what one node's check of the backup destination means for the operator. Pure. */
 import { formatDuration } from '../../shared/contract/common/wording.ts';
-import { type Comparison, comparePoints, type Fork, historyStartOf } from '../../shared/contract/services/histories.ts';
+import {
+  type ChecksumComparison,
+  comparePoints,
+  type HistoryFork,
+  historyStartOf,
+} from '../../shared/contract/services/histories.ts';
 import type { LogPoint } from '../../shared/contract/services/shipping.ts';
 import {
-  type Chain,
-  type ChainCheck,
-  MOUNT_SHARE,
-  sayOwnDisk,
+  type BackupChain,
+  type BackupChainCheck,
+  MOUNT_SHARE_ADVICE,
+  describeLocalDiskRisk,
   type VerificationProblem,
   type VerificationReport,
 } from '../../shared/contract/services/verification.ts';
 
 /** `comparison`: of an intact chain with the node's own log. null: the node may only be behind, and has no quorum to ask. */
-export type CheckResult =
-  | (ChainCheck & { readonly isOnOwnDisk: boolean; readonly comparison: Comparison | null })
+export type BackupCheckResult =
+  | (BackupChainCheck & { readonly isOnOwnDisk: boolean; readonly comparison: ChecksumComparison | null })
   | { readonly kind: 'unreadable'; readonly reason: string };
 
 interface Situation {
@@ -38,20 +43,20 @@ const FORK_WARNING_MS = 86_400_000;
 
 /** `testedAtUnixMs`: when an operator last tested the backups, which dismisses the notice. */
 export function forkNoticeOf(
-  { fork, end }: Chain,
+  { fork, end }: BackupChain,
   { nowUnixMs, testedAtUnixMs }: { nowUnixMs: number; testedAtUnixMs: number },
 ): VerificationReport['forkNotice'] {
   const startUnixMs = historyStartOf(end.historyId ?? '');
   const ageMs = nowUnixMs - startUnixMs;
   if (fork === undefined || ageMs >= FORK_WARNING_MS || testedAtUnixMs > startUnixMs) return undefined;
   return {
-    text: sayFork(fork),
+    text: describeFork(fork),
     nextStep: `To dismiss this notice, test the backups. Otherwise, it ends after ${formatDuration(FORK_WARNING_MS)}.`,
     isAlert: ageMs < FORK_ALERT_MS,
   };
 }
 
-export function sayFork({ discarded: { revision, untilUnixMs } }: Fork): string {
+export function describeFork({ discarded: { revision, untilUnixMs } }: HistoryFork): string {
   return [
     `The cluster returned to an earlier state, ${FORK_CAUSE}, and discarded an archived history that had reached revision ${revision}.`,
     'The nodes took a new backup and kept the old files.',
@@ -59,7 +64,7 @@ export function sayFork({ discarded: { revision, untilUnixMs } }: Fork): string 
   ].join(' ');
 }
 
-export function problemOf(result: CheckResult, situation: Situation): VerificationProblem | null {
+export function verificationProblemOf(result: BackupCheckResult, situation: Situation): VerificationProblem | null {
   const { name, location, written, isTrusted } = situation;
   const isDirectory = location.startsWith('/');
   if (result.kind === 'unreadable')
@@ -82,7 +87,7 @@ export function problemOf(result: CheckResult, situation: Situation): Verificati
       : {
           kind: 'notShared',
           text: `${name} does not see the last file that ${written.by} wrote to ${location}: the destination is not shared, or the file was deleted.`,
-          nextStep: isDirectory ? MOUNT_SHARE : CHECK_S3,
+          nextStep: isDirectory ? MOUNT_SHARE_ADVICE : CHECK_S3,
         };
   if (!isTrusted && !(result.isJoined && result.comparison === 'same'))
     return {
@@ -90,5 +95,7 @@ export function problemOf(result: CheckResult, situation: Situation): Verificati
       text: `${name} cannot verify ${location}: no running checksum shows that the archive continues the cluster's history.`,
       nextStep: NEW_BACKUP,
     };
-  return result.isOnOwnDisk ? { kind: 'ownDisk', text: sayOwnDisk(location), nextStep: MOUNT_SHARE } : null;
+  return result.isOnOwnDisk
+    ? { kind: 'ownDisk', text: describeLocalDiskRisk(location), nextStep: MOUNT_SHARE_ADVICE }
+    : null;
 }

@@ -1,9 +1,9 @@
 /** Real verifiers in virtual time. Each node sees one of several disks at the destination's path. */
 import { expect, it } from 'vitest';
 import { backupAlertIn, backupName } from '../../shared/contract/services/backups.ts';
-import { type Comparison, historyIdOf } from '../../shared/contract/services/histories.ts';
-import { bestReading, type Chain } from '../../shared/contract/services/verification.ts';
-import type { CheckResult } from './verification-problems.ts';
+import { type ChecksumComparison, historyIdOf } from '../../shared/contract/services/histories.ts';
+import { bestVerifiedRead, type BackupChain } from '../../shared/contract/services/verification.ts';
+import type { BackupCheckResult } from './verification-problems.ts';
 import { RecoveryVerifier } from './verifier.ts';
 
 const START = Date.parse('2026-11-02T00:00:00Z');
@@ -15,13 +15,13 @@ class Site {
   slot = 0;
   /** The member slot of each check. */
   readonly checks: number[] = [];
-  readonly chains = new Map<string, Chain>();
+  readonly chains = new Map<string, BackupChain>();
   readonly verifiers = new Map<number, RecoveryVerifier>();
   readonly disks: string[];
   /** The member whose host exports the share. */
   exporter = 0;
-  flaw: CheckResult | null = null;
-  comparison: Comparison | null = 'same';
+  flaw: BackupCheckResult | null = null;
+  comparison: ChecksumComparison | null = 'same';
   isJoined = true;
   /** These members tell their state as 0.5.0 does. */
   earlier: number[] = [];
@@ -61,7 +61,7 @@ class Site {
     }
   }
 
-  async write(lastWriter: number, fork?: Chain['fork']): Promise<this> {
+  async write(lastWriter: number, fork?: BackupChain['fork']): Promise<this> {
     const untilUnixMs = START + this.seconds * 1000;
     const historyId = fork ? historyIdOf(CLUSTER, untilUnixMs) : CLUSTER;
     const end = { slot: ++this.slot, revision: this.slot, untilUnixMs, historyId };
@@ -77,7 +77,7 @@ class Site {
   }
 
   get reading() {
-    return bestReading([...this.verifiers.values()].map((one) => one.report()));
+    return bestVerifiedRead([...this.verifiers.values()].map((one) => one.report()));
   }
 
   get verifiedSlot() {

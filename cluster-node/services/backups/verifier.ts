@@ -7,15 +7,15 @@ import { readBackupName } from '../../shared/contract/services/backups.ts';
 import { comparePoints } from '../../shared/contract/services/histories.ts';
 import type { LogPoint } from '../../shared/contract/services/shipping.ts';
 import {
-  bestReading,
-  type Chain,
+  bestVerifiedRead,
+  type BackupChain,
   type VerificationFacts,
   type VerificationProblem,
   type VerificationReport,
   type VerifierState,
 } from '../../shared/contract/services/verification.ts';
 import { followersFirst, type PeerLinks, PeerStates } from './peer-states.ts';
-import { type CheckResult, forkNoticeOf, problemOf } from './verification-problems.ts';
+import { type BackupCheckResult, forkNoticeOf, verificationProblemOf } from './verification-problems.ts';
 
 /** Everything outside the verifier. */
 export interface VerifierPort extends PeerLinks<VerifierState> {
@@ -24,12 +24,12 @@ export interface VerifierPort extends PeerLinks<VerifierState> {
   leads(): boolean;
   isOnlyMember(): boolean;
   /** Never rejects. */
-  check(order: { known: Chain | null; checksMount: boolean }): Promise<CheckResult>;
+  check(order: { known: BackupChain | null; checksMount: boolean }): Promise<BackupCheckResult>;
   onFailure(text: string): void;
 }
 
 /** Without new files, the chain is checked this often. */
-const CHECK_EVERY_MS = 600_000;
+const CHECK_INTERVAL_MS = 600_000;
 const RETRY = { firstMs: 5000, maxMs: 60_000 };
 /** A new backup usually repairs a chain sooner. */
 const LASTING_AFTER_MS = 120_000;
@@ -37,7 +37,7 @@ const LASTING_AFTER_MS = 120_000;
 const BACKUP_BACKOFF_MS = 120_000;
 
 /** The time of the backup that a new one must replace. undefined: the check has not found the file that is to blame. */
-function newestBackupUnixMs(result: CheckResult, { kind }: VerificationProblem): number | undefined {
+function newestBackupUnixMs(result: BackupCheckResult, { kind }: VerificationProblem): number | undefined {
   if ('backupAtUnixMs' in result) return result.backupAtUnixMs;
   return result.kind === 'intact' && kind !== 'broken'
     ? readBackupName(result.chain.backup)?.createdAtUnixMs
@@ -63,7 +63,7 @@ export class RecoveryVerifier {
   #isBusy = false;
   #failure: { problem: VerificationProblem; sinceMs: number; retryAtMs: number } | null = null;
   /** The last intact chain that this node has read. Its retries do not download that again. */
-  #lastChain: Chain | null = null;
+  #lastChain: BackupChain | null = null;
   /** Its last check has decided nothing, and is repeated at this time. */
   #undecidedUntilMs: number | null = null;
   #repair = { attempts: 0, notBeforeMs: 0, afterUnixMs: 0 };
@@ -176,7 +176,7 @@ export class RecoveryVerifier {
   /** The member slot of the node that should check now, if the reading is out of date and a node has not tried yet. */
   #nextInLine(written: NonNullable<VerificationFacts['written']>): number | undefined {
     const { reading, doubtedVersion } = this.#facts;
-    const needed = Math.max(written.version, doubtedVersion, this.#port.nowUnixMs() - CHECK_EVERY_MS);
+    const needed = Math.max(written.version, doubtedVersion, this.#port.nowUnixMs() - CHECK_INTERVAL_MS);
     if (reading?.isSecondHost && reading.version > needed) return undefined;
     const placeOf = ({ problem, name }: VerifierState) => (name === written.by ? 2 : Number(problem !== null));
     const untried = this.#verifiers().filter(({ checkedVersion }) => checkedVersion < needed);
@@ -203,7 +203,7 @@ export class RecoveryVerifier {
     this.#undecidedUntilMs = isUndecided ? port.nowMs() + RETRY.firstMs : null;
     if (isUndecided) return;
     const isTrusted = result.kind === 'intact' && this.#trusts(result, verifiedBackup);
-    const problem = problemOf(result, { name, written, isTrusted, location: this.#location });
+    const problem = verificationProblemOf(result, { name, written, isTrusted, location: this.#location });
     if (result.kind === 'intact' && (problem === null || problem.kind === 'ownDisk')) {
       const { chain } = result;
       this.#learn({ reading: { chain, by: name, isSecondHost: chain.lastWriter !== memberSlot, atUnixMs, version } });
@@ -215,7 +215,10 @@ export class RecoveryVerifier {
   }
 
   /** A joined chain that was verified before still counts if the node has forgotten the checksum at its end. */
-  #trusts({ chain, isJoined }: Extract<CheckResult, { kind: 'intact' }>, verifiedBackup: string | undefined): boolean {
+  #trusts(
+    { chain, isJoined }: Extract<BackupCheckResult, { kind: 'intact' }>,
+    verifiedBackup: string | undefined,
+  ): boolean {
     // No new backup would help while a node of an earlier release may send the next file.
     if (this.#verifiers().some(({ recordsChecksums }) => !recordsChecksums)) return true;
     return isJoined && chain.backup === verifiedBackup;
@@ -229,14 +232,14 @@ export class RecoveryVerifier {
       this.#port.onFailure(problem.text);
     }
     const sinceMs = this.#failure?.sinceMs ?? nowMs;
-    const maxMs = problem.kind === 'ownDisk' ? CHECK_EVERY_MS : RETRY.maxMs;
+    const maxMs = problem.kind === 'ownDisk' ? CHECK_INTERVAL_MS : RETRY.maxMs;
     this.#failure = { problem, sinceMs, retryAtMs: nowMs + Math.min(maxMs, Math.max(RETRY.firstMs, nowMs - sinceMs)) };
   }
 
   #askForBackup(afterUnixMs: number): void {
     const nowMs = this.#port.nowMs();
     if (nowMs < this.#repair.notBeforeMs || afterUnixMs <= this.#repair.afterUnixMs) return;
-    const attempts = nowMs - this.#repair.notBeforeMs > CHECK_EVERY_MS ? 0 : this.#repair.attempts;
+    const attempts = nowMs - this.#repair.notBeforeMs > CHECK_INTERVAL_MS ? 0 : this.#repair.attempts;
     this.#repair = { attempts: attempts + 1, notBeforeMs: nowMs + BACKUP_BACKOFF_MS * 2 ** attempts, afterUnixMs };
     this.#learn({ backupWantedAfterUnixMs: afterUnixMs });
   }
@@ -248,7 +251,7 @@ export class RecoveryVerifier {
       .sort((a, b) => comparePoints(b.point, a.point) || b.version - a.version);
     this.#facts = {
       written,
-      reading: bestReading([own, other]),
+      reading: bestVerifiedRead([own, other]),
       ownDisk: other.ownDisk.version > own.ownDisk.version ? other.ownDisk : own.ownDisk,
       doubtedVersion: Math.max(own.doubtedVersion, other.doubtedVersion),
       requestedVersion: Math.max(own.requestedVersion, other.requestedVersion),

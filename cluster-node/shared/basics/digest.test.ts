@@ -1,11 +1,11 @@
 import { crc32 } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { digestOf, digestOfPart } from './digest.ts';
+import { crc32Of, crc32OfRange } from './digest.ts';
 
 it('equals the CRC-32 of zlib', () => {
-  expect(digestOf(new Uint8Array(0))).toBe(0);
+  expect(crc32Of(new Uint8Array(0))).toBe(0);
   for (const text of ['123456789', 'a', 'x'.repeat(1000), '\u00e9\u4e2d']) {
-    expect(digestOf(Buffer.from(text))).toBe(crc32(text));
+    expect(crc32Of(Buffer.from(text))).toBe(crc32(text));
   }
 });
 
@@ -14,5 +14,5 @@ it('equals it for parts of every length and alignment, and goes on from a seed',
   const seed = 0xfedc_ba98;
   for (let start = 0; start < 8; start++)
     for (let end = start + 1; end <= bytes.length; end++)
-      expect(digestOfPart(bytes, { start, end, seed })).toBe(crc32(bytes.subarray(start, end), seed));
+      expect(crc32OfRange(bytes, { start, end, seed })).toBe(crc32(bytes.subarray(start, end), seed));
 });

@@ -29,18 +29,18 @@ const LONG_BYTES = 512;
 let digestOfLong: ((value: Uint8Array) => number) | null = null;
 
 /** A process that has zlib lends its CRC-32, which gives the same and is several times as fast for long values. */
-export function lendDigest(crc32: (value: Uint8Array) => number): void {
+export function setNativeCrc32(crc32: (value: Uint8Array) => number): void {
   digestOfLong = crc32;
 }
 
 /** CRC-32 of `value` as an unsigned 32-bit integer; 0 for an empty value. */
-export function digestOf(value: Uint8Array): number {
+export function crc32Of(value: Uint8Array): number {
   if (value.length >= LONG_BYTES && digestOfLong !== null) return digestOfLong(value);
-  return digestOfPart(value, { start: 0, end: value.length, seed: 0 });
+  return crc32OfRange(value, { start: 0, end: value.length, seed: 0 });
 }
 
 /** The same for `bytes[start..end)`. */
-export function digestOfPart(bytes: Uint8Array, { start, end, seed }: DigestPart): number {
+export function crc32OfRange(bytes: Uint8Array, { start, end, seed }: DigestPart): number {
   const tables = TABLES;
   let crc = ~seed;
   let at = start;

@@ -26,7 +26,7 @@ let handler: Handler = (error) => {
 };
 
 /** Reports a broken invariant. Throws InvariantError unless `handleViolations` was called. */
-export function violated(invariant: string, facts: Facts = {}): void {
+export function reportViolation(invariant: string, facts: Facts = {}): void {
   handler(new InvariantError(invariant, facts));
 }
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { Patience, type Signs } from './patience.ts';
+import { ProgressTimeout, type ProgressSigns } from './patience.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => {
@@ -8,10 +8,13 @@ afterEach(() => {
 });
 
 /** How long a patience of 4 s lasts. */
-async function lasts(signs: Signs = {}, meanwhile: (patience: Patience) => unknown = () => {}): Promise<number | null> {
+async function lasts(
+  signs: ProgressSigns = {},
+  meanwhile: (patience: ProgressTimeout) => unknown = () => {},
+): Promise<number | null> {
   const beganAtMs = Date.now();
   let lastedMs: number | null = null;
-  meanwhile(new Patience(4000, () => (lastedMs = Date.now() - beganAtMs), signs));
+  meanwhile(new ProgressTimeout(4000, () => (lastedMs = Date.now() - beganAtMs), signs));
   await vi.runAllTimersAsync();
   return lastedMs;
 }

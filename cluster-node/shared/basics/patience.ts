@@ -4,21 +4,21 @@
  */
 
 const STEPS = 4;
-const LONGEST_STEP_MS = 1000;
+const MAX_STEP_MS = 1000;
 /** A sign of life is no progress, so it only stretches the wait. */
 const STRETCH = 20;
 
-export interface Signs {
+export interface ProgressSigns {
   /** True while the other side is known to be alive and slow, but cannot tell how far it is. */
   readonly isSlow?: (() => boolean) | undefined;
   /** Asked after each quarter of the limit in silence. A figure that has grown is a sign of life. null: unknown. */
   readonly measure?: (() => Promise<number | null>) | undefined;
 }
 
-export class Patience {
+export class ProgressTimeout {
   readonly #limitMs: number;
   readonly #onEnd: () => void;
-  readonly #signs: Signs;
+  readonly #signs: ProgressSigns;
   /** Counted time without progress, at the start of the present step. */
   #silentMs = 0;
   #step = { beganAtMs: 0, lengthMs: 0, followsStandstill: false };
@@ -30,7 +30,7 @@ export class Patience {
   #gains = 0;
 
   /** Calls `onEnd` once, after `limitMs` without progress. */
-  constructor(limitMs: number, onEnd: () => void, signs: Signs = {}) {
+  constructor(limitMs: number, onEnd: () => void, signs: ProgressSigns = {}) {
     this.#limitMs = limitMs;
     this.#onEnd = onEnd;
     this.#signs = signs;
@@ -53,7 +53,7 @@ export class Patience {
 
   #beginStep(followsStandstill: boolean): void {
     const leftMs = this.#limitMs - this.#silentMs;
-    const lengthMs = Math.ceil(Math.min(this.#limitMs / STEPS, LONGEST_STEP_MS, leftMs));
+    const lengthMs = Math.ceil(Math.min(this.#limitMs / STEPS, MAX_STEP_MS, leftMs));
     this.#step = { beganAtMs: performance.now(), lengthMs, followsStandstill };
     this.#timer = setTimeout(() => this.#endStep(), lengthMs);
   }

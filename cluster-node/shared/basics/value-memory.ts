@@ -3,24 +3,24 @@
  * with its last value. In memory shared with anything else, a single value would keep data alive that is no longer
  * needed.
  */
-const PIECE_BYTES = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 /** Larger values get memory of their own, so that little of a piece is wasted. */
-const MAX_SHARED_BYTES = PIECE_BYTES / 8;
+const MAX_SHARED_BYTES = CHUNK_BYTES / 8;
 
 /** Not a `Buffer`: its `subarray` takes several times as long, and every value is read in parts. */
-let piece = new Uint8Array(0);
+let chunk = new Uint8Array(0);
 let usedBytes = 0;
 
 /** Uninitialized memory, to be filled by the caller. */
 export function allocateValue(bytes: number): Uint8Array {
   if (bytes > MAX_SHARED_BYTES) return allocate(bytes);
-  if (usedBytes + bytes > piece.length) {
-    piece = allocate(PIECE_BYTES);
+  if (usedBytes + bytes > chunk.length) {
+    chunk = allocate(CHUNK_BYTES);
     usedBytes = 0;
   }
   const start = usedBytes;
   usedBytes += bytes;
-  return piece.subarray(start, usedBytes);
+  return chunk.subarray(start, usedBytes);
 }
 
 function allocate(bytes: number): Uint8Array<ArrayBuffer> {

@@ -10,7 +10,7 @@
  */
 
 export const BACKUP_MAGIC = 'SYNODBK1';
-export const BACKUP_END = 'SYNODEND';
+export const BACKUP_END_MAGIC = 'SYNODEND';
 export const MANIFEST_LENGTH_BYTES = 4;
 
 /** The manifest, followed by its length. */

@@ -1,13 +1,13 @@
 /** Reads the buckets of a bbolt file, one page at a time. Every function throws an error that says what is damaged. */
 import {
   BOLT_VERSION,
-  BUCKET_BYTES,
-  beginsAsBolt,
-  ELEMENT_BYTES,
-  metaAt,
+  BOLT_BUCKET_BYTES,
+  hasBoltHeader,
+  BOLT_ELEMENT_BYTES,
+  metaOffsets,
   metaChecksum,
   PAGE_HEADER_BYTES,
-  pageAt,
+  pageOffsets,
   pageKind,
 } from './bolt-format.ts';
 
@@ -35,13 +35,14 @@ export class BoltReader {
 
   constructor(file: ReadableFile) {
     this.#file = file;
-    this.#pageBytes = this.#read(0, metaAt.end).readUInt32LE(metaAt.pageBytes);
+    this.#pageBytes = this.#read(0, metaOffsets.end).readUInt32LE(metaOffsets.pageBytes);
     const [meta] = [0, this.#pageBytes]
-      .map((position) => this.#read(position, metaAt.end))
+      .map((position) => this.#read(position, metaOffsets.end))
       .filter(isSoundMeta)
-      .toSorted((a, b) => u64(b, metaAt.transaction) - u64(a, metaAt.transaction));
+      .toSorted((a, b) => u64(b, metaOffsets.transaction) - u64(a, metaOffsets.transaction));
     if (meta === undefined) throw new Error('both meta pages are damaged, or of an unknown version of bbolt');
-    for (const entry of this.#walk(this.#page(u64(meta, metaAt.root)))) this.#buckets.set(entry.key.toString(), entry);
+    for (const entry of this.#walk(this.#page(u64(meta, metaOffsets.root))))
+      this.#buckets.set(entry.key.toString(), entry);
   }
 
   has(bucket: string): boolean {
@@ -54,7 +55,7 @@ export class BoltReader {
     if (found === undefined) return [];
     const root = u64(found.value, 0);
     if (root !== 0) return this.#walk(this.#page(root));
-    return this.#walk({ bytes: found.value.subarray(BUCKET_BYTES), position: found.valueAt + BUCKET_BYTES });
+    return this.#walk({ bytes: found.value.subarray(BOLT_BUCKET_BYTES), position: found.valueAt + BOLT_BUCKET_BYTES });
   }
 
   /** Searches the whole bucket, so it is for small ones. */
@@ -65,12 +66,12 @@ export class BoltReader {
 
   *#walk(page: Page, seen = new Set<number>()): Generator<FoundEntry, void, void> {
     const { bytes, position } = page;
-    const kind = bytes.readUInt16LE(pageAt.kind);
+    const kind = bytes.readUInt16LE(pageOffsets.kind);
     if (seen.has(position) || (kind !== pageKind.leaf && kind !== pageKind.branch)) throw damaged(position);
     seen.add(position);
-    const end = PAGE_HEADER_BYTES + bytes.readUInt16LE(pageAt.count) * ELEMENT_BYTES;
+    const end = PAGE_HEADER_BYTES + bytes.readUInt16LE(pageOffsets.count) * BOLT_ELEMENT_BYTES;
     if (end > bytes.length) throw damaged(position);
-    for (let at = PAGE_HEADER_BYTES; at < end; at += ELEMENT_BYTES) {
+    for (let at = PAGE_HEADER_BYTES; at < end; at += BOLT_ELEMENT_BYTES) {
       if (kind === pageKind.leaf) yield entryAt(page, at);
       else yield* this.#walk(this.#page(u64(bytes, at + 8)), seen);
     }
@@ -80,7 +81,7 @@ export class BoltReader {
     const position = id * this.#pageBytes;
     const first = this.#read(position, this.#pageBytes);
     if (u64(first, 0) !== id) throw damaged(position);
-    const overflow = first.readUInt32LE(pageAt.overflow);
+    const overflow = first.readUInt32LE(pageOffsets.overflow);
     return { position, bytes: overflow === 0 ? first : this.#read(position, (1 + overflow) * this.#pageBytes) };
   }
 
@@ -100,8 +101,8 @@ function entryAt({ bytes, position }: Page, at: number): FoundEntry {
 }
 
 function isSoundMeta(page: Buffer): boolean {
-  const isKnown = beginsAsBolt(page) && page.readUInt32LE(metaAt.version) === BOLT_VERSION;
-  return isKnown && page.readBigUInt64LE(metaAt.checksum) === metaChecksum(page);
+  const isKnown = hasBoltHeader(page) && page.readUInt32LE(metaOffsets.version) === BOLT_VERSION;
+  return isKnown && page.readBigUInt64LE(metaOffsets.checksum) === metaChecksum(page);
 }
 
 function u64(bytes: Buffer, at: number): number {

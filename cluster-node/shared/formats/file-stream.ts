@@ -8,13 +8,13 @@
 import { ByteQueue } from './byte-queue.ts';
 
 const NEWLINE = 10;
-const MOST_LINE_BYTES = 16;
+const MAX_LINE_BYTES = 16;
 const decoder = new TextDecoder();
 
-export const FILE_END = new TextEncoder().encode('0\n');
+export const FILE_END_MARKER = new TextEncoder().encode('0\n');
 
 /** Goes before a part that is not empty. */
-export function partStart(length: number): Uint8Array {
+export function partHeader(length: number): Uint8Array {
   return new TextEncoder().encode(`${length}\n`);
 }
 
@@ -39,8 +39,8 @@ export class FileStreamReader {
         if (this.#isInGroup && this.#left === 0) found.push(null, ...this.#nextInGroup());
         continue;
       }
-      const end = queue.peek(Math.min(queue.length, MOST_LINE_BYTES)).indexOf(NEWLINE);
-      if (end === -1 && queue.length < MOST_LINE_BYTES) break;
+      const end = queue.peek(Math.min(queue.length, MAX_LINE_BYTES)).indexOf(NEWLINE);
+      if (end === -1 && queue.length < MAX_LINE_BYTES) break;
       const line = decoder.decode(queue.take(end + 1));
       if (!/^(\d+|=\d*)\n$/.test(line)) throw new Error('a file has changed while it was read');
       if (line === '=\n') found.push(...this.#nextInGroup());

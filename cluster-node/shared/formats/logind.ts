@@ -1,7 +1,7 @@
 /** Reads whether systemd-logind ends a login's processes at its logout (logind.conf(5)). Pure. */
 
 /** Arguments of busctl. It prints one line for each property, with its type: `b true`, `as 2 "root" "ops"`. */
-export const logindQuestion = [
+export const logindQueryArguments = [
   'get-property',
   'org.freedesktop.login1',
   '/org/freedesktop/login1',
@@ -11,7 +11,7 @@ export const logindQuestion = [
   'KillExcludeUsers',
 ] as const;
 
-/** `answer`: what busctl has printed. null: that is no answer to `logindQuestion`. */
+/** `answer`: what busctl has printed. null: that is no answer to `logindQueryArguments`. */
 export function killsAtLogout(answer: string, user: string): boolean | null {
   const [all = '', ...lists] = answer.trim().split('\n');
   const isOn = /^b (true|false)$/.exec(all)?.[1];

@@ -1,21 +1,21 @@
 import { Encrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, it } from 'vitest';
-import { pieceName } from '../contract/services/pieces.ts';
-import { PieceWriter } from './piece-format.ts';
-import { listedPiecesIn } from './piece-listing.ts';
+import { segmentName } from '../contract/services/pieces.ts';
+import { ArchivedSegmentWriter } from './piece-format.ts';
+import { parseSegmentListing } from './piece-listing.ts';
 
 it.each([false, true])(
   'accepts the smallest possible segment, and no shorter file (encrypted: %s)',
   async (isEncrypted) => {
     const head = { generationId: 'c-test0001', firstSlot: 1, lastSlot: 1, revision: 1, untilUnixMs: 5, checksum: 0 };
-    const [writer, encrypter] = [new PieceWriter(head), new Encrypter()];
+    const [writer, encrypter] = [new ArchivedSegmentWriter(head), new Encrypter()];
     encrypter.addRecipient(await identityToRecipient(await generateX25519Identity()));
     const plain = Buffer.concat([writer.start, writer.add([{ slot: 1, value: Buffer.of(), digest: 0 }])]);
     const { length } = isEncrypted ? await encrypter.encrypt(plain) : plain;
     const lines = ['', ` ${length}`, ` ${length - 1}`, ' 0', ` ${length} unreadable`].map(
-      (rest) => pieceName(head, { isEncrypted }) + rest,
+      (rest) => segmentName(head, { isEncrypted }) + rest,
     );
-    expect(listedPiecesIn(lines.join('\n')).map(({ flaw }) => flaw)).toEqual([
+    expect(parseSegmentListing(lines.join('\n')).map(({ flaw }) => flaw)).toEqual([
       undefined,
       undefined,
       'truncated',

@@ -1,41 +1,41 @@
 /** A listing of archived segments. Each line is `NAME [BYTES] [unreadable]`, or the path of a receipt, which earlier releases skip. */
-import { type Link, type NamedPiece, readPieceName } from '../contract/services/pieces.ts';
-import { minPieceBytes } from './piece-format.ts';
-import { readReceiptName, withLinks } from './receipt-name.ts';
+import { type SegmentChecksums, type NamedSegment, readSegmentName } from '../contract/services/pieces.ts';
+import { minSegmentBytes } from './piece-format.ts';
+import { readReceiptName, withSegmentChecksums } from './receipt-name.ts';
 
 /** What age adds to a small file with one recipient: header, nonce and tag. */
 const MIN_AGE_BYTES = 200;
 
-export interface ListedPiece extends NamedPiece {
+export interface ListedSegment extends NamedSegment {
   /** What the listing shows to be wrong with this copy. Only a replay finds other damage. */
   readonly flaw?: 'truncated' | 'unreadable';
-  readonly link?: Link;
+  readonly link?: SegmentChecksums;
 }
 
-export function listedPiecesIn(listing: string): ListedPiece[] {
+export function parseSegmentListing(listing: string): ListedSegment[] {
   const lines = listing.split('\n');
-  const pieces = lines.flatMap((line): ListedPiece | [] => {
+  const segments = lines.flatMap((line): ListedSegment | [] => {
     const [, name = '', bytes, unreadable] = /^(\S+)(?: (\d+))?( unreadable)?$/.exec(line) ?? [];
-    const piece = readPieceName(name);
-    if (piece === null) return [];
-    if (bytes !== undefined && isTruncated(piece, Number(bytes))) return { ...piece, flaw: 'truncated' };
-    return unreadable ? { ...piece, flaw: 'unreadable' } : piece;
+    const segment = readSegmentName(name);
+    if (segment === null) return [];
+    if (bytes !== undefined && isTruncated(segment, Number(bytes))) return { ...segment, flaw: 'truncated' };
+    return unreadable ? { ...segment, flaw: 'unreadable' } : segment;
   });
-  return withLinks(
-    pieces,
+  return withSegmentChecksums(
+    segments,
     lines.flatMap((line) => readReceiptName(line) ?? []),
   );
 }
 
 /** Whether the file is too short for the entries that its name promises. */
-function isTruncated(piece: NamedPiece, fileBytes: number): boolean {
-  return fileBytes < minPieceBytes(piece) + (piece.isEncrypted ? MIN_AGE_BYTES : 0);
+function isTruncated(segment: NamedSegment, fileBytes: number): boolean {
+  return fileBytes < minSegmentBytes(segment) + (segment.isEncrypted ? MIN_AGE_BYTES : 0);
 }
 
 /** All good copies, and one flawed copy of each segment that has no good one. */
-export function bestCopiesOf<T extends ListedPiece>(pieces: readonly T[]): T[] {
-  const good = pieces.filter(({ flaw }) => flaw === undefined);
+export function bestCopiesOf<T extends ListedSegment>(segments: readonly T[]): T[] {
+  const good = segments.filter(({ flaw }) => flaw === undefined);
   const names = new Set(good.map(({ name }) => name));
-  const flawed = new Map(pieces.filter(({ name }) => !names.has(name)).map((piece) => [piece.name, piece]));
+  const flawed = new Map(segments.filter(({ name }) => !names.has(name)).map((segment) => [segment.name, segment]));
   return [...good, ...flawed.values()];
 }

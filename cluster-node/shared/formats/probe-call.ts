@@ -2,7 +2,7 @@
  * The call of a probe (contract/probes.ts) on a socket that the caller opens. The request never changes, so it is
  * written as fixed HTTP/2 frames: a whole gRPC client would cost an idle node several times as much.
  */
-import { Patience } from '../basics/patience.ts';
+import { ProgressTimeout } from '../basics/patience.ts';
 import { PROBE_HEADER } from '../contract/clients/client-calls.ts';
 import { PROBE_SERVER_NAME, type ProbeFailure, probeFailureOf } from '../contract/clients/probes.ts';
 
@@ -23,12 +23,12 @@ const [DATA, HEADERS, RESET, SETTINGS] = [0, 1, 3, 4];
 const [END_STREAM, END_HEADERS] = [1, 4];
 const FRAME_HEADER_BYTES = 9;
 /** A node says far less before its answer. */
-const MOST_BYTES = 64 * 1024;
+const MAX_BYTES = 64 * 1024;
 /** A gRPC message: `MemberListRequest {linearizable: true}`. */
 const MESSAGE = Buffer.of(0, 0, 0, 0, 2, 8, 1);
 
 /** Never rejects, and destroys the socket. null: the probe could not be made. */
-export function probeOver(
+export function probeOverSocket(
   socket: ProbeSocket,
   { isTls, timeoutMs }: { readonly isTls: boolean; readonly timeoutMs: number },
 ): Promise<'ok' | ProbeFailure | null> {
@@ -42,13 +42,13 @@ export function probeOver(
     socket.on('connectionAttempt', () => {
       unconnected = 'dropped';
     });
-    const patience = new Patience(timeoutMs, () => end(socket.connecting ? unconnected : 'unanswered'));
+    const patience = new ProgressTimeout(timeoutMs, () => end(socket.connecting ? unconnected : 'unanswered'));
     for (const stage of ['connect', 'secureConnect'] as const) socket.on(stage, patience.progress);
     let received = Buffer.alloc(0);
     socket.on(isTls ? 'secureConnect' : 'connect', () => socket.write(requestOf(isTls, timeoutMs)));
     socket.on('data', (chunk) => {
       received = Buffer.concat([received, chunk]);
-      const result = resultIn(received) ?? (received.length > MOST_BYTES ? 'unanswered' : null);
+      const result = resultIn(received) ?? (received.length > MAX_BYTES ? 'unanswered' : null);
       if (result !== null) end(result);
     });
     socket.on('error', ({ code }) => end(probeFailureOf(code)));

@@ -2,9 +2,9 @@
  * Nodes cannot decrypt an archived segment, so its sender leaves a receipt by which other hosts can verify it. A receipt is
  * an empty file whose name says everything, so one listing reads them all. A restore needs none.
  */
-import type { Link } from '../contract/services/pieces.ts';
+import type { SegmentChecksums } from '../contract/services/pieces.ts';
 
-export interface Receipt {
+export interface SegmentReceipt {
   /** The segment's path at the destination. */
   readonly name: string;
   readonly sentBy: number;
@@ -12,21 +12,21 @@ export interface Receipt {
   readonly bytes: number;
   readonly crc: number;
   /** 0.5.0 takes a receipt with a link for that of another segment, so the sender also leaves one without. */
-  readonly link?: Link | undefined;
+  readonly link?: SegmentChecksums | undefined;
 }
 
 const NAME = /^(.+)-receipts(\/.+?)(?:\.l(\d*)-(\d+))?\.m(\d+)\.k(\w+)\.b(\d+)\.c(\d+)$/;
 
 /** Turns the path of the segments' folder, or a path in it, into its counterpart among the receipts. */
-export const amongReceipts = (path: string) => path.replace(/\/|$/, '-receipts$&');
+export const toReceiptPath = (path: string) => path.replace(/\/|$/, '-receipts$&');
 
-export function receiptName({ name, sentBy, keyId, bytes, crc, link }: Receipt): string {
+export function receiptName({ name, sentBy, keyId, bytes, crc, link }: SegmentReceipt): string {
   const checksums = link === undefined ? '' : `.l${link.before ?? ''}-${link.after}`;
-  return `${amongReceipts(name)}${checksums}.m${sentBy}.k${keyId}.b${bytes}.c${crc}`;
+  return `${toReceiptPath(name)}${checksums}.m${sentBy}.k${keyId}.b${bytes}.c${crc}`;
 }
 
 /** null: the path is not that of a receipt. */
-export function readReceiptName(path: string): Receipt | null {
+export function readReceiptName(path: string): SegmentReceipt | null {
   const [, folder, file, before, after, sentBy, keyId, bytes, crc] = NAME.exec(path) ?? [];
   if (keyId === undefined) return null;
   const link = after === undefined ? undefined : { before: before ? Number(before) : undefined, after: Number(after) };
@@ -34,14 +34,14 @@ export function readReceiptName(path: string): Receipt | null {
 }
 
 /** Gives each segment the link in its receipts. A segment that was sent twice may have a complete link and another. */
-export function withLinks<T extends { readonly name: string }>(
-  pieces: readonly T[],
-  receipts: readonly Receipt[],
-): (T & { readonly link?: Link })[] {
-  const links = new Map<string, Link>();
+export function withSegmentChecksums<T extends { readonly name: string }>(
+  segments: readonly T[],
+  receipts: readonly SegmentReceipt[],
+): (T & { readonly link?: SegmentChecksums })[] {
+  const links = new Map<string, SegmentChecksums>();
   for (const { name, link } of receipts) if (link && links.get(name)?.before === undefined) links.set(name, link);
-  return pieces.map((piece) => {
-    const link = links.get(piece.name);
-    return link ? { ...piece, link } : piece;
+  return segments.map((segment) => {
+    const link = links.get(segment.name);
+    return link ? { ...segment, link } : segment;
   });
 }

@@ -13,7 +13,7 @@ export interface DriveAddress {
 }
 
 /** Sleeping drives are not woken. SAS drives report errors and wear in logs of their own. */
-export const smartctlQuestion: readonly string[] = [
+export const smartctlArguments: readonly string[] = [
   '--json=c',
   '--nocheck=standby',
   '--info',
@@ -76,7 +76,7 @@ const answerSchema = z.object({
 });
 type Answer = z.infer<typeof answerSchema>;
 
-const MOST_ATTRIBUTES = 64;
+const MAX_ATTRIBUTES = 64;
 
 /** Never throws: output that cannot be parsed yields an unknown drive, with the reason. */
 export function parseDrive(json: string, at: DriveAddress): Drive {
@@ -84,7 +84,7 @@ export function parseDrive(json: string, at: DriveAddress): Drive {
   if (!answer) return unknownDrive(at, 'the output of smartctl could not be parsed');
   const attributes = [...ofAtaStatistics(answer), ...ofAta(answer), ...ofNvme(answer), ...ofScsi(answer)].slice(
     0,
-    MOST_ATTRIBUTES,
+    MAX_ATTRIBUTES,
   );
   const passed = answer.smart_status?.passed ?? null;
   const model = answer.model_name ?? answer.scsi_model_name ?? null;
@@ -216,7 +216,7 @@ function plain(key: string, name: string, value: number): Drive['attributes'][nu
 const scanSchema = z.object({ devices: z.array(z.object({ name: z.string(), type: z.string() })).optional() });
 
 /** The drives that `smartctl --scan` finds by itself. */
-export function parseScan(json: string): DriveAddress[] {
+export function parseSmartctlScan(json: string): DriveAddress[] {
   return (parse(scanSchema, json)?.devices ?? []).map(({ name, type }) => ({ device: name, type }));
 }
 

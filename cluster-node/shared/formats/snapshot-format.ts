@@ -29,14 +29,14 @@ export const ADMIN_SNAPSHOT_FORMAT = 2;
 /** Written only by a machine that has executed a stamped command. It need not have `admin` records. */
 export const STAMPED_SNAPSHOT_FORMAT = 3;
 export const RECORD_HEADER_BYTES = 5;
-export const HEADER_BYTES = 64;
-export const SESSION_BYTES = 18;
-export const LEASE_BYTES = 24;
-export const PAIR_BYTES = 32;
-export const DELETION_BYTES = 8;
+export const SNAPSHOT_HEADER_BYTES = 64;
+export const SESSION_RECORD_BYTES = 18;
+export const LEASE_RECORD_BYTES = 24;
+export const PAIR_RECORD_BYTES = 32;
+export const DELETION_RECORD_BYTES = 8;
 export const STAMP_BYTES = 18;
-export const CLOCK_BYTES = 8;
-export const END_BYTES = 20;
+export const CLOCK_RECORD_BYTES = 8;
+export const END_RECORD_BYTES = 20;
 export const MAX_STAMPS_PER_RECORD = 4096;
 export const MAX_SEQUENCES_PER_RECORD = 4096;
 /** Above the longest value that a request can carry. Earlier releases read 4 MiB, and take no such request. */
@@ -66,11 +66,14 @@ export class SnapshotFormatError extends Error {
 export function barrierInSnapshot(start: Uint8Array, generationId: string): Ballot | null {
   const view = new DataView(start.buffer, start.byteOffset, start.length);
   const numberAt = (at: number) => Number(view.getBigUint64(at, true));
-  for (let at = RECORD_HEADER_BYTES + HEADER_BYTES; at + RECORD_HEADER_BYTES + SESSION_BYTES <= start.length; ) {
+  for (
+    let at = RECORD_HEADER_BYTES + SNAPSHOT_HEADER_BYTES;
+    at + RECORD_HEADER_BYTES + SESSION_RECORD_BYTES <= start.length;
+  ) {
     const payload = at + RECORD_HEADER_BYTES;
     if (start[at] !== recordKind.session || view.getUint16(payload, true) !== BARRIER_ORIGIN) break;
     if (numberAt(payload + 2) === generationKeyOf(generationId)) return numberAt(payload + 10);
-    at = payload + SESSION_BYTES;
+    at = payload + SESSION_RECORD_BYTES;
   }
   return null;
 }

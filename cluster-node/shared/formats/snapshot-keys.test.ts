@@ -1,22 +1,22 @@
 import { expect, it } from 'vitest';
 import { firstConfiguration } from '../contract/cluster/configuration.ts';
 import * as pb from '../contract/etcd/rpc.ts';
-import { encodeCommand, type Operation } from '../../kv/command.ts';
+import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { snapshotSource } from '../../server/clients/snapshot-source.ts';
 import { SnapshotKeys } from './snapshot-keys.ts';
 
 const LARGE = 'x'.repeat(200_000);
-const put = (key: string, value: string): Operation => ({
+const put = (key: string, value: string): KvOperation => ({
   kind: 'put',
   request: pb.PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }),
 });
-const remove = (key: string): Operation => ({
+const remove = (key: string): KvOperation => ({
   kind: 'deleteRange',
   request: pb.DeleteRangeRequest.create({ key: Buffer.from(key) }),
 });
 
-function snapshotAfter(operations: readonly Operation[]): Buffer {
+function snapshotAfter(operations: readonly KvOperation[]): Buffer {
   const machine = new KeyValueMachine();
   for (const [at, operation] of operations.entries()) {
     const request = { origin: 1, boot: 1, sequence: at + 1 };
@@ -24,7 +24,7 @@ function snapshotAfter(operations: readonly Operation[]): Buffer {
   }
   const member = { memberSlot: 1, nodeId: 'n-aaaaaaaa', name: 'node-1', address: 'db1', peerPort: 1, clientPort: 2 };
   const { bytes } = snapshotSource(machine, { clusterId: 'c-aaaaaaaa', configuration: firstConfiguration([member]) });
-  return Buffer.concat(Array.from(bytes, (piece) => Buffer.from(piece)));
+  return Buffer.concat(Array.from(bytes, (chunk) => Buffer.from(chunk)));
 }
 
 const file = snapshotAfter([
@@ -38,16 +38,16 @@ const file = snapshotAfter([
   put('large', LARGE),
 ]);
 
-function read(bytes: Buffer, pieceBytes: number) {
+function read(bytes: Buffer, chunkBytes: number) {
   const pairs: string[][] = [];
   const reader = new SnapshotKeys((...pair) => pairs.push(pair.map((part) => Buffer.from(part).toString())));
-  for (let at = 0; at < bytes.length; at += pieceBytes) reader.add(bytes.subarray(at, at + pieceBytes));
+  for (let at = 0; at < bytes.length; at += chunkBytes) reader.add(bytes.subarray(at, at + chunkBytes));
   return { pairs, isWhole: reader.isWhole };
 }
 
-it.each([7, 4096, 1 << 20])('reads the present value of each key, in pieces of %i bytes', (pieceBytes) => {
+it.each([7, 4096, 1 << 20])('reads the present value of each key, in pieces of %i bytes', (chunkBytes) => {
   const pairs = Object.entries({ again: '2', empty: '', large: LARGE });
-  expect(read(Buffer.concat([file, Buffer.alloc(600)]), pieceBytes)).toEqual({ pairs, isWhole: true });
+  expect(read(Buffer.concat([file, Buffer.alloc(600)]), chunkBytes)).toEqual({ pairs, isWhole: true });
 });
 
 it('knows a snapshot that ends early', () => {
@@ -65,7 +65,7 @@ it('knows whether authentication is on', () => {
     { verb: 'user grant-role', user: 'root', role: 'root' },
     { verb: 'auth enable' },
   ] as const;
-  const operations = changes.map((change): Operation => ({ kind: 'admin', request: change }));
+  const operations = changes.map((change): KvOperation => ({ kind: 'admin', request: change }));
   expect([file, snapshotAfter(operations.slice(0, 2)), snapshotAfter(operations)].map(isOn)).toEqual([
     false,
     false,

@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { ByteQueue } from './byte-queue.ts';
 import { SNAPSHOT_PREAMBLE_BYTES } from '../contract/cluster/snapshot-preamble.ts';
-import { PAIR_BYTES, RECORD_HEADER_BYTES, recordKind } from './snapshot-format.ts';
+import { PAIR_RECORD_BYTES, RECORD_HEADER_BYTES, recordKind } from './snapshot-format.ts';
 
 const HEADER_LENGTH_AT = 12;
 const CHUNK_HEADER_BYTES = 8;
@@ -13,8 +13,8 @@ const adminSchema = z.object({ auth: z.object({ isEnabled: z.boolean() }) });
 
 export class SnapshotKeys {
   readonly #onPair: (key: Uint8Array, value: Uint8Array) => void;
-  readonly #file = new Pieces(fileParts((bytes) => this.#machine.add(bytes)));
-  readonly #machine = new Pieces(records((kind, payload) => this.#record(kind, payload)));
+  readonly #file = new Chunks(fileParts((bytes) => this.#machine.add(bytes)));
+  readonly #machine = new Chunks(records((kind, payload) => this.#record(kind, payload)));
   /** The key whose newest version comes next. */
   #key: Uint8Array | null = null;
   readonly #admin: Buffer[] = [];
@@ -46,7 +46,7 @@ export class SnapshotKeys {
   #record(kind: number, payload: Uint8Array): void {
     if (kind === recordKind.clock) this.hasStamps = true;
     if (kind === recordKind.admin) this.#admin.push(Buffer.from(payload));
-    if (kind === recordKind.pair && this.#key !== null) this.#onPair(this.#key, payload.subarray(PAIR_BYTES));
+    if (kind === recordKind.pair && this.#key !== null) this.#onPair(this.#key, payload.subarray(PAIR_RECORD_BYTES));
     this.#key = kind === recordKind.key ? Uint8Array.from(payload) : null;
     this.#isWhole = kind === recordKind.end;
   }
@@ -73,7 +73,7 @@ function u32(bytes: Uint8Array, at: number): number {
 }
 
 /** Cuts a stream into the pieces that a reader asks for. Bytes after the reader's end are ignored. */
-class Pieces {
+class Chunks {
   readonly #reader: Reader;
   #wanted: IteratorResult<number, void>;
   readonly #queue = new ByteQueue();

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { tryParseJson } from '../contract/common/parse-json.ts';
-import { digestOf } from '../basics/digest.ts';
+import { crc32Of } from '../basics/digest.ts';
 
 const COPIES = 4;
 const COPY_BYTES = 4096;
@@ -21,7 +21,7 @@ export function encodeSuperblock(json: string): Uint8Array {
   const view = new DataView(file.buffer);
   for (let at = 0; at < SUPERBLOCK_BYTES; at += COPY_BYTES) {
     view.setUint32(at, text.length, true);
-    view.setUint32(at + 4, digestOf(text), true);
+    view.setUint32(at + 4, crc32Of(text), true);
     file.set(text, at + HEADER_BYTES);
   }
   return file;
@@ -35,13 +35,13 @@ export function superblockCopies(file: Uint8Array): (string | null)[] {
 }
 
 /** null: no two copies agree. */
-export function agreedCopy(file: Uint8Array): string | null {
+export function agreedSuperblockCopy(file: Uint8Array): string | null {
   const copies = superblockCopies(file);
   return copies.find((text, index) => text !== null && copies.indexOf(text) !== index) ?? null;
 }
 
 /** Takes the JSON of a superblock or of a node's configuration. null: it is missing or damaged. */
-export function ownerIn(json: string | null | undefined): DataOwner | null {
+export function parseOwnerJson(json: string | null | undefined): DataOwner | null {
   return tryParseJson(dataOwnerSchema, json);
 }
 
@@ -51,5 +51,5 @@ function readCopy(copy: Uint8Array): string | null {
   const length = view.getUint32(0, true);
   if (length === 0 || length > COPY_BYTES - HEADER_BYTES) return null;
   const text = copy.subarray(HEADER_BYTES, HEADER_BYTES + length);
-  return digestOf(text) === view.getUint32(4, true) ? new TextDecoder().decode(text) : null;
+  return crc32Of(text) === view.getUint32(4, true) ? new TextDecoder().decode(text) : null;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Situation } from './condition.ts';
-import { largeHoldersIn } from './client-conditions.ts';
+import type { ClusterSituation } from './condition.ts';
+import { heavyResourceUsers } from './client-conditions.ts';
 
 const holding = {
   address: '10.0.0.7',
@@ -19,5 +19,5 @@ test.each([
   ['the leader cannot commit', {}, [{ report: { serving: { stalledMs: 3000 } } }, {}], 0],
 ])('blame for full buffers while %s', (_, own, others, count) => {
   const nodes = [{ ...own, report: { serving: { largeHolders: [holding] } } }, ...others];
-  expect(largeHoldersIn({ nodes, quorum: { hasQuorum: true } } as unknown as Situation)).toHaveLength(count);
+  expect(heavyResourceUsers({ nodes, quorum: { hasQuorum: true } } as unknown as ClusterSituation)).toHaveLength(count);
 });

@@ -1,21 +1,32 @@
 /** The conditions and signs of clients that ask for more than a setting or a limit allows. */
 import { describeLimitEffect } from '../contract/clients/client-limits.ts';
 import type { ClientFinding } from '../contract/clients/client-service.ts';
-import { type Excess, excessesIn, formatHeld, type Resource, sumHoldings } from '../contract/clients/holdings.ts';
+import {
+  type ExcessiveUse,
+  findExcessiveUse,
+  formatResourceUse,
+  type ClientResource,
+  sumResourceUse,
+} from '../contract/clients/holdings.ts';
 import { selectsApiServer } from '../contract/clients/kubernetes.ts';
-import { apiServersIn, limitsIn } from '../contract/clients/serving.ts';
-import { listed } from '../contract/common/wording.ts';
+import { apiServersIn, activeLimitsIn } from '../contract/clients/serving.ts';
+import { formatList } from '../contract/common/wording.ts';
 import type { CauseName } from './causes/catalog.ts';
-import type { Demand } from './causes/description.ts';
-import { type RefusalKind, refusals } from './causes/refusals.ts';
-import { type Condition, type Occurrence, quoted, type Situation } from './condition.ts';
+import type { ClientDemand } from './causes/description.ts';
+import { type RefusalKind, refusalDescriptions } from './causes/refusals.ts';
+import {
+  type HealthCondition,
+  type ConditionOccurrence,
+  quotedOccurrence,
+  type ClusterSituation,
+} from './condition.ts';
 import type { NodeEvidence } from './evidence.ts';
-import { backlogMsOf, hasBacklog, type Waits } from './stalls.ts';
+import { backlogMsOf, hasBacklog, type RequestWaits } from './stalls.ts';
 
-type Known = Pick<Situation, 'nodes' | 'settings'>;
+type Known = Pick<ClusterSituation, 'nodes' | 'settings'>;
 
 /** The resources whose lack makes clients fail like this. */
-const SCARCE: Partial<Record<ClientFinding['kind'], readonly Resource[]>> = {
+const SCARCE: Partial<Record<ClientFinding['kind'], readonly ClientResource[]>> = {
   overloaded: ['watches', 'leases', 'bufferedBytes'],
   connectionLimit: ['connections'],
   closed: ['connections'],
@@ -32,10 +43,13 @@ const ERRORS: Partial<Record<ClientFinding['kind'], RefusalKind>> = {
 export const demandConditions = {
   clientHoldsMuch: {
     rule: (now) =>
-      largeHoldersIn(now).map((excess) => {
+      heavyResourceUsers(now).map((excess) => {
         const whole = excess.resource === 'leases' ? 'the quota' : "a node's capacity";
         const sign = signOf('clientHoarding', excess, now);
-        return { ...quoted(`${excess.client} holds ${formatHeld(excess)}, a large part of ${whole}.`), sign };
+        return {
+          ...quotedOccurrence(`${excess.client} holds ${formatResourceUse(excess)}, a large part of ${whole}.`),
+          sign,
+        };
       }),
     health: 'note',
     says: ['has a client that holds too many resources', 'had a client that held too many resources'],
@@ -51,43 +65,51 @@ export const demandConditions = {
     health: 'note',
     says: ['limits a client', 'limited a client'],
   },
-} as const satisfies Record<string, Condition>;
+} as const satisfies Record<string, HealthCondition>;
 
 /** A block is meant to make requests fail, but hardly those of a whole Kubernetes cluster. */
-function limitsAt({ nodes }: Situation, { isHarmful }: { readonly isHarmful: boolean }): Occurrence[] {
+function limitsAt({ nodes }: ClusterSituation, { isHarmful }: { readonly isHarmful: boolean }): ConditionOccurrence[] {
   const reports = nodes.map(({ report }) => report?.serving);
   const older = nodes.filter(({ report }) => report?.serving && !report.serving.limits).map(({ name }) => name);
-  const gap = older.length === 0 ? '' : ` It is not enforced on ${listed(older)} until you upgrade the cluster.`;
-  return limitsIn(reports).flatMap((limit) => {
+  const gap = older.length === 0 ? '' : ` It is not enforced on ${formatList(older)} until you upgrade the cluster.`;
+  return activeLimitsIn(reports).flatMap((limit) => {
     const harms = Boolean(limit.failed) && (limit.rate > 0 || selectsApiServer(limit.client, apiServersIn(reports)));
     const sign = harms ? ({ name: 'requestRefused', details: { limit: limit.client } } as const) : undefined;
-    return harms === isHarmful ? { ...quoted(describeLimitEffect(limit) + gap), sign } : [];
+    return harms === isHarmful ? { ...quotedOccurrence(describeLimitEffect(limit) + gap), sign } : [];
   });
 }
 
-export function signOfRefusal({ kind, failure }: ClientFinding, now: Situation): Occurrence['sign'] {
-  const holder = largeHoldersIn(now).find(({ resource }) => SCARCE[kind]?.includes(resource));
+export function signOfRefusal({ kind, failure }: ClientFinding, now: ClusterSituation): ConditionOccurrence['sign'] {
+  const holder = heavyResourceUsers(now).find(({ resource }) => SCARCE[kind]?.includes(resource));
   if (holder) return signOf('clientHoarding', holder, now);
   const error = failure ?? ERRORS[kind];
-  const refusal = error && refusals[error];
+  const refusal = error && refusalDescriptions[error];
   if (!refusal || refusal.isCommon) return undefined;
   const { cause, demand, step } = refusal;
   return demand ? signOf(cause, demand, now) : { name: cause, details: { step } };
 }
 
 export function signOfQuota(now: Known) {
-  const holders = excessesIn(sumHoldings(now.nodes.flatMap(({ report }) => report?.serving?.largeHolders ?? [])));
+  const holders = findExcessiveUse(
+    sumResourceUse(now.nodes.flatMap(({ report }) => report?.serving?.largeHolders ?? [])),
+  );
   return signOf('quotaReached', holders.find(({ resource }) => resource === 'leases') ?? { resource: 'keys' }, now);
 }
 
-function signOf(name: CauseName, demand: Demand, { nodes, settings }: Known) {
+function signOf(name: CauseName, demand: ClientDemand, { nodes, settings }: Known) {
   const apiServers = apiServersIn(nodes.map(({ report }) => report?.serving));
   return { name, details: { demand: { ...demand, settings, apiServers } } };
 }
 
 /** The clients that hold a large part of a resource through their own behaviour. */
-export function largeHoldersIn({ nodes, quorum }: Situation): Excess[] {
-  const waitsAt = ({ slowSyncMs = 0, syncWaitMs = 0, pauseMs = 0, isDiskHanging, report }: NodeEvidence): Waits => ({
+export function heavyResourceUsers({ nodes, quorum }: ClusterSituation): ExcessiveUse[] {
+  const waitsAt = ({
+    slowSyncMs = 0,
+    syncWaitMs = 0,
+    pauseMs = 0,
+    isDiskHanging,
+    report,
+  }: NodeEvidence): RequestWaits => ({
     medianSyncMs: slowSyncMs,
     isSyncStalled: isDiskHanging || backlogMsOf(syncWaitMs, pauseMs) > 0,
     areCommitsStalled: quorum.hasQuorum === false || backlogMsOf(report?.serving?.stalledMs ?? 0, pauseMs) > 0,
@@ -98,5 +120,5 @@ export function largeHoldersIn({ nodes, quorum }: Situation): Excess[] {
     if (!hasBacklog(waitsAt(node), all)) return rows;
     return rows.map((row) => ({ ...row, excessive: row.excessive?.filter((one) => one !== 'bufferedBytes') }));
   });
-  return excessesIn(sumHoldings(holdings));
+  return findExcessiveUse(sumResourceUse(holdings));
 }

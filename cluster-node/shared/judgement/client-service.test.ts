@@ -1,14 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import type { PathState } from '../contract/clients/probes.ts';
-import { pack, recordedSampleSchema, unpack } from '../contract/calls/recording.ts';
-import { probeFigure, type Refusal, type ServingReport, servingFigures } from '../contract/clients/serving.ts';
-import { clientServiceOf, earlierReport, recordedClientService } from './client-service.ts';
+import type { ProbePathState } from '../contract/clients/probes.ts';
+import { packSample, recordedSampleSchema, unpackSample } from '../contract/calls/recording.ts';
+import {
+  probeMetricValue,
+  type ClientRefusal,
+  type ServingReport,
+  servingMetrics,
+} from '../contract/clients/serving.ts';
+import { judgeClientService, legacyServingReport, recordedClientService } from './client-service.ts';
 
 const SLOTS = [1, 2, 3];
 const quiet: ServingReport = { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0 };
 
 /** `paths`: the state of all paths to a node. */
-function nodes(paths: Record<number, PathState> = {}, reports: Record<number, Partial<ServingReport>> = {}) {
+function nodes(paths: Record<number, ProbePathState> = {}, reports: Record<number, Partial<ServingReport>> = {}) {
   return SLOTS.map((memberSlot) => {
     const probes = SLOTS.filter((to) => to !== memberSlot).map((to) => ({ memberSlot: to, state: paths[to] ?? 'ok' }));
     return { memberSlot, report: { ...quiet, probes, ...reports[memberSlot] } };
@@ -19,38 +24,38 @@ const allDropped = { 1: 'dropped', 2: 'dropped', 3: 'dropped' } as const;
 
 describe('probes', () => {
   test('a closed port impairs, and all closed ports stop', () => {
-    expect(clientServiceOf(nodes({ 2: 'dropped' }))).toEqual({
+    expect(judgeClientService(nodes({ 2: 'dropped' }))).toEqual({
       state: 'impaired',
       findings: [{ kind: 'dropped', memberSlots: [2], seenBy: [1, 3] }],
     });
-    expect(clientServiceOf(nodes(allDropped)).state).toBe('stopped');
+    expect(judgeClientService(nodes(allDropped)).state).toBe('stopped');
   });
 
   test('it has not stopped while a connected client is served, or the console gets through', () => {
-    expect(clientServiceOf(nodes(allDropped, { 3: { servedMsAgo: 900 } })).state).toBe('impaired');
-    expect(clientServiceOf(nodes(allDropped), [{ memberSlot: 1, state: 'ok' }]).state).toBe('impaired');
+    expect(judgeClientService(nodes(allDropped, { 3: { servedMsAgo: 900 } })).state).toBe('impaired');
+    expect(judgeClientService(nodes(allDropped), [{ memberSlot: 1, state: 'ok' }]).state).toBe('impaired');
   });
 
   test('does not take a probe through SSH for an open port', () => {
     const stateWith = (isThroughSsh: boolean) =>
-      clientServiceOf(nodes(allDropped), [{ memberSlot: 1, state: 'ok', isThroughSsh }]).state;
+      judgeClientService(nodes(allDropped), [{ memberSlot: 1, state: 'ok', isThroughSsh }]).state;
     expect([stateWith(false), stateWith(true)]).toEqual(['impaired', 'stopped']);
   });
 
   test('paths that never worked, and those to nodes that are down, are no finding', () => {
-    expect(clientServiceOf(nodes({ 1: 'notWatched', 2: 'notWatched', 3: 'notWatched' })).state).toBe('served');
-    expect(clientServiceOf(nodes({ 3: 'rejected' }).slice(0, 2)).state).toBe('served');
-    expect(clientServiceOf([])).toEqual({ state: 'served', findings: [] });
+    expect(judgeClientService(nodes({ 1: 'notWatched', 2: 'notWatched', 3: 'notWatched' })).state).toBe('served');
+    expect(judgeClientService(nodes({ 3: 'rejected' }).slice(0, 2)).state).toBe('served');
+    expect(judgeClientService([])).toEqual({ state: 'served', findings: [] });
   });
 
   test("a single node's call to itself does not outweigh the console's", () => {
     const single = [{ memberSlot: 1, report: { ...quiet, probes: [{ memberSlot: 1, state: 'ok' as const }] } }];
-    expect(clientServiceOf(single, [{ memberSlot: 1, state: 'dropped' }]).state).toBe('stopped');
+    expect(judgeClientService(single, [{ memberSlot: 1, state: 'dropped' }]).state).toBe('stopped');
   });
 });
 
 describe('counted calls', () => {
-  test.each<[string, Partial<Refusal>, number | null, string]>([
+  test.each<[string, Partial<ClientRefusal>, number | null, string]>([
     ['authentication was enabled under working clients', { wasServed: true }, 8100, 'stopped'],
     ['they were served a moment ago', { wasServed: true, forMs: 3500 }, 3600, 'impaired'],
     ['another client calls every 15 s', { wasServed: true, forMs: 40_000 }, 14_000, 'impaired'],
@@ -76,29 +81,29 @@ describe('counted calls', () => {
     ['it has no connection left beside working clients', { reason: 'connectionLimit' }, 10, 'impaired'],
     ['it fails beside working clients', { reason: 'internal' }, 10, 'impaired'],
   ])('%s', (_, change, servedMsAgo, state) => {
-    const refusal: Refusal = { reason: 'unauthenticated', forMs: 8000, wasServed: false, ...change };
-    expect(clientServiceOf(nodes({}, { 1: { refusal }, 2: { servedMsAgo } })).state).toBe(state);
+    const refusal: ClientRefusal = { reason: 'unauthenticated', forMs: 8000, wasServed: false, ...change };
+    expect(judgeClientService(nodes({}, { 1: { refusal }, 2: { servedMsAgo } })).state).toBe(state);
   });
 
   test('refused puts and a stalled log count although probes and reads succeed', () => {
     const full = { refusesPuts: true, servedMsAgo: 5 };
-    expect(clientServiceOf(nodes({}, { 1: full })).state).toBe('impaired');
-    expect(clientServiceOf(nodes({}, { 1: full, 2: full, 3: full })).state).toBe('stopped');
-    expect(clientServiceOf(nodes({}, { 1: { stalledMs: 900 } })).state).toBe('served');
-    expect(clientServiceOf(nodes({}, { 1: { stalledMs: 3000, servedMsAgo: 5 } })).state).toBe('stopped');
+    expect(judgeClientService(nodes({}, { 1: full })).state).toBe('impaired');
+    expect(judgeClientService(nodes({}, { 1: full, 2: full, 3: full })).state).toBe('stopped');
+    expect(judgeClientService(nodes({}, { 1: { stalledMs: 900 } })).state).toBe('served');
+    expect(judgeClientService(nodes({}, { 1: { stalledMs: 3000, servedMsAgo: 5 } })).state).toBe('stopped');
   });
 });
 
 test('a flight record is judged like the live reports', () => {
-  const refusal: Refusal = { reason: 'denied', forMs: 9000, wasServed: true };
+  const refusal: ClientRefusal = { reason: 'denied', forMs: 9000, wasServed: true };
   const live = nodes({ 3: 'expired' }, { 1: { refusal, servedMsAgo: 9100 }, 2: { refusesPuts: true } });
   const recorded = live.map(({ memberSlot, report }) => {
-    const peers = report.probes.map((to) => ({ ...to, probe: probeFigure(report.probes, to.memberSlot) }));
-    const figures = { atUnixMs: 0, spanMs: 1000, believedLeader: 1, peers, ...servingFigures(report, memberSlot) };
-    return { memberSlot, sample: unpack(0, pack(recordedSampleSchema.parse(figures))) };
+    const peers = report.probes.map((to) => ({ ...to, probe: probeMetricValue(report.probes, to.memberSlot) }));
+    const figures = { atUnixMs: 0, spanMs: 1000, believedLeader: 1, peers, ...servingMetrics(report, memberSlot) };
+    return { memberSlot, sample: unpackSample(0, packSample(recordedSampleSchema.parse(figures))) };
   });
-  expect(clientServiceOf(live).findings.map(({ kind }) => kind)).toEqual(['denied', 'expired', 'putsRefused']);
-  expect(recordedClientService(recorded)).toEqual(clientServiceOf(live));
+  expect(judgeClientService(live).findings.map(({ kind }) => kind)).toEqual(['denied', 'expired', 'putsRefused']);
+  expect(recordedClientService(recorded)).toEqual(judgeClientService(live));
 });
 
 test('a record of an earlier release tells of writes and of a full store, and one without a leader of nothing', () => {
@@ -109,13 +114,13 @@ test('a record of an earlier release tells of writes and of a full store, and on
   expect(stateOf({ believedLeader: 1, isMemoryShort: 1 })).toBe('stopped');
   expect(stateOf({ believedLeader: 1, isMemoryShort: 0 })).toBe('served');
   expect([stateOf({ believedLeader: 0, isMemoryShort: 1 }), stateOf(null)]).toEqual(['served', 'served']);
-  expect(earlierReport(false, 3)).toEqual({ ...quiet, servedMsAgo: 0 });
-  expect([earlierReport(true, 3).servedMsAgo, earlierReport(false, 0).servedMsAgo]).toEqual([null, null]);
+  expect(legacyServingReport(false, 3)).toEqual({ ...quiet, servedMsAgo: 0 });
+  expect([legacyServingReport(true, 3).servedMsAgo, legacyServingReport(false, 0).servedMsAgo]).toEqual([null, null]);
 });
 
 test('nodes that refuse puts speak for silent ones only as a majority, and never for one that takes puts', () => {
   const stateOf = (...refuses: (boolean | null)[]) =>
-    clientServiceOf(
+    judgeClientService(
       refuses.map((refusesPuts, at) => ({
         memberSlot: at + 1,
         report: refusesPuts === null ? null : { ...quiet, refusesPuts },
@@ -127,19 +132,19 @@ test('nodes that refuse puts speak for silent ones only as a majority, and never
 
 test('what stops clients comes first, and a finding names each node once, in order', () => {
   const reversed = nodes({ 1: 'dropped', 2: 'dropped' }, { 3: { stalledMs: 3000 } }).toReversed();
-  expect(clientServiceOf(reversed).findings).toEqual([
+  expect(judgeClientService(reversed).findings).toEqual([
     { kind: 'stalled', memberSlots: [3], seenBy: [] },
     { kind: 'dropped', memberSlots: [1, 2], seenBy: [1, 2, 3] },
   ]);
 });
 
 test('closed ports stop the cluster once no client was served for more than 5 s', () => {
-  const stateAt = (servedMsAgo: number) => clientServiceOf(nodes(allDropped, { 1: { servedMsAgo } })).state;
+  const stateAt = (servedMsAgo: number) => judgeClientService(nodes(allDropped, { 1: { servedMsAgo } })).state;
   expect([stateAt(5000), stateAt(5001)]).toEqual(['impaired', 'stopped']);
 });
 
 test('clients that were interrupted at one node have stopped, whatever another node refuses', () => {
-  const refusal = (wasServed: boolean): Refusal => ({ reason: 'denied', forMs: 8000, wasServed });
+  const refusal = (wasServed: boolean): ClientRefusal => ({ reason: 'denied', forMs: 8000, wasServed });
   const refusing = nodes({}, { 1: { refusal: refusal(true) }, 2: { refusal: refusal(false) } });
-  expect(clientServiceOf(refusing).state).toBe('stopped');
+  expect(judgeClientService(refusing).state).toBe('stopped');
 });

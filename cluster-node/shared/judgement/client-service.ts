@@ -3,15 +3,15 @@
  * command that has just started, a running console and the replay of a flight record all come to the same result.
  */
 import { isMajority } from '../contract/cluster/configuration.ts';
-import { isBroken, type ProbeFailure } from '../contract/clients/probes.ts';
+import { isProbeFailure, type ProbeFailure } from '../contract/clients/probes.ts';
 import type { RecordedSample } from '../contract/calls/recording.ts';
-import { type Refusal, type ServingReport, servingIn } from '../contract/clients/serving.ts';
+import { type ClientRefusal, type ServingReport, servingReportIn } from '../contract/clients/serving.ts';
 import {
   type ClientFinding,
-  type ClientService,
+  type ClientServiceStatus,
   type ClientsView,
-  CONSOLE_SLOT,
-  type ConsolePath,
+  CONSOLE_MEMBER_SLOT,
+  type ConsoleProbePath,
 } from '../contract/clients/client-service.ts';
 
 /** A node that runs and has a leader. What goes wrong at other nodes is a matter of the quorum. */
@@ -32,7 +32,7 @@ const INTERRUPTED_MS = 10_000;
 export const STALLED_MS = 3000;
 
 /** The node is at fault in these, however well other clients do. */
-const ownFaults: ReadonlySet<Refusal['reason']> = new Set(['connectionLimit', 'overloaded', 'internal']);
+const ownFaults: ReadonlySet<ClientRefusal['reason']> = new Set(['connectionLimit', 'overloaded', 'internal']);
 
 interface Judged {
   readonly findings: readonly ClientFinding[];
@@ -40,13 +40,13 @@ interface Judged {
 }
 
 /** `fromConsole`: the paths of the console's own probes. A flight record has none. */
-export function clientServiceOf(
+export function judgeClientService(
   nodes: readonly ServingNode[],
-  fromConsole: readonly ConsolePath[] = [],
-): ClientService {
+  fromConsole: readonly ConsoleProbePath[] = [],
+): ClientServiceStatus {
   const servedMsAgo = Math.min(...nodes.map(({ report }) => report?.servedMsAgo ?? Number.POSITIVE_INFINITY));
   const all = [
-    brokenPaths(nodes, pathsOf(nodes, fromConsole), servedMsAgo),
+    brokenPaths(nodes, probedPathsOf(nodes, fromConsole), servedMsAgo),
     refusedPuts(nodes),
     stall(nodes),
     timedOutWrites(nodes),
@@ -66,27 +66,30 @@ export function clientServiceOf(
 /** The same for the samples that the voters have recorded at one moment. */
 export function recordedClientService(
   nodes: readonly { readonly memberSlot: number; readonly sample: RecordedSample | null }[],
-): ClientService {
-  return clientServiceOf(
+): ClientServiceStatus {
+  return judgeClientService(
     nodes.flatMap(({ memberSlot, sample }) => {
       if (!sample?.believedLeader) return [];
       return {
         memberSlot,
-        report: servingIn(sample, memberSlot) ?? earlierReport(sample.isMemoryShort === 1, sample.writes),
+        report: servingReportIn(sample, memberSlot) ?? legacyServingReport(sample.isMemoryShort === 1, sample.writes),
       };
     }),
   );
 }
 
 /** What is known of a node of an earlier release, which neither probes nor counts calls. */
-export function earlierReport(refusesPuts: boolean, writes: number | null): ServingReport {
+export function legacyServingReport(refusesPuts: boolean, writes: number | null): ServingReport {
   return { probes: [], servedMsAgo: writes && !refusesPuts ? 0 : null, refusal: null, refusesPuts, stalledMs: 0 };
 }
 
-export function pathsOf(nodes: readonly ServingNode[], fromConsole: readonly ConsolePath[]): ClientsView['paths'] {
+export function probedPathsOf(
+  nodes: readonly ServingNode[],
+  fromConsole: readonly ConsoleProbePath[],
+): ClientsView['paths'] {
   const probers = [
     ...nodes.map(({ memberSlot, report }) => ({ from: memberSlot, probes: report?.probes ?? [] })),
-    { from: CONSOLE_SLOT, probes: fromConsole },
+    { from: CONSOLE_MEMBER_SLOT, probes: fromConsole },
   ];
   return probers.flatMap(({ from, probes }) =>
     probes.map(({ memberSlot, ...path }) => ({ from, to: memberSlot, ...path })),
@@ -106,8 +109,8 @@ function failsAlone(path: Path, paths: readonly Path[]): boolean {
 }
 
 /** The nodes whose own line is at fault: they time out at an open port, and so do paths between them and a second host. */
-export function poorlyConnected(paths: readonly Path[]): number[] {
-  const suspects = paths.filter((path) => path.from !== CONSOLE_SLOT && failsAlone(path, paths));
+export function poorlyConnectedNodes(paths: readonly Path[]): number[] {
+  const suspects = paths.filter((path) => path.from !== CONSOLE_MEMBER_SLOT && failsAlone(path, paths));
   const isConfirmed = ({ from, to }: Path) =>
     paths.some((other) =>
       other.from === from
@@ -119,10 +122,10 @@ export function poorlyConnected(paths: readonly Path[]): number[] {
 
 /** Clients that are already connected may go on working, so closed ports alone do not stop a cluster. */
 function brokenPaths(nodes: readonly ServingNode[], paths: ClientsView['paths'], servedMsAgo: number): Judged {
-  const poor = poorlyConnected(paths);
+  const poor = poorlyConnectedNodes(paths);
   const ports = nodes.map(({ memberSlot }) => {
     const inward = paths.filter((path) => path.to === memberSlot && !(poor.includes(path.from) && timesOut(path)));
-    const broken = inward.flatMap(({ from, state }) => (isBroken(state) ? { from, state } : []));
+    const broken = inward.flatMap(({ from, state }) => (isProbeFailure(state) ? { from, state } : []));
     // A call from the node's own host passes no firewall.
     const isOpen = inward.some(
       ({ from, state, isThroughSsh }) => state === 'ok' && from !== memberSlot && !isThroughSsh,
@@ -175,24 +178,24 @@ function lockedOut(nodes: readonly ServingNode[]): Judged {
 }
 
 /** True for a refusal that a client which is set up wrongly brings on itself. `forMs` 0: the client may still read. */
-export function mayBeOfStrangers({ reason, wasServed, forMs }: Refusal): boolean {
+export function mayBeUnknownClients({ reason, wasServed, forMs }: ClientRefusal): boolean {
   return !wasServed && forMs > 0 && !ownFaults.has(reason) && reason !== 'timedOut';
 }
 
 function refusedClients(nodes: readonly ServingNode[], servedMsAgo: number): Judged {
-  const isOtherServed = ({ forMs }: Refusal) => servedMsAgo <= Math.min(forMs - OVERLAP_MS, STILL_WORKING_MS);
+  const isOtherServed = ({ forMs }: ClientRefusal) => servedMsAgo <= Math.min(forMs - OVERLAP_MS, STILL_WORKING_MS);
   // A rare success may be a client's or an administrator's. Beside a client that has stopped working, that is impaired.
-  const isAmongWorking = (refusal: Refusal) =>
+  const isAmongWorking = (refusal: ClientRefusal) =>
     isOtherServed(refusal) && (!refusal.wasServed || servedMsAgo <= JUST_SERVED_MS);
-  const wouldBeServed = ({ reason, forMs, wasServed }: Refusal) =>
+  const wouldBeServed = ({ reason, forMs, wasServed }: ClientRefusal) =>
     wasServed ||
     ((reason === 'overloaded' || reason === 'internal') && forMs > JUST_SERVED_MS) ||
     (servedMsAgo > forMs - OVERLAP_MS && servedMsAgo <= forMs + INTERRUPTED_MS);
-  const hasInterrupted = (refusal: Refusal) =>
+  const hasInterrupted = (refusal: ClientRefusal) =>
     servedMsAgo > JUST_SERVED_MS && !isOtherServed(refusal) && wouldBeServed(refusal);
   // Nodes that have served nobody since their start cannot tell who is a stranger.
-  const isOfStranger = (refusal: Refusal) =>
-    mayBeOfStrangers(refusal) && !wouldBeServed(refusal) && servedMsAgo < Infinity;
+  const isOfStranger = (refusal: ClientRefusal) =>
+    mayBeUnknownClients(refusal) && !wouldBeServed(refusal) && servedMsAgo < Infinity;
   const refusing = nodes.flatMap((node) => {
     const refusal = node.report?.refusal;
     return refusal && (ownFaults.has(refusal.reason) || !(isAmongWorking(refusal) || isOfStranger(refusal)))

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type ClientFinding, CONSOLE_SLOT } from '../contract/clients/client-service.ts';
+import { type ClientFinding, CONSOLE_MEMBER_SLOT } from '../contract/clients/client-service.ts';
 import { clientHeadline, clientReason, runbookFor } from './client-words.ts';
 
 const finding = (kind: ClientFinding['kind'], seenBy: number[] = []) => ({ kind, memberSlots: [1, 2], seenBy });
@@ -14,7 +14,7 @@ it('takes the headline from the first finding, and tells all clients from some',
 
 it('names the nodes, and who has seen it', () => {
   expect(clientReason(finding('timedOut'), nameOf)).toBe('Requests to node-1 and node-2 time out.');
-  expect(clientReason(finding('dropped', [CONSOLE_SLOT, 3]), nameOf)).toMatch(
+  expect(clientReason(finding('dropped', [CONSOLE_MEMBER_SLOT, 3]), nameOf)).toMatch(
     /\(seen from this console and node-3\)\.$/,
   );
 });

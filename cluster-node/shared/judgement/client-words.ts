@@ -1,8 +1,12 @@
 /** Says in words why clients are not served. */
 import { callOutcomes, handshakeRefusals } from '../contract/clients/client-calls.ts';
 import type { Runbook } from '../contract/common/runbooks.ts';
-import { listed } from '../contract/common/wording.ts';
-import { type ClientFinding, type ClientService, CONSOLE_SLOT } from '../contract/clients/client-service.ts';
+import { formatList } from '../contract/common/wording.ts';
+import {
+  type ClientFinding,
+  type ClientServiceStatus,
+  CONSOLE_MEMBER_SLOT,
+} from '../contract/clients/client-service.ts';
 
 interface Words {
   /** Headlines for a cluster that has stopped, and for one that is impaired. */
@@ -72,7 +76,7 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
 };
 
 /** null: there is no finding. */
-export function clientHeadline({ state, findings: [first] }: ClientService): string | null {
+export function clientHeadline({ state, findings: [first] }: ClientServiceStatus): string | null {
   return first === undefined ? null : words[first.kind].headlines[state === 'stopped' ? 0 : 1];
 }
 
@@ -80,14 +84,14 @@ export function clientHeadline({ state, findings: [first] }: ClientService): str
 export function clientReason(finding: ClientFinding, nameOf: (slot: number) => string): string {
   const { kind, memberSlots, seenBy, client, failure } = finding;
   if (client !== undefined && failure !== undefined)
-    return `${client} was served before, and is now refused at ${listed(memberSlots.map(nameOf))}: ${failures[failure].text}.`;
+    return `${client} was served before, and is now refused at ${formatList(memberSlots.map(nameOf))}: ${failures[failure].text}.`;
   const probers = seenBy.map((slot) => proberName(slot, nameOf));
-  const seen = probers.length === 0 ? '' : ` (seen from ${listed(probers)})`;
-  return `${words[kind].reason(listed(memberSlots.map(nameOf)))}${seen}.`;
+  const seen = probers.length === 0 ? '' : ` (seen from ${formatList(probers)})`;
+  return `${words[kind].reason(formatList(memberSlots.map(nameOf)))}${seen}.`;
 }
 
 export function proberName(slot: number, nameOf: (slot: number) => string): string {
-  return slot === CONSOLE_SLOT ? 'this console' : nameOf(slot);
+  return slot === CONSOLE_MEMBER_SLOT ? 'this console' : nameOf(slot);
 }
 
 export function runbookFor({ kind }: ClientFinding): Runbook {

@@ -1,15 +1,23 @@
 /** The rows of the table of conditions that are about a cluster as a whole. */
 import type { ClientFinding } from '../contract/clients/client-service.ts';
-import { BROKEN_AFTER_MS } from '../contract/clients/probes.ts';
-import { type ExpiringCertificate, mostUrgent } from '../contract/clients/serving.ts';
-import { NOTICED_COMMIT_MS, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
-import { describeFilling, describeRate } from '../contract/common/growth.ts';
-import { listed } from '../contract/common/wording.ts';
-import type { BackupTrouble } from '../contract/services/backups.ts';
+import { PATH_BROKEN_AFTER_MS } from '../contract/clients/probes.ts';
+import { type ExpiringCertificate, mostUrgentCertificates } from '../contract/clients/serving.ts';
+import { NOTICEABLE_COMMIT_MS, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
+import { describeGrowthForecast, describeRate } from '../contract/common/growth.ts';
+import { formatList } from '../contract/common/wording.ts';
+import type { BackupProblem } from '../contract/services/backups.ts';
 import { demandConditions, signOfRefusal } from './client-conditions.ts';
 import { STALLED_MS } from './client-service.ts';
 import { clientHeadline, clientReason } from './client-words.ts';
-import { type Condition, nameIn, type Occurrence, ofCluster, quoted, said, type Situation } from './condition.ts';
+import {
+  type HealthCondition,
+  nodeNameLookup,
+  type ConditionOccurrence,
+  clusterRule,
+  quotedOccurrence,
+  occurrence,
+  type ClusterSituation,
+} from './condition.ts';
 import { isDueToDisks } from './stalls.ts';
 
 const PHASES = {
@@ -30,13 +38,13 @@ const aboutClients = {
   runbook: 'clients-not-served',
 } as const;
 
-export const outages = {
+export const outageConditions = {
   noQuorum: {
     ...outage,
-    rule: ofCluster(({ quorum: { hasQuorum, working, size }, voters, phase }) => {
+    rule: clusterRule(({ quorum: { hasQuorum, working, size }, voters, phase }) => {
       if (hasQuorum !== false || working.length >= size || phase) return null;
       const fewer = `Fewer than ${size} of ${voters.length} nodes`;
-      return said(
+      return occurrence(
         `${fewer} are working together. The cluster accepts no writes.`,
         `${fewer} were working together. The cluster accepted no writes.`,
       );
@@ -48,12 +56,12 @@ export const outages = {
   },
   noLeader: {
     ...outage,
-    rule: ofCluster(
+    rule: clusterRule(
       (now) =>
         now.quorum.hasQuorum === false &&
         !now.phase &&
         now.quorum.working.length >= now.quorum.size &&
-        said(`${countIn(now)}. Writes are waiting.`, `${countIn(now, 'worked')}. Writes waited.`),
+        occurrence(`${countIn(now)}. Writes are waiting.`, `${countIn(now, 'worked')}. Writes waited.`),
     ),
     says: ['has no leader', 'had no leader'],
     headline: 'Writes are waiting for a leader',
@@ -63,10 +71,10 @@ export const outages = {
   },
   notCommitting: {
     ...outage,
-    rule: ofCluster(
+    rule: clusterRule(
       (now) =>
         stoppedBy(now) === 'stalled' && {
-          ...said(
+          ...occurrence(
             'The cluster has a leader, but is not committing pending writes.',
             'The cluster had a leader, but writes waited.',
           ),
@@ -80,7 +88,7 @@ export const outages = {
   },
   putsRefused: {
     ...outage,
-    rule: ofCluster((now) => stoppedBy(now) === 'putsRefused' && clientsFailing(now)),
+    rule: clusterRule((now) => stoppedBy(now) === 'putsRefused' && clientsFailing(now)),
     says: ['refuses puts', 'refused puts'],
     advice: () => 'Delete keys and compact the history, raise the quota, or disarm the alarm.',
     runbook: 'quota-reached',
@@ -88,22 +96,22 @@ export const outages = {
   clientsNotServed: {
     ...outage,
     ...aboutClients,
-    rule: ofCluster((now) => {
+    rule: clusterRule((now) => {
       const kind = stoppedBy(now);
       return kind !== null && kind !== 'stalled' && kind !== 'putsRefused' && clientsFailing(now);
     }),
     says: ['serves no clients', 'served no clients'],
     incident: ['clientsNotServed', 'bad'],
   },
-} as const satisfies Record<string, Condition>;
+} as const satisfies Record<string, HealthCondition>;
 
 /** These explain what is found at the nodes, so they come before it. */
-export const overriding = {
+export const overridingConditions = {
   certificatesExpired: {
-    rule: ofCluster(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {
+    rule: clusterRule(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {
       if (!endUnixMs || endUnixMs > atUnixMs) return null;
       const expired = `Certificates expired on ${timeOf(endUnixMs)}`;
-      return said(`${expired}: new connections fail until they are replaced.`, `${expired}.`);
+      return occurrence(`${expired}: new connections fail until they are replaced.`, `${expired}.`);
     }),
     health: 'warn',
     cause: 'certificatesExpired',
@@ -113,19 +121,20 @@ export const overriding = {
     explains: ['expired', 'handshake'],
   },
   notInService: {
-    rule: ofCluster(
-      ({ phase, quorum }) => phase && !quorum.hasQuorum && { ...quoted(`${PHASES[phase]}.`), headline: PHASES[phase] },
+    rule: clusterRule(
+      ({ phase, quorum }) =>
+        phase && !quorum.hasQuorum && { ...quotedOccurrence(`${PHASES[phase]}.`), headline: PHASES[phase] },
     ),
     health: 'unknown',
     isSummary: true,
     says: ['is not in service', 'was not in service'],
   },
   consoleSlow: {
-    rule: ofCluster(
+    rule: clusterRule(
       ({ isConsoleSlow, quorum }) =>
         quorum.hasQuorum === null &&
         isConsoleSlow &&
-        quoted('This console gets too little CPU time, or was asleep. That says nothing about the cluster.'),
+        quotedOccurrence('This console gets too little CPU time, or was asleep. That says nothing about the cluster.'),
     ),
     health: 'unknown',
     says: ['is not visible to this console', 'was not visible to this console'],
@@ -133,12 +142,12 @@ export const overriding = {
     advice: () => 'Wait a moment, or stop the programs that keep this computer busy.',
   },
   silence: {
-    rule: ofCluster(
+    rule: clusterRule(
       ({ quorum, isConsoleSlow, phase }) =>
         quorum.hasQuorum === null &&
         !isConsoleSlow &&
         !phase &&
-        said(
+        occurrence(
           'This console cannot see whether the cluster accepts writes.',
           'This console could not see whether the cluster accepted writes.',
         ),
@@ -151,12 +160,12 @@ export const overriding = {
     incident: ['silence', 'warn'],
     ifPlanned: 'expected',
   },
-} as const satisfies Record<string, Condition>;
+} as const satisfies Record<string, HealthCondition>;
 
-export const warnings = {
+export const warningConditions = {
   clientsImpaired: {
     ...aboutClients,
-    rule: ofCluster((now) => now.quorum.hasQuorum && now.clients.state === 'impaired' && clientsFailing(now)),
+    rule: clusterRule((now) => now.quorum.hasQuorum && now.clients.state === 'impaired' && clientsFailing(now)),
     health: 'warn',
     isSummary: true,
     says: ['is failing to serve some clients', 'failed to serve some clients'],
@@ -168,7 +177,7 @@ export const warnings = {
       now.clients.findings
         .filter((finding) => !isExplained(finding, now) && !isDueToDisks(finding, now))
         .map((ofClients) => ({
-          ...quoted(clientReason(ofClients, nameIn(now))),
+          ...quotedOccurrence(clientReason(ofClients, nodeNameLookup(now))),
           ofClients,
           sign: signOfRefusal(ofClients, now),
         })),
@@ -180,8 +189,8 @@ export const warnings = {
     diagnosis: ['clientsFail', 'warn'],
   },
   faultInjected: {
-    rule: ofCluster(
-      ({ faults = [] }) => faults.length > 0 && quoted(`An injected fault is active: ${listed(faults)}.`),
+    rule: clusterRule(
+      ({ faults = [] }) => faults.length > 0 && quotedOccurrence(`An injected fault is active: ${formatList(faults)}.`),
     ),
     health: 'warn',
     isSummary: true,
@@ -190,19 +199,22 @@ export const warnings = {
     diagnosis: ['injectedFault', 'warn'],
   },
   unstable: {
-    rule: ({ recurring = [] }) => recurring.map((title) => quoted(`${title}.`)),
+    rule: ({ recurring = [] }) => recurring.map((title) => quotedOccurrence(`${title}.`)),
     health: 'warn',
     says: ['has a recurring problem', 'had a recurring problem'],
     advice: () => 'See the incident for its cause.',
   },
   noMargin: {
-    rule: ofCluster(
+    rule: clusterRule(
       (now) =>
         now.quorum.hasQuorum &&
         now.voters.length >= 3 &&
         workingIn(now) === now.quorum.size &&
         !now.nodes.some(({ absence, memberSlot }) => absence === 'awaited' && now.voters.includes(memberSlot)) &&
-        said(`${countIn(now)}, and all of them are needed.`, `${countIn(now, 'worked')}, and all of them were needed.`),
+        occurrence(
+          `${countIn(now)}, and all of them are needed.`,
+          `${countIn(now, 'worked')}, and all of them were needed.`,
+        ),
     ),
     health: 'warn',
     isSummary: true,
@@ -212,7 +224,9 @@ export const warnings = {
     ifPlanned: 'expected',
   },
   votersMissing: {
-    rule: ofCluster((now) => now.quorum.hasQuorum && workingIn(now) < now.voters.length && quoted(`${countIn(now)}.`)),
+    rule: clusterRule(
+      (now) => now.quorum.hasQuorum && workingIn(now) < now.voters.length && quotedOccurrence(`${countIn(now)}.`),
+    ),
     health: 'warn',
     isSummary: true,
     says: ['is missing a node', 'was missing a node'],
@@ -220,20 +234,22 @@ export const warnings = {
   },
   // Clients that reach such a node get old data, or have writes acknowledged that the cluster never gets.
   formerMembersRun: {
-    rule: ofCluster(
+    rule: clusterRule(
       ({ formerMembers: names = [] }) =>
         names.length > 0 &&
-        quoted(`The former member${names.length === 1 ? '' : 's'} ${listed(names)} may still serve clients.`),
+        quotedOccurrence(
+          `The former member${names.length === 1 ? '' : 's'} ${formatList(names)} may still serve clients.`,
+        ),
     ),
     health: 'warn',
     says: ['has a former member that may still be running', 'had a former member that may have been running'],
   },
   slowCommits: {
-    rule: ofCluster(({ slowCommits, quorum }) => {
+    rule: clusterRule(({ slowCommits, quorum }) => {
       if (!slowCommits || !quorum.hasQuorum) return null;
       const reached = `The 99th percentile of commit latency reached ${Math.round(slowCommits.worstMs)} ms, far more than usual.`;
-      const isSlight = slowCommits.worstMs < NOTICED_COMMIT_MS;
-      return { ...said(reached, reached), isSlight };
+      const isSlight = slowCommits.worstMs < NOTICEABLE_COMMIT_MS;
+      return { ...occurrence(reached, reached), isSlight };
     }),
     health: 'warn',
     says: ['commits slowly', 'committed slowly'],
@@ -242,8 +258,9 @@ export const warnings = {
     ifPlanned: 'harmlessIfIdle',
   },
   changeUnfinished: {
-    rule: ofCluster(
-      ({ change }) => change?.state === 'blocking' && quoted('An unfinished change is blocking other changes.'),
+    rule: clusterRule(
+      ({ change }) =>
+        change?.state === 'blocking' && quotedOccurrence('An unfinished change is blocking other changes.'),
     ),
     health: 'warn',
     isSummary: true,
@@ -252,10 +269,10 @@ export const warnings = {
   backupFailed: { ...ofBackups('backupFailed'), says: ['has a backup problem', 'had a backup problem'] },
   backupOverdue: { ...ofBackups('backupOverdue'), says: ['has an overdue backup', 'had an overdue backup'] },
   certificatesExpiring: {
-    rule: ofCluster(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {
+    rule: clusterRule(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {
       if (!endUnixMs || endUnixMs <= atUnixMs || endUnixMs - atUnixMs > RENEW_CERTIFICATES_BEFORE_MS) return null;
       const end = timeOf(endUnixMs);
-      return said(
+      return occurrence(
         `Certificates expire on ${end}: replace them before then.`,
         `The first certificate would have expired on ${end}.`,
       );
@@ -270,7 +287,7 @@ export const warnings = {
     rule: (now) =>
       presentedIn(now)
         .filter(({ isDue }) => isDue)
-        .map((one) => ({ ...quoted(expiryOf(one, now)), part: one.name })),
+        .map((one) => ({ ...quotedOccurrence(expiryOf(one, now)), part: one.name })),
     health: 'warn',
     says: ['has a client whose certificate needs renewal', 'had a client whose certificate needed renewal'],
     advice: () =>
@@ -280,9 +297,9 @@ export const warnings = {
     diagnosis: ['certificatesExpiring', 'warn'],
   },
   clientCertificateShortLived: {
-    rule: ofCluster((now) => {
+    rule: clusterRule((now) => {
       const first = presentedIn(now).find(({ isDue }) => !isDue);
-      return first && quoted(`${expiryOf(first, now)} It is short-lived, so automatic renewal is assumed.`);
+      return first && quotedOccurrence(`${expiryOf(first, now)} It is short-lived, so automatic renewal is assumed.`);
     }),
     health: 'note',
     says: ['has a client with a short-lived certificate', 'had a client with a short-lived certificate'],
@@ -290,11 +307,13 @@ export const warnings = {
   ...demandConditions,
   // All nodes hold the same database, so this is one finding, for the node that has the least time.
   quotaFilling: {
-    rule: ofCluster(({ nodes }) => {
+    rule: clusterRule(({ nodes }) => {
       const [first] = nodes
         .flatMap(({ report }) => report?.growth?.quota ?? [])
         .sort((a, b) => a.fullInMs - b.fullInMs);
-      return first && said(describeFilling('quota', first), `The database grew by ${describeRate(first)}.`);
+      return (
+        first && occurrence(describeGrowthForecast('quota', first), `The database grew by ${describeRate(first)}.`)
+      );
     }),
     health: 'note',
     says: ['is growing towards its quota', 'was growing towards its quota'],
@@ -304,61 +323,68 @@ export const warnings = {
     incident: ['growth', 'warn'],
   },
   clientRevoked: {
-    rule: ofCluster(({ nodes }) => {
+    rule: clusterRule(({ nodes }) => {
       const refused = nodes.flatMap(({ report }) => report?.serving?.lockedOut ?? []);
       const names = new Set(refused.filter(({ failure }) => failure === 'revoked').map(({ client }) => client));
-      return names.size > 0 && quoted(`A revoked certificate is still in use by ${listed([...names])}.`);
+      return names.size > 0 && quotedOccurrence(`A revoked certificate is still in use by ${formatList([...names])}.`);
     }),
     health: 'note',
     says: ['refuses a revoked client', 'refused a revoked client'],
   },
-} as const satisfies Record<string, Condition>;
+} as const satisfies Record<string, HealthCondition>;
 
-function ofBackups(condition: BackupTrouble['condition']) {
-  const rule = ofCluster(
+function ofBackups(condition: BackupProblem['condition']) {
+  const rule = clusterRule(
     ({ backupTrouble: found }) =>
-      found?.condition === condition && said(`${found.text} ${found.nextStep}`, quoted(found.text).text[1]),
+      found?.condition === condition &&
+      occurrence(`${found.text} ${found.nextStep}`, quotedOccurrence(found.text).text[1]),
   );
   return { rule, health: 'note', incident: ['backup', 'warn'] } as const;
 }
 
-function presentedIn({ nodes }: Situation): ExpiringCertificate[] {
-  return mostUrgent(nodes.flatMap(({ report }) => report?.serving?.expiringCertificates ?? []));
+function presentedIn({ nodes }: ClusterSituation): ExpiringCertificate[] {
+  return mostUrgentCertificates(nodes.flatMap(({ report }) => report?.serving?.expiringCertificates ?? []));
 }
 
-function expiryOf({ name, address, serial, expiresAtUnixMs, isOfCa }: ExpiringCertificate, now: Situation): string {
+function expiryOf(
+  { name, address, serial, expiresAtUnixMs, isOfCa }: ExpiringCertificate,
+  now: ClusterSituation,
+): string {
   const certificate = `certificate of ${name} at ${address} (serial number ${serial})`;
   const verb = expiresAtUnixMs > now.atUnixMs ? 'expires' : 'expired';
   return `${isOfCa ? 'A CA in the chain of the' : 'The'} ${certificate} ${verb} on ${timeOf(expiresAtUnixMs)}.`;
 }
 
-function workingIn({ quorum }: Situation): number {
+function workingIn({ quorum }: ClusterSituation): number {
   return quorum.working.length + quorum.vouchedFor.length;
 }
 
-function countIn(now: Situation, verb = workingIn(now) > 1 ? 'are working' : 'is working'): string {
+function countIn(now: ClusterSituation, verb = workingIn(now) > 1 ? 'are working' : 'is working'): string {
   const [working, voters] = [workingIn(now), now.voters.length];
   return `${working === 0 ? 'No node' : voters === 1 ? 'Its only node' : `${working} of ${voters} nodes`} ${verb}`;
 }
 
 /** Why a cluster with a leader serves nobody. A leader that commits nothing is certain, however little else is known. */
-function stoppedBy({ quorum: { hasQuorum }, clients: { state, findings } }: Situation): ClientFinding['kind'] | null {
+function stoppedBy({
+  quorum: { hasQuorum },
+  clients: { state, findings },
+}: ClusterSituation): ClientFinding['kind'] | null {
   if (state !== 'stopped' || hasQuorum === false) return null;
   if (findings.some(({ kind }) => kind === 'stalled')) return 'stalled';
   return hasQuorum ? (findings[0]?.kind ?? null) : null;
 }
 
-function clientsFailing(now: Situation): Occurrence {
+function clientsFailing(now: ClusterSituation): ConditionOccurrence {
   const { findings } = now.clients;
   return {
-    ...quoted(findings.map((finding) => clientReason(finding, nameIn(now))).join(' ')),
+    ...quotedOccurrence(findings.map((finding) => clientReason(finding, nodeNameLookup(now))).join(' ')),
     headline: clientHeadline(now.clients)?.slice(0, -1) ?? '',
-    ...(findings[0]?.kind !== 'putsRefused' && { hasLastedMs: BROKEN_AFTER_MS }),
+    ...(findings[0]?.kind !== 'putsRefused' && { hasLastedMs: PATH_BROKEN_AFTER_MS }),
   };
 }
 
 /** Whether another row says why these clients fail. */
-function isExplained({ kind, client }: ClientFinding, now: Situation): boolean {
+function isExplained({ kind, client }: ClientFinding, now: ClusterSituation): boolean {
   if (kind === 'expired' || kind === 'handshake')
     return client === undefined && (now.certificatesExpireAtUnixMs ?? Infinity) <= now.atUnixMs;
   const waitsForDisk = now.nodes.some(({ isDiskHanging, slowSyncMs }) => isDiskHanging || slowSyncMs !== undefined);

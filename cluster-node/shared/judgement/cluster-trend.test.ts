@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ClusterTrend, type Pace } from './cluster-trend.ts';
+import { ClusterTrend, type CommitLatencySample } from './cluster-trend.ts';
 
 const START = 1_700_000_000_000;
 const THRESHOLDS = { slowFactor: 5, slowFloorMs: 50 };
@@ -7,10 +7,8 @@ const idle = { servedMsAgo: null, isWaiting: false, commitP99Ms: null };
 
 const newTrend = (usualMs: number | null = null) => new ClusterTrend(usualMs);
 /** The result for the last moment. They are a second apart. */
-function after(moments: readonly Partial<Pace>[], trend = newTrend()) {
-  return moments
-    .map((moment, at) => trend.take({ ...idle, atUnixMs: START + at * 1000, ...moment }, THRESHOLDS))
-    .at(-1);
+function after(times: readonly Partial<CommitLatencySample>[], trend = newTrend()) {
+  return times.map((time, at) => trend.take({ ...idle, atUnixMs: START + at * 1000, ...time }, THRESHOLDS)).at(-1);
 }
 const isSlowAfter = (...given: Parameters<typeof after>) => after(...given) !== null;
 const taking = (commitP99Ms: number, length = 1) => Array.from({ length }, () => ({ commitP99Ms }));
@@ -36,9 +34,9 @@ describe('commits', () => {
   });
 
   it('usually take the median of the last 600 samples with writes, of which it needs 10', () => {
-    const usualAfter = (...moments: Partial<Pace>[]) => {
+    const usualAfter = (...times: Partial<CommitLatencySample>[]) => {
       const trend = newTrend();
-      after(moments, trend);
+      after(times, trend);
       return trend.usualMs;
     };
     expect(usualAfter(...taking(4, 9), {})).toBeNull();

@@ -2,7 +2,7 @@
 import type { SlowCommits } from './evidence.ts';
 
 /** A cluster at one moment. */
-export interface Pace {
+export interface CommitLatencySample {
   readonly atUnixMs: number;
   readonly commitP99Ms: number | null;
   /** The leader has proposed slots that are not decided. */
@@ -18,8 +18,8 @@ interface Thresholds {
 }
 
 /** The usual latency is the median of this many samples with writes. */
-const USUAL_SAMPLES = 600;
-const FEWEST_SAMPLES = 10;
+const DEFAULT_SAMPLES = 600;
+const MIN_SAMPLES = 10;
 /** After commits have been slow for this long, their latency counts towards the usual one. */
 const BECOMES_USUAL_MS = 3_600_000;
 /** A slow spell is over after this long without a slow sample. */
@@ -34,13 +34,13 @@ export class ClusterTrend {
 
   /** `usualMs`: what was learned earlier. */
   constructor(usualMs: number | null) {
-    this.#latencies = usualMs === null ? [] : Array.from({ length: FEWEST_SAMPLES }, () => usualMs);
+    this.#latencies = usualMs === null ? [] : Array.from({ length: MIN_SAMPLES }, () => usualMs);
   }
 
   /** The usual 99th percentile of commits. null: there were too few writes to tell. */
   get usualMs(): number | null {
     const { length } = this.#latencies;
-    return length < FEWEST_SAMPLES ? null : (Float64Array.from(this.#latencies).sort()[length >> 1] ?? null);
+    return length < MIN_SAMPLES ? null : (Float64Array.from(this.#latencies).sort()[length >> 1] ?? null);
   }
 
   /** When a client was last served. null: never, as far as known. */
@@ -49,7 +49,7 @@ export class ClusterTrend {
   }
 
   /** Call it once for each moment, in order. null: commits are not slow. */
-  take(pace: Pace, { slowFactor, slowFloorMs }: Thresholds): SlowCommits | null {
+  take(pace: CommitLatencySample, { slowFactor, slowFloorMs }: Thresholds): SlowCommits | null {
     const { atUnixMs, servedMsAgo } = pace;
     if (servedMsAgo !== null) this.#clientAtUnixMs = Math.max(this.#clientAtUnixMs ?? 0, atUnixMs - servedMsAgo);
     const before = this.#spell !== null && atUnixMs - this.#spell.seenAtUnixMs <= SPELL_ENDS_MS ? this.#spell : null;
@@ -69,6 +69,6 @@ export class ClusterTrend {
   }
 
   #learn(latencyMs: number): void {
-    if (this.#latencies.push(latencyMs) > USUAL_SAMPLES) this.#latencies.shift();
+    if (this.#latencies.push(latencyMs) > DEFAULT_SAMPLES) this.#latencies.shift();
   }
 }

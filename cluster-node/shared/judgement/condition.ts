@@ -1,30 +1,30 @@
 /** What a row of the table of conditions has, and what its rule sees and returns. */
 import type { Alarm } from '../contract/common/alarms.ts';
-import type { ClientFinding, ClientService } from '../contract/clients/client-service.ts';
+import type { ClientFinding, ClientServiceStatus } from '../contract/clients/client-service.ts';
 import type { DiagnosisKind, IncidentKind } from '../contract/common/conditions.ts';
 import type { Runbook } from '../contract/common/runbooks.ts';
 import type { CauseName } from './causes/catalog.ts';
-import type { Places, RemedyKind } from './causes/description.ts';
-import type { Sign } from './causes/diagnosis.ts';
-import type { Evidence, NodeEvidence } from './evidence.ts';
+import type { AdviceTargets, RemedyKind } from './causes/description.ts';
+import type { CauseSign } from './causes/diagnosis.ts';
+import type { HealthEvidence, NodeEvidence } from './evidence.ts';
 import type { RefusedLink } from './peer-refusals.ts';
 import type { Quorum } from './quorum.ts';
 
 /** The evidence, with the conclusions that most rules need. */
-export interface Situation extends Evidence {
+export interface ClusterSituation extends HealthEvidence {
   readonly quorum: Quorum;
-  readonly clients: ClientService;
+  readonly clients: ClientServiceStatus;
   readonly refusedLinks: readonly RefusedLink[];
   /** Member slots. */
   readonly poorlyConnected: readonly number[];
 }
 
-export type Tenses = readonly [present: string, past: string];
+export type PresentAndPastText = readonly [present: string, past: string];
 
 /** One occurrence of a condition. */
-export interface Occurrence {
+export interface ConditionOccurrence {
   /** Whole sentences. */
-  readonly text: Tenses;
+  readonly text: PresentAndPastText;
   /** Missing: it is about the cluster. */
   readonly node?: NodeEvidence;
   /** Tells it from other occurrences at the same node, as one drive from another. */
@@ -36,19 +36,19 @@ export interface Occurrence {
   /** It is too slight to count for the health. */
   readonly isSlight?: boolean;
   /** What the evidence shows about its cause. Default: the row's `cause`, at `node`. */
-  readonly sign?: Partial<Sign<NodeEvidence>> | undefined;
+  readonly sign?: Partial<CauseSign<NodeEvidence>> | undefined;
   readonly alarm?: Alarm;
   readonly ofClients?: ClientFinding;
 }
 
 type Level = 'warn' | 'bad';
 
-export interface Condition {
-  readonly rule: (situation: Situation) => readonly Occurrence[];
+export interface HealthCondition {
+  readonly rule: (situation: ClusterSituation) => readonly ConditionOccurrence[];
   /** What it makes of the cluster's health and the exit code. Only outages are `bad`, and only they page. */
   readonly health: 'bad' | 'unknown' | 'warn' | 'note';
   /** What follows the subject's name while the condition holds, and afterwards. */
-  readonly says: Tenses;
+  readonly says: PresentAndPastText;
   /** How the headline begins if this is the worst finding. Missing: writes work, and it is named as a cause. */
   readonly headline?: string;
   /** The failures of clients that it is the main cause of while a quorum works. */
@@ -59,7 +59,7 @@ export interface Condition {
   readonly cause?: CauseName;
   readonly symptomOf?: readonly CauseName[];
   /** What to do while no cause is known, so it must not guess one. The first remedy does what the first sentence says. */
-  readonly advice?: (places: Places) => string;
+  readonly advice?: (places: AdviceTargets) => string;
   /** Replaces `advice` in an alert, whose sender knows less than a console. */
   readonly alertAdvice?: string;
   readonly remedies?: readonly RemedyKind[];
@@ -85,10 +85,10 @@ export interface Condition {
   readonly ifPlanned?: 'expected' | 'harmlessIfIdle';
 }
 
-type Maybe = Occurrence | false | null | undefined;
+type Maybe = ConditionOccurrence | false | null | undefined;
 
 /** The rule of a condition that a cluster has or has not. */
-export function ofCluster(find: (situation: Situation) => Maybe): Condition['rule'] {
+export function clusterRule(find: (situation: ClusterSituation) => Maybe): HealthCondition['rule'] {
   return (situation) => {
     const found = find(situation);
     return found ? [found] : [];
@@ -96,9 +96,9 @@ export function ofCluster(find: (situation: Situation) => Maybe): Condition['rul
 }
 
 /** The rule of a condition that each node has or has not. */
-export function ofNode(find: (node: NodeEvidence, situation: Situation) => Maybe): Condition['rule'] {
+export function nodeRule(find: (node: NodeEvidence, situation: ClusterSituation) => Maybe): HealthCondition['rule'] {
   return (situation) => {
-    const all: Occurrence[] = [];
+    const all: ConditionOccurrence[] = [];
     for (const node of situation.nodes) {
       const found = find(node, situation);
       if (found) all.push({ ...found, node });
@@ -107,15 +107,15 @@ export function ofNode(find: (node: NodeEvidence, situation: Situation) => Maybe
   };
 }
 
-export function said(present: string, past: string): Occurrence {
+export function occurrence(present: string, past: string): ConditionOccurrence {
   return { text: [present, past] };
 }
 
 /** For words that exist only in the present tense. */
-export function quoted(text: string): Occurrence {
-  return said(text, `The report was: “${text}”`);
+export function quotedOccurrence(text: string): ConditionOccurrence {
+  return occurrence(text, `The report was: “${text}”`);
 }
 
-export function nameIn({ nodes }: Pick<Evidence, 'nodes'>): (memberSlot: number) => string {
+export function nodeNameLookup({ nodes }: Pick<HealthEvidence, 'nodes'>): (memberSlot: number) => string {
   return (slot) => nodes.find(({ memberSlot }) => memberSlot === slot)?.name ?? `member ${slot}`;
 }

@@ -7,7 +7,7 @@
  */
 import type { Drive } from '../contract/host/hardware.ts';
 
-export interface Meaning {
+export interface SmartAttributeMeaning {
   /** Plural noun, shown after a number. */
   readonly what: string;
   /** One sentence that explains an increase since the baseline. */
@@ -17,7 +17,7 @@ export interface Meaning {
   readonly rising: 'warn' | 'bad';
 }
 
-const meanings: Readonly<Record<string, Meaning & { readonly name?: RegExp }>> = {
+const meanings: Readonly<Record<string, SmartAttributeMeaning & { readonly name?: RegExp }>> = {
   'ata-5': {
     name: /^reallocated_sector/i,
     what: 'reallocated sectors',
@@ -101,7 +101,7 @@ const meanings: Readonly<Record<string, Meaning & { readonly name?: RegExp }>> =
 };
 
 /** Flash has spare cells, because single cells wear out. The manufacturer's threshold says when too few are left. */
-const sparesUsed: Meaning = {
+const sparesUsed: SmartAttributeMeaning = {
   what: 'worn-out blocks replaced by spare ones',
   onRise: 'The drive has spare blocks for that; its own threshold shows when they run out.',
   standing: null,
@@ -109,20 +109,20 @@ const sparesUsed: Meaning = {
 };
 
 /** null: changes of this reading are not judged. */
-export function meaningOf(
+export function smartMeaningOf(
   { isFlash }: Pick<Drive, 'isFlash'>,
   { key, name }: Pick<Drive['attributes'][number], 'key' | 'name'>,
-): Meaning | null {
+): SmartAttributeMeaning | null {
   if (key === 'ata-5' && (isFlash === true || /nand|blk|block/i.test(name))) return sparesUsed;
   const meaning = Object.hasOwn(meanings, key) ? meanings[key] : undefined;
   return meaning === undefined || meaning.name?.test(name) === false ? null : meaning;
 }
 
 /** The cause of a reading beyond its limit. Only `drive` means that the drive itself is failing. */
-export type Cause = 'heat' | 'cable' | 'use' | 'drive';
+export type DriveProblemCause = 'heat' | 'cable' | 'use' | 'drive';
 
 /** The bits of NVMe's critical warning. */
-const criticalBits: readonly { readonly text: string; readonly cause: Cause }[] = [
+const criticalBits: readonly { readonly text: string; readonly cause: DriveProblemCause }[] = [
   { text: 'spare cells are running out', cause: 'drive' },
   { text: 'the temperature is out of range', cause: 'heat' },
   { text: 'it has become unreliable', cause: 'drive' },
@@ -131,7 +131,7 @@ const criticalBits: readonly { readonly text: string; readonly cause: Cause }[] 
   { text: 'its persistent memory has become read-only', cause: 'drive' },
 ];
 
-export function criticalWarnings(bits: number): { text: string; cause: Cause }[] {
+export function criticalWarnings(bits: number): { text: string; cause: DriveProblemCause }[] {
   return criticalBits.filter((_, at) => (bits & (1 << at)) !== 0);
 }
 
@@ -145,7 +145,7 @@ const counters: ReadonlySet<string> = new Set(['ata-4', 'ata-9', 'ata-12', 'ata-
  * The cause when an attribute reaches the manufacturer's threshold. Also looks at the name, because manufacturers use
  * some numbers for different things.
  */
-export function causeOf({ key, name }: { readonly key: string; readonly name: string }): Cause {
+export function attributeCauseOf({ key, name }: { readonly key: string; readonly name: string }): DriveProblemCause {
   if (key === 'ata-194' || /temperature/i.test(name)) return 'heat';
   if (key === 'ata-199') return 'cable';
   return counters.has(key) ? 'use' : 'drive';

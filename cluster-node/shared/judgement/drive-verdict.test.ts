@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { Drive } from '../contract/host/hardware.ts';
 import { parseDrive } from '../formats/smartctl.ts';
-import { baselineOf, identityOf, judgeDrive, nameOf } from './drive-verdict.ts';
+import { driveBaselineOf, driveIdentityOf, judgeDrive, driveName } from './drive-verdict.ts';
 
 const T = 1_700_000_000_000;
 
@@ -169,7 +169,7 @@ describe('a drive', () => {
     expect(judged.reasons.map(({ nextStep }) => nextStep.split(' ')[0])).toEqual(['Replace', 'Monitor']);
     expect(judged.drive.level).toBe('bad');
     expect(judged.reasons[0]?.text).toMatch(/^reallocated sectors: 1 → 2\. /);
-    expect(baselineOf(drive({ 'ata-5': 2 }), T)).toEqual(baseline({ 'ata-5': 2 }));
+    expect(driveBaselineOf(drive({ 'ata-5': 2 }), T)).toEqual(baseline({ 'ata-5': 2 }));
   });
 
   it('is bad by each warning of its own, and by no other attribute of the same value', () => {
@@ -205,7 +205,7 @@ describe('a drive', () => {
 
   it('is known by its serial number, or else by its place', () => {
     const behindController = drive({}, { type: 'megaraid,1', model: null, serial: null });
-    expect([identityOf(drive({})), identityOf(behindController)]).toEqual(['S1', '/dev/sda megaraid,1']);
-    expect(nameOf(behindController)).toBe('drive /dev/sda (megaraid,1)');
+    expect([driveIdentityOf(drive({})), driveIdentityOf(behindController)]).toEqual(['S1', '/dev/sda megaraid,1']);
+    expect(driveName(behindController)).toBe('drive /dev/sda (megaraid,1)');
   });
 });

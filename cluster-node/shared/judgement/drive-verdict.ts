@@ -1,12 +1,18 @@
 /** Judges a drive by its self-assessment, its attributes, and their changes since the baseline. */
 import type { Drive, DriveBaseline, DriveHealth } from '../contract/host/hardware.ts';
-import { type Cause, causeOf, criticalWarnings, meaningOf, TOO_HOT_EXCEPTION } from './drive-meaning.ts';
+import {
+  type DriveProblemCause,
+  attributeCauseOf,
+  criticalWarnings,
+  smartMeaningOf,
+  TOO_HOT_EXCEPTION,
+} from './drive-meaning.ts';
 import { lifeUsedPercent } from './drive-wear.ts';
-import type { HostReason } from './host-troubles.ts';
+import type { HostProblem } from './host-troubles.ts';
 
 export interface DriveVerdict {
   readonly drive: DriveHealth;
-  readonly reasons: readonly HostReason[];
+  readonly reasons: readonly HostProblem[];
 }
 
 const LIFE_WARN_PERCENT = 80;
@@ -18,7 +24,7 @@ const cool = 'Check the fans and the airflow around the drive.';
 const watch = 'Monitor the drive: with a stable count it may last for years, with a rising count it will not.';
 
 /** Urgency and next step for each cause. */
-const byCause: Readonly<Record<Cause, { readonly level: 'warn' | 'bad'; readonly nextStep: string }>> = {
+const byCause: Readonly<Record<DriveProblemCause, { readonly level: 'warn' | 'bad'; readonly nextStep: string }>> = {
   drive: { level: 'bad', nextStep: replace },
   heat: { level: 'warn', nextStep: cool },
   cable: {
@@ -33,9 +39,9 @@ const byCause: Readonly<Record<Cause, { readonly level: 'warn' | 'bad'; readonly
 
 export function judgeDrive(drive: Drive, baseline: DriveBaseline | null): DriveVerdict {
   if (drive.unknown !== null) return { drive: { ...drive, level: 'unknown', baseline, changes: [] }, reasons: [] };
-  const subject = nameOf(drive);
+  const subject = driveName(drive);
   const changes = changesOf(drive, baseline);
-  const found: Omit<HostReason, 'subject'>[] = [
+  const found: Omit<HostProblem, 'subject'>[] = [
     ...ownVerdict(drive),
     ...standingSigns(drive, changes),
     ...changes.flatMap(({ level, key, name, was, now, meaning }) =>
@@ -44,7 +50,7 @@ export function judgeDrive(drive: Drive, baseline: DriveBaseline | null): DriveV
         : [
             {
               level,
-              text: `${meaningOf(drive, { key, name })?.what ?? key}: ${was} → ${now}. ${meaning}`,
+              text: `${smartMeaningOf(drive, { key, name })?.what ?? key}: ${was} → ${now}. ${meaning}`,
               nextStep: level === 'bad' ? replace : watch,
             },
           ],
@@ -58,17 +64,17 @@ export function judgeDrive(drive: Drive, baseline: DriveBaseline | null): DriveV
   return { drive: { ...drive, level, baseline, changes }, reasons };
 }
 
-export function nameOf({ device, type, model }: Drive): string {
+export function driveName({ device, type, model }: Drive): string {
   const behind = type.includes(',') ? ` (${type})` : '';
   return `drive ${device}${behind}${model === null ? '' : `, ${model}`}`;
 }
 
 /** A drive is identified by its serial number, so it may be plugged in elsewhere on the host. */
-export function identityOf({ serial, device, type }: Drive): string {
+export function driveIdentityOf({ serial, device, type }: Drive): string {
   return serial ?? `${device} ${type}`;
 }
 
-export function baselineOf({ attributes }: Drive, atUnixMs: number): DriveBaseline {
+export function driveBaselineOf({ attributes }: Drive, atUnixMs: number): DriveBaseline {
   return { atUnixMs, values: Object.fromEntries(attributes.map(({ key, value }) => [key, value])) };
 }
 
@@ -76,7 +82,7 @@ function changesOf(drive: Drive, baseline: DriveBaseline | null): DriveHealth['c
   if (baseline === null) return [];
   return drive.attributes.flatMap(({ key, name, value }): DriveHealth['changes'] => {
     const was = baseline.values[key];
-    const meaning = meaningOf(drive, { key, name });
+    const meaning = smartMeaningOf(drive, { key, name });
     if (was === undefined || was === value || meaning === null) return [];
     const since = { key, name, was, now: value, sinceUnixMs: baseline.atUnixMs };
     if (value < was)
@@ -87,7 +93,7 @@ function changesOf(drive: Drive, baseline: DriveBaseline | null): DriveHealth['c
   });
 }
 
-function ownVerdict(drive: Drive): Omit<HostReason, 'subject'>[] {
+function ownVerdict(drive: Drive): Omit<HostProblem, 'subject'>[] {
   const critical = drive.attributes.find(({ key }) => key === 'nvme-critical-warning')?.value ?? 0;
   const found = criticalWarnings(critical);
   const warnings = found.map(({ text, cause }) => ({
@@ -104,10 +110,10 @@ function ownVerdict(drive: Drive): Omit<HostReason, 'subject'>[] {
 }
 
 /** Problems that were already in the baseline and have not increased. */
-function standingSigns(drive: Drive, changes: DriveHealth['changes']): Omit<HostReason, 'subject'>[] {
+function standingSigns(drive: Drive, changes: DriveHealth['changes']): Omit<HostProblem, 'subject'>[] {
   const risen = new Set(changes.filter(({ level }) => level !== 'ok').map(({ key }) => key));
   return drive.attributes.flatMap(({ key, name, value }) => {
-    const meaning = meaningOf(drive, { key, name });
+    const meaning = smartMeaningOf(drive, { key, name });
     if (meaning?.standing == null || value === 0 || risen.has(key)) return [];
     return [
       {
@@ -123,24 +129,24 @@ function standingSigns(drive: Drive, changes: DriveHealth['changes']): Omit<Host
  * Attributes that have reached the manufacturer's threshold. 0 means no threshold. Only a pre-failure attribute means
  * that the drive is failing.
  */
-function thresholds({ attributes }: Drive): Omit<HostReason, 'subject'>[] {
+function thresholds({ attributes }: Drive): Omit<HostProblem, 'subject'>[] {
   return attributes.flatMap((attribute) => {
     const { name, normalised, threshold } = attribute;
     if (normalised === null || threshold === null || threshold === 0 || normalised > threshold) return [];
     const text = `${name} is at ${normalised}, the manufacturer's limit is ${threshold}.`;
-    const cause = causeOf(attribute);
+    const cause = attributeCauseOf(attribute);
     return [{ text, ...byCause[cause === 'drive' && attribute.isPrefail === false ? 'use' : cause] }];
   });
 }
 
-function life(drive: Drive): Omit<HostReason, 'subject'>[] {
+function life(drive: Drive): Omit<HostProblem, 'subject'>[] {
   const used = lifeUsedPercent(drive);
   if (used === null || used < LIFE_WARN_PERCENT) return [];
   const level = used >= LIFE_BAD_PERCENT ? 'bad' : 'warn';
   return [{ level, text: `${used} % of its rated write endurance is used up.`, nextStep: replace }];
 }
 
-function heat({ celsius }: Drive): Omit<HostReason, 'subject'>[] {
+function heat({ celsius }: Drive): Omit<HostProblem, 'subject'>[] {
   if (celsius === null || celsius < HOT_CELSIUS) return [];
   const level = celsius >= TOO_HOT_CELSIUS ? 'bad' : 'warn';
   return [{ level, text: `It is at ${celsius} °C.`, nextStep: cool }];

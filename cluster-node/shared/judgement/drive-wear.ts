@@ -12,14 +12,14 @@ const WEAR = /^(media_wearout_indicator|wear_leveling_count)$/i;
 /** Western Digital counts this one up on some drives, and down on others. */
 const AMBIGUOUS = 'ata-230';
 /** A maker's attribute is no standard, so it never makes a drive bad. */
-const MOST_BY_MAKER = 99;
+const MAX_BY_MAKER = 99;
 
 /** null: the drive does not say. */
 export function lifeUsedPercent({ attributes, isFlash }: Pick<Drive, 'attributes' | 'isFlash'>): number | null {
   const standard = attributes.find(({ key }) => STANDARD.has(key));
   if (standard !== undefined) return standard.value;
   const figures = isFlash === false ? [] : attributes.flatMap((attribute) => usedByMaker(attribute) ?? []);
-  return figures.length === 0 ? null : Math.min(MOST_BY_MAKER, Math.max(...figures));
+  return figures.length === 0 ? null : Math.min(MAX_BY_MAKER, Math.max(...figures));
 }
 
 function usedByMaker({ key, name, value, normalised }: Drive['attributes'][number]): number | null {

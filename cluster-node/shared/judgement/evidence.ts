@@ -2,17 +2,17 @@
  * The one input of the judge: what an observer knows of a cluster at one moment. Three adapters make it, from a
  * console's samples, from flight records, and from the reports that nodes pass to each other.
  */
-import type { NodeGlance, RepeatedCrashes, Shortage } from '../contract/calls/sample.ts';
-import type { ConsolePath } from '../contract/clients/client-service.ts';
+import type { BriefNodeSample, RepeatedCrashes, ResourceShortage } from '../contract/calls/sample.ts';
+import type { ConsoleProbePath } from '../contract/clients/client-service.ts';
 import type { ServingReport } from '../contract/clients/serving.ts';
-import type { Capacities } from '../contract/cluster/cluster-settings.ts';
-import type { PathFlaw, PeerRefusal } from '../contract/cluster/link-flaws.ts';
+import type { CapacitySettings } from '../contract/cluster/cluster-settings.ts';
+import type { PathProblem, PeerRefusal } from '../contract/cluster/link-flaws.ts';
 import type { Alarm } from '../contract/common/alarms.ts';
-import type { Erred } from '../contract/common/error-kinds.ts';
-import type { Growth } from '../contract/common/growth.ts';
+import type { ErrorDetails } from '../contract/common/error-kinds.ts';
+import type { StorageGrowth } from '../contract/common/growth.ts';
 import type { HostFinding } from '../contract/host/host-report.ts';
-import type { BackupTrouble } from '../contract/services/backups.ts';
-import type { Place } from './causes/diagnosis.ts';
+import type { BackupProblem } from '../contract/services/backups.ts';
+import type { NodeLocation } from './causes/diagnosis.ts';
 
 /** What a node says of itself. Lists hold member slots. */
 export interface NodeReport {
@@ -30,17 +30,17 @@ export interface NodeReport {
   /** null: unknown. */
   readonly serving: ServingReport | null;
   readonly refusals?: readonly PeerRefusal[] | undefined;
-  readonly pathFlaws?: readonly PathFlaw[] | undefined;
-  /** See `longSilentIn`. */
+  readonly pathFlaws?: readonly PathProblem[] | undefined;
+  /** See `longSilentPeers`. */
   readonly longSilent?: readonly number[] | undefined;
   readonly crashes?: RepeatedCrashes | undefined;
   readonly store?: { readonly bytes: number; readonly quotaBytes: number | null } | undefined;
-  readonly growth?: Growth | undefined;
+  readonly growth?: StorageGrowth | undefined;
   readonly host?: readonly Omit<HostFinding, 'part'>[] | undefined;
 }
 
 /** Why a node does not report, and whether it may work all the same. */
-export const mayWorkWhile = {
+export const mayWorkWhileAbsent = {
   /** On request. */
   stopped: false,
   /** Its process has ended by itself. */
@@ -59,18 +59,18 @@ export const mayWorkWhile = {
   /** The observer is still connecting, or is itself too slow to tell. */
   awaited: true,
 } as const;
-export type Absence = keyof typeof mayWorkWhile;
+export type AbsenceReason = keyof typeof mayWorkWhileAbsent;
 
-export interface NodeEvidence extends Place {
+export interface NodeEvidence extends NodeLocation {
   readonly memberSlot: number;
   readonly nodeId: string;
   readonly report: NodeReport | null;
   /** null: it reports. */
-  readonly absence: Absence | null;
+  readonly absence: AbsenceReason | null;
   /** A sentence with what else is known of its absence. */
   readonly absenceText?: string | undefined;
   /** How its process ended. */
-  readonly exit?: (Erred & { readonly isRestarting: boolean }) | undefined;
+  readonly exit?: (ErrorDetails & { readonly isRestarting: boolean }) | undefined;
   /** A write to its log does not end, by its own word or by the leader's. */
   readonly isDiskHanging: boolean;
   /** How long the current write to its log has been waiting for the disk. */
@@ -82,7 +82,7 @@ export interface NodeEvidence extends Place {
   /** Its host has no CPU time to spare. */
   readonly isHostBusy?: boolean | undefined;
   /** The resource that its process is waiting for. */
-  readonly shortage?: Shortage | undefined;
+  readonly shortage?: ResourceShortage | undefined;
   /** The longest recent pause of its event loop. */
   readonly pauseMs?: number | undefined;
   /** It runs without its supervisor. */
@@ -98,7 +98,7 @@ export interface SlowCommits {
 }
 
 /** What Synod itself is doing to the cluster. */
-export interface OwnChange {
+export interface ManagedChange {
   /** `blocking`: it was interrupted, and other changes are refused until it is continued or abandoned. */
   readonly state: 'running' | 'blocking' | 'interrupted' | 'unapplied' | 'maintenance';
   /** A clause for the headline, such as "a recovery did not finish". */
@@ -108,16 +108,16 @@ export interface OwnChange {
 }
 
 /** Optional fields are known to some observers only. */
-export interface Evidence {
+export interface HealthEvidence {
   readonly cluster: { readonly clusterId: string; readonly name: string };
   readonly atUnixMs: number;
   /** Member slots. Some may be missing in `nodes`. */
   readonly voters: readonly number[];
   readonly nodes: readonly NodeEvidence[];
   readonly certificatesExpireAtUnixMs?: number | null;
-  readonly settings?: Capacities | undefined;
-  readonly backupTrouble?: BackupTrouble | null;
-  readonly consolePaths?: readonly ConsolePath[];
+  readonly settings?: CapacitySettings | undefined;
+  readonly backupTrouble?: BackupProblem | null;
+  readonly consolePaths?: readonly ConsoleProbePath[];
   /** The console has lately stood still, so its observations are late. */
   readonly isConsoleSlow?: boolean;
   readonly slowCommits?: SlowCommits | null;
@@ -127,7 +127,7 @@ export interface Evidence {
   readonly faults?: readonly string[];
   /** Names of former members that may still run. */
   readonly formerMembers?: readonly string[];
-  readonly change?: OwnChange | null;
+  readonly change?: ManagedChange | null;
   /** The cluster is not meant to serve yet, or any more. */
   readonly phase?: 'installing' | 'halfInstalled' | 'starting' | 'removing' | undefined;
 }
@@ -136,7 +136,7 @@ export interface Evidence {
 export const MAX_SILENCE_MS = 10_000;
 
 /** The members that have been silent for longer than moderate packet loss would explain. */
-export const longSilentIn = (peers: NodeGlance['peers']) =>
+export const longSilentPeers = (peers: BriefNodeSample['peers']) =>
   peers.flatMap(({ memberSlot, heardMsAgo }) => ((heardMsAgo ?? 0) > MAX_SILENCE_MS ? memberSlot : []));
 
 /** Shorter pauses between a peer's messages are normal. */

@@ -1,12 +1,12 @@
 /** Says a verdict in one short sentence: what clients get, the main cause, and what Synod itself is doing. */
-import { listed } from '../contract/common/wording.ts';
-import { catalog } from './causes/catalog.ts';
-import { conditions, type Finding, isOfChange, type Verdict } from './judge.ts';
+import { formatList } from '../contract/common/wording.ts';
+import { causeCatalog } from './causes/catalog.ts';
+import { healthConditions, type HealthFinding, isCausedByChange, type HealthVerdict } from './judge.ts';
 import { pathConditions } from './link-conditions.ts';
 import { isDueToDisks } from './stalls.ts';
 
 /** More nodes are counted. */
-const MOST_NAMES = 2;
+const MAX_NAMES = 2;
 const PLURALS: Readonly<Record<string, string>> = {
   is: 'are',
   has: 'have',
@@ -16,8 +16,8 @@ const PLURALS: Readonly<Record<string, string>> = {
 };
 
 /** `ifServed` begins the sentence while all clients can write. */
-export function headlineOf(verdict: Verdict, ifServed: string): string {
-  const [effect, cause] = [effectIn(verdict), causeOf(verdict)];
+export function headlineOf(verdict: HealthVerdict, ifServed: string): string {
+  const [effect, cause] = [effectIn(verdict), describeMainCause(verdict)];
   const { change, phase } = verdict.situation;
   const doing =
     phase !== undefined && effect !== undefined && change?.state !== 'blocking' ? undefined : change?.clause;
@@ -32,40 +32,40 @@ export function headlineOf(verdict: Verdict, ifServed: string): string {
 }
 
 /** The main finding as a clause: the cause, or else the symptom that is closest to it. */
-export function causeOf(verdict: Verdict): string | null {
+export function describeMainCause(verdict: HealthVerdict): string | null {
   const cause = mainCauseOf(verdict);
   if (cause === undefined) return null;
   if (cause.ofClients?.client !== undefined) return `${cause.ofClients.client} is locked out`;
   const alike = verdict.findings.flatMap(({ condition, node }) => (condition === cause.condition && node) || []);
   const nodes = cause.diagnosis && (cause.diagnosis.isShared || !cause.node) ? cause.diagnosis.nodes : alike;
   const names = [...new Set(nodes.map(({ name }) => name))];
-  if (names.length === 0) return `the cluster ${predicateOf(cause, 1)}`;
+  if (names.length === 0) return `the cluster ${conditionPhrase(cause, 1)}`;
   // Among several slow disks, it is chance which one has waited the longest.
   const condition = cause.condition === 'diskHangs' && nodes.length > alike.length ? 'diskSlow' : cause.condition;
   const counted = `${names.length === verdict.situation.nodes.length ? 'all ' : ''}${names.length} nodes`;
-  return `${names.length > MOST_NAMES ? counted : listed(names)} ${predicateOf({ condition }, names.length)}`;
+  return `${names.length > MAX_NAMES ? counted : formatList(names)} ${conditionPhrase({ condition }, names.length)}`;
 }
 
-export function mainCauseOf(verdict: Verdict): Finding | undefined {
+export function mainCauseOf(verdict: HealthVerdict): HealthFinding | undefined {
   const { findings, level, situation } = verdict;
   const { quorum, clients } = situation;
   if (level === 'unknown') return undefined;
   const causes = findings.filter(
-    (one) => one.health === 'warn' && one.condition !== 'changeUnfinished' && !isOfChange(one, situation),
+    (one) => one.health === 'warn' && one.condition !== 'changeUnfinished' && !isCausedByChange(one, situation),
   );
   const works = new Set([...quorum.working, ...quorum.vouchedFor]);
   const [failure] = clients.findings;
   const waitingForDisk = failure && isDueToDisks(failure, situation) ? failure.memberSlots : [];
-  const isMain = ({ condition, node, ofClients }: Finding) => {
+  const isMain = ({ condition, node, ofClients }: HealthFinding) => {
     if (quorum.hasQuorum === false)
       return node ? !works.has(node.memberSlot) : condition === 'certificatesExpired' || condition in pathConditions;
     const isOfDisk = condition === 'diskHangs' || condition === 'diskSlow';
     if (isOfDisk && node && waitingForDisk.includes(node.memberSlot)) return true;
-    const explains = conditions[condition].explains?.some((kind) => kind === failure?.kind);
+    const explains = healthConditions[condition].explains?.some((kind) => kind === failure?.kind);
     return effectIn(verdict) === undefined || explains || ofClients?.client !== undefined;
   };
   // While most disks hang, repairing a single node does not help.
-  const isCommon = ({ condition, diagnosis }: Finding) =>
+  const isCommon = ({ condition, diagnosis }: HealthFinding) =>
     condition === 'diskHangs' && level === 'bad' && (diagnosis?.nodes.length ?? 0) >= quorum.size;
   const main = causes.filter(isCommon).find(isMain) ?? causes.find(isMain);
   // A node cannot tell an injected fault from a real one.
@@ -73,22 +73,22 @@ export function mainCauseOf(verdict: Verdict): Finding | undefined {
 }
 
 /** A sentence with the cause of a finding. Empty: none is known, or the finding's own words say it. */
-export function causeBehind({ condition, diagnosis, node, alarm }: Finding): string[] {
+export function describeCauseBehind({ condition, diagnosis, node, alarm }: HealthFinding): string[] {
   const isSaid = !node || alarm || node.absence === 'exited' || condition === 'nodeStarved';
-  if (!diagnosis || isSaid || (diagnosis.name === conditions[condition].cause && !diagnosis.isShared)) return [];
-  return [`Cause: ${catalog[diagnosis.name].brief(listed(diagnosis.nodes.map(({ name }) => name)))}.`];
+  if (!diagnosis || isSaid || (diagnosis.name === healthConditions[condition].cause && !diagnosis.isShared)) return [];
+  return [`Cause: ${causeCatalog[diagnosis.name].brief(formatList(diagnosis.nodes.map(({ name }) => name)))}.`];
 }
 
 /** What a condition says of so many nodes. */
-export function predicateOf({ condition }: Pick<Finding, 'condition'>, count: number): string {
-  const [present] = conditions[condition].says;
+export function conditionPhrase({ condition }: Pick<HealthFinding, 'condition'>, count: number): string {
+  const [present] = healthConditions[condition].says;
   return count === 1 ? present : present.replace(/^\w+/, (verb) => PLURALS[verb] ?? verb);
 }
 
 /** undefined: all clients can write. */
-function effectIn({ findings, level }: Verdict): string | undefined {
+function effectIn({ findings, level }: HealthVerdict): string | undefined {
   return findings
     .filter(({ health }) => health === level)
-    .map(({ headline, condition }) => headline ?? conditions[condition].headline)
+    .map(({ headline, condition }) => headline ?? healthConditions[condition].headline)
     .find(Boolean);
 }

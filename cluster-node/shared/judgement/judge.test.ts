@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
-import { isRefusal, type LinkFlaw, linkFlawSchema } from '../contract/cluster/link-flaws.ts';
+import { isRefusal, type LinkProblem, linkProblemSchema } from '../contract/cluster/link-flaws.ts';
 import type { AlarmKind } from '../contract/common/alarms.ts';
 import { isOutage, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
 import type { ServingReport } from '../contract/clients/serving.ts';
-import type { Absence, Evidence, NodeEvidence, NodeReport } from './evidence.ts';
+import type { AbsenceReason, HealthEvidence, NodeEvidence, NodeReport } from './evidence.ts';
 import { headlineOf } from './headline.ts';
-import { type ConditionName, conditionNames, conditions, judge } from './judge.ts';
-import { troublesOf } from './trouble.ts';
+import { type ConditionName, conditionNames, healthConditions, judgeHealth } from './judge.ts';
+import { healthProblemsOf } from './trouble.ts';
 
 const NOW = 1_700_000_000_000;
 const quiet: ServingReport = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0 };
 
 type Node =
-  | Absence
+  | AbsenceReason
   | (Partial<NodeReport> &
       Partial<
         Pick<
@@ -29,7 +29,7 @@ type Node =
       >);
 
 /** The first node leads, and each hears those that report. */
-function verdictOn(given: readonly Node[], also: Partial<Evidence> = {}) {
+function verdictOn(given: readonly Node[], also: Partial<HealthEvidence> = {}) {
   const voters = given.map((_, at) => at + 1);
   const nodes = given.map((node, at): NodeEvidence => {
     const memberSlot = at + 1;
@@ -54,7 +54,7 @@ function verdictOn(given: readonly Node[], also: Partial<Evidence> = {}) {
     };
     return { ...names, ...node, report: { ...report, ...node }, absence: null };
   });
-  return judge({ cluster: { clusterId: 'c-1', name: 'orders' }, atUnixMs: NOW, voters, nodes, ...also });
+  return judgeHealth({ cluster: { clusterId: 'c-1', name: 'orders' }, atUnixMs: NOW, voters, nodes, ...also });
 }
 
 const alone = { believedLeader: 0, reachesQuorum: false, hears: [] };
@@ -75,18 +75,18 @@ const backup = (condition: 'backupFailed' | 'backupOverdue') => ({
 });
 const probing = (paths: Record<number, 'ok' | 'dropped'>) =>
   serving({ probes: Object.entries(paths).map(([to, state]) => ({ memberSlot: Number(to), state })) });
-const refusing = (flaw: LinkFlaw, ...slots: number[]) => ({
+const refusing = (flaw: LinkProblem, ...slots: number[]) => ({
   ...alone,
   refusals: slots.map((memberSlot) => ({ memberSlot, flaw })),
 });
-const flawed = (flaw: LinkFlaw) => ({
+const flawed = (flaw: LinkProblem) => ({
   ...alone,
   pathFlaws: [1, 2].map((memberSlot) => ({ memberSlot, flaw, agoMs: 0 })),
 });
 const third = (node: Node) => [{}, {}, node];
 
 /** Every condition needs an example here: the nodes, level and headline, and other evidence. */
-const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
+const examples: Record<ConditionName, [Node[], string, Partial<HealthEvidence>?]> = {
   noQuorum: [[alone, 'unreachable', 'unreachable'], 'bad Writes have stopped: node-2 and node-3 do not respond.'],
   noLeader: [[electing, electing, electing], 'bad Writes are waiting for a leader.'],
   notCommitting: [[serving({ stalledMs: 3000 }), {}, 'stopped'], 'bad Writes are not committed in time.'],
@@ -239,7 +239,7 @@ it.each(conditionNames)('%s', (condition) => {
   const [nodes, said, also] = examples[condition];
   expect(conditionsOf(nodes, also)).toContain(condition);
   expect(say(nodes, also)).toBe(said);
-  const { health, incident } = conditions[condition];
+  const { health, incident } = healthConditions[condition];
   expect(health === 'bad').toBe(incident !== undefined && isOutage({ kind: incident[0] }));
 });
 
@@ -293,10 +293,10 @@ describe('the quorum', () => {
     [1, 1, undefined],
   ])('%i working nodes of %i: %s', (working, length, condition) => {
     const nodes = Array.from({ length }, (_, at): Node => (at < working ? {} : 'stopped'));
-    expect(troublesOf(verdictOn(nodes))[0]?.condition).toBe(condition);
+    expect(healthProblemsOf(verdictOn(nodes))[0]?.condition).toBe(condition);
   });
 
-  it.each<[string, Node[], Partial<Evidence>?]>([
+  it.each<[string, Node[], Partial<HealthEvidence>?]>([
     ['the console is still connecting', [alone, 'awaited', 'awaited']],
     ['a node without a leader hears the others', [{ ...electing, hears: [2, 3] }, 'unreachable', 'unreachable']],
     [
@@ -328,7 +328,7 @@ it('makes one trouble of the alarms of a node, under the released key', () => {
     { kind: 'unknown', text: 'node-2 differs. Why?' },
     { kind: 'diskFull', text: 'no space is left' },
   ] as const;
-  expect(troublesOf(verdictOn([{ alarms }]))).toMatchObject([
+  expect(healthProblemsOf(verdictOn([{ alarms }]))).toMatchObject([
     {
       key: 'alarm/n-1',
       level: 'bad',
@@ -339,7 +339,7 @@ it('makes one trouble of the alarms of a node, under the released key', () => {
   ]);
 });
 
-it.each(linkFlawSchema.options.filter(isRefusal))('does not blame the network for the refusal %s', (flaw) => {
+it.each(linkProblemSchema.options.filter(isRefusal))('does not blame the network for the refusal %s', (flaw) => {
   expect(conditionsOf(third(refusing(flaw, 1, 2)))).not.toContain('nodeCutOff');
   expect(conditionsOf([alone, refusing(flaw, 1, 3), refusing(flaw, 1, 2)])).not.toContain('nodeIsolated');
 });

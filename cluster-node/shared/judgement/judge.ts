@@ -3,58 +3,71 @@
  * are all made from its findings.
  */
 import type { CauseName } from './causes/catalog.ts';
-import { adviceAt, adviceOn, diagnose, type Diagnosis, type Place, sourceOf } from './causes/diagnosis.ts';
-import { clientServiceOf, earlierReport, pathsOf, poorlyConnected, type ServingNode } from './client-service.ts';
-import { outages, overriding, warnings } from './cluster-conditions.ts';
-import type { Condition, Occurrence, Situation } from './condition.ts';
-import type { Absence, Evidence, NodeEvidence } from './evidence.ts';
+import {
+  adviceAtNodes,
+  adviceOnDiagnosis,
+  diagnose,
+  type Diagnosis,
+  type NodeLocation,
+  underlyingSignOf,
+} from './causes/diagnosis.ts';
+import {
+  judgeClientService,
+  legacyServingReport,
+  probedPathsOf,
+  poorlyConnectedNodes,
+  type ServingNode,
+} from './client-service.ts';
+import { outageConditions, overridingConditions, warningConditions } from './cluster-conditions.ts';
+import type { HealthCondition, ConditionOccurrence, ClusterSituation } from './condition.ts';
+import type { AbsenceReason, HealthEvidence, NodeEvidence } from './evidence.ts';
 import { pathConditions } from './link-conditions.ts';
 import { nodeConditions } from './node-conditions.ts';
 import { refusedLinksIn } from './peer-refusals.ts';
 import { type Quorum, quorumOf } from './quorum.ts';
 import { signsOfSlowDisks } from './signs.ts';
 
-const table = { ...outages, ...overriding, ...nodeConditions, ...warnings };
+const table = { ...outageConditions, ...overridingConditions, ...nodeConditions, ...warningConditions };
 /** Incidents and alerts store these names. */
 export type ConditionName = keyof typeof table;
 
 /** The most serious first. */
-export const conditions: Readonly<Record<ConditionName, Condition>> = table;
+export const healthConditions: Readonly<Record<ConditionName, HealthCondition>> = table;
 export const conditionNames = Object.keys(table) as ConditionName[];
 
-export interface Finding extends Occurrence {
+export interface HealthFinding extends ConditionOccurrence {
   readonly condition: ConditionName;
-  readonly health: Condition['health'];
+  readonly health: HealthCondition['health'];
   /** Missing: the evidence shows only the symptom. */
   readonly diagnosis?: Diagnosis<NodeEvidence> | undefined;
 }
 
-export interface Verdict {
-  readonly situation: Situation;
+export interface HealthVerdict {
+  readonly situation: ClusterSituation;
   /** In the order of the table. */
-  readonly findings: readonly Finding[];
+  readonly findings: readonly HealthFinding[];
   /** That of the worst finding. */
   readonly level: 'ok' | 'warn' | 'bad' | 'unknown';
 }
 
-const UNPLANNED = new Set<Absence | null | undefined>(['unreachable', 'frozen', 'exited']);
+const UNPLANNED = new Set<AbsenceReason | null | undefined>(['unreachable', 'frozen', 'exited']);
 const WORST_FIRST = ['bad', 'unknown', 'warn'] as const;
 
-export function judge(evidence: Evidence): Verdict {
+export function judgeHealth(evidence: HealthEvidence): HealthVerdict {
   const quorum = quorumOf(evidence);
   const serving = servingNodes(evidence, quorum);
-  const clients = clientServiceOf(serving, evidence.consolePaths);
-  const paths = pathsOf(serving, evidence.consolePaths ?? []);
+  const clients = judgeClientService(serving, evidence.consolePaths);
+  const paths = probedPathsOf(serving, evidence.consolePaths ?? []);
   const situation = {
     quorum,
     clients,
     refusedLinks: refusedLinksIn(evidence),
-    poorlyConnected: poorlyConnected(paths),
+    poorlyConnected: poorlyConnectedNodes(paths),
     ...evidence,
   };
-  const findings: Finding[] = [];
+  const findings: HealthFinding[] = [];
   for (const condition of conditionNames) {
-    const { rule, health } = conditions[condition];
+    const { rule, health } = healthConditions[condition];
     for (const found of rule(situation))
       findings.push({ ...found, condition, health: found.isSlight ? 'note' : health });
   }
@@ -62,16 +75,16 @@ export function judge(evidence: Evidence): Verdict {
   return { situation, findings: diagnosed(findings, situation), level };
 }
 
-function diagnosed(findings: readonly Finding[], situation: Situation): Finding[] {
+function diagnosed(findings: readonly HealthFinding[], situation: ClusterSituation): HealthFinding[] {
   const signs = findings.map((finding) => {
-    const { cause, symptomOf } = conditions[finding.condition];
+    const { cause, symptomOf } = healthConditions[finding.condition];
     return { name: cause, nodes: finding.node ? [finding.node] : [], symptomOf, ...finding.sign, finding };
   });
   const signsOf = (name: CauseName) => signs.filter((sign) => sign.name === name);
   const withWeakSigns = (name: CauseName) =>
     [...signs, ...signsOfSlowDisks(situation)].filter((sign) => sign.name === name);
   return signs.flatMap((sign) => {
-    const { name, nodes, details, finding } = sourceOf(sign, signsOf) ?? sign;
+    const { name, nodes, details, finding } = underlyingSignOf(sign, signsOf) ?? sign;
     // Bad paths cut off one node after another, and none of these nodes is at fault.
     if (finding !== sign.finding && finding.condition in pathConditions) return [];
     return { ...sign.finding, diagnosis: name && diagnose({ name, nodes, details }, withWeakSigns) };
@@ -80,27 +93,29 @@ function diagnosed(findings: readonly Finding[], situation: Situation): Finding[
 
 /** The advice on the cause, or else on the symptom. `nodes` have the finding, and `members` are the whole cluster. */
 export function adviceOnFinding(
-  { condition, diagnosis }: Pick<Finding, 'condition' | 'diagnosis'>,
-  nodes: readonly Place[],
+  { condition, diagnosis }: Pick<HealthFinding, 'condition' | 'diagnosis'>,
+  nodes: readonly NodeLocation[],
   members = nodes,
 ) {
-  const { cause, advice, remedies = [], runbook } = conditions[condition];
+  const { cause, advice, remedies = [], runbook } = healthConditions[condition];
   const known = diagnosis ?? (cause && !advice && { name: cause, nodes });
-  return known ? adviceOn(known, members) : adviceAt(nodes, (places) => [advice?.(places) ?? '', remedies, runbook]);
+  return known
+    ? adviceOnDiagnosis(known, members)
+    : adviceAtNodes(nodes, (places) => [advice?.(places) ?? '', remedies, runbook]);
 }
 
 /** Whether Synod's own work accounts for a finding. A change stops and starts nodes, but it loses no host and crashes nothing. */
-export function isOfChange({ condition, node }: Finding, { change }: Evidence): boolean {
-  if (conditions[condition].ifPlanned !== 'expected') return false;
+export function isCausedByChange({ condition, node }: HealthFinding, { change }: HealthEvidence): boolean {
+  if (healthConditions[condition].ifPlanned !== 'expected') return false;
   if (change?.nodeId !== undefined && (node === undefined || node.nodeId === change.nodeId)) return true;
   return change?.state === 'running' && !UNPLANNED.has(node?.absence);
 }
 
 /** The voters that have a leader. */
-export function servingNodes({ nodes, voters }: Evidence, { vouchedFor }: Quorum): ServingNode[] {
+export function servingNodes({ nodes, voters }: HealthEvidence, { vouchedFor }: Quorum): ServingNode[] {
   // An activated alarm is in the log, so it holds at the nodes that do not report, too.
   const isAlarmed = nodes.some(({ report }) => report?.alarms.some(({ kind }) => kind === 'activated'));
-  const unseen = isAlarmed ? earlierReport(true, null) : null;
+  const unseen = isAlarmed ? legacyServingReport(true, null) : null;
   return nodes
     .filter(
       ({ memberSlot, report }) =>

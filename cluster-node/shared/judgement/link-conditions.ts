@@ -1,11 +1,11 @@
 /** The rows of the table of conditions for connections that fail although both ends are running. */
-import { CONSOLE_SLOT } from '../contract/clients/client-service.ts';
-import { LINK_FLAW_AGAIN_MS, type LinkFlaw, type RefusalReason } from '../contract/cluster/link-flaws.ts';
-import type { Places } from './causes/description.ts';
-import { commonEnds, CORRUPTION } from './causes/diagnosis.ts';
-import { pathCauses } from './causes/network-causes.ts';
-import { type Condition, ofCluster, ofNode, quoted } from './condition.ts';
-import { mayWorkWhile } from './evidence.ts';
+import { CONSOLE_MEMBER_SLOT } from '../contract/clients/client-service.ts';
+import { LINK_PROBLEM_REPEAT_MS, type LinkProblem, type PeerRefusalReason } from '../contract/cluster/link-flaws.ts';
+import type { AdviceTargets } from './causes/description.ts';
+import { commonLinkNodes, CORRUPTION_THRESHOLDS } from './causes/diagnosis.ts';
+import { networkPathCauses } from './causes/network-causes.ts';
+import { type HealthCondition, clusterRule, nodeRule, quotedOccurrence } from './condition.ts';
+import { mayWorkWhileAbsent } from './evidence.ts';
 import { nodesAtFault } from './peer-refusals.ts';
 
 const ofLink = {
@@ -44,7 +44,7 @@ export const refusalConditions = {
     }),
     says: ['is refused by other nodes', 'was refused by other nodes'],
   },
-} as const satisfies Record<string, Condition>;
+} as const satisfies Record<string, HealthCondition>;
 
 /** These are about the cluster, so that nodes which see different links send the same alert. */
 export const pathConditions = {
@@ -60,32 +60,33 @@ export const pathConditions = {
     cause: 'largePacketsLost',
     says: ['has links that lose large packets', 'had links that lost large packets'],
   },
-} as const satisfies Record<string, Condition>;
+} as const satisfies Record<string, HealthCondition>;
 
 /** For symptoms that any fault of the network can have. */
-export const ofNetwork = {
-  advice: ({ hosts }: Places) =>
+export const networkSymptomDefaults = {
+  advice: ({ hosts }: AdviceTargets) =>
     `Check the network between ${hosts} and the other hosts, then the CPU and memory of ${hosts}.`,
   remedies: ['showHost'],
-  symptomOf: pathCauses,
+  symptomOf: networkPathCauses,
 } as const;
 
 export const portConditions = {
   linePoor: {
-    rule: ofNode(
+    rule: nodeRule(
       ({ memberSlot }, { poorlyConnected }) =>
-        poorlyConnected.includes(memberSlot) && quoted('Its connections time out at ports that other hosts reach.'),
+        poorlyConnected.includes(memberSlot) &&
+        quotedOccurrence('Its connections time out at ports that other hosts reach.'),
     ),
     health: 'warn',
     says: ['has a network that is saturated or drops packets', 'had a network that was saturated or dropped packets'],
-    ...ofNetwork,
+    ...networkSymptomDefaults,
     remedies: ['showHost', 'unwatchPorts'],
     diagnosis: ['portBlocked', 'warn'],
     explains: ['dropped', 'unanswered', 'timedOut', 'stalled', 'handshake'],
   },
   portBlocked: {
-    ...ofNetwork,
-    rule: ofNode(({ memberSlot, report }, { clients, poorlyConnected }) => {
+    ...networkSymptomDefaults,
+    rule: nodeRule(({ memberSlot, report }, { clients, poorlyConnected }) => {
       if (poorlyConnected.includes(memberSlot)) return null;
       const ofClients = clients.findings.find(
         ({ kind, memberSlots }) => (kind === 'dropped' || kind === 'rejected') && memberSlots.includes(memberSlot),
@@ -93,10 +94,14 @@ export const portConditions = {
       const how = ofClients?.kind === 'dropped' ? 'is blocked, and connections time out' : 'refuses connections';
       // A probe also fails if the whole path between the two hosts is bad.
       const isPathUp = ofClients?.seenBy.some((slot) =>
-        [CONSOLE_SLOT, memberSlot, ...(report?.hears ?? [slot])].includes(slot),
+        [CONSOLE_MEMBER_SLOT, memberSlot, ...(report?.hears ?? [slot])].includes(slot),
       );
       return (
-        ofClients && { ...quoted(`The client port ${how}.`), ofClients, sign: isPathUp ? {} : { name: undefined } }
+        ofClients && {
+          ...quotedOccurrence(`The client port ${how}.`),
+          ofClients,
+          sign: isPathUp ? {} : { name: undefined },
+        }
       );
     }),
     health: 'warn',
@@ -105,40 +110,43 @@ export const portConditions = {
     diagnosis: ['portBlocked', 'bad'],
     explains: ['dropped', 'rejected'],
   },
-} as const satisfies Record<string, Condition>;
+} as const satisfies Record<string, HealthCondition>;
 
-function onPathsWith(wanted: LinkFlaw, text: string): Condition['rule'] {
-  return ofCluster(({ nodes, faults = [] }) => {
+function onPathsWith(wanted: LinkProblem, text: string): HealthCondition['rule'] {
+  return clusterRule(({ nodes, faults = [] }) => {
     const links = nodes.flatMap((node) =>
       (node.report?.pathFlaws ?? []).flatMap(({ memberSlot, flaw, agoMs }) => {
         const peer = nodes.find((one) => one.memberSlot === memberSlot);
-        if (flaw !== wanted || !peer || (peer.absence !== null && !mayWorkWhile[peer.absence])) return [];
+        if (flaw !== wanted || !peer || (peer.absence !== null && !mayWorkWhileAbsent[peer.absence])) return [];
         const isSilent =
           !node.report?.hears.includes(memberSlot) || peer.report?.hears.includes(node.memberSlot) === false;
         return { ends: [node, peer], weight: 1, agoMs, isSilent };
       }),
     );
     const isCurrent = ({ agoMs, isSilent }: (typeof links)[number]) =>
-      isSilent ? agoMs <= 2 * LINK_FLAW_AGAIN_MS : wanted === 'corrupted' && agoMs <= CORRUPTION.maxGapMs;
+      isSilent
+        ? agoMs <= 2 * LINK_PROBLEM_REPEAT_MS
+        : wanted === 'corrupted' && agoMs <= CORRUPTION_THRESHOLDS.maxGapMs;
     // Random loss also stalls a handshake now and then, but its link recovers.
-    const isChance = (wanted === 'corrupted' ? links : links.filter(isCurrent)).length < CORRUPTION.minFindings;
+    const isChance =
+      (wanted === 'corrupted' ? links : links.filter(isCurrent)).length < CORRUPTION_THRESHOLDS.minFindings;
     // A node cannot tell an injected fault from a real one.
     if (isChance || !links.some(isCurrent) || faults.length > 0) return null;
     // A node that knows only its own links would always blame itself.
-    if (nodes.filter(({ report }) => report).length < 2) return quoted(`${text}.`);
-    const place = commonEnds(links);
-    return { ...quoted(`${text} on ${place.words}.`), sign: { nodes: place.nodes } };
+    if (nodes.filter(({ report }) => report).length < 2) return quotedOccurrence(`${text}.`);
+    const place = commonLinkNodes(links);
+    return { ...quotedOccurrence(`${text} on ${place.words}.`), sign: { nodes: place.nodes } };
   });
 }
 
-function atFaultFor(texts: Partial<Record<RefusalReason, string>>): Condition['rule'] {
-  return ofNode(({ memberSlot, absence }, { refusedLinks, quorum, voters, certificatesExpireAtUnixMs, atUnixMs }) => {
-    if (refusedLinks.length === 0 || (absence !== null && !mayWorkWhile[absence])) return null;
+function atFaultFor(texts: Partial<Record<PeerRefusalReason, string>>): HealthCondition['rule'] {
+  return nodeRule(({ memberSlot, absence }, { refusedLinks, quorum, voters, certificatesExpireAtUnixMs, atUnixMs }) => {
+    if (refusedLinks.length === 0 || (absence !== null && !mayWorkWhileAbsent[absence])) return null;
     if (!voters.includes(memberSlot) || [...quorum.working, ...quorum.vouchedFor].includes(memberSlot)) return null;
     const reason = nodesAtFault(refusedLinks).get(memberSlot);
     // Certificates that have really expired have a row of their own.
     if (reason === 'expired' && (certificatesExpireAtUnixMs ?? Infinity) <= atUnixMs) return null;
     const text = reason && texts[reason];
-    return text !== undefined && { ...quoted(text), sign: { details: { refusal: reason } } };
+    return text !== undefined && { ...quotedOccurrence(text), sign: { details: { refusal: reason } } };
   });
 }

@@ -4,25 +4,32 @@ import {
   DISK_HANGS_AFTER_MS,
   FULL_QUOTA_RATIO,
   LONG_PAUSE_MS,
-  NOTICED_COMMIT_MS,
+  NOTICEABLE_COMMIT_MS,
 } from '../contract/common/conditions.ts';
-import { describeFilling, describeRate } from '../contract/common/growth.ts';
-import { formatBytes, formatDuration, roughly } from '../contract/common/wording.ts';
-import type { Places } from './causes/description.ts';
-import { pathCauses } from './causes/network-causes.ts';
-import { type Condition, type Occurrence, ofNode, quoted, said, type Situation } from './condition.ts';
-import type { Absence, NodeEvidence, NodeReport } from './evidence.ts';
-import { ofNetwork, pathConditions, portConditions, refusalConditions } from './link-conditions.ts';
-import { involves } from './peer-refusals.ts';
-import { votes } from './quorum.ts';
-import { causeOfShortage, isCommitting, signOfAbsence, signOfAlarm, signOfCut } from './signs.ts';
+import { describeGrowthForecast, describeRate } from '../contract/common/growth.ts';
+import { formatBytes, formatDuration, roundDuration } from '../contract/common/wording.ts';
+import type { AdviceTargets } from './causes/description.ts';
+import { networkPathCauses } from './causes/network-causes.ts';
+import {
+  type HealthCondition,
+  type ConditionOccurrence,
+  nodeRule,
+  quotedOccurrence,
+  occurrence,
+  type ClusterSituation,
+} from './condition.ts';
+import type { AbsenceReason, NodeEvidence, NodeReport } from './evidence.ts';
+import { networkSymptomDefaults, pathConditions, portConditions, refusalConditions } from './link-conditions.ts';
+import { linkInvolves } from './peer-refusals.ts';
+import { isVotingNode } from './quorum.ts';
+import { causeOfShortage, isCommitting, signOfAbsence, signOfAlarm, signOfCutLink } from './signs.ts';
 import { pausesExplainSyncs } from './stalls.ts';
 
 const down = { health: 'warn', incident: ['nodeDown', 'warn'], ifPlanned: 'expected' } as const;
 const alarmed = { health: 'warn', incident: ['alarm', 'bad'] } as const;
-const seeLog = { advice: ({ nodes }: Places) => `See the log of ${nodes}.`, remedies: ['showLog'] } as const;
-const cutOff = { ...ofNetwork, diagnosis: ['cutOff', 'bad'] } as const;
-const notCounted = said(
+const seeLog = { advice: ({ nodes }: AdviceTargets) => `See the log of ${nodes}.`, remedies: ['showLog'] } as const;
+const cutOff = { ...networkSymptomDefaults, diagnosis: ['cutOff', 'bad'] } as const;
+const notCounted = occurrence(
   'It is running, but does not count towards the quorum.',
   'It was running, but did not count towards the quorum.',
 );
@@ -73,7 +80,7 @@ export const nodeConditions = {
     ...down,
     advice: ({ nodes }) => `Start ${nodes}.`,
     remedies: ['startNode'],
-    rule: whileAbsent('exited', said('Its process has exited.', 'Its process exited.')),
+    rule: whileAbsent('exited', occurrence('Its process has exited.', 'Its process exited.')),
     says: ['is down', 'was down'],
     diagnosis: ['failed', 'bad'],
   },
@@ -81,14 +88,14 @@ export const nodeConditions = {
     ...down,
     rule: whileAbsent(
       'frozen',
-      said('Its process is running but does not respond.', 'Its process was running but did not respond.'),
+      occurrence('Its process is running but does not respond.', 'Its process was running but did not respond.'),
     ),
     cause: 'paused',
     says: ['is frozen', 'was frozen'],
     diagnosis: ['frozen', 'bad'],
   },
   nodeStopped: {
-    rule: whileAbsent('stopped', quoted('It was stopped on request.')),
+    rule: whileAbsent('stopped', quotedOccurrence('It was stopped on request.')),
     health: 'warn',
     cause: 'stopped',
     says: ['is stopped', 'was stopped'],
@@ -96,10 +103,10 @@ export const nodeConditions = {
     ifPlanned: 'expected',
   },
   diskHangs: {
-    rule: ofNode(({ isDiskHanging }, now) => {
+    rule: nodeRule(({ isDiskHanging }, now) => {
       if (!isDiskHanging) return null;
       const long = `more than ${formatDuration(DISK_HANGS_AFTER_MS)}`;
-      const pending = said(`A write has been pending for ${long}.`, `A write was pending for ${long}.`);
+      const pending = occurrence(`A write has been pending for ${long}.`, `A write was pending for ${long}.`);
       return {
         ...pending,
         hasLastedMs: DISK_HANGS_AFTER_MS,
@@ -117,7 +124,7 @@ export const nodeConditions = {
     ...down,
     rule: whileAbsent(
       'missing',
-      said('Its host responds, but does not list the node.', 'Its host responded, but did not list the node.'),
+      occurrence('Its host responds, but does not list the node.', 'Its host responded, but did not list the node.'),
     ),
     says: ['is not found', 'was not found'],
     advice: ({ hosts }) => `If a disk of ${hosts} is not mounted, mount it.`,
@@ -129,9 +136,12 @@ export const nodeConditions = {
   ...pathConditions,
   nodeSilent: {
     ...down,
-    rule: whileAbsent('unreachable', said('There is no contact with the node.', 'There was no contact with the node.')),
+    rule: whileAbsent(
+      'unreachable',
+      occurrence('There is no contact with the node.', 'There was no contact with the node.'),
+    ),
     says: ['does not respond', 'did not respond'],
-    symptomOf: pathCauses,
+    symptomOf: networkPathCauses,
     advice: ({ hosts }) => `Check the power, network and SSH access of ${hosts}, then memory and CPU.`,
     alertAdvice:
       'Check the cluster status to see whether the node, its host or the network is down, and bring it back online.',
@@ -141,7 +151,7 @@ export const nodeConditions = {
   },
   nodeUnreported: {
     ...down,
-    rule: whileAbsent('unreported', said('Its state is unknown.', 'Its state was unknown.')),
+    rule: whileAbsent('unreported', occurrence('Its state is unknown.', 'Its state was unknown.')),
     says: ['does not report', 'did not report'],
     advice: ({ hosts }) => `Find out what prevents ${hosts} from reporting.`,
     remedies: ['showHost'],
@@ -158,21 +168,23 @@ export const nodeConditions = {
   nodeCutOff: {
     ...down,
     ...cutOff,
-    rule: ofNode(
-      (node, now) => isLeftOut(node, now) && isCutOff(node, now) && { ...notCounted, sign: signOfCut(node, now) },
+    rule: nodeRule(
+      (node, now) => isLeftOut(node, now) && isCutOff(node, now) && { ...notCounted, sign: signOfCutLink(node, now) },
     ),
     says: ['is cut off from the leader', 'was cut off from the leader'],
   },
   nodeIsolated: {
     ...cutOff,
-    rule: ofNode((node, now) => {
+    rule: nodeRule((node, now) => {
       const { quorum, nodes, voters, refusedLinks } = now;
       if (quorum.hasQuorum || node.report?.reachesQuorum !== false || node.report.believedLeader !== 0) return null;
       // With fewer it only waits for the others.
-      const able = nodes.filter((one) => votes(one) && voters.includes(one.memberSlot));
-      const isRefused = refusedLinks.some((link) => involves(link, node.memberSlot));
+      const able = nodes.filter((one) => isVotingNode(one) && voters.includes(one.memberSlot));
+      const isRefused = refusedLinks.some((link) => linkInvolves(link, node.memberSlot));
       return (
-        able.includes(node) && able.length >= quorum.size && !isRefused && { ...notCounted, sign: signOfCut(node, now) }
+        able.includes(node) &&
+        able.length >= quorum.size &&
+        !isRefused && { ...notCounted, sign: signOfCutLink(node, now) }
       );
     }),
     health: 'warn',
@@ -183,31 +195,33 @@ export const nodeConditions = {
   nodeAstray: {
     ...down,
     ...seeLog,
-    rule: ofNode((node, now) => isLeftOut(node, now) && !isCutOff(node, now) && notCounted),
+    rule: nodeRule((node, now) => isLeftOut(node, now) && !isCutOff(node, now) && notCounted),
     formerly: 'nodeCutOff',
-    symptomOf: pathCauses,
+    symptomOf: networkPathCauses,
     says: ['does not follow the leader', 'did not follow the leader'],
   },
   nodeStarting: {
-    rule: whileAbsent('starting', quoted('Its process does not respond yet.')),
+    rule: whileAbsent('starting', quotedOccurrence('Its process does not respond yet.')),
     health: 'warn',
     says: ['is starting', 'was starting'],
     ifPlanned: 'expected',
   },
   nodeStalls: {
     ...down,
-    rule: ofNode(({ hasStoodStill }) => hasStoodStill && quoted('Its process stalled for several seconds.')),
+    rule: nodeRule(
+      ({ hasStoodStill }) => hasStoodStill && quotedOccurrence('Its process stalled for several seconds.'),
+    ),
     formerly: 'nodeFrozen',
     says: ['is frozen', 'was frozen'],
     advice: ({ hosts }) => `Check the load, the swap and the hypervisor of ${hosts}.`,
   },
   nodeCrashing: {
     ...seeLog,
-    rule: ofNode(({ report }) => {
+    rule: nodeRule(({ report }) => {
       if (!report?.crashes) return null;
       const { count, withinMs, last } = report.crashes;
-      const text = `It crashed ${count} times within ${formatDuration(roughly(withinMs))}. The last time, it ${last}.`;
-      return said(text, text);
+      const text = `It crashed ${count} times within ${formatDuration(roundDuration(withinMs))}. The last time, it ${last}.`;
+      return occurrence(text, text);
     }),
     health: 'warn',
     says: ['keeps crashing', 'kept crashing'],
@@ -225,10 +239,10 @@ export const nodeConditions = {
     diagnosis: ['alarm', 'warn'],
   },
   nodeStarved: {
-    rule: ofNode((node, { slowCommits, clients }) => {
+    rule: nodeRule((node, { slowCommits, clients }) => {
       const { shortage, pauseMs = 0 } = node;
       const isNoticed =
-        (slowCommits?.worstMs ?? 0) >= NOTICED_COMMIT_MS ||
+        (slowCommits?.worstMs ?? 0) >= NOTICEABLE_COMMIT_MS ||
         clients.findings.some(
           ({ kind, memberSlots }) => kind === 'unanswered' && memberSlots.includes(node.memberSlot),
         );
@@ -236,7 +250,7 @@ export const nodeConditions = {
       if (!shortage || !(delaysClients || isSlowFromShortage(node))) return null;
       const pause = formatDuration(Number(pauseMs.toPrecision(2)));
       const text = `It is short of ${shortage === 'cpu' ? 'CPU' : 'memory'} and pauses for up to ${pause}.`;
-      return { ...quoted(text), sign: { name: causeOfShortage[shortage] } };
+      return { ...quotedOccurrence(text), sign: { name: causeOfShortage[shortage] } };
     }),
     health: 'warn',
     cause: 'cpuStarved',
@@ -245,12 +259,12 @@ export const nodeConditions = {
     explains: ['stalled', 'timedOut', 'unanswered'],
   },
   diskSlow: {
-    rule: ofNode(
+    rule: nodeRule(
       (node) =>
         node.slowSyncMs !== undefined &&
         !node.isDiskHanging &&
         !isSlowFromShortage(node) &&
-        quoted(`The median sync takes ${formatDuration(Number(node.slowSyncMs.toPrecision(2)))}.`),
+        quotedOccurrence(`The median sync takes ${formatDuration(Number(node.slowSyncMs.toPrecision(2)))}.`),
     ),
     health: 'warn',
     cause: 'slowDisk',
@@ -259,8 +273,9 @@ export const nodeConditions = {
     explains: ['stalled', 'timedOut'],
   },
   nodeUnsupervised: {
-    rule: ofNode(
-      ({ report, isUnsupervised }) => report && isUnsupervised && quoted('Nothing would restart it after a crash.'),
+    rule: nodeRule(
+      ({ report, isUnsupervised }) =>
+        report && isUnsupervised && quotedOccurrence('Nothing would restart it after a crash.'),
     ),
     health: 'warn',
     says: ['has no supervisor', 'had no supervisor'],
@@ -270,9 +285,9 @@ export const nodeConditions = {
     ifPlanned: 'expected',
   },
   nodeUnwatched: {
-    rule: ofNode(
+    rule: nodeRule(
       ({ memberSlot }, { quorum }) =>
-        quorum.vouchedFor.includes(memberSlot) && quoted('Its peers report that it is working.'),
+        quorum.vouchedFor.includes(memberSlot) && quotedOccurrence('Its peers report that it is working.'),
     ),
     health: 'warn',
     says: ['does not respond to this console', 'did not respond to this console'],
@@ -282,13 +297,14 @@ export const nodeConditions = {
     ifPlanned: 'expected',
   },
   hostBad: {
-    rule: ({ nodes }) => nodes.flatMap((node) => badParts(node.report?.host).map((found) => ({ ...found, node }))),
+    rule: ({ nodes }) =>
+      nodes.flatMap((node) => badHostComponents(node.report?.host).map((found) => ({ ...found, node }))),
     health: 'note',
     says: ['has a problem', 'had a problem'],
     incident: ['host', 'bad'],
   },
   hostBusy: {
-    rule: ofNode(({ isHostBusy }) => isHostBusy && quoted('Its host is short of CPU.')),
+    rule: nodeRule(({ isHostBusy }) => isHostBusy && quotedOccurrence('Its host is short of CPU.')),
     health: 'note',
     isSummary: true,
     says: ['has a busy host', 'had a busy host'],
@@ -296,11 +312,11 @@ export const nodeConditions = {
       `Check which clients send the most requests, and which programs are using the CPU on ${hosts}.`,
   },
   quotaNearlyFull: {
-    rule: ofNode(({ report }) => {
+    rule: nodeRule(({ report }) => {
       const { store, alarms } = report ?? {};
       if (alarms?.length || !store?.quotaBytes || store.bytes < FULL_QUOTA_RATIO * store.quotaBytes) return null;
       const share = `more than ${100 * FULL_QUOTA_RATIO} % of ${formatBytes(store.quotaBytes)}`;
-      return said(
+      return occurrence(
         `Keys and history take ${share}. Above the quota, puts are refused.`,
         `Keys and history took ${share}.`,
       );
@@ -312,9 +328,9 @@ export const nodeConditions = {
     incident: ['alarm', 'warn'],
   },
   diskFilling: {
-    rule: ofNode(({ report }) => {
+    rule: nodeRule(({ report }) => {
       const disk = report?.growth?.disk;
-      return disk && said(describeFilling('disk', disk), `The used space grew by ${describeRate(disk)}.`);
+      return disk && occurrence(describeGrowthForecast('disk', disk), `The used space grew by ${describeRate(disk)}.`);
     }),
     health: 'note',
     says: ['is running out of disk space', 'was running out of disk space'],
@@ -323,49 +339,52 @@ export const nodeConditions = {
     runbook: 'disk-full',
     incident: ['growth', 'warn'],
   },
-} as const satisfies Record<string, Condition>;
+} as const satisfies Record<string, HealthCondition>;
 
 /** One occurrence for each part of a host that is judged bad. */
-export function badParts(reasons: NodeReport['host'] = []): Occurrence[] {
+export function badHostComponents(reasons: NodeReport['host'] = []): ConditionOccurrence[] {
   const bad = reasons.filter(({ level }) => level === 'bad');
   if (bad.length === 0) return [];
   return [...Map.groupBy(bad, ({ subject }) => subject)].map(([part, all]) => {
-    const [, past] = quoted(all.map(({ text }) => text).join(' ')).text;
-    return { ...said(all.map(({ text, nextStep }) => `${text} ${nextStep}`).join(' '), past), part };
+    const [, past] = quotedOccurrence(all.map(({ text }) => text).join(' ')).text;
+    return { ...occurrence(all.map(({ text, nextStep }) => `${text} ${nextStep}`).join(' '), past), part };
   });
 }
 
-function underAlarm(isMeant: (kind: AlarmKind) => boolean): Condition['rule'] {
+function underAlarm(isMeant: (kind: AlarmKind) => boolean): HealthCondition['rule'] {
   return (now) => {
-    const all: Occurrence[] = [];
+    const all: ConditionOccurrence[] = [];
     for (const node of now.nodes)
       for (const alarm of node.report?.alarms ?? [])
         if (isMeant(alarm.kind))
-          all.push({ ...quoted(sentenceOf(alarm.text)), node, alarm, sign: signOfAlarm(alarm, now) });
+          all.push({ ...quotedOccurrence(sentenceOf(alarm.text)), node, alarm, sign: signOfAlarm(alarm, now) });
     return all;
   };
 }
 
 /** A node that its peers vouch for is not in trouble. One that does not vote takes nothing from the health. */
-function whileAbsent(wanted: Absence, usual: Occurrence): Condition['rule'] {
-  return ofNode((node, { quorum, voters }) => {
+function whileAbsent(wanted: AbsenceReason, usual: ConditionOccurrence): HealthCondition['rule'] {
+  return nodeRule((node, { quorum, voters }) => {
     const { absence, absenceText, memberSlot } = node;
     if (absence !== wanted || quorum.vouchedFor.includes(memberSlot)) return null;
-    const words = absenceText ? said(absenceText, absenceText) : usual;
+    const words = absenceText ? occurrence(absenceText, absenceText) : usual;
     return { ...words, isSlight: !voters.includes(memberSlot), sign: signOfAbsence(node) };
   });
 }
 
 /** It could vote, no refusal keeps it out, and a quorum works without it. */
-function isLeftOut(node: NodeEvidence, { quorum, voters, refusedLinks }: Situation): boolean {
+function isLeftOut(node: NodeEvidence, { quorum, voters, refusedLinks }: ClusterSituation): boolean {
   const { memberSlot } = node;
-  if (refusedLinks.some((link) => involves(link, memberSlot))) return false;
+  if (refusedLinks.some((link) => linkInvolves(link, memberSlot))) return false;
   return (
-    quorum.hasQuorum === true && votes(node) && voters.includes(memberSlot) && !quorum.working.includes(memberSlot)
+    quorum.hasQuorum === true &&
+    isVotingNode(node) &&
+    voters.includes(memberSlot) &&
+    !quorum.working.includes(memberSlot)
   );
 }
 
-function isCutOff({ report, memberSlot }: NodeEvidence, { quorum, nodes }: Situation): boolean {
+function isCutOff({ report, memberSlot }: NodeEvidence, { quorum, nodes }: ClusterSituation): boolean {
   const leader = quorum.leader?.memberSlot ?? 0;
   if (leader === memberSlot) return false;
   const isHeard = nodes.find((one) => one.memberSlot === leader)?.report?.hears.includes(memberSlot) ?? true;

@@ -1,15 +1,15 @@
 /** Decides which node is at fault when nodes refuse each other's connections. Numbers are member slots. */
 import {
   isRefusalByPeer,
-  type LinkFlaw,
+  type LinkProblem,
   type PeerRefusal,
-  type RefusalReason,
-  refusalReasons,
+  type PeerRefusalReason,
+  peerRefusalReasons,
 } from '../contract/cluster/link-flaws.ts';
-import { catalog } from './causes/catalog.ts';
-import type { Evidence } from './evidence.ts';
+import { causeCatalog } from './causes/catalog.ts';
+import type { HealthEvidence } from './evidence.ts';
 
-const reasonOfFlaw: Readonly<Partial<Record<LinkFlaw, RefusalReason>>> = {
+const reasonOfFlaw: Readonly<Partial<Record<LinkProblem, PeerRefusalReason>>> = {
   notYetValid: 'clock',
   peerClockBehind: 'clock',
   data: 'data',
@@ -22,7 +22,7 @@ const reasonOfFlaw: Readonly<Partial<Record<LinkFlaw, RefusalReason>>> = {
 export interface RefusedLink {
   readonly refuser: number;
   readonly refused: number;
-  readonly reason: RefusalReason;
+  readonly reason: PeerRefusalReason;
 }
 
 export function refusedLink(reporter: number, { memberSlot, flaw }: PeerRefusal): RefusedLink {
@@ -30,11 +30,11 @@ export function refusedLink(reporter: number, { memberSlot, flaw }: PeerRefusal)
   return { refuser, refused, reason: reasonOfFlaw[flaw] ?? 'unknown' };
 }
 
-export function refusedLinksIn({ nodes }: Pick<Evidence, 'nodes'>): RefusedLink[] {
+export function refusedLinksIn({ nodes }: Pick<HealthEvidence, 'nodes'>): RefusedLink[] {
   return nodes.flatMap(({ memberSlot: reporter, report }) => {
     if (report === null) return [];
     const ofAlarms = report.alarms.flatMap(({ kind, memberSlot }): PeerRefusal[] =>
-      memberSlot && catalog.peerRefused.alarms?.[kind] ? [{ memberSlot, flaw: 'data' }] : [],
+      memberSlot && causeCatalog.peerRefused.alarms?.[kind] ? [{ memberSlot, flaw: 'data' }] : [],
     );
     return [...(report.refusals ?? []), ...ofAlarms]
       .filter(({ memberSlot }) => !report.hears.includes(memberSlot))
@@ -42,19 +42,20 @@ export function refusedLinksIn({ nodes }: Pick<Evidence, 'nodes'>): RefusedLink[
   });
 }
 
-export const involves = ({ refuser, refused }: RefusedLink, slot: number) => refuser === slot || refused === slot;
+export const linkInvolves = ({ refuser, refused }: RefusedLink, slot: number) => refuser === slot || refused === slot;
 
 /**
  * A node that finds a certificate not valid yet has a clock that is behind. Otherwise the end that takes part in more
  * refusals is at fault, or in a tie the end that is refused.
  */
-export function nodesAtFault(links: readonly RefusedLink[]): Map<number, RefusalReason> {
+export function nodesAtFault(links: readonly RefusedLink[]): Map<number, PeerRefusalReason> {
   const count = (slot: number) =>
-    new Set(links.filter((link) => involves(link, slot)).map(({ refuser, refused }) => `${refuser} ${refused}`)).size;
-  const atFault = new Map<number, RefusalReason>();
+    new Set(links.filter((link) => linkInvolves(link, slot)).map(({ refuser, refused }) => `${refuser} ${refused}`))
+      .size;
+  const atFault = new Map<number, PeerRefusalReason>();
   const judged = new Set<string>();
   for (const { refuser, refused, reason } of links.toSorted(
-    (a, b) => refusalReasons.indexOf(a.reason) - refusalReasons.indexOf(b.reason),
+    (a, b) => peerRefusalReasons.indexOf(a.reason) - peerRefusalReasons.indexOf(b.reason),
   )) {
     // Both ends report a refusal, and one of them may know less about it.
     if (judged.has(`${refuser} ${refused}`)) continue;

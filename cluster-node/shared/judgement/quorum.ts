@@ -1,6 +1,6 @@
 /** Finds the leader, the voters that work with it, and whether they are a quorum. Lists hold member slots. */
 import { majorityOf } from '../contract/cluster/configuration.ts';
-import { type Evidence, mayWorkWhile, type NodeEvidence } from './evidence.ts';
+import { type HealthEvidence, mayWorkWhileAbsent, type NodeEvidence } from './evidence.ts';
 
 export interface BelievedLeader {
   readonly memberSlot: number;
@@ -22,7 +22,7 @@ export interface Quorum {
   readonly hasQuorum: boolean | null;
 }
 
-type Known = Pick<Evidence, 'voters' | 'nodes' | 'consolePaths'>;
+type Known = Pick<HealthEvidence, 'voters' | 'nodes' | 'consolePaths'>;
 type Reign = Pick<Quorum, 'leader' | 'working' | 'vouchedFor'>;
 
 export function quorumOf(known: Known): Quorum {
@@ -35,27 +35,33 @@ export function quorumOf(known: Known): Quorum {
     reigns.find(({ working }) => working.length >= size) ??
     reigns.find(({ working, vouchedFor }) => working.length + vouchedFor.length >= size);
   if (quorate !== undefined) return { ...quorate, size, hasQuorum: true };
-  const connected = voting.filter((node) => votes(node) && node.report?.reachesQuorum).map(slotOf);
+  const connected = voting.filter((node) => isVotingNode(node) && node.report?.reachesQuorum).map(slotOf);
   const reign = reigns[0] ?? { leader: null, working: connected, vouchedFor: [] };
   const certain = reign.leader === null ? [] : [...reign.working, ...reign.vouchedFor];
   const atBest = new Set([...certain, ...mayWorkUnseen(known, reign)]);
-  return { ...reign, size, hasQuorum: atBest.size >= size || answeringUnseen(known).length > 0 ? null : false };
+  return {
+    ...reign,
+    size,
+    hasQuorum: atBest.size >= size || reachableUnreportedNodes(known).length > 0 ? null : false,
+  };
 }
 
 /** True if the node reports, and stores what it is asked to. */
-export function votes({ report, isDiskHanging }: NodeEvidence): boolean {
+export function isVotingNode({ report, isDiskHanging }: NodeEvidence): boolean {
   return report !== null && report.votes && !isDiskHanging;
 }
 
 /** Nodes that do not report, but answer the console's linearizable reads. So a quorum has a leader. */
-export function answeringUnseen({ nodes, consolePaths = [] }: Known): NodeEvidence[] {
+export function reachableUnreportedNodes({ nodes, consolePaths = [] }: Known): NodeEvidence[] {
   const answers = (slot: number) => consolePaths.some(({ memberSlot, state }) => memberSlot === slot && state === 'ok');
   return nodes.filter((node) => mayBeHeard(node) && answers(node.memberSlot));
 }
 
 /** A process that does not answer its host in time may only be busy. */
 function mayBeHeard({ absence, isDisabled }: NodeEvidence): boolean {
-  return absence !== null && !isDisabled && (mayWorkWhile[absence] || absence === 'frozen' || absence === 'missing');
+  return (
+    absence !== null && !isDisabled && (mayWorkWhileAbsent[absence] || absence === 'frozen' || absence === 'missing')
+  );
 }
 
 /**
@@ -78,7 +84,7 @@ function reignOf(leader: BelievedLeader, voting: readonly NodeEvidence[]): Reign
   const leading = voting.find(({ memberSlot, report }) => memberSlot === leader.memberSlot && report !== null);
   const isHeard = (node: NodeEvidence) =>
     node === leading || (leading?.report?.hears.includes(node.memberSlot) ?? true);
-  const working = voting.filter((node) => follows(node, leader) && votes(node) && isHeard(node));
+  const working = voting.filter((node) => follows(node, leader) && isVotingNode(node) && isHeard(node));
   const isVouchedFor = (slot: number) =>
     (leading ? [leading] : working).some(({ report }) => report?.hears.includes(slot) && !report.doubts.includes(slot));
   const unseen = voting.filter((node) => mayBeHeard(node) && node.absence !== 'awaited' && !node.isDiskHanging);
@@ -93,7 +99,7 @@ function mayWorkUnseen({ voters, nodes }: Known, { leader }: Reign): number[] {
   );
   return voters.filter((slot) => {
     const { absence = 'unrecorded', isDiskHanging } = nodes.find(({ memberSlot }) => memberSlot === slot) ?? {};
-    if (absence === null || !mayWorkWhile[absence] || isDiskHanging) return false;
+    if (absence === null || !mayWorkWhileAbsent[absence] || isDiskHanging) return false;
     return (
       absence === 'awaited' || witnesses.length === 0 || witnesses.some(({ report }) => report?.hears.includes(slot))
     );

@@ -1,11 +1,15 @@
 import { expect, test } from 'vitest';
-import { quoted } from './condition.ts';
-import { Recurrences } from './recurrence.ts';
-import { troubleOf } from './trouble.ts';
+import { quotedOccurrence } from './condition.ts';
+import { RecurrenceTracker } from './recurrence.ts';
+import { healthProblemOf } from './trouble.ts';
 
 test('a recurrence does not reach back over a long pause', () => {
-  const trouble = troubleOf('nodeSilent', { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' }, quoted('Silent.'));
-  const recurrences = new Recurrences();
+  const trouble = healthProblemOf(
+    'nodeSilent',
+    { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' },
+    quotedOccurrence('Silent.'),
+  );
+  const recurrences = new RecurrenceTracker();
   const seen = Array.from({ length: 340 }, (_, second) => {
     const isPresent = second < 5 || (second >= 300 && second % 10 < 6);
     return recurrences.take(isPresent ? [trouble] : [], second * 1000, 10_000);

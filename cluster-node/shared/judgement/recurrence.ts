@@ -3,23 +3,23 @@
  * Times are in units of the wait before an alert, which is 10 s unless an operator changes it.
  */
 import { isOutage } from '../contract/common/conditions.ts';
-import { formatDuration, roughly } from '../contract/common/wording.ts';
-import { conditionNames, conditions } from './judge.ts';
-import type { Trouble } from './trouble.ts';
+import { formatDuration, roundDuration } from '../contract/common/wording.ts';
+import { conditionNames, healthConditions } from './judge.ts';
+import type { HealthProblem } from './trouble.ts';
 
 const WINDOW_UNITS = 60;
 /** The spells must fill this share of the time since the first of them, and this many units. */
 const SHARE = 0.05;
 const LEAST_UNITS = 1.5;
-const FEWEST_SPELLS = 4;
+const MIN_SPELLS = 4;
 /** It has stopped recurring after twice the longest of its last pauses, or at most this long. */
-const LONGEST_PAUSE_UNITS = 24;
+const MAX_PAUSE_UNITS = 24;
 /** What planned work causes must last this long, so that a restart is not reported. */
 const PLANNED_UNITS = 6;
 /** One look stands for no more than this. */
-export const LONGEST_LOOK_MS = 2000;
+export const MAX_OBSERVATION_MS = 2000;
 
-export interface Recurrence<T extends Trouble> {
+export interface ProblemRecurrence<T extends HealthProblem> {
   /** As seen in its last spell, with words that say how often. */
   readonly trouble: T;
   readonly beganMsAgo: number;
@@ -34,45 +34,43 @@ interface Spell {
 }
 
 /** How long a trouble must last to be reported by itself. */
-export function ripeAfterMs({ condition }: Pick<Trouble, 'condition'>, unitMs: number): number {
-  const { alertAfterUnits, ifPlanned } = conditions[condition];
+export function reportAfterMs({ condition }: Pick<HealthProblem, 'condition'>, unitMs: number): number {
+  const { alertAfterUnits, ifPlanned } = healthConditions[condition];
   return unitMs * (alertAfterUnits ?? (ifPlanned === 'expected' ? PLANNED_UNITS : 1));
 }
 
-export class Recurrences<T extends Trouble> {
+export class RecurrenceTracker<T extends HealthProblem> {
   readonly #kept = new Map<string, { readonly trouble: T; readonly spells: readonly Spell[] }>();
-  #lookedAtMs = -Infinity;
+  #checkedAtMs = -Infinity;
 
   /** Call it once for each moment, in order. Returns the troubles that recur, also between their spells. */
-  take(troubles: readonly T[], nowMs: number, unitMs: number): Recurrence<T>[] {
-    const fromMs = Math.max(this.#lookedAtMs, nowMs - LONGEST_LOOK_MS);
+  take(troubles: readonly T[], nowMs: number, unitMs: number): ProblemRecurrence<T>[] {
+    const fromMs = Math.max(this.#checkedAtMs, nowMs - MAX_OBSERVATION_MS);
     for (const trouble of troubles.filter(addsUp)) {
       const spells = (this.#kept.get(trouble.key)?.spells ?? []).filter(
         ({ toMs }) => nowMs - toMs < WINDOW_UNITS * unitMs,
       );
-      const earlier = spells.at(-1)?.toMs === this.#lookedAtMs ? this.#kept.get(trouble.key)?.trouble : undefined;
-      const spell = (spells.at(-1)?.toMs === this.#lookedAtMs && spells.pop()) || { fromMs, toMs: nowMs };
+      const earlier = spells.at(-1)?.toMs === this.#checkedAtMs ? this.#kept.get(trouble.key)?.trouble : undefined;
+      const spell = (spells.at(-1)?.toMs === this.#checkedAtMs && spells.pop()) || { fromMs, toMs: nowMs };
       spell.toMs = nowMs;
       // A spell that is reported by itself begins the count again.
-      const isLong = ({ fromMs, toMs }: Spell) => toMs - fromMs > ripeAfterMs(trouble, unitMs) + LONGEST_LOOK_MS;
+      const isLong = ({ fromMs, toMs }: Spell) => toMs - fromMs > reportAfterMs(trouble, unitMs) + MAX_OBSERVATION_MS;
       this.#kept.set(trouble.key, {
         trouble: earlier && isRecoveryFrom(earlier, trouble) ? earlier : trouble,
         spells: isLong(spell) || spells.some(isLong) ? [spell] : [...spells, spell],
       });
     }
-    this.#lookedAtMs = nowMs;
+    this.#checkedAtMs = nowMs;
     return [...this.#kept].flatMap(([key, kept]) => {
       const seenMsAgo = nowMs - (kept.spells.at(-1)?.toMs ?? -Infinity);
       if (seenMsAgo > WINDOW_UNITS * unitMs) this.#kept.delete(key);
       const spells = addingUp(kept.spells, unitMs);
       if (spells.length === 0) return [];
-      const pauses = spells
-        .slice(-FEWEST_SPELLS)
-        .map(({ fromMs }, at, last) => fromMs - (last[at - 1]?.toMs ?? fromMs));
-      if (seenMsAgo > Math.min(2 * Math.max(...pauses), LONGEST_PAUSE_UNITS * unitMs)) return [];
+      const pauses = spells.slice(-MIN_SPELLS).map(({ fromMs }, at, last) => fromMs - (last[at - 1]?.toMs ?? fromMs));
+      if (seenMsAgo > Math.min(2 * Math.max(...pauses), MAX_PAUSE_UNITS * unitMs)) return [];
       const beganMsAgo = nowMs - (spells[0]?.fromMs ?? nowMs);
       const totalMs = spells.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
-      const [total, span] = [totalMs, beganMsAgo - seenMsAgo].map((ms) => formatDuration(roughly(ms)));
+      const [total, span] = [totalMs, beganMsAgo - seenMsAgo].map((ms) => formatDuration(roundDuration(ms)));
       return {
         trouble: reworded(kept.trouble, `${spells.length} times, for ${total} of ${span}`),
         beganMsAgo,
@@ -83,7 +81,7 @@ export class Recurrences<T extends Trouble> {
   }
 
   /** For spells that were reported as one lasting trouble. */
-  forget({ key }: Trouble): void {
+  forget({ key }: HealthProblem): void {
     this.#kept.delete(key);
   }
 
@@ -100,33 +98,33 @@ function addingUp(spells: readonly Spell[], unitMs: number): readonly Spell[] {
   const endMs = spells.at(-1)?.toMs ?? 0;
   let [totalMs, count] = [0, 0];
   for (const [at, { fromMs, toMs }] of spells.toReversed().entries()) {
-    if ((spells[spells.length - at]?.fromMs ?? toMs) - toMs > LONGEST_PAUSE_UNITS * unitMs) break;
+    if ((spells[spells.length - at]?.fromMs ?? toMs) - toMs > MAX_PAUSE_UNITS * unitMs) break;
     totalMs += toMs - fromMs;
     if (totalMs >= Math.max(LEAST_UNITS * unitMs, SHARE * (endMs - fromMs))) count = at + 1;
   }
-  return count < FEWEST_SPELLS ? [] : spells.slice(-count);
+  return count < MIN_SPELLS ? [] : spells.slice(-count);
 }
 
-function addsUp(trouble: Trouble): boolean {
+function addsUp(trouble: HealthProblem): boolean {
   return isOutage(trouble) || trouble.kind === 'nodeDown';
 }
 
 /** A node that resumes has no contact with the leader at first. That does not say why it was away. */
-function isRecoveryFrom(earlier: Trouble, { condition }: Trouble): boolean {
+function isRecoveryFrom(earlier: HealthProblem, { condition }: HealthProblem): boolean {
   const isRejoining = condition === 'nodeCutOff' || condition === 'nodeAstray';
   return isRejoining && conditionNames.indexOf(earlier.condition) < conditionNames.indexOf(condition);
 }
 
 /** A spell can end before a frozen node is recognized as frozen, so short spells do not prove a network fault. */
-function pastOf({ condition, past }: Trouble): Trouble['past'] {
+function pastOf({ condition, past }: HealthProblem): HealthProblem['past'] {
   if (condition !== 'nodeCutOff') return past;
   return {
-    title: past.title.replace(conditions.nodeCutOff.says[1], 'lost contact with the leader'),
+    title: past.title.replace(healthConditions.nodeCutOff.says[1], 'lost contact with the leader'),
     text: 'Its process paused, or its network was interrupted.',
   };
 }
 
-function reworded<T extends Trouble>(trouble: T, howOften: string): T {
+function reworded<T extends HealthProblem>(trouble: T, howOften: string): T {
   const { title, text } = pastOf(trouble);
   const past = {
     title: `${title} on several occasions`,

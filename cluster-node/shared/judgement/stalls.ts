@@ -9,15 +9,15 @@ import {
   SLOW_SYNC_MS,
   STALLED_SYNC_MS,
 } from '../contract/common/conditions.ts';
-import type { Evidence, NodeEvidence } from './evidence.ts';
+import type { HealthEvidence, NodeEvidence } from './evidence.ts';
 
 /** A process is starved if it cannot run for this share of the time. */
-export const STARVED_RATIO = 0.4;
+export const CPU_STARVED_RATIO = 0.4;
 /** After a stall of this length, even a well-behaved client may have many pending requests. */
 export const BACKLOG_AFTER_MS = 1000;
 
 /** An overload can slow a disk down, so only a hanging disk counts as its cause. */
-export function isDueToDisks({ kind, memberSlots }: ClientFinding, { nodes }: Evidence): boolean {
+export function isDueToDisks({ kind, memberSlots }: ClientFinding, { nodes }: HealthEvidence): boolean {
   if (kind !== 'unanswered' && kind !== 'overloaded') return false;
   const waits = ({ isDiskHanging, slowSyncMs = 0 }: NodeEvidence) =>
     isDiskHanging || (kind === 'unanswered' && slowSyncMs >= LONG_SYNC_MS);
@@ -32,11 +32,11 @@ export const pausesExplainSyncs = (medianMs: number, pauseMs: number) => medianM
 
 /** A node detects a busy host by the time that its own thread waits. */
 export const waitsForCpu = ({ cpuWaitMs, spanMs }: Pick<RecordedSample, 'cpuWaitMs' | 'spanMs'>) =>
-  (cpuWaitMs ?? 0) >= STARVED_RATIO * spanMs;
+  (cpuWaitMs ?? 0) >= CPU_STARVED_RATIO * spanMs;
 
-export const isGroupFull = ({ cgroupMemoryRatio }: RecordedSample) => (cgroupMemoryRatio ?? 0) >= FULL_CGROUP_RATIO;
+export const isCgroupFull = ({ cgroupMemoryRatio }: RecordedSample) => (cgroupMemoryRatio ?? 0) >= FULL_CGROUP_RATIO;
 export const isMemoryFull = (sample: RecordedSample) =>
-  isGroupFull(sample) || (sample.memoryUsedRatio ?? 0) >= FULL_MEMORY_RATIO;
+  isCgroupFull(sample) || (sample.memoryUsedRatio ?? 0) >= FULL_MEMORY_RATIO;
 
 /** A pause of the node does not count, because a client's costly request may have caused it. */
 export function backlogMsOf(waitMs: number, pauseMs: number): number {
@@ -44,15 +44,15 @@ export function backlogMsOf(waitMs: number, pauseMs: number): number {
 }
 
 /** What requests may wait for at a node. The status measures it live, and explanations read it from flight records. */
-export interface Waits {
+export interface RequestWaits {
   readonly medianSyncMs: number;
   readonly isSyncStalled: boolean;
   readonly areCommitsStalled: boolean;
 }
 
 /** Whether requests accumulate at a node through no fault of their clients. `all` includes that node. */
-export function hasBacklog(own: Waits, all: readonly Waits[]): boolean {
-  const waitsForDisk = (one: Waits) => one.isSyncStalled || one.medianSyncMs >= SLOW_SYNC_MS;
+export function hasBacklog(own: RequestWaits, all: readonly RequestWaits[]): boolean {
+  const waitsForDisk = (one: RequestWaits) => one.isSyncStalled || one.medianSyncMs >= SLOW_SYNC_MS;
   return (
     waitsForDisk(own) ||
     2 * all.filter(waitsForDisk).length >= all.length ||

@@ -1,8 +1,8 @@
 /** A trouble is a finding as incidents and alerts keep it: with a key, a title, and words in both tenses. */
 import type { AlarmKind } from '../contract/common/alarms.ts';
 import type { IncidentKind } from '../contract/common/conditions.ts';
-import type { Occurrence } from './condition.ts';
-import { type ConditionName, conditions, type Verdict } from './judge.ts';
+import type { ConditionOccurrence } from './condition.ts';
+import { type ConditionName, healthConditions, type HealthVerdict } from './judge.ts';
 
 interface Affected {
   /** null: it is about a host. */
@@ -15,7 +15,7 @@ interface Words {
   readonly text: string;
 }
 
-export interface Trouble extends Affected, Words {
+export interface HealthProblem extends Affected, Words {
   /** Names its kind and its subject. */
   readonly key: string;
   readonly kind: IncidentKind;
@@ -27,7 +27,7 @@ export interface Trouble extends Affected, Words {
   readonly hasLastedMs?: number;
 }
 
-export interface Subject extends Affected {
+export interface ProblemSubject extends Affected {
   /** Tells it from the other subjects. */
   readonly id: string;
   readonly name: string;
@@ -43,33 +43,37 @@ const ABOUT_PEER: ReadonlySet<AlarmKind> = new Set([
 ]);
 
 /** A subject has one trouble of a kind at a time. Its worst finding names it. */
-export function troublesOf({
+export function healthProblemsOf({
   findings,
   situation: { cluster, nodes },
-}: Pick<Verdict, 'findings' | 'situation'>): Trouble[] {
+}: Pick<HealthVerdict, 'findings' | 'situation'>): HealthProblem[] {
   const { clusterId, name } = cluster;
-  const troubles = new Map<string, Trouble>();
+  const troubles = new Map<string, HealthProblem>();
   for (const finding of findings) {
     const { condition, part, alarm } = finding;
     const peer = alarm && ABOUT_PEER.has(alarm.kind) && nodes.find(({ memberSlot }) => memberSlot === alarm.memberSlot);
     if (peer && findings.some((one) => one.condition === 'peerRefused' && one.node === peer)) continue;
     const node = peer || finding.node;
-    if (conditions[condition].incident === undefined) continue;
+    if (healthConditions[condition].incident === undefined) continue;
     const subject = node
       ? { id: node.nodeId, name: `${part ? 'The host of ' : ''}${node.name} of ${name}`, hostId: node.hostId }
       : { id: clusterId, name, hostId: null };
-    const trouble = troubleOf(condition, { ...subject, clusterId }, finding);
+    const trouble = healthProblemOf(condition, { ...subject, clusterId }, finding);
     const worse = troubles.get(trouble.key);
     troubles.set(trouble.key, worse && worse.text !== trouble.text ? withTextOf(worse, trouble) : (worse ?? trouble));
   }
   return [...troubles.values()];
 }
 
-export function troubleOf(condition: ConditionName, { id, name, ...place }: Subject, found: Occurrence): Trouble {
+export function healthProblemOf(
+  condition: ConditionName,
+  { id, name, ...place }: ProblemSubject,
+  found: ConditionOccurrence,
+): HealthProblem {
   const { text, part, hasLastedMs } = found;
-  const { kind, level } = incidentOf(condition);
+  const { kind, level } = incidentKindOf(condition);
   const titleOf = (says: string) => `${name} ${says}${part ? `: ${part}` : ''}`;
-  const [present, past] = conditions[condition].says;
+  const [present, past] = healthConditions[condition].says;
   return {
     key: `${kind}/${id}${part ? `/${part}` : ''}`,
     kind,
@@ -84,12 +88,12 @@ export function troubleOf(condition: ConditionName, { id, name, ...place }: Subj
 }
 
 /** Throws for a condition that opens no incident. */
-export function incidentOf(condition: ConditionName): Pick<Trouble, 'kind' | 'level'> {
-  const { incident } = conditions[condition];
+export function incidentKindOf(condition: ConditionName): Pick<HealthProblem, 'kind' | 'level'> {
+  const { incident } = healthConditions[condition];
   if (incident === undefined) throw new Error(`${condition} opens no incident`);
   return { kind: incident[0], level: incident[1] };
 }
 
-function withTextOf(worse: Trouble, { text, past }: Trouble): Trouble {
+function withTextOf(worse: HealthProblem, { text, past }: HealthProblem): HealthProblem {
   return { ...worse, text: `${worse.text} ${text}`, past: { ...worse.past, text: `${worse.past.text} ${past.text}` } };
 }

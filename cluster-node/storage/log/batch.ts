@@ -2,15 +2,15 @@
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { checksum } from './checksum.ts';
 import type { EntryLocation } from './entry-index.ts';
-import { type Head, headBytes, putHead, type Vote } from './head.ts';
-import { type Frame, frameOf, putHeader, RECORD_HEADER_BYTES, type RecordKind, recordBytes } from './record.ts';
+import { type HeadRecord, headRecordBytes, writeHeadRecord, type Vote } from './head.ts';
+import { type ByteView, byteViewOf, putHeader, RECORD_HEADER_BYTES, type RecordKind, recordBytes } from './record.ts';
 
 /** Every segment begins with these bytes; they identify the file type, but nothing depends on them. */
 export const SEGMENT_MAGIC = Buffer.from('SYNODLG2');
 export const SEGMENT_START = SEGMENT_MAGIC.length;
 const DECIDED_BYTES = RECORD_HEADER_BYTES;
 
-export type PlacedVote = Vote & EntryLocation;
+export type LocatedVote = Vote & EntryLocation;
 
 interface BatchStart {
   readonly memory: Uint8Array;
@@ -22,11 +22,11 @@ interface BatchStart {
   readonly salt: number;
 }
 
-export class Batch {
-  readonly frame: Frame;
+export class WriteBatch {
+  readonly frame: ByteView;
   readonly segment: number;
   readonly firstNumber: number;
-  readonly votes: PlacedVote[] = [];
+  readonly votes: LocatedVote[] = [];
   /** The value of this batch's decided record; 0 if it has none. */
   decidedUpTo: Slot = 0;
   /** Sequence number of the last record in the batch, whatever its encoding; 0 when there is none. */
@@ -42,7 +42,7 @@ export class Batch {
   #nextNumber: number;
 
   constructor(start: BatchStart) {
-    this.frame = frameOf(start.memory);
+    this.frame = byteViewOf(start.memory);
     this.segment = start.segment;
     this.firstNumber = this.#nextNumber = start.firstNumber;
     this.#start = start;
@@ -85,10 +85,10 @@ export class Batch {
     return this.#length + RECORD_HEADER_BYTES;
   }
 
-  addHead(head: Head, decidedUpTo: Slot, promised: Ballot): void {
+  addHead(head: HeadRecord, decidedUpTo: Slot, promised: Ballot): void {
     const start = this.payloadAt;
-    const payloadBytes = headBytes(head.votes.length);
-    putHead(this.frame, start, head);
+    const payloadBytes = headRecordBytes(head.votes.length);
+    writeHeadRecord(this.frame, start, head);
     const digest = checksum(this.frame.bytes, { start, end: start + payloadBytes, seed: 0 });
     this.add('head', { slot: decidedUpTo, ballot: promised, payloadBytes, digest });
     this.baseSlot = head.baseSlot;

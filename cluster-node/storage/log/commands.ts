@@ -19,7 +19,7 @@ export type DiskCommand =
   | { readonly kind: 'remove'; readonly lane: LogLane; readonly files: readonly string[] };
 
 /** Relative to the data folder, with `/`. */
-export const MARK_FILE = 'synced';
+export const SYNC_MARK_FILE = 'synced';
 export const LOG_FOLDER = 'log';
 const SEGMENT_NAME = /^(\d{16})\.log$/;
 
@@ -29,7 +29,7 @@ export function segmentFile(segment: number): string {
 }
 
 /** The segment number of a file in the log's folder; null if it is not a segment. */
-export function segmentOf(fileName: string): number | null {
+export function parseSegmentNumber(fileName: string): number | null {
   const digits = SEGMENT_NAME.exec(fileName)?.[1];
   // A node never writes a name beyond the safe integers, and its number would not map back to the name.
   return Number.isSafeInteger(Number(digits)) ? Number(digits) : null;

@@ -14,7 +14,7 @@ export type DamageKind =
   /** Unsynced bytes after the last record, left by a crash. */
   | 'tornTail';
 
-export interface Damage {
+export interface LogDamage {
   readonly kind: DamageKind;
   /** Relative to the data folder. */
   readonly file: string;
@@ -28,7 +28,7 @@ export interface Damage {
 }
 
 /** The damage to report to the operator at startup: everything except a torn tail, which an ordinary crash leaves. */
-export function damageAlarms(damages: readonly Damage[]): Alarm[] {
+export function damageAlarms(damages: readonly LogDamage[]): Alarm[] {
   const real = damages.filter(({ kind }) => kind !== 'tornTail');
   return real.map(({ kind, file, offset, text }) => ({
     kind: 'logDamaged',

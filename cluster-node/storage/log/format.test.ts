@@ -1,14 +1,14 @@
 import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { readSafeInteger, writeSafeInteger } from '../safe-integer.ts';
-import { acceptedAt } from '../segment-reader.ts';
-import { Batch } from './batch.ts';
+import { acceptedHeaderAt } from '../segment-reader.ts';
+import { WriteBatch } from './batch.ts';
 import { BatchMemory } from './batch-memory.ts';
-import { segmentOf } from './commands.ts';
-import { headAt, headBytes, putHead } from './head.ts';
+import { parseSegmentNumber } from './commands.ts';
+import { readHeadRecord, headRecordBytes, writeHeadRecord } from './head.ts';
 import { History, LogUnderTest, randomFrom } from './log-under-test.ts';
-import { decodeMark, encodeMark, newMark } from './mark.ts';
-import { frameOf, headerAt, putHeader, putSafeInteger, safeIntegerAt } from './record.ts';
+import { decodeSyncMark, encodeSyncMark, newSyncMark } from './mark.ts';
+import { byteViewOf, readRecordHeader, putHeader, putSafeInteger, safeIntegerAt } from './record.ts';
 
 const LARGE = 2 ** 40;
 
@@ -30,41 +30,44 @@ test('a history is stored in the bytes that release 0.4.0 writes', () => {
 test('a header reads back, but not with a changed byte, a missing byte or another salt', () => {
   const numbers = { number: LARGE + 1, syncedUpTo: LARGE, slot: LARGE + 2, ballot: LARGE + 3 };
   const header = { kind: 'accepted', payloadBytes: 1, segment: 2, offset: 8, digest: 4, life: 5, ...numbers } as const;
-  const frame = frameOf(new Uint8Array(72));
+  const frame = byteViewOf(new Uint8Array(72));
   putHeader(frame, 8, { header, salt: 7 });
-  expect(headerAt(frame, 8, 7)).toEqual(header);
+  expect(readRecordHeader(frame, 8, 7)).toEqual(header);
   const wanted = { slot: header.slot, place: header, salt: 7 };
-  expect(acceptedAt(frame, 8, wanted)).toEqual(header);
+  expect(acceptedHeaderAt(frame, 8, wanted)).toEqual(header);
   for (const other of [{ slot: 1 }, { place: { segment: 3, offset: 8 } }, { place: { segment: 2, offset: 16 } }])
-    expect(acceptedAt(frame, 8, { ...wanted, ...other })).toBeNull();
-  expect([headerAt(frame, 8, 6), headerAt(frameOf(frame.bytes.subarray(0, 71)), 8, 7)]).toEqual([null, null]);
+    expect(acceptedHeaderAt(frame, 8, { ...wanted, ...other })).toBeNull();
+  expect([readRecordHeader(frame, 8, 6), readRecordHeader(byteViewOf(frame.bytes.subarray(0, 71)), 8, 7)]).toEqual([
+    null,
+    null,
+  ]);
   for (let at = 8; at < 72; at++)
-    expect(headerAt(frameOf(frame.bytes.with(at, ~(frame.bytes[at] as number))), 8, 7)).toBeNull();
+    expect(readRecordHeader(byteViewOf(frame.bytes.with(at, ~(frame.bytes[at] as number))), 8, 7)).toBeNull();
 });
 
 test('a head reads back', () => {
   const votes = [1, 2].map((at) => ({ number: LARGE + at, slot: at, ballot: LARGE - at, digest: 10 + at }));
   const head = { baseSlot: 3, keptFrom: 4, acceptedUpTo: 5, coversFrom: LARGE, firstSegment: 6, votes };
-  const frame = frameOf(new Uint8Array(8 + headBytes(2)));
-  putHead(frame, 8, head);
-  expect(headAt(frame, 8)).toEqual(head);
+  const frame = byteViewOf(new Uint8Array(8 + headRecordBytes(2)));
+  writeHeadRecord(frame, 8, head);
+  expect(readHeadRecord(frame, 8)).toEqual(head);
 });
 
 test('the mark is the higher of its intact copies', () => {
-  const file = Buffer.concat([encodeMark(5, 7), encodeMark(9, 7)]);
-  expect(decodeMark(file, 7)).toEqual({ upTo: 9, slot: 1 });
-  expect(decodeMark(file.subarray(0, 4116), 7)?.upTo).toBe(9);
+  const file = Buffer.concat([encodeSyncMark(5, 7), encodeSyncMark(9, 7)]);
+  expect(decodeSyncMark(file, 7)).toEqual({ upTo: 9, slot: 1 });
+  expect(decodeSyncMark(file.subarray(0, 4116), 7)?.upTo).toBe(9);
   for (let at = 4096; at < 4116; at++)
     for (const damaged of [file.subarray(0, at), file.with(at, ~(file[at] as number))])
-      expect(decodeMark(damaged, 7)).toEqual({ upTo: 5, slot: 0 });
-  expect([decodeMark(file, 8), decodeMark(newMark(7), 7)?.upTo]).toEqual([null, 0]);
+      expect(decodeSyncMark(damaged, 7)).toEqual({ upTo: 5, slot: 0 });
+  expect([decodeSyncMark(file, 8), decodeSyncMark(newSyncMark(7), 7)?.upTo]).toEqual([null, 0]);
 });
 
 test.for([
   { write: writeSafeInteger, read: readSafeInteger },
   {
-    write: (bytes: Buffer, value: number, at: number) => putSafeInteger(frameOf(bytes), at, value),
-    read: (bytes: Buffer, at: number) => safeIntegerAt(frameOf(bytes), at),
+    write: (bytes: Buffer, value: number, at: number) => putSafeInteger(byteViewOf(bytes), at, value),
+    read: (bytes: Buffer, at: number) => safeIntegerAt(byteViewOf(bytes), at),
   },
 ])('integers are little-endian, unsigned and safe (%#)', ({ write, read }) => {
   const bytes = Buffer.alloc(16);
@@ -79,7 +82,7 @@ test.for([
 
 test('only the exact name of a segment counts as one', () => {
   const name = '0000000000000012.log';
-  expect([name, `x${name}`, `${name}.bak`, '12.log', '9999999999999999.log'].map(segmentOf)).toEqual([
+  expect([name, `x${name}`, `${name}.bak`, '12.log', '9999999999999999.log'].map(parseSegmentNumber)).toEqual([
     12,
     null,
     null,
@@ -102,6 +105,13 @@ test.for([
 });
 
 test('a record fits a batch if a decided record still has room in both the buffer and the segment', () => {
-  const batch = new Batch({ memory: new Uint8Array(200), segment: 1, offset: 800, firstNumber: 1, life: 1, salt: 0 });
+  const batch = new WriteBatch({
+    memory: new Uint8Array(200),
+    segment: 1,
+    offset: 800,
+    firstNumber: 1,
+    life: 1,
+    salt: 0,
+  });
   expect([batch.fits(136, 1000), batch.fits(137, 2000), batch.fits(136, 999)]).toEqual([true, false, false]);
 });

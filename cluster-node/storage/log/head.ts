@@ -11,7 +11,7 @@
  *   36  count            u32
  *   40  per vote: record number - covers from u32, digest u32, slot u64 (0: a promise), ballot u64
  */
-import { type Frame, putSafeInteger, safeIntegerAt } from './record.ts';
+import { type ByteView, putSafeInteger, safeIntegerAt } from './record.ts';
 
 const HEAD_BYTES = 40;
 const VOTE_BYTES = 24;
@@ -24,7 +24,7 @@ export interface Vote {
   readonly digest: number;
 }
 
-export interface Head {
+export interface HeadRecord {
   readonly baseSlot: number;
   readonly keptFrom: number;
   readonly acceptedUpTo: number;
@@ -33,11 +33,11 @@ export interface Head {
   readonly votes: readonly Vote[];
 }
 
-export function headBytes(votes: number): number {
+export function headRecordBytes(votes: number): number {
   return HEAD_BYTES + votes * VOTE_BYTES;
 }
 
-export function putHead(frame: Frame, at: number, head: Head): void {
+export function writeHeadRecord(frame: ByteView, at: number, head: HeadRecord): void {
   putSafeInteger(frame, at, head.baseSlot);
   putSafeInteger(frame, at + 8, head.keptFrom);
   putSafeInteger(frame, at + 16, head.acceptedUpTo);
@@ -55,7 +55,7 @@ export function putHead(frame: Frame, at: number, head: Head): void {
 }
 
 /** Decodes the head whose intact payload starts at `at`. */
-export function headAt(frame: Frame, at: number): Head {
+export function readHeadRecord(frame: ByteView, at: number): HeadRecord {
   const coversFrom = safeIntegerAt(frame, at + 24);
   const votes: Vote[] = [];
   const count = frame.view.getUint32(at + 36, true);

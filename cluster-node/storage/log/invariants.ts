@@ -2,14 +2,14 @@
  * The log's invariants. This keeps its own account of what was appended and written, and checks each step of the planner
  * against it before anything reaches the disk. Each check takes constant time and allocates nothing.
  */
-import { violated } from '../../shared/basics/invariant.ts';
+import { reportViolation } from '../../shared/basics/invariant.ts';
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { DurableRecord } from '../../paxos/interface.ts';
-import { type Batch, SEGMENT_START } from './batch.ts';
+import { type WriteBatch, SEGMENT_START } from './batch.ts';
 import type { LogPosition } from './position.ts';
 
 export type PlannedBatch = Pick<
-  Batch,
+  WriteBatch,
   'segment' | 'origin' | 'endOffset' | 'firstNumber' | 'nextNumber' | 'firstSegment'
 >;
 
@@ -39,16 +39,16 @@ export class LogInvariants {
   onAppend(sequence: number, record: DurableRecord): void {
     if (sequence !== 0) {
       if (sequence <= this.#sequence)
-        violated('records reach the log in order', { sequence, previous: this.#sequence });
+        reportViolation('records reach the log in order', { sequence, previous: this.#sequence });
       this.#sequence = sequence;
     }
     if (record.kind === 'accepted') this.onHeld(record.entry.slot);
     else if (record.kind === 'promised') {
       if (record.ballot < this.#promised)
-        violated('the promise in the log never decreases', { ballot: record.ballot, promised: this.#promised });
+        reportViolation('the promise in the log never decreases', { ballot: record.ballot, promised: this.#promised });
       this.#promised = record.ballot;
     } else if (record.upTo > this.#heldUpTo)
-      violated('a decided slot is in the log or in a snapshot', { slot: record.upTo, heldUpTo: this.#heldUpTo });
+      reportViolation('a decided slot is in the log or in a snapshot', { slot: record.upTo, heldUpTo: this.#heldUpTo });
   }
 
   onHeld(slot: Slot): void {
@@ -57,20 +57,20 @@ export class LogInvariants {
 
   onWrite({ segment, origin, endOffset, firstNumber, nextNumber, firstSegment }: PlannedBatch): void {
     if (firstNumber !== this.#syncedUpTo + 1)
-      violated('a batch follows the last durable record', { firstNumber, syncedUpTo: this.#syncedUpTo });
+      reportViolation('a batch follows the last durable record', { firstNumber, syncedUpTo: this.#syncedUpTo });
     const isAtEnd =
       segment === this.#segment
         ? Math.max(origin, SEGMENT_START) === this.#offset
         : segment > this.#segment && origin === 0;
     if (!isAtEnd)
-      violated('a batch is written at the end of the log', {
+      reportViolation('a batch is written at the end of the log', {
         segment,
         origin,
         endSegment: this.#segment,
         endOffset: this.#offset,
       });
-    if (endOffset > this.#segmentBytes) violated('a batch fits its segment', { segment, endOffset });
-    if (firstSegment > segment) violated('the segment in use is never removed', { segment, firstSegment });
+    if (endOffset > this.#segmentBytes) reportViolation('a batch fits its segment', { segment, endOffset });
+    if (firstSegment > segment) reportViolation('the segment in use is never removed', { segment, firstSegment });
     this.#segment = segment;
     this.#offset = endOffset;
     this.#nextNumber = nextNumber;
@@ -78,17 +78,17 @@ export class LogInvariants {
 
   onWritten(): void {
     if (this.#syncedUpTo === this.#nextNumber - 1)
-      violated('only a batch that was written becomes durable', { syncedUpTo: this.#syncedUpTo });
+      reportViolation('only a batch that was written becomes durable', { syncedUpTo: this.#syncedUpTo });
     this.#syncedUpTo = this.#nextNumber - 1;
   }
 
   onMark(upTo: number): void {
     if (upTo > this.#syncedUpTo)
-      violated('the mark covers only durable records', { upTo, syncedUpTo: this.#syncedUpTo });
+      reportViolation('the mark covers only durable records', { upTo, syncedUpTo: this.#syncedUpTo });
   }
 
   onCreate(segment: number): void {
     if (segment <= this.#segment)
-      violated('a segment with records is never zeroed', { segment, endSegment: this.#segment });
+      reportViolation('a segment with records is never zeroed', { segment, endSegment: this.#segment });
   }
 }

@@ -8,9 +8,9 @@
  */
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { FaultySlot } from '../../shared/contract/cluster/peer.ts';
-import type { Damage } from './damage.ts';
+import type { LogDamage } from './damage.ts';
 import { EntryIndex } from './entry-index.ts';
-import type { Head, Vote } from './head.ts';
+import type { HeadRecord, Vote } from './head.ts';
 import type { RecordHeader } from './record.ts';
 import type { FoundRecord } from './segment-scan.ts';
 
@@ -25,7 +25,7 @@ interface Missing {
 
 export class LogLedger {
   readonly index = new EntryIndex();
-  readonly damages: Damage[] = [];
+  readonly damages: LogDamage[] = [];
   /** Votes since the last intact head, which the next head must repeat. */
   uncovered: Vote[] = [];
   headNumber = 1;
@@ -54,7 +54,7 @@ export class LogLedger {
     return this.#acceptedIn.get(segment) ?? 0;
   }
 
-  note(damage: Damage): void {
+  note(damage: LogDamage): void {
     this.damages.push(damage);
   }
 
@@ -117,7 +117,7 @@ export class LogLedger {
   }
 
   /** Adopts the state in a head. The caller applies its decided slot afterwards. */
-  #head(header: RecordHeader, head: Head): void {
+  #head(header: RecordHeader, head: HeadRecord): void {
     this.acceptedUpTo = Math.max(this.acceptedUpTo, head.acceptedUpTo);
     this.baseSlot = Math.max(this.baseSlot, head.baseSlot);
     this.keptFrom = Math.max(this.keptFrom, head.keptFrom);
@@ -133,7 +133,7 @@ export class LogLedger {
     this.#missing.ranges.push({ from, upTo });
   }
 
-  #explain(missing: Missing, header: RecordHeader, head: Head): void {
+  #explain(missing: Missing, header: RecordHeader, head: HeadRecord): void {
     const isMissing = (number: number) => missing.ranges.some(({ from, upTo }) => number >= from && number <= upTo);
     // An intact record between two gaps replaces what the first gap held, but not what the second held.
     const isAcceptedAfter = (slot: Slot, number: number) => (missing.acceptedSince.get(slot) ?? 0) > number;

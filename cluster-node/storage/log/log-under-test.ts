@@ -3,16 +3,16 @@
  * copy of what must not be forgotten.
  */
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import { digestOf } from '../../shared/basics/digest.ts';
-import type { Entry } from '../../shared/contract/cluster/peer.ts';
+import { crc32Of } from '../../shared/basics/digest.ts';
+import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
 import type { DurableRecord } from '../../paxos/interface.ts';
-import { type DiskCommand, MARK_FILE, segmentFile, segmentOf } from './commands.ts';
+import { type DiskCommand, SYNC_MARK_FILE, segmentFile, parseSegmentNumber } from './commands.ts';
 import { EntryIndex } from './entry-index.ts';
-import { decodeMark, newMark } from './mark.ts';
+import { decodeSyncMark, newSyncMark } from './mark.ts';
 import { LogPlanner } from './planner.ts';
 import { emptyPosition } from './position.ts';
 import { saltOf } from './record.ts';
-import { entryAt, type RecoveredLog, type RecoveryOptions, recoverLog } from './scan.ts';
+import { readLogEntry, type RecoveredLog, type RecoveryOptions, recoverLog } from './scan.ts';
 import type { SealedFiles } from './sealed.ts';
 
 export const SEGMENT_BYTES = 8 * 1024;
@@ -38,13 +38,13 @@ export class LogUnderTest {
   decidedUpTo: Slot = 0;
   baseSlot: Slot = 0;
   keptFrom: Slot = 1;
-  readonly accepted = new Map<Slot, Entry>();
+  readonly accepted = new Map<Slot, PaxosEntry>();
   sequence = 0;
   #unacknowledged: { readonly sequence: number; readonly record: DurableRecord }[] = [];
 
   constructor() {
     this.files.set(segmentFile(1), new Uint8Array(SEGMENT_BYTES));
-    this.files.set(MARK_FILE, newMark(SALT));
+    this.files.set(SYNC_MARK_FILE, newSyncMark(SALT));
     this.index = new EntryIndex();
     this.planner = this.#plan(emptyPosition(SALT));
   }
@@ -92,9 +92,11 @@ export class LogUnderTest {
   }
 
   onDisk(): [SealedFiles, RecoveryOptions] {
-    const mark = decodeMark(this.files.get(MARK_FILE) as Uint8Array, SALT);
+    const mark = decodeSyncMark(this.files.get(SYNC_MARK_FILE) as Uint8Array, SALT);
     if (mark === null) throw new Error('no mark');
-    const segments = [...this.files.keys()].map((file) => segmentOf(file.slice(4))).filter((found) => found !== null);
+    const segments = [...this.files.keys()]
+      .map((file) => parseSegmentNumber(file.slice(4)))
+      .filter((found) => found !== null);
     const read = (segment: number) => this.files.get(segmentFile(segment)) as Uint8Array;
     const readStart = (segment: number, bytes: number) => read(segment).slice(0, bytes);
     return [
@@ -115,17 +117,17 @@ export class LogUnderTest {
     this.#unacknowledged = [];
   }
 
-  entry(slot: Slot, index = this.index): Entry | null {
+  entry(slot: Slot, index = this.index): PaxosEntry | null {
     const place = index.find(slot);
     const file = place && this.files.get(segmentFile(place.segment));
-    return place && file ? entryAt(file, place.offset, SALT) : null;
+    return place && file ? readLogEntry(file, place.offset, SALT) : null;
   }
 
   /** The acknowledged slots that `recovered` has lost or changed, or reports as faulty under too low a ballot. */
   forgottenIn(recovered: RecoveredLog): Slot[] {
     const accepted = new Map(recovered.accepted.map((entry) => [entry.slot, entry]));
     const faulty = new Map(recovered.faulty.map(({ slot, ballot }) => [slot, ballot]));
-    const isKept = ({ slot, ballot, digest }: Entry) => {
+    const isKept = ({ slot, ballot, digest }: PaxosEntry) => {
       if (slot <= recovered.baseSlot) return true;
       const isDecided = slot <= recovered.decidedUpTo;
       const found = (isDecided ? this.entry(slot, recovered.index) : accepted.get(slot)) ?? null;
@@ -196,6 +198,6 @@ export class History {
     if (value === undefined || isNewValue)
       value = Uint8Array.from({ length: this.#random(120) }, () => this.#random(256));
     this.#values.set(slot, value);
-    log.append({ kind: 'accepted', entry: { slot, ballot: this.#ballot, value, digest: digestOf(value) } });
+    log.append({ kind: 'accepted', entry: { slot, ballot: this.#ballot, value, digest: crc32Of(value) } });
   }
 }

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
-import type { Entry } from '../../shared/contract/cluster/peer.ts';
-import { MARK_FILE, segmentFile, segmentOf } from './commands.ts';
+import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
+import { SYNC_MARK_FILE, segmentFile, parseSegmentNumber } from './commands.ts';
 import { History, LogUnderTest, randomFrom, SEGMENT_BYTES } from './log-under-test.ts';
 import type { RecoveredLog } from './scan.ts';
-import { checkSealed, recoverUnsealed } from './sealed.ts';
+import { checkSealedSegments, recoverUnsealed } from './sealed.ts';
 
 /** Nothing acknowledged is forgotten or wrong: it is there, or it is reported as faulty. */
 function expectNothingForgotten(log: LogUnderTest, recovered: RecoveredLog): void {
@@ -105,7 +105,7 @@ test('a start that skips sealed segments has every vote, and then finds the dama
     const placesAbove = (slot: number, { index }: RecoveredLog) =>
       JSON.stringify([...log.accepted.keys()].map((each) => each > slot && index.find(each)));
     expect(placesAbove(snapshotSlot, found.log), about).toBe(placesAbove(snapshotSlot, whole));
-    const steps = checkSealed(found.sealed, found.log.index);
+    const steps = checkSealedSegments(found.sealed, found.log.index);
     let step = steps.next();
     while (!step.done) step = steps.next(log.files.get(segmentFile(step.value ?? 0)) ?? null);
     expect(step.value, about).toEqual(whole.damages.filter(({ kind }) => kind !== 'shortSegment'));
@@ -117,7 +117,7 @@ test('a start that skips sealed segments has every vote, and then finds the dama
 
 /** Flips, zeroes or misdirects bytes in the used part of the log, or removes a whole segment. */
 function damage(log: LogUnderTest, random: (below: number) => number): void {
-  const files = [...log.files.keys()].filter((file) => file !== MARK_FILE);
+  const files = [...log.files.keys()].filter((file) => file !== SYNC_MARK_FILE);
   const name = files[random(files.length)] as string;
   const file = log.files.get(name) as Uint8Array;
   const used = file.findLastIndex((byte) => byte !== 0) + 1;
@@ -138,7 +138,7 @@ function damage(log: LogUnderTest, random: (below: number) => number): void {
       for (let byte = at; byte < Math.min(used, at + 64); byte++) file[byte] = random(256);
       return;
     default:
-      if (random(4) === 0 && segmentOf(name.slice(4)) !== 1) log.files.delete(name);
+      if (random(4) === 0 && parseSegmentNumber(name.slice(4)) !== 1) log.files.delete(name);
       else file[at] = (file[at] as number) ^ 0xff;
   }
 }
@@ -149,7 +149,7 @@ test('faulty slots that are written anew are whole after the next start', () => 
   const place = log.index.find(log.decidedUpTo) as { segment: number; offset: number };
   (log.files.get(segmentFile(place.segment)) as Uint8Array).fill(0xaa, place.offset + 8, place.offset + 40);
   const first = log.recover();
-  const { ballot } = log.accepted.get(log.decidedUpTo) as Entry;
+  const { ballot } = log.accepted.get(log.decidedUpTo) as PaxosEntry;
   expect(first).toMatchObject({ decidedUpTo: log.decidedUpTo - 1, faulty: [{ slot: log.decidedUpTo, ballot }] });
   expect(first.damages).toMatchObject([{ kind: 'bitRot', offset: place.offset }]);
   log.restart(first);
@@ -219,10 +219,10 @@ test('a log without its end, or with nothing that explains a loss, is amnesiac',
 test('the mark is written again if its file was replaced during the write', () => {
   const { log } = grow(1, 20);
   log.stop();
-  const older = { file: log.files.get(MARK_FILE)?.slice() as Uint8Array, upTo: log.planner.syncedUpTo };
+  const older = { file: log.files.get(SYNC_MARK_FILE)?.slice() as Uint8Array, upTo: log.planner.syncedUpTo };
   log.append({ kind: 'promised', ballot: 1 << 30 });
   log.stop();
-  log.files.set(MARK_FILE, older.file);
+  log.files.set(SYNC_MARK_FILE, older.file);
   log.planner.onMarkReplaced(older.upTo);
   log.stop();
   expect(log.recover().position.mark.upTo).toBe(log.planner.syncedUpTo);

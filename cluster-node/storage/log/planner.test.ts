@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { accepted, entry } from '../storage-under-test.ts';
-import { type DiskCommand, type LogLane, MARK_FILE, segmentFile } from './commands.ts';
+import { type DiskCommand, type LogLane, SYNC_MARK_FILE, segmentFile } from './commands.ts';
 import { EntryIndex } from './entry-index.ts';
 import { History, LogUnderTest, randomFrom, SEGMENT_BYTES } from './log-under-test.ts';
 import { LogPlanner } from './planner.ts';
@@ -79,7 +79,7 @@ test('vouching writes one head, and the two copies of the mark in turn', () => {
     log.planner.vouch();
     log.planner.vouch();
     const write = next(log, 'side');
-    expect(write).toMatchObject({ file: MARK_FILE, offset });
+    expect(write).toMatchObject({ file: SYNC_MARK_FILE, offset });
     log.complete(write);
     expect([log.planner.next('side'), log.planner.needsVouching]).toEqual([null, offset > 0]);
     log.run();

@@ -9,14 +9,14 @@
  */
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { DurableRecord } from '../../paxos/interface.ts';
-import { Batch, SEGMENT_START } from './batch.ts';
+import { WriteBatch, SEGMENT_START } from './batch.ts';
 import { BatchMemory } from './batch-memory.ts';
 import { checksum } from './checksum.ts';
-import { type DiskCommand, type LogLane, MARK_FILE, segmentFile } from './commands.ts';
+import { type DiskCommand, type LogLane, SYNC_MARK_FILE, segmentFile } from './commands.ts';
 import type { EntryIndex } from './entry-index.ts';
-import { headBytes, type Vote } from './head.ts';
+import { headRecordBytes, type Vote } from './head.ts';
 import { LogInvariants } from './invariants.ts';
-import { encodeMark, MARK_SLOT_BYTES, MARK_SLOTS, type Mark } from './mark.ts';
+import { encodeSyncMark, SYNC_MARK_SLOT_BYTES, SYNC_MARK_SLOTS, type SyncMark } from './mark.ts';
 import type { LogPlannerOptions, LogSegment } from './position.ts';
 import { RECORD_HEADER_BYTES, recordBytes } from './record.ts';
 
@@ -48,10 +48,10 @@ export class LogPlanner {
   #firstSegment: number;
   #votes: readonly Vote[];
   #headNumber: number;
-  #mark: Mark;
-  #filling: Batch | null = null;
-  readonly #closed: Batch[] = [];
-  #inFlight: Batch | null = null;
+  #mark: SyncMark;
+  #filling: WriteBatch | null = null;
+  readonly #closed: WriteBatch[] = [];
+  #inFlight: WriteBatch | null = null;
   #isFlushDue = false;
   #isHeadDue = false;
   #durableNumber: number;
@@ -61,7 +61,7 @@ export class LogPlanner {
   #creating = 0;
   readonly #side: DiskCommand[] = [];
   #sideInFlight: DiskCommand | null = null;
-  #pendingMark: Mark | null = null;
+  #pendingMark: SyncMark | null = null;
   readonly #memory: BatchMemory;
   #unsyncedBytes = 0;
   #unsyncedRecords = 0;
@@ -174,11 +174,11 @@ export class LogPlanner {
     if (this.#votes.length > 0 && this.#filling === null && this.#closed.length === 0 && this.#inFlight === null)
       this.#isHeadDue = true;
     if (this.#pendingMark !== null || this.#durableNumber <= this.#mark.upTo) return;
-    const slot = (this.#mark.slot + 1) % MARK_SLOTS;
+    const slot = (this.#mark.slot + 1) % SYNC_MARK_SLOTS;
     this.#pendingMark = { upTo: this.#durableNumber, slot };
     this.#invariants.onMark(this.#pendingMark.upTo);
-    const bytes = encodeMark(this.#durableNumber, this.#salt);
-    this.#side.push({ kind: 'write', lane: 'side', file: MARK_FILE, offset: slot * MARK_SLOT_BYTES, bytes });
+    const bytes = encodeSyncMark(this.#durableNumber, this.#salt);
+    this.#side.push({ kind: 'write', lane: 'side', file: SYNC_MARK_FILE, offset: slot * SYNC_MARK_SLOT_BYTES, bytes });
   }
 
   /** A new file that says `upTo` has replaced the mark. Later numbers may have gone to the old one, so they are due again. */
@@ -284,13 +284,13 @@ export class LogPlanner {
     this.#took(batch, sequence);
   }
 
-  #took(batch: Batch, sequence: number): void {
+  #took(batch: WriteBatch, sequence: number): void {
     batch.lastSequence = sequence;
     batch.recordCount += 1;
     this.#unsyncedRecords += 1;
   }
 
-  #batchFor(size: number): Batch {
+  #batchFor(size: number): WriteBatch {
     const filling = this.#filling;
     if (filling?.fits(size, this.#options.segmentBytes)) return filling;
     if (filling !== null) this.#close();
@@ -301,16 +301,16 @@ export class LogPlanner {
    * Begins a batch with its head. Moves to the next segment if the head and a record of `size` bytes do not fit in this
    * one.
    */
-  #begin(size: number): Batch {
+  #begin(size: number): WriteBatch {
     const { segmentBytes, batchBytes, position } = this.#options;
-    const headSize = recordBytes(headBytes(this.#votes.length));
+    const headSize = recordBytes(headRecordBytes(this.#votes.length));
     const needed = headSize + size + RECORD_HEADER_BYTES;
     if (this.#offset + needed > segmentBytes) {
       if (SEGMENT_START + needed > segmentBytes) throw new RangeError(`a record of ${size} bytes fits no segment`);
       this.#nextSegment();
     }
     const memory = this.#memory.take(Math.max(batchBytes, needed + SEGMENT_START));
-    const batch = new Batch({
+    const batch = new WriteBatch({
       memory,
       segment: this.#segment,
       offset: this.#offset,
@@ -330,7 +330,7 @@ export class LogPlanner {
     this.#segments.push({ segment: this.#segment, acceptedUpTo: 0 });
   }
 
-  #putHead(batch: Batch): void {
+  #putHead(batch: WriteBatch): void {
     const head = {
       baseSlot: this.#baseSlot,
       keptFrom: this.#keptFrom,
@@ -352,7 +352,7 @@ export class LogPlanner {
   }
 
   #close(): void {
-    const batch = this.#filling as Batch;
+    const batch = this.#filling as WriteBatch;
     batch.close();
     this.#filling = null;
     this.#isFlushDue = false;
@@ -365,7 +365,7 @@ export class LogPlanner {
 
   #landed(): void {
     this.#invariants.onWritten();
-    const batch = this.#inFlight as Batch;
+    const batch = this.#inFlight as WriteBatch;
     this.#inFlight = null;
     for (const vote of batch.votes) if (vote.slot > 0) this.#index.accepted(vote.slot, vote.ballot, vote);
     if (batch.decidedUpTo > 0) this.#index.decided(batch.decidedUpTo);

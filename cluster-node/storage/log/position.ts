@@ -3,7 +3,7 @@ import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { SEGMENT_START } from './batch.ts';
 import type { EntryIndex } from './entry-index.ts';
 import type { Vote } from './head.ts';
-import type { Mark } from './mark.ts';
+import type { SyncMark } from './mark.ts';
 
 export interface LogSizes {
   readonly segmentBytes: number;
@@ -21,7 +21,7 @@ export interface LogPosition {
   readonly salt: number;
   /** Counts the starts of this node, from 1. */
   readonly life: number;
-  readonly mark: Mark;
+  readonly mark: SyncMark;
   /** Where and with which number the next batch begins. */
   readonly segment: number;
   readonly offset: number;

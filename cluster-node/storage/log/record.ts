@@ -42,12 +42,12 @@ export interface RecordHeader {
 }
 
 /** Bytes of memory with a view for integers. The memory may be shared with another thread. */
-export interface Frame {
+export interface ByteView {
   readonly bytes: Uint8Array;
   readonly view: DataView;
 }
 
-export function frameOf(bytes: Uint8Array): Frame {
+export function byteViewOf(bytes: Uint8Array): ByteView {
   return { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength) };
 }
 
@@ -65,20 +65,20 @@ export function recordBytes(payloadBytes: number): number {
   return RECORD_HEADER_BYTES + Math.ceil(payloadBytes / 8) * 8;
 }
 
-export function putSafeInteger({ view }: Frame, at: number, value: number): void {
+export function putSafeInteger({ view }: ByteView, at: number, value: number): void {
   if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} is not a safe unsigned integer`);
   view.setUint32(at, value >>> 0, true);
   view.setUint32(at + 4, Math.floor(value / HALF), true);
 }
 
 /** NaN for a number above 2^53 - 1. */
-export function safeIntegerAt({ view }: Frame, at: number): number {
+export function safeIntegerAt({ view }: ByteView, at: number): number {
   const high = view.getUint32(at + 4, true);
   return high >= 0x20_0000 ? Number.NaN : high * HALF + view.getUint32(at, true);
 }
 
 /** Writes a header at `at`; the padded payload must already follow it. */
-export function putHeader(frame: Frame, at: number, { header, salt }: { header: RecordHeader; salt: number }): void {
+export function putHeader(frame: ByteView, at: number, { header, salt }: { header: RecordHeader; salt: number }): void {
   const { view } = frame;
   view.setUint32(at, MAGIC, true);
   view.setUint32(at + 4, header.payloadBytes, true);
@@ -95,7 +95,7 @@ export function putHeader(frame: Frame, at: number, { header, salt }: { header: 
 }
 
 /** The header at `at`, wherever it may belong; null when there is no intact one. */
-export function headerAt(frame: Frame, at: number, salt: number): RecordHeader | null {
+export function readRecordHeader(frame: ByteView, at: number, salt: number): RecordHeader | null {
   const { bytes, view } = frame;
   if (at + RECORD_HEADER_BYTES > bytes.length || view.getUint32(at, true) !== MAGIC) return null;
   if (checksum(bytes, { start: at, end: at + CRC_AT, seed: salt }) !== view.getUint32(at + CRC_AT, true)) return null;
@@ -116,7 +116,7 @@ export function headerAt(frame: Frame, at: number, salt: number): RecordHeader |
 }
 
 /** Whether the payload after the header at `at` is intact. */
-export function isPayloadIntact({ bytes }: Frame, at: number, header: RecordHeader): boolean {
+export function isPayloadIntact({ bytes }: ByteView, at: number, header: RecordHeader): boolean {
   const start = at + RECORD_HEADER_BYTES;
   const end = start + header.payloadBytes;
   return end <= bytes.length && checksum(bytes, { start, end, seed: 0 }) === header.digest;

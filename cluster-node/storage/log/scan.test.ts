@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import type { DurableRecord } from '../../paxos/interface.ts';
 import { accepted, entry } from '../storage-under-test.ts';
-import { Batch } from './batch.ts';
+import { WriteBatch } from './batch.ts';
 import { segmentFile } from './commands.ts';
 import { damageAlarms } from './damage.ts';
 import { LogUnderTest, SEGMENT_BYTES } from './log-under-test.ts';
 import { RECORD_HEADER_BYTES, type RecordHeader, recordBytes } from './record.ts';
-import { entryAt, recoverLog } from './scan.ts';
-import { lastHead, scanInSteps, scanSegment } from './segment-scan.ts';
+import { readLogEntry, recoverLog } from './scan.ts';
+import { lastHeadRecord, scanInSteps, scanSegment } from './segment-scan.ts';
 
 const promised = (ballot: number): DurableRecord => ({ kind: 'promised', ballot });
 const decided = (upTo: number): DurableRecord => ({ kind: 'decided', upTo });
@@ -275,10 +275,10 @@ test('only an intact record of the right kind and in its place is read as a head
   const { file, flip, salt, bytesOf } = written(STORY);
   file(1).set(bytesOf(5), 4000);
   flip(-18, -4);
-  expect(lastHead(file(1), { segment: 1, salt })?.coversFrom).toBe(8);
-  expect(lastHead(file(1).subarray(0, 200), { segment: 1, salt })?.coversFrom).toBe(1);
-  expect(lastHead(file(1), { segment: 2, salt })).toBeNull();
-  expect([2, 3, 4].map((number) => entryAt(bytesOf(number), 0, salt))).toEqual([null, entry(1, 10, 'a'), null]);
+  expect(lastHeadRecord(file(1), { segment: 1, salt })?.coversFrom).toBe(8);
+  expect(lastHeadRecord(file(1).subarray(0, 200), { segment: 1, salt })?.coversFrom).toBe(1);
+  expect(lastHeadRecord(file(1), { segment: 2, salt })).toBeNull();
+  expect([2, 3, 4].map((number) => readLogEntry(bytesOf(number), 0, salt))).toEqual([null, entry(1, 10, 'a'), null]);
 });
 
 test('a value that changes while the log is being read stops the start', () => {
@@ -305,7 +305,7 @@ test('a record whose number was already used is a leftover', () => {
 
 test('a scan pauses once per 128 KiB', () => {
   const memory = new Uint8Array(300_000);
-  const batch = new Batch({ memory, segment: 1, offset: 8, firstNumber: 1, life: 1, salt: 0 });
+  const batch = new WriteBatch({ memory, segment: 1, offset: 8, firstNumber: 1, life: 1, salt: 0 });
   while (batch.fits(64, Infinity)) batch.add('promised', { slot: 0, ballot: 1, payloadBytes: 0, digest: 0 });
   expect([
     ...scanInSteps(memory, { segment: 1, salt: 0, minNumber: 1, minLife: 1, onFound: () => undefined }),

@@ -12,16 +12,16 @@
  * not do that; a crash and a lying disk within that moment can.
  */
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { Entry, FaultySlot } from '../../shared/contract/cluster/peer.ts';
+import type { PaxosEntry, FaultySlot } from '../../shared/contract/cluster/peer.ts';
 import { SEGMENT_START } from './batch.ts';
 import { segmentFile } from './commands.ts';
-import type { Damage } from './damage.ts';
+import type { LogDamage } from './damage.ts';
 import type { EntryIndex } from './entry-index.ts';
 import { LogLedger } from './ledger.ts';
-import type { Mark } from './mark.ts';
+import type { SyncMark } from './mark.ts';
 import type { LogPosition, LogSegment } from './position.ts';
-import { frameOf, headerAt, isPayloadIntact, RECORD_HEADER_BYTES } from './record.ts';
-import { type Found, type Gap, lastHead, scanInSteps } from './segment-scan.ts';
+import { byteViewOf, readRecordHeader, isPayloadIntact, RECORD_HEADER_BYTES } from './record.ts';
+import { type ScanItem, type SegmentGap, lastHeadRecord, scanInSteps } from './segment-scan.ts';
 
 export interface LogFiles {
   /** Segments whose file is there, in any order. */
@@ -32,7 +32,7 @@ export interface LogFiles {
 
 export interface RecoveryOptions {
   readonly salt: number;
-  readonly mark: Mark;
+  readonly mark: SyncMark;
   readonly segmentBytes: number;
   /** Entries up to this slot may be in segments that are not read (sealed.ts). */
   readonly sealedUpTo?: Slot;
@@ -44,22 +44,22 @@ export interface RecoveredLog {
   /** Like `decidedUpTo`, but not lowered by faulty slots. Every value of `index` up to it is the chosen one. */
   readonly knownDecidedUpTo: Slot;
   /** The highest accepted entry of every slot above `decidedUpTo` that is on disk, ascending. */
-  readonly accepted: readonly Entry[];
+  readonly accepted: readonly PaxosEntry[];
   readonly faulty: readonly FaultySlot[];
   /** Everything up to it is in a snapshot. */
   readonly baseSlot: Slot;
-  readonly damages: readonly Damage[];
+  readonly damages: readonly LogDamage[];
   /** Why this node must not vote from this log; null if it may. If it is set, the other fields may lack votes. */
   readonly amnesia: string | null;
   /** Size of the torn tail that was dropped. */
   readonly droppedBytes: number;
   readonly index: EntryIndex;
   readonly position: LogPosition;
-  readonly settle: Settle;
+  readonly settle: LogRepair;
 }
 
 /** What must be durable before the log is used: zeros over a torn tail, and the records before it. */
-export interface Settle {
+export interface LogRepair {
   readonly file: string;
   readonly offset: number;
   readonly zeroBytes: number;
@@ -71,11 +71,11 @@ export interface Settle {
 
 export function recoverLog(files: LogFiles, options: RecoveryOptions): RecoveredLog {
   const segments = withoutStrays([...files.segments].sort((left, right) => left - right));
-  return recoverFrom(firstSegmentOf(segments, files, options.salt), { ...files, segments }, options);
+  return recoverFromSegment(firstSegmentOf(segments, files, options.salt), { ...files, segments }, options);
 }
 
 /** Reads the segments in the given order. None from `firstSegment` on may be missing. */
-export function recoverFrom(firstSegment: number, files: LogFiles, options: RecoveryOptions): RecoveredLog {
+export function recoverFromSegment(firstSegment: number, files: LogFiles, options: RecoveryOptions): RecoveredLog {
   const scan = new LogScan(options, firstSegment);
   for (const segment of files.segments) Array.from(scan.add(segment, files.read(segment)));
   return scan.finish((segment) => files.read(segment));
@@ -99,7 +99,7 @@ function firstSegmentOf(segments: readonly number[], files: LogFiles, salt: numb
   // Nothing can have been removed while the first segment is there.
   if (segments[0] === 1) return 1;
   for (const segment of segments.toReversed()) {
-    const first = lastHead(files.read(segment), { segment, salt })?.firstSegment ?? 1;
+    const first = lastHeadRecord(files.read(segment), { segment, salt })?.firstSegment ?? 1;
     if (first > 1) return first;
   }
   return 1;
@@ -109,7 +109,7 @@ export class LogScan {
   readonly #options: RecoveryOptions;
   readonly #ledger: LogLedger;
   /** Everything found from the first item on that is not yet known to have been synced. */
-  #pending: { readonly found: Found; readonly number: number }[] = [];
+  #pending: { readonly found: ScanItem; readonly number: number }[] = [];
   #nextNumber = 1;
   #life = 1;
   #syncedUpTo: number;
@@ -163,7 +163,7 @@ export class LogScan {
     const ledger = this.#ledger;
     const { firstSegment } = ledger;
     const dropped = this.#droppedBytes();
-    if (torn.length > 0) ledger.note(this.#damageOf(torn[0] as { found: Found; number: number }, true));
+    if (torn.length > 0) ledger.note(this.#damageOf(torn[0] as { found: ScanItem; number: number }, true));
     for (const [segment, { sizeBytes, usedEnd }] of this.#present)
       if (sizeBytes < this.#options.segmentBytes && usedEnd > SEGMENT_START && segment <= this.#end.segment)
         ledger.note({
@@ -210,7 +210,7 @@ export class LogScan {
     }
   }
 
-  #take(found: Found): void {
+  #take(found: ScanItem): void {
     const pending = this.#pending;
     const number = this.#nextNumber;
     this.#isAfterGap = found.kind === 'gap';
@@ -248,7 +248,7 @@ export class LogScan {
     if (count > 0) this.#pending.splice(0, count);
   }
 
-  #apply(item: { readonly found: Found; readonly number: number }): void {
+  #apply(item: { readonly found: ScanItem; readonly number: number }): void {
     const { found } = item;
     if (found.kind === 'gap' || !found.isWhole) this.#ledger.note(this.#damageOf(item, false));
     if (found.kind === 'gap') return;
@@ -256,7 +256,7 @@ export class LogScan {
     this.#end = { segment: found.header.segment, offset: found.endOffset };
   }
 
-  #damageOf({ found, number }: { readonly found: Found; readonly number: number }, isTorn: boolean): Damage {
+  #damageOf({ found, number }: { readonly found: ScanItem; readonly number: number }, isTorn: boolean): LogDamage {
     if (found.kind === 'record') {
       const { segment, offset, kind, slot } = found.header;
       const what = kind === 'accepted' ? `the value of slot ${slot} is damaged` : `a ${kind} record is damaged`;
@@ -323,7 +323,7 @@ export class LogScan {
     };
   }
 
-  #settle(firstSegment: number): Settle {
+  #settle(firstSegment: number): LogRepair {
     const segment = this.#end.segment || Math.min(...this.#present.keys());
     const { usedEnd } = this.#present.get(segment) ?? { usedEnd: SEGMENT_START };
     const remove: string[] = [];
@@ -343,7 +343,7 @@ export class LogScan {
   }
 }
 
-function gapText(gap: Gap, isTorn: boolean): string {
+function gapText(gap: SegmentGap, isTorn: boolean): string {
   const bytes = gap.endOffset - gap.offset;
   if (isTorn) return `${bytes} bytes partially written before a crash, and dropped`;
   if (gap.damage === 'missingSegment') return 'the file is missing';
@@ -353,9 +353,9 @@ function gapText(gap: Gap, isTorn: boolean): string {
 }
 
 /** The entry whose record is at `offset`; null if it fails its check. The value is a copy. */
-export function entryAt(bytes: Uint8Array, offset: number, salt: number): Entry | null {
-  const frame = frameOf(bytes);
-  const header = headerAt(frame, offset, salt);
+export function readLogEntry(bytes: Uint8Array, offset: number, salt: number): PaxosEntry | null {
+  const frame = byteViewOf(bytes);
+  const header = readRecordHeader(frame, offset, salt);
   if (header?.kind !== 'accepted' || !isPayloadIntact(frame, offset, header)) return null;
   const start = offset + RECORD_HEADER_BYTES;
   const { slot, ballot, digest, payloadBytes } = header;
@@ -366,13 +366,13 @@ function readEntries(
   wanted: readonly { readonly slot: Slot; readonly segment: number; readonly offset: number }[],
   read: (segment: number) => Uint8Array,
   salt: number,
-): Entry[] {
-  const entries: Entry[] = [];
+): PaxosEntry[] {
+  const entries: PaxosEntry[] = [];
   const bySegment = Map.groupBy(wanted, ({ segment }) => segment);
   for (const [segment, places] of bySegment) {
     const bytes = read(segment);
     for (const { slot, offset } of places) {
-      const entry = entryAt(bytes, offset, salt);
+      const entry = readLogEntry(bytes, offset, salt);
       if (entry?.slot !== slot) throw new Error(`slot ${slot} changed on disk while the log was being read`);
       entries.push(entry);
     }

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { accepted } from '../storage-under-test.ts';
-import { MARK_FILE, segmentFile } from './commands.ts';
+import { SYNC_MARK_FILE, segmentFile } from './commands.ts';
 import { LogUnderTest } from './log-under-test.ts';
-import { newMark } from './mark.ts';
+import { newSyncMark } from './mark.ts';
 import { recoverUnsealed } from './sealed.ts';
 
 /** Segment N holds slot N. Slots 1 to 3 of 5 are decided. */
@@ -33,7 +33,7 @@ test.for<[string, number, (log: LogUnderTest) => unknown]>([
   [
     'a mark that ends with the head of segment 2',
     2,
-    (log) => log.files.set(MARK_FILE, newMark(log.onDisk()[1].salt, 3)),
+    (log) => log.files.set(SYNC_MARK_FILE, newSyncMark(log.onDisk()[1].salt, 3)),
   ],
   ['a missing first segment', 1, (log) => log.files.delete(segmentFile(1))],
   ['a missing second segment', 1, (log) => log.files.delete(segmentFile(2))],

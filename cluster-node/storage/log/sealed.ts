@@ -7,9 +7,9 @@
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import { SEGMENT_START } from './batch.ts';
 import type { EntryIndex } from './entry-index.ts';
-import { headAt } from './head.ts';
-import { frameOf, headerAt, isPayloadIntact, RECORD_HEADER_BYTES } from './record.ts';
-import { type LogFiles, LogScan, type RecoveredLog, type RecoveryOptions, recoverFrom } from './scan.ts';
+import { readHeadRecord } from './head.ts';
+import { byteViewOf, readRecordHeader, isPayloadIntact, RECORD_HEADER_BYTES } from './record.ts';
+import { type LogFiles, LogScan, type RecoveredLog, type RecoveryOptions, recoverFromSegment } from './scan.ts';
 
 export interface SealedFiles extends LogFiles {
   /** A copy of the first bytes of a segment. */
@@ -25,7 +25,7 @@ interface Seal {
   readonly bytes: Uint8Array;
 }
 
-export interface Sealed {
+export interface SealedSegments {
   /** The segments from this one up to the seal's were skipped. */
   readonly firstSegment: number;
   readonly seal: Seal;
@@ -37,7 +37,7 @@ export function recoverUnsealed(
   files: SealedFiles,
   options: RecoveryOptions,
   snapshotSlot: Slot,
-): { readonly log: RecoveredLog; readonly sealed: Sealed } | null {
+): { readonly log: RecoveredLog; readonly sealed: SealedSegments } | null {
   const segments = files.segments.toSorted((left, right) => left - right);
   const [firstSegment = 1] = segments;
   if (snapshotSlot === 0 || segments.some((segment, at) => segment !== firstSegment + at)) return null;
@@ -49,7 +49,7 @@ export function recoverUnsealed(
   }
   const seal = seals.at(-1);
   if (seal === undefined) return null;
-  const log = recoverFrom(
+  const log = recoverFromSegment(
     seal.segment,
     { ...files, segments: segments.slice(seals.length) },
     {
@@ -66,11 +66,16 @@ export function recoverUnsealed(
 
 function sealOf(files: SealedFiles, segment: number, salt: number): Seal | null {
   const payloadAt = SEGMENT_START + RECORD_HEADER_BYTES;
-  const header = headerAt(frameOf(files.readStart(segment, payloadAt)), SEGMENT_START, salt);
+  const header = readRecordHeader(byteViewOf(files.readStart(segment, payloadAt)), SEGMENT_START, salt);
   if (header?.kind !== 'head' || header.segment !== segment || header.offset !== SEGMENT_START) return null;
-  const frame = frameOf(files.readStart(segment, payloadAt + header.payloadBytes));
+  const frame = byteViewOf(files.readStart(segment, payloadAt + header.payloadBytes));
   if (!isPayloadIntact(frame, SEGMENT_START, header)) return null;
-  return { segment, number: header.number, acceptedUpTo: headAt(frame, payloadAt).acceptedUpTo, bytes: frame.bytes };
+  return {
+    segment,
+    number: header.number,
+    acceptedUpTo: readHeadRecord(frame, payloadAt).acceptedUpTo,
+    bytes: frame.bytes,
+  };
 }
 
 const SLOTS_PER_STEP = 8192;
@@ -79,8 +84,8 @@ const SLOTS_PER_STEP = 8192;
  * Checks the skipped segments in short steps, adds their intact entries to `index`, and returns the damage. When it
  * yields a segment's number, it must be given the bytes, or null if the file is gone.
  */
-export function* checkSealed(
-  { firstSegment, seal, options }: Sealed,
+export function* checkSealedSegments(
+  { firstSegment, seal, options }: SealedSegments,
   index: EntryIndex,
 ): Generator<number | null, RecoveredLog['damages'], Uint8Array | null> {
   const scan = new LogScan(options, firstSegment);

@@ -3,11 +3,11 @@
  * in its proper place. It draws no conclusions, because those depend on later segments (scan.ts).
  */
 import type { DamageKind } from './damage.ts';
-import { type Head, headAt } from './head.ts';
+import { type HeadRecord, readHeadRecord } from './head.ts';
 import {
-  type Frame,
-  frameOf,
-  headerAt,
+  type ByteView,
+  byteViewOf,
+  readRecordHeader,
   isPayloadIntact,
   RECORD_HEADER_BYTES,
   RECORD_MAGIC,
@@ -26,11 +26,11 @@ export interface FoundRecord {
   /** False if the header is intact but the payload fails its check. */
   readonly isWhole: boolean;
   /** The head, when this record is an undamaged one. */
-  readonly head: Head | null;
+  readonly head: HeadRecord | null;
   readonly endOffset: number;
 }
 
-export interface Gap {
+export interface SegmentGap {
   readonly kind: 'gap';
   readonly segment: number;
   readonly offset: number;
@@ -40,7 +40,7 @@ export interface Gap {
   readonly syncedUpTo: number;
 }
 
-export type Found = FoundRecord | Gap;
+export type ScanItem = FoundRecord | SegmentGap;
 
 export interface SegmentScanOptions {
   readonly segment: number;
@@ -48,7 +48,7 @@ export interface SegmentScanOptions {
   /** Lowest record number and `life` that are valid here. Records below them are leftovers. */
   readonly minNumber: number;
   readonly minLife: number;
-  readonly onFound: (found: Found) => void;
+  readonly onFound: (found: ScanItem) => void;
 }
 
 /** Reports everything found, in file order. Returns the offset after the last non-zero byte. */
@@ -63,17 +63,17 @@ export function scanSegment(bytes: Uint8Array, options: SegmentScanOptions): num
 /** Like `scanSegment`, for a caller that has other work between the steps. */
 export function* scanInSteps(bytes: Uint8Array, options: SegmentScanOptions): Generator<void, number, void> {
   const { segment, salt, onFound } = options;
-  const frame = frameOf(bytes);
+  const frame = byteViewOf(bytes);
   let { minNumber, minLife } = options;
   let usedEnd = SEGMENT_START;
   const recordAt = (at: number): FoundRecord | null => {
-    const header = headerAt(frame, at, salt);
+    const header = readRecordHeader(frame, at, salt);
     if (header === null || header.segment !== segment || header.offset !== at) return null;
     if (!(header.number >= minNumber) || header.life < minLife) return null;
     const endOffset = at + recordBytes(header.payloadBytes);
     if (endOffset > bytes.length) return null;
     const isWhole = isPayloadIntact(frame, at, header);
-    const head = isWhole && header.kind === 'head' ? headAt(frame, at + RECORD_HEADER_BYTES) : null;
+    const head = isWhole && header.kind === 'head' ? readHeadRecord(frame, at + RECORD_HEADER_BYTES) : null;
     return { kind: 'record', header, isWhole, head, endOffset };
   };
   for (let at = SEGMENT_START, stepEnd = STEP_BYTES; ; ) {
@@ -90,7 +90,7 @@ export function* scanInSteps(bytes: Uint8Array, options: SegmentScanOptions): Ge
       continue;
     }
     const next = nextRecord(bytes, at + 8, recordAt);
-    const gapEnd = next ?? endOfUse(bytes, at);
+    const gapEnd = next ?? endOfUsedBytes(bytes, at);
     if (gapEnd > at) onFound(gapBetween(frame, { segment, offset: at, endOffset: gapEnd, salt }));
     usedEnd = Math.max(usedEnd, gapEnd);
     if (next === null) return usedEnd;
@@ -99,12 +99,15 @@ export function* scanInSteps(bytes: Uint8Array, options: SegmentScanOptions): Ge
 }
 
 /** The last intact head that is in its place, searched from the end; null if there is none. */
-export function lastHead(bytes: Uint8Array, { segment, salt }: { segment: number; salt: number }): Head | null {
-  const frame = frameOf(bytes);
-  for (let at = Math.floor(endOfUse(bytes, 0) / 8) * 8; at >= SEGMENT_START; at -= 8) {
-    const header = headerAt(frame, at, salt);
+export function lastHeadRecord(
+  bytes: Uint8Array,
+  { segment, salt }: { segment: number; salt: number },
+): HeadRecord | null {
+  const frame = byteViewOf(bytes);
+  for (let at = Math.floor(endOfUsedBytes(bytes, 0) / 8) * 8; at >= SEGMENT_START; at -= 8) {
+    const header = readRecordHeader(frame, at, salt);
     if (header?.kind !== 'head' || header.segment !== segment || header.offset !== at) continue;
-    if (isPayloadIntact(frame, at, header)) return headAt(frame, at + RECORD_HEADER_BYTES);
+    if (isPayloadIntact(frame, at, header)) return readHeadRecord(frame, at + RECORD_HEADER_BYTES);
   }
   return null;
 }
@@ -117,13 +120,14 @@ function nextRecord(bytes: Uint8Array, from: number, recordAt: (at: number) => F
 }
 
 function gapBetween(
-  frame: Frame,
+  frame: ByteView,
   { segment, offset, endOffset, salt }: { segment: number; offset: number; endOffset: number; salt: number },
-): Gap {
-  let damage: DamageKind = endOfUse(frame.bytes.subarray(0, endOffset), offset) === offset ? 'lostWrite' : 'bitRot';
+): SegmentGap {
+  let damage: DamageKind =
+    endOfUsedBytes(frame.bytes.subarray(0, endOffset), offset) === offset ? 'lostWrite' : 'bitRot';
   let syncedUpTo = 0;
   for (let at = offset; at + RECORD_HEADER_BYTES <= endOffset; at += 8) {
-    const header = headerAt(frame, at, salt);
+    const header = readRecordHeader(frame, at, salt);
     if (header === null) continue;
     if (header.segment !== segment || header.offset !== at) damage = 'misdirectedWrite';
     syncedUpTo = Math.max(syncedUpTo, header.syncedUpTo);
@@ -132,7 +136,7 @@ function gapBetween(
 }
 
 /** The offset after the last byte that is not zero; `from` when there is none after it. */
-export function endOfUse(bytes: Uint8Array, from: number): number {
+export function endOfUsedBytes(bytes: Uint8Array, from: number): number {
   let end = bytes.length;
   while (end - ZEROS.length >= from && ZEROS.equals(bytes.subarray(end - ZEROS.length, end))) end -= ZEROS.length;
   while (end > from && bytes[end - 1] === 0) end -= 1;

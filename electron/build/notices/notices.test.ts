@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { nodeTarget } from '../../engine/state/computer/system.ts';
 import { NODE_LICENCE } from './notices.ts';
-import { manifestOf, packageNotices, readText } from './packages.ts';
+import { manifestOf, packageNotices, readLicenceText } from './packages.ts';
 
 const manifest = (name: string, more: object = { license: 'MIT' }) => JSON.stringify({ name, version: '1', ...more });
 
@@ -60,5 +60,5 @@ it.each([
 
 it.runIf(nodeTarget.startsWith('linux'))("has the licence of the hosts' runtime as it is published", () => {
   const runtime = dirname(manifestOf(`node-${nodeTarget}`, import.meta.dirname));
-  expect(readText(NODE_LICENCE)).toBe(readText(join(runtime, 'LICENSE')));
+  expect(readLicenceText(NODE_LICENCE)).toBe(readLicenceText(join(runtime, 'LICENSE')));
 });

@@ -2,18 +2,23 @@
 import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { HOST_RUNTIME_VERSION } from '../../engine/state/computer/host-runtime.ts';
-import type { Notice, Notices } from '../../shared/notices.ts';
-import { copyrightComments, manifestOf, packageNotices, readText } from './packages.ts';
+import type { LicenceNotice, LicenceNotices } from '../../shared/notices.ts';
+import { copyrightComments, manifestOf, packageNotices, readLicenceText } from './packages.ts';
 
 /** A copy of the runtime's LICENSE, because npm installs the runtime only on Linux. */
 export const NODE_LICENCE = join(import.meta.dirname, `node-${HOST_RUNTIME_VERSION}.txt`);
 
-export function collectNotices(bundled: readonly string[], root: string, version: string): Notices {
+export function collectNotices(bundled: readonly string[], root: string, version: string): LicenceNotices {
   return {
-    own: { name: 'Synod', version, licence: 'Apache-2.0', text: readText(join(root, 'LICENSE')) },
+    own: { name: 'Synod', version, licence: 'Apache-2.0', text: readLicenceText(join(root, 'LICENSE')) },
     others: [
       electronNotice(root),
-      { name: 'Node.js', version: HOST_RUNTIME_VERSION, licence: 'MIT and others', text: readText(NODE_LICENCE) },
+      {
+        name: 'Node.js',
+        version: HOST_RUNTIME_VERSION,
+        licence: 'MIT and others',
+        text: readLicenceText(NODE_LICENCE),
+      },
       protocolNotice(root),
       ...packageNotices(bundled, root),
     ],
@@ -21,19 +26,19 @@ export function collectNotices(bundled: readonly string[], root: string, version
 }
 
 /** Without a version: a package can be built with another Electron than npm's. */
-function electronNotice(root: string): Notice {
+function electronNotice(root: string): LicenceNotice {
   const text = [
     'Only the desktop packages contain Electron. The licences of Chromium and of its',
     'parts are in LICENSES.chromium.html beside the program; on a Mac, in',
     'Synod.app/Contents/Resources.',
     '',
-    readText(join(dirname(manifestOf('electron', root)), 'LICENSE')),
+    readLicenceText(join(dirname(manifestOf('electron', root)), 'LICENSE')),
   ].join('\n');
   return { name: 'Electron and Chromium', licence: 'MIT and others', text };
 }
 
 /** The code that is generated from these files has lost their comments. */
-function protocolNotice(root: string): Notice {
+function protocolNotice(root: string): LicenceNotice {
   const files = globSync('cluster-node/shared/contract/etcd/proto/*.proto', { cwd: root }).map((file) =>
     join(root, file),
   );
@@ -41,7 +46,7 @@ function protocolNotice(root: string): Notice {
   return { name: 'Protocol files of etcd and gRPC', licence: 'Apache-2.0', text };
 }
 
-export function formatNotices({ own, others }: Notices): string {
+export function formatNotices({ own, others }: LicenceNotices): string {
   const rule = '='.repeat(80);
   const sections = [own, ...others].map(({ name, version, licence, text }) =>
     [rule, version === undefined ? name : `${name} ${version}`, `Licence: ${licence}`, rule, '', text].join('\n'),

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
-import type { Notice } from '../../shared/notices.ts';
+import type { LicenceNotice } from '../../shared/notices.ts';
 
 /** Passing on their text and copyright lines is all that these ask of Synod. */
 const KNOWN_LICENCES = new Set([
@@ -38,7 +38,7 @@ const manifestSchema = z.object({
 type Package = z.infer<typeof manifestSchema> & { readonly folder: string };
 
 /** One notice for each package and version. Throws if a licence is unknown. Files of `root`'s own package need none. */
-export function packageNotices(bundled: readonly string[], root: string): Notice[] {
+export function packageNotices(bundled: readonly string[], root: string): LicenceNotice[] {
   const packages = new Map<string, { owner: Package; files: string[] }>();
   const owners = new Map<string, Package>();
   // Grows while it is read.
@@ -56,7 +56,7 @@ export function packageNotices(bundled: readonly string[], root: string): Notice
   return [...packages].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, { owner, files }]) => noticeOf(owner, files));
 }
 
-function noticeOf({ name, version, license, licenses, folder }: Package, files: readonly string[]): Notice {
+function noticeOf({ name, version, license, licenses, folder }: Package, files: readonly string[]): LicenceNotice {
   const refuse = (problem: string, remedy: string) =>
     new Error(`${name} ${version} is bundled, but ${problem}. Read its terms in ${folder}. Then ${remedy}.`);
   const orListIt = (list: string) => `stop using it, or extend ${list} in electron/build/notices/packages.ts`;
@@ -71,7 +71,7 @@ function noticeOf({ name, version, license, licenses, folder }: Package, files: 
 
   // Code that a package has taken from others has its licence in a folder on the way to it, or in a comment.
   const folders = [...new Set(files.flatMap(ancestors))].filter((path) => path.startsWith(folder)).sort();
-  const texts = folders.flatMap((path) => legalFilesIn(path).map((file) => readText(join(path, file))));
+  const texts = folders.flatMap((path) => legalFilesIn(path).map((file) => readLicenceText(join(path, file))));
   // Only a helper of Vite is bundled, and none of the many packages that its licence goes on to list.
   const ownTexts = name === 'vite' ? texts.map((text) => text.replace(/\s+# Licenses of bundled.*/s, '')) : texts;
   const comments = copyrightComments(files.filter((file) => /\.([cm]?js|css)$/.test(file)));
@@ -86,12 +86,12 @@ const legalFilesIn = (folder: string) =>
 /** Each one once. The bundlers' "legal comments" are only those with a mark, which many lack. */
 export function copyrightComments(files: readonly string[]): string[] {
   const hasCopyright = (text: string) => /copyright/i.test(text);
-  const sources = files.map(readText).filter(hasCopyright);
+  const sources = files.map(readLicenceText).filter(hasCopyright);
   const comments = sources.flatMap((source) => source.match(/^[ \t]*\/\*[^]*?\*\/|(?:^[ \t]*\/\/.*\n)+/gm) ?? []);
   return [...new Set(comments.filter(hasCopyright).map((comment) => comment.trimEnd()))];
 }
 
-export const readText = (file: string): string => readFileSync(file, 'utf8').replaceAll('\r\n', '\n').trimEnd();
+export const readLicenceText = (file: string): string => readFileSync(file, 'utf8').replaceAll('\r\n', '\n').trimEnd();
 
 /** The package.json of the package that `specifier` names when it is imported in `from`. */
 export function manifestOf(specifier: string, from: string): string {
@@ -107,7 +107,7 @@ function packageOf(file: string): Package {
   for (const folder of ancestors(file)) {
     if (basename(folder) === 'node_modules') break;
     const path = join(folder, 'package.json');
-    const manifest = existsSync(path) ? manifestSchema.safeParse(JSON.parse(readText(path))).data : undefined;
+    const manifest = existsSync(path) ? manifestSchema.safeParse(JSON.parse(readLicenceText(path))).data : undefined;
     if (manifest !== undefined) return { ...manifest, folder };
   }
   throw new Error(`${file} is bundled, but it belongs to no package, so its licence is unknown.`);

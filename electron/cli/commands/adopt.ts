@@ -1,34 +1,34 @@
 /** Shares a cluster with another console. */
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { counted } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
 import {
-  type Adoption,
+  type ClusterAdoption,
   hasMajorityAnswered,
-  MAX_SEALED_CHARACTERS,
+  MAX_SEALED_KEYS_LENGTH,
   passphraseSchema,
-  type SharedRecord,
+  type SharedClusterRecord,
 } from '../../contract/adoption.ts';
 import { adoptedColumns } from '../../contract/tables.ts';
 import { createPrivateFile, syncFolder } from '../../engine/state/computer/private-files.ts';
 import { command } from '../command.ts';
-import { agree } from '../consent.ts';
-import { failureIn, note, printResult, UsageError } from '../context.ts';
+import { requireConsent } from '../consent.ts';
+import { toCliFailure, printNote, printResult, UsageError } from '../context.ts';
 import { findHost, storedCluster } from '../find.ts';
 import { withHints } from '../hints.ts';
-import { type Lines, labelled } from '../lines.ts';
+import { type OutputLines, labelledLines } from '../lines.ts';
 import { localPath } from '../local-path.ts';
-import { clusterOption, outOption, passphraseOption, repeated } from '../options.ts';
+import { clusterOption, outOption, passphraseOption, repeatedOption } from '../options.ts';
 import { table } from '../table.ts';
-import { ask, inTurn, isAtTerminal } from '../terminal.ts';
-import { readingsOfSecret, readText, secretFromStdin } from '../text-input.ts';
+import { askUser, withPromptLock, isAtTerminal } from '../terminal.ts';
+import { readSecretVariants, readTextInput, secretFromStdin } from '../text-input.ts';
 
 export const adoptCommands = [
   command('cluster adopt', {
     about:
       'start managing a Synod cluster that was created from another computer; run it again to trust a new host or CA of the cluster',
     options: {
-      '--host <host>': { ...repeated("a host that runs one of the cluster's nodes"), isRequired: true },
+      '--host <host>': { ...repeatedOption("a host that runs one of the cluster's nodes"), isRequired: true },
       '--authority <SHA256:…>': 'fail unless the cluster CA has this fingerprint, which "cluster export-keys" prints',
       '--yes':
         'save the cluster configuration on this computer; without --yes, only show what was found on the hosts and exit with code 2',
@@ -41,11 +41,11 @@ export const adoptCommands = [
       const request = { hostIds, cluster: given.cluster ?? null, authority: given.authority ?? null };
       const found = await client.clusters.lookToAdopt(request);
       const show = () => printResult(given, { adopted: false, adoption: found }, () => describe(found));
-      await agree(given, { way: 'adoption', show });
+      await requireConsent(given, { mode: 'adoption', show });
       const { digest, newHosts } = found;
       const adoption = { ...(await client.clusters.adopt({ ...request, digest })), newHosts };
       printResult(given, { adopted: true, adoption }, () => [describe(found), `${adoption.name} was adopted.`]);
-      for (const { name } of newHosts) note(`${name} was added. Trust its host key: synod host trust ${name}`);
+      for (const { name } of newHosts) printNote(`${name} was added. Trust its host key: synod host trust ${name}`);
     },
   }),
   command('cluster export-keys <cluster>', {
@@ -66,13 +66,13 @@ export const adoptCommands = [
     options: passphraseOption,
     engine: 'anew',
     async run({ file, ...given }, client) {
-      const { text: sealed } = await readText(file, { what: 'a key file', maxCharacters: MAX_SEALED_CHARACTERS });
+      const { text: sealed } = await readTextInput(file, { what: 'a key file', maxCharacters: MAX_SEALED_KEYS_LENGTH });
       const { secret, undecoded } = given.passphraseStdin
-        ? await readingsOfSecret('--passphrase-stdin', 'Passphrase: ')
+        ? await readSecretVariants('--passphrase-stdin', 'Passphrase: ')
         : { secret: await asked('Passphrase: ') };
       const taken = await client.clusters.importKeys({ sealed, passphrase: secret }).catch((error: unknown) => {
         // An earlier release may have sealed the file.
-        if (undecoded === undefined || failureIn(error).kind !== 'wrongPassphrase') throw error;
+        if (undecoded === undefined || toCliFailure(error).kind !== 'wrongPassphrase') throw error;
         return client.clusters.importKeys({ sealed, passphrase: undecoded });
       });
       const text = `This console now has the CA key of ${taken.name}. Fingerprint of the CA: ${taken.authority}`;
@@ -111,13 +111,13 @@ async function writeNew<T extends { sealed: string }>(name: string, exportKeys: 
   }
 }
 
-const standings: Readonly<Record<Adoption['standing'], string>> = {
+const standings: Readonly<Record<ClusterAdoption['standing'], string>> = {
   new: 'new to this console',
   behind: 'changed by another console since this console last read it',
   same: 'already known to this console',
 };
 
-function describe(found: Adoption): Lines {
+function describe(found: ClusterAdoption): OutputLines {
   const { lastOperation: last } = found;
   const when = new Date(last.startedAtUnixMs).toISOString();
   const known = found.isAuthorityKnown
@@ -147,12 +147,12 @@ async function newPassphrase(isFromStdin: boolean): Promise<string> {
 
 async function asked(question: string): Promise<string> {
   if (!isAtTerminal()) throw new UsageError('there is no terminal to ask for the passphrase; use --passphrase-stdin');
-  const answer = await inTurn(() => ask({ text: question, echo: false }));
+  const answer = await withPromptLock(() => askUser({ text: question, echo: false }));
   if (answer === null) throw new UsageError('no passphrase was given');
   return answer;
 }
 
-function describeShared(shared: SharedRecord): Lines {
+function describeShared(shared: SharedClusterRecord): OutputLines {
   const { behind, lock, record, hosts, unreached } = shared;
   const isKnown = hasMajorityAnswered(shared);
   const by = lock?.owner == null ? '' : ` by ${lock.owner.who}: "${lock.owner.title}"`;
@@ -165,8 +165,8 @@ function describeShared(shared: SharedRecord): Lines {
     record === null
       ? 'no record was found'
       : `record ${record.sequence}: "${record.title}" by ${record.who} at ${new Date(record.startedAtUnixMs).toISOString()}: ${record.result}`,
-    behind === null ? upToDate : [behind.message, labelled('  next: ', withHints(behind))],
-    `${hosts - unreached.length} of ${counted(hosts, 'host')} responded`,
+    behind === null ? upToDate : [behind.message, labelledLines('  next: ', withHints(behind))],
+    `${hosts - unreached.length} of ${pluralize(hosts, 'host')} responded`,
     ...unreached,
   ];
 }

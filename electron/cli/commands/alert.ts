@@ -2,7 +2,7 @@
 import { InvalidArgumentError } from 'commander';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { webhookFormats } from '../../../cluster-node/shared/contract/services/alert-settings.ts';
-import { alertAfterBounds, type DeliveryCause } from '../../../cluster-node/shared/contract/services/alerts.ts';
+import { alertDelayBounds, type DeliveryFailureCause } from '../../../cluster-node/shared/contract/services/alerts.ts';
 import { receiverKinds } from '../../contract/alert-view.ts';
 import {
   type AlertChange,
@@ -18,16 +18,16 @@ import type { EngineClient } from '../../serve/engine-socket.ts';
 import { deliveryAdvice } from '../../shared/delivery-advice.ts';
 import { formatZonedTime } from '../../shared/times.ts';
 import { commandLine } from '../again.ts';
-import { command, type Given, group, type Values } from '../command.ts';
-import { notePlannedSteps } from '../consent.ts';
+import { command, type CommandArgs, commandGroup, type OptionValues } from '../command.ts';
+import { printPlannedSteps } from '../consent.ts';
 import { printResult, UsageError } from '../context.ts';
 import { findHost, storedCluster } from '../find.ts';
-import { finish, waitingFor } from '../follow.ts';
-import type { Lines } from '../lines.ts';
+import { followAndPrint, withWaitIndicator } from '../follow.ts';
+import type { OutputLines } from '../lines.ts';
 import { observedCluster } from '../observed.ts';
-import { commaList, duration, whyOption } from '../options.ts';
+import { commaListOption, durationParser, whyOption } from '../options.ts';
 import { print } from '../output.ts';
-import { grid, table } from '../table.ts';
+import { formatGrid, table } from '../table.ts';
 import { readAuthorities, readSecretFile, secretFromStdin } from '../text-input.ts';
 
 const receiverOptions = {
@@ -42,7 +42,7 @@ const receiverOptions = {
   },
   '--token-file <file>': { about: 'file with the bearer token that the receiver requires', conflicts: ['mail'] },
   '--header <name>': { about: 'send the token in this HTTP header instead of Authorization', conflicts: ['mail'] },
-  '--mail <addresses>': commaList('send alerts to these email addresses'),
+  '--mail <addresses>': commaListOption('send alerts to these email addresses'),
   '--smtp <server>': `SMTP server for --mail: ${SMTP_FORMS}`,
   '--from <address>': 'sender address for --mail (default: the first recipient)',
   '--user <name>': 'SMTP user name for --mail',
@@ -50,10 +50,10 @@ const receiverOptions = {
   '--ca-file <file>': "verify the receiver's TLS certificate with the CAs in this file instead of the public CAs",
   '--name <name>': 'name of the receiver (default: its type, such as webhook)',
 };
-type ReceiverOptions = Values<typeof receiverOptions>;
+type ReceiverOptions = OptionValues<typeof receiverOptions>;
 
 export const alertCommands = [
-  group('alert', 'manage alerts, which the nodes send even when no console is running'),
+  commandGroup('alert', 'manage alerts, which the nodes send even when no console is running'),
   command('alert add <cluster>', {
     about: 'add an alert receiver: Alertmanager, a webhook, email or a heartbeat URL',
     options: { ...receiverOptions, ...whyOption },
@@ -84,14 +84,14 @@ payload, with an additional "text" field that Slack and Mattermost display.`,
     about: 'send a test alert from each node; exit with code 1 if any delivery fails',
     async run({ receiver = null, ...given }, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
-      const tested = await waitingFor('waiting for the receivers', client.alerts.test({ clusterId, receiver }));
+      const tested = await withWaitIndicator('waiting for the receivers', client.alerts.test({ clusterId, receiver }));
       const results = tested.results.map((one) => ({ ...one, nextStep: one.cause && nextStepFor(one.cause) }));
       const nextSteps = new Set(results.flatMap((one) => (one.nextStep ? `${one.receiver}: ${one.nextStep}` : [])));
       const ok = results.every(({ failure }) => failure === null);
       const rows = results
         .toSorted((a, b) => a.receiver.localeCompare(b.receiver))
         .map((one) => [one.receiver, one.node, one.failure === null ? 'taken' : `failed: ${one.failure}`]);
-      printResult(given, { ok, results }, () => [grid(['receiver', 'from', 'result'], rows), ...nextSteps]);
+      printResult(given, { ok, results }, () => [formatGrid(['receiver', 'from', 'result'], rows), ...nextSteps]);
     },
   }),
   command('alert remove <cluster> <receiver>', {
@@ -104,7 +104,7 @@ payload, with an additional "text" field that Slack and Mattermost display.`,
     options: {
       '--for <duration>': {
         about: 'duration of the silence, such as 2h (maximum: 30d)',
-        parse: duration(silenceBounds),
+        parse: durationParser(silenceBounds),
       },
       '--end': { about: 'end the silence now', conflicts: ['for'] },
       '--host <host>': 'silence only the alerts caused by this host or its node; cluster outages are still reported',
@@ -127,7 +127,7 @@ continue during a silence.`,
     options: {
       '--after <duration>': {
         about: 'how long a problem must last before an alert is sent (default for new clusters: 10s)',
-        parse: duration(alertAfterBounds),
+        parse: durationParser(alertDelayBounds),
       },
       '--console-url <url>': {
         about:
@@ -145,13 +145,13 @@ continue during a silence.`,
 ];
 
 async function changeAlerts(
-  given: Given<typeof whyOption> & { cluster: string },
+  given: CommandArgs<typeof whyOption> & { cluster: string },
   client: EngineClient,
   change: AlertChange,
 ) {
   const { clusterId } = await storedCluster(client, given.cluster);
-  await notePlannedSteps(given, client, { kind: 'alertSettings', clusterId, changes: [change] });
-  await finish(given, client, client.alerts.change({ clusterId, changes: [change], why: given.why ?? null }));
+  await printPlannedSteps(given, client, { kind: 'alertSettings', clusterId, changes: [change] });
+  await followAndPrint(given, client, client.alerts.change({ clusterId, changes: [change], why: given.why ?? null }));
 }
 
 /** Throws UsageError, which never quotes a value. */
@@ -198,7 +198,7 @@ async function tokenIn({ tokenStdin, tokenFile }: ReceiverOptions, url: string):
 const PROXY = 'cluster configure --proxy URL';
 
 /** The option that mends each cause. */
-const mendedBy: Readonly<Partial<Record<DeliveryCause, string>>> = {
+const mendedBy: Readonly<Partial<Record<DeliveryFailureCause, string>>> = {
   untrusted: 'alert add --ca-file FILE',
   token: 'alert add --token-stdin',
   wrongFormat: 'alert add --format FORMAT',
@@ -211,7 +211,7 @@ const mendedBy: Readonly<Partial<Record<DeliveryCause, string>>> = {
   proxyRefused: 'cluster configure --proxy-except HOSTS',
 };
 
-function nextStepFor(cause: DeliveryCause): string {
+function nextStepFor(cause: DeliveryFailureCause): string {
   return `${deliveryAdvice(cause)}${mendedBy[cause] ? ` See \`${mendedBy[cause]}\`.` : ''}`;
 }
 
@@ -221,7 +221,7 @@ function consoleUrl(text: string): string {
   return text;
 }
 
-function describeAlerts({ name, alerts, proxy }: ClusterView): Lines {
+function describeAlerts({ name, alerts, proxy }: ClusterView): OutputLines {
   if (!alerts?.receivers.length)
     return `${name} sends no alerts. To add a receiver: ${commandLine(['alert', 'add', name, '--webhook', 'URL'])}`;
   const { receivers, silences, firing, afterMs, consoleUrl: url } = alerts;

@@ -5,21 +5,28 @@ import {
   type AccessState,
   needsPassword,
   passwordProblem,
-  rights,
-  type Scope,
+  accessRights,
+  type KeyScope,
 } from '../../contract/access.ts';
 import { loginName, permissionName, verdictNames } from '../../contract/access-words.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { command, type Given, group, type Values } from '../command.ts';
-import { agreeToPreview } from '../consent.ts';
-import { note, printResult, UsageError } from '../context.ts';
-import { type Lines, paragraphs } from '../lines.ts';
+import { command, type CommandArgs, commandGroup, type OptionValues } from '../command.ts';
+import { confirmPreview } from '../consent.ts';
+import { printNote, printResult, UsageError } from '../context.ts';
+import { type OutputLines, paragraphs } from '../lines.ts';
 import { observedCluster } from '../observed.ts';
-import { repeated } from '../options.ts';
-import { grid, table } from '../table.ts';
+import { repeatedOption } from '../options.ts';
+import { formatGrid, table } from '../table.ts';
 import { isAtTerminal } from '../terminal.ts';
 import { secretFromStdin } from '../text-input.ts';
-import { answered, parseKey, previewedOptions, read, readNowOptions, whereOf } from './data.ts';
+import {
+  callWithAdvice,
+  parseKey,
+  previewedOptions,
+  readWithAdvice,
+  readNowOptions,
+  resolveReadTarget,
+} from './data.ts';
 
 const options = previewedOptions;
 const end = 'end of the key range (exclusive)';
@@ -36,13 +43,13 @@ const enableOptions = {
 };
 
 export const authCommands = [
-  group('auth', 'manage authentication, users, roles and certificates'),
+  commandGroup('auth', 'manage authentication, users, roles and certificates'),
   command('auth status', {
     about: 'show whether authentication is enabled, and list all users and roles',
     options: readNowOptions,
     async run(given, client) {
-      const where = await whereOf(client, given);
-      const state = await read(client, where.clusterId, () => client.access.get(where));
+      const where = await resolveReadTarget(client, given);
+      const state = await readWithAdvice(client, where.clusterId, () => client.access.get(where));
       printResult(given, state, () => describe(state));
     },
   }),
@@ -57,19 +64,19 @@ export const authCommands = [
     options,
     run: (given, client) => changeAccess(given, client, { kind: 'authDisable' }),
   }),
-  group('auth user', 'add, change and delete users'),
+  commandGroup('auth user', 'add, change and delete users'),
   command('auth user add <user>', {
     about:
       'add a user; a user created without a password must authenticate with a certificate, and cannot get a password later',
     options: {
       '--password-stdin': "read the user's password from stdin",
-      '--role <role>': repeated('role to grant to the user'),
+      '--role <role>': repeatedOption('role to grant to the user'),
       ...options,
     },
     prepare({ user }) {
       // Names such as "system:apiserver" are valid, so etcdctl's NAME:PASSWORD cannot be refused.
       if (user.includes(':'))
-        note(
+        printNote(
           'warning: unlike in etcdctl, the text after ":" is part of the user name. To set a password: synod auth user add NAME --password-stdin',
         );
     },
@@ -98,7 +105,7 @@ export const authCommands = [
     options,
     run: (given, client) => changeAccess(given, client, { kind: 'userDelete', user: given.user }),
   }),
-  group('auth role', 'add, change and delete roles'),
+  commandGroup('auth role', 'add, change and delete roles'),
   command('auth role add <role>', {
     about: 'add a role',
     options,
@@ -106,7 +113,7 @@ export const authCommands = [
   }),
   command('auth role grant-permission <role> <right> <key> [end]', {
     about: 'grant a role read or write access to a key, a prefix or a key range',
-    args: { right: { about: 'type of access to grant', choices: rights }, end },
+    args: { right: { about: 'type of access to grant', choices: accessRights }, end },
     options: scopeOptions,
     prepare: (given) => ({ right: given.right, scope: scopeOf(given.key, given.end, given) }),
     run: (given, client, permission) =>
@@ -126,7 +133,11 @@ export const authCommands = [
   }),
 ];
 
-function scopeOf(typed: string, end: string | undefined, { prefix, fromKey }: Values<typeof scopeOptions>): Scope {
+function scopeOf(
+  typed: string,
+  end: string | undefined,
+  { prefix, fromKey }: OptionValues<typeof scopeOptions>,
+): KeyScope {
   if ([end, prefix, fromKey].filter((one) => one !== undefined).length > 1)
     throw new UsageError('specify only one of a range end, --prefix and --from-key');
   const key = parseKey(typed);
@@ -137,12 +148,12 @@ function scopeOf(typed: string, end: string | undefined, { prefix, fromKey }: Va
     : { kind: 'key', key };
 }
 
-async function changeAccess(given: Given<typeof enableOptions>, client: EngineClient, change: AccessChange) {
+async function changeAccess(given: CommandArgs<typeof enableOptions>, client: EngineClient, change: AccessChange) {
   if (needsPassword(change) && given.sudoPasswordStdin && !isAtTerminal())
     throw new UsageError('cannot read another password from stdin, because --sudo-password-stdin already uses it');
   // The hosts must have answered, or the nodes cannot be asked for their clients.
   const { clusterId } = await observedCluster(client, given.cluster);
-  const preview = await answered(client, clusterId, () => client.access.preview({ clusterId, change }));
+  const preview = await callWithAdvice(client, clusterId, () => client.access.preview({ clusterId, change }));
   const { callers, runs } = preview;
   const isTurnedOn = change.kind === 'authEnable' && runs.length > 0;
   const more = callers.map((one) => `  ${verdictNames[one.verdict]}: ${clientName(one.client)}. ${one.reason}`);
@@ -150,11 +161,11 @@ async function changeAccess(given: Given<typeof enableOptions>, client: EngineCl
   else if (isTurnedOn) more.push('No client is known to have sent requests in the last hour.');
   const refuses = isTurnedOn && callers.some(({ verdict }) => verdict === 'refused' || verdict === 'partlyRefused');
   const yes = (given.yes || runs.length === 0) && (!refuses || given.refuseClients);
-  await agreeToPreview({ ...given, yes }, preview, { more, pinned: refuses ? { '--refuse-clients': true } : {} });
-  if (yes && callers.length > 0) note(...more);
+  await confirmPreview({ ...given, yes }, preview, { more, pinned: refuses ? { '--refuse-clients': true } : {} });
+  if (yes && callers.length > 0) printNote(...more);
   const password = needsPassword(change) ? await newPassword() : null;
   const order = { clusterId, change, password, why: given.why ?? null };
-  const { outcome } = await answered(client, clusterId, () => client.access.change(order));
+  const { outcome } = await callWithAdvice(client, clusterId, () => client.access.change(order));
   printResult(given, { outcome, callers }, () => outcome);
 }
 
@@ -167,7 +178,7 @@ async function newPassword(): Promise<string> {
   return password;
 }
 
-function describe({ isEnabled, users, roles }: AccessState): Lines {
+function describe({ isEnabled, users, roles }: AccessState): OutputLines {
   const permissions = roles.flatMap(({ name, permissions: all }) =>
     all.length === 0 ? [[name, 'nothing']] : all.map((one, at) => [at === 0 ? name : '', permissionName(one)]),
   );
@@ -180,6 +191,6 @@ function describe({ isEnabled, users, roles }: AccessState): Lines {
       'logs in with': (one) => loginName(one.hasPassword),
       roles: (one) => one.roles.join(', '),
     }) ?? 'No users.',
-    roles.length === 0 ? 'No roles.' : grid(['role', 'permissions'], permissions),
+    roles.length === 0 ? 'No roles.' : formatGrid(['role', 'permissions'], permissions),
   ]);
 }

@@ -2,12 +2,12 @@
 
 import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import {
-  type BackupStore,
-  backupStoreSchema,
+  type BackupDestination,
+  backupDestinationSchema,
   recipientsSchema,
   SSE_ALGORITHMS,
 } from '../../../cluster-node/shared/contract/services/backups.ts';
-import { firstSecondOf, type Moment } from '../../../cluster-node/shared/contract/services/periods.ts';
+import { firstSecondOf, type RestorePoint } from '../../../cluster-node/shared/contract/services/periods.ts';
 import type { BackupContent, ListedBackup } from '../../contract/backup.ts';
 import {
   type BackupChange,
@@ -15,35 +15,35 @@ import {
   describeCopies,
   describeGap,
   describeOrigin,
-  KEEP_FORMS,
-  readKeep,
+  RETENTION_FORMATS,
+  parseRetention,
   type ScheduledBackup,
   type ScheduledBackups,
-  showKeep,
+  formatRetention,
 } from '../../contract/scheduled-backups.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
-import { locationOf, openBackup, s3LoginOf, s3Options, s3PartsOf, sourceOptions } from '../backup-source.ts';
-import { command, group, type Values } from '../command.ts';
-import { notePlannedSteps } from '../consent.ts';
-import { note, printResult, UsageError, withEngine } from '../context.ts';
+import { resolveBackupLocation, openBackup, s3LoginOf, s3Options, s3PartsOf, sourceOptions } from '../backup-source.ts';
+import { command, commandGroup, type OptionValues } from '../command.ts';
+import { printPlannedSteps } from '../consent.ts';
+import { printNote, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster, findNodeOrFormer, storedCluster } from '../find.ts';
-import { finish, waitingFor } from '../follow.ts';
+import { followAndPrint, withWaitIndicator } from '../follow.ts';
 import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
-import { parsed, repeated, required, wholeNumber, whyOption } from '../options.ts';
-import type { ReadingClient } from '../reading-client.ts';
-import { describeLastRehearsals, isDestination, rehearse } from '../rehearsal.ts';
-import { knownByOption } from './data.ts';
+import { parseOrThrow, repeatedOption, requiredOption, integerParser, whyOption } from '../options.ts';
+import type { ReadOnlyClient } from '../reading-client.ts';
+import { describeLastRehearsals, isBackupDestination, runRestoreRehearsal } from '../rehearsal.ts';
+import { asKnownByOption } from './data.ts';
 
 export const generationOption = {
   '--generation <number>': {
     about:
       'use this copy of old data; the hosts keep a numbered copy at each restore or recovery, and "cluster set-aside" lists the copies',
-    parse: wholeNumber(1, 1_000_000),
+    parse: integerParser(1, 1_000_000),
   },
 };
-const toOption = { '--to <file>': required('backup file to create, readable only by you') };
+const toOption = { '--to <file>': requiredOption('backup file to create, readable only by you') };
 const listOptions = {
   '--cluster <name>': 'list only the backups of this cluster (same as the cluster argument)',
   '--from <location>':
@@ -51,8 +51,10 @@ const listOptions = {
   ...s3Options,
 };
 const configureOptions = {
-  '--keep <ages>': `backups to keep: 12h,5d,2w means 12 hourly, 5 daily and 2 weekly backups (default: ${showKeep()})`,
-  '--encrypt-to <key>': repeated('encrypt backups with this public key from age-keygen; "off" disables encryption'),
+  '--keep <ages>': `backups to keep: 12h,5d,2w means 12 hourly, 5 daily and 2 weekly backups (default: ${formatRetention()})`,
+  '--encrypt-to <key>': repeatedOption(
+    'encrypt backups with this public key from age-keygen; "off" disables encryption',
+  ),
   '--to <destination>':
     'backup destination: an S3 URL (https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX]), a shared directory mounted on every host, or "off" to keep backups only on the hosts',
   ...s3Options,
@@ -67,8 +69,8 @@ export const backupCommands = [
     options: {
       ...toOption,
       '--force': 'replace an existing file',
-      '--encrypt-to <key>': repeated('encrypt the backup with this public key from age-keygen'),
-      ...knownByOption,
+      '--encrypt-to <key>': repeatedOption('encrypt the backup with this public key from age-keygen'),
+      ...asKnownByOption,
       ...generationOption,
       ...whyOption,
     },
@@ -79,12 +81,12 @@ export const backupCommands = [
         const asKnownBy = given.asKnownBy === undefined ? null : findNodeOrFormer(cluster, given.asKnownBy).nodeId;
         const [path, recipients] = [localPath(given.to), recipientsOf(given.encryptTo ?? [])];
         const order = { clusterId: cluster.clusterId, path, force, asKnownBy, recipients, generation, why };
-        await finish(given, client, client.backups.take(order), { path });
+        await followAndPrint(given, client, client.backups.take(order), { path });
       };
       return withEngine(given, backUp, { isRepeatable: true });
     },
   }),
-  group('backup', 'list and verify backups, and configure scheduled backups'),
+  commandGroup('backup', 'list and verify backups, and configure scheduled backups'),
   command('backup list [cluster]', {
     about: 'list backups, newest first, and the time ranges available for point-in-time restore',
     options: listOptions,
@@ -96,8 +98,8 @@ export const backupCommands = [
           ? 'No backups are known to this console.'
           : [...found.backups.map((one) => describe(one, given)), ...describePeriods(found)],
       );
-      for (const line of found.rehearsals ? describeLastRehearsals(found.rehearsals) : []) note(line);
-      for (const { place, reason } of found.unknown) note(`unknown: ${place} could not be read: ${reason}.`);
+      for (const line of found.rehearsals ? describeLastRehearsals(found.rehearsals) : []) printNote(line);
+      for (const { place, reason } of found.unknown) printNote(`unknown: ${place} could not be read: ${reason}.`);
     },
   }),
   command('backup configure <cluster>', {
@@ -110,16 +112,16 @@ export const backupCommands = [
       const change = await changeOf(given, settings.store);
       if (Object.keys(change).length === 0)
         throw new UsageError(`specify at least one option. Backups of ${name} are ${describeBackupSettings(settings)}`);
-      await notePlannedSteps(given, client, { ...change, kind: 'backupSettings', clusterId });
-      await finish(given, client, client.backups.configure({ ...change, clusterId, why: given.why ?? null }));
-      note(`To test the settings: ${commandLine(['backup', 'test', name])}`);
+      await printPlannedSteps(given, client, { ...change, kind: 'backupSettings', clusterId });
+      await followAndPrint(given, client, client.backups.configure({ ...change, clusterId, why: given.why ?? null }));
+      printNote(`To test the settings: ${commandLine(['backup', 'test', name])}`);
     },
   }),
   command('backup test <cluster>', {
     about: 'test the backup settings by taking a backup now and sending it to the backup destination',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
-      await finish(given, client, client.backups.test({ clusterId }));
+      await followAndPrint(given, client, client.backups.test({ clusterId }));
     },
   }),
   command('backup save <backup>', {
@@ -127,8 +129,12 @@ export const backupCommands = [
     options: { ...toOption, ...s3Options },
     engine: 'reading',
     async run(given, client) {
-      const request = { from: locationOf(given.backup), login: await s3LoginOf(given), to: localPath(given.to) };
-      const { path } = await waitingFor('fetching the backup', client.backups.save(request));
+      const request = {
+        from: resolveBackupLocation(given.backup),
+        login: await s3LoginOf(given),
+        to: localPath(given.to),
+      };
+      const { path } = await withWaitIndicator('fetching the backup', client.backups.save(request));
       printResult(given, { path }, () => `Saved to ${path}.`);
     },
   }),
@@ -151,28 +157,28 @@ The exit code is 1 if the restore fails, if the restored data is much older than
 or if backup files are damaged or missing.`,
     engine: 'reading',
     prepare({ file, cluster }) {
-      if (file !== undefined && cluster !== undefined && !isDestination(file))
+      if (file !== undefined && cluster !== undefined && !isBackupDestination(file))
         throw new UsageError(`--cluster needs a backup destination, and ${file} is not a directory`);
     },
     async run(given, client) {
-      if (given.file === undefined || isDestination(given.file)) return rehearse(client, given);
+      if (given.file === undefined || isBackupDestination(given.file)) return runRestoreRehearsal(client, given);
       const path = await openBackup(client, given.file, given);
-      const manifest = await waitingFor(`reading ${given.file}`, client.backups.verify({ path }));
-      printResult(given, { manifest }, () => describeContent(manifest));
+      const manifest = await withWaitIndicator(`reading ${given.file}`, client.backups.verify({ path }));
+      printResult(given, { manifest }, () => describeBackupContent(manifest));
     },
   }),
 ];
 
 /** Collects public keys of age. The message does not repeat the value, which may be a secret key by mistake. */
 function recipientsOf(texts: readonly string[]): string[] {
-  return parsed(
+  return parseOrThrow(
     recipientsSchema,
     texts.flatMap((text) => text.split(',')),
     '--encrypt-to',
   );
 }
 
-export function describeContent(manifest: BackupContent): string {
+export function describeBackupContent(manifest: BackupContent): string {
   if ('format' in manifest) {
     const { format, revision, auth, snapshotBytes, snapshotSha256 } = manifest;
     return [
@@ -189,7 +195,7 @@ export function describeContent(manifest: BackupContent): string {
   ].join(' ');
 }
 
-async function findBackups(client: ReadingClient, given: Values<typeof listOptions>) {
+async function findBackups(client: ReadOnlyClient, given: OptionValues<typeof listOptions>) {
   const { cluster, from } = given;
   const login = await s3LoginOf(given);
   if (from === undefined && login !== undefined) throw new UsageError('S3 credentials can only be used with --from');
@@ -198,8 +204,8 @@ async function findBackups(client: ReadingClient, given: Values<typeof listOptio
   const asked: Promise<ScheduledBackups>[] =
     from === undefined
       ? (chosen ? [chosen] : fleet.clusters).map(({ clusterId }) => client.backups.scheduled({ clusterId }))
-      : [client.backups.stored({ location: locationOf(from), login })];
-  const found = await waitingFor('looking for backups', Promise.all(asked));
+      : [client.backups.stored({ location: resolveBackupLocation(from), login })];
+  const found = await withWaitIndicator('looking for backups', Promise.all(asked));
   const byHand = from === undefined ? await client.backups.list({ clusterId: chosen?.clusterId ?? null }) : [];
   const scheduled = found
     .flatMap(({ backups }) => backups)
@@ -224,8 +230,8 @@ async function findBackups(client: ReadingClient, given: Values<typeof listOptio
 function describePeriods({ backups, periods, gaps }: Awaited<ReturnType<typeof findBackups>>): string[] {
   if (periods.length === 0) return [];
   const nameOf = (id: string) => backups.find(({ clusterId }) => clusterId === id)?.clusterName ?? id;
-  const begin = (moment: Moment) => showTime(firstSecondOf(moment));
-  const span = (from: Moment, to: Moment) =>
+  const begin = (restorePoint: RestorePoint) => showTime(firstSecondOf(restorePoint));
+  const span = (from: RestorePoint, to: RestorePoint) =>
     to.atUnixMs - from.atUnixMs < 1000
       ? `${new Date(from.atUnixMs).toISOString()} to ${new Date(to.atUnixMs).toISOString()}`
       : `${begin(from)} to ${showTime(to.atUnixMs)}`;
@@ -254,7 +260,7 @@ function showTime(unixMs: number): string {
   return `${new Date(unixMs).toISOString().slice(0, 19)}Z`;
 }
 
-function describe(backup: ListedBackup | ScheduledBackup, { from }: Values<typeof listOptions>): string {
+function describe(backup: ListedBackup | ScheduledBackup, { from }: OptionValues<typeof listOptions>): string {
   const { clusterName, createdAtUnixMs, revision, snapshotBytes, path } = backup;
   const head = `${showTime(createdAtUnixMs)}  ${clusterName}  revision ${revision}  ${formatBytes(snapshotBytes)}`;
   if ('copies' in backup)
@@ -264,12 +270,12 @@ function describe(backup: ListedBackup | ScheduledBackup, { from }: Values<typeo
 
 /** Options for S3 that are not given stay as they are, unless the endpoint changes. Throws UsageError. */
 async function changeOf(
-  given: Values<typeof configureOptions>,
-  before: BackupStore | undefined,
+  given: OptionValues<typeof configureOptions>,
+  before: BackupDestination | undefined,
 ): Promise<BackupChange> {
   const { encryptTo, s3Sse, s3SseKmsKeyId } = given;
-  const keep = given.keep === undefined ? undefined : readKeep(given.keep);
-  if (keep === null) throw new UsageError(`--keep takes ${KEEP_FORMS}, each up to 1000`);
+  const keep = given.keep === undefined ? undefined : parseRetention(given.keep);
+  if (keep === null) throw new UsageError(`--keep takes ${RETENTION_FORMATS}, each up to 1000`);
   const recipients = encryptTo && (encryptTo.join() === 'off' ? null : recipientsOf(encryptTo));
   const change = { ...(keep && { keep }), ...(recipients !== undefined && { recipients }) };
   const { secretKey, sessionToken, ...login } = await s3PartsOf(given);
@@ -279,7 +285,10 @@ async function changeOf(
   if (to === undefined || to === 'off' || to.startsWith('/')) {
     if (isOfLogin) throw new UsageError('the S3 options require --to with a URL');
     if (to === undefined) return change;
-    return { ...change, store: to === 'off' ? null : parsed(backupStoreSchema, { kind: 'folder', path: to }, '--to') };
+    return {
+      ...change,
+      store: to === 'off' ? null : parseOrThrow(backupDestinationSchema, { kind: 'folder', path: to }, '--to'),
+    };
   }
   if (!/^https?:\/\//.test(to))
     throw new UsageError('--to takes https://HOST[:PORT]/BUCKET[/PREFIX], an absolute path on the hosts, or off');
@@ -288,8 +297,8 @@ async function changeOf(
     throw new UsageError('S3 needs --s3-access-key and --s3-secret-stdin');
   const sse = s3Sse === 'off' ? undefined : (s3Sse ?? kept?.sse);
   const sseKmsKeyId = s3SseKmsKeyId ?? (sse?.startsWith('aws:kms') ? kept?.sseKmsKeyId : undefined);
-  const store = parsed(
-    backupStoreSchema,
+  const store = parseOrThrow(
+    backupDestinationSchema,
     { ...kept, ...login, sse, sseKmsKeyId, kind: 's3', url: to },
     'the backup destination',
   );

@@ -1,17 +1,17 @@
 /** Who signs a cluster's certificates, how they are replaced, and which clients' certificates it admits. */
 import { open, rm } from 'node:fs/promises';
-import { type ClusterTrust, type KeptCa, keyTypes, type TrustChange } from '../../contract/cas.ts';
+import { type ClusterTrust, type StoredCa, keyTypes, type TrustChange } from '../../contract/cas.ts';
 import { consentToRestarts } from '../../contract/consent.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import { type Columns, certificateColumns, utcDay } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
-import { command, type Given, group, type Values } from '../command.ts';
-import { agree, agreeToPreview, agreeToRestarts, notePlannedSteps, refuseOtherName } from '../consent.ts';
-import { failureIn, printResult, refuseEarlierEngine, UsageError } from '../context.ts';
+import { command, type CommandArgs, commandGroup, type OptionValues } from '../command.ts';
+import { requireConsent, confirmPreview, confirmRestarts, printPlannedSteps, checkConfirmedName } from '../consent.ts';
+import { toCliFailure, printResult, refuseEarlierEngine, UsageError } from '../context.ts';
 import { parseName, storedCluster } from '../find.ts';
-import { finish } from '../follow.ts';
-import { type Lines, paragraphs } from '../lines.ts';
+import { followAndPrint } from '../follow.ts';
+import { type OutputLines, paragraphs } from '../lines.ts';
 import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
 import { clusterOption, consentOptions, outOption, passphraseOption, whyOption } from '../options.ts';
@@ -71,9 +71,9 @@ company CAs with different roots. Clients then need new certificate files.`,
         consent: consentToRestarts(cluster),
         why: given.why ?? null,
       };
-      await notePlannedSteps(given, client, { ...order, kind: 'rotation' });
+      await printPlannedSteps(given, client, { ...order, kind: 'rotation' });
       await agreeToRotation(client, given, { cluster, isLost });
-      await finish(given, client, client.clusters.rotateCertificates(order));
+      await followAndPrint(given, client, client.clusters.rotateCertificates(order));
     },
   }),
   command('auth certificates', {
@@ -117,7 +117,7 @@ company CAs with different roots. Clients then need new certificate files.`,
         return { kind: 'revokeSerial', serial: onlySerialOf(user, await client.cas.ofCluster({ clusterId })) };
       }),
   }),
-  group('auth client-ca', 'manage additional CAs that are trusted only for client certificates'),
+  commandGroup('auth client-ca', 'manage additional CAs that are trusted only for client certificates'),
   command('auth client-ca add <files...>', {
     about:
       'accept client certificates issued by a CA; if you pass a certificate chain, only its lowest intermediate CA is trusted, not its root',
@@ -132,7 +132,7 @@ company CAs with different roots. Clients then need new certificate files.`,
     run: ({ fingerprint, ...given }, client) =>
       changeTrust(given, client, () => ({ kind: 'clientCaRemove', fingerprint })),
   }),
-  group('ca', "manage your company's intermediate CAs, which can sign cluster certificates"),
+  commandGroup('ca', "manage your company's intermediate CAs, which can sign cluster certificates"),
   command('ca import <name> <files...>', {
     about: 'import an intermediate CA, or the certificate that your company issued in response to "ca request"',
     options: passphraseOption,
@@ -149,7 +149,7 @@ directory.`,
     }),
     async run(given, client, order) {
       const ca = await client.cas.add(order).catch(async (error: unknown) => {
-        if (order.passphrase !== null || failureIn(error).kind !== 'wrongPassphrase') throw error;
+        if (order.passphrase !== null || toCliFailure(error).kind !== 'wrongPassphrase') throw error;
         if (!isAtTerminal()) throw new UsageError('the key is encrypted; use --passphrase-stdin');
         return client.cas.add({ ...order, passphrase: await readPassphrase() });
       });
@@ -195,8 +195,8 @@ directory.`,
     prepare: (given) => parseName(given.name),
     async run(given, client, name) {
       if ((await client.cas.list()).some((one) => one.name === name)) {
-        refuseOtherName(given, name);
-        await agree(given, { what: `This deletes the key of the intermediate CA ${name}.`, names: [name] });
+        checkConfirmedName(given, name);
+        await requireConsent(given, { what: `This deletes the key of the intermediate CA ${name}.`, names: [name] });
       }
       await client.cas.remove({ name });
       printResult(given, { name }, () => `${name} was removed.`);
@@ -208,35 +208,38 @@ const readPassphrase = () => secretFromStdin('--passphrase-stdin', 'Passphrase o
 
 async function agreeToRotation(
   client: EngineClient,
-  given: Values<typeof rotateOptions>,
+  given: OptionValues<typeof rotateOptions>,
   { cluster, isLost }: { cluster: ClusterView; isLost: boolean },
 ): Promise<void> {
   const { name, clusterId, nodes, keys } = cluster;
-  refuseOtherName(given, name);
+  checkConfirmedName(given, name);
   const refused = 'Clients that still use certificate files from the old CA will be refused.';
   if (isLost) {
     const clients = given.finish ? refused : 'Clients keep working with their current certificate files.';
     const what = `The CA key of ${name} is not on this console. This installs a new CA, and other consoles must adopt the cluster again. ${clients}`;
-    return agree(given, { what, names: [name] });
+    return requireConsent(given, { what, names: [name] });
   }
-  if (given.finish && keys?.replacement) return agree(given, { what: refused });
+  if (given.finish && keys?.replacement) return requireConsent(given, { what: refused });
   if (keys?.replacement === 'paused' && !given.hold)
-    return agree(given, { what: `This resumes the paused CA replacement of ${name}. ${refused}`, way: 'warning' });
+    return requireConsent(given, {
+      what: `This resumes the paused CA replacement of ${name}. ${refused}`,
+      mode: 'warning',
+    });
   if (given.yes || nodes.length > 2) return;
   const observed = await observedCluster(client, clusterId);
   if (observed.nodes.some(({ sample }) => sample !== null && sample.certificates === undefined))
-    await agreeToRestarts(given, observed);
+    await confirmRestarts(given, observed);
 }
 
 async function changeTrust(
-  given: Given<typeof previewedOptions>,
+  given: CommandArgs<typeof previewedOptions>,
   client: EngineClient,
   changeOf: (clusterId: string) => TrustChange | Promise<TrustChange>,
 ): Promise<void> {
   const { clusterId } = await storedCluster(client, given.cluster);
   const change = await changeOf(clusterId);
-  await agreeToPreview(given, await client.cas.preview({ clusterId, change }));
-  await finish(given, client, client.cas.change({ clusterId, change, why: given.why ?? null }));
+  await confirmPreview(given, await client.cas.preview({ clusterId, change }));
+  await followAndPrint(given, client, client.cas.change({ clusterId, change, why: given.why ?? null }));
 }
 
 function onlySerialOf(user: string, { issued }: ClusterTrust): string {
@@ -259,7 +262,7 @@ function onlySerialOf(user: string, { issued }: ClusterTrust): string {
 /** "SHA256:" and sixteen digits. */
 const SHOWN_FINGERPRINT = 23;
 
-function describeTrust({ ca, clientCas, issued, revoked }: ClusterTrust): Lines {
+function describeTrust({ ca, clientCas, issued, revoked }: ClusterTrust): OutputLines {
   return paragraphs([
     ca === null
       ? "The cluster's own CA signs the certificates that nodes present to clients."
@@ -301,7 +304,7 @@ async function writeNew(name: string, make: () => Promise<string>): Promise<void
   }
 }
 
-const caColumns: Columns<KeptCa> = {
+const caColumns: Columns<StoredCa> = {
   name: (one) => one.name,
   subject: ({ signed }) => signed?.subject ?? 'waiting for its certificate',
   root: ({ signed }) => signed?.root ?? '',

@@ -7,28 +7,36 @@ import {
   MAX_LIMIT_TTL_MS,
   MIN_LIMIT_TTL_MS,
 } from '../../../cluster-node/shared/contract/clients/client-limits.ts';
-import { limitsIn } from '../../../cluster-node/shared/contract/clients/serving.ts';
-import { LISTED_ROWS } from '../../../cluster-node/shared/contract/clients/traffic.ts';
-import { formatDuration, listed, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { activeLimitsIn } from '../../../cluster-node/shared/contract/clients/serving.ts';
+import { LISTED_TRAFFIC_ROWS } from '../../../cluster-node/shared/contract/clients/traffic.ts';
+import { formatDuration, formatList, roundDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { TrafficReport } from '../../contract/clients.ts';
 import {
   type ClientTable,
-  firstOf,
-  firstSizes,
+  topTrafficRows,
+  topPrefixSizes,
   rankingNames,
   sizesTable,
   trafficTables,
 } from '../../shared/client-tables.ts';
 import { formatZonedTime } from '../../shared/times.ts';
 import { command } from '../command.ts';
-import { agree, checkRefusals } from '../consent.ts';
-import { CommandFailure, note, printResult, UsageError } from '../context.ts';
+import { requireConsent, checkRefusals } from '../consent.ts';
+import { CommandFailure, printNote, printResult, UsageError } from '../context.ts';
 import { findNode } from '../find.ts';
-import { follow, printOutcome } from '../follow.ts';
-import { type Lines, paragraphs } from '../lines.ts';
+import { followOperation, printOutcome } from '../follow.ts';
+import { type OutputLines, paragraphs } from '../lines.ts';
 import { observedCluster } from '../observed.ts';
-import { clusterOption, duration, parsed, periodOf, wholeNumber, whyOption, yesOption } from '../options.ts';
-import { grid } from '../table.ts';
+import {
+  clusterOption,
+  durationParser,
+  parseOrThrow,
+  periodFromOptions,
+  integerParser,
+  whyOption,
+  yesOption,
+} from '../options.ts';
+import { formatGrid } from '../table.ts';
 
 export const clientsCommand = command('clients', {
   about: "show each client's requests, resource usage and errors, and the key prefixes in use",
@@ -38,23 +46,27 @@ export const clientsCommand = command('clients', {
     '--from <time>': 'start of the period, as a relative time (15m) or an absolute time (default: one minute ago)',
     '--to <time>': 'end of the period (default: now)',
     '--by <metric>': { about: 'metric to sort by', choices: rankingNames, default: 'calls' },
-    '--count <n>': { about: 'maximum number of rows in each table', parse: wholeNumber(1, LISTED_ROWS), default: 10 },
+    '--count <n>': {
+      about: 'maximum number of rows in each table',
+      parse: integerParser(1, LISTED_TRAFFIC_ROWS),
+      default: 10,
+    },
   },
   prepare({ from, to }) {
     if (from === undefined && to !== undefined) throw new UsageError('--to needs --from');
-    return from === undefined ? undefined : periodOf({ from, to: to ?? 'now' });
+    return from === undefined ? undefined : periodFromOptions({ from, to: to ?? 'now' });
   },
   async run(given, client, period) {
     const cluster = await observedCluster(client, given.cluster);
     const { clusterId } = cluster;
     const nodeId = given.node === undefined ? undefined : findNode(cluster, given.node).nodeId;
-    const traffic = firstOf(await client.clients.traffic({ clusterId, nodeId, period }), given);
+    const traffic = topTrafficRows(await client.clients.traffic({ clusterId, nodeId, period }), given);
     if (traffic.countedBy.length === 0) throw nothingKnown(traffic, period === undefined);
     // Sizes are known only for now.
     const scanned = period === undefined ? await client.clients.sizes({ clusterId, nodeId }) : null;
-    const sizes = scanned?.sizes ? firstSizes(scanned.sizes, given.count) : null;
+    const sizes = scanned?.sizes ? topPrefixSizes(scanned.sizes, given.count) : null;
     const notKnown = [...new Set([...traffic.notKnown, ...(scanned?.notKnown ?? [])])];
-    const limits = limitsIn(cluster.nodes.map(({ sample }) => sample?.serving));
+    const limits = activeLimitsIn(cluster.nodes.map(({ sample }) => sample?.serving));
     printResult(given, { ...traffic, sizes, limits, notKnown }, () =>
       paragraphs([
         [
@@ -75,11 +87,11 @@ export const clientLimitCommand = command('clients limit <client>', {
     ...clusterOption,
     '--rate <n>': {
       about: 'maximum requests per second across all nodes; 0 blocks the client and cancels its watches',
-      parse: wholeNumber(0, MAX_LIMIT_RATE),
+      parse: integerParser(0, MAX_LIMIT_RATE),
     },
     '--ttl <duration>': {
       about: 'time until the limit expires, such as 15m',
-      parse: duration({ min: MIN_LIMIT_TTL_MS, max: MAX_LIMIT_TTL_MS }),
+      parse: durationParser({ min: MIN_LIMIT_TTL_MS, max: MAX_LIMIT_TTL_MS }),
     },
     '--off': { about: 'remove the limit', conflicts: ['rate', 'ttl'] },
     ...whyOption,
@@ -95,7 +107,7 @@ export const clientLimitCommand = command('clients limit <client>', {
     const { rate, ttl: durationMs, off } = given;
     if (given.client.trim() === '')
       throw new UsageError('the client name is empty. To list the clients: synod clients');
-    const client = parsed(clientSelectorSchema, given.client.trim(), 'client');
+    const client = parseOrThrow(clientSelectorSchema, given.client.trim(), 'client');
     if (off) return { kind: 'clientUnlimit', client } as const;
     if (rate === undefined || durationMs === undefined) throw new UsageError('specify --rate and --ttl, or --off');
     return { kind: 'clientLimit', client, rate, durationMs } as const;
@@ -104,32 +116,32 @@ export const clientLimitCommand = command('clients limit <client>', {
     const { clusterId } = await observedCluster(client, given.cluster);
     const preview = await client.actions.preview({ ...order, clusterId });
     checkRefusals(preview);
-    for (const warning of preview.warnings) note(`  note: ${warning}`);
-    if (!given.off) await agree(given, { what: `${preview.words.title}.` });
+    for (const warning of preview.warnings) printNote(`  note: ${warning}`);
+    if (!given.off) await requireConsent(given, { what: `${preview.words.title}.` });
     const { operationId } = await client.actions.run({
       ...order,
       clusterId,
       why: given.why ?? null,
       consent: preview.consent,
     });
-    printOutcome(given, await follow(client, operationId));
+    printOutcome(given, await followOperation(client, operationId));
   },
 });
 
 const timeOfDay = (unixMs: number) => new Date(unixMs).toTimeString().slice(0, 8);
 
-function heading({ fromUnixMs, toUnixMs, countedBy, clients }: TrafficReport, isLive: boolean): Lines {
+function heading({ fromUnixMs, toUnixMs, countedBy, clients }: TrafficReport, isLive: boolean): OutputLines {
   const when = isLive
-    ? `in the last ${formatDuration(roughly(toUnixMs - fromUnixMs))}`
+    ? `in the last ${formatDuration(roundDuration(toUnixMs - fromUnixMs))}`
     : `from ${formatZonedTime(fromUnixMs)} to ${formatZonedTime(toUnixMs)}`;
-  if (clients.length === 0) return `No requests to ${listed(countedBy, 'or')} ${when}.`;
+  if (clients.length === 0) return `No requests to ${formatList(countedBy, 'or')} ${when}.`;
   const rule =
     'The flight records keep the top three entries of each list for every five-second interval. Resources held by clients are shown as peak values.';
-  return [`Requests to ${listed(countedBy)} ${when}.`, isLive ? [] : rule];
+  return [`Requests to ${formatList(countedBy)} ${when}.`, isLive ? [] : rule];
 }
 
-function section({ title, headers, rows }: ClientTable): Lines[] {
-  return rows.length === 0 ? [] : [[title, grid(headers, rows)]];
+function section({ title, headers, rows }: ClientTable): OutputLines[] {
+  return rows.length === 0 ? [] : [[title, formatGrid(headers, rows)]];
 }
 
 function nothingKnown({ notKnown, fromUnixMs, toUnixMs }: TrafficReport, isLive: boolean): CommandFailure {

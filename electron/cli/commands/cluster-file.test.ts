@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { keepSudoPassword } from '../context.ts';
-import { addHosts } from './cluster-file.ts';
+import { addHostsFromFile } from './cluster-file.ts';
 
 beforeAll(() => keepSudoPassword('secret'));
 afterAll(() => keepSudoPassword(null));
@@ -25,7 +25,7 @@ async function addBesideAnother(answer: () => Promise<unknown>) {
     },
   } as unknown as EngineClient;
   const newHosts = [{ name: 'ours', login: '', fingerprint: null }];
-  await addHosts(client, { text: '', source: 'orders.yaml' }, { newHosts }).catch(() => null);
+  await addHostsFromFile(client, { text: '', source: 'orders.yaml' }, { newHosts }).catch(() => null);
   return { removed, givenPassword };
 }
 

@@ -1,41 +1,46 @@
 /** `synod cluster file`, and `plan` and `apply` with `--file`. */
 import { dirname } from 'node:path';
-import { listed } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { clusterFileJsonSchema, MAX_CLUSTER_FILE_CHARACTERS } from '../../contract/cluster-file-format.ts';
-import { describeSecretFiles, type FilePlan, type GivenFile, hasNothingToDo } from '../../contract/cluster-files.ts';
+import {
+  describeSecretFiles,
+  type ClusterFilePlan,
+  type ClusterFileInput,
+  hasNothingToDo,
+} from '../../contract/cluster-files.ts';
 import type { HostView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
-import { command, type Given } from '../command.ts';
-import { agree, agreeToDowngrade, isAgreed, type Matter } from '../consent.ts';
+import { command, type CommandArgs } from '../command.ts';
+import { requireConsent, confirmDowngrade, hasConsent, type ConsentRequest } from '../consent.ts';
 import {
   CommandFailure,
   type GlobalOptions,
-  note,
+  printNote,
   planExitCodes,
   printResult,
   provideSudoPassword,
   UsageError,
   withEngine,
-  withEngineAnew,
+  withEngineCreatingState,
   withEngineToRead,
 } from '../context.ts';
 import { storedCluster } from '../find.ts';
-import { follow, printOutcome, waitingFor } from '../follow.ts';
-import { linesOf } from '../lines.ts';
+import { followOperation, printOutcome, withWaitIndicator } from '../follow.ts';
+import { splitLines } from '../lines.ts';
 import { localPath } from '../local-path.ts';
-import { commaList, downgradeOption, whyOption, yesOption } from '../options.ts';
-import type { ReadingClient } from '../reading-client.ts';
+import { commaListOption, downgradeOption, whyOption, yesOption } from '../options.ts';
+import type { ReadOnlyClient } from '../reading-client.ts';
 import { confirm } from '../terminal.ts';
-import { readText } from '../text-input.ts';
-import { checkPlan, describeFilePlan, noteOnlyKeys } from './plan-text.ts';
+import { readTextInput } from '../text-input.ts';
+import { checkPlan, describeFilePlan, warnOfOnlyKeyCopy } from './plan-text.ts';
 
 export const fileOption = {
   '--file <file>': 'YAML file that describes the desired state of the cluster, or "-" for stdin',
 };
 export const applyOptions = {
   ...fileOption,
-  '--confirm <nodes>': commaList(
+  '--confirm <nodes>': commaListOption(
     'if applying --file would delete nodes, name them here to allow it; --yes alone is not enough',
   ),
   '--plan <hash>': 'hash printed by "cluster plan"; nothing is applied if the planned changes are no longer the same',
@@ -43,7 +48,7 @@ export const applyOptions = {
   ...yesOption,
   ...whyOption,
 };
-type FileOptions = Given<typeof applyOptions> & { readonly file: string; readonly cluster?: string };
+type FileOptions = CommandArgs<typeof applyOptions> & { readonly file: string; readonly cluster?: string };
 
 export const clusterFileCommand = command('cluster file [cluster]', {
   about:
@@ -53,11 +58,11 @@ export const clusterFileCommand = command('cluster file [cluster]', {
   run(given) {
     if (given.schema && given.cluster !== undefined) throw new UsageError('specify either a cluster or --schema');
     const schema = given.schema && clusterFileJsonSchema();
-    if (schema) return printResult(given, { schema }, () => linesOf(JSON.stringify(schema, null, 2)));
+    if (schema) return printResult(given, { schema }, () => splitLines(JSON.stringify(schema, null, 2)));
     return withEngine(given, async (client) => {
       const { clusterId } = await storedCluster(client, given.cluster);
       const { text } = await client.clusterFiles.write({ clusterId });
-      printResult(given, { text }, () => linesOf(text));
+      printResult(given, { text }, () => splitLines(text));
     });
   },
 });
@@ -76,24 +81,24 @@ export async function planFromFile(given: FileOptions): Promise<void> {
 
 export async function applyFromFile(given: FileOptions): Promise<void> {
   const file = await readFile(given.file);
-  await withEngineAnew({ ...given, isOnDemand: true }, async (client) => {
+  await withEngineCreatingState({ ...given, isOnDemand: true }, async (client) => {
     let plan = await planOf(client, file, given);
     checkPlan(plan);
     if (hasNothingToDo(plan)) return printResult(given, { changes: 0, plan }, () => describeFilePlan(plan));
     refuseOtherPlan(plan, given);
     if (plan.newHosts.length > 0) {
-      const question = `Add ${listed(plan.newHosts.map(({ name }) => name))} to the fleet, and then see the whole plan?`;
-      await agree(given, { ...matterOf(plan, given), question });
-      await addHosts(client, file, plan);
+      const question = `Add ${formatList(plan.newHosts.map(({ name }) => name))} to the fleet, and then see the whole plan?`;
+      await requireConsent(given, { ...matterOf(plan, given), question });
+      await addHostsFromFile(client, file, plan);
       plan = await planOf(client, file, given);
       checkPlan(plan, 'The hosts were added to the fleet, and nothing was changed on them.');
       refuseOtherPlan(plan, given);
     }
     const matter = matterOf(plan, given);
-    if (isAgreed(given, matter))
-      note(...[...describeSecretFiles(plan), ...plan.warnings].map((one) => `  note: ${one}`));
-    await agree(given, matter);
-    const acceptDowngrade = await agreeToDowngrade(given, plan);
+    if (hasConsent(given, matter))
+      printNote(...[...describeSecretFiles(plan), ...plan.warnings].map((one) => `  note: ${one}`));
+    await requireConsent(given, matter);
+    const acceptDowngrade = await confirmDowngrade(given, plan);
     const order = {
       plan: plan.hash ?? '',
       confirmNames: plan.deletes,
@@ -102,21 +107,25 @@ export async function applyFromFile(given: FileOptions): Promise<void> {
     };
     const { operationId } = await client.clusterFiles.apply({ ...file, ...order, why: given.why ?? null });
     // Without --plan: after some steps, the rest is a different plan.
-    const operation = await follow(client, operationId, applyCommand(plan, given, ['--yes']));
+    const operation = await followOperation(client, operationId, applyCommand(plan, given, ['--yes']));
     const { clusterId } = await storedCluster(client, plan.name);
     printOutcome(given, operation, { clusterId, changes: plan.steps.length });
-    if (plan.clusterId === null && !given.json) noteOnlyKeys(plan.name);
+    if (plan.clusterId === null && !given.json) warnOfOnlyKeyCopy(plan.name);
   });
 }
 
-function matterOf(plan: FilePlan, given: GlobalOptions): Matter {
+function matterOf(plan: ClusterFilePlan, given: GlobalOptions): ConsentRequest {
   const names = plan.deletes;
   const show = () => printResult(given, { changes: plan.steps.length, plan }, () => describeFilePlan(plan));
-  const what = `This deletes ${listed(names)} and ${names.length === 1 ? 'its' : 'their'} data.`;
-  return names.length === 0 ? { way: 'file', show } : { way: 'deletingFile', show, what, names };
+  const what = `This deletes ${formatList(names)} and ${names.length === 1 ? 'its' : 'their'} data.`;
+  return names.length === 0 ? { mode: 'file', show } : { mode: 'deletingFile', show, what, names };
 }
 
-function applyCommand({ deletes, downgrade }: FilePlan, { file }: FileOptions, consent: readonly string[]): string {
+function applyCommand(
+  { deletes, downgrade }: ClusterFilePlan,
+  { file }: FileOptions,
+  consent: readonly string[],
+): string {
   const names = deletes.length > 0 ? ['--confirm', deletes.join()] : [];
   return commandLine([
     'cluster',
@@ -129,13 +138,17 @@ function applyCommand({ deletes, downgrade }: FilePlan, { file }: FileOptions, c
   ]);
 }
 
-async function readFile(path: string): Promise<GivenFile> {
-  const read = await readText(path, { what: 'a cluster file', maxCharacters: MAX_CLUSTER_FILE_CHARACTERS });
+async function readFile(path: string): Promise<ClusterFileInput> {
+  const read = await readTextInput(path, { what: 'a cluster file', maxCharacters: MAX_CLUSTER_FILE_CHARACTERS });
   return { ...read, folder: dirname(localPath(path)) };
 }
 
-async function planOf(client: ReadingClient, file: GivenFile, { cluster: name }: FileOptions): Promise<FilePlan> {
-  const plan = await waitingFor('checking the hosts', client.clusterFiles.plan(file));
+async function planOf(
+  client: ReadOnlyClient,
+  file: ClusterFileInput,
+  { cluster: name }: FileOptions,
+): Promise<ClusterFilePlan> {
+  const plan = await withWaitIndicator('checking the hosts', client.clusterFiles.plan(file));
   if (name !== undefined && name !== plan.name)
     throw new UsageError(
       `${file.source} describes the cluster ${plan.name}, not ${name}. A cluster's name cannot change`,
@@ -143,7 +156,7 @@ async function planOf(client: ReadingClient, file: GivenFile, { cluster: name }:
   return plan;
 }
 
-function refuseOtherPlan({ hash, name }: FilePlan, given: FileOptions): void {
+function refuseOtherPlan({ hash, name }: ClusterFilePlan, given: FileOptions): void {
   if (given.plan === undefined) return;
   if (given.plan.length < 4)
     throw new UsageError('--plan: specify the hash of the plan, or at least its first 4 characters');
@@ -157,17 +170,17 @@ function refuseOtherPlan({ hash, name }: FilePlan, given: FileOptions): void {
 }
 
 /** Asks for one key at a time, because the answer about a jump host settles all hosts behind it. */
-export async function addHosts(
+export async function addHostsFromFile(
   client: EngineClient,
-  file: GivenFile,
-  { newHosts }: Pick<FilePlan, 'newHosts'>,
+  file: ClusterFileInput,
+  { newHosts }: Pick<ClusterFilePlan, 'newHosts'>,
 ): Promise<void> {
   const before = new Set((await client.fleet.get()).hosts.map(({ hostId }) => hostId));
   // Other commands may add hosts meanwhile.
   const isOurs = ({ hostId, name }: HostView) => !before.has(hostId) && newHosts.some((host) => host.name === name);
   try {
     for (;;) {
-      const { waiting } = await waitingFor('connecting to the hosts', client.clusterFiles.addHosts(file));
+      const { waiting } = await withWaitIndicator('connecting to the hosts', client.clusterFiles.addHosts(file));
       if (waiting[0] === undefined) break;
       await askAbout(client, waiting[0], waiting);
     }

@@ -1,14 +1,14 @@
 /** The small commands for a whole cluster. */
 
 import { consentToRestarts } from '../../contract/consent.ts';
-import { sayWhatOutlivesHosts } from '../../contract/scheduled-backups.ts';
+import { describeOffHostBackups } from '../../contract/scheduled-backups.ts';
 import { etcdctlCall } from '../../shared/client-call.ts';
-import { act, stepsIn } from '../act.ts';
+import { runAction, stepLinesOf } from '../act.ts';
 import { command } from '../command.ts';
-import { agree, agreeToRestarts, notePlannedSteps, noteSteps, refuseOtherName } from '../consent.ts';
-import { note, printResult } from '../context.ts';
+import { requireConsent, confirmRestarts, printPlannedSteps, printSteps, checkConfirmedName } from '../consent.ts';
+import { printNote, printResult } from '../context.ts';
 import { findCluster, storedCluster } from '../find.ts';
-import { finish, printOutcome } from '../follow.ts';
+import { followAndPrint, printOutcome } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
 import { consentOptions, whyOption, yesOption } from '../options.ts';
 
@@ -27,7 +27,7 @@ export const clusterCommands = [
         user === undefined
           ? 'If authentication is enabled, add --user NAME.'
           : `If authentication is enabled and the user ${user} exists, this certificate acts as that user, without a password.`;
-      note(
+      printNote(
         `For other commands, replace "endpoint status -w table". "snapshot save FILE" needs a single endpoint. ${who}`,
       );
     },
@@ -37,10 +37,10 @@ export const clusterCommands = [
     options: { ...yesOption, ...whyOption },
     async run(given, client) {
       const cluster = await storedCluster(client, given.cluster);
-      await notePlannedSteps(given, client, { kind: 'restart', clusterId: cluster.clusterId });
-      await agreeToRestarts(given, cluster);
+      await printPlannedSteps(given, client, { kind: 'restart', clusterId: cluster.clusterId });
+      await confirmRestarts(given, cluster);
       const order = { clusterId: cluster.clusterId, why: given.why ?? null, consent: consentToRestarts(cluster) };
-      await finish(given, client, client.clusters.restart(order));
+      await followAndPrint(given, client, client.clusters.restart(order));
     },
   }),
   command('cluster unwatch <cluster>', {
@@ -59,7 +59,7 @@ export const clusterCommands = [
       'clear the NOSPACE and CORRUPT alarms that a client raised through the etcd API; alarms that Synod raised clear automatically when their cause is resolved',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
-      printOutcome(given, await act(client, { kind: 'alarmsDisarm', clusterId }, given));
+      printOutcome(given, await runAction(client, { kind: 'alarmsDisarm', clusterId }, given));
     },
   }),
   command('cluster stop-operation <cluster>', {
@@ -91,12 +91,12 @@ recovery as long as the restored data has received no writes. When you abandon a
 recovery, the nodes start immediately with their previous data.`,
     async run(given, client) {
       const { clusterId, name, nodes, keys } = await observedCluster(client, given.cluster);
-      refuseOtherName(given, name);
+      checkConfirmedName(given, name);
       const action = { kind: 'abandon', clusterId } as const;
       const { refusals, warnings, consent } = await client.actions.preview(action);
       const asks = refusals.length === 0 && (keys?.replacement || nodes.some(({ standing }) => standing !== 'voter'));
-      if (asks) await agree(given, { what: warnings.join(' '), names: [name] });
-      printOutcome(given, await act(client, action, { ...given, shown: asks ? consent : undefined }));
+      if (asks) await requireConsent(given, { what: warnings.join(' '), names: [name] });
+      printOutcome(given, await runAction(client, action, { ...given, shown: asks ? consent : undefined }));
     },
   }),
   command('cluster destroy <cluster>', {
@@ -106,13 +106,16 @@ recovery, the nodes start immediately with their previous data.`,
       const { clusterId, backups } = await storedCluster(client, name);
       const action = { kind: 'clusterDestroy', clusterId, confirmName: name } as const;
       const { consent, runs } = await client.actions.preview(action);
-      const staying = backups === undefined ? '' : ` ${sayWhatOutlivesHosts(backups)}`;
+      const staying = backups === undefined ? '' : ` ${describeOffHostBackups(backups)}`;
       const what = `This deletes the nodes of ${name} with all their data, and the scheduled backups on their hosts.${staying}`;
-      refuseOtherName(given, name);
-      noteSteps(given, stepsIn({ runs }));
-      await agree(given, { what, names: [name] });
+      checkConfirmedName(given, name);
+      printSteps(given, stepLinesOf({ runs }));
+      await requireConsent(given, { what, names: [name] });
       await observedCluster(client, clusterId);
-      printOutcome(given, await act(client, action, { yes: true, shown: consent && { ...consent, outage: true } }));
+      printOutcome(
+        given,
+        await runAction(client, action, { yes: true, shown: consent && { ...consent, outage: true } }),
+      );
     },
   }),
 ];

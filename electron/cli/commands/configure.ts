@@ -1,22 +1,22 @@
 /** A cluster's timeouts, settings and proxy. */
 import { timeoutBounds } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
 import type { ProxySettings } from '../../../cluster-node/shared/contract/services/outbound.ts';
-import { EXCEPTION_FORMS, exceptionsIn, type NewProxy, newProxySchema } from '../../contract/proxy.ts';
-import { describeSettings, notAppliedOf } from '../../contract/settings.ts';
+import { PROXY_EXCEPTION_FORMS, parseProxyExceptions, type NewProxy, newProxySchema } from '../../contract/proxy.ts';
+import { describeSettings, pendingSettingsOf } from '../../contract/settings.ts';
 import { settingOptions, settingsChangeOf } from '../cluster-options.ts';
-import { command, type Values } from '../command.ts';
-import { notePlannedSteps } from '../consent.ts';
-import { note, printResult, UsageError } from '../context.ts';
+import { command, type OptionValues } from '../command.ts';
+import { printPlannedSteps } from '../consent.ts';
+import { printNote, printResult, UsageError } from '../context.ts';
 import { storedCluster } from '../find.ts';
-import { finish } from '../follow.ts';
-import { joinByComma, milliseconds } from '../options.ts';
+import { followAndPrint } from '../follow.ts';
+import { joinByComma, millisecondsParser } from '../options.ts';
 import { secretFromStdin } from '../text-input.ts';
 
 const proxyOptions = {
   '--proxy <url>':
     'HTTP proxy through which nodes send alerts and S3 backups, or "off"; takes effect without "cluster apply"',
   '--proxy-except <hosts>': {
-    about: `bypass the proxy for these ${EXCEPTION_FORMS}; "off" clears the list`,
+    about: `bypass the proxy for these ${PROXY_EXCEPTION_FORMS}; "off" clears the list`,
     parse: joinByComma,
   },
   '--proxy-user <name>': 'user name for proxy authentication, or "off" for no authentication',
@@ -28,11 +28,11 @@ export const configureCommand = command('cluster configure <cluster>', {
   options: {
     '--heartbeat <ms>': {
       about: 'interval at which the leader sends heartbeats to the other nodes',
-      parse: milliseconds(timeoutBounds.heartbeatMs),
+      parse: millisecondsParser(timeoutBounds.heartbeatMs),
     },
     '--election-timeout <ms>': {
       about: 'how long nodes wait without hearing from the leader before they start an election',
-      parse: milliseconds(timeoutBounds.electionTimeoutMs),
+      parse: millisecondsParser(timeoutBounds.electionTimeoutMs),
     },
     ...settingOptions,
     ...proxyOptions,
@@ -42,13 +42,13 @@ export const configureCommand = command('cluster configure <cluster>', {
     const { clusterId, lastApplied } = found;
     if (flags.length === 0)
       throw new UsageError(
-        `specify at least one option. ${name} has ${describeSettings((lastApplied ?? found).settings)}${lastApplied ? `; not yet applied: ${notAppliedOf(found).join(', ')}` : ''}`,
+        `specify at least one option. ${name} has ${describeSettings((lastApplied ?? found).settings)}${lastApplied ? `; not yet applied: ${pendingSettingsOf(found).join(', ')}` : ''}`,
       );
     const isOfProxy = (flag: string) => flag.startsWith('--proxy');
     if (flags.every(isOfProxy)) {
       const proxy = await proxyIn(given, found.proxy);
-      await notePlannedSteps(given, client, { kind: 'alertSettings', clusterId, changes: [{ kind: 'proxy', proxy }] });
-      return finish(given, client, client.alerts.change({ clusterId, changes: [{ kind: 'proxy', proxy }] }));
+      await printPlannedSteps(given, client, { kind: 'alertSettings', clusterId, changes: [{ kind: 'proxy', proxy }] });
+      return followAndPrint(given, client, client.alerts.change({ clusterId, changes: [{ kind: 'proxy', proxy }] }));
     }
     if (flags.some(isOfProxy))
       throw new UsageError(
@@ -62,13 +62,13 @@ export const configureCommand = command('cluster configure <cluster>', {
     });
     const saved = `heartbeat ${chosen.heartbeatMs} ms, election timeout ${chosen.electionTimeoutMs} ms, ${describeSettings(chosen.settings)}`;
     printResult(given, chosen, () => `Saved for ${name}: ${saved}. No node was changed yet.`);
-    note(`To see the changes: synod cluster plan ${name}`);
+    printNote(`To see the changes: synod cluster plan ${name}`);
   },
 });
 
 /** What is not given stays. null: no proxy. Throws UsageError, which never quotes a value. */
 async function proxyIn(
-  given: Values<typeof proxyOptions>,
+  given: OptionValues<typeof proxyOptions>,
   present: ProxySettings | undefined,
 ): Promise<NewProxy | null> {
   const { proxy: url = present?.url, proxyExcept, proxyUser, proxyPasswordStdin } = given;
@@ -81,7 +81,8 @@ async function proxyIn(
   if (user !== undefined && !isKnown && !proxyPasswordStdin)
     throw new UsageError('a new proxy or user needs --proxy-password-stdin, or --proxy-user off for no authentication');
   const password = proxyPasswordStdin ? await secretFromStdin('--proxy-password-stdin', 'Proxy password: ') : undefined;
-  const except = proxyExcept === undefined ? present?.except : exceptionsIn(proxyExcept === 'off' ? '' : proxyExcept);
+  const except =
+    proxyExcept === undefined ? present?.except : parseProxyExceptions(proxyExcept === 'off' ? '' : proxyExcept);
   const parsed = newProxySchema.safeParse({ url, user, password, except });
   if (parsed.success) return parsed.data;
   const { path: [field] = [], message = '' } = parsed.error.issues[0] ?? {};

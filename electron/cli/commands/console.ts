@@ -1,18 +1,18 @@
 /** What runs on this computer: the console, the demo and the lab. */
 import { dirname } from 'node:path';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { command, group } from '../command.ts';
-import { agree, refuseOtherName } from '../consent.ts';
+import { command, commandGroup } from '../command.ts';
+import { requireConsent, checkConfirmedName } from '../consent.ts';
 import { type GlobalOptions, printResult, UsageError } from '../context.ts';
-import { follow } from '../follow.ts';
-import { wholeNumber, yesOption } from '../options.ts';
+import { followOperation } from '../follow.ts';
+import { integerParser, yesOption } from '../options.ts';
 import { table } from '../table.ts';
 
 export const consoleCommands = [
   command('demo', {
     about: 'start a temporary cluster on this computer, and open the console',
     options: {
-      '--nodes <n>': { about: 'number of hosts and nodes', parse: wholeNumber(1, 9), default: 3 },
+      '--nodes <n>': { about: 'number of hosts and nodes', parse: integerParser(1, 9), default: 3 },
       '--headless': "print the console's address instead of opening a window",
       '--once': 'test a failover, a killed node and a network partition, verify every write, then clean up and exit',
       '--json': 'print one JSON object on stdout',
@@ -21,7 +21,7 @@ export const consoleCommands = [
     async run(given) {
       if (given.once && given.nodes < 3)
         throw new UsageError('--once needs at least 3 nodes: with fewer, every failure stops writes');
-      await (await import('../demo/run.ts')).demo(given);
+      await (await import('../demo/run.ts')).runDemoCommand(given);
     },
   }),
   command('serve', {
@@ -29,7 +29,7 @@ export const consoleCommands = [
     options: {
       '--port <port>': {
         about: 'port to listen on at 127.0.0.1; 0 selects a free port',
-        parse: wholeNumber(0, 65535),
+        parse: integerParser(0, 65535),
         default: 0,
       },
     },
@@ -42,16 +42,16 @@ export const consoleCommands = [
     engine: 'none',
     run: async (given) => (await import('../console.ts')).openConsole(given, { inBrowser: given.browser }),
   }),
-  group('lab', 'manage the lab, a set of SSH hosts that run on this computer for testing'),
+  commandGroup('lab', 'manage the lab, a set of SSH hosts that run on this computer for testing'),
   command('lab up', {
     about: 'start test hosts on this computer and add them to the hosts that Synod manages',
-    options: { '--hosts <n>': { about: 'number of hosts', parse: wholeNumber(1, 9), default: 3 } },
+    options: { '--hosts <n>': { about: 'number of hosts', parse: integerParser(1, 9), default: 3 } },
     engine: 'anew',
     async run(given, client) {
       const { length } = (await client.lab.status()).hosts;
       if (length > given.hosts && given.flags.includes('--hosts'))
         throw new UsageError(`the lab has ${length} hosts, and can only grow. To remove it first: synod lab down`);
-      await follow(client, (await client.lab.up({ hosts: given.hosts })).operationId);
+      await followOperation(client, (await client.lab.up({ hosts: given.hosts })).operationId);
       await printLab(given, client);
     },
   }),
@@ -65,13 +65,13 @@ export const consoleCommands = [
     about: 'delete the test hosts on this computer, with all their nodes and data',
     options: { ...yesOption, '--confirm <word>': 'skip the confirmation prompt; the value must be "lab"' },
     engine: 'anew',
-    prepare: (given) => refuseOtherName(given, 'lab'),
+    prepare: (given) => checkConfirmedName(given, 'lab'),
     async run(given, client) {
       const before = await client.lab.status();
       if (before.hosts.length === 0 && before.residue.length === 0)
         return printResult(given, { residue: [] }, () => 'There is no lab on this computer.');
-      await agree(given, { what: 'This deletes the lab hosts with all nodes and data.' });
-      const operation = await follow(client, (await client.lab.down({ confirm: 'lab' })).operationId);
+      await requireConsent(given, { what: 'This deletes the lab hosts with all nodes and data.' });
+      const operation = await followOperation(client, (await client.lab.down({ confirm: 'lab' })).operationId);
       const { residue } = await client.lab.status();
       printResult(given, { ok: residue.length === 0, residue }, () => operation.outcome ?? 'The lab was removed.');
     },

@@ -13,7 +13,7 @@ import type { AuditEntry } from '../../contract/audit.ts';
 import type { Failure } from '../../contract/model.ts';
 import { kvHandlers, leaseHandlers } from '../../engine/changes/kv/kv-calls.ts';
 import type { DataParts } from '../../engine/changes/kv/nodes-to-ask.ts';
-import { failureIn } from '../context.ts';
+import { toCliFailure } from '../context.ts';
 import { print, printJson } from '../output.ts';
 import { createProgram } from '../program.ts';
 
@@ -64,7 +64,7 @@ function failureOf(command: string): Promise<Failure | null> {
   process.argv = ['node', 'synod', '--state', folder, ...command.split(' ')];
   return createProgram('0', {})
     .parseAsync()
-    .then(() => null, failureIn);
+    .then(() => null, toCliFailure);
 }
 
 function valueNow(): string {

@@ -1,26 +1,26 @@
 /** What the commands for keys, leases, users and roles have in common. */
-import type { Stamp } from '../../../cluster-node/shared/contract/clients/stamp.ts';
+import type { RevisionStamp } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { upperFirst } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { byText, NOT_RECORDED, whyText } from '../../contract/change-list.ts';
+import { stampAuthorText, NOT_RECORDED, stampReasonText } from '../../contract/change-list.ts';
 import { keyBytes } from '../../contract/key-text.ts';
-import type { ArchiveAccess, Unread } from '../../contract/kv.ts';
+import type { ArchiveAccess, MissingHistory } from '../../contract/kv.ts';
 import type { Columns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { again } from '../again.ts';
-import { identityOf } from '../backup-source.ts';
-import type { Values } from '../command.ts';
-import { CommandFailure, failureIn, note, UsageError } from '../context.ts';
+import { rerunCommand } from '../again.ts';
+import { readAgeIdentity } from '../backup-source.ts';
+import type { OptionValues } from '../command.ts';
+import { CommandFailure, toCliFailure, printNote, UsageError } from '../context.ts';
 import { findNode, storedCluster } from '../find.ts';
-import { keepTelling } from '../follow.ts';
+import { showProgress } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
-import { clusterOption, timeOf, whyOption, yesOption } from '../options.ts';
-import { waysOut } from '../stopped.ts';
+import { clusterOption, parseTimeOption, whyOption, yesOption } from '../options.ts';
+import { recoveryHints } from '../stopped.ts';
 
-export const knownByOption = {
+export const asKnownByOption = {
   '--as-known-by <node>': 'read from this node only; works without a quorum, but the latest changes may be missing',
 };
-export const readNowOptions = { ...clusterOption, ...knownByOption };
+export const readNowOptions = { ...clusterOption, ...asKnownByOption };
 export const identityOption = {
   '--identity <file>':
     'age secret key file that decrypts your backups; specify it to read compacted revisions from encrypted backups',
@@ -34,31 +34,31 @@ export const readOptions = {
 /** For a change that is shown first. */
 export const previewedOptions = { ...clusterOption, ...yesOption, ...whyOption };
 
-export type Where = Awaited<ReturnType<typeof whereOf>>;
+export type ReadTarget = Awaited<ReturnType<typeof resolveReadTarget>>;
 
 /** The cluster, node and revision that the options name. */
-export async function whereOf(client: EngineClient, given: Values<typeof readOptions>) {
+export async function resolveReadTarget(client: EngineClient, given: OptionValues<typeof readOptions>) {
   const cluster = await storedCluster(client, given.cluster);
   const asKnownBy = given.asKnownBy === undefined ? null : findNode(cluster, given.asKnownBy).nodeId;
   const source = { clusterId: cluster.clusterId, asKnownBy, archive: await archiveAccess(given) };
   if (given.at === undefined) return { ...source, revision: parseRevision(given.revision) };
   if (given.revision !== undefined) throw new UsageError('specify either --at or --revision');
-  const moment = { ...source, atUnixMs: timeOf('--at', given.at) };
-  const { revision } = await read(client, source.clusterId, () => client.kv.revisionAt(moment));
+  const timeQuery = { ...source, atUnixMs: parseTimeOption('--at', given.at) };
+  const { revision } = await readWithAdvice(client, source.clusterId, () => client.kv.revisionAt(timeQuery));
   return { ...source, revision };
 }
 
-export async function archiveAccess(given: Values<typeof identityOption>): Promise<ArchiveAccess> {
-  return { identity: await identityOf(given) };
+export async function archiveAccess(given: OptionValues<typeof identityOption>): Promise<ArchiveAccess> {
+  return { identity: await readAgeIdentity(given) };
 }
 
 /** What a list does not cover, and the command that reads it. */
-export function unreadLines(unread: Unread | undefined): string[] {
+export function missingHistoryLines(unread: MissingHistory | undefined): string[] {
   const { reasons = [], archivedUpTo, needsIdentity } = unread ?? {};
   return [
     ...reasons,
-    ...(archivedUpTo ? [`To search it: ${again({ '--at': null, '--revision': String(archivedUpTo) })}`] : []),
-    ...(needsIdentity ? [`Run: ${again({ '--identity': 'FILE' })}`] : []),
+    ...(archivedUpTo ? [`To search it: ${rerunCommand({ '--at': null, '--revision': String(archivedUpTo) })}`] : []),
+    ...(needsIdentity ? [`Run: ${rerunCommand({ '--identity': 'FILE' })}`] : []),
   ];
 }
 
@@ -71,8 +71,8 @@ async function withArchiveProgress<T>(client: EngineClient, clusterId: string, w
     const progress = await client.kv.archiveProgress({ clusterId }).catch(() => null);
     state.lines = progress === null ? [] : [`  ${progress.text}`];
     if (progress === null || state.isDone || state.stopTelling !== null) return;
-    note(`Reading compacted history from the archived log: ${progress.text}`);
-    state.stopTelling = keepTelling(() => state.lines);
+    printNote(`Reading compacted history from the archived log: ${progress.text}`);
+    state.stopTelling = showProgress(() => state.lines);
   };
   const polling = setInterval(() => void poll(), ARCHIVE_POLL_MS);
   return await work.finally(() => {
@@ -83,11 +83,11 @@ async function withArchiveProgress<T>(client: EngineClient, clusterId: string, w
 }
 
 /** Time and author, and the reason if a row has one. */
-export function stampColumns<Row extends { stamp: Stamp | null }>(rows: readonly Row[]): Columns<Row> {
+export function stampColumns<Row extends { stamp: RevisionStamp | null }>(rows: readonly Row[]): Columns<Row> {
   return {
     time: ({ stamp }) => (stamp === null ? NOT_RECORDED : formatZonedTime(stamp.atUnixMs)),
-    by: ({ stamp }) => (stamp === null ? '' : byText(stamp)),
-    ...(rows.some(({ stamp }) => whyText(stamp) !== '') && { why: ({ stamp }: Row) => whyText(stamp) }),
+    by: ({ stamp }) => (stamp === null ? '' : stampAuthorText(stamp)),
+    ...(rows.some(({ stamp }) => stampReasonText(stamp) !== '') && { why: ({ stamp }: Row) => stampReasonText(stamp) }),
   };
 }
 
@@ -104,32 +104,32 @@ export function parseRevision(text: string | undefined): number | null {
   throw new UsageError(`"${text}" is not a revision. "synod kv get" prints the revision of a key`);
 }
 
-/** `read` for a command that has --as-known-by, otherwise `answered`. */
-export type Asking = <T>(client: EngineClient, clusterId: string, ask: () => Promise<T>) => Promise<T>;
+/** `readWithAdvice` for a command that has --as-known-by, otherwise `callWithAdvice`. */
+export type ClusterCallWrapper = <T>(client: EngineClient, clusterId: string, ask: () => Promise<T>) => Promise<T>;
 
 /** If the cluster does not answer because of stopped nodes or faults, the failure includes the commands that help. */
-export async function answered<T>(client: EngineClient, clusterId: string, ask: () => Promise<T>): Promise<T> {
+export async function callWithAdvice<T>(client: EngineClient, clusterId: string, ask: () => Promise<T>): Promise<T> {
   try {
     return await withArchiveProgress(client, clusterId, ask());
   } catch (error) {
-    const failure = failureIn(error);
+    const failure = toCliFailure(error);
     if (failure.kind !== 'noAnswer' && failure.kind !== 'changeUnknown') throw error;
-    const ways = waysOut(await observedCluster(client, clusterId));
-    const nextStep = [...ways.map(upperFirst), failure.nextStep].join('\n');
+    const hints = recoveryHints(await observedCluster(client, clusterId));
+    const nextStep = [...hints.map(upperFirst), failure.nextStep].join('\n');
     throw new CommandFailure({ ...failure, nextStep });
   }
 }
 
 /** If the cluster does not answer, the failure includes the command that reads from a single node. */
-export async function read<T>(client: EngineClient, clusterId: string, ask: () => Promise<T>): Promise<T> {
+export async function readWithAdvice<T>(client: EngineClient, clusterId: string, ask: () => Promise<T>): Promise<T> {
   try {
-    return await answered(client, clusterId, ask);
+    return await callWithAdvice(client, clusterId, ask);
   } catch (error) {
-    const failure = failureIn(error);
+    const failure = toCliFailure(error);
     const nodes = (await client.fleet.get()).clusters.find((one) => one.clusterId === clusterId)?.nodes ?? [];
     const alone = (nodes.find(({ sample }) => sample !== null) ?? nodes[0])?.name;
     if (failure.kind !== 'noAnswer' || alone === undefined) throw error;
-    const nextStep = `${failure.nextStep}\nTo read from a single node, whose data may be stale: ${again({ '--as-known-by': alone })}`;
+    const nextStep = `${failure.nextStep}\nTo read from a single node, whose data may be stale: ${rerunCommand({ '--as-known-by': alone })}`;
     throw new CommandFailure({ ...failure, nextStep });
   }
 }

@@ -2,33 +2,33 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import {
-  type DrillOrder,
+  type DrillRequest,
   type DrillPreview,
   type DrillReport,
-  type GivenDrill,
+  type DrillInput,
   MAX_DRILL_CHARACTERS,
   MAX_REPEATS,
   MAX_SEED,
-  seedAfter,
+  seedOfRepetition,
 } from '../../contract/drills.ts';
 import { type Failure, operationIdSchema } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { again } from '../again.ts';
-import type { Given } from '../command.ts';
-import { agree, isAgreed, refuseOtherName } from '../consent.ts';
-import { CommandFailure, failureIn, note, printResult, UsageError } from '../context.ts';
-import { follow } from '../follow.ts';
+import { rerunCommand } from '../again.ts';
+import type { CommandArgs } from '../command.ts';
+import { requireConsent, hasConsent, checkConfirmedName } from '../consent.ts';
+import { CommandFailure, toCliFailure, printNote, printResult, UsageError } from '../context.ts';
+import { followOperation } from '../follow.ts';
 import { hintsFor } from '../hints.ts';
 import { paragraphs } from '../lines.ts';
 import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
-import { clusterOption, consentOptions, wholeNumber, whyOption } from '../options.ts';
+import { clusterOption, consentOptions, integerParser, whyOption } from '../options.ts';
 import { print } from '../output.ts';
-import type { ReadingClient } from '../reading-client.ts';
+import type { ReadOnlyClient } from '../reading-client.ts';
 import { interrupt, onFirstInterrupt, wasInterrupted } from '../signals.ts';
-import { grid } from '../table.ts';
-import { readText } from '../text-input.ts';
-import { describeCommands, describeOutlook, describeReport, writeJunit, writePage } from './drill-text.ts';
+import { formatGrid } from '../table.ts';
+import { readTextInput } from '../text-input.ts';
+import { describeCommands, describeOutlook, describeReport, writeJunit, writeReportPage } from './drill-text.ts';
 
 export const drillArgument = {
   drill: 'a drill file, "-" for stdin, a name from "drill list", or the ID of an earlier run',
@@ -37,14 +37,14 @@ export const drillOptions = {
   ...clusterOption,
   '--seed <number>': {
     about: 'seed for the random choices in the drill; the same seed selects the same nodes and durations',
-    parse: wholeNumber(0, MAX_SEED),
+    parse: integerParser(0, MAX_SEED),
   },
 };
 export const repeatOption = {
   '--repeat <times>': {
     about:
       'run the drill this many times, adding 1 to the random seed each time; stop at the first run that does not pass',
-    parse: wholeNumber(1, MAX_REPEATS),
+    parse: integerParser(1, MAX_REPEATS),
   },
 };
 export const runOptions = {
@@ -57,15 +57,15 @@ export const runOptions = {
   '--yes': 'skip the confirmation prompt, even if the drill stops writes or deletes a node',
   ...whyOption,
 };
-type RunOptions = Given<typeof runOptions>;
+type RunOptions = CommandArgs<typeof runOptions>;
 
 /** `seed`: that of the earlier run, if `given` names one. Throws UsageError. */
 export async function findDrill(
-  client: ReadingClient,
+  client: ReadOnlyClient,
   given: string,
 ): Promise<{ text: string; source: string; seed?: number }> {
   if (given === '-' || existsSync(localPath(given)))
-    return readText(given, { what: 'a drill file', maxCharacters: MAX_DRILL_CHARACTERS });
+    return readTextInput(given, { what: 'a drill file', maxCharacters: MAX_DRILL_CHARACTERS });
   const drills = await client.drills.list();
   const found = drills.find(({ name }) => name === given);
   if (found !== undefined) return { text: found.text, source: given };
@@ -78,13 +78,13 @@ export async function findDrill(
   );
 }
 
-export async function seeded(client: ReadingClient, given: string, options: { readonly seed?: number }) {
+export async function seededDrill(client: ReadOnlyClient, given: string, options: { readonly seed?: number }) {
   const found = await findDrill(client, given);
   return { ...found, seed: options.seed ?? found.seed ?? randomInt(MAX_SEED) };
 }
 
 /** One drill of the command line, and what has become of it. */
-interface Turn {
+interface QueuedDrill {
   readonly source: string;
   readonly reports: DrillReport[];
   /** Why a run that is due has no report. null: none is due. */
@@ -95,59 +95,59 @@ interface Turn {
 const UNFINISHED = 'No result: the command exited before this drill finished.';
 
 export async function runDrills(client: EngineClient, given: string[], options: RunOptions): Promise<void> {
-  const turns = given.map((source): Turn => ({ source, reports: [], missing: UNFINISHED }));
+  const queuedDrills = given.map((source): QueuedDrill => ({ source, reports: [], missing: UNFINISHED }));
   // Written first, so that a job that is killed does not show the results of the job before it.
-  save(turns, options);
+  save(queuedDrills, options);
   const orders = await ordersFor(client, given, options).catch((error: unknown) => {
-    for (const turn of turns)
-      turn.missing = `Not run: ${error instanceof UsageError ? error.message : failureIn(error).message}`;
-    save(turns, options);
+    for (const queuedDrill of queuedDrills)
+      queuedDrill.missing = `Not run: ${error instanceof UsageError ? error.message : toCliFailure(error).message}`;
+    save(queuedDrills, options);
     throw error;
   });
   // A signal between two runs must leave the reports too.
   const stopListening = onFirstInterrupt(interrupt);
   try {
     for (const [at, order] of orders.entries()) {
-      const turn = turns[at] as Turn;
-      if (turns.length > 1) note(`Drill ${at + 1} of ${turns.length}: ${order.source}`);
-      await takeTurn(client, { turn, order, onRun: () => save(turns, options) }, options);
-      const obstacle = obstacleAfter(turn);
+      const queued = queuedDrills[at] as QueuedDrill;
+      if (queuedDrills.length > 1) printNote(`Drill ${at + 1} of ${queuedDrills.length}: ${order.source}`);
+      await runQueued(client, { queued, order, onRun: () => save(queuedDrills, options) }, options);
+      const obstacle = obstacleAfter(queued);
       if (obstacle === null) continue;
-      for (const later of turns.slice(at + 1)) later.missing = `Not run: ${obstacle}.`;
+      for (const later of queuedDrills.slice(at + 1)) later.missing = `Not run: ${obstacle}.`;
       break;
     }
-    save(turns, options);
-    await printTurns(client, turns, options);
+    save(queuedDrills, options);
+    await printQueuedDrills(client, queuedDrills, options);
   } finally {
     stopListening();
   }
 }
 
-function save(turns: readonly Turn[], { junit }: RunOptions): void {
-  const runsOf = ({ source, reports, missing }: Turn) => [
+function save(queuedDrills: readonly QueuedDrill[], { junit }: RunOptions): void {
+  const runsOf = ({ source, reports, missing }: QueuedDrill) => [
     ...reports,
     ...(missing === null ? [] : [{ drill: source, reason: missing }]),
   ];
-  writeJunit(junit, turns.flatMap(runsOf));
+  writeJunit(junit, queuedDrills.flatMap(runsOf));
 }
 
-async function ordersFor(client: EngineClient, given: string[], options: RunOptions): Promise<DrillOrder[]> {
+async function ordersFor(client: EngineClient, given: string[], options: RunOptions): Promise<DrillRequest[]> {
   if (given.filter((one) => one === '-').length > 1)
     throw new UsageError('only one drill can be read from standard input');
-  const files = await Promise.all(given.map((one) => seeded(client, one, options)));
+  const files = await Promise.all(given.map((one) => seededDrill(client, one, options)));
   const { clusterId, name } = await observedCluster(client, options.cluster);
-  refuseOtherName(options, name);
+  checkConfirmedName(options, name);
   const checked = [];
   for (const file of files) {
     const drill = { ...file, clusterId };
     const preview = await client.drills.check(drill);
-    // All before the first refusal, because its option allows them all. `note` would rewrite a command that calls synod.
+    // All before the first refusal, because its option allows them all. `printNote` would rewrite a command that calls synod.
     if (hasCommands(preview)) print(describeCommands(preview), 'stderr');
     checked.push({ drill, preview });
   }
-  const orders: DrillOrder[] = [];
+  const orders: DrillRequest[] = [];
   for (const { drill, preview } of checked) {
-    if (files.length > 1) note(`Checking ${drill.source}`);
+    if (files.length > 1) printNote(`Checking ${drill.source}`);
     orders.push(await agreedOrder(drill, preview, { ...options, name }));
   }
   return orders;
@@ -155,28 +155,29 @@ async function ordersFor(client: EngineClient, given: string[], options: RunOpti
 
 /** `name`: that of the cluster. */
 async function agreedOrder(
-  drill: GivenDrill,
+  drill: DrillInput,
   preview: DrillPreview,
   { name, ...options }: RunOptions & { name: string },
-): Promise<DrillOrder> {
+): Promise<DrillRequest> {
   const { refusals, warnings, stopsWrites, deletesData } = preview;
-  for (const warning of warnings) note(`warning: ${warning}`);
+  for (const warning of warnings) printNote(`warning: ${warning}`);
   // A refusal comes back from the engine with its hints, unless an earlier drill removes its cause.
-  if (refusals.length === 0) note(...describeOutlook(preview), ...hintsFor(preview));
+  if (refusals.length === 0) printNote(...describeOutlook(preview), ...hintsFor(preview));
   const allowCommands = hasCommands(preview);
   const question = `Allow the commands of ${preview.name}?`;
-  if (allowCommands) await agree(options, { way: 'commands', what: `${preview.name} runs commands.`, question });
+  if (allowCommands)
+    await requireConsent(options, { mode: 'commands', what: `${preview.name} runs commands.`, question });
   const what = [stopsWrites, deletesData].filter(Boolean).join(' ');
   const asks = refusals.length === 0 && what !== '';
-  if (asks) await agree(options, { what, names: deletesData === null ? [] : [name] });
+  if (asks) await requireConsent(options, { what, names: deletesData === null ? [] : [name] });
   return {
     ...drill,
     // The verdict must use the limits that were shown.
     latencies: preview.latencies,
     allowCommands,
     folder: localPath('.'),
-    mayStopWrites: isAgreed(options) || (asks && stopsWrites !== null),
-    confirmName: isAgreed(options) || asks ? name : null,
+    mayStopWrites: hasConsent(options) || (asks && stopsWrites !== null),
+    confirmName: hasConsent(options) || asks ? name : null,
     why: options.why ?? null,
   };
 }
@@ -184,21 +185,21 @@ async function agreedOrder(
 const hasCommands = ({ commands = [], stepCommands = [] }: DrillPreview) => commands.length + stepCommands.length > 0;
 
 /** Runs a drill with each of its seeds, until a run does not pass. */
-async function takeTurn(
+async function runQueued(
   client: EngineClient,
-  { turn, order, onRun }: { turn: Turn; order: DrillOrder; onRun: () => void },
+  { queued, order, onRun }: { queued: QueuedDrill; order: DrillRequest; onRun: () => void },
   { repeat = 1 }: RunOptions,
 ): Promise<void> {
-  for (let done = 0; done < repeat && !turn.error && !wasInterrupted(); done++) {
-    const seed = seedAfter(order.seed, done);
-    if (repeat > 1) note(`Run ${done + 1} of ${repeat}, seed ${seed}`);
+  for (let done = 0; done < repeat && !queued.error && !wasInterrupted(); done++) {
+    const seed = seedOfRepetition(order.seed, done);
+    if (repeat > 1) printNote(`Run ${done + 1} of ${repeat}, seed ${seed}`);
     try {
       const { report, error } = await runOnce(client, { ...order, seed });
-      turn.reports.push(report);
-      if (error) turn.error = error;
-      if (error || done + 1 === repeat) turn.missing = null;
+      queued.reports.push(report);
+      if (error) queued.error = error;
+      if (error || done + 1 === repeat) queued.missing = null;
     } catch (error) {
-      turn.missing = `No result: ${failureIn(error).message}`;
+      queued.missing = `No result: ${toCliFailure(error).message}`;
       throw error;
     } finally {
       onRun();
@@ -207,45 +208,52 @@ async function takeTurn(
 }
 
 /** A signal stops the drill, which is then healed and judged as usual. */
-async function runOnce(client: EngineClient, order: DrillOrder): Promise<{ report: DrillReport; error?: Failure }> {
+async function runOnce(client: EngineClient, order: DrillRequest): Promise<{ report: DrillReport; error?: Failure }> {
   const started = await client.drills.run(order);
   const stop = async () => void (await client.operations.stop(started));
   try {
     if (wasInterrupted()) await stop();
-    await follow(client, started.operationId, again({}), stop);
+    await followOperation(client, started.operationId, rerunCommand({}), stop);
   } catch (error) {
     const report = await client.drills.report(started).catch(() => null);
     if (report === null || !(error instanceof CommandFailure)) throw error;
-    return { error: failureIn(error), report };
+    return { error: toCliFailure(error), report };
   }
   return { report: await client.drills.report(started) };
 }
 
 /** Why no further fault may be injected. null: the next drill may run, even if this one failed. */
-function obstacleAfter({ reports }: Turn): string | null {
+function obstacleAfter({ reports }: QueuedDrill): string | null {
   const last = reports.at(-1);
   if (last === undefined || wasInterrupted()) return 'the command was interrupted';
   if (last.verdict === 'aborted' || last.wasAborted) return `${last.drill} was aborted`;
   return last.healing.every(({ holds }) => holds) ? null : `the recovery from ${last.drill} is not confirmed`;
 }
 
-async function printTurns(client: EngineClient, turns: readonly Turn[], options: RunOptions): Promise<void> {
-  const { reports, error } = turns.find((turn) => turn.error) ?? turns.findLast((turn) => turn.reports[0]) ?? {};
+async function printQueuedDrills(
+  client: EngineClient,
+  queuedDrills: readonly QueuedDrill[],
+  options: RunOptions,
+): Promise<void> {
+  const { reports, error } =
+    queuedDrills.find((queuedDrill) => queuedDrill.error) ??
+    queuedDrills.findLast((queuedDrill) => queuedDrill.reports[0]) ??
+    {};
   const report = reports?.at(-1);
   if (report === undefined) throw new Error('no drill has run');
-  const drills = turns.map(({ source, reports, missing }) => {
+  const drills = queuedDrills.map(({ source, reports, missing }) => {
     const { operationId = null, verdict = null, summary = missing } = (missing === null && reports.at(-1)) || {};
     return { source, operationId, verdict, summary };
   });
   const ok = drills.every(({ verdict }) => verdict === 'pass');
   const page = await client.drills.page({ operationId: report.operationId });
-  writePage(options.report, { report, page });
+  writeReportPage(options.report, { report, page });
   const remedies = error?.remedies?.filter(({ kind }) => kind !== 'showDrillReport');
   const details = [describeReport(report, page), ...hintsFor({ remedies })];
   const rows = drills.map(({ source, operationId, summary }) => [source, operationId ?? '', summary ?? '']);
   printResult(options, { ok, error, report, drills }, () =>
-    turns.length === 1
+    queuedDrills.length === 1
       ? details
-      : paragraphs([...(error ? [`${report.drill}:`, details] : []), grid(['drill', 'run', 'result'], rows)]),
+      : paragraphs([...(error ? [`${report.drill}:`, details] : []), formatGrid(['drill', 'run', 'result'], rows)]),
   );
 }

@@ -6,22 +6,22 @@ import {
   type DrillPreview,
   type DrillReport,
   type DrillRun,
-  LATE_WRITES,
-  type Prediction,
+  LATE_WRITES_EXPLANATION,
+  type DrillPrediction,
 } from '../../contract/drills.ts';
-import { type Columns, expectationColumns, inSeconds, stepColumns } from '../../contract/tables.ts';
-import { JUNIT_HEAD, junitOf, type NotRun } from '../../engine/drills/report/junit.ts';
-import { asCalled } from '../again.ts';
-import { CommandFailure, note } from '../context.ts';
+import { type Columns, expectationColumns, formatInSeconds, stepColumns } from '../../contract/tables.ts';
+import { JUNIT_HEAD, toJunitXml, type SkippedDrill } from '../../engine/drills/report/junit.ts';
+import { withActualCommandName } from '../again.ts';
+import { CommandFailure, printNote } from '../context.ts';
 import { hintsFor } from '../hints.ts';
-import { indented, type Lines, labelled, paragraphs } from '../lines.ts';
+import { indented, type OutputLines, labelledLines, paragraphs } from '../lines.ts';
 import { localPath } from '../local-path.ts';
-import { grid, table } from '../table.ts';
+import { formatGrid, table } from '../table.ts';
 
-export function describePreview(preview: DrillPreview): Lines {
+export function describePreview(preview: DrillPreview): OutputLines {
   const effectsOf = (name: string) => (preview.effects ?? []).flatMap(({ step, text }) => (step === name ? text : []));
   return [
-    preview.about ? labelled(`${preview.name}: `, preview.about) : preview.name,
+    preview.about ? labelledLines(`${preview.name}: `, preview.about) : preview.name,
     ...indented(preview.steps.flatMap((name) => [name, ...indented(effectsOf(name))])),
     preview.layers ?? [],
     preview.load ? `Load: ${preview.load}` : [],
@@ -46,38 +46,40 @@ export function describeOutlook({ effects = [], expects }: DrillPreview): string
 export function describeCommands({ name, commands = [], stepCommands = [] }: DrillPreview): string[] {
   return [
     ...(stepCommands.length > 0 ? [`The steps of ${name} run these commands. Synod cannot tell what they do:`] : []),
-    ...stepCommands.flatMap(({ on, run, undo }) => labelled(`  on ${on}: `, run).concat(labelled('    undo: ', undo))),
+    ...stepCommands.flatMap(({ on, run, undo }) =>
+      labelledLines(`  on ${on}: `, run).concat(labelledLines('    undo: ', undo)),
+    ),
     ...(commands.length > 0 ? [`The probes of ${name} run these commands repeatedly:`] : []),
-    ...commands.flatMap(({ host, command }) => labelled(`  on ${host ?? 'this computer'}: `, command)),
+    ...commands.flatMap(({ host, command }) => labelledLines(`  on ${host ?? 'this computer'}: `, command)),
   ];
 }
 
-export function describePrediction(prediction: Prediction, seed: number): Lines {
+export function describePrediction(prediction: DrillPrediction, seed: number): OutputLines {
   const { lateWrites } = prediction.figures;
   return paragraphs([
     table(prediction.steps, stepColumns) ?? [],
     table(prediction.expectations, expectationColumns) ?? [],
-    ...(lateWrites ? [`Late writes: ${lateWrites}. ${LATE_WRITES}`] : []),
+    ...(lateWrites ? [`Late writes: ${lateWrites}. ${LATE_WRITES_EXPLANATION}`] : []),
     prediction.limits,
     `Simulated with seed ${seed}. ${prediction.summary}`,
   ]);
 }
 
-export function describeReport(report: DrillReport, { comparison, outages, disks, again }: DrillPage): Lines {
+export function describeReport(report: DrillReport, { comparison, outages, disks, again }: DrillPage): OutputLines {
   const requests = table(report.figures.counterexample, {
     client: (one) => one.client,
-    asked: (one) => inSeconds(one.calledAtMs),
-    answered: (one) => inSeconds(one.returnedAtMs),
+    asked: (one) => formatInSeconds(one.calledAtMs),
+    answered: (one) => formatInSeconds(one.returnedAtMs),
     request: (one) => one.text,
   });
   return paragraphs([
     table(report.expectations, expectationColumns) ?? [],
-    ...(disks ? [[grid(disks.head, disks.rows), ...disks.notes]] : []),
-    ...(outages ? [grid(outages.head, outages.rows)] : []),
+    ...(disks ? [[formatGrid(disks.head, disks.rows), ...disks.notes]] : []),
+    ...(outages ? [formatGrid(outages.head, outages.rows)] : []),
     ...(requests ? [['Counterexample:', requests]] : []),
-    [grid(comparison.head, comparison.rows), ...comparison.notes],
+    [formatGrid(comparison.head, comparison.rows), ...comparison.notes],
     report.healing.map(({ text }) => text),
-    [report.summary, `To run it again: ${asCalled(again)}`],
+    [report.summary, `To run it again: ${withActualCommandName(again)}`],
   ]);
 }
 
@@ -86,11 +88,14 @@ export const runColumns: Columns<DrillRun> = {
   when: (one) => new Date(one.startedAtUnixMs).toISOString(),
   drill: (one) => one.drill,
   cluster: (one) => one.cluster,
-  'write downtime': (one) => (one.writeGapMs === undefined ? null : inSeconds(one.writeGapMs)),
+  'write downtime': (one) => (one.writeGapMs === undefined ? null : formatInSeconds(one.writeGapMs)),
   result: (one) => one.summary,
 };
 
-export function writePage(given: string | undefined, { report, page }: { report: DrillReport; page: DrillPage }): void {
+export function writeReportPage(
+  given: string | undefined,
+  { report, page }: { report: DrillReport; page: DrillPage },
+): void {
   if (!given) return;
   const path = localPath(given);
   try {
@@ -102,15 +107,15 @@ export function writePage(given: string | undefined, { report, page }: { report:
       `To write it elsewhere: synod drill report ${report.operationId} --html FILE`,
     );
   }
-  note(`The report is in ${path}.`);
+  printNote(`The report is in ${path}.`);
 }
 
-export function writeJunit(given: string | undefined, runs: readonly (DrillReport | NotRun)[]): void {
+export function writeJunit(given: string | undefined, runs: readonly (DrillReport | SkippedDrill)[]): void {
   if (given === undefined) return;
   const path = localPath(given);
   try {
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, junitOf(runs), { flag: mayReplace(path) ? 'w' : 'wx' });
+    writeFileSync(path, toJunitXml(runs), { flag: mayReplace(path) ? 'w' : 'wx' });
   } catch (error) {
     throw cannotWrite(
       `Cannot write JUnit XML to ${path}: ${(error as Error).message}`,
@@ -119,13 +124,13 @@ export function writeJunit(given: string | undefined, runs: readonly (DrillRepor
   }
 }
 
-const LARGEST_JUNIT_BYTES = 32 * 2 ** 20;
+const MAX_JUNIT_BYTES = 32 * 2 ** 20;
 
 /** `--junit drills/*.yaml` must not overwrite the first drill. */
 function mayReplace(path: string): boolean {
   if (/\.xml$/i.test(path)) return true;
   const found = statSync(path, { throwIfNoEntry: false });
-  if (!found?.isFile() || found.size > LARGEST_JUNIT_BYTES) return false;
+  if (!found?.isFile() || found.size > MAX_JUNIT_BYTES) return false;
   return found.size === 0 || readFileSync(path, 'utf8').startsWith(JUNIT_HEAD);
 }
 

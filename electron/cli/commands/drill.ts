@@ -1,34 +1,42 @@
 /** Keeps, checks, runs and simulates drills, and shows their reports. */
-import { MAX_SIMULATED_NODES, seedAfter } from '../../contract/drills.ts';
-import { command, group } from '../command.ts';
-import { note, printResult, UsageError } from '../context.ts';
+import { MAX_SIMULATED_NODES, seedOfRepetition } from '../../contract/drills.ts';
+import { command, commandGroup } from '../command.ts';
+import { printNote, printResult, UsageError } from '../context.ts';
 import { storedCluster } from '../find.ts';
-import { waitingFor } from '../follow.ts';
+import { withWaitIndicator } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
-import { wholeNumber } from '../options.ts';
+import { integerParser } from '../options.ts';
 import { printData, printJson } from '../output.ts';
-import { grid, table } from '../table.ts';
-import { drillArgument, drillOptions, findDrill, repeatOption, runDrills, runOptions, seeded } from './drill-run.ts';
+import { formatGrid, table } from '../table.ts';
+import {
+  drillArgument,
+  drillOptions,
+  findDrill,
+  repeatOption,
+  runDrills,
+  runOptions,
+  seededDrill,
+} from './drill-run.ts';
 import {
   describePrediction,
   describePreview,
   describeReport,
   runColumns,
   writeJunit,
-  writePage,
+  writeReportPage,
 } from './drill-text.ts';
 
 const SIMULATED_NODES = 5;
 
 export const drillCommands = [
-  group('drill', 'run chaos tests that inject faults under client load and check the results'),
+  commandGroup('drill', 'run chaos tests that inject faults under client load and check the results'),
   command('drill list', {
     about: 'list saved and built-in drills',
     engine: 'reading',
     async run(given, client) {
       const drills = await client.drills.list();
       const rows = drills.map(({ name, about, isSaved }) => [name, isSaved ? `(saved) ${about}` : about]);
-      printResult(given, { drills }, () => grid(['drill', 'what happens'], rows));
+      printResult(given, { drills }, () => formatGrid(['drill', 'what happens'], rows));
     },
   }),
   command('drill show <drill>', {
@@ -65,7 +73,7 @@ export const drillCommands = [
     args: drillArgument,
     options: drillOptions,
     async run(given, client) {
-      const file = await seeded(client, given.drill, given);
+      const file = await seededDrill(client, given.drill, given);
       const { clusterId } = await observedCluster(client, given.cluster);
       const preview = await client.drills.check({ ...file, clusterId });
       printResult(given, { ok: preview.refusals.length === 0, ...preview }, () => describePreview(preview));
@@ -87,22 +95,25 @@ export const drillCommands = [
       ...repeatOption,
       '--nodes <count>': {
         about: `number of nodes to simulate (default: taken from your cluster, or ${SIMULATED_NODES} if you have no cluster)`,
-        parse: wholeNumber(1, MAX_SIMULATED_NODES),
+        parse: integerParser(1, MAX_SIMULATED_NODES),
         conflicts: ['cluster'],
       },
     },
     engine: 'reading',
     async run({ cluster, nodes, repeat = 1, ...given }, client) {
-      const file = await seeded(client, given.drill, given);
+      const file = await seededDrill(client, given.drill, given);
       const hasCluster = cluster !== undefined || (await client.fleet.get()).clusters.length > 0;
       const on =
         nodes === undefined && hasCluster
           ? { clusterId: (await observedCluster(client, cluster)).clusterId }
           : { nodes: nodes ?? SIMULATED_NODES };
       for (let done = 0; ; done++) {
-        const seed = seedAfter(file.seed, done);
-        if (repeat > 1) note(`Run ${done + 1} of ${repeat}, seed ${seed}`);
-        const prediction = await waitingFor('running the simulator', client.drills.simulate({ ...file, seed, on }));
+        const seed = seedOfRepetition(file.seed, done);
+        if (repeat > 1) printNote(`Run ${done + 1} of ${repeat}, seed ${seed}`);
+        const prediction = await withWaitIndicator(
+          'running the simulator',
+          client.drills.simulate({ ...file, seed, on }),
+        );
         const ok = prediction.verdict === 'pass';
         if (!ok || done + 1 === repeat)
           return printResult(given, { ok, seed, prediction }, () => describePrediction(prediction, seed));
@@ -132,7 +143,7 @@ export const drillCommands = [
       if (drill && drill !== report.drill)
         throw new UsageError(`${operationId} is a run of ${report.drill}, not of ${drill}`);
       const page = await client.drills.page({ operationId });
-      writePage(html, { report, page });
+      writeReportPage(html, { report, page });
       writeJunit(junit, [report]);
       printResult(given, { report }, () => describeReport(report, page));
     },

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { describeFault, faultKinds, faultSettings } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { FaultView } from '../../contract/model.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { rendered } from '../lines.ts';
-import { checkOrder, faultTable, wordOf } from './fault.ts';
+import { renderLines } from '../lines.ts';
+import { checkFaultRequest, faultTable, faultCommandName } from './fault.ts';
 
 const linkOptions = { partition: 'mute', isolate: 'node-1', cut: 'node-1|node-2', link: ['node-1->node-2'] };
 const options = { ...linkOptions, ...Object.fromEntries(Object.keys(faultSettings).map((name) => [name, 0])) };
@@ -13,14 +13,18 @@ it.each(faultKinds)('refuses each option that %s would not use', (kind) => {
   const used = new Set([...settings, ...(on === 'links' ? Object.keys(linkOptions) : [])]);
   const order = { kind, ttl: 1000, targets: on === 'cluster' ? undefined : 'any' };
   const given = Object.entries(options);
-  expect(() => checkOrder({ ...order, ...Object.fromEntries(given.filter(([name]) => used.has(name))) })).not.toThrow();
+  expect(() =>
+    checkFaultRequest({ ...order, ...Object.fromEntries(given.filter(([name]) => used.has(name))) }),
+  ).not.toThrow();
   for (const [name, value] of given.filter(([name]) => !used.has(name)))
-    expect(() => checkOrder({ ...order, [name]: value })).toThrow(`--${name} does not apply to ${wordOf(kind)}`);
+    expect(() => checkFaultRequest({ ...order, [name]: value })).toThrow(
+      `--${name} does not apply to ${faultCommandName(kind)}`,
+    );
 });
 
 it('gives the end of a healed fault, and the deadline only of one that holds', () => {
   const fault = { faultId: 'f-1', title: 'node-1 (kill)', injectedAtUnixMs: 0, healsAtUnixMs: 60_000 } as FaultView;
-  const lines = rendered(
+  const lines = renderLines(
     faultTable([
       { ...fault, state: 'active', endedAtUnixMs: null },
       { ...fault, state: 'healed', endedAtUnixMs: 5000 },

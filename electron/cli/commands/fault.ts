@@ -1,59 +1,59 @@
 /** Injects, lists and heals faults. Their kinds and settings come from the faults' descriptions. */
 import { InvalidArgumentError } from 'commander';
-import { formatDuration, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
 import {
   faultName,
   type Link,
-  LONGEST_PAUSE_MS,
-  USUAL_PAUSE_MS,
+  MAX_PAUSE_MS,
+  DEFAULT_PAUSE_MS,
 } from '../../../cluster-node/shared/contract/faults/fault.ts';
 import { faultLayers } from '../../../cluster-node/shared/contract/faults/fault-description.ts';
 import {
-  aboutFault,
+  faultHelpText,
   describeFault,
   type FaultKindName,
   faultKinds,
   faultSettings,
   faultTtl,
-  type SettingName,
+  type FaultSettingName,
 } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { type Action, actionSchema } from '../../contract/actions.ts';
 import type { ClusterView, FaultView, NodeView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import {
-  ABOUT_CLIENTS,
-  ABOUT_LAYER,
-  bareNumber,
-  bareRange,
-  bareUnit,
+  CLIENTS_HELP,
+  LAYER_HELP,
+  inDefaultUnit,
+  formatSettingRange,
+  defaultUnitOf,
   faultFields,
-  quantityOf,
-  readClients,
-  readSetting,
+  settingValueName,
+  parseClientAddresses,
+  parseFaultSetting,
 } from '../../shared/fault-forms.ts';
-import { between, namedPartition, type PartitionName, partitionNames } from '../../shared/partitions.ts';
+import { linksBetween, namedPartition, type PartitionName, partitionNames } from '../../shared/partitions.ts';
 import { findTargetsIn, targetRoles } from '../../shared/targets.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { act, actAll } from '../act.ts';
-import { command, group, type Values } from '../command.ts';
+import { runAction, runActions } from '../act.ts';
+import { command, commandGroup, type OptionValues } from '../command.ts';
 import { type GlobalOptions, printResult, UsageError } from '../context.ts';
 import { printOutcome } from '../follow.ts';
-import type { Lines } from '../lines.ts';
+import type { OutputLines } from '../lines.ts';
 import { observedCluster, observedClusters } from '../observed.ts';
-import { accepted, clusterOption, repeated, yesOption } from '../options.ts';
-import type { ReadingClient } from '../reading-client.ts';
+import { valueOrThrow, clusterOption, repeatedOption, yesOption } from '../options.ts';
+import type { ReadOnlyClient } from '../reading-client.ts';
 import { table } from '../table.ts';
 
 const TARGETS = `target nodes, by name, ID, label (rack=r1) or role (${targetRoles.join(', ')}); comma-separated`;
 
 const ttlOption = (usualMs: number, limit: string) => ({
   about: `duration of the fault, in seconds or with a unit; at most ${limit}`,
-  parse: (text: string) => accepted(readSetting(faultTtl, text, 's')),
+  parse: (text: string) => valueOrThrow(parseFaultSetting(faultTtl, text, 's')),
   default: usualMs,
   defaultText: formatDuration(usualMs),
 });
 
-const settingMeanings: Record<SettingName, string> = {
+const settingMeanings: Record<FaultSettingName, string> = {
   delay: 'delay to add',
   jitter: 'random variation of the delay',
   loss: 'share of messages or packets to drop',
@@ -66,15 +66,15 @@ const settingMeanings: Record<SettingName, string> = {
 const settingOptions = Object.fromEntries(
   Object.entries(faultSettings).map(([name, setting]) => {
     const kinds = faultKinds.filter((kind) => describeFault(kind).settings.some((one) => one === name));
-    const what = settingMeanings[name as SettingName];
-    const values = `${bareRange(setting)} ${bareUnit(setting)} (default: ${bareNumber(setting, setting.usual)})`;
-    const parse = (text: string) => accepted(readSetting(setting, text));
+    const what = settingMeanings[name as FaultSettingName];
+    const values = `${formatSettingRange(setting)} ${defaultUnitOf(setting)} (default: ${inDefaultUnit(setting, setting.usual)})`;
+    const parse = (text: string) => valueOrThrow(parseFaultSetting(setting, text));
     return [
-      `--${name} <${quantityOf(setting)}>`,
-      { about: `${what}, for ${listed(kinds.map(wordOf))}: ${values}`, parse },
+      `--${name} <${settingValueName(setting)}>`,
+      { about: `${what}, for ${formatList(kinds.map(faultCommandName))}: ${values}`, parse },
     ];
   }),
-) as Record<`--${SettingName} <value>`, { about: string; parse: (text: string) => number }>;
+) as Record<`--${FaultSettingName} <value>`, { about: string; parse: (text: string) => number }>;
 
 const injectOptions = {
   '--partition <name>': {
@@ -84,33 +84,39 @@ const injectOptions = {
   },
   '--isolate <node>': 'apply the fault to all links to and from this node',
   '--cut <groups>': 'apply the fault to all links between two groups of nodes, such as "node-1,node-2|node-3"',
-  '--link <pair>': repeated('apply the fault to a link in one direction, such as "node-1->node-2"'),
-  '--from <clients>': { about: ABOUT_CLIENTS, parse: addClients },
-  '--in <layer>': { about: ABOUT_LAYER, choices: faultLayers },
+  '--link <pair>': repeatedOption('apply the fault to a link in one direction, such as "node-1->node-2"'),
+  '--from <clients>': { about: CLIENTS_HELP, parse: addClients },
+  '--in <layer>': { about: LAYER_HELP, choices: faultLayers },
   '--ttl <duration>': ttlOption(faultTtl.usual, formatDuration(faultTtl.max)),
   ...settingOptions,
   ...clusterOption,
   ...yesOption,
 };
-type FaultOrder = Values<typeof injectOptions> & {
+type FaultOrder = OptionValues<typeof injectOptions> & {
   readonly kind: FaultKindName;
   readonly targets?: string | undefined;
 };
 
 export const faultCommands = [
-  group('fault', 'inject test faults that expire automatically'),
+  commandGroup('fault', 'inject test faults that expire automatically'),
   command('fault inject [kind] [nodes]', {
     about: 'inject a network partition, or a link, client, disk or process fault',
     args: {
-      kind: { about: 'kind of fault, as described below', choices: faultKinds.map(wordOf), default: 'partition' },
+      kind: {
+        about: 'kind of fault, as described below',
+        choices: faultKinds.map(faultCommandName),
+        default: 'partition',
+      },
       nodes: TARGETS,
     },
     options: injectOptions,
-    notes: ['Kinds:', ...faultKinds.map((kind) => `  ${wordOf(kind).padEnd(27)}${aboutFault(kind)}`)].join('\n'),
+    notes: ['Kinds:', ...faultKinds.map((kind) => `  ${faultCommandName(kind).padEnd(27)}${faultHelpText(kind)}`)].join(
+      '\n',
+    ),
     prepare(given) {
-      const kind = faultKinds.find((one) => wordOf(one) === given.kind) ?? 'partition';
+      const kind = faultKinds.find((one) => faultCommandName(one) === given.kind) ?? 'partition';
       const order = { ...given, kind, targets: given.nodes };
-      checkOrder(order);
+      checkFaultRequest(order);
       return order;
     },
     run: (_given, client, order) => inject(order, client),
@@ -120,8 +126,8 @@ export const faultCommands = [
     args: { node: TARGETS },
     options: {
       '--ttl <duration>': ttlOption(
-        USUAL_PAUSE_MS,
-        `${formatDuration(LONGEST_PAUSE_MS.system)} if the node runs as a system service, otherwise ${formatDuration(LONGEST_PAUSE_MS.home)}`,
+        DEFAULT_PAUSE_MS,
+        `${formatDuration(MAX_PAUSE_MS.system)} if the node runs as a system service, otherwise ${formatDuration(MAX_PAUSE_MS.home)}`,
       ),
       ...clusterOption,
       ...yesOption,
@@ -137,7 +143,7 @@ export const faultCommands = [
       if (faultId !== undefined && !faults.some((fault) => fault.faultId === faultId))
         throw new UsageError(`no fault "${faultId}". For a list: synod fault list`);
       const action: Action = faultId ? { kind: 'heal', clusterId, faultId } : { kind: 'healAll', clusterId };
-      printOutcome(given, await act(client, action, given));
+      printOutcome(given, await runAction(client, action, given));
     },
   }),
   command('fault list', {
@@ -153,19 +159,19 @@ export const faultCommands = [
 ];
 
 async function inject(order: FaultOrder & GlobalOptions, client: EngineClient): Promise<void> {
-  const operations = await actAll(client, actionsOf(await observedCluster(client, order.cluster), order), order);
+  const operations = await runActions(client, actionsOf(await observedCluster(client, order.cluster), order), order);
   const result = { operation: operations.at(-1), ...(operations.length > 1 && { operations }) };
   printResult(order, result, () => operations.map(({ outcome, title }) => outcome ?? title));
 }
 
 function addClients(text: string, before: readonly string[] = []): string[] {
-  const clients = readClients([...before, text].join());
+  const clients = parseClientAddresses([...before, text].join());
   if (!Array.isArray(clients)) throw new InvalidArgumentError(clients.message);
   return clients;
 }
 
 /** Does not delay the healing of a fault that is known. */
-async function findCommands(client: ReadingClient, wanted?: string): Promise<void> {
+async function findCommands(client: ReadOnlyClient, wanted?: string): Promise<void> {
   const { clusters } = await client.fleet.get();
   if (clusters.some(({ faults }) => faults.some(({ faultId }) => faultId === wanted))) return;
   // An engine of an earlier release lacks the call.
@@ -173,16 +179,16 @@ async function findCommands(client: ReadingClient, wanted?: string): Promise<voi
 }
 
 /** "slow-disk". */
-export function wordOf(kind: FaultKindName): string {
+export function faultCommandName(kind: FaultKindName): string {
   return faultName(kind).toLowerCase().replaceAll(' ', '-');
 }
 
 /** Throws UsageError for targets and options that do not fit the kind. */
-export function checkOrder(order: FaultOrder): void {
+export function checkFaultRequest(order: FaultOrder): void {
   const { on, settings } = describeFault(order.kind);
-  const word = wordOf(order.kind);
+  const word = faultCommandName(order.kind);
   const foreign = [
-    ...(Object.keys(faultSettings) as SettingName[]).filter((name) => !settings.includes(name)),
+    ...(Object.keys(faultSettings) as FaultSettingName[]).filter((name) => !settings.includes(name)),
     ...(on === 'links' ? [] : (['partition', 'isolate', 'cut', 'link'] as const)),
     ...(on === 'clients' ? [] : (['from', 'in'] as const)),
   ].find((name) => order[name] !== undefined);
@@ -239,7 +245,7 @@ function linksOf(cluster: ClusterView, order: FaultOrder): Link[] {
     if (left === undefined || right === undefined || more.length > 0)
       throw new UsageError('--cut needs two groups: "node-1,node-2|node-3"');
     if (left.some((member) => right.includes(member))) throw new UsageError('a node cannot be in both groups of --cut');
-    links.push(...between([left, right]));
+    links.push(...linksBetween([left, right]));
   }
   for (const text of order.link ?? []) {
     const [senders, receivers, ...more] = text.split('->');
@@ -253,7 +259,7 @@ function linksOf(cluster: ClusterView, order: FaultOrder): Link[] {
 }
 
 /** `until` is the deadline of an active fault, or when any other fault ended. Times are local, as `--from` expects. */
-export function faultTable(faults: readonly FaultView[]): Lines {
+export function faultTable(faults: readonly FaultView[]): OutputLines {
   return [
     table(faults, {
       fault: (one) => one.faultId,

@@ -5,14 +5,14 @@ import { runbookSchema, runbookTitles } from '../../../cluster-node/shared/contr
 import { command, subcommand } from '../command.ts';
 import { bashCompletion } from '../completion/bash.ts';
 import { fishCompletion } from '../completion/fish.ts';
-import { placesOf } from '../completion/words.ts';
+import { commandCompletionsOf } from '../completion/words.ts';
 import { zshCompletion } from '../completion/zsh.ts';
 import { printResult, UsageError } from '../context.ts';
-import { linesOf } from '../lines.ts';
-import { topics } from '../topics.ts';
+import { splitLines } from '../lines.ts';
+import { helpTopics } from '../topics.ts';
 
 const scripts = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion };
-const TOPICS = Object.keys(topics).join(', ');
+const TOPICS = Object.keys(helpTopics).join(', ');
 
 export const helpCommands = (program: Command) => [
   command('runbook [name]', {
@@ -27,7 +27,7 @@ export const helpCommands = (program: Command) => [
       }
       // This file is bundled into dist/cli/, where the build puts the pages.
       const text = readFileSync(new URL(`runbooks/${name}.md`, import.meta.url), 'utf8');
-      printResult(given, { name, text }, () => linesOf(forTerminal(text)));
+      printResult(given, { name, text }, () => splitLines(forTerminal(text)));
     },
   }),
   command('completion <shell>', {
@@ -37,16 +37,16 @@ export const helpCommands = (program: Command) => [
     },
     engine: 'none',
     run(given) {
-      const script = scripts[given.shell](placesOf(program));
-      printResult(given, { script }, () => linesOf(script));
+      const script = scripts[given.shell](commandCompletionsOf(program));
+      printResult(given, { script }, () => splitLines(script));
     },
   }),
   command('help [words...]', {
     about: `show help for a command or a topic (${TOPICS})`,
     engine: 'none',
     run({ words, ...given }) {
-      const text = topics[words.join('-')];
-      if (text !== undefined) return printResult(given, { text }, () => linesOf(text));
+      const text = helpTopics[words.join('-')];
+      if (text !== undefined) return printResult(given, { text }, () => splitLines(text));
       const found = words.reduce<Command | undefined>((above, word) => above && subcommand(above, word), program);
       if (!found) throw new UsageError(`no help for "${words.join(' ')}". Use a command, or one of ${TOPICS}.`);
       found.outputHelp();

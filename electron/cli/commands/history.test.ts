@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { catalogueIn, gapNotices, keysOf } from './history.ts';
+import { catalogueInPeriod, gapNotices, seriesKeysOf } from './history.ts';
 
 const catalogue = {
   subjects: [
@@ -14,23 +14,23 @@ const catalogue = {
 };
 
 it('asks each subject for the metrics that it has', () => {
-  expect(keysOf(catalogue, ['db1'], null).keys).toEqual(['h-1/cpuRatio', 'h-1/stealRatio']);
-  expect(keysOf(catalogue, ['db1', 'n-1'], ['cpuRatio', 'fsyncP99Ms']).keys).toEqual([
+  expect(seriesKeysOf(catalogue, ['db1'], null).keys).toEqual(['h-1/cpuRatio', 'h-1/stealRatio']);
+  expect(seriesKeysOf(catalogue, ['db1', 'n-1'], ['cpuRatio', 'fsyncP99Ms']).keys).toEqual([
     'h-1/cpuRatio',
     'n-1/fsyncP99Ms',
   ]);
 });
 
 it('refuses a misspelt name with the known ones, also beside a right one', () => {
-  expect(() => keysOf(catalogue, ['db1'], ['cpuRatio', 'steal'])).toThrow(
+  expect(() => seriesKeysOf(catalogue, ['db1'], ['cpuRatio', 'steal'])).toThrow(
     'no metric "steal" for db1. Available metrics: cpuRatio, stealRatio.',
   );
-  expect(() => keysOf(catalogue, ['db1'], ['fsyncP99Ms'])).toThrow('Available metrics: cpuRatio, stealRatio.');
-  expect(() => keysOf(catalogue, ['db2'], null)).toThrow('Available: db1, node-1.');
+  expect(() => seriesKeysOf(catalogue, ['db1'], ['fsyncP99Ms'])).toThrow('Available metrics: cpuRatio, stealRatio.');
+  expect(() => seriesKeysOf(catalogue, ['db2'], null)).toThrow('Available: db1, node-1.');
 });
 
 it('says that it leaves out a metric of another kind of subject', () => {
-  expect(keysOf(catalogue, ['db1'], ['cpuRatio', 'fsyncP99Ms'])).toEqual({
+  expect(seriesKeysOf(catalogue, ['db1'], ['cpuRatio', 'fsyncP99Ms'])).toEqual({
     keys: ['h-1/cpuRatio'],
     leftOut: 'there is no metric "fsyncP99Ms" for db1',
   });
@@ -60,6 +60,6 @@ it('finds a former node by a reused name only in its own time', () => {
     ],
   };
   const since = (fromUnixMs: number) =>
-    keysOf(catalogueIn(reused, { fromUnixMs, toUnixMs: 99 }), ['node-3'], null).keys;
+    seriesKeysOf(catalogueInPeriod(reused, { fromUnixMs, toUnixMs: 99 }), ['node-3'], null).keys;
   expect([since(10), since(60)]).toEqual([['n-old/keys', 'n-new/keys'], ['n-new/keys']]);
 });

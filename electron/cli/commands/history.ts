@@ -1,24 +1,24 @@
 /** What was recorded: the audit log, and samples as CSV, JSON or OpenMetrics text. */
 import { writeFile } from 'node:fs/promises';
-import { formatBytes, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type HistoryBatch,
   type HistoryCatalogue,
-  type HistoryQuestion,
+  type HistoryQuery,
   type HistoryStatus,
   isPresentIn,
 } from '../../contract/history.ts';
 import type { Period } from '../../contract/period.ts';
 import { auditColumns } from '../../contract/tables.ts';
-import { command, group } from '../command.ts';
-import { note, printResult, UsageError } from '../context.ts';
-import { clustersWith } from '../find.ts';
-import { type Lines, paragraphs } from '../lines.ts';
+import { command, commandGroup } from '../command.ts';
+import { printNote, printResult, UsageError } from '../context.ts';
+import { clusterIdsContaining } from '../find.ts';
+import { type OutputLines, paragraphs } from '../lines.ts';
 import { localPath } from '../local-path.ts';
-import { keptPeriodOf, periodOf, periodOptions, wholeNumber } from '../options.ts';
+import { historyPeriodFromOptions, periodFromOptions, periodOptions, integerParser } from '../options.ts';
 import { printData } from '../output.ts';
-import type { ReadingClient } from '../reading-client.ts';
-import { grid, table } from '../table.ts';
+import type { ReadOnlyClient } from '../reading-client.ts';
+import { formatGrid, table } from '../table.ts';
 
 const QUIET_MS = 3000;
 
@@ -27,7 +27,7 @@ export const historyCommands = [
     about:
       'show the audit log of who changed what, when and why; with --json, each entry also lists the steps and commands that were run',
     options: {
-      '--limit <n>': { about: 'number of entries, newest first', parse: wholeNumber(1, 10_000), default: 20 },
+      '--limit <n>': { about: 'number of entries, newest first', parse: integerParser(1, 10_000), default: 20 },
       '--search <words>':
         'show only entries that contain all of these words; the commands recorded in each entry are searched too',
     },
@@ -37,7 +37,7 @@ export const historyCommands = [
       printResult(given, { entries }, () => table(entries, auditColumns) ?? 'No entries found.');
     },
   }),
-  group('history', 'show recorded metrics for hosts, disks, nodes and clusters'),
+  commandGroup('history', 'show recorded metrics for hosts, disks, nodes and clusters'),
   command('history list', {
     about: 'list the metrics that are recorded for each host, disk, node and cluster',
     engine: 'reading',
@@ -52,7 +52,7 @@ export const historyCommands = [
     options: {
       '--metric <names>': 'print only these metrics, such as "cpuRatio,load1"',
       ...periodOptions('1h'),
-      '--points <n>': { about: 'maximum number of rows', parse: wholeNumber(2, 600), default: 600 },
+      '--points <n>': { about: 'maximum number of rows', parse: integerParser(2, 600), default: 600 },
       '--mean':
         'if there are too many samples to print, summarize each interval by its average instead of its minimum and maximum',
       '--source <source>': {
@@ -64,16 +64,16 @@ export const historyCommands = [
     engine: 'reading',
     isOnDemand: true,
     async run({ of, metric, points: maxPoints, mean = false, source, ...given }, client) {
-      const period = source === 'own' ? keptPeriodOf(given) : periodOf(given);
-      const catalogue = catalogueIn(await client.history.catalogue(), period);
-      const { keys, leftOut } = keysOf(catalogue, of, metric?.match(/[^\s,]+/g) ?? null);
-      if (leftOut !== null) note(`Skipped: ${leftOut}.`);
+      const period = source === 'own' ? historyPeriodFromOptions(given) : periodFromOptions(given);
+      const catalogue = catalogueInPeriod(await client.history.catalogue(), period);
+      const { keys, leftOut } = seriesKeysOf(catalogue, of, metric?.match(/[^\s,]+/g) ?? null);
+      if (leftOut !== null) printNote(`Skipped: ${leftOut}.`);
       if (source === 'own') await connectFor(client, keys);
-      const slow = setTimeout(() => source === 'own' && note("Reading the nodes' flight records…"), QUIET_MS);
+      const slow = setTimeout(() => source === 'own' && printNote("Reading the nodes' flight records…"), QUIET_MS);
       const batch = await client.history
         .query({ keys, ...period, maxPoints, mean, source, fillsGaps: true })
         .finally(() => clearTimeout(slow));
-      if (batch.notice !== null) note(batch.notice);
+      if (batch.notice !== null) printNote(batch.notice);
       printResult(given, batch, () => csv(batch));
     },
   }),
@@ -82,16 +82,16 @@ export const historyCommands = [
     options: { ...periodOptions('1d'), '--out <file>': 'output file (default: stdout, even with --json)' },
     engine: 'reading',
     async run({ out: file, ...given }, client) {
-      const period = keptPeriodOf(given);
-      for (const notice of await gapNotices(client.history, period)) note(notice);
-      const pieces = await client.history.export(period);
+      const period = historyPeriodFromOptions(given);
+      for (const notice of await gapNotices(client.history, period)) printNote(notice);
+      const chunks = await client.history.export(period);
       if (file !== undefined) {
-        await writeFile(localPath(file), pieces, { mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
+        await writeFile(localPath(file), chunks, { mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
           throw error.path === undefined ? error : new UsageError(`cannot write ${file}: ${error.message}`);
         });
         return printResult(given, { file }, () => `Saved to ${file}.`);
       }
-      for await (const piece of pieces) await printData(piece);
+      for await (const chunk of chunks) await printData(chunk);
     },
   }),
   command('history prometheus [url]', {
@@ -117,14 +117,16 @@ export const historyCommands = [
 ];
 
 /** Connects to the clusters whose flight records can fill the gaps of these series. */
-async function connectFor(client: ReadingClient, keys: readonly string[]): Promise<void> {
+async function connectFor(client: ReadOnlyClient, keys: readonly string[]): Promise<void> {
   const subjects = keys.flatMap((key) => key.split('/', 1));
-  await Promise.all(clustersWith(await client.fleet.get(), subjects).map((follow) => client.fleet.get({ follow })));
+  await Promise.all(
+    clusterIdsContaining(await client.fleet.get(), subjects).map((follow) => client.fleet.get({ follow })),
+  );
 }
 
 interface HistorySource {
   catalogue(): Promise<HistoryCatalogue>;
-  query(question: Omit<HistoryQuestion, 'mean' | 'source'>): Promise<Pick<HistoryBatch, 'notice'>>;
+  query(question: Omit<HistoryQuery, 'mean' | 'source'>): Promise<Pick<HistoryBatch, 'notice'>>;
 }
 
 /** OpenMetrics text has no place for warnings, so a small query of each cluster finds out what an export lacks. */
@@ -132,7 +134,7 @@ export async function gapNotices(history: HistorySource, period: Period): Promis
   const catalogue = await history.catalogue();
   const notices: string[] = [];
   for (const { subject, name } of catalogue.subjects.filter(({ kind }) => kind === 'cluster')) {
-    const keys = keysOf(catalogue, [subject], null).keys.slice(0, 1);
+    const keys = seriesKeysOf(catalogue, [subject], null).keys.slice(0, 1);
     const { notice } = await history.query({ keys, ...period, maxPoints: 2, fillsGaps: true });
     if (notice !== null) notices.push(`${name}: ${notice}`);
   }
@@ -140,7 +142,7 @@ export async function gapNotices(history: HistorySource, period: Period): Promis
 }
 
 /** Where a name was reused, a former node or host keeps it only for its own time. Its id always finds it. */
-export function catalogueIn({ subjects, metrics }: HistoryCatalogue, period: Period): HistoryCatalogue {
+export function catalogueInPeriod({ subjects, metrics }: HistoryCatalogue, period: Period): HistoryCatalogue {
   const taken = new Set(subjects.filter((one) => isPresentIn(one, period)).map(({ name }) => name));
   return {
     metrics,
@@ -151,7 +153,7 @@ export function catalogueIn({ subjects, metrics }: HistoryCatalogue, period: Per
 }
 
 /** The series to query. Throws UsageError with the existing names. */
-export function keysOf(
+export function seriesKeysOf(
   { subjects, metrics }: HistoryCatalogue,
   of: readonly string[],
   wanted: readonly string[] | null,
@@ -175,16 +177,16 @@ export function keysOf(
   });
   const missing = wanted?.filter((metric) => !known.has(metric)) ?? [];
   if (missing.length === 0) return { keys, leftOut: null };
-  const cause = `there is no metric ${listed(
+  const cause = `there is no metric ${formatList(
     missing.map((metric) => `"${metric}"`),
     'or',
-  )} for ${listed(of, 'or')}`;
+  )} for ${formatList(of, 'or')}`;
   const isMisspelt = missing.some((name) => !metrics.some(({ metric }) => metric === name));
   if (isMisspelt || keys.length === 0) throw new UsageError(`${cause}. Available metrics: ${[...known].join(', ')}.`);
   return { keys, leftOut: cause };
 }
 
-function csv({ atUnixMs, series }: HistoryBatch): Lines {
+function csv({ atUnixMs, series }: HistoryBatch): OutputLines {
   const columns = Object.entries(series);
   const head = ['time', ...columns.map(([key]) => key)].map(quoted).join(',');
   const rows = atUnixMs.map((at, row) =>
@@ -198,23 +200,23 @@ function quoted(text: string): string {
   return /[",\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
-function describeCatalogue({ metrics, subjects }: HistoryCatalogue): Lines {
+function describeCatalogue({ metrics, subjects }: HistoryCatalogue): OutputLines {
   return paragraphs([
-    grid(
+    formatGrid(
       ['name', 'id', 'kind'],
       subjects.map(({ name, subject, kind }) => [name, subject, kind]),
     ),
-    grid(
+    formatGrid(
       ['kind', 'metric', 'unit', 'description'],
       metrics.map(({ kind, metric, unit, help }) => [kind, metric, unit, help]),
     ),
   ]);
 }
 
-function describeStatus(status: HistoryStatus): Lines {
+function describeStatus(status: HistoryStatus): OutputLines {
   const { file } = status;
   const oldest = file?.oldestUnixMs == null ? 'nothing yet' : new Date(file.oldestUnixMs).toISOString();
-  return grid(
+  return formatGrid(
     ['what', ''],
     [
       ['state', status.state],

@@ -1,36 +1,36 @@
 /** Checks whether hosts are suitable for nodes, tests the connections between them, and fixes problems. */
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { CheckItem, CheckLink } from '../../contract/checks.ts';
+import type { CheckItem, LinkCheckResult } from '../../contract/checks.ts';
 import type { HostView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
-import { command, type Values } from '../command.ts';
-import { agree } from '../consent.ts';
-import { note, printResult, UsageError } from '../context.ts';
+import { command, type OptionValues } from '../command.ts';
+import { requireConsent } from '../consent.ts';
+import { printNote, printResult, UsageError } from '../context.ts';
 import { findHost } from '../find.ts';
-import { follow, waitingFor } from '../follow.ts';
+import { followOperation, withWaitIndicator } from '../follow.ts';
 import { hintsFor } from '../hints.ts';
-import { type Lines, labelled, paragraphs } from '../lines.ts';
-import { milliseconds, portNumber, yesOption } from '../options.ts';
-import { grid } from '../table.ts';
+import { type OutputLines, labelledLines, paragraphs } from '../lines.ts';
+import { millisecondsParser, portOption, yesOption } from '../options.ts';
+import { formatGrid } from '../table.ts';
 
 const options = {
   '--data-dir <dir>': "data directory to check (default: the SSH user's home directory)",
-  '--peer-port <port>': portNumber('peer port to check (default: 2380)'),
-  '--client-port <port>': portNumber('client port to check (default: 2379)'),
+  '--peer-port <port>': portOption('peer port to check (default: 2380)'),
+  '--client-port <port>': portOption('client port to check (default: 2379)'),
   '--heartbeat <ms>': {
     about: 'check whether network and disk latency are low enough for this heartbeat interval (default: 50)',
-    parse: milliseconds({ min: 1, max: 10_000 }),
+    parse: millisecondsParser({ min: 1, max: 10_000 }),
   },
   '--election-timeout <ms>': {
     about: 'check whether disk latency is low enough for this election timeout (default: 300)',
-    parse: milliseconds({ min: 10, max: 60_000 }),
+    parse: millisecondsParser({ min: 10, max: 60_000 }),
   },
   '--fix <check>':
     'fix the problem that the named check found; Synod shows the repair commands and asks before running them as root',
   ...yesOption,
 };
-type CheckOptions = Values<typeof options>;
+type CheckOptions = OptionValues<typeof options>;
 
 interface CheckedHost {
   readonly host: HostView;
@@ -53,7 +53,7 @@ export const checkCommand = command('host check <hosts...>', {
       heartbeatMs: given.heartbeat ?? null,
       electionTimeoutMs: given.electionTimeout ?? null,
     };
-    const check = () => waitingFor(`checking ${given.hosts.join(', ')}`, client.hosts.preflight(request));
+    const check = () => withWaitIndicator(`checking ${given.hosts.join(', ')}`, client.hosts.preflight(request));
     let report = await check();
     if (given.fix !== undefined && (await putRight(client, report.hosts, given.fix, given))) report = await check();
     const ok = [...report.hosts.flatMap(({ items }) => items), ...report.links].every((one) => one.verdict !== 'fail');
@@ -73,30 +73,30 @@ async function putRight(
   );
   if (fixable.length === 0) {
     const offered = new Set(hosts.flatMap(({ items }) => items.filter((item) => item.fix).map((item) => item.check)));
-    note(
+    printNote(
       `There is nothing to fix for "${check}".${offered.size === 0 ? '' : ` Fixes are available for: ${[...offered].join(', ')}.`}`,
     );
     return false;
   }
   for (const { host, fix } of fixable) {
-    note(`${host.name}: ${fix.title}. Commands, run as root:`);
-    for (const command of fix.commands) note(...labelled('  ', command));
-    note('To undo:');
-    for (const command of fix.undo) note(...labelled('  ', command));
+    printNote(`${host.name}: ${fix.title}. Commands, run as root:`);
+    for (const command of fix.commands) printNote(...labelledLines('  ', command));
+    printNote('To undo:');
+    for (const command of fix.undo) printNote(...labelledLines('  ', command));
   }
-  await agree({ yes }, { what: 'Nothing was run.', question: 'Run these commands?' });
+  await requireConsent({ yes }, { what: 'Nothing was run.', question: 'Run these commands?' });
   for (const { host, fix } of fixable) {
     const { fixId, commands } = fix;
     const started = await client.hosts.fix({ hostId: host.hostId, check, fixId, commands, peerPort, clientPort });
-    await follow(client, started.operationId);
+    await followOperation(client, started.operationId);
   }
   return true;
 }
 
 function describe(
-  report: { hosts: readonly CheckedHost[]; links: readonly CheckLink[] },
+  report: { hosts: readonly CheckedHost[]; links: readonly LinkCheckResult[] },
   { peerPort, clientPort }: CheckOptions,
-): Lines {
+): OutputLines {
   const ports = [
     ...(peerPort ? ['--peer-port', `${peerPort}`] : []),
     ...(clientPort ? ['--client-port', `${clientPort}`] : []),
@@ -107,7 +107,7 @@ function describe(
 }
 
 /** `isBrief`: only counts the checks that passed. */
-function describeHost({ host, items }: CheckedHost, isBrief: boolean, ports: readonly string[]): Lines {
+function describeHost({ host, items }: CheckedHost, isBrief: boolean, ports: readonly string[]): OutputLines {
   const shown = isBrief ? items.filter((item) => item.verdict !== 'pass') : items;
   const rows = shown.map((item) => [item.check, item.verdict, item.found, item.nextStep ?? '']);
   const fixes = shown
@@ -115,14 +115,20 @@ function describeHost({ host, items }: CheckedHost, isBrief: boolean, ports: rea
     .map(({ check }) => `To fix it: ${commandLine(['host', 'check', host.name, ...ports, '--fix', check])}`);
   const passed = items.filter((item) => item.verdict === 'pass').length;
   const head = isBrief ? `${host.name}: ${passed} of ${items.length} checks passed` : [];
-  const found = rows.length === 0 ? [] : [grid(['check', 'verdict', 'found', 'next step'], rows)];
+  const found = rows.length === 0 ? [] : [formatGrid(['check', 'verdict', 'found', 'next step'], rows)];
   return [head, ...found, ...shown.flatMap((item) => hintsFor(item)), ...fixes];
 }
 
 /**
  * A table of connections from rows to columns, with the worst result of the ports. Then a description of each problem.
  */
-function describeLinks({ hosts, links }: { hosts: readonly CheckedHost[]; links: readonly CheckLink[] }): Lines {
+function describeLinks({
+  hosts,
+  links,
+}: {
+  hosts: readonly CheckedHost[];
+  links: readonly LinkCheckResult[];
+}): OutputLines {
   const nameOf = new Map(hosts.map(({ host }) => [host.hostId, host.name]));
   const called = hosts.filter(({ host }) => links.some((link) => link.toHostId === host.hostId));
   const rows = called.map(({ host: from }) => [
@@ -131,7 +137,7 @@ function describeLinks({ hosts, links }: { hosts: readonly CheckedHost[]; links:
       cell(links.filter((link) => link.fromHostId === from.hostId && link.toHostId === to.hostId)),
     ),
   ]);
-  const matrix = grid(['from \\ to', ...called.map(({ host }) => host.name)], rows);
+  const matrix = formatGrid(['from \\ to', ...called.map(({ host }) => host.name)], rows);
   const wrong = links
     .filter((link) => link.verdict !== 'pass')
     .map(
@@ -141,7 +147,7 @@ function describeLinks({ hosts, links }: { hosts: readonly CheckedHost[]; links:
   return ["Round-trip times on the cluster's ports:", matrix, ...wrong];
 }
 
-function cell(links: readonly CheckLink[]): string {
+function cell(links: readonly LinkCheckResult[]): string {
   if (links.length === 0) return '-';
   const worst = (['fail', 'unknown', 'warn'] as const).find((verdict) =>
     links.some((link) => link.verdict === verdict),

@@ -1,27 +1,27 @@
 /** The health of hosts, disks and drives, with reasons. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  type Layer,
+  type StorageLayer,
   layerDetails,
   layerName,
-  layerStateInWords,
+  describeLayerState,
 } from '../../../cluster-node/shared/contract/host/devices.ts';
 import {
-  amountInWords,
-  cardColumns,
-  describeWatch,
-  type Forecast,
+  describeProcessUsage,
+  networkCardColumns,
+  describeMonitoring,
+  type DiskForecast,
   type HostHealth,
   type HostHealthSummary,
 } from '../../contract/host-health.ts';
 import type { Columns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { command } from '../command.ts';
-import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineToRead } from '../context.ts';
+import { type GlobalOptions, printNote, printResult, UsageError, withEngine, withEngineToRead } from '../context.ts';
 import { findHost } from '../find.ts';
-import { type Lines, labelled, paragraphs } from '../lines.ts';
+import { type OutputLines, labelledLines, paragraphs } from '../lines.ts';
 import { observedFleet, observedHosts } from '../observed.ts';
-import type { ReadingClient } from '../reading-client.ts';
+import type { ReadOnlyClient } from '../reading-client.ts';
 import { table } from '../table.ts';
 
 export const healthCommand = command('host health [hosts...]', {
@@ -43,7 +43,7 @@ export const healthCommand = command('host health [hosts...]', {
 
 async function printHealth(
   given: GlobalOptions & { hosts: string[] },
-  client: ReadingClient,
+  client: ReadOnlyClient,
   before?: (hostId: string) => Promise<void>,
 ): Promise<void> {
   const fleet = await (given.hosts.length === 0 ? observedFleet(client) : observedHosts(client, given.hosts));
@@ -60,12 +60,12 @@ async function printHealth(
   if (hosts.some(({ level }) => level === 'bad')) process.exitCode = 1;
 }
 
-type Details = HostHealth & { readonly busiest: Awaited<ReturnType<ReadingClient['health']['busiest']>> };
+type Details = HostHealth & { readonly busiest: Awaited<ReturnType<ReadOnlyClient['health']['busiest']>> };
 
 /** An agent sends its first reading of the devices within this time, even if a tool hangs. */
 const FIRST_DEVICES_MS = 20_000;
 
-async function detailsOf(client: ReadingClient, hostId: string): Promise<Details> {
+async function detailsOf(client: ReadOnlyClient, hostId: string): Promise<Details> {
   const busiest = await client.health.busiest({ hostId }).catch(() => ({
     programs: [],
     unknown: 'The running console did not return a list; it may be an earlier release.',
@@ -86,10 +86,10 @@ async function acceptDrives(client: EngineClient, hostId: string): Promise<void>
     const { drivesAtUnixMs, sampledAtUnixMs } = await client.health.get({ hostId });
     if (drivesAtUnixMs !== null || sampledAtUnixMs === null) break;
   }
-  for (const warning of (await client.health.acceptDrives({ hostId })).warnings ?? []) note(warning);
+  for (const warning of (await client.health.acceptDrives({ hostId })).warnings ?? []) printNote(warning);
 }
 
-function describe(host: Details, name: string): Lines {
+function describe(host: Details, name: string): OutputLines {
   const { disks, drives, syncs, unknowns, reasons, busiest, devices = [], watches = [] } = host;
   if (host.watches?.length === 0 && host.level === 'unknown')
     return `${name}: unknown. Hosts without nodes are not monitored. To check it: synod host check ${name}`;
@@ -97,24 +97,24 @@ function describe(host: Details, name: string): Lines {
     `${name}: ${host.level}. ${host.headline}`,
     reasons.map(({ level, subject, text, nextStep }) => [
       `  ${level}  ${subject}: ${text}`,
-      labelled('        next: ', nextStep),
+      labelledLines('        next: ', nextStep),
     ]),
     table(disks, diskColumns) ?? [],
     devices.map(({ dataDir, layers }) => [`storage devices for ${dataDir}:`, layers.map(describeLayer)]),
     table(drives, driveColumns) ?? [],
-    table(devices[0]?.cards ?? [], cardColumns) ?? [],
+    table(devices[0]?.cards ?? [], networkCardColumns) ?? [],
     busiest.unknown === null
       ? ['busiest programs:', table(busiest.programs, programColumns) ?? []]
       : `unknown: busiest programs: ${busiest.unknown}`,
     syncs.map(({ node, text }) => `syncs of ${node}: ${text}`),
-    watches.map((watch) => `while no console runs: ${describeWatch(watch)}`),
+    watches.map((watch) => `while no console runs: ${describeMonitoring(watch)}`),
     unknowns.map(({ subject, why }) => `unknown: ${subject}: ${why}`),
   ];
 }
 
-function describeLayer(layer: Layer): string {
+function describeLayer(layer: StorageLayer): string {
   const details = layerDetails(layer);
-  return `${'  '.repeat(layer.depth + 1)}${layerName(layer)}${details && ` (${details})`}: ${layerStateInWords(layer)}`;
+  return `${'  '.repeat(layer.depth + 1)}${layerName(layer)}${details && ` (${details})`}: ${describeLayerState(layer)}`;
 }
 
 const summaryColumns: Columns<HostHealthSummary> = {
@@ -132,14 +132,14 @@ const diskColumns: Columns<HostHealth['disks'][number]> = {
   'write ms': (one) => one.writeLatencyMs?.toFixed(1) ?? null,
   'flush ms': (one) => one.flushLatencyMs?.toFixed(1) ?? null,
   queue: (one) => one.queueDepth?.toFixed(1) ?? null,
-  full: (one) => sayForecast(one.forecast),
+  full: (one) => describeForecast(one.forecast),
 };
 
 const programColumns: Columns<Details['busiest']['programs'][number]> = {
   by: ({ resource }) => ({ cpu: 'CPU', memory: 'memory', disk: 'writes' })[resource],
   program: ({ kind, name }) => (kind === 'process' ? name : '(whole unit)'),
   unit: ({ kind, name, unit }) => (kind === 'unit' ? name : (unit ?? '–')),
-  uses: amountInWords,
+  uses: describeProcessUsage,
 };
 
 const driveColumns: Columns<HostHealth['drives'][number]> = {
@@ -156,7 +156,7 @@ function share(total: number | null, free: number | null): string | null {
   return total === null || free === null || total === 0 ? null : `${Math.round(100 * (1 - free / total))} %`;
 }
 
-function sayForecast(forecast: Forecast): string {
+function describeForecast(forecast: DiskForecast): string {
   if (forecast.kind === 'none') return forecast.why;
   const day = (at: number) => `${new Date(at).toISOString().slice(0, 16)}Z`;
   return `about ${day(forecast.fullAtUnixMs)} (${day(forecast.earliestUnixMs)} to ${day(forecast.latestUnixMs)})`;

@@ -1,8 +1,8 @@
 /** Hosts from the SSH configuration, or from an Ansible inventory. */
-import { listed } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { networkFields, networkOf } from '../../contract/host-network.ts';
 import { type InventoryHost, readLabelSources } from '../../contract/inventory.ts';
-import { showLabels } from '../../contract/labels.ts';
+import { formatLabels } from '../../contract/labels.ts';
 import type { ConfiguredHost } from '../../contract/login.ts';
 import type { Failure, HostView } from '../../contract/model.ts';
 import type { Columns } from '../../contract/tables.ts';
@@ -10,36 +10,36 @@ import type { EngineClient } from '../../serve/engine-socket.ts';
 import {
   hasNewLabels,
   isInGroup,
-  leftOut,
+  describeSkippedHosts,
   loginKey,
-  loginOf,
-  type OfferedHost,
+  hostLoginOf,
+  type ImportableHost,
   type SkippedHost,
-  showPeerAddress,
+  formatPeerAddress,
 } from '../../shared/host-import.ts';
-import { again, commandLine, type OtherOptions } from '../again.ts';
-import { command, type Given } from '../command.ts';
-import { failureIn, note, printResult, UsageError } from '../context.ts';
+import { rerunCommand, commandLine, type OptionOverrides } from '../again.ts';
+import { command, type CommandArgs } from '../command.ts';
+import { toCliFailure, printNote, printResult, UsageError } from '../context.ts';
 import { parseName } from '../find.ts';
-import { type Lines, labelled } from '../lines.ts';
+import { type OutputLines, labelledLines } from '../lines.ts';
 import { localPath } from '../local-path.ts';
-import { commaList, repeated } from '../options.ts';
+import { commaListOption, repeatedOption } from '../options.ts';
 import { wasInterrupted } from '../signals.ts';
-import { grid, table } from '../table.ts';
-import { addAndTrust, type LoginOptions, noteWarnings } from './host-login.ts';
+import { formatGrid, table } from '../table.ts';
+import { addAndTrustHost, type LoginOptions, printHostWarnings } from './host-login.ts';
 
 const options = {
   '--all': 'add all hosts that have not been added to Synod yet',
   '--inventory <file>': 'Ansible inventory to read: an INI file, a YAML file or a directory',
-  '--group <name>': repeated('add the hosts in this inventory group'),
+  '--group <name>': repeatedOption('add the hosts in this inventory group'),
   '--user <user>': 'SSH user; overrides the inventory',
   '--key <file>': 'SSH private key file; overrides the inventory',
   '--via <jumps>': 'jump hosts, or "none" to connect directly; overrides the inventory',
-  '--label-from <label=variable>': commaList(
+  '--label-from <label=variable>': commaListOption(
     'set host labels from these inventory variables (default: site=site,rack=rack)',
   ),
 };
-type Request = Given<typeof options> & { readonly aliases: readonly string[] };
+type Request = CommandArgs<typeof options> & { readonly aliases: readonly string[] };
 
 interface Imported {
   readonly alias: string;
@@ -71,13 +71,13 @@ export const importCommand = command('host import [aliases...]', {
     printResult(given, { ok: results.every(({ failure }) => failure === null), results }, () => [
       table(results, { alias: (one) => one.alias, result: resultOf }) ??
         'Nothing to add. All hosts are already in the fleet.',
-      results.map(({ alias, failure }) => (failure === null ? [] : labelled(`${alias}: `, failure.nextStep))),
+      results.map(({ alias, failure }) => (failure === null ? [] : labelledLines(`${alias}: `, failure.nextStep))),
     ]);
   },
 });
 
 function resultOf({ failure, isNew, host, isRelabelled }: Imported): string {
-  const labels = isRelabelled && host ? `, now with ${showLabels(host).join(' ')}` : '';
+  const labels = isRelabelled && host ? `, now with ${formatLabels(host).join(' ')}` : '';
   return failure?.message ?? (isNew ? 'added' : `already in the fleet as ${host?.name}${labels}`);
 }
 
@@ -88,7 +88,7 @@ async function fromConfiguration(client: EngineClient, request: Request): Promis
   const skipped = names.length === 0 ? await client.hosts.listUnreadable() : [];
   noteSkipped(skipped);
   if (names.length === 0 && !all) {
-    noteWarnings(configured);
+    printHostWarnings(configured);
     printResult(request, { configured, skipped }, () => describeConfigured(configured));
     return null;
   }
@@ -114,20 +114,22 @@ async function fromInventory(client: EngineClient, path: string, request: Reques
     labelFrom: request.labelFrom,
   });
   const { hosts, skipped, groups, warnings } = inventory;
-  for (const warning of warnings) note(`warning: ${warning}`);
+  for (const warning of warnings) printNote(`warning: ${warning}`);
   if (names.length === 0 && wantedGroups.length === 0) {
     noteSkipped(skipped);
-    noteWarnings(hosts);
+    printHostWarnings(hosts);
     printResult(request, { configured: hosts, skipped, groups, warnings }, () => describeInventory(hosts));
     if (!request.json && hosts.some(({ inFleetAs }) => inFleetAs === null))
-      note(`Nothing was added. Use --group NAME to add one group. To add all hosts: ${again({ '--all': true })}`);
+      printNote(
+        `Nothing was added. Use --group NAME to add one group. To add all hosts: ${rerunCommand({ '--all': true })}`,
+      );
     return null;
   }
   const missing = namesNotIn([...hosts, ...skipped], names);
   if (missing.length > 0) throw new UsageError(`${path} has no host ${missing.join(', ')}`);
   const unknown = wantedGroups.filter((group) => !isInGroup(inventory, group));
   if (unknown.length > 0)
-    throw new UsageError(`${path} has no group ${unknown.join(', ')}. Available groups: ${listed(groups)}`);
+    throw new UsageError(`${path} has no group ${unknown.join(', ')}. Available groups: ${formatList(groups)}`);
   const named = new Set(names);
   const isWanted = (one: { alias: string; groups: string[] }) =>
     named.has(one.alias) || wantedGroups.some((group) => isInGroup(one, group));
@@ -135,9 +137,10 @@ async function fromInventory(client: EngineClient, path: string, request: Reques
   const isPassedOver = ({ alias, failure }: SkippedHost) => failure.kind === 'notOverSsh' && !named.has(alias);
   const [wanted, unread] = [hosts.filter(isWanted), skipped.filter(isWanted)];
   noteSkipped(unread.filter(isPassedOver));
-  noteWarnings(wanted);
+  printHostWarnings(wanted);
   const failed = unread.filter((one) => !isPassedOver(one));
-  if (wanted.length + failed.length === 0) throw new UsageError(`${path} has no SSH hosts in ${listed(wantedGroups)}`);
+  if (wanted.length + failed.length === 0)
+    throw new UsageError(`${path} has no SSH hosts in ${formatList(wantedGroups)}`);
   const results = await importHosts(client, wanted, { mayRepeat: names.length > 0 });
   return [...results, ...failed.map(({ alias, failure }) => ({ alias, host: null, failure, isNew: false }))];
 }
@@ -148,27 +151,29 @@ function namesNotIn(hosts: readonly { readonly alias: string }[], names: readonl
 }
 
 function noteSkipped(skipped: readonly SkippedHost[]): void {
-  for (const { sentence } of leftOut(skipped)) note(`warning: ${sentence}`);
+  for (const { sentence } of describeSkippedHosts(skipped)) printNote(`warning: ${sentence}`);
 }
 
-function describeConfigured(hosts: readonly ConfiguredHost[]): Lines {
+function describeConfigured(hosts: readonly ConfiguredHost[]): OutputLines {
   if (hosts.length === 0) return '~/.ssh/config has no hosts.';
-  return grid(
+  return formatGrid(
     ['alias', 'address', 'user', 'via', 'in the fleet as'],
     hosts.map((one) => [one.alias, `${one.address}:${one.port}`, one.user, one.via ?? 'directly', one.inFleetAs ?? '']),
   );
 }
 
-function describeInventory(hosts: readonly InventoryHost[]): Lines {
+function describeInventory(hosts: readonly InventoryHost[]): OutputLines {
   const columns: Columns<InventoryHost> = {
     host: (one) => one.alias,
     address: (one) => `${one.address}:${one.port}`,
-    ...(hosts.some(({ login }) => showPeerAddress(login)) && { 'peer address': (one) => showPeerAddress(one.login) }),
+    ...(hosts.some(({ login }) => formatPeerAddress(login)) && {
+      'peer address': (one) => formatPeerAddress(one.login),
+    }),
     user: (one) => one.user,
     key: ({ login }) => (login.auth.kind === 'key' ? login.auth.path : 'default'),
     via: (one) => one.via ?? 'directly',
     groups: (one) => one.groups.join(', '),
-    ...(hosts.some(({ login }) => login.labels) && { labels: (one) => showLabels(one.login).join(' ') }),
+    ...(hosts.some(({ login }) => login.labels) && { labels: (one) => formatLabels(one.login).join(' ') }),
     'in the fleet as': (one) => one.inFleetAs ?? '',
   };
   return table(hosts, columns) ?? 'The inventory has no hosts to add.';
@@ -177,7 +182,7 @@ function describeInventory(hosts: readonly InventoryHost[]): Lines {
 /** Adds hosts one by one, because each may ask about its key. */
 async function importHosts(
   client: EngineClient,
-  wanted: readonly OfferedHost[],
+  wanted: readonly ImportableHost[],
   { mayRepeat }: { mayRepeat: boolean },
 ) {
   const results: Imported[] = [];
@@ -193,7 +198,7 @@ async function importHosts(
   // An earlier host of this import may have the same login.
   const byLogin = new Map<string, HostView>();
   for (const offered of wanted) {
-    const [{ alias }, login, given] = [offered, loginOf(offered), optionsFor(offered)];
+    const [{ alias }, login, given] = [offered, hostLoginOf(offered), optionsFor(offered)];
     try {
       const { inFleetAs } = 'login' in offered ? offered : await client.hosts.resolve({ alias });
       // Another command has added it meanwhile.
@@ -210,7 +215,7 @@ async function importHosts(
         continue;
       }
       const name = parseName(login.name);
-      const host = await addAndTrust(client, {
+      const host = await addAndTrustHost(client, {
         name,
         given,
         withKey: (others) => addCommand(name, given, others),
@@ -224,7 +229,7 @@ async function importHosts(
       results.push({ alias, host: twin ?? host, failure: null, isNew: twin === undefined });
     } catch (error) {
       if (wasInterrupted()) throw error;
-      const failure = failureIn(error);
+      const failure = toCliFailure(error);
       const isNameTaken = failure.kind === 'duplicateHost' && offered.inFleetAs === null && byName.has(login.name);
       const hints = isNameTaken ? [`To do so: ${addCommand('NAME', given)}`] : [];
       const nextStep = [failure.nextStep, ...hints].join('\n');
@@ -240,20 +245,22 @@ function asOptions(given: LoginOptions): Record<string, string> {
 }
 
 /** An import changes no address of a known host, because its nodes would move. */
-function noteUnusedAddresses(offered: OfferedHost, known: HostView | undefined): void {
-  const wanted = networkOf(loginOf(offered));
+function noteUnusedAddresses(offered: ImportableHost, known: HostView | undefined): void {
+  const wanted = networkOf(hostLoginOf(offered));
   if (known === undefined || networkFields.every((field) => [undefined, known[field]].includes(wanted[field]))) return;
   const change = commandLine(['host', 'change', known.name, ...Object.entries(asOptions(wanted)).flat()]);
-  note(`warning: ${known.name} is already in the fleet, so its ip and access_ip are not used. To use them: ${change}`);
+  printNote(
+    `warning: ${known.name} is already in the fleet, so its ip and access_ip are not used. To use them: ${change}`,
+  );
 }
 
-function addCommand(name: string, given: LoginOptions, others: OtherOptions = {}): string {
+function addCommand(name: string, given: LoginOptions, others: OptionOverrides = {}): string {
   const words = Object.entries({ ...asOptions(given), ...others }).flat();
   return commandLine(['host', 'add', name, ...words.map(String)]);
 }
 
 /** The options of `host add` for this host. */
-function optionsFor(offered: OfferedHost): LoginOptions {
+function optionsFor(offered: ImportableHost): LoginOptions {
   if (!('login' in offered)) return { alias: offered.alias };
   const { alias, address, port, user, auth, via } = offered.login;
   return {
@@ -263,7 +270,7 @@ function optionsFor(offered: OfferedHost): LoginOptions {
     ...(auth.kind === 'key' && { key: auth.path }),
     ...(via !== null && { via }),
     ...networkOf(offered.login),
-    ...(offered.login.labels && { label: showLabels(offered.login).join(',') }),
+    ...(offered.login.labels && { label: formatLabels(offered.login).join(',') }),
   };
 }
 

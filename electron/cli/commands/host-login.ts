@@ -2,7 +2,7 @@
 import { InvalidArgumentError } from 'commander';
 import type { HostChange } from '../../contract/host-change.ts';
 import {
-  givenNetworkSchema,
+  networkInputSchema,
   type HostNetwork,
   hasOwnNetwork,
   type NetworkChange,
@@ -15,24 +15,24 @@ import type { ConfiguredHost, HostAuth } from '../../contract/login.ts';
 import type { HostView, NewHost, Operation } from '../../contract/model.ts';
 import type { Remedy } from '../../contract/remedies.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { again, commandLine, type OtherOptions } from '../again.ts';
-import { command, type Values } from '../command.ts';
-import { agreeToPreview } from '../consent.ts';
+import { rerunCommand, commandLine, type OptionOverrides } from '../again.ts';
+import { command, type OptionValues } from '../command.ts';
+import { confirmPreview } from '../consent.ts';
 import {
   CommandFailure,
-  failureIn,
+  toCliFailure,
   type GlobalOptions,
-  note,
+  printNote,
   planExitCodes,
   printResult,
   refuseEarlierEngine,
   UsageError,
 } from '../context.ts';
 import { findHost, parseName } from '../find.ts';
-import { follow } from '../follow.ts';
+import { followOperation } from '../follow.ts';
 import { hintsFor } from '../hints.ts';
 import { localPath } from '../local-path.ts';
-import { commaList, parseFingerprint, portNumber, yesOption } from '../options.ts';
+import { commaListOption, parseFingerprint, portOption, yesOption } from '../options.ts';
 import { endAsInterrupted, onFirstInterrupt } from '../signals.ts';
 import { confirm } from '../terminal.ts';
 import { secretFromStdin } from '../text-input.ts';
@@ -40,7 +40,7 @@ import { parseLabels } from './host.ts';
 
 function addressOption(field: (typeof networkFields)[number]) {
   const parse = (text: string) => {
-    const { data, error } = givenNetworkSchema.shape[field].safeParse(text);
+    const { data, error } = networkInputSchema.shape[field].safeParse(text);
     if (data === undefined) throw new InvalidArgumentError(`${error?.issues[0]?.message}.`);
     return data;
   };
@@ -50,7 +50,7 @@ function addressOption(field: (typeof networkFields)[number]) {
 const fingerprintOption = {
   '--fingerprint <SHA256:…>': { about: 'trust only the host key with this fingerprint', parse: parseFingerprint },
 };
-const wayOptions = {
+const routeOptions = {
   '--transport <transport>': {
     about:
       "SSH client to use: the built-in client (default for new hosts) or the system's OpenSSH; choose OpenSSH if you log in with a certificate or hardware key",
@@ -60,14 +60,14 @@ const wayOptions = {
 };
 const loginOptions = {
   '--address <address>': 'host name or IP address',
-  '--port <port>': portNumber('SSH port'),
+  '--port <port>': portOption('SSH port'),
   '--user <user>': 'SSH user',
   '--key <file>': 'SSH private key file',
   '--agent': { about: 'use only the SSH agent', conflicts: ['key', 'passwordStdin'] },
   '--password-stdin': 'read the SSH password or the key passphrase from stdin',
   '--alias <name>': 'host alias in ~/.ssh/config',
   ...fingerprintOption,
-  ...wayOptions,
+  ...routeOptions,
   '--peer-address <address>': addressOption('peerAddress'),
   '--client-address <address>': addressOption('clientAddress'),
   '--listen-peer <address>': addressOption('listenPeer'),
@@ -76,9 +76,9 @@ const loginOptions = {
 const addOptions = {
   ...loginOptions,
   '--via <jumps>': 'jump hosts: [user@]host[:port],…; "none" connects directly',
-  '--label <key=value>': commaList("labels that describe the host's location, such as rack=r1"),
+  '--label <key=value>': commaListOption("labels that describe the host's location, such as rack=r1"),
 };
-export type LoginOptions = Omit<Values<typeof addOptions>, keyof HostNetwork> & HostNetwork;
+export type LoginOptions = Omit<OptionValues<typeof addOptions>, keyof HostNetwork> & HostNetwork;
 
 export const loginCommands = [
   command('host add <name>', {
@@ -88,7 +88,8 @@ export const loginCommands = [
     },
     options: addOptions,
     engine: 'anew',
-    run: async (given, client) => printReach(given, await addAndTrust(client, { name: parseName(given.name), given })),
+    run: async (given, client) =>
+      printReach(given, await addAndTrustHost(client, { name: parseName(given.name), given })),
   }),
   command('host trust <host>', {
     about: "trust a host's SSH key; asks for confirmation unless --fingerprint is specified",
@@ -96,12 +97,12 @@ export const loginCommands = [
     async run(given, client) {
       const { hostId } = findHost(await client.fleet.get(), given.host);
       const { host } = await client.hosts.check({ hostId });
-      printReach(given, await settleHostKey(client, host, { expected: given.fingerprint, withKey: again }));
+      printReach(given, await settleHostKey(client, host, { expected: given.fingerprint, withKey: rerunCommand }));
     },
   }),
   command('host way <host>', {
     about: 'change the SSH client or jump hosts used for a host, and reconnect',
-    options: wayOptions,
+    options: routeOptions,
     prepare({ flags }) {
       if (flags.length === 0) throw new UsageError('use --transport or --via');
     },
@@ -134,14 +135,16 @@ Exit code 2 means that you did not confirm the change, or that some nodes are no
       if (preview.restartsNodes === undefined && hasOwnNetwork(given)) throw engineTooOld();
       // For an engine of an earlier release, which does not say it: the first step is the login.
       const { consents, restartsNodes = given.address !== undefined && preview.runs.length > 1 } = preview;
-      await agreeToPreview({ ...given, yes: given.yes || !restartsNodes }, preview);
+      await confirmPreview({ ...given, yes: given.yes || !restartsNodes }, preview);
       const { host, operationIds, waiting, remedies } = await client.hosts.change({ ...change, consents });
       const operations: Operation[] = [];
       const { clusters } = await client.fleet.get();
       for (const operationId of operationIds) {
         const { clusterId } = await client.operations.get({ operationId });
         const name = clusters.find((cluster) => cluster.clusterId === clusterId)?.name;
-        operations.push(await follow(client, operationId, name && commandLine(['cluster', 'apply', name, '--yes'])));
+        operations.push(
+          await followOperation(client, operationId, name && commandLine(['cluster', 'apply', name, '--yes'])),
+        );
       }
       if (waiting.length > 0) process.exitCode = planExitCodes.pending;
       printResult(given, { host, operations, waiting, remedies }, () => [
@@ -164,7 +167,7 @@ function printReach(given: GlobalOptions, host: HostView): void {
 
 async function changeOf(hostId: string, host: string, given: LoginOptions & { name?: string }): Promise<HostChange> {
   const { name, address, port, user, alias, via, transport, fingerprint } = given;
-  const auth = authOf(given);
+  const auth = hostAuthOf(given);
   return {
     hostId,
     ...(name !== undefined && { name: parseName(name) }),
@@ -182,7 +185,7 @@ async function changeOf(hostId: string, host: string, given: LoginOptions & { na
 }
 
 /** `default` if no option was given. */
-export function authOf(given: LoginOptions): HostAuth {
+export function hostAuthOf(given: LoginOptions): HostAuth {
   if (given.key !== undefined) return { kind: 'key', path: localPath(given.key) };
   if (given.agent) return { kind: 'agent' };
   if (given.passwordStdin) return { kind: 'password' };
@@ -206,9 +209,9 @@ function networkChangeOf(given: HostNetwork): NetworkChange {
 /** A line that concerns several hosts is reported once. */
 const noted = new Set<string>();
 
-export function noteWarnings(hosts: readonly ConfiguredHost[]): void {
+export function printHostWarnings(hosts: readonly ConfiguredHost[]): void {
   for (const warning of hosts.flatMap(({ warnings = [] }) => warnings)) {
-    if (!noted.has(warning)) note(`warning: ${warning}`);
+    if (!noted.has(warning)) printNote(`warning: ${warning}`);
     noted.add(warning);
   }
 }
@@ -225,8 +228,8 @@ interface Addition {
  * Adds a host and settles its key. If that fails, removes the host again, because an unreachable new host is usually a
  * typing error.
  */
-export async function addAndTrust(client: EngineClient, addition: Addition): Promise<HostView> {
-  const { name, given, withKey = again } = addition;
+export async function addAndTrustHost(client: EngineClient, addition: Addition): Promise<HostView> {
+  const { name, given, withKey = rerunCommand } = addition;
   const added = await withoutTrace(client, addition, () => addHost(client, name, given));
   return await settleHostKey(client, added, { expected: given.fingerprint, withKey }).catch(async (error: unknown) => {
     await client.hosts.remove({ hostId: added.hostId, confirmName: name });
@@ -236,14 +239,14 @@ export async function addAndTrust(client: EngineClient, addition: Addition): Pro
 }
 
 /** The options of `host add` that do the same as a remedy for a host of the fleet. */
-const WHEN_ADDING: Partial<Record<Remedy['kind'], readonly [lead: string, options: OtherOptions]>> = {
+const WHEN_ADDING: Partial<Record<Remedy['kind'], readonly [lead: string, options: OptionOverrides]>> = {
   changeKeyFile: ['To use another key file', { '--key': 'FILE' }],
   changeUser: ['To log in as another user', { '--user': 'USER' }],
   useOpenSsh: ["To use the system's ssh", { '--transport': 'openssh' }],
 };
 
 /** The host was removed again, so commands that change it would fail. Replaces them with commands that add it. */
-function withHintsToAddAgain(error: unknown, addWith: (options: OtherOptions) => string): unknown {
+function withHintsToAddAgain(error: unknown, addWith: (options: OptionOverrides) => string): unknown {
   if (!(error instanceof CommandFailure) || error.failure.remedies === undefined) return error;
   const { nextStep, remedies } = error.failure;
   const hints = remedies.flatMap(({ kind }) => {
@@ -261,9 +264,9 @@ const isNameOnly = ({ address, alias }: LoginOptions): boolean => address === un
 
 /** The failure for a name that is neither in ~/.ssh/config nor a reachable address. */
 function withoutAddress(error: unknown, name: string): unknown {
-  const failure = failureIn(error);
+  const failure = toCliFailure(error);
   if (failure.kind !== 'unreachable') return error;
-  const nextStep = `~/.ssh/config has no address for ${name}. To set it: ${again({ '--address': 'ADDRESS' })}`;
+  const nextStep = `~/.ssh/config has no address for ${name}. To set it: ${rerunCommand({ '--address': 'ADDRESS' })}`;
   return new CommandFailure({ ...failure, nextStep });
 }
 
@@ -307,13 +310,13 @@ async function newHost(client: EngineClient, name: string, given: LoginOptions):
   if (given.address === '') throw new UsageError('--address is empty');
   const alias = given.alias ?? (given.address === undefined ? name : null);
   const configured = await client.hosts.resolve({ alias: alias ?? given.address ?? name });
-  noteWarnings([configured]);
+  printHostWarnings([configured]);
   return {
     name,
     address: given.address ?? configured.address,
     port: given.port ?? configured.port,
     user: given.user ?? configured.user,
-    auth: authOf(given),
+    auth: hostAuthOf(given),
     alias,
     via: given.via ?? null,
     transport: given.transport ?? 'builtin',
@@ -326,7 +329,7 @@ interface HostKeyChoice {
   /** The expected fingerprint. undefined: asks the person at the terminal. */
   readonly expected: string | undefined;
   /** Returns the same command with other options, such as a fingerprint. */
-  readonly withKey: (option: OtherOptions) => string;
+  readonly withKey: (option: OptionOverrides) => string;
 }
 
 /**

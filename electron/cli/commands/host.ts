@@ -1,20 +1,20 @@
 /** The hosts of the fleet: list, labels, maintenance, reboots and removal. */
-import { turnBounds, turnWaitBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
-import { formatPercent, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { maintenanceBounds, lockWaitBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
+import { formatPercent, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { networkFields, networkTexts } from '../../contract/host-network.ts';
-import { type Labels, labelKeySchema, labelOf, readLabels, showLabels } from '../../contract/labels.ts';
+import { type Labels, labelKeySchema, labelOf, readLabels, formatLabels } from '../../contract/labels.ts';
 import { rebootWaitBounds } from '../../contract/maintenance.ts';
 import type { HostView } from '../../contract/model.ts';
 import type { Columns } from '../../contract/tables.ts';
 import { isSameInstallation } from '../../engine/state/computer/identity.ts';
-import { command, group } from '../command.ts';
-import { agree, notePlannedSteps, refuseOtherName } from '../consent.ts';
-import { note, printResult, UsageError } from '../context.ts';
+import { command, commandGroup } from '../command.ts';
+import { requireConsent, printPlannedSteps, checkConfirmedName } from '../consent.ts';
+import { printNote, printResult, UsageError } from '../context.ts';
 import { findHost } from '../find.ts';
-import { finish } from '../follow.ts';
-import type { Lines } from '../lines.ts';
+import { followAndPrint } from '../follow.ts';
+import type { OutputLines } from '../lines.ts';
 import { observedFleet, observedHosts } from '../observed.ts';
-import { commaList, consentOptions, duration, whyOption, yesOption } from '../options.ts';
+import { commaListOption, consentOptions, durationParser, whyOption, yesOption } from '../options.ts';
 import { table } from '../table.ts';
 
 export const hostCommands = [
@@ -32,7 +32,7 @@ export const hostCommands = [
       hosts: 'host names; comma-separated',
       labels: 'labels to set, such as rack=r1 site=a; other labels are kept',
     },
-    options: { '--remove <key>': commaList('labels to remove') },
+    options: { '--remove <key>': commaListOption('labels to remove') },
     prepare(given) {
       const added = parseLabels(given.labels.join(' '));
       return { ...added, ...removed(given.remove, added) };
@@ -43,39 +43,42 @@ export const hostCommands = [
       const hosts: HostView[] = [];
       for (const { hostId } of before) hosts.push(await client.hosts.label({ hostId, labels }));
       printResult(given, { hosts }, () =>
-        hosts.map((one) => `${one.name}: ${showLabels(one).join(' ') || 'no labels'}`),
+        hosts.map((one) => `${one.name}: ${formatLabels(one).join(' ') || 'no labels'}`),
       );
       for (const { name, nodes, settings: { leaderSite } = {} } of fleet.clusters) {
         const isInSite = (one: { labels?: Labels | undefined }) => labelOf(one, 'site') === leaderSite;
         const hasMoved = (one: HostView) =>
           nodes.some((node) => node.hostId === one.hostId && isInSite(node) !== isInSite(one));
         if (leaderSite !== undefined && hosts.some(hasMoved))
-          note(
+          printNote(
             `${name} prefers site ${leaderSite} for its leader. To update its nodes: synod cluster apply ${name} --yes`,
           );
       }
     },
   }),
-  group('host maintenance', 'prepare a host for planned downtime, so that it triggers no incidents or alerts'),
+  commandGroup('host maintenance', 'prepare a host for planned downtime, so that it triggers no incidents or alerts'),
   command('host maintenance enter <host>', {
     about: 'move cluster leadership away from a host and silence its alerts, so that you can shut it down',
     notes: `
 The command fails if a cluster would lose its quorum without this host.
 Only one host of a cluster can be in maintenance at a time.`,
     options: {
-      '--for <duration>': { about: 'time until the maintenance expires (default: 1h)', parse: duration(turnBounds) },
+      '--for <duration>': {
+        about: 'time until the maintenance expires (default: 1h)',
+        parse: durationParser(maintenanceBounds),
+      },
       '--wait <duration>': {
         about:
           'how long to keep trying if maintenance cannot start yet, for example because another host is in maintenance (default: 0s)',
-        parse: duration(turnWaitBounds),
+        parse: durationParser(lockWaitBounds),
       },
       ...whyOption,
     },
     isOnDemand: true,
     async run({ for: forMs, wait: waitMs, why, ...given }, client) {
       const { hostId } = findHost(await observedHosts(client, [given.host]), given.host);
-      await notePlannedSteps(given, client, { kind: 'enterMaintenance', hostId, forMs });
-      await finish(given, client, client.maintenance.enter({ hostId, forMs, waitMs, why }));
+      await printPlannedSteps(given, client, { kind: 'enterMaintenance', hostId, forMs });
+      await followAndPrint(given, client, client.maintenance.enter({ hostId, forMs, waitMs, why }));
     },
   }),
   command('host maintenance exit <host>', {
@@ -83,7 +86,7 @@ Only one host of a cluster can be in maintenance at a time.`,
     options: {
       '--wait <duration>': {
         about: "how long to wait for the host's nodes to catch up (default: 1m)",
-        parse: duration(turnWaitBounds),
+        parse: durationParser(lockWaitBounds),
       },
       '--force': "end the maintenance even if the host's nodes have not caught up",
       ...whyOption,
@@ -91,8 +94,8 @@ Only one host of a cluster can be in maintenance at a time.`,
     isOnDemand: true,
     async run({ force: isForced, wait: waitMs, why, ...given }, client) {
       const { hostId } = findHost(await observedHosts(client, [given.host]), given.host);
-      await notePlannedSteps(given, client, { kind: 'endMaintenance', hostId, isForced });
-      await finish(given, client, client.maintenance.exit({ hostId, isForced, waitMs, why }));
+      await printPlannedSteps(given, client, { kind: 'endMaintenance', hostId, isForced });
+      await followAndPrint(given, client, client.maintenance.exit({ hostId, isForced, waitMs, why }));
     },
   }),
   command('host reboot <hosts...>', {
@@ -102,12 +105,12 @@ Only one host of a cluster can be in maintenance at a time.`,
       '--for <duration>': {
         about:
           'silence the alerts of each host for at most this long; the --run command has the same time limit (default: 1h)',
-        parse: duration(turnBounds),
+        parse: durationParser(maintenanceBounds),
       },
       '--wait <duration>': {
         about:
           'how long to wait at each step: for a host to enter maintenance, for it to boot, and for its nodes to catch up (default: 15m)',
-        parse: duration(rebootWaitBounds),
+        parse: durationParser(rebootWaitBounds),
       },
       '--allow-degraded': 'reboot even if a node on another host is down, as long as each cluster keeps its quorum',
       ...yesOption,
@@ -121,10 +124,12 @@ on which you run the command is never rebooted.`,
     async run({ for: forMs, wait: waitMs, why, ...given }, client) {
       const fleet = await observedHosts(client, withOtherLogins((await client.fleet.get()).hosts, given.hosts));
       const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);
-      await notePlannedSteps(given, client, { kind: 'reboot', hostIds, command: given.run });
-      await agree(given, { what: `This reboots ${listed(given.hosts)}, with everything that runs there.` });
+      await printPlannedSteps(given, client, { kind: 'reboot', hostIds, command: given.run });
+      await requireConsent(given, {
+        what: `This reboots ${formatList(given.hosts)}, with everything that runs there.`,
+      });
       const order = { hostIds, command: given.run, forMs, waitMs, allowsDegraded: given.allowDegraded, why };
-      await finish(given, client, client.maintenance.reboot(order));
+      await followAndPrint(given, client, client.maintenance.reboot(order));
     },
   }),
   command('host remove <host>', {
@@ -136,19 +141,22 @@ on which you run the command is never rebooted.`,
     async run(given, client) {
       const fleet = await client.fleet.get({ follow: null });
       const { hostId, name } = findHost(fleet, given.host);
-      refuseOtherName(given, name);
+      checkConfirmedName(given, name);
       // The engine refuses a host that a cluster still uses, and says what to do. There is nothing to confirm then.
       const isUsed = fleet.clusters.some(
         ({ lifecycle, nodes }) => lifecycle !== 'destroying' && nodes.some((node) => node.hostId === hostId),
       );
       if (given.gone && !isUsed)
-        await agree(given, { what: `Files that are still on ${name} will never be cleaned up.`, names: [name] });
+        await requireConsent(given, {
+          what: `Files that are still on ${name} will never be cleaned up.`,
+          names: [name],
+        });
       // An earlier engine has no preview.
       const found = given.gone || isUsed ? null : await client.hosts.previewRemoval({ hostId }).catch(() => null);
       const { unlisted = [], warnings = [] } = found ?? {};
       if (unlisted.length > 0) {
         const what = `${warnings.join(' ')} Do not take the host down before its nodes are removed from their clusters.`;
-        await agree(given, { way: 'hostWithNodes', what, names: [name] });
+        await requireConsent(given, { mode: 'hostWithNodes', what, names: [name] });
       }
       const isChecked = !isUsed && (given.gone || found !== null);
       await client.hosts.remove({ hostId, isGone: given.gone ?? false, confirmName: isChecked ? name : null });
@@ -186,12 +194,12 @@ function removed(text: string | undefined, added: Labels): Record<string, null> 
   return Object.fromEntries(keys.map((key) => [key, null]));
 }
 
-function describeHosts(hosts: readonly HostView[]): Lines {
+function describeHosts(hosts: readonly HostView[]): OutputLines {
   if (hosts.length === 0)
-    note('No hosts yet. Add one with "synod host add NAME", or start some on this computer with "synod lab up".');
+    printNote('No hosts yet. Add one with "synod host add NAME", or start some on this computer with "synod lab up".');
   const unasked = hosts.filter((host) => host.nodeIds.length === 0 && host.reachability.state === 'unknown');
   const names = unasked.map(({ name }) => name).join(' ');
-  if (names !== '') note(`Hosts without nodes are not monitored. To check them: synod host check ${names}`);
+  if (names !== '') printNote(`Hosts without nodes are not monitored. To check them: synod host check ${names}`);
   const columns: Columns<HostView> = {
     host: (one) => one.name,
     address: (one) => `${one.address}:${one.port}`,
@@ -203,6 +211,6 @@ function describeHosts(hosts: readonly HostView[]): Lines {
   };
   for (const field of networkFields.filter((one) => hosts.some((host) => host[one] !== undefined)))
     columns[networkTexts[field].label.toLowerCase()] = (one) => one[field] ?? 'default';
-  if (hosts.some(({ labels }) => labels !== undefined)) columns['labels'] = (one) => showLabels(one).join(' ');
+  if (hosts.some(({ labels }) => labels !== undefined)) columns['labels'] = (one) => formatLabels(one).join(' ');
   return table(hosts, columns) ?? [];
 }

@@ -5,10 +5,10 @@ import { readBundle } from '../../contract/bundle.ts';
 import { writePrivateFile } from '../../engine/state/computer/private-files.ts';
 import { FailureError, failureOf } from '../../engine/state/failures/failure.ts';
 import { command } from '../command.ts';
-import { type GlobalOptions, note, printResult, UsageError } from '../context.ts';
+import { type GlobalOptions, printNote, printResult, UsageError } from '../context.ts';
 import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
-import { clusterOption, keptPeriodOf, outOption, periodOptions } from '../options.ts';
+import { clusterOption, historyPeriodFromOptions, outOption, periodOptions } from '../options.ts';
 
 export const bundleCommands = [
   command('incident export', {
@@ -22,7 +22,7 @@ export const bundleCommands = [
       '--replace-addresses': 'replace addresses and machine names with address-1, address-2, …',
     },
     prepare(given) {
-      const [period, file] = [keptPeriodOf(given), localPath(given.out)];
+      const [period, file] = [historyPeriodFromOptions(given), localPath(given.out)];
       if (existsSync(file)) throw new UsageError(`${given.out} already exists. Choose another name for --out`);
       try {
         accessSync(dirname(file), constants.W_OK);
@@ -39,7 +39,7 @@ export const bundleCommands = [
         const message = `Cannot write ${given.out}: ${error.message}`;
         throw new FailureError({ kind: 'bundleNotSaved', message, nextStep: 'Choose another path for --out.' });
       });
-      for (const text of missing) note(`  missing: ${text}`);
+      for (const text of missing) printNote(`  missing: ${text}`);
       printResult(given, { file, bytes: content.length, missing }, () => `Saved to ${given.out}.`);
     },
   }),

@@ -1,24 +1,27 @@
 import { expect, test } from 'vitest';
-import { explain } from '../../engine/incidents/causes/explain.ts';
+import { explainIncident } from '../../engine/incidents/causes/explain.ts';
 import { at, calmDown, end, facts, node, suffer } from '../../engine/incidents/causes/records-under-test.ts';
-import { detailsOf, summaryOf } from './incident-text.ts';
+import { incidentDetails, incidentSummary } from './incident-text.ts';
 
 test('the summary of several causes fits a screen of 80 by 24, and only the details list what is ruled out', () => {
   calmDown();
   suffer([1, 2], { commitP99Ms: 2000, fsyncP50Ms: 1900, longestSyncMs: 1950, diskUsedRatio: 0.9, deniedCalls: 5 });
   end(3, 'killed');
-  const summary = summaryOf(explain(facts));
+  const summary = incidentSummary(explainIncident(facts));
   expect(summary.flatMap((line) => line.match(/.{1,80}/g)).length).toBeLessThan(24);
   expect(summary).toEqual(expect.arrayContaining(['Effect', 'Causes', 'What to do']));
   expect(summary).not.toContain('Ruled out');
-  expect(JSON.stringify(detailsOf(explain(facts)))).toContain('Ruled out');
+  expect(JSON.stringify(incidentDetails(explainIncident(facts)))).toContain('Ruled out');
 });
 
 test('the summary says so if it has no room for what is not known', () => {
   calmDown();
   end(3, 'killed');
   const lastLine = (count: number) =>
-    summaryOf({ ...explain(facts), notKnown: Array.from({ length: count }, (_, slot) => `db${slot} is off.`) }).at(-1);
+    incidentSummary({
+      ...explainIncident(facts),
+      notKnown: Array.from({ length: count }, (_, slot) => `db${slot} is off.`),
+    }).at(-1);
   expect(lastLine(30)).toContain('not known');
   expect(lastLine(0)).not.toContain('not known');
 });
@@ -27,8 +30,8 @@ test('the summary says so if its period has several incidents', () => {
   calmDown();
   end(3, 'killed');
   const summary = (...seconds: number[]) =>
-    summaryOf(
-      explain(facts),
+    incidentSummary(
+      explainIncident(facts),
       seconds.map((second) => ({ beganAtUnixMs: at(second), endedAtUnixMs: at(second + 2) })),
     ).join();
   expect(summary(1, 20, 35, 50)).toContain('This period has 2 incidents');
@@ -38,13 +41,13 @@ test('the summary says so if its period has several incidents', () => {
 test('the hint for an unreadable record names its node and cluster', () => {
   calmDown();
   Object.assign(node(2), { samples: [], problem: 'EACCES', remedies: [{ kind: 'showLog' }] });
-  expect(summaryOf(explain(facts)).join()).toContain('node log node-2 --cluster orders');
+  expect(incidentSummary(explainIncident(facts)).join()).toContain('node log node-2 --cluster orders');
 });
 
 test('the advice asks who killed a node only if that is not known', () => {
   calmDown();
   end(3, 'killed');
-  expect(summaryOf(explain(facts)).join()).toContain('find out who');
+  expect(incidentSummary(explainIncident(facts)).join()).toContain('find out who');
   const { nodeId } = node(3);
   facts.acts.push({
     kind: 'nodeKill',
@@ -55,7 +58,7 @@ test('the advice asks who killed a node only if that is not known', () => {
     fromUnixMs: at(20),
     toUnixMs: at(21),
   });
-  expect(explain(facts).causes[0]?.nextStep).toBe('If the kill was not planned, ask ann about it.');
+  expect(explainIncident(facts).causes[0]?.nextStep).toBe('If the kill was not planned, ask ann about it.');
 });
 
 test.each([
@@ -65,7 +68,7 @@ test.each([
   calmDown();
   const systemError = { code: 'EACCES', path: '/srv/data/synod/n-00000001/data' };
   for (const slot of hosts) end(slot, 'failed', { exitReason: 'accessDenied', systemError });
-  const summary = summaryOf(explain(facts)).join();
+  const summary = incidentSummary(explainIncident(facts)).join();
   expect(summary).toMatch(/On db1, .*parent directory.*On db2, /);
   expect(summary.includes('more steps')).toBe(isCut);
 });
@@ -77,31 +80,31 @@ test.each([
   calmDown();
   suffer([1], { isDiskFull: 1, commitP99Ms: 2000 });
   for (const sample of node(2).samples.slice(35, until)) sample.isDiskFull = 1;
-  expect(summaryOf(explain(facts)).join().includes('some space on db2')).toBe(isAdvised);
+  expect(incidentSummary(explainIncident(facts)).join().includes('some space on db2')).toBe(isAdvised);
 });
 
 test('the summary shows what changed even if the advice fills the screen', () => {
   calmDown();
   suffer([1], { commitP99Ms: 2000, fsyncP50Ms: 1900 });
-  const explanation = explain(facts);
+  const explanation = explainIncident(facts);
   const causes = explanation.causes.map((one) => ({ ...one, nextStep: 'Check the disk. '.repeat(100) }));
-  expect(summaryOf({ ...explanation, causes })).toContain('What changed');
+  expect(incidentSummary({ ...explanation, causes })).toContain('What changed');
 });
 
 test('the summary shows a second cause before further hosts, and names the findings that do not fit', () => {
   calmDown();
   end(3, 'killed');
-  const explanation = explain(facts);
+  const explanation = explainIncident(facts);
   const causes = ['CPU', 'CPU', 'CPU', 'Stopped', 'Lossy', 'Lossy'].map((title, index) => ({
     ...explanation.causes[0]!,
     title,
     text: `${index}`.repeat(450),
     explains: title !== 'Lossy',
   }));
-  const summary = summaryOf({ ...explanation, causes });
+  const summary = incidentSummary({ ...explanation, causes });
   expect(summary.join()).toContain('Stopped: 3');
   expect(summary).toContain('More findings: CPU (2), Lossy (2)');
-  expect(summaryOf(explanation).join()).not.toContain('More findings');
+  expect(incidentSummary(explanation).join()).not.toContain('More findings');
 });
 
 test('an earlier slowdown does not hide a node that is still stopped', () => {
@@ -110,16 +113,16 @@ test('an earlier slowdown does not hide a node that is still stopped', () => {
   suffer([1, 2, 3], { commitP99Ms: 491, lateMs: 700, cpuWaitMs: 700, longestPauseMs: 200 });
   node(3).samples.splice(48);
   node(3).lastRun = { way: 'stopped', text: 'was stopped', agoMs: 13_000 };
-  const summary = summaryOf(explain(facts));
+  const summary = incidentSummary(explainIncident(facts));
   expect(summary.slice(1, 5).join()).toMatch(/^Still down,.*node-3 on db3 was stopped.*synod node start node-3/);
   expect(summary.filter((line) => line.includes('Stopped on request'))).toHaveLength(1);
-  expect(JSON.stringify(detailsOf(explain(facts)))).toContain('Main effect lasted');
+  expect(JSON.stringify(incidentDetails(explainIncident(facts)))).toContain('Main effect lasted');
 });
 
 test('the details start with what is not known only if no cause is known', () => {
   calmDown();
   end(3, 'killed');
-  const explanation = { ...explain(facts), notKnown: ['db1 is off.'] };
-  expect(JSON.stringify(detailsOf(explanation))).toMatch(/"What to do".*"Not known"/);
-  expect(JSON.stringify(detailsOf({ ...explanation, causes: [] }))).toMatch(/"Not known".*"Effect"/);
+  const explanation = { ...explainIncident(facts), notKnown: ['db1 is off.'] };
+  expect(JSON.stringify(incidentDetails(explanation))).toMatch(/"What to do".*"Not known"/);
+  expect(JSON.stringify(incidentDetails({ ...explanation, causes: [] }))).toMatch(/"Not known".*"Effect"/);
 });

@@ -1,10 +1,10 @@
 /** An explanation as text: a summary that fits one screen, or all of it. */
-import type { Explanation, Finding, Report } from '../../contract/causes.ts';
+import type { IncidentExplanation, CauseFinding, IncidentReport } from '../../contract/causes.ts';
 import type { Incident } from '../../contract/incidents.ts';
 import { changeLines, clientLines, findingsIn, reportIn } from '../../shared/post-mortem.ts';
 import { formatZonedTime } from '../../shared/times.ts';
 import { hintsFor } from '../hints.ts';
-import { indented, type Lines, paragraphs } from '../lines.ts';
+import { indented, type OutputLines, paragraphs } from '../lines.ts';
 
 const SCREEN = { rows: 23, columns: 80 };
 const MORE = 'For all evidence, other findings and the causes that were ruled out: --details';
@@ -15,8 +15,8 @@ const MORE_UNKNOWN = 'Some facts are not known. To list them with all evidence a
  * The title, a node that is still down, the main cause, its next step, the main change and the names of all other
  * findings are always shown. The rest is added while it fits. `incidents`: the cluster's.
  */
-export function summaryOf(
-  explanation: Explanation,
+export function incidentSummary(
+  explanation: IncidentExplanation,
   incidents: readonly Pick<Incident, 'beganAtUnixMs' | 'endedAtUnixMs'>[] = [],
 ): string[] {
   const { length: count } = incidents.filter(
@@ -41,7 +41,7 @@ export function summaryOf(
     'Not known': explanation.verdict === 'unknown' ? [...notKnown.slice(0, 1), ...hintsFor({ remedies })] : [],
   };
   const notable = explanation.verdict === 'quiet' ? [] : [...reasons, ...others];
-  const isOmitted = (one: Finding) => !one.isOrdinary && !Object.values(shown).flat().includes(headOf(one));
+  const isOmitted = (one: CauseFinding) => !one.isOrdinary && !Object.values(shown).flat().includes(headOf(one));
   const lines = () => [
     headlineOf(explanation),
     ...Object.entries(shown).flatMap(([title, own]) => (own.length === 0 ? [] : [title, ...indented(own)])),
@@ -76,57 +76,59 @@ export function summaryOf(
   return lines();
 }
 
-const byTitle = (findings: readonly Finding[]) => Map.groupBy(findings, ({ title }) => title);
+const byTitle = (findings: readonly CauseFinding[]) => Map.groupBy(findings, ({ title }) => title);
 
-function omittedLines(findings: readonly Finding[]): string[] {
+function omittedLines(findings: readonly CauseFinding[]): string[] {
   const names = [...byTitle(findings)].map(([title, { length }]) => (length > 1 ? `${title} (${length})` : title));
   return names.length === 0 ? [] : [`More findings: ${names.join(', ')}`];
 }
 
-function headlineOf(explanation: Explanation): string {
+function headlineOf(explanation: IncidentExplanation): string {
   const { title, timeline } = reportIn(explanation);
   return timeline.length === 0 || explanation.verdict === 'quiet' ? explanation.sentence : title;
 }
 
-const headOf = ({ title, text }: Finding) => `${title}: ${text}`;
-const figureLine = ({ label, value, note }: Report['figures'][number]) => `${label}: ${value}${note && ` (${note})`}`;
-const timelineLine = ({ atUnixMs, text }: Report['timeline'][number]) => `${formatZonedTime(atUnixMs)}  ${text}`;
+const headOf = ({ title, text }: CauseFinding) => `${title}: ${text}`;
+const figureLine = ({ label, value, note }: IncidentReport['figures'][number]) =>
+  `${label}: ${value}${note && ` (${note})`}`;
+const timelineLine = ({ atUnixMs, text }: IncidentReport['timeline'][number]) =>
+  `${formatZonedTime(atUnixMs)}  ${text}`;
 
-export function detailsOf(explanation: Explanation): Lines {
+export function incidentDetails(explanation: IncidentExplanation): OutputLines {
   const { ruledOut, notKnown, remedies } = explanation;
   const { figures, timeline } = reportIn(explanation);
   const { reasons, consequences, others, todo } = findingsIn(explanation);
-  const doubts = section('Not known', [...notKnown, ...hintsFor({ remedies })]);
+  const doubts = textSection('Not known', [...notKnown, ...hintsFor({ remedies })]);
   return paragraphs([
     headlineOf(explanation),
     ...(reasons.length === 0 ? doubts : []),
-    ...section('Effect', figures.map(figureLine)),
-    ...section('Clients', clientLines(reportIn(explanation))),
-    ...section('Timeline', timeline.map(timelineLine)),
-    ...section('Causes', reasons.flatMap(causeLines)),
-    ...section('What the fault did', consequences.flatMap(causeLines)),
-    ...section('What to do', todo.flatMap(todoLines)),
-    ...section('What changed', changeLines(reportIn(explanation))),
-    ...section(
+    ...textSection('Effect', figures.map(figureLine)),
+    ...textSection('Clients', clientLines(reportIn(explanation))),
+    ...textSection('Timeline', timeline.map(timelineLine)),
+    ...textSection('Causes', reasons.flatMap(causeLines)),
+    ...textSection('What the fault did', consequences.flatMap(causeLines)),
+    ...textSection('What to do', todo.flatMap(todoLines)),
+    ...textSection('What changed', changeLines(reportIn(explanation))),
+    ...textSection(
       'Also in this period',
       others.flatMap((one) => [...causeLines(one), ...indented(todoLines(one))]),
     ),
     ...(reasons.length === 0 ? [] : doubts),
-    ...section(
+    ...textSection(
       'Ruled out',
       ruledOut.map(({ title, text }) => `${title}: ${text}`),
     ),
   ]);
 }
 
-function causeLines({ title, text, evidence }: Finding): string[] {
+function causeLines({ title, text, evidence }: CauseFinding): string[] {
   return [`${title}: ${text}`, ...indented(evidence.map((one) => one.text))];
 }
 
-function todoLines({ nextStep, remedies }: Finding): string[] {
+function todoLines({ nextStep, remedies }: CauseFinding): string[] {
   return nextStep === undefined ? [] : [nextStep, ...hintsFor({ remedies })];
 }
 
-export function section(title: string, lines: readonly string[]): Lines[] {
+export function textSection(title: string, lines: readonly string[]): OutputLines[] {
   return lines.length === 0 ? [] : [[title, lines.map((line) => `  ${line}`)]];
 }

@@ -1,12 +1,12 @@
 /** What went wrong, and why. */
-import { counted } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { sayAuthor } from '../../contract/authors.ts';
-import type { Explanation } from '../../contract/causes.ts';
-import { wayToRenew } from '../../contract/certificates.ts';
-import { wholes } from '../../contract/changes.ts';
+import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { describeAuthor } from '../../contract/authors.ts';
+import type { IncidentExplanation } from '../../contract/causes.ts';
+import { renewalRemedy } from '../../contract/certificates.ts';
+import { fromJsonDiffs } from '../../contract/changes.ts';
 import {
-  concerns,
-  type Happenings,
+  concernsCluster,
+  type PeriodActivity,
   hasCause,
   type Incident,
   periodAround,
@@ -15,16 +15,23 @@ import {
 import { readDuration } from '../../contract/quantities.ts';
 import type { Columns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { durationInWords, markdownOf } from '../../shared/post-mortem.ts';
+import { describeIncidentDuration, postMortemMarkdown } from '../../shared/post-mortem.ts';
 import { formatZonedTime, readTime } from '../../shared/times.ts';
-import { command, group } from '../command.ts';
-import { type GlobalOptions, printResult, UsageError, withEngineAnew, withEngineToRead } from '../context.ts';
+import { command, commandGroup } from '../command.ts';
+import { type GlobalOptions, printResult, UsageError, withEngineCreatingState, withEngineToRead } from '../context.ts';
 import { hintsFor } from '../hints.ts';
 import { paragraphs } from '../lines.ts';
 import { observedCluster, observedClusters } from '../observed.ts';
-import { accepted, clusterOption, milliseconds, periodOf, periodOptions, wholeNumber } from '../options.ts';
+import {
+  valueOrThrow,
+  clusterOption,
+  millisecondsParser,
+  periodFromOptions,
+  periodOptions,
+  integerParser,
+} from '../options.ts';
 import { table } from '../table.ts';
-import { detailsOf, section, summaryOf } from './incident-text.ts';
+import { incidentDetails, textSection, incidentSummary } from './incident-text.ts';
 
 const formOptions = {
   '--details': 'print the full report, including the causes that were ruled out',
@@ -36,11 +43,11 @@ function refuseTwoForms({ markdown, json }: Form): void {
   if (markdown && json) throw new UsageError('specify either --markdown or --json');
 }
 
-const asMarkdown = (explanation: Explanation, cluster: string, incident?: Incident) =>
-  markdownOf(explanation, { cluster, timeZone: timeZone(), incident });
+const asMarkdown = (explanation: IncidentExplanation, cluster: string, incident?: Incident) =>
+  postMortemMarkdown(explanation, { cluster, timeZone: timeZone(), incident });
 
 export const incidentCommands = [
-  group('incident', 'list incidents, explain them, and export diagnostic bundles'),
+  commandGroup('incident', 'list incidents, explain them, and export diagnostic bundles'),
   command('incident list', {
     about: 'list incidents and their IDs, including incidents that occurred while no console was running',
     options: { '--cluster <name>': 'list only the incidents of this cluster and its hosts' },
@@ -49,7 +56,7 @@ export const incidentCommands = [
       const clusters = await observedClusters(client, given.cluster);
       const only = given.cluster === undefined ? undefined : clusters[0];
       const all = await client.incidents.list({ clusterId: only?.clusterId });
-      const incidents = all.filter((one) => !only || concerns(one, only.clusterId, only.nodes));
+      const incidents = all.filter((one) => !only || concernsCluster(one, only.clusterId, only.nodes));
       const unsearched = (await client.incidents.unsearched()).filter(
         (one) => !only || one.clusterId === only.clusterId,
       );
@@ -80,15 +87,17 @@ export const incidentCommands = [
     options: { ...clusterOption, ...periodOptions('15m'), ...formOptions },
     prepare: refuseTwoForms,
     async run(given, client) {
-      const period = periodOf(given);
+      const period = periodFromOptions(given);
       const { clusterId, name, nodes } = await observedCluster(client, given.cluster);
       const explanation = await client.causes.explain({ clusterId, ...period, timeZone: timeZone() });
       if (given.json || given.markdown || given.details)
         return printResult(given, explanation, () =>
-          given.markdown ? asMarkdown(explanation, name) : detailsOf(explanation),
+          given.markdown ? asMarkdown(explanation, name) : incidentDetails(explanation),
         );
-      const incidents = (await client.incidents.list({ clusterId })).filter((one) => concerns(one, clusterId, nodes));
-      printResult(given, explanation, () => summaryOf(explanation, incidents));
+      const incidents = (await client.incidents.list({ clusterId })).filter((one) =>
+        concernsCluster(one, clusterId, nodes),
+      );
+      printResult(given, explanation, () => incidentSummary(explanation, incidents));
     },
   }),
   command('incident note <text>', {
@@ -125,15 +134,15 @@ export const incidentCommands = [
       '--lasts-seconds <n>': {
         about: 'how long a problem must last before an incident is opened',
         parse: (text: string) =>
-          accepted(readDuration(text, { bare: 's', min: 2000, max: 600_000, step: 1000 })) / 1000,
+          valueOrThrow(readDuration(text, { bare: 's', min: 2000, max: 600_000, step: 1000 })) / 1000,
       },
       '--slow-factor <n>': {
         about: 'treat commits as slow when their p99 latency is this many times its usual value',
-        parse: wholeNumber(2, 1000),
+        parse: integerParser(2, 1000),
       },
       '--slow-floor-ms <n>': {
         about: 'never treat commits as slow if their latency is below this value',
-        parse: milliseconds({ min: 1, max: 60_000 }),
+        parse: millisecondsParser({ min: 1, max: 60_000 }),
       },
     },
     engine: 'none',
@@ -143,7 +152,7 @@ export const incidentCommands = [
         return client.incidents.setThresholds({ lastsSeconds, slowFactor, slowFloorMs });
       };
       const now = await (given.flags.length > 0
-        ? withEngineAnew(given, change)
+        ? withEngineCreatingState(given, change)
         : withEngineToRead(given, (client) => client.incidents.thresholds()));
       const slow = `${now.slowFactor} times their usual 99th percentile, and at least ${now.slowFloorMs} ms`;
       printResult(given, now, () => `An incident opens after ${now.lastsSeconds} s. Commits count as slow at ${slow}.`);
@@ -156,9 +165,9 @@ export const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
 /** Asks no host. undefined: the incident has no cluster, or no search has found it yet. */
 async function clusterOfIncident(client: EngineClient, id: string): Promise<string | undefined> {
   const { clusters } = await client.fleet.get();
-  for await (const stored of wholes<Incident[]>(await client.incidents.changes())) {
+  for await (const stored of fromJsonDiffs<Incident[]>(await client.incidents.changes())) {
     const incident = stored.find(({ incidentId }) => String(incidentId) === id);
-    return incident && clusters.find(({ clusterId, nodes }) => concerns(incident, clusterId, nodes))?.clusterId;
+    return incident && clusters.find(({ clusterId, nodes }) => concernsCluster(incident, clusterId, nodes))?.clusterId;
   }
   return undefined;
 }
@@ -171,7 +180,7 @@ export async function findIncident(client: EngineClient, id: string) {
   const known = await client.incidents.list({ clusterId: only });
   const incident = known.find(({ incidentId }) => String(incidentId) === id);
   if (incident === undefined) throw new UsageError(`there is no incident "${id}". For a list: synod incident list`);
-  const cluster = clusters.find(({ clusterId, nodes }) => concerns(incident, clusterId, nodes));
+  const cluster = clusters.find(({ clusterId, nodes }) => concernsCluster(incident, clusterId, nodes));
   const period = cluster &&
     hasCause(incident) && { clusterId: cluster.clusterId, ...periodAround(incident, atUnixMs, known) };
   return { incident, cluster, period };
@@ -191,13 +200,15 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
     paragraphs([
       table([incident], incidentColumns) ?? [],
       incident.text,
-      ...(isToRenew ? hintsFor({ remedies: [wayToRenew(cluster.name, cluster.keys)] }) : []),
-      ...section('Symptoms', (incident.symptoms ?? []).flatMap(symptomLines)),
+      ...(isToRenew ? hintsFor({ remedies: [renewalRemedy(cluster.name, cluster.keys)] }) : []),
+      ...textSection('Symptoms', (incident.symptoms ?? []).flatMap(symptomLines)),
       ...(cluster === undefined && explanation === null
         ? ["The incident's cluster is no longer in the fleet, so there are no recordings."]
         : []),
-      ...(explanation === null ? [] : [detailsOf(options.details ? explanation : { ...explanation, ruledOut: [] })]),
-      ...section('Events', chronicle({ events, actions, notes })),
+      ...(explanation === null
+        ? []
+        : [incidentDetails(options.details ? explanation : { ...explanation, ruledOut: [] })]),
+      ...textSection('Events', chronicle({ events, actions, notes })),
     ]),
   );
 }
@@ -208,21 +219,21 @@ const incidentColumns: Columns<Incident> = {
   lasted,
   level: (one) => one.level,
   what: ({ title, symptoms }) =>
-    symptoms?.length ? `${title} (and ${counted(symptoms.length, 'more symptom')})` : title,
+    symptoms?.length ? `${title} (and ${pluralize(symptoms.length, 'more symptom')})` : title,
 };
 
 function lasted(symptom: Symptom): string {
-  return symptom.endedAtUnixMs === null ? 'open' : durationInWords(symptom, symptom.endedAtUnixMs);
+  return symptom.endedAtUnixMs === null ? 'open' : describeIncidentDuration(symptom, symptom.endedAtUnixMs);
 }
 
 function symptomLines(symptom: Symptom): string[] {
   return [`${formatZonedTime(symptom.beganAtUnixMs)}  ${symptom.title} (${lasted(symptom)})`, `  ${symptom.text}`];
 }
 
-function chronicle({ events, actions, notes }: Pick<Happenings, 'events' | 'actions' | 'notes'>): string[] {
+function chronicle({ events, actions, notes }: Pick<PeriodActivity, 'events' | 'actions' | 'notes'>): string[] {
   return [
     ...events.map(({ atUnixMs, subject, text }) => [atUnixMs, `${subject} ${text}`] as const),
-    ...actions.map((one) => [one.startedAtUnixMs, `${sayAuthor(one)}: ${one.title} (${one.result})`] as const),
+    ...actions.map((one) => [one.startedAtUnixMs, `${describeAuthor(one)}: ${one.title} (${one.result})`] as const),
     ...notes.map(({ atUnixMs, noteId, who, text }) => [atUnixMs, `note ${noteId} by ${who}: ${text}`] as const),
   ]
     .sort(([a], [b]) => a - b)

@@ -6,44 +6,62 @@ import {
   MAX_PATTERNS,
   TOO_MANY_PATTERNS,
 } from '../../../cluster-node/shared/contract/clients/key-selection.ts';
-import { type Spans, spansIn, spansText } from '../../../cluster-node/shared/contract/clients/revision-spans.ts';
-import { byText, changedKeysText, changeText, keyCount, NONE_IN_THE_REST } from '../../contract/change-list.ts';
 import {
-  keysLeft,
-  leftAlone,
+  type RevisionSpans,
+  parseRevisionSpans,
+  formatRevisionSpans,
+} from '../../../cluster-node/shared/contract/clients/revision-spans.ts';
+import {
+  stampAuthorText,
+  changedKeysText,
+  changeText,
+  formatKeyCount,
+  NO_MATCH_MESSAGE,
+} from '../../contract/change-list.ts';
+import {
+  skippedKeyCount,
+  describeSkippedKeys,
   runUndo,
-  type UndoOrder,
+  type UndoRequest,
   type UndoPreview,
   type UndoProgress,
-  type UndoQuestion,
+  type UndoPreviewRequest,
 } from '../../contract/key-undo.ts';
 import type { ArchiveAccess } from '../../contract/kv.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatZonedTime, isRelativeTime } from '../../shared/times.ts';
-import { again, commandLine, type OtherOptions } from '../again.ts';
+import { rerunCommand, commandLine, type OptionOverrides } from '../again.ts';
 import { runBatches, withProgress } from '../batches.ts';
-import { command, type Values } from '../command.ts';
-import { agreeToPreview } from '../consent.ts';
-import { CommandFailure, failureIn, Interrupted, note, printResult, repeatWith, UsageError } from '../context.ts';
+import { command, type OptionValues } from '../command.ts';
+import { confirmPreview } from '../consent.ts';
+import {
+  CommandFailure,
+  toCliFailure,
+  Interrupted,
+  printNote,
+  printResult,
+  setRerunOptions,
+  UsageError,
+} from '../context.ts';
 import { storedCluster } from '../find.ts';
-import { periodOf, repeated, timeOf, wholeNumber } from '../options.ts';
+import { periodFromOptions, repeatedOption, parseTimeOption, integerParser } from '../options.ts';
 import { table } from '../table.ts';
 import {
-  answered,
+  callWithAdvice,
   archiveAccess,
   identityOption,
   parseKey,
   parseRevision,
   previewedOptions,
-  read,
+  readWithAdvice,
   readNowOptions,
   stampColumns,
-  unreadLines,
-  whereOf,
+  missingHistoryLines,
+  resolveReadTarget,
 } from './data.ts';
 
 const pickOptions = {
-  '--match <pattern>': repeated('select only keys that match this glob pattern, in which * also matches slashes'),
+  '--match <pattern>': repeatedOption('select only keys that match this glob pattern, in which * also matches slashes'),
   '--by <name>': 'select only changes made by this user, certificate, address or operator (exact match)',
   '--deletions': 'select only changes that deleted keys',
 };
@@ -63,29 +81,29 @@ export const keyChangeCommands = [
       '--to <time>': 'end of the period, in the same format as --from',
       ...pickOptions,
       '--revision <number>': 'list only this revision and earlier revisions',
-      '--count <n>': { about: 'maximum number of changes to list', parse: wholeNumber(1, 1000), default: 50 },
+      '--count <n>': { about: 'maximum number of changes to list', parse: integerParser(1, 1000), default: 50 },
       ...identityOption,
     },
     prepare({ prefix = '', match, from, to, by = '', deletions: onlyDeletions = false }) {
-      const period = from === undefined ? null : periodOf({ from, to: to ?? 'now' });
-      const toUnixMs = to === undefined ? null : (period?.toUnixMs ?? timeOf('--to', to));
+      const period = from === undefined ? null : periodFromOptions({ from, to: to ?? 'now' });
+      const toUnixMs = to === undefined ? null : (period?.toUnixMs ?? parseTimeOption('--to', to));
       const fromUnixMs = period?.fromUnixMs ?? null;
       // The list shows seconds, and an end that is copied from a line includes that line.
       const end = toUnixMs !== null && toUnixMs % 1000 === 0 ? toUnixMs + 999 : toUnixMs;
       return { prefix: parseKey(prefix), match: parsePatterns(match), fromUnixMs, toUnixMs: end, by, onlyDeletions };
     },
     async run(given, client, filter) {
-      const { revision: upTo, ...where } = await whereOf(client, given);
+      const { revision: upTo, ...where } = await resolveReadTarget(client, given);
       await requirePatterns(client, { ...where, ...filter });
       const order = { ...where, ...filter, upTo, limit: given.count };
       const ask = (archive?: ArchiveAccess) =>
-        read(client, where.clusterId, () => client.kv.changes({ ...order, archive }));
+        readWithAdvice(client, where.clusterId, () => client.kv.changes({ ...order, archive }));
       // A plain look at the latest changes should not wait for a replay.
       const isPlain = [given.from, given.to, given.revision, given.identity].every((one) => one === undefined);
       let list = await ask(isPlain ? undefined : where.archive);
       if (list.changes.length === 0 && list.unread?.archivedUpTo) list = await ask(where.archive);
-      const unread = unreadLines(list.unread);
-      const none = [...unread, unread.length > 0 ? NONE_IN_THE_REST : 'The history contains no matching changes.'];
+      const unread = missingHistoryLines(list.unread);
+      const none = [...unread, unread.length > 0 ? NO_MATCH_MESSAGE : 'The history contains no matching changes.'];
       const columns = {
         revision: (one: ListedChange) => one.revision,
         change: changeText,
@@ -94,16 +112,16 @@ export const keyChangeCommands = [
       };
       printResult(given, list, () => table(list.changes, columns) ?? none);
       const { name, settings } = await storedCluster(client, given.cluster);
-      if (list.changes.length > 0) note(...unread);
+      if (list.changes.length > 0) printNote(...unread);
       if (list.hasUnrecorded)
-        note('Changes without a recorded time and author are not shown. To see them, omit --from, --to and --by.');
+        printNote('Changes without a recorded time and author are not shown. To see them, omit --from, --to and --by.');
       if (settings?.recordChanges !== true)
-        note(
+        printNote(
           `${name} does not record the time and author of changes. To turn that on: synod cluster configure ${name} --record-changes on`,
         );
       if (list.next === null) return;
       const start = given.from && isRelativeTime(given.from) ? { '--from': exactly(filter.fromUnixMs ?? 0) } : {};
-      note(`For older changes: ${again({ ...start, '--revision': String(list.next) })}`);
+      printNote(`For older changes: ${rerunCommand({ ...start, '--revision': String(list.next) })}`);
     },
   }),
   command('kv undo [prefix]', {
@@ -131,7 +149,7 @@ It is safe to run the command again.`,
     async run(given, client, question) {
       const { clusterId, name } = await storedCluster(client, given.cluster);
       await requirePatterns(client, { clusterId, ...question });
-      const preview = await answered(client, clusterId, () => client.kv.previewUndo({ clusterId, ...question }));
+      const preview = await callWithAdvice(client, clusterId, () => client.kv.previewUndo({ clusterId, ...question }));
       const { plan, tallies, change } = preview;
       // With --seen, the run finds the revisions of the run before, and so the way back.
       if (plan.total === 0 && !(given.yes && question.seen !== null))
@@ -142,23 +160,25 @@ It is safe to run the command again.`,
       // Typed again a little later, "10m" may lie after the mistake and before its undo.
       const hasMoved = preview.coversUndo && isRelativeTime(given.to ?? '');
       if (hasMoved && given.yes)
-        note(`"${given.to}" refers to a different time on each run, so --yes is ignored here.`);
+        printNote(`"${given.to}" refers to a different time on each run, so --yes is ignored here.`);
       const more = change === null ? [] : [`  ${describe(change)}`];
       const shown = { ...preview, warnings: [...(preview.notes ?? []), ...preview.warnings] };
-      await agreeToPreview({ ...given, yes: given.yes && !hasMoved }, shown, { more, pinned });
+      await confirmPreview({ ...given, yes: given.yes && !hasMoved }, shown, { more, pinned });
       const goOn = { ...pinned, '--yes': true } as const;
-      repeatWith(client, goOn);
-      const wayBack = (spans: Spans) =>
-        spans.length === 0 ? null : commandLine(['kv', 'undo', '--revision', spansText(spans), '--cluster', name]);
+      setRerunOptions(client, goOn);
+      const undoHint = (spans: RevisionSpans) =>
+        spans.length === 0
+          ? null
+          : commandLine(['kv', 'undo', '--revision', formatRevisionSpans(spans), '--cluster', name]);
       const done = await follow(
         client,
         { clusterId, plan, archive: question.archive, why: given.why ?? null },
-        { goOn, wayBack },
+        { goOn, undoHint },
       );
-      const undoCommand = wayBack(done.revisions);
+      const undoCommand = undoHint(done.revisions);
       printResult(given, { tallies: done.tallies, revisions: done.revisions, undoCommand }, () => [
         done.outcome,
-        ...leftAlone(done.tallies).filter((line) => !preview.warnings.includes(line)),
+        ...describeSkippedKeys(done.tallies).filter((line) => !preview.warnings.includes(line)),
         ...(undoCommand === null ? [] : [`To revert this undo: ${undoCommand}`]),
       ]);
     },
@@ -190,12 +210,14 @@ async function requirePatterns(client: EngineClient, { clusterId, match }: { clu
   });
 }
 
-function targetOf(given: Values<typeof targetOptions> & { prefix?: string | undefined }): UndoQuestion['target'] {
+function targetOf(
+  given: OptionValues<typeof targetOptions> & { prefix?: string | undefined },
+): UndoPreviewRequest['target'] {
   const { prefix, revision, to, by = '', deletions: onlyDeletions = false } = given;
   if (revision !== undefined && to === undefined) {
     if (by !== '' || onlyDeletions)
       throw new UsageError('--by and --deletions can be used with --to, but not with --revision');
-    const spans = spansIn(revision);
+    const spans = parseRevisionSpans(revision);
     if (spans !== null) return { kind: 'revisions', spans };
     throw new UsageError(`"${revision}" is not a revision. "synod kv changes" lists revisions`);
   }
@@ -205,20 +227,20 @@ function targetOf(given: Values<typeof targetOptions> & { prefix?: string | unde
     );
   if (prefix === undefined && given.match === undefined)
     throw new UsageError("--to needs a prefix or --match. For all keys, specify an empty prefix: ''");
-  return { kind: 'since', atUnixMs: timeOf('--to', to), by, onlyDeletions };
+  return { kind: 'since', atUnixMs: parseTimeOption('--to', to), by, onlyDeletions };
 }
 
 function describe(change: ListedChange): string {
   const { stamp, revision, isOneKey } = change;
   const keys = isOneKey ? changedKeysText(change) : `(${changedKeysText(change)})`;
-  const made = stamp === null ? '' : ` at ${formatZonedTime(stamp.atUnixMs)}, by ${byText(stamp)}`;
+  const made = stamp === null ? '' : ` at ${formatZonedTime(stamp.atUnixMs)}, by ${stampAuthorText(stamp)}`;
   return `Revision ${revision} ${changeText(change)} ${keys}${made}.`;
 }
 
 /** Throws CommandFailure if no key is as it was, and none can be taken back. */
 function withoutWrites({ title, tallies, notes = [], warnings }: UndoPreview): () => string[] {
   const same = tallies.same.count;
-  if (same === 0 && keysLeft(tallies) > 0)
+  if (same === 0 && skippedKeyCount(tallies) > 0)
     throw new CommandFailure({
       kind: 'refused',
       message: `${title}: no key can be reverted. ${warnings.join(' ')}`,
@@ -228,30 +250,30 @@ function withoutWrites({ title, tallies, notes = [], warnings }: UndoPreview): (
   const why =
     same === 0
       ? 'no matching key was changed'
-      : `${keyCount(same)} ${same === 1 ? 'is' : 'are'} already in the earlier state`;
+      : `${formatKeyCount(same)} ${same === 1 ? 'is' : 'are'} already in the earlier state`;
   return () => [`${title}.`, `Nothing to undo: ${why}.`, ...notes, ...warnings];
 }
 
 /** Ctrl-C stops after the running step. A failure has the commands that go on and that go back. */
 async function follow(
   client: EngineClient,
-  order: UndoOrder,
-  { goOn, wayBack }: { goOn: OtherOptions; wayBack: (spans: Spans) => string | null },
+  order: UndoRequest,
+  { goOn, undoHint }: { goOn: OptionOverrides; undoHint: (spans: RevisionSpans) => string | null },
 ): Promise<UndoProgress> {
   const state = { last: null as UndoProgress | null };
-  const ways = () => {
-    const back = wayBack(state.last?.revisions ?? []);
-    return [`To continue: ${again(goOn)}`, back && `To revert the partial undo: ${back}`].filter(Boolean);
+  const hints = () => {
+    const back = undoHint(state.last?.revisions ?? []);
+    return [`To continue: ${rerunCommand(goOn)}`, back && `To revert the partial undo: ${back}`].filter(Boolean);
   };
-  const steps = runUndo((step) => answered(client, order.clusterId, () => client.kv.undo(step)), order);
+  const steps = runUndo((step) => callWithAdvice(client, order.clusterId, () => client.kv.undo(step)), order);
   const batches = withProgress(steps, (progress) => progress?.outcome);
   try {
     const last = await runBatches(batches, (progress) => (state.last = progress));
     if (last?.next === null) return last;
   } catch (error) {
-    const failure = failureIn(error);
-    const nextStep = [failure.nextStep, ...(failure.kind === 'noSuchRevision' ? [] : ways())].join('\n');
+    const failure = toCliFailure(error);
+    const nextStep = [failure.nextStep, ...(failure.kind === 'noSuchRevision' ? [] : hints())].join('\n');
     throw new CommandFailure({ ...failure, nextStep });
   }
-  throw new Interrupted({ kind: 'interrupted', message: state.last?.outcome ?? '', nextStep: ways().join('\n') });
+  throw new Interrupted({ kind: 'interrupted', message: state.last?.outcome ?? '', nextStep: hints().join('\n') });
 }

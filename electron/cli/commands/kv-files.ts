@@ -2,32 +2,32 @@
 import { existsSync } from 'node:fs';
 import { link, rename, rm } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { counted } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { spareFullCollections } from '../../engine/state/computer/garbage.ts';
+import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { reduceFullGcs } from '../../engine/state/computer/garbage.ts';
 import { createPrivateFile } from '../../engine/state/computer/private-files.ts';
 import { MAX_KEY_FILE_BYTES, validateKeyFile } from '../../shared/key-file-reader.ts';
 import {
   type ExportPart,
   exportParts,
   type ImportPlan,
-  keysIn,
-  noTallies,
+  totalKeyCount,
+  emptyImportCounts,
   previewImport,
   runImport,
 } from '../../shared/key-transfer.ts';
-import { orAborted } from '../../shared/or-aborted.ts';
-import { again } from '../again.ts';
+import { raceWithAbort } from '../../shared/or-aborted.ts';
+import { rerunCommand } from '../again.ts';
 import { runBatches, withProgress } from '../batches.ts';
-import { command, type Values } from '../command.ts';
-import { agreeToPreview } from '../consent.ts';
+import { command, type OptionValues } from '../command.ts';
+import { confirmPreview } from '../consent.ts';
 import { Interrupted, printResult, UsageError } from '../context.ts';
 import { storedCluster } from '../find.ts';
-import { keepTelling } from '../follow.ts';
+import { showProgress } from '../follow.ts';
 import { openLargeInput } from '../large-input.ts';
 import { localPath } from '../local-path.ts';
-import { clearLive, isTerminal, printData, showLive } from '../output.ts';
+import { clearLiveLines, isTerminal, printData, showLiveLines } from '../output.ts';
 import { interrupt, onFirstInterrupt, wasInterrupted } from '../signals.ts';
-import { answered, parseKey, previewedOptions, read, readOptions, whereOf } from './data.ts';
+import { callWithAdvice, parseKey, previewedOptions, readWithAdvice, readOptions, resolveReadTarget } from './data.ts';
 
 const importOptions = {
   '--overwrite': 'overwrite existing keys that have a different value',
@@ -47,11 +47,11 @@ export const keyFileCommands = [
     },
     async run(given, client, path) {
       const { clusterId, name: cluster } = await storedCluster(client, given.cluster);
-      const order = { ...(await whereOf(client, given)), cluster, prefix: parseKey(given.prefix ?? '') };
-      const parts = exportParts((page) => read(client, clusterId, () => client.kv.export(page)), order);
+      const order = { ...(await resolveReadTarget(client, given)), cluster, prefix: parseKey(given.prefix ?? '') };
+      const parts = exportParts((page) => readWithAdvice(client, clusterId, () => client.kv.export(page)), order);
       if (path !== null) {
         const { keys, revision } = await save(withProgress(parts, exportProgress), path);
-        const text = `Exported ${counted(keys, 'key')} at revision ${revision} to ${path}.`;
+        const text = `Exported ${pluralize(keys, 'key')} at revision ${revision} to ${path}.`;
         return printResult(given, { path, keys, revision }, () => text);
       }
       for await (const { text } of isTerminal('stdout') ? parts : withProgress(parts, exportProgress))
@@ -62,9 +62,9 @@ export const keyFileCommands = [
     about: 'preview and import keys from a "kv export" file; never deletes keys and is safe to repeat',
     options: importOptions,
     async prepare({ file }) {
-      spareFullCollections();
+      reduceFullGcs();
       const input = await openLargeInput(localPath(file), MAX_KEY_FILE_BYTES);
-      const stopTelling = keepTelling(() => ['  validating the file']);
+      const stopTelling = showProgress(() => ['  validating the file']);
       try {
         return { input, file: await validateKeyFile(input) };
       } catch (error) {
@@ -78,38 +78,41 @@ export const keyFileCommands = [
       await using _ = input;
       const { overwrite = false, leased: withLeased = false, why = null } = given;
       const { clusterId, name } = await storedCluster(client, given.cluster);
-      const plan = await previewImport((batch) => answered(client, clusterId, () => client.kv.previewImport(batch)), {
-        clusterId,
-        file,
-        withLeased,
-      });
+      const plan = await previewImport(
+        (batch) => callWithAdvice(client, clusterId, () => client.kv.previewImport(batch)),
+        {
+          clusterId,
+          file,
+          withLeased,
+        },
+      );
       const { tallies, missing, different, leased } = plan;
       const fileName = basename(given.file);
       const title = `Import ${fileName} into ${name}`;
       const preview = { title, ...wordsOf(plan, given), refusals: [], tallies, missing, different, leased };
-      await agreeToPreview(given, preview, { more: different.map((key) => `     differs: ${key}`) });
+      await confirmPreview(given, preview, { more: different.map((key) => `     differs: ${key}`) });
       const batches = runImport((batch) => client.kv.import(batch), plan, { clusterId, overwrite, fileName, why });
       const last = await runBatches(batches, ({ outcome }) => {
-        if (isTerminal('stderr')) showLive([outcome]);
-      }).finally(clearLive);
-      if (last !== null && keysIn(last.tallies) < plan.total) throw interrupted(last.outcome, 'To continue');
+        if (isTerminal('stderr')) showLiveLines([outcome]);
+      }).finally(clearLiveLines);
+      if (last !== null && totalKeyCount(last.tallies) < plan.total) throw interrupted(last.outcome, 'To continue');
       printResult(
         given,
-        { tallies: last?.tallies ?? noTallies },
+        { tallies: last?.tallies ?? emptyImportCounts },
         () => last?.outcome ?? 'There are no keys to import.',
       );
     },
   }),
 ];
 
-function wordsOf({ tallies, leased }: ImportPlan, given: Values<typeof importOptions>) {
-  const others = `${counted(tallies.different, 'key')} with a different value`;
-  const ofLeases = `${counted(leased, 'key')} had a lease`;
+function wordsOf({ tallies, leased }: ImportPlan, given: OptionValues<typeof importOptions>) {
+  const others = `${pluralize(tallies.different, 'key')} with a different value`;
+  const ofLeases = `${pluralize(leased, 'key')} had a lease`;
   return {
     runs: [
-      `Create ${counted(tallies.missing, 'key')}.`,
+      `Create ${pluralize(tallies.missing, 'key')}.`,
       ...(given.overwrite ? [`Overwrite ${others}.`] : []),
-      `Skip ${counted(tallies.same, 'key')} with the same value.`,
+      `Skip ${pluralize(tallies.same, 'key')} with the same value.`,
     ],
     warnings: [
       ...(tallies.different > 0 && !given.overwrite
@@ -125,7 +128,7 @@ function wordsOf({ tallies, leased }: ImportPlan, given: Values<typeof importOpt
 }
 
 function interrupted(message: string, purpose: string): Interrupted {
-  return new Interrupted({ kind: 'interrupted', message, nextStep: `${purpose}: ${again({})}` });
+  return new Interrupted({ kind: 'interrupted', message, nextStep: `${purpose}: ${rerunCommand({})}` });
 }
 
 function exportProgress(last: ExportPart | null): string | undefined {
@@ -147,7 +150,7 @@ async function save(parts: AsyncGenerator<ExportPart>, path: string): Promise<Pi
   });
   try {
     let last = { keys: 0, revision: 0 };
-    const next = () => orAborted(parts.next(), pressed.signal);
+    const next = () => raceWithAbort(parts.next(), pressed.signal);
     for (let part = await next(); !part.done; part = await next()) {
       await file.writeFile(part.value.text);
       last = part.value;
@@ -162,7 +165,7 @@ async function save(parts: AsyncGenerator<ExportPart>, path: string): Promise<Pi
   } finally {
     await file.close();
     await rm(aside, { force: true });
-    clearLive();
+    clearLiveLines();
     stopListening();
     // Otherwise the process would wait for the page that is on its way.
     if (pressed.signal.aborted) interrupt();

@@ -5,33 +5,33 @@ import {
   type KeyVersions,
   leaseWarnings,
   type ValueDiff,
-  withoutLines,
+  describeEmptyDiff,
 } from '../../contract/key-history.ts';
 import type { Columns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { again } from '../again.ts';
+import { rerunCommand } from '../again.ts';
 import { command } from '../command.ts';
-import { agreeToPreview } from '../consent.ts';
-import { CommandFailure, failureIn, note, printResult, repeatWith } from '../context.ts';
-import { wholeNumber } from '../options.ts';
+import { confirmPreview } from '../consent.ts';
+import { CommandFailure, toCliFailure, printNote, printResult, setRerunOptions } from '../context.ts';
+import { integerParser } from '../options.ts';
 import { table } from '../table.ts';
 import {
-  type Asking,
-  answered,
+  type ClusterCallWrapper,
+  callWithAdvice,
   identityOption,
   noSuchKey,
   parseKey,
   parseRevision,
   previewedOptions,
-  read,
+  readWithAdvice,
   readNowOptions,
   readOptions,
   stampColumns,
-  unreadLines,
-  type Where,
-  whereOf,
+  missingHistoryLines,
+  type ReadTarget,
+  resolveReadTarget,
 } from './data.ts';
-import { seenOption } from './kv.ts';
+import { seenRevisionOption } from './kv.ts';
 
 const RUNBOOK = 'synod runbook keys-deleted';
 
@@ -40,20 +40,21 @@ export const keyHistoryCommands = [
     about: 'list the versions of an existing or deleted key with their time and author, newest first',
     options: {
       ...readOptions,
-      '--count <n>': { about: 'maximum number of versions to list', parse: wholeNumber(1, 1000), default: 50 },
+      '--count <n>': { about: 'maximum number of versions to list', parse: integerParser(1, 1000), default: 50 },
     },
     async run(given, client) {
-      const at = { ...(await whereOf(client, given)), key: parseKey(given.key) };
+      const at = { ...(await resolveReadTarget(client, given)), key: parseKey(given.key) };
       const history = await historyOf(
         client,
         { ...at, limit: given.count },
-        { ask: read, enough: given.identity === undefined ? reachesCreation : () => false },
+        { ask: readWithAdvice, enough: given.identity === undefined ? reachesCreation : () => false },
       );
       const oldest = history.versions.at(-1)?.revision ?? 1;
-      if (history.hasMore) note(`For older versions: ${again({ '--at': null, '--revision': String(oldest - 1) })}`);
+      if (history.hasMore)
+        printNote(`For older versions: ${rerunCommand({ '--at': null, '--revision': String(oldest - 1) })}`);
       const columns = { ...versionColumns, ...stampColumns(history.versions) };
       printResult(given, history, () => table(history.versions, columns) ?? []);
-      note(...unreadLines(history.unread));
+      printNote(...missingHistoryLines(history.unread));
     },
   }),
   command('kv diff <key>', {
@@ -65,7 +66,7 @@ export const keyHistoryCommands = [
       ...identityOption,
     },
     async run({ key, ...given }, client) {
-      const at = { ...(await whereOf(client, given)), key: parseKey(key) };
+      const at = { ...(await resolveReadTarget(client, given)), key: parseKey(key) };
       const [from, to] = [parseRevision(given.from), parseRevision(given.to)];
       const known =
         from && to
@@ -73,11 +74,11 @@ export const keyHistoryCommands = [
           : await historyOf(
               client,
               { ...at, revision: to, limit: 2 },
-              { ask: read, enough: ({ length }) => length > (from ? 0 : 1) },
+              { ask: readWithAdvice, enough: ({ length }) => length > (from ? 0 : 1) },
             );
       const range = { from: from ?? known?.versions[1]?.readAt ?? noEarlier(key), to: to ?? known?.revision ?? 1 };
-      const diff = await read(client, at.clusterId, () => client.kv.diff({ ...at, ...range }));
-      note(`- revision ${range.from}, + revision ${range.to}`);
+      const diff = await readWithAdvice(client, at.clusterId, () => client.kv.diff({ ...at, ...range }));
+      printNote(`- revision ${range.from}, + revision ${range.to}`);
       printResult(given, { ...range, ...diff }, () => diffLines(diff));
     },
   }),
@@ -85,22 +86,22 @@ export const keyHistoryCommands = [
     about: 'restore an earlier value of a key, or restore a deleted key',
     options: {
       '--revision <number>': "restore the key's value at this revision (default: the value before its last change)",
-      ...seenOption,
+      ...seenRevisionOption,
       ...identityOption,
       ...previewedOptions,
     },
     async run({ key, ...given }, client) {
-      const at = { ...(await whereOf(client, given)), key: parseKey(key) };
+      const at = { ...(await resolveReadTarget(client, given)), key: parseKey(key) };
       const now = await historyOf(
         client,
         { ...at, revision: null, limit: 3 },
-        { ask: answered, enough: ({ length }) => length > (at.revision ? 0 : 1) },
+        { ask: callWithAdvice, enough: ({ length }) => length > (at.revision ? 0 : 1) },
       );
       const [newest, ...earlier] = now.versions;
       const lastChange = newest?.revision ?? 0;
       if (lastChange > (parseRevision(given.seen) ?? lastChange)) throw changedSince(key, lastChange);
       const revision = at.revision ?? earlier.find(({ version }) => version > 0)?.readAt ?? noEarlier(key);
-      const { found } = await answered(client, at.clusterId, () =>
+      const { found } = await callWithAdvice(client, at.clusterId, () =>
         client.kv.get({ ...at, revision, valueBytesUpTo: 0 }),
       );
       if (found === null) throw noSuchKey(key, `at revision ${revision}`);
@@ -110,7 +111,7 @@ export const keyHistoryCommands = [
       const runs = [`Write the value of revision ${found.modRevision} ${target}.`];
       const preview = { title: `Restore ${key}`, runs, warnings: leaseWarnings(found, newest), refusals: [], diff };
       const pinned = { '--revision': String(revision), '--seen': String(lastChange) };
-      await agreeToPreview(given, preview, { more: diffLines(diff), pinned });
+      await confirmPreview(given, preview, { more: diffLines(diff), pinned });
       const order = {
         clusterId: at.clusterId,
         archive: at.archive,
@@ -120,13 +121,15 @@ export const keyHistoryCommands = [
         why: given.why ?? null,
       };
       // Without these options, a second run would undo the first.
-      repeatWith(client, pinned);
-      const written = await answered(client, at.clusterId, () => client.kv.restore(order)).catch((error: unknown) => {
-        const failure = failureIn(error);
-        if (failure.kind !== 'changeUnknown') throw error;
-        const nextStep = `Check the key once the cluster responds again. This command repeats the change only if it was not applied: ${again(pinned)}`;
-        throw new CommandFailure({ ...failure, nextStep });
-      });
+      setRerunOptions(client, pinned);
+      const written = await callWithAdvice(client, at.clusterId, () => client.kv.restore(order)).catch(
+        (error: unknown) => {
+          const failure = toCliFailure(error);
+          if (failure.kind !== 'changeUnknown') throw error;
+          const nextStep = `Check the key once the cluster responds again. This command repeats the change only if it was not applied: ${rerunCommand(pinned)}`;
+          throw new CommandFailure({ ...failure, nextStep });
+        },
+      );
       printResult(given, { revision: written.revision }, () => `${key} was restored at revision ${written.revision}.`);
     },
   }),
@@ -145,15 +148,15 @@ const reachesCreation = (versions: KeyVersions['versions']) => versions.at(-1)?.
 /** Without a revision, the archived log is read only if the nodes do not have `enough` versions. */
 async function historyOf(
   client: EngineClient,
-  asked: Where & { key: string; limit: number },
-  { ask, enough }: { ask: Asking; enough: (versions: KeyVersions['versions']) => boolean },
+  asked: ReadTarget & { key: string; limit: number },
+  { ask, enough }: { ask: ClusterCallWrapper; enough: (versions: KeyVersions['versions']) => boolean },
 ): Promise<KeyVersions> {
-  const list = (archive?: Where['archive']) =>
+  const list = (archive?: ReadTarget['archive']) =>
     ask(client, asked.clusterId, () => client.kv.versions({ ...asked, archive }));
   let history = await list(asked.revision === null ? undefined : asked.archive);
   if (history.unread?.archivedUpTo && !enough(history.versions)) history = await list(asked.archive);
   if (history.versions.length > 0) return history;
-  const unread = unreadLines(history.unread);
+  const unread = missingHistoryLines(history.unread);
   const { failure } = noSuchKey(
     asked.key,
     `and the ${unread.length > 0 ? 'remaining ' : ''}history has no version of it`,
@@ -171,7 +174,7 @@ function changedSince(key: string, revision: number): CommandFailure {
   return new CommandFailure({
     kind: 'changedSince',
     message,
-    nextStep: `To see what would change now: ${again({ '--seen': null, '--yes': false })}`,
+    nextStep: `To see what would change now: ${rerunCommand({ '--seen': null, '--yes': false })}`,
   });
 }
 
@@ -185,6 +188,6 @@ function noEarlier(key: string): never {
 
 function diffLines(diff: ValueDiff): string[] {
   const { lines, isCut } = diff;
-  if (lines.length === 0) return [withoutLines(diff)];
+  if (lines.length === 0) return [describeEmptyDiff(diff)];
   return [...lines.map(({ kind, text }) => diffMarks[kind] + text), ...(isCut ? ['… the diff is truncated'] : [])];
 }

@@ -1,44 +1,52 @@
 /** Reads and changes keys. An existing key is changed or deleted only at the revision that the person has seen. */
-import { MOST_REQUEST_BYTES } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { counted } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { MAX_REQUEST_BYTES } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { KeysFound } from '../../contract/key-search.ts';
 import { MAX_STORED_BYTES } from '../../contract/kv.ts';
 import { sizeColumns, sizeRows } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { again, commandLine } from '../again.ts';
-import { command, group } from '../command.ts';
-import { agree, refuseOtherName } from '../consent.ts';
-import { CommandFailure, failureIn, note, printResult, UsageError } from '../context.ts';
+import { rerunCommand, commandLine } from '../again.ts';
+import { command, commandGroup } from '../command.ts';
+import { requireConsent, checkConfirmedName } from '../consent.ts';
+import { CommandFailure, toCliFailure, printNote, printResult, UsageError } from '../context.ts';
 import { storedCluster } from '../find.ts';
-import { clusterOption, consentOptions, wholeNumber, whyOption } from '../options.ts';
+import { clusterOption, consentOptions, integerParser, whyOption } from '../options.ts';
 import { printData, printJson } from '../output.ts';
-import { grid, table } from '../table.ts';
+import { formatGrid, table } from '../table.ts';
 import { readBytes } from '../text-input.ts';
-import { answered, noSuchKey, parseKey, parseRevision, read, readOptions, whereOf } from './data.ts';
+import {
+  callWithAdvice,
+  noSuchKey,
+  parseKey,
+  parseRevision,
+  readWithAdvice,
+  readOptions,
+  resolveReadTarget,
+} from './data.ts';
 
-const MOST_LISTED = 10_000;
+const MAX_LISTED = 10_000;
 const NEWLINE = 0x0a;
 const KEYS = String.raw`To type special characters in a key, use these escapes: \n, \t, \r, \xNN for other bytes, and \\ for a backslash.`;
 
-export const seenOption = {
+export const seenRevisionOption = {
   '--seen <revision>': 'change the key only if it has not been modified since this revision',
 };
 
 export const keyCommands = [
-  group('kv', 'read and change the keys of a cluster', KEYS),
+  commandGroup('kv', 'read and change the keys of a cluster', KEYS),
   command('kv list [prefix]', {
     about: 'list keys, grouped by prefix like directories',
     options: { ...readOptions, '--flat': 'list every key instead of grouping keys by prefix' },
     async run(given, client) {
-      const where = { ...(await whereOf(client, given)), prefix: parseKey(given.prefix ?? '') };
-      const order = { ...where, from: null, delimiter: given.flat ? null : '/', limit: MOST_LISTED };
-      const page = await read(client, where.clusterId, () => client.kv.list(order));
-      if (page.next !== null) note(`Only the first ${page.entries.length} lines are listed. Use a longer prefix.`);
+      const where = { ...(await resolveReadTarget(client, given)), prefix: parseKey(given.prefix ?? '') };
+      const order = { ...where, from: null, delimiter: given.flat ? null : '/', limit: MAX_LISTED };
+      const page = await readWithAdvice(client, where.clusterId, () => client.kv.list(order));
+      if (page.next !== null) printNote(`Only the first ${page.entries.length} lines are listed. Use a longer prefix.`);
       const rows = page.entries.map((one) =>
         one.kind === 'folder' ? [one.prefix, '', one.keys] : [one.key, one.modRevision, ''],
       );
       printResult(given, page, () =>
-        rows.length === 0 ? noKeys(given.prefix) : grid(['key', 'written at revision', 'keys'], rows),
+        rows.length === 0 ? noKeys(given.prefix) : formatGrid(['key', 'written at revision', 'keys'], rows),
       );
     },
   }),
@@ -46,14 +54,18 @@ export const keyCommands = [
     about: "print a key's exact value on stdout, and its revision on stderr",
     options: readOptions,
     async run(given, client) {
-      const order = { ...(await whereOf(client, given)), key: parseKey(given.key), valueBytesUpTo: MAX_STORED_BYTES };
-      const answer = await read(client, order.clusterId, () => client.kv.get(order));
+      const order = {
+        ...(await resolveReadTarget(client, given)),
+        key: parseKey(given.key),
+        valueBytesUpTo: MAX_STORED_BYTES,
+      };
+      const answer = await readWithAdvice(client, order.clusterId, () => client.kv.get(order));
       const { found } = answer;
       const source = `${answer.node} at revision ${answer.revision}`;
       if (found === null) throw noSuchKey(given.key, `according to ${source}`);
       if (given.json) return printJson({ ok: true, ...answer });
       const lease = found.lease === null ? '' : `, deleted when lease ${found.lease} expires`;
-      note(`version ${found.version}, written at revision ${found.modRevision}${lease}; read from ${source}`);
+      printNote(`version ${found.version}, written at revision ${found.modRevision}${lease}; read from ${source}`);
       await printData(Buffer.from(found.value, 'base64'));
     },
   }),
@@ -63,7 +75,7 @@ export const keyCommands = [
     args: {
       value: 'value to write (default: read from stdin); piped input is stored unchanged, including any final newline',
     },
-    options: { ...clusterOption, ...seenOption, ...whyOption },
+    options: { ...clusterOption, ...seenRevisionOption, ...whyOption },
     async prepare({ key, value, seen, sudoPasswordStdin }) {
       const seenRevision = parseRevision(seen) ?? 0;
       if (value === undefined && sudoPasswordStdin && !process.stdin.isTTY)
@@ -79,13 +91,13 @@ export const keyCommands = [
   }),
   command('kv del <key>', {
     about: 'delete a key',
-    options: { ...clusterOption, ...seenOption, ...consentOptions('key'), ...whyOption },
+    options: { ...clusterOption, ...seenRevisionOption, ...consentOptions('key'), ...whyOption },
     prepare: (given) => parseRevision(given.seen),
     async run({ key, why = null, ...given }, client, seen) {
       const at = { clusterId: (await storedCluster(client, given.cluster)).clusterId, key: parseKey(key) };
       const seenRevision = await revisionToDelete(client, at, seen);
-      refuseOtherName(given, key);
-      await agree(given, { what: `This deletes ${key}, written at revision ${seenRevision}.` });
+      checkConfirmedName(given, key);
+      await requireConsent(given, { what: `This deletes ${key}, written at revision ${seenRevision}.` });
       const revision = await change(client, at, () => client.kv.delete({ ...at, confirmKey: key, why, seenRevision }));
       printResult(given, { revision }, () => `${key} was deleted at revision ${revision}.`);
     },
@@ -97,31 +109,33 @@ export const keyCommands = [
       '--prefix <prefix>': 'search only keys with this prefix',
       '--values': 'also search the values',
       '--deleted': 'search the keys deleted since the last compaction',
-      '--count <n>': { about: 'maximum number of keys to list', parse: wholeNumber(1, 10_000), default: 1000 },
+      '--count <n>': { about: 'maximum number of keys to list', parse: integerParser(1, 10_000), default: 1000 },
     },
     prepare({ text, prefix = '', values: inValues = false, deleted = false }) {
       if (text === undefined && !deleted) throw new UsageError('specify the text to search for, or --deleted');
       return { text: parseKey(text ?? ''), prefix: parseKey(prefix), inValues, deleted };
     },
     async run({ count, ...given }, client, search) {
-      const where = await whereOf(client, given);
+      const where = await resolveReadTarget(client, given);
       const found: KeysFound['found'] = [];
       let last: KeysFound | null = null;
       while (last === null || (last.next !== null && found.length < count)) {
         const order = { ...where, ...search, from: last?.next ?? null, limit: count - found.length };
-        last = await read(client, where.clusterId, (): Promise<KeysFound> => client.kv.find(order));
+        last = await readWithAdvice(client, where.clusterId, (): Promise<KeysFound> => client.kv.find(order));
         found.push(...last.found);
       }
       const { node, revision, next } = last;
       if (next !== null)
-        note(`The list stops after ${counted(found.length, 'key')}. Use --prefix, or a higher --count.`);
+        printNote(`The list stops after ${pluralize(found.length, 'key')}. Use --prefix, or a higher --count.`);
       const when = `${search.deleted ? 'deleted' : 'written'} at revision`;
       const lines = () => table(found, { key: (one) => one.key, [when]: (one) => one.modRevision });
       const none = search.deleted ? 'No matching key was deleted since the last compaction.' : 'No key was found.';
       printResult(given, { node, revision, found, hasMore: next !== null }, () => lines() ?? none);
       if (!search.deleted) return;
       const { name } = await storedCluster(client, given.cluster);
-      note(`For deletions before a compaction: ${commandLine(['kv', 'changes', '--deletions', '--cluster', name])}`);
+      printNote(
+        `For deletions before a compaction: ${commandLine(['kv', 'changes', '--deletions', '--cluster', name])}`,
+      );
     },
   }),
   command('kv sizes [prefix]', {
@@ -131,8 +145,8 @@ export const keyCommands = [
       '--delimiter <text>': { about: 'separator used to group keys by prefix', default: '/' },
     },
     async run({ prefix, delimiter, ...given }, client) {
-      const order = { ...(await whereOf(client, given)), prefix: parseKey(prefix ?? ''), delimiter };
-      const sizes = await read(client, order.clusterId, () => client.kv.sizes(order));
+      const order = { ...(await resolveReadTarget(client, given)), prefix: parseKey(prefix ?? ''), delimiter };
+      const sizes = await readWithAdvice(client, order.clusterId, () => client.kv.sizes(order));
       const rows = [...sizeRows(sizes), { ...sizes.total, name: '(all)' }].filter(({ keys }) => keys > 0);
       printResult(given, sizes, () => table(rows, sizeColumns) ?? noKeys(prefix));
     },
@@ -142,8 +156,8 @@ export const keyCommands = [
 const noKeys = (prefix?: string) => (prefix === undefined ? 'No keys yet.' : `No key starts with ${prefix}.`);
 
 async function valueFromStdin(key: string): Promise<Buffer> {
-  if (process.stdin.isTTY) note(`Type the value of ${key}. Press Ctrl-D on an empty line to finish.`);
-  const typed = await readBytes('-', MOST_REQUEST_BYTES);
+  if (process.stdin.isTTY) printNote(`Type the value of ${key}. Press Ctrl-D on an empty line to finish.`);
+  const typed = await readBytes('-', MAX_REQUEST_BYTES);
   // The final Enter only made Ctrl-D possible, so it is not part of the value.
   return process.stdin.isTTY && typed.at(-1) === NEWLINE ? typed.subarray(0, -1) : typed;
 }
@@ -159,9 +173,9 @@ interface Key {
  */
 async function change(client: EngineClient, key: Key, make: () => Promise<{ revision: number }>): Promise<number> {
   try {
-    return (await answered(client, key.clusterId, make)).revision;
+    return (await callWithAdvice(client, key.clusterId, make)).revision;
   } catch (error) {
-    const failure = failureIn(error);
+    const failure = toCliFailure(error);
     if (failure.kind !== 'changedSince') throw error;
     throw new CommandFailure({ ...failure, nextStep: asItIsNow(await revisionOf(client, key)) });
   }
@@ -172,7 +186,7 @@ async function change(client: EngineClient, key: Key, make: () => Promise<{ revi
  * has seen.
  */
 async function revisionToDelete(client: EngineClient, key: Key, seen: number | null): Promise<number> {
-  const current = await answered(client, key.clusterId, () => revisionOf(client, key));
+  const current = await callWithAdvice(client, key.clusterId, () => revisionOf(client, key));
   if (current === null && seen === null) throw noSuchKey(key.key, 'so there is nothing to delete');
   if (current !== null && (seen === null || seen === current)) return current;
   const now = current === null ? 'was deleted' : `was written at revision ${current}, not at ${seen}`;
@@ -182,7 +196,7 @@ async function revisionToDelete(client: EngineClient, key: Key, seen: number | n
 
 function asItIsNow(revision: number | null): string {
   const seen = revision === null ? null : String(revision);
-  return `Check the current value. To change it anyway: ${again({ '--seen': seen })}`;
+  return `Check the current value. To change it anyway: ${rerunCommand({ '--seen': seen })}`;
 }
 
 /** The revision at which the value was written. null: the key does not exist. */

@@ -4,7 +4,7 @@ import { beforeEach, expect, it, vi } from 'vitest';
 import type { Action } from '../../contract/actions.ts';
 import { consequenceOf } from '../../engine/changes/actions/consequence.ts';
 import { observedExample } from '../../engine/monitoring/status/observed-under-test.ts';
-import { note } from '../context.ts';
+import { printNote } from '../context.ts';
 import { createProgram } from '../program.ts';
 
 const cluster = { clusterId: 'c-00000001', name: 'orders', nodes: [{ standing: 'learner' }] };
@@ -18,13 +18,16 @@ function preview(action: Action) {
 
 vi.mock('../context.ts', async (real) => ({
   ...(await real<object>()),
-  note: vi.fn(),
+  printNote: vi.fn(),
   printResult: () => {},
   withEngine: (_: unknown, work: (client: object) => unknown) =>
     work({ actions: { preview, run }, fleet: { get: () => ({ clusters: [cluster] }) } }),
 }));
 // Another console restores the cluster while the question is open.
-vi.mock('../consent.ts', async (real) => ({ ...(await real<object>()), agree: () => void (now.generation = 2) }));
+vi.mock('../consent.ts', async (real) => ({
+  ...(await real<object>()),
+  requireConsent: () => void (now.generation = 2),
+}));
 vi.mock('../observed.ts', () => ({ observedCluster: () => cluster }));
 vi.mock('../follow.ts');
 
@@ -39,11 +42,11 @@ beforeEach(() => {
 it.for(['destroy', 'abandon'])('%s sends what was true before the answer', async (command) => {
   await give(command);
   expect([now.generation, run.mock.calls]).toMatchObject([2, [[{ consent: { generation: 1 } }]]]);
-  expect(note).toHaveBeenCalledWith('  note: Mind.');
+  expect(printNote).toHaveBeenCalledWith('  note: Mind.');
 });
 
 it('a refused abandon does not say what it would have done', async () => {
   now.refusals = ['It has served.'];
   await expect(give('abandon')).rejects.toThrow('It has served.');
-  expect(note).not.toHaveBeenCalled();
+  expect(printNote).not.toHaveBeenCalled();
 });

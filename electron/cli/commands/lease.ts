@@ -3,54 +3,54 @@ import { clientName } from '../../../cluster-node/shared/contract/clients/client
 import {
   type ListedLease,
   type ListedLock,
-  leaseText,
-  SHOWN_PLACES,
+  formatLeaseId,
+  MAX_SHOWN_WAITERS,
 } from '../../../cluster-node/shared/contract/clients/inspection.ts';
-import { counted, formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize, formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { runRevocation } from '../../contract/client-leases.ts';
-import { grantorText, MOST_LEASE_ROWS } from '../../contract/leases.ts';
+import { grantorText, MAX_LEASE_ROWS } from '../../contract/leases.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { again } from '../again.ts';
+import { rerunCommand } from '../again.ts';
 import { runBatches, withProgress } from '../batches.ts';
-import { command, group } from '../command.ts';
-import { agreeToPreview, type Consent } from '../consent.ts';
-import { CommandFailure, Interrupted, note, printResult, UsageError } from '../context.ts';
-import { type Lines, paragraphs } from '../lines.ts';
-import { wholeNumber } from '../options.ts';
-import { grid } from '../table.ts';
+import { command, commandGroup } from '../command.ts';
+import { confirmPreview, type ConsentOptions } from '../consent.ts';
+import { CommandFailure, Interrupted, printNote, printResult, UsageError } from '../context.ts';
+import { type OutputLines, paragraphs } from '../lines.ts';
+import { integerParser } from '../options.ts';
+import { formatGrid } from '../table.ts';
 import {
-  type Asking,
-  answered,
+  type ClusterCallWrapper,
+  callWithAdvice,
   parseKey,
   previewedOptions,
-  read,
+  readWithAdvice,
   readNowOptions,
-  type Where,
-  whereOf,
+  type ReadTarget,
+  resolveReadTarget,
 } from './data.ts';
 
 const listOptions = {
   ...readNowOptions,
-  '--count <n>': { about: 'maximum number of entries to list', parse: wholeNumber(1, 100_000), default: 200 },
+  '--count <n>': { about: 'maximum number of entries to list', parse: integerParser(1, 100_000), default: 200 },
 };
 
 export const leaseCommands = [
-  group('lease', 'list and revoke the leases of a cluster'),
+  commandGroup('lease', 'list and revoke the leases of a cluster'),
   command('lease list [text]', {
     about: 'list leases with their remaining time, their keys and the client that created them, oldest first',
     args: { text: 'list only leases whose ID or keys contain this text' },
     options: listOptions,
     async run(given, client) {
-      const order = { ...(await whereOf(client, given)), text: parseKey(given.text ?? '') };
+      const order = { ...(await resolveReadTarget(client, given)), text: parseKey(given.text ?? '') };
       const { rows: leases, total } = await rowsUpTo(given.count, async (window) => {
-        const page = await read(client, order.clusterId, () => client.leases.list({ ...order, ...window }));
+        const page = await readWithAdvice(client, order.clusterId, () => client.leases.list({ ...order, ...window }));
         return { rows: page.leases, total: page.total };
       });
       const rows = leases.map((one) => [one.lease, ...timesOf(one), one.keyCount, one.keys[0] ?? '', grantorText(one)]);
       printResult(given, { total, leases }, () =>
         total === 0
           ? 'No lease was found.'
-          : grid(['lease', 'time left', 'granted for', 'keys', 'example key', 'granted by'], rows),
+          : formatGrid(['lease', 'time left', 'granted for', 'keys', 'example key', 'granted by'], rows),
       );
     },
   }),
@@ -58,14 +58,16 @@ export const leaseCommands = [
     about: 'show a lease with its keys and locks',
     options: readNowOptions,
     async run(given, client) {
-      const asked = { ...(await whereOf(client, given)), lease: parseLease(given.lease) };
-      const { found, locks, node, revision } = await leaseOf(client, asked, read);
+      const asked = { ...(await resolveReadTarget(client, given)), lease: parseLease(given.lease) };
+      const { found, locks, node, revision } = await leaseOf(client, asked, readWithAdvice);
       const [left, granted] = timesOf(found);
       const more = found.keyCount - found.keys.length;
       printResult(given, { node, revision, found, locks }, () =>
         paragraphs([
           `lease ${found.lease}: ${left ?? 'an unknown time'} left of ${granted}, granted by ${grantorText(found)}`,
-          found.keyCount === 0 ? 'It has no keys.' : [found.keys, more > 0 ? `… and ${counted(more, 'more key')}` : []],
+          found.keyCount === 0
+            ? 'It has no keys.'
+            : [found.keys, more > 0 ? `… and ${pluralize(more, 'more key')}` : []],
           ...(locks.length === 0 ? [] : [lockTable(locks)]),
         ]),
       );
@@ -84,12 +86,16 @@ export const leaseCommands = [
       throw new UsageError('specify either a lease, or a client with --by. "synod lease list" shows both');
     },
     async run(given, client, target) {
-      const where = await whereOf(client, given);
-      if ('by' in target) return revokeBy(given, client, { ...where, ...target, why: given.why ?? null });
-      const { found, revocation } = await leaseOf(client, { ...where, lease: parseLease(target.lease) }, answered);
+      const where = await resolveReadTarget(client, given);
+      if ('by' in target) return revokeByClient(given, client, { ...where, ...target, why: given.why ?? null });
+      const { found, revocation } = await leaseOf(
+        client,
+        { ...where, lease: parseLease(target.lease) },
+        callWithAdvice,
+      );
       const { lease, keys } = found;
       const preview = { title: `Revoke lease ${lease}`, ...revocation, refusals: [], keys };
-      await agreeToPreview(given, preview, { more: keys.slice(0, 10).map((key) => `     deletes: ${key}`) });
+      await confirmPreview(given, preview, { more: keys.slice(0, 10).map((key) => `     deletes: ${key}`) });
       const order = {
         clusterId: where.clusterId,
         lease,
@@ -97,7 +103,7 @@ export const leaseCommands = [
         plan: revocation.plan,
         why: given.why ?? null,
       };
-      const { revision } = await answered(client, where.clusterId, () => client.leases.revoke(order));
+      const { revision } = await callWithAdvice(client, where.clusterId, () => client.leases.revoke(order));
       printResult(given, { revision }, () => `Lease ${lease} was revoked at revision ${revision}.`);
     },
   }),
@@ -106,9 +112,13 @@ export const leaseCommands = [
     args: { text: 'list only locks and elections whose name contains this text' },
     options: listOptions,
     async run(given, client) {
-      const order = { ...(await whereOf(client, given)), text: parseKey(given.text ?? ''), placesUpTo: SHOWN_PLACES };
+      const order = {
+        ...(await resolveReadTarget(client, given)),
+        text: parseKey(given.text ?? ''),
+        placesUpTo: MAX_SHOWN_WAITERS,
+      };
       const { rows: locks, total } = await rowsUpTo(given.count, async (window) => {
-        const page = await read(client, order.clusterId, () => client.leases.locks({ ...order, ...window }));
+        const page = await readWithAdvice(client, order.clusterId, () => client.leases.locks({ ...order, ...window }));
         return { rows: page.locks, total: page.total };
       });
       const none = given.text
@@ -124,12 +134,12 @@ async function rowsUpTo<Row>(
   readPage: (window: { offset: number; limit: number }) => Promise<{ rows: Row[]; total: number }>,
 ): Promise<{ rows: Row[]; total: number }> {
   const rows: Row[] = [];
-  for (let offset = 0; ; offset += MOST_LEASE_ROWS) {
-    const { rows: more, total } = await readPage({ offset, limit: Math.min(MOST_LEASE_ROWS, count - offset) });
+  for (let offset = 0; ; offset += MAX_LEASE_ROWS) {
+    const { rows: more, total } = await readPage({ offset, limit: Math.min(MAX_LEASE_ROWS, count - offset) });
     rows.push(...more);
-    if (offset + MOST_LEASE_ROWS < Math.min(count, total)) continue;
+    if (offset + MAX_LEASE_ROWS < Math.min(count, total)) continue;
     if (total > count)
-      note(`The list stops after ${count} of ${total}. Specify text to filter by, or a higher --count.`);
+      printNote(`The list stops after ${count} of ${total}. Specify text to filter by, or a higher --count.`);
     return { rows, total };
   }
 }
@@ -138,11 +148,11 @@ async function rowsUpTo<Row>(
 function parseLease(id: string): string {
   const hex = /^(?:0x)?([0-9a-f]{1,16})$/i.exec(id)?.[1];
   if (hex !== undefined) return hex.toLowerCase().padStart(16, '0');
-  if (/^[1-9]\d{16,18}$/.test(id)) return leaseText(BigInt(id));
+  if (/^[1-9]\d{16,18}$/.test(id)) return formatLeaseId(BigInt(id));
   throw new UsageError(`"${id}" is not a lease ID. "synod lease list" prints the IDs`);
 }
 
-async function leaseOf(client: EngineClient, asked: Where & { lease: string }, ask: Asking) {
+async function leaseOf(client: EngineClient, asked: ReadTarget & { lease: string }, ask: ClusterCallWrapper) {
   const { found, ...rest } = await ask(client, asked.clusterId, () => client.leases.get(asked));
   if (found !== null) return { found, ...rest };
   const message = `There is no lease ${asked.lease}. It may have expired or been revoked.`;
@@ -154,7 +164,7 @@ function timesOf({ secondsLeft, grantedSeconds }: Pick<ListedLease, 'secondsLeft
   return [secondsLeft === null ? null : text(secondsLeft), text(grantedSeconds)] as const;
 }
 
-function lockTable(locks: readonly ListedLock[]): Lines {
+function lockTable(locks: readonly ListedLock[]): OutputLines {
   const rows = locks.flatMap(({ name, kind, holder, queue, waiting }) => [
     ...[holder, ...queue].map((place, at) => {
       const standing = at > 0 ? `waits (${at})` : kind === 'lock' ? 'holds' : 'leads';
@@ -171,16 +181,19 @@ function lockTable(locks: readonly ListedLock[]): Lines {
     }),
     ...(waiting > queue.length ? [['', '', `${waiting - queue.length} more waiting`, '', '', '', '', '']] : []),
   ]);
-  return grid(['name', 'kind', 'position', 'lease', 'time left', 'requested at revision', 'value', 'client'], rows);
+  return formatGrid(
+    ['name', 'kind', 'position', 'lease', 'time left', 'requested at revision', 'value', 'client'],
+    rows,
+  );
 }
 
 /** `lease revoke --by`: revokes all leases of one client. */
-async function revokeBy(
-  given: Consent,
+async function revokeByClient(
+  given: ConsentOptions,
   client: EngineClient,
   { clusterId, by, why }: { clusterId: string; by: string; why: string | null },
 ): Promise<void> {
-  const preview = await answered(client, clusterId, () => client.leases.previewRevokeBy({ clusterId, by }));
+  const preview = await callWithAdvice(client, clusterId, () => client.leases.previewRevokeBy({ clusterId, by }));
   const { plan, grantors, keys, warnings } = preview;
   if (plan.total === 0)
     throw new CommandFailure({
@@ -192,12 +205,16 @@ async function revokeBy(
       nextStep:
         'If you expected leases, check the user, certificate name or address. To see who granted each lease: synod lease list',
     });
-  await agreeToPreview(given, preview, { more: keys.map((key) => `     deletes: ${key}`) });
+  await confirmPreview(given, preview, { more: keys.map((key) => `     deletes: ${key}`) });
   const order = { clusterId, plan, why };
-  const batches = runRevocation((step) => answered(client, clusterId, () => client.leases.revokeBy(step)), order);
+  const batches = runRevocation((step) => callWithAdvice(client, clusterId, () => client.leases.revokeBy(step)), order);
   const last = await runBatches(withProgress(batches, (progress) => progress?.outcome));
   if (!last?.isComplete)
-    throw new Interrupted({ kind: 'interrupted', message: last?.outcome ?? '', nextStep: `To continue: ${again({})}` });
+    throw new Interrupted({
+      kind: 'interrupted',
+      message: last?.outcome ?? '',
+      nextStep: `To continue: ${rerunCommand({})}`,
+    });
   const { outcome, revoked, isLowerBound, remaining } = last;
   printResult(given, { revoked, isLowerBound, remaining, grantors }, () => outcome);
 }

@@ -2,16 +2,16 @@
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import type { MembersChange } from '../../contract/members.ts';
 import type { ClusterView } from '../../contract/model.ts';
-import { survived } from '../../contract/survival.ts';
+import { describeToleratedLosses } from '../../contract/survival.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { parseFolder } from '../cluster-options.ts';
-import { command, type Given, type Values } from '../command.ts';
-import { agreeToPreview, refuseOtherName } from '../consent.ts';
+import { command, type CommandArgs, type OptionValues } from '../command.ts';
+import { confirmPreview, checkConfirmedName } from '../consent.ts';
 import { UsageError } from '../context.ts';
 import { findHost } from '../find.ts';
-import { finish } from '../follow.ts';
+import { followAndPrint } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
-import { portNumber, whyOption, yesOption } from '../options.ts';
+import { portOption, whyOption, yesOption } from '../options.ts';
 import { describeQuorum } from './plan-text.ts';
 
 const notes = `
@@ -30,8 +30,8 @@ const changeOptions = {
 const newNodeOptions = {
   '--data-dir <dir>':
     'data directory for the node (default: a directory under ~/.synod, or under /var/lib/synod if the cluster was created with --place system)',
-  '--peer-port <port>': portNumber('peer port of the new node (default: same as the other nodes)'),
-  '--client-port <port>': portNumber('client port of the new node (default: same as the other nodes)'),
+  '--peer-port <port>': portOption('peer port of the new node (default: same as the other nodes)'),
+  '--client-port <port>': portOption('client port of the new node (default: same as the other nodes)'),
   ...changeOptions,
 };
 
@@ -87,9 +87,13 @@ interface Named {
   readonly cluster: ClusterView;
 }
 
-const folderOf = ({ dataDir }: Values<typeof newNodeOptions>) => (dataDir === undefined ? null : parseFolder(dataDir));
+const folderOf = ({ dataDir }: OptionValues<typeof newNodeOptions>) =>
+  dataDir === undefined ? null : parseFolder(dataDir);
 
-function newNode({ fleet, cluster: { clusterId } }: Named, given: Values<typeof newNodeOptions> & { host: string }) {
+function newNode(
+  { fleet, cluster: { clusterId } }: Named,
+  given: OptionValues<typeof newNodeOptions> & { host: string },
+) {
   const { host, peerPort = null, clientPort = null } = given;
   return { clusterId, hostId: findHost(fleet, host).hostId, dataFolder: folderOf(given), peerPort, clientPort };
 }
@@ -106,7 +110,7 @@ function oldNode({ fleet, cluster }: Named, text: string) {
 }
 
 async function changeMembers(
-  given: Given<typeof changeOptions> & { cluster: string },
+  given: CommandArgs<typeof changeOptions> & { cluster: string },
   client: EngineClient,
   changeOf: (at: Named) => MembersChange,
 ): Promise<void> {
@@ -115,17 +119,17 @@ async function changeMembers(
   const changed = [...cluster.nodes, ...cluster.leaving].find(
     (one) => 'nodeId' in change && one.nodeId === change.nodeId,
   );
-  if (changed !== undefined) refuseOtherName(given, changed.name);
+  if (changed !== undefined) checkConfirmedName(given, changed.name);
   else if (given.confirm !== undefined)
     throw new UsageError('--confirm names a node to delete, but add-node does not delete any node');
   const preview = await client.clusters.previewMembers(change);
   const deleted = change.kind === 'move' ? undefined : changed;
-  await agreeToPreview(given, preview, {
-    way: 'members',
-    more: [...preview.quorums.map(describeQuorum), ...survived(preview).map((text) => `after  ${text}`)],
+  await confirmPreview(given, preview, {
+    mode: 'members',
+    more: [...preview.quorums.map(describeQuorum), ...describeToleratedLosses(preview).map((text) => `after  ${text}`)],
     ...(deleted && { what: `This deletes ${deleted.name} and its data.`, names: [deleted.name] }),
   });
   // The preview has shown both the deletion and the outage, so one confirmation covers them.
   const accepted = { confirmName: deleted?.name ?? null, acceptOutage: preview.stopsWrites, consent: preview.consent };
-  await finish(given, client, client.clusters.changeMembers({ change, ...accepted, why: given.why ?? null }));
+  await followAndPrint(given, client, client.clusters.changeMembers({ change, ...accepted, why: given.why ?? null }));
 }

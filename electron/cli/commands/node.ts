@@ -1,13 +1,13 @@
 /** What can be done to one node. */
 import * as z from 'zod';
 import type { Action } from '../../contract/actions.ts';
-import { act } from '../act.ts';
-import { command, group } from '../command.ts';
+import { runAction } from '../act.ts';
+import { command, commandGroup } from '../command.ts';
 import { printResult } from '../context.ts';
 import { findNode } from '../find.ts';
 import { printOutcome } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
-import { clusterOption, wholeNumber, whyOption, yesOption } from '../options.ts';
+import { clusterOption, integerParser, whyOption, yesOption } from '../options.ts';
 
 const verbs = [
   { word: 'start', kind: 'nodeStart', what: 'start a stopped node' },
@@ -19,7 +19,7 @@ const verbs = [
 const options = { ...clusterOption, ...yesOption };
 
 export const nodeCommands = [
-  group('node', 'start, stop, restart or kill a node, or read its logs'),
+  commandGroup('node', 'start, stop, restart or kill a node, or read its logs'),
   ...verbs.map(({ word, kind, what }) =>
     command(`node ${word} <node>`, {
       about: what,
@@ -27,14 +27,14 @@ export const nodeCommands = [
       async run(given, client) {
         const cluster = await observedCluster(client, given.cluster);
         const { nodeId } = findNode(cluster, given.node);
-        printOutcome(given, await act(client, { kind, clusterId: cluster.clusterId, nodeId }, given));
+        printOutcome(given, await runAction(client, { kind, clusterId: cluster.clusterId, nodeId }, given));
       },
     }),
   ),
   command('node log <node>', {
     about: "print the last lines of a node's logs",
     options: {
-      '--lines <n>': { about: 'number of log lines to print', parse: wholeNumber(1, 2000), default: 50 },
+      '--lines <n>': { about: 'number of log lines to print', parse: integerParser(1, 2000), default: 50 },
       ...clusterOption,
     },
     async run(given, client) {
@@ -49,7 +49,7 @@ export const nodeCommands = [
     async run(given, client) {
       const cluster = await observedCluster(client, given.cluster);
       const target = findNode(cluster, given.node).nodeId;
-      printOutcome(given, await act(client, { kind: 'failover', clusterId: cluster.clusterId, target }, given));
+      printOutcome(given, await runAction(client, { kind: 'failover', clusterId: cluster.clusterId, target }, given));
     },
   }),
 ];

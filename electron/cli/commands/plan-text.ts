@@ -1,15 +1,15 @@
 /** Plans and previews as text. */
-import { counted, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { describeSecretFiles, type FilePlan, hasNothingToDo } from '../../contract/cluster-files.ts';
+import { pluralize, formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { describeSecretFiles, type ClusterFilePlan, hasNothingToDo } from '../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
-import type { QuorumAt } from '../../contract/members.ts';
+import type { QuorumAtStage } from '../../contract/members.ts';
 import type { HostPlan } from '../../contract/plan.ts';
-import { survived } from '../../contract/survival.ts';
+import { describeToleratedLosses } from '../../contract/survival.ts';
 import { commandLine } from '../again.ts';
-import { checkRefusals, numbered } from '../consent.ts';
-import { note } from '../context.ts';
+import { checkRefusals, numberedLines } from '../consent.ts';
+import { printNote } from '../context.ts';
 import { hintsFor } from '../hints.ts';
-import { indented, type Lines, labelled } from '../lines.ts';
+import { indented, type OutputLines, labelledLines } from '../lines.ts';
 
 /** Throws CommandFailure if it is refused. */
 export function checkPlan(plan: Pick<ClusterPlan, 'refusals' | 'remedies'>, state = 'Nothing was changed.'): void {
@@ -17,25 +17,25 @@ export function checkPlan(plan: Pick<ClusterPlan, 'refusals' | 'remedies'>, stat
   checkRefusals(plan, { kind: 'planRefused', step: 'plan', nextStep });
 }
 
-export function noteOnlyKeys(cluster: string): void {
+export function warnOfOnlyKeyCopy(cluster: string): void {
   const hints = hintsFor({ remedies: [{ kind: 'saveKeys', cluster }] });
-  note("This computer has the only copy of the cluster's CA key.", ...indented(hints));
+  printNote("This computer has the only copy of the cluster's CA key.", ...indented(hints));
 }
 
-export function describePlan(plan: ClusterPlan): Lines {
+export function describePlan(plan: ClusterPlan): OutputLines {
   const notes = notesOf(plan);
   if (plan.refusals.length > 0) return notes;
   if (plan.changes === 0) return [...notes, `Nothing to do: ${plan.name} needs no changes.`];
   return [
     ...notes,
     ...plan.hosts.map(describeHost),
-    `${counted(plan.changes, 'change')} on ${counted(plan.hosts.filter((host) => host.steps.length > 0).length, 'host')}, plan ${plan.hash}.`,
-    numbered(plan.runs),
+    `${pluralize(plan.changes, 'change')} on ${pluralize(plan.hosts.filter((host) => host.steps.length > 0).length, 'host')}, plan ${plan.hash}.`,
+    numberedLines(plan.runs),
     `To apply exactly this plan: ${commandLine(['cluster', 'apply', plan.name])} --plan ${plan.hash}${plan.downgrade ? ' --allow-downgrade' : ''}`,
   ];
 }
 
-export function describeFilePlan(plan: FilePlan): Lines {
+export function describeFilePlan(plan: ClusterFilePlan): OutputLines {
   const { name, newHosts, steps, onHosts, deletes } = plan;
   const notes = notesOf({ ...plan, warnings: [...describeSecretFiles(plan), ...plan.warnings] });
   if (plan.refusals.length > 0) return notes;
@@ -53,13 +53,13 @@ export function describeFilePlan(plan: FilePlan): Lines {
     onHosts?.hosts.map(describeHost) ?? [],
     notes,
     newHosts.length > 0 ? 'New hosts are checked once they are in the fleet, before any host is changed.' : [],
-    deletes.length > 0 ? `This deletes the data of ${listed(deletes)}.` : [],
+    deletes.length > 0 ? `This deletes the data of ${formatList(deletes)}.` : [],
   ];
 }
 
 function notesOf(plan: Pick<ClusterPlan, 'warnings' | 'refusals' | 'remedies' | 'survival'>): string[] {
   return [
-    ...[...survived(plan), ...plan.warnings].map((warning) => `note: ${warning}`),
+    ...[...describeToleratedLosses(plan), ...plan.warnings].map((warning) => `note: ${warning}`),
     ...plan.refusals.map((refusal) => `refused: ${refusal}`),
     ...hintsFor(plan),
   ];
@@ -74,16 +74,16 @@ const marks: Readonly<Record<string, string>> = {
   update: '~',
 };
 
-function describeHost({ host, steps, hints }: HostPlan): Lines {
+function describeHost({ host, steps, hints }: HostPlan): OutputLines {
   if (steps.length === 0) return `${host}: nothing to do`;
   const lines = steps.flatMap((step) => [
     `  ${marks[step.change]} ${step.change} ${step.kind === 'shipped' ? 'file' : step.kind} ${step.target} (${step.why})`,
-    ...(step.diff === null ? [] : labelled('      ', step.diff)),
+    ...(step.diff === null ? [] : labelledLines('      ', step.diff)),
   ]);
   return [`${host}:`, ...lines, ...hints.map((hint) => `  firewall: ${hint}`)];
 }
 
-export function describeQuorum({ when, voters, size, working, tolerates }: QuorumAt): string {
+export function describeQuorum({ when, voters, size, working, tolerates }: QuorumAtStage): string {
   const tolerance = tolerates < 0 ? 'writes stop' : `tolerates ${tolerates === 0 ? 'no failure' : `${tolerates} more`}`;
   return `${when.padEnd(6)} ${working} of ${voters === 1 ? '1 voter works' : `${voters} voters work`}, writes need ${size}: ${tolerance}`;
 }

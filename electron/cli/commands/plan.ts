@@ -1,27 +1,27 @@
 /** Creates clusters, shows their pending changes, and applies them. */
 import type { ClusterRequest } from '../../contract/clusters.ts';
 import type { ClusterView } from '../../contract/model.ts';
-import { survived } from '../../contract/survival.ts';
+import { describeToleratedLosses } from '../../contract/survival.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
 import {
   type ClusterOptions,
-  newCluster,
+  newClusterRequest,
   newClusterOptions,
   refuseDifferences,
   refuseIgnoredCas,
   refuseOtherCas,
 } from '../cluster-options.ts';
-import { command, type Given } from '../command.ts';
-import { agree, agreeToDowngrade, agreeToPlan, type Consent, noteSteps } from '../consent.ts';
-import { note, planExitCodes, printResult, UsageError, withEngine } from '../context.ts';
+import { command, type CommandArgs } from '../command.ts';
+import { requireConsent, confirmDowngrade, confirmPlan, type ConsentOptions, printSteps } from '../consent.ts';
+import { printNote, planExitCodes, printResult, UsageError, withEngine } from '../context.ts';
 import { parseName, storedCluster } from '../find.ts';
-import { follow, printOutcome } from '../follow.ts';
+import { followOperation, printOutcome } from '../follow.ts';
 import { hintsFor } from '../hints.ts';
 import { observedCluster } from '../observed.ts';
-import { commaList, yesOption } from '../options.ts';
+import { commaListOption, yesOption } from '../options.ts';
 import { applyFromFile, applyOptions, fileOption, planFromFile } from './cluster-file.ts';
-import { checkPlan, describePlan, noteOnlyKeys } from './plan-text.ts';
+import { checkPlan, describePlan, warnOfOnlyKeyCopy } from './plan-text.ts';
 
 const notes = 'Exit codes: 0 applied, or nothing to do; 1 failed; 2 changes are pending; 3 refused; 64 usage error.';
 
@@ -30,21 +30,22 @@ export const planCommands = [
     about: 'create a cluster with one node on each host; if the command fails, run it again to continue',
     options: {
       ...newClusterOptions,
-      '--hosts <hosts>': { ...commaList("hosts that will run the cluster's nodes"), isRequired: true },
+      '--hosts <hosts>': { ...commaListOption("hosts that will run the cluster's nodes"), isRequired: true },
       ...yesOption,
     },
     prepare: (given) => parseName(given.name),
     async run(given, client, name) {
       const { fleet, existing } = await findDescribed(client, name, given);
-      if (existing && existing.lifecycle !== 'destroying') note(`${name} exists. Continuing with the missing steps.`);
-      const consent = existing && (await agreeToPlan(given, existing, await planOf(client, existing)));
+      if (existing && existing.lifecycle !== 'destroying')
+        printNote(`${name} exists. Continuing with the missing steps.`);
+      const consent = existing && (await confirmPlan(given, existing, await planOf(client, existing)));
       const { clusterId, operationId } = existing
         ? await client.clusters.apply({ name, plan: null, why: null, consent })
-        : await create(given, client, await newCluster(fleet, name, given));
-      const operation = await follow(client, operationId);
+        : await create(given, client, await newClusterRequest(fleet, name, given));
+      const operation = await followOperation(client, operationId);
       const access = await client.clusters.access({ clusterId });
       printResult(given, { clusterId, ...access }, () => operation.outcome ?? `${name} is running.`);
-      if (!existing && !given.json) noteOnlyKeys(name);
+      if (!existing && !given.json) warnOfOnlyKeyCopy(name);
     },
   }),
   command('cluster plan [cluster]', {
@@ -59,7 +60,7 @@ export const planCommands = [
       return withEngine(given, async (client) => {
         const name = await nameOf(client, given.cluster);
         const { fleet, existing } = await findDescribed(client, name, given);
-        const request = existing ? { clusterId: existing.clusterId } : await newCluster(fleet, name, given);
+        const request = existing ? { clusterId: existing.clusterId } : await newClusterRequest(fleet, name, given);
         const plan = await client.clusters.plan(request);
         const ok = plan.refusals.length === 0;
         printResult(given, { ok, plan }, () => describePlan(plan));
@@ -99,35 +100,35 @@ async function findDescribed(client: EngineClient, name: string, given: ClusterO
   return { fleet, existing };
 }
 
-async function create(given: Consent, client: EngineClient, request: ClusterRequest) {
+async function create(given: ConsentOptions, client: EngineClient, request: ClusterRequest) {
   const plan = await client.clusters.plan(request);
-  for (const warning of [...survived(plan), ...plan.warnings]) note(`  note: ${warning}`);
+  for (const warning of [...describeToleratedLosses(plan), ...plan.warnings]) printNote(`  note: ${warning}`);
   checkPlan(plan);
-  for (const hint of hintsFor(plan)) note(`  ${hint}`);
-  noteSteps(given, plan.runs);
+  for (const hint of hintsFor(plan)) printNote(`  ${hint}`);
+  printSteps(given, plan.runs);
   return client.clusters.create(request);
 }
 
-async function apply(client: EngineClient, name: string, given: Given<typeof applyOptions>): Promise<void> {
+async function apply(client: EngineClient, name: string, given: CommandArgs<typeof applyOptions>): Promise<void> {
   const existing = (await client.fleet.get()).clusters.find((one) => one.name === name);
   const plan = existing && (await planOf(client, existing));
   if (existing && plan && given.plan === undefined) {
     checkPlan(plan);
     const result = { changes: plan.changes, plan };
     if (plan.changes > 0 || existing.lifecycle !== 'provisioned')
-      await agree(given, { way: 'plan', show: () => printResult(given, result, () => describePlan(plan)) });
+      await requireConsent(given, { mode: 'plan', show: () => printResult(given, result, () => describePlan(plan)) });
     // Only the nodes know of members that an etcd client has added, and a new engine has not heard them yet.
     else if (!(await observedCluster(client, existing.clusterId)).hasUnrecordedMembers)
       return printResult(given, result, () => `Nothing to do: ${name} needs no changes.`);
   }
   if (existing === undefined && given.plan === undefined && !given.yes)
     throw new UsageError(`there is no cluster ${name} yet. Plan it first: synod cluster plan ${name} --hosts a,b,c`);
-  const acceptDowngrade = plan && (await agreeToDowngrade(given, plan));
-  const consent = existing && plan && (await agreeToPlan(given, existing, plan));
+  const acceptDowngrade = plan && (await confirmDowngrade(given, plan));
+  const consent = existing && plan && (await confirmPlan(given, existing, plan));
   const { plan: hash = null, why = null } = given;
   const { operationId, clusterId } = await client.clusters.apply({ name, plan: hash, why, consent, acceptDowngrade });
   // Without --plan: after some steps, the rest is a different plan.
   const rest = commandLine(['cluster', 'apply', name, '--yes', ...(acceptDowngrade ? ['--allow-downgrade'] : [])]);
-  const operation = await follow(client, operationId, rest);
+  const operation = await followOperation(client, operationId, rest);
   printOutcome(given, operation, { clusterId });
 }

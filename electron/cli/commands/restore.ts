@@ -1,34 +1,34 @@
 /** Gives a cluster other data: from a backup, from what was set aside, or from the disks that are left. */
-import { formatBytes, listed, utcTime } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { revisionBumpSchema, USUAL_REVISION_BUMP } from '../../contract/backup.ts';
+import { formatBytes, formatList, utcTime } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { revisionBumpSchema, DEFAULT_REVISION_BUMP } from '../../contract/backup.ts';
 import type { RecoveryPreview } from '../../contract/recovery.ts';
-import { describeMoment, type RestoreSource, type SetAside } from '../../contract/restore.ts';
+import { describeRestorePoint, type RestoreSource, type SetAsideData } from '../../contract/restore.ts';
 import { recoveredColumns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { again, commandLine, type OtherOptions } from '../again.ts';
-import { locationOf, openBackup, sourceOptions } from '../backup-source.ts';
-import { newCluster, newClusterOptions, refuseDifferences, refuseIgnoredCas } from '../cluster-options.ts';
-import { command, type Given, type Values } from '../command.ts';
+import { rerunCommand, commandLine, type OptionOverrides } from '../again.ts';
+import { resolveBackupLocation, openBackup, sourceOptions } from '../backup-source.ts';
+import { newClusterRequest, newClusterOptions, refuseDifferences, refuseIgnoredCas } from '../cluster-options.ts';
+import { command, type CommandArgs, type OptionValues } from '../command.ts';
 import {
-  agree,
-  agreeToDowngrade,
-  agreeToPreview,
-  isAgreed,
-  notePlannedSteps,
-  noteSteps,
-  readsSteps,
-  refuseOtherName,
+  requireConsent,
+  confirmDowngrade,
+  confirmPreview,
+  hasConsent,
+  printPlannedSteps,
+  printSteps,
+  shouldPrintSteps,
+  checkConfirmedName,
 } from '../consent.ts';
-import { note, printResult, UsageError } from '../context.ts';
+import { printNote, printResult, UsageError } from '../context.ts';
 import { findNodeOrFormer, parseName, storedCluster } from '../find.ts';
-import { finish, follow, printOutcome, waitingFor } from '../follow.ts';
-import { indented, type Lines } from '../lines.ts';
-import { momentOptions, pinnedTo, replayMoment, targetOf } from '../moment.ts';
+import { followAndPrint, followOperation, printOutcome, withWaitIndicator } from '../follow.ts';
+import { indented, type OutputLines } from '../lines.ts';
+import { restorePointOptions, absoluteTargetOptions, replayToRestorePoint, restoreTargetOf } from '../moment.ts';
 import { observedCluster } from '../observed.ts';
-import { commaList, consentOptions, downgradeOption, whyOption } from '../options.ts';
+import { commaListOption, consentOptions, downgradeOption, whyOption } from '../options.ts';
 import { print } from '../output.ts';
 import { table } from '../table.ts';
-import { describeContent, generationOption } from './backup.ts';
+import { describeBackupContent, generationOption } from './backup.ts';
 
 const deletingOptions = { ...consentOptions('name'), ...whyOption };
 const inPlaceOptions = { ...downgradeOption, ...deletingOptions };
@@ -37,10 +37,10 @@ const asNewOptions = { '--name <name>': 'restore into a new cluster with this na
 const restoreOptions = {
   ...intoOptions,
   ...asNewOptions,
-  ...momentOptions,
+  ...restorePointOptions,
   '--bump-revision <number>': {
     about: 'number of revisions to skip ahead, so that clients do not see the revision go backwards after the restore',
-    default: String(USUAL_REVISION_BUMP),
+    default: String(DEFAULT_REVISION_BUMP),
   },
   ...sourceOptions,
 };
@@ -49,7 +49,7 @@ const restoreOptions = {
 interface Opened {
   readonly path: string;
   readonly name: string;
-  readonly pinned?: OtherOptions;
+  readonly pinned?: OptionOverrides;
 }
 
 export const restoreCommands = [
@@ -81,7 +81,7 @@ need the backup file.`,
     // The archive is compared with what the nodes of any cluster report.
     isOnDemand: false,
     prepare(given) {
-      const target = targetOf(given);
+      const target = restoreTargetOf(given);
       if (target === null && given.file === undefined)
         throw new UsageError('specify a backup, or a point in time with --at or --revision');
       // A single backup needs no source cluster, so there --cluster can only mean the cluster to restore into.
@@ -94,14 +94,15 @@ need the backup file.`,
     },
     async run({ file, ...given }, client, { target, inPlace, revisionBump, name }) {
       const open = async (into: string): Promise<Opened> => {
-        if (target === null) return { path: await openBackup(client, file ?? '', given), name: locationOf(file ?? '') };
-        const replayed = await replayMoment(client, { target, into, place: file }, given);
-        return { path: replayed.path, name: replayed.name, pinned: pinnedTo(target, replayed) };
+        if (target === null)
+          return { path: await openBackup(client, file ?? '', given), name: resolveBackupLocation(file ?? '') };
+        const replayed = await replayToRestorePoint(client, { target, into, place: file }, given);
+        return { path: replayed.path, name: replayed.name, pinned: absoluteTargetOptions(target, replayed) };
       };
       if (inPlace !== undefined) {
         // A wrong name must not wait for a long replay.
         const cluster = await storedCluster(client, name);
-        refuseOtherName(given, cluster.name);
+        checkConfirmedName(given, cluster.name);
         // The engine warns if the destination ends before what the nodes report as archived.
         if (target?.kind === 'latest') await observedCluster(client, name);
         const { pinned, ...backup } = await open(cluster.name);
@@ -110,20 +111,23 @@ need the backup file.`,
       }
       refuseIgnoredCas(client, given);
       const fleet = await client.fleet.get();
-      const request = await newCluster(fleet, name, given);
+      const request = await newClusterRequest(fleet, name, given);
       const unfinished = fleet.clusters.find((one) => one.name === name && one.lifecycle === 'incomplete');
       if (unfinished) refuseDifferences(fleet, unfinished, given);
       const order = { ...request, path: (await open(name)).path, revisionBump };
-      if (readsSteps(given))
-        noteSteps(given, (await client.clusters.plan(unfinished ? { clusterId: unfinished.clusterId } : request)).runs);
+      if (shouldPrintSteps(given))
+        printSteps(
+          given,
+          (await client.clusters.plan(unfinished ? { clusterId: unfinished.clusterId } : request)).runs,
+        );
       const reading = `reading ${target === null ? file : 'the result'}`;
-      const { clusterId, manifest, operationId } = await waitingFor(reading, client.backups.restore(order));
-      note(describeMoment(manifest, utcTime) ?? describeContent(manifest));
-      if ('replayed' in manifest) note(...(manifest.replayed?.doubts ?? []).map((doubt) => `note: ${doubt}`));
+      const { clusterId, manifest, operationId } = await withWaitIndicator(reading, client.backups.restore(order));
+      printNote(describeRestorePoint(manifest, utcTime) ?? describeBackupContent(manifest));
+      if ('replayed' in manifest) printNote(...(manifest.replayed?.doubts ?? []).map((doubt) => `note: ${doubt}`));
       if (revisionBump > 0)
-        note(`${name} starts at revision ${manifest.revision + revisionBump}; earlier revisions are compacted.`);
+        printNote(`${name} starts at revision ${manifest.revision + revisionBump}; earlier revisions are compacted.`);
       const goOn = commandLine(['cluster', 'create', name, '--hosts', given.hosts ?? '']);
-      printOutcome(given, await follow(client, operationId, goOn), { clusterId, manifest });
+      printOutcome(given, await followOperation(client, operationId, goOn), { clusterId, manifest });
     },
   }),
   command('cluster undo-restore <cluster>', {
@@ -145,22 +149,22 @@ need the backup file.`,
     },
     async run(given, client) {
       const { clusterId, name } = await storedCluster(client, given.cluster);
-      refuseOtherName(given, name);
-      const setAside = await waitingFor('querying the hosts', client.restores.setAside({ clusterId }));
+      checkConfirmedName(given, name);
+      const setAside = await withWaitIndicator('querying the hosts', client.restores.setAside({ clusterId }));
       if (!given.delete) return printResult(given, setAside, () => describeSetAside(setAside, name));
       const generations = setAside.generations.map(({ generation }) => generation);
-      const which = generations.length === 0 ? '' : ` (generation ${listed(generations)})`;
+      const which = generations.length === 0 ? '' : ` (generation ${formatList(generations)})`;
       const what = `This deletes the data that was set aside in ${name}${which}. You cannot roll back to it afterwards.`;
-      await notePlannedSteps(given, client, { kind: 'deleteSetAside', clusterId });
-      await agree(given, { what, names: [name] });
+      await printPlannedSteps(given, client, { kind: 'deleteSetAside', clusterId });
+      await requireConsent(given, { what, names: [name] });
       const order = { clusterId, generations, confirmName: name, why: given.why ?? null };
-      await finish(given, client, client.restores.deleteSetAside(order));
+      await followAndPrint(given, client, client.restores.deleteSetAside(order));
     },
   }),
   command('cluster recover <cluster>', {
     about: 'recover a cluster that has permanently lost a majority of its nodes',
     options: {
-      '--without <nodes>': commaList(
+      '--without <nodes>': commaListOption(
         'nodes to leave out of the recovered cluster (Synod still tries to recover writes from their disks)',
       ),
       '--accept-loss': 'allow a recovery that leaves the cluster empty or with outdated data (see below)',
@@ -185,14 +189,14 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
     async run(given, client) {
       const cluster = await storedCluster(client, given.cluster);
       const { clusterId, name } = cluster;
-      refuseOtherName(given, name);
+      checkConfirmedName(given, name);
       const without = (given.without?.split(',') ?? []).map((node) => findNodeOrFormer(cluster, node).nodeId);
-      const preview = await waitingFor('reading the disks', client.recoveries.preview({ clusterId, without }));
-      if (preview.refusals.length === 0 && (isAgreed(given) || !given.json))
-        print(describeLoss(preview), isAgreed(given) ? 'stderr' : 'stdout');
+      const preview = await withWaitIndicator('reading the disks', client.recoveries.preview({ clusterId, without }));
+      if (preview.refusals.length === 0 && (hasConsent(given) || !given.json))
+        print(describeLoss(preview), hasConsent(given) ? 'stderr' : 'stdout');
       const what = `This gives up the other nodes of ${name}, and any data that exists only on those nodes.`;
-      await agreeToPreview(given, preview, { what, names: [name], refusalsAdvise: true });
-      const acceptDowngrade = await agreeToDowngrade(given, preview);
+      await confirmPreview(given, preview, { what, names: [name], refusalsAdvise: true });
+      const acceptDowngrade = await confirmDowngrade(given, preview);
       const started = client.recoveries.run({
         acceptDowngrade,
         clusterId,
@@ -201,16 +205,16 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
         confirmName: name,
         consent: preview.consent,
         // Who has typed the name has read the warning.
-        acceptLoss: given.acceptLoss === true || (preview.losesAll && !isAgreed(given)),
+        acceptLoss: given.acceptLoss === true || (preview.losesAll && !hasConsent(given)),
         why: given.why ?? null,
       });
-      await finish(given, client, started, { clusterId, preview });
+      await followAndPrint(given, client, started, { clusterId, preview });
     },
   }),
 ];
 
 /** Throws UsageError unless the options describe either a restore in place or a new cluster. */
-function refuseMixed(into: string | undefined, { name, hosts, flags }: Given<typeof restoreOptions>): void {
+function refuseMixed(into: string | undefined, { name, hosts, flags }: CommandArgs<typeof restoreOptions>): void {
   const foreign = new Set(Object.keys(into ? asNewOptions : intoOptions).map((one) => one.split(' ')[0]));
   const stray = flags.find((flag) => foreign.has(flag));
   if (stray && into)
@@ -220,8 +224,8 @@ function refuseMixed(into: string | undefined, { name, hosts, flags }: Given<typ
     throw new UsageError('specify --into CLUSTER to restore in place, or both --name and --hosts for a new cluster');
 }
 
-function parseBump({ bumpRevision: text }: Values<typeof restoreOptions>, into: string | undefined): number {
-  const least = into === undefined ? 0 : USUAL_REVISION_BUMP;
+function parseBump({ bumpRevision: text }: OptionValues<typeof restoreOptions>, into: string | undefined): number {
+  const least = into === undefined ? 0 : DEFAULT_REVISION_BUMP;
   if (/^\d+$/.test(text) && revisionBumpSchema.min(least).safeParse(Number(text)).success) return Number(text);
   throw new UsageError(
     `--bump-revision takes a whole number from ${least} to ${revisionBumpSchema.maxValue}, not "${text}"`,
@@ -229,23 +233,26 @@ function parseBump({ bumpRevision: text }: Values<typeof restoreOptions>, into: 
 }
 
 async function restoreInPlace(
-  given: Given<typeof inPlaceOptions> & { cluster: string },
+  given: CommandArgs<typeof inPlaceOptions> & { cluster: string },
   client: EngineClient,
-  { pinned = {}, ...wanted }: { source: RestoreSource; revisionBump?: number; pinned?: OtherOptions | undefined },
+  { pinned = {}, ...wanted }: { source: RestoreSource; revisionBump?: number; pinned?: OptionOverrides | undefined },
 ): Promise<void> {
   const { clusterId, name } = await storedCluster(client, given.cluster);
-  refuseOtherName(given, name);
-  const preview = await waitingFor('comparing with the cluster', client.restores.preview({ clusterId, ...wanted }));
-  if (isAgreed(given) && preview.refusals.length === 0) note(...preview.facts);
+  checkConfirmedName(given, name);
+  const preview = await withWaitIndicator(
+    'comparing with the cluster',
+    client.restores.preview({ clusterId, ...wanted }),
+  );
+  if (hasConsent(given) && preview.refusals.length === 0) printNote(...preview.facts);
   const what = `This replaces the data of ${name}.`;
-  await agreeToPreview(given, preview, { more: preview.facts, what, names: [name], pinned });
+  await confirmPreview(given, preview, { more: preview.facts, what, names: [name], pinned });
   const order = { clusterId, ...wanted, consent: preview.consent, confirmName: name, why: given.why ?? null };
-  const acceptDowngrade = await agreeToDowngrade(given, preview, pinned);
+  const acceptDowngrade = await confirmDowngrade(given, preview, pinned);
   const { operationId } = await client.restores.run({ ...order, acceptDowngrade });
-  printOutcome(given, await follow(client, operationId, again(pinned)), { clusterId, preview });
+  printOutcome(given, await followOperation(client, operationId, rerunCommand(pinned)), { clusterId, preview });
 }
 
-function describeSetAside({ generations, unknownOn }: SetAside, cluster: string): string[] {
+function describeSetAside({ generations, unknownOn }: SetAsideData, cluster: string): string[] {
   const lines = generations.flatMap(({ generation, untilUnixMs, hasServed, copies }) => [
     `generation ${generation}${untilUnixMs === null ? '' : `, until ${new Date(untilUnixMs).toISOString()}`}${hasServed ? '' : ' (its restore was interrupted)'}`,
     ...copies.map(
@@ -253,13 +260,13 @@ function describeSetAside({ generations, unknownOn }: SetAside, cluster: string)
         `  ${node} on ${host}${isFormer ? ', a former member' : ''}: ${path}, ${formatBytes(bytes)}`,
     ),
   ]);
-  const unknown = unknownOn.length === 0 ? [] : [`Unknown for ${listed(unknownOn)}: no response.`];
+  const unknown = unknownOn.length === 0 ? [] : [`Unknown for ${formatList(unknownOn)}: no response.`];
   const save = ['cluster', 'backup', cluster, '--generation', String(generations[0]?.generation), '--to', 'FILE'];
   if (lines.length > 0) return [...lines, ...unknown, `To save it as a backup: ${commandLine(save)}`];
   return unknown.length === 0 ? ['No data is set aside.'] : [...unknown, 'No other host has data set aside.'];
 }
 
-function describeLoss({ nodes, account }: RecoveryPreview): Lines {
+function describeLoss({ nodes, account }: RecoveryPreview): OutputLines {
   const entries = (account?.entries ?? []).map(({ label, text, details }) => [`${label}: ${text}`, indented(details)]);
   return [table(nodes, recoveredColumns) ?? [], '', entries.length === 0 ? [] : [entries, '']];
 }

@@ -1,15 +1,15 @@
 /** The log as it is on each node's disk, and which slots are chosen. */
 import { InvalidArgumentError } from 'commander';
 import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { ShownOperation, ShownValue } from '../../../cluster-node/shared/contract/cluster/held-slots.ts';
-import { counted } from '../../../cluster-node/shared/contract/common/wording.ts';
+import type { DisplayOperation, DisplayValue } from '../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { SlotCell, SlotDetail, SlotRows } from '../../contract/slots.ts';
 import { command } from '../command.ts';
 import { printResult, UsageError } from '../context.ts';
-import type { Lines } from '../lines.ts';
+import type { OutputLines } from '../lines.ts';
 import { observedCluster } from '../observed.ts';
-import { clusterOption, wholeNumber } from '../options.ts';
-import { grid } from '../table.ts';
+import { clusterOption, integerParser } from '../options.ts';
+import { formatGrid } from '../table.ts';
 
 export const slotsCommand = command('slots [slot]', {
   about: "show the Paxos log on each node's disk, and which slots (log positions) are committed",
@@ -17,7 +17,7 @@ export const slotsCommand = command('slots [slot]', {
   options: {
     ...clusterOption,
     '--from <slot>': { about: 'first slot to show', parse: slotNumber },
-    '--count <n>': { about: 'number of slots', parse: wholeNumber(1, 512), default: 20 },
+    '--count <n>': { about: 'number of slots', parse: integerParser(1, 512), default: 20 },
   },
   prepare({ slot, from, flags }) {
     if (slot && (from || flags.includes('--count')))
@@ -40,33 +40,33 @@ function slotNumber(text: string): number {
   return slot;
 }
 
-function describeRows({ acceptors, rows }: SlotRows): Lines {
+function describeRows({ acceptors, rows }: SlotRows): OutputLines {
   const silent = acceptors.flatMap(({ name, reason }) => (reason === null ? [] : [`${name} is unknown: ${reason}`]));
   const headers = ['slot', 'chosen', ...acceptors.map(({ name }) => name)];
   // Omits the empty slots after the end of the log.
   const head = rows.findLastIndex(({ judgement }) => judgement.state !== 'empty');
   const lines = rows
     .slice(0, head + 1)
-    .map(({ slot, judgement, cells }) => [slot, words[judgement.state], ...cells.map(cellInWords)]);
-  return [grid(headers, lines), ...silent];
+    .map(({ slot, judgement, cells }) => [slot, words[judgement.state], ...cells.map(describeCell)]);
+  return [formatGrid(headers, lines), ...silent];
 }
 
 const words = { chosen: 'yes', open: 'maybe', notChosen: 'not yet', empty: '-' } as const;
 
-function cellInWords(cell: SlotCell): string {
+function describeCell(cell: SlotCell): string {
   if (cell.state === 'value') return `${formatBallot(cell.ballot)}${cell.kind === 'command' ? '' : ` ${cell.kind}`}`;
   return cell.state === 'none' ? '-' : cell.state;
 }
 
-function describeSlot({ acceptors, row, value, valueFrom }: SlotDetail): Lines {
+function describeSlot({ acceptors, row, value, valueFrom }: SlotDetail): OutputLines {
   const cells = row.cells.map((cell, at) => [
     acceptors[at]?.name ?? null,
-    cellInWords(cell),
+    describeCell(cell),
     acceptors[at]?.reason ?? '',
   ]);
   return [
     `slot ${row.slot}: ${row.judgement.reason}`,
-    grid(['node', 'has', ''], cells),
+    formatGrid(['node', 'has', ''], cells),
     value === null
       ? 'None of the responding nodes has an undamaged copy of the value.'
       : describeValue(value).map((line, at, all) => (at === all.length - 1 ? `${line} (from ${valueFrom})` : line)),
@@ -74,7 +74,7 @@ function describeSlot({ acceptors, row, value, valueFrom }: SlotDetail): Lines {
   ];
 }
 
-function describeValue(value: ShownValue): string[] {
+function describeValue(value: DisplayValue): string[] {
   switch (value.kind) {
     case 'noOp':
       return ['a no-op: it changes nothing'];
@@ -83,7 +83,7 @@ function describeValue(value: ShownValue): string[] {
         `configuration ${value.configId}: ${value.members.map(({ name, role }) => `${name} (${role})`).join(', ')}`,
       ];
     case 'unreadable':
-      return [`${counted(value.bytes.byteCount, 'byte')} that cannot be decoded: ${value.reason}`];
+      return [`${pluralize(value.bytes.byteCount, 'byte')} that cannot be decoded: ${value.reason}`];
     case 'command': {
       const lines = value.operations.map(
         ({ branch, operation }) => `${branch === 'always' ? '' : `${branch} `}${inWords(operation)}`,
@@ -99,7 +99,7 @@ function describeValue(value: ShownValue): string[] {
 }
 
 /** Keys and values are quoted, so that each operation stays on one line. */
-function inWords(operation: ShownOperation): string {
+function inWords(operation: DisplayOperation): string {
   const quoted = JSON.stringify;
   switch (operation.kind) {
     case 'put':

@@ -1,35 +1,35 @@
 /** The state of clusters: once, continuously, or as exit code. */
 import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { isBroken, type PathState } from '../../../cluster-node/shared/contract/clients/probes.ts';
-import { formatDuration, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { sayAuthor } from '../../contract/authors.ts';
-import { wholes } from '../../contract/changes.ts';
+import { isProbeFailure, type ProbePathState } from '../../../cluster-node/shared/contract/clients/probes.ts';
+import { formatDuration, roundDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { describeAuthor } from '../../contract/authors.ts';
+import { fromJsonDiffs } from '../../contract/changes.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import { labelKeysOf, labelOf } from '../../contract/labels.ts';
 import type { ClusterView, NodeView } from '../../contract/model.ts';
-import { besideUndoing } from '../../contract/remedies.ts';
+import { withoutUndoRemedies } from '../../contract/remedies.ts';
 import {
-  couldSendLog,
-  describeInEffect,
-  describeLoss,
+  couldArchiveLog,
+  describeActiveSchedule,
+  describeDataAtRisk,
   describeSchedule,
   takesBackups,
-  WITHOUT_LOG,
+  ENABLE_ARCHIVING_ADVICE,
 } from '../../contract/scheduled-backups.ts';
-import { notAppliedOf } from '../../contract/settings.ts';
+import { pendingSettingsOf } from '../../contract/settings.ts';
 import type { Columns } from '../../contract/tables.ts';
 import { commandLine } from '../again.ts';
 import { command } from '../command.ts';
-import { type GlobalOptions, note, printResult, withEngineToRead } from '../context.ts';
+import { type GlobalOptions, printNote, printResult, withEngineToRead } from '../context.ts';
 import { hintsFor } from '../hints.ts';
-import { type Lines, paragraphs } from '../lines.ts';
+import { type OutputLines, paragraphs } from '../lines.ts';
 import { probedClusters } from '../observed.ts';
-import { isTerminal, outputGone, print, printJson, printScreen } from '../output.ts';
-import type { ReadingClient } from '../reading-client.ts';
-import { interrupted } from '../signals.ts';
-import { wayToRecover } from '../stopped.ts';
-import { grid, table } from '../table.ts';
+import { isTerminal, stdoutClosed, print, printJson, printScreen } from '../output.ts';
+import type { ReadOnlyClient } from '../reading-client.ts';
+import { waitForInterrupt } from '../signals.ts';
+import { recoverCommandHint } from '../stopped.ts';
+import { formatGrid, table } from '../table.ts';
 
 /** 1 and 2 are not used, because they mean that the command itself failed. */
 const exitCodes = { ok: 0, warn: 3, unknown: 5, bad: 4 } as const satisfies Record<
@@ -63,7 +63,7 @@ Exit codes with --exit-code: 0 healthy; 3 impaired, but writes work; 4 writes ha
 no client is being served; 5 health is unknown, the cluster is starting, or there is no cluster.`,
       engine: 'none',
       run(given) {
-        const show = async (client: ReadingClient): Promise<void> => {
+        const show = async (client: ReadOnlyClient): Promise<void> => {
           const clusters = await probedClusters(client, given.cluster);
           if (given.watch) return watch(client, given, given.cluster && clusters[0]?.clusterId);
           printResult(given, { clusters }, () => describeClusters(clusters));
@@ -102,16 +102,16 @@ function exitCodeOf(clusters: readonly ClusterView[]): number {
 }
 
 /** Redraws the status at a terminal. Elsewhere, prints a line for each change of health. */
-async function watch(client: ReadingClient, options: GlobalOptions, clusterId: string | undefined): Promise<void> {
+async function watch(client: ReadOnlyClient, options: GlobalOptions, clusterId: string | undefined): Promise<void> {
   const ended = new AbortController();
-  void interrupted().then(() => ended.abort());
-  const signal = AbortSignal.any([ended.signal, outputGone]);
+  void waitForInterrupt().then(() => ended.abort());
+  const signal = AbortSignal.any([ended.signal, stdoutClosed]);
   const isScreen = isTerminal('stdout') && !options.json;
   if (isScreen) printScreen([]);
   const said = new Map<string, string>();
   let shown = { headlines: '', atMs: Number.NEGATIVE_INFINITY };
   try {
-    for await (const fleet of wholes<FleetSnapshot>(await client.fleet.changes(undefined, { signal }))) {
+    for await (const fleet of fromJsonDiffs<FleetSnapshot>(await client.fleet.changes(undefined, { signal }))) {
       const clusters = fleet.clusters.filter((one) => clusterId === undefined || one.clusterId === clusterId);
       // A change of health is never skipped: an outage may be shorter than the time between two redraws.
       const headlines = clusters.map(({ health }) => health.headline).join('\n');
@@ -119,8 +119,8 @@ async function watch(client: ReadingClient, options: GlobalOptions, clusterId: s
       shown = { headlines, atMs: performance.now() };
       if (isScreen) printScreen([new Date(fleet.atUnixMs).toTimeString().slice(0, 8), describeClusters(clusters)]);
       else if (options.json) printJson({ ok: true, clusters });
-      else sayChanges(clusters, said);
-      if (clusterId !== undefined && clusters.length === 0) return note('The cluster was destroyed.');
+      else describeChanges(clusters, said);
+      if (clusterId !== undefined && clusters.length === 0) return printNote('The cluster was destroyed.');
     }
   } catch (error) {
     // An engine in another process reports the end of the call as an error.
@@ -128,7 +128,7 @@ async function watch(client: ReadingClient, options: GlobalOptions, clusterId: s
   }
 }
 
-function sayChanges(clusters: readonly ClusterView[], said: Map<string, string>): void {
+function describeChanges(clusters: readonly ClusterView[], said: Map<string, string>): void {
   for (const { clusterId, name, health } of clusters) {
     const line = `${name}: ${health.headline} ${health.detail}`;
     if (said.get(clusterId) === line) continue;
@@ -137,7 +137,7 @@ function sayChanges(clusters: readonly ClusterView[], said: Map<string, string>)
   }
 }
 
-function describeClusters(clusters: readonly ClusterView[]): Lines {
+function describeClusters(clusters: readonly ClusterView[]): OutputLines {
   return clusters.length === 0 ? 'No clusters yet.' : paragraphs(clusters.map(describeCluster));
 }
 
@@ -157,8 +157,12 @@ function certificatesLine({ certificatesExpireAtUnixMs: expireAt }: ClusterView)
 /** Who reaches the node's client port: "3 of 3", then the paths that are not watched. null: nobody has tried. */
 function reachedBy({ clients }: ClusterView, memberSlot: number): string | null {
   const states = (clients?.paths ?? []).filter(({ to }) => to === memberSlot).map(({ state }) => state);
-  const count = (isCounted: (state: PathState) => boolean) => states.filter(isCounted).length;
-  const [ok, broken, closed] = [count((one) => one === 'ok'), count(isBroken), count((one) => one === 'notWatched')];
+  const count = (isCounted: (state: ProbePathState) => boolean) => states.filter(isCounted).length;
+  const [ok, broken, closed] = [
+    count((one) => one === 'ok'),
+    count(isProbeFailure),
+    count((one) => one === 'notWatched'),
+  ];
   if (ok + broken === 0) return closed === 0 ? null : 'not monitored';
   return `${ok} of ${ok + broken}${closed === 0 ? '' : `, ${closed} not monitored`}`;
 }
@@ -172,7 +176,7 @@ function stoppedLines({ nodes }: ClusterView): string[] {
   return nodes.flatMap(({ name, stoppedBy }) => {
     if (stoppedBy === undefined) return [];
     const why = stoppedBy.why === null ? '' : `: ${stoppedBy.why}`;
-    return `stopped: ${name} by ${sayAuthor(stoppedBy)} at ${new Date(stoppedBy.atUnixMs).toISOString()}${why}`;
+    return `stopped: ${name} by ${describeAuthor(stoppedBy)} at ${new Date(stoppedBy.atUnixMs).toISOString()}${why}`;
   });
 }
 
@@ -185,7 +189,7 @@ function keysLine({ keys, name }: ClusterView): string[] {
 
 function notAppliedLines(cluster: ClusterView): string[] {
   const schedule = cluster.backups?.notApplied;
-  const settings = notAppliedOf(cluster);
+  const settings = pendingSettingsOf(cluster);
   // Without a changed setting, a node may still have missed a change of its duties.
   const wanted = settings.join(', ') || (schedule && `backups ${describeSchedule(schedule)}`);
   if (!wanted || cluster.isBehind) return [];
@@ -201,8 +205,8 @@ function backupLines({ name, backups }: ClusterView): string[] {
     return [['backups: off.', ...hints].join(' ')];
   }
   const { lastAtUnixMs: last, trouble } = backups;
-  const age = last ? `${formatDuration(Math.max(1000, roughly(Date.now() - last)))} ago` : 'unknown';
-  const line = `backups: ${last === null ? 'none yet' : `last successful backup ${age}`}; ${describeInEffect(backups)}`;
+  const age = last ? `${formatDuration(Math.max(1000, roundDuration(Date.now() - last)))} ago` : 'unknown';
+  const line = `backups: ${last === null ? 'none yet' : `last successful backup ${age}`}; ${describeActiveSchedule(backups)}`;
   if (!trouble) return backups.warning ? [line, `  Warning: ${backups.warning}`] : [line];
   return [line, `  ${trouble.text} ${trouble.nextStep}`, `  To test them: ${commandLine(['backup', 'test', name])}`];
 }
@@ -210,12 +214,12 @@ function backupLines({ name, backups }: ClusterView): string[] {
 function lossLines(cluster: ClusterView): string[] {
   const { name, backups: { loss, isLogSent, problem, trouble } = {} } = cluster;
   if (loss === undefined) return [];
-  const line = `data at risk if all hosts are lost: ${describeLoss(loss, Date.now())}${isLogSent && !trouble && loss.kind === 'since' ? '; log archiving is on' : ''}`;
+  const line = `data at risk if all hosts are lost: ${describeDataAtRisk(loss, Date.now())}${isLogSent && !trouble && loss.kind === 'since' ? '; log archiving is on' : ''}`;
   if (problem && problem.text !== trouble?.text) return [line, `  ${problem.text} ${problem.nextStep}`];
-  if (!couldSendLog(cluster)) return [line];
+  if (!couldArchiveLog(cluster)) return [line];
   return [
     line,
-    `  ${WITHOUT_LOG} To turn it on: ${commandLine(['cluster', 'configure', name, '--record-changes', 'on'])}`,
+    `  ${ENABLE_ARCHIVING_ADVICE} To turn it on: ${commandLine(['cluster', 'configure', name, '--record-changes', 'on'])}`,
   ];
 }
 
@@ -237,19 +241,19 @@ function verdictLines(cluster: ClusterView): string[] {
   const { headline, detail, level, points = [detail] } = health;
   const head = `${name} (${clusterId}): ${headline}`;
   // Unfinished changes and maintenance have lines of their own.
-  const isToldBelow = wayOut?.isOfChange && change?.state !== 'running' && change?.state !== 'unapplied';
-  const first = isToldBelow ? [] : (wayOut?.remedies ?? []);
-  const others = change?.state === 'blocking' ? [] : besideUndoing(health.remedies);
+  const isReportedBelow = wayOut?.isOfChange && change?.state !== 'running' && change?.state !== 'unapplied';
+  const first = isReportedBelow ? [] : (wayOut?.remedies ?? []);
+  const others = change?.state === 'blocking' ? [] : withoutUndoRemedies(health.remedies);
   const below = hintsFor(cluster);
   return [
     ...(level === 'ok' && points.length === 1
       ? [`${head} ${detail}`]
       : [head, ...points.map((point) => `  - ${point}`)]),
-    ...(wayOut && !isToldBelow ? [`next: ${wayOut.nextStep.replaceAll('\n', ' ')}`] : []),
+    ...(wayOut && !isReportedBelow ? [`next: ${wayOut.nextStep.replaceAll('\n', ' ')}`] : []),
     ...hintsFor({ remedies: [...first, ...others] })
       .filter((hint) => !below.includes(hint))
       .map((hint) => `  ${hint}`),
-    ...wayToRecover(cluster),
+    ...recoverCommandHint(cluster),
     ...cluster.unfinished.map((sentence) => `unfinished: ${sentence}`),
     ...below.map((hint) => `  ${hint}`),
     ...(health.overload
@@ -261,7 +265,7 @@ function verdictLines(cluster: ClusterView): string[] {
   ];
 }
 
-function describeCluster(cluster: ClusterView): Lines {
+function describeCluster(cluster: ClusterView): OutputLines {
   const keys = labelKeysOf(cluster.nodes);
   const rows = cluster.nodes.map((node) => [
     node.name,
@@ -292,6 +296,6 @@ function describeCluster(cluster: ClusterView): Lines {
       `caution: ${caution.cause} ${caution.nextStep}`,
       ...hintsFor(caution).map((hint) => `  ${hint}`),
     ]),
-    grid(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind', 'probes', ...keys], rows),
+    formatGrid(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind', 'probes', ...keys], rows),
   ];
 }

@@ -2,31 +2,31 @@
 import { writeFileSync } from 'node:fs';
 import { MAX_SEED } from '../../contract/drills.ts';
 import {
-  answerColumns,
+  variantResultColumns,
   caveatsOf,
-  doubtsOf,
+  simulationWarnings,
   MAX_VARIANTS,
-  readChange,
-  type Variant,
+  parseVariantChange,
+  type WhatIfVariant,
   variantKeys,
-  type WhatIfQuestion,
+  type WhatIfRequest,
 } from '../../contract/what-if.ts';
 import { FailureError, failureOf } from '../../engine/state/failures/failure.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { asCalled, commandLine } from '../again.ts';
+import { withActualCommandName, commandLine } from '../again.ts';
 import { command } from '../command.ts';
 import { printResult, UsageError } from '../context.ts';
-import { waitingFor } from '../follow.ts';
+import { withWaitIndicator } from '../follow.ts';
 import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
-import { repeated, wholeNumber } from '../options.ts';
+import { repeatedOption, integerParser } from '../options.ts';
 import { printData } from '../output.ts';
 import { table } from '../table.ts';
-import { drillArgument, drillOptions, seeded } from './drill-run.ts';
+import { drillArgument, drillOptions, seededDrill } from './drill-run.ts';
 import { findIncident, timeZone } from './incident.ts';
 
 const variantsOption = {
-  '--with <changes>': repeated(
+  '--with <changes>': repeatedOption(
     `settings to change in the simulation, such as nodes=5,election-timeout=1s; the available settings are ${variantKeys.join(', ')} (by default, Synod simulates more nodes, other timeouts and other leaders)`,
   ),
 };
@@ -37,7 +37,7 @@ export const whatIfCommands = [
     args: drillArgument,
     options: { ...drillOptions, ...variantsOption },
     async run(given, client) {
-      const file = await seeded(client, given.drill, given);
+      const file = await seededDrill(client, given.drill, given);
       const { clusterId } = await observedCluster(client, given.cluster);
       const { result, lines } = await askWhatIf(client, { ...file, clusterId }, given.with);
       printResult(given, result, () => lines);
@@ -48,14 +48,14 @@ export const whatIfCommands = [
       'replay a past incident in a simulator, to see how other settings or another set of nodes would change the write downtime; the cluster is not affected',
     options: {
       ...variantsOption,
-      '--seed <number>': { about: 'random seed for the simulation (default: 1)', parse: wholeNumber(0, MAX_SEED) },
+      '--seed <number>': { about: 'random seed for the simulation (default: 1)', parse: integerParser(0, MAX_SEED) },
     },
     isOnDemand: true,
     async run({ seed = 1, ...given }, client) {
       const drill = await imitate(client, given.id);
       const { name: source, text, clusterId, speed } = drill;
       const { result, lines } = await askWhatIf(client, { source, text, clusterId, speed, seed }, given.with);
-      const doubts = doubtsOf(drill, result.answers);
+      const doubts = simulationWarnings(drill, result.answers);
       printResult(given, { ...result, doubts, drill }, () => [drill.sentence, caveatsOf(drill), doubts, '', lines]);
     },
   }),
@@ -84,28 +84,28 @@ export const whatIfCommands = [
   }),
 ];
 
-async function askWhatIf(client: EngineClient, question: WhatIfQuestion, changes: string[] | undefined) {
+async function askWhatIf(client: EngineClient, question: WhatIfRequest, changes: string[] | undefined) {
   if (changes && changes.length > MAX_VARIANTS)
     throw new UsageError(`--with can be specified at most ${MAX_VARIANTS} times`);
   const variants = changes?.map(readVariant);
-  const { answers, limits } = await waitingFor(
+  const { answers, limits } = await withWaitIndicator(
     'running the simulator',
     client.drills.whatIf({ ...question, variants }),
   );
   const problems = answers.flatMap(({ title, problem }) => (problem === null ? [] : `${title}: ${problem}`));
   return {
     result: { ok: answers.every(({ figures }) => figures !== null), seed: question.seed, answers, limits },
-    lines: [table(answers, answerColumns) ?? [], '', problems, limits],
+    lines: [table(answers, variantResultColumns) ?? [], '', problems, limits],
   };
 }
 
-function readVariant(text: string): Variant {
+function readVariant(text: string): WhatIfVariant {
   const wrong = (why: string) => new UsageError(`--with ${text}: ${why}`);
-  const variant: Variant = {};
+  const variant: WhatIfVariant = {};
   for (const part of text.split(',')) {
     const [, key, value = ''] = /^\s*([^=]+?)\s*=(.*)$/.exec(part) ?? [];
     if (key === undefined) throw wrong('write each change as NAME=VALUE, such as nodes=5.');
-    const change = readChange(key, value);
+    const change = parseVariantChange(key, value);
     if (typeof change === 'string') throw wrong(`${key}: ${change}.`);
     if (Object.keys(change).some((field) => field in variant))
       throw wrong(`${key} is given twice. Repeat --with for each variant.`);
@@ -121,7 +121,7 @@ async function imitate(client: EngineClient, id: string) {
     new FailureError({
       kind: 'notImitated',
       message: [`No drill can imitate incident ${id}.`, ...reasons].join(' '),
-      nextStep: `Write a drill manually. For an example: ${asCalled('synod drill show leader-alone')}`,
+      nextStep: `Write a drill manually. For an example: ${withActualCommandName('synod drill show leader-alone')}`,
     });
   if (cluster === undefined)
     throw impossible('The incident does not belong to a cluster in the fleet, so there are no recordings.');

@@ -1,4 +1,4 @@
-import type { CommandWords, OptionWord } from './words.ts';
+import type { CommandCompletions, OptionCompletion } from './words.ts';
 
 const quote = (words: readonly string[]) => `'${words.join(' ')}'`;
 const fleet = (kinds: string) =>
@@ -7,12 +7,12 @@ const fleet = (kinds: string) =>
 /** Uses the shell's own completion of file names, which quotes them correctly. */
 const FILES = 'compopt -o default';
 
-function valuesOf(takes: OptionWord['takes']): string {
+function valuesOf(takes: OptionCompletion['takes']): string {
   if (takes === null || typeof takes === 'string') return takes === 'file' ? `${FILES}; return` : 'return';
   return `words=${'kinds' in takes ? fleet(takes.kinds) : quote(takes)}`;
 }
 
-export function bashCompletion(places: readonly CommandWords[]): string {
+export function bashCompletion(places: readonly CommandCompletions[]): string {
   const below = places.slice(1).map(({ at }) => `'${at}'`);
   const values = places.flatMap(({ at, options }) =>
     options.flatMap(({ text, takes }) => (takes === null ? [] : [`    '${at} ${text}') ${valuesOf(takes)} ;;`])),

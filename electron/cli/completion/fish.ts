@@ -1,10 +1,10 @@
-import type { CommandWords, OptionWord } from './words.ts';
+import type { CommandCompletions, OptionCompletion } from './words.ts';
 
 const quote = (text: string) => `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`;
 const fleet = (kinds: string) =>
   quote(`(synod complete-names ${quote(kinds)} (commandline -ct) (commandline -opc) 2> /dev/null)`);
 
-export function fishCompletion(places: readonly CommandWords[]): string {
+export function fishCompletion(places: readonly CommandCompletions[]): string {
   const lines = places.flatMap(({ at, commands, options, kinds, takesFile }) => {
     const here = `complete -c synod -n ${quote(`__synod_at ${quote(at)}`)}`;
     return [
@@ -34,7 +34,7 @@ ${lines.join('\n')}
 `;
 }
 
-function valueOf({ takes }: OptionWord): string {
+function valueOf({ takes }: OptionCompletion): string {
   if (takes === null) return '';
   if (typeof takes === 'string') return takes === 'file' ? ' -r -F' : ' -x';
   return ` -x -a ${'kinds' in takes ? fleet(takes.kinds) : quote(takes.join(' '))}`;

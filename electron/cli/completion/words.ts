@@ -1,8 +1,8 @@
 /** Describes all commands and options for the completion scripts. */
 import type { Command, Option } from 'commander';
-import { topics } from '../topics.ts';
+import { helpTopics } from '../topics.ts';
 
-export interface Word {
+export interface CompletionWord {
   readonly text: string;
   readonly description: string;
 }
@@ -12,19 +12,19 @@ export interface FleetNames {
   readonly kinds: string;
 }
 
-export interface OptionWord extends Word {
+export interface OptionCompletion extends CompletionWord {
   /**
    * The option's value: one of these words, a name from the fleet, a file, or any text. null: the option has no value.
    */
   readonly takes: readonly string[] | FleetNames | 'file' | 'text' | null;
 }
 
-export interface CommandWords {
+export interface CommandCompletions {
   /** The command so far: " host add" after `synod host add`, empty after `synod`. */
   readonly at: string;
   /** Subcommands, or the possible values of an argument. */
-  readonly commands: readonly Word[];
-  readonly options: readonly OptionWord[];
+  readonly commands: readonly CompletionWord[];
+  readonly options: readonly OptionCompletion[];
   /** Kinds of fleet names that its arguments accept. Empty: none. */
   readonly kinds: string;
   /** Whether an argument is a file on this computer. */
@@ -40,9 +40,9 @@ const kindsOf: Readonly<Record<string, string>> = {
   of: 'host node cluster',
 };
 
-export function placesOf(program: Command): CommandWords[] {
+export function commandCompletionsOf(program: Command): CommandCompletions[] {
   const everywhere = program.options.filter(({ long }) => long !== '--version').map(optionWord);
-  const visit = (command: Command, at: string): CommandWords[] => [
+  const visit = (command: Command, at: string): CommandCompletions[] => [
     {
       at,
       commands: [
@@ -57,23 +57,23 @@ export function placesOf(program: Command): CommandWords[] {
     ...command.commands.flatMap((one) => visit(one, `${at} ${one.name()}`)),
   ];
   const places = visit(program, '');
-  return [...places.filter(({ at }) => at !== ' help'), ...places.map(asToldAbout)];
+  return [...places.filter(({ at }) => at !== ' help'), ...places.map(asDescribed)];
 }
 
 /** `synod help` accepts all commands and topics. */
-function asToldAbout({ at, commands }: CommandWords): CommandWords {
-  const words = at === '' ? [...commands, ...Object.keys(topics).map(undescribed)] : commands;
+function asDescribed({ at, commands }: CommandCompletions): CommandCompletions {
+  const words = at === '' ? [...commands, ...Object.keys(helpTopics).map(undescribed)] : commands;
   return { at: ` help${at}`, commands: words, options: [], kinds: '', takesFile: false };
 }
 
-const undescribed = (text: string): Word => ({ text, description: '' });
+const undescribed = (text: string): CompletionWord => ({ text, description: '' });
 
-function optionWord(option: Option): OptionWord {
+function optionWord(option: Option): OptionCompletion {
   const text = option.long ?? option.flags;
   return { text, description: option.description, takes: option.required ? valuesOf(option) : null };
 }
 
-function valuesOf({ argChoices, flags }: Option): OptionWord['takes'] {
+function valuesOf({ argChoices, flags }: Option): OptionCompletion['takes'] {
   if (argChoices) return argChoices;
   const kinds = kindsOf[/<(\w+)>/.exec(flags)?.[1] ?? ''];
   if (kinds !== undefined) return { kinds };

@@ -1,16 +1,16 @@
-import type { CommandWords, OptionWord, Word } from './words.ts';
+import type { CommandCompletions, OptionCompletion, CompletionWord } from './words.ts';
 
 const quote = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
-const described = (words: readonly Word[]) =>
+const described = (words: readonly CompletionWord[]) =>
   `(${words.map(({ text, description }) => quote(`${text}:${description.replaceAll(':', '\\:')}`)).join(' ')})`;
 const fleet = (kinds: string) => `compadd -- \${(f)"$(synod complete-names ${kinds} "$PREFIX" $words 2> /dev/null)"}`;
 
-function offer(takes: OptionWord['takes']): string {
+function offer(takes: OptionCompletion['takes']): string {
   if (takes === null || typeof takes === 'string') return takes === 'file' ? '_files' : ':';
   return 'kinds' in takes ? fleet(quote(takes.kinds)) : `compadd -- ${takes.join(' ')}`;
 }
 
-export function zshCompletion(places: readonly CommandWords[]): string {
+export function zshCompletion(places: readonly CommandCompletions[]): string {
   const below = places.slice(1).map(({ at }) => quote(at));
   const values = places.flatMap(({ at, options }) =>
     options.flatMap(({ text, takes }) =>

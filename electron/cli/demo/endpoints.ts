@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { EtcdClient } from '../../engine/hosts/etcd/client.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { KEY_PREFIX, pause } from './writer.ts';
+import { KEY_PREFIX, sleepMs } from './writer.ts';
 
 const TIMEOUTS = { callMs: 2000, connectMs: 1000 };
 const POLL_MS = 10;
@@ -27,7 +27,7 @@ export interface DemoNode {
   readonly probe: EtcdClient;
 }
 
-export interface Claim {
+export interface DemoNodeStatus {
   readonly leads: boolean;
   readonly ballot: bigint;
   readonly decidedUpTo: bigint;
@@ -76,7 +76,7 @@ export class DemoCluster {
   }
 
   /** The node's own status. null: it does not answer. */
-  async claim(node: DemoNode): Promise<Claim | null> {
+  async claim(node: DemoNode): Promise<DemoNodeStatus | null> {
     try {
       const status = await node.probe.status();
       return {
@@ -96,7 +96,7 @@ export class DemoCluster {
     aboveBallot: bigint,
     timeoutMs: number,
   ): Promise<{ node: DemoNode; ballot: bigint }> {
-    return until(`no new leader was seen within ${timeoutMs} ms`, timeoutMs, async () => {
+    return retryUntil(`no new leader was seen within ${timeoutMs} ms`, timeoutMs, async () => {
       const claims = await Promise.all(nodes.map(async (node) => ({ node, claim: await this.claim(node) })));
       let best: { node: DemoNode; ballot: bigint } | null = null;
       for (const { node, claim } of claims) {
@@ -109,7 +109,7 @@ export class DemoCluster {
 
   /** Resolves when `node` has applied everything that the other nodes had decided before. */
   async level(node: DemoNode, timeoutMs: number): Promise<void> {
-    await until(`${node.name} did not catch up within ${timeoutMs} ms`, timeoutMs, async () => {
+    await retryUntil(`${node.name} did not catch up within ${timeoutMs} ms`, timeoutMs, async () => {
       const others = await Promise.all(this.nodes.filter((other) => other !== node).map((other) => this.claim(other)));
       const head = others.reduce(
         (highest, claim) => (claim !== null && claim.decidedUpTo > highest ? claim.decidedUpTo : highest),
@@ -145,13 +145,13 @@ export class DemoCluster {
 }
 
 /** Calls `attempt` until it returns a value. Rejects with `failure` after `timeoutMs`. */
-export async function until<T>(failure: string, timeoutMs: number, attempt: () => Promise<T | null>): Promise<T> {
+export async function retryUntil<T>(failure: string, timeoutMs: number, attempt: () => Promise<T | null>): Promise<T> {
   const deadline = performance.now() + timeoutMs;
   for (;;) {
     const result = await attempt();
     if (result !== null) return result;
     if (performance.now() > deadline) throw new Error(failure);
-    await pause(POLL_MS);
+    await sleepMs(POLL_MS);
   }
 }
 

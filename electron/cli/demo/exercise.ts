@@ -4,17 +4,17 @@
  */
 
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { act } from '../act.ts';
-import { note } from '../context.ts';
-import { DemoCluster, type DemoNode, until } from './endpoints.ts';
-import { Writer } from './writer.ts';
+import { runAction } from '../act.ts';
+import { printNote } from '../context.ts';
+import { DemoCluster, type DemoNode, retryUntil } from './endpoints.ts';
+import { DemoWriter } from './writer.ts';
 
 const PATIENCE_MS = 30_000;
 const PARTITION_TTL_MS = 60_000;
 /** After this many acknowledged writes, the cluster counts as working again. */
 const STEADY_WRITES = 200;
 
-export interface ExerciseResult {
+export interface DemoScenarioResult {
   readonly writesAcknowledged: number;
   readonly writesLost: number;
   readonly failover: { readonly from: string; readonly to: string; readonly unavailableMs: number };
@@ -27,9 +27,9 @@ export interface ExerciseResult {
   };
 }
 
-export async function exercise(client: EngineClient): Promise<ExerciseResult> {
+export async function runDemoScenario(client: EngineClient): Promise<DemoScenarioResult> {
   const cluster = await DemoCluster.connect(client);
-  const writer = new Writer(cluster.nodes.map((node) => node.client));
+  const writer = new DemoWriter(cluster.nodes.map((node) => node.client));
   try {
     writer.start(2 * cluster.nodes.length);
     await writer.progress(STEADY_WRITES, PATIENCE_MS);
@@ -38,7 +38,7 @@ export async function exercise(client: EngineClient): Promise<ExerciseResult> {
     const partition = await exercisePartition(client, cluster, writer);
     await writer.stop();
     const writesLost = (await cluster.lost(writer.acknowledged, PATIENCE_MS)).length;
-    note(
+    printNote(
       `${writer.acknowledged.size} writes acknowledged, ${writer.unknownOutcomes} without a response, ${writesLost} lost.`,
     );
     return { writesAcknowledged: writer.acknowledged.size, writesLost, failover, kill, partition };
@@ -48,12 +48,12 @@ export async function exercise(client: EngineClient): Promise<ExerciseResult> {
   }
 }
 
-async function exerciseFailover(client: EngineClient, cluster: DemoCluster, writer: Writer) {
+async function exerciseFailover(client: EngineClient, cluster: DemoCluster, writer: DemoWriter) {
   const from = await cluster.leaderAmong(cluster.nodes, 0n, PATIENCE_MS);
   const target = other(cluster, from.node);
-  note(`Transferring leadership from ${from.node.name} to ${target.name}.`);
+  printNote(`Transferring leadership from ${from.node.name} to ${target.name}.`);
   const startedAtMs = performance.now();
-  await act(client, { kind: 'failover', clusterId: cluster.clusterId, target: target.nodeId }, { yes: true });
+  await runAction(client, { kind: 'failover', clusterId: cluster.clusterId, target: target.nodeId }, { yes: true });
   const to = await cluster.leaderAmong(cluster.nodes, from.ballot, PATIENCE_MS);
   await writer.progress(STEADY_WRITES, PATIENCE_MS);
   const unavailableMs = writer.longestGapMs(startedAtMs);
@@ -61,12 +61,12 @@ async function exerciseFailover(client: EngineClient, cluster: DemoCluster, writ
   return { from: from.node.name, to: to.node.name, unavailableMs };
 }
 
-async function exerciseKill(client: EngineClient, cluster: DemoCluster, writer: Writer) {
+async function exerciseKill(client: EngineClient, cluster: DemoCluster, writer: DemoWriter) {
   const leader = await cluster.leaderAmong(cluster.nodes, 0n, PATIENCE_MS);
-  note(`Killing the leader, ${leader.node.name}.`);
+  printNote(`Killing the leader, ${leader.node.name}.`);
   const startedAtMs = performance.now();
   const survivors = cluster.nodes.filter((node) => node !== leader.node);
-  const killed = act(
+  const killed = runAction(
     client,
     { kind: 'nodeKill', clusterId: cluster.clusterId, nodeId: leader.node.nodeId },
     { yes: true },
@@ -80,23 +80,27 @@ async function exerciseKill(client: EngineClient, cluster: DemoCluster, writer: 
   return { node: leader.node.name, unavailableMs, caughtUpMs };
 }
 
-async function exercisePartition(client: EngineClient, cluster: DemoCluster, writer: Writer) {
+async function exercisePartition(client: EngineClient, cluster: DemoCluster, writer: DemoWriter) {
   const leader = await cluster.leaderAmong(cluster.nodes, 0n, PATIENCE_MS);
   const others = cluster.nodes.filter((node) => node !== leader.node);
-  note(`Isolating the leader, ${leader.node.name}.`);
+  printNote(`Isolating the leader, ${leader.node.name}.`);
   const slot = leader.node.memberSlot;
   const links = others.flatMap((node) => [
     { from: slot, to: node.memberSlot },
     { from: node.memberSlot, to: slot },
   ]);
   const startedAtMs = performance.now();
-  await act(client, { kind: 'partition', clusterId: cluster.clusterId, links, ttlMs: PARTITION_TTL_MS }, { yes: true });
+  await runAction(
+    client,
+    { kind: 'partition', clusterId: cluster.clusterId, links, ttlMs: PARTITION_TTL_MS },
+    { yes: true },
+  );
   const successor = await cluster.leaderAmong(others, leader.ballot, PATIENCE_MS);
   await writer.progress(STEADY_WRITES, PATIENCE_MS);
   const unavailableMs = writer.longestGapMs(startedAtMs);
-  note(`${successor.node.name} is the new leader. Healing the partition.`);
+  printNote(`${successor.node.name} is the new leader. Healing the partition.`);
   const healStartedAtMs = performance.now();
-  await act(client, { kind: 'healAll', clusterId: cluster.clusterId }, { yes: true });
+  await runAction(client, { kind: 'healAll', clusterId: cluster.clusterId }, { yes: true });
   await Promise.all(cluster.nodes.map((node) => cluster.level(node, PATIENCE_MS)));
   const healedMs = Math.ceil(performance.now() - healStartedAtMs);
   await assertNoFaults(client, cluster.clusterId);
@@ -109,7 +113,7 @@ function other(cluster: DemoCluster, node: DemoNode): DemoNode {
 }
 
 async function assertNoFaults(client: EngineClient, clusterId: string): Promise<void> {
-  await until('a fault is still active after healing', PATIENCE_MS, async () => {
+  await retryUntil('a fault is still active after healing', PATIENCE_MS, async () => {
     const view = (await client.fleet.get()).clusters.find((found) => found.clusterId === clusterId);
     return view?.faults.every((fault) => fault.state === 'healed' || fault.state === 'expired') ? true : null;
   });

@@ -11,8 +11,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { identify } from '../../engine/hosts/lab/process-identity.ts';
-import { abandonedPlaces, makePlace, removePlace } from './place.ts';
+import { identifyProcess } from '../../engine/hosts/lab/process-identity.ts';
+import { abandonedDemoFolders, createDemoFolder, removeDemoFolder } from './place.ts';
 
 let parent: string;
 
@@ -36,19 +36,19 @@ function plant(name: string, owner: unknown): string {
 const gone = { pid: 2 ** 22 + 1, startedAt: '1' };
 
 it('finds only folders of demos whose process has ended', async () => {
-  const mine = await makePlace();
+  const mine = await createDemoFolder();
   const left = plant('left', gone);
-  const own = await identify(process.pid);
+  const own = await identifyProcess(process.pid);
   plant('recycled', { ...own, startedAt: '1' });
   plant('unowned', undefined);
   plant('garbled', 'no json');
   plant('empty', '');
   chmodSync(plant('shared', gone), 0o755);
   symlinkSync(left, join(parent, 'synod-demo-link'));
-  expect((await abandonedPlaces()).map((place) => place.root).sort()).toEqual([
+  expect((await abandonedDemoFolders()).map((place) => place.root).sort()).toEqual([
     left,
     join(parent, 'synod-demo-recycled'),
   ]);
-  removePlace(mine);
+  removeDemoFolder(mine);
   expect(existsSync(mine.root)).toBe(false);
 });

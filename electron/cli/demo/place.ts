@@ -6,7 +6,7 @@ import { lstatSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
-  identify,
+  identifyProcess,
   isAlive,
   type ProcessIdentity,
   processIdentitySchema,
@@ -17,30 +17,30 @@ const PREFIX = 'synod-demo-';
 const OWNER_FILE = 'owner.json';
 const MAX_PARENT_BYTES = 60;
 
-export interface DemoPlace {
+export interface DemoFolder {
   readonly root: string;
   readonly stateDir: string;
 }
 
 /** Creates a new folder (mode 0700) in the system's temporary folder, or in /tmp if that path is too long. */
-export async function makePlace(): Promise<DemoPlace> {
+export async function createDemoFolder(): Promise<DemoFolder> {
   const root = mkdtempSync(join(parentFolder(), PREFIX));
-  writeFileSync(join(root, OWNER_FILE), JSON.stringify(await identify(process.pid)), { mode: 0o600 });
+  writeFileSync(join(root, OWNER_FILE), JSON.stringify(await identifyProcess(process.pid)), { mode: 0o600 });
   return { root, stateDir: join(root, 'state') };
 }
 
-export function removePlace(place: DemoPlace): void {
+export function removeDemoFolder(place: DemoFolder): void {
   rmSync(place.root, { recursive: true, force: true, maxRetries: 3 });
 }
 
 /** Folders of this user's demos whose process no longer runs. */
-export async function abandonedPlaces(): Promise<DemoPlace[]> {
+export async function abandonedDemoFolders(): Promise<DemoFolder[]> {
   const parent = parentFolder();
   const roots = readdirSync(parent)
     .filter((name) => name.startsWith(PREFIX))
     .map((name) => join(parent, name))
     .filter(isOurs);
-  const abandoned: DemoPlace[] = [];
+  const abandoned: DemoFolder[] = [];
   for (const root of roots) if (await isAbandoned(root)) abandoned.push({ root, stateDir: join(root, 'state') });
   return abandoned;
 }
@@ -51,7 +51,7 @@ function parentFolder(): string {
   return preferred.length <= MAX_PARENT_BYTES ? preferred : realpathSync('/tmp');
 }
 
-/** Whether it is a folder as `makePlace` creates it: no link, owned by this user, and closed to others. */
+/** Whether it is a folder as `createDemoFolder` creates it: no link, owned by this user, and closed to others. */
 function isOurs(root: string): boolean {
   const stat = lstatSync(root, { throwIfNoEntry: false });
   return stat?.isDirectory() === true && stat.uid === ownUser().uid && (stat.mode & 0o077) === 0;

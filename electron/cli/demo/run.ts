@@ -5,29 +5,29 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { counted } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { labScope } from '../../engine/changes/trial/lab-scope.ts';
 import { labDown } from '../../engine/hosts/lab/lab.ts';
 import { labRootFor } from '../../engine/hosts/lab/lab-place.ts';
-import { type ResidueScope, settledResidue } from '../../engine/hosts/lab/residue.ts';
+import { type ResidueScope, residueAfterSettling } from '../../engine/hosts/lab/residue.ts';
 import { shellQuote } from '../../engine/hosts/ssh/basics/shell-command.ts';
-import { hostObstacle } from '../../engine/state/computer/system.ts';
+import { whyCannotHostNodes } from '../../engine/state/computer/system.ts';
 import { FailureError } from '../../engine/state/failures/failure.ts';
 import { FleetStore } from '../../engine/state/store/store.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { etcdctlCall } from '../../shared/client-call.ts';
 import { runDemoConsole } from '../console.ts';
-import { failureIn, note, noteFailure, printResult } from '../context.ts';
+import { toCliFailure, printNote, printFailure, printResult } from '../context.ts';
 import { openElectronWindow } from '../electron-window.ts';
 import { distDir, localClient, openEngine } from '../engine.ts';
-import { follow } from '../follow.ts';
-import { linesOf } from '../lines.ts';
+import { followOperation } from '../follow.ts';
+import { splitLines } from '../lines.ts';
 import { openAppWindow } from '../open-window.ts';
 import { print, printJson } from '../output.ts';
-import { interrupted, wasSignalled } from '../signals.ts';
+import { waitForInterrupt, wasSignalled } from '../signals.ts';
 import { DemoCluster } from './endpoints.ts';
-import { exercise } from './exercise.ts';
-import { abandonedPlaces, type DemoPlace, makePlace, removePlace } from './place.ts';
+import { runDemoScenario } from './exercise.ts';
+import { abandonedDemoFolders, type DemoFolder, createDemoFolder, removeDemoFolder } from './place.ts';
 
 export interface DemoOptions {
   readonly nodes: number;
@@ -37,17 +37,17 @@ export interface DemoOptions {
 }
 
 /** Exits the process, because interrupted work may still wait for answers that never come. */
-export async function demo(options: DemoOptions): Promise<never> {
-  if (hostObstacle !== null) throw new FailureError({ kind: 'noLab', ...hostObstacle });
+export async function runDemoCommand(options: DemoOptions): Promise<never> {
+  if (whyCannotHostNodes !== null) throw new FailureError({ kind: 'noLab', ...whyCannotHostNodes });
   await cleanUpAfterOthers();
-  const place = await makePlace();
+  const place = await createDemoFolder();
   const opened = new Opened();
   const result = await runDemo(place, options, opened);
   // Provisioning must have stopped before the hosts are removed.
   await opened.close();
   const residue = await tearDown(place);
   const outcome = { ...result, ok: result.ok && residue.length === 0, residue };
-  if (options.once) printResult(options, outcome, () => linesOf(JSON.stringify(outcome, null, 2)));
+  if (options.once) printResult(options, outcome, () => splitLines(JSON.stringify(outcome, null, 2)));
   process.exit(outcome.ok ? 0 : 1);
 }
 
@@ -67,15 +67,15 @@ class Opened {
 }
 
 /** Never throws, so that the demo is always cleaned up afterwards. */
-async function runDemo(place: DemoPlace, options: DemoOptions, opened: Opened): Promise<Outcome> {
+async function runDemo(place: DemoFolder, options: DemoOptions, opened: Opened): Promise<Outcome> {
   try {
     return await Promise.race([
       options.once ? runOnce(place, options, opened) : runUntilInterrupted(place, options, opened),
       stopped(options),
     ]);
   } catch (error) {
-    const failure = failureIn(error);
-    noteFailure(failure);
+    const failure = toCliFailure(error);
+    printFailure(failure);
     const outcome = { ok: false, error: failure };
     if (!options.once && options.json) printJson(outcome);
     return outcome;
@@ -84,18 +84,18 @@ async function runDemo(place: DemoPlace, options: DemoOptions, opened: Opened): 
 
 /** Resolves at the first Ctrl-C, which ends the demo cleanly. */
 async function stopped(options: DemoOptions): Promise<Outcome> {
-  const signal = await interrupted();
-  note(`${signal}: stopping the demo.`);
+  const signal = await waitForInterrupt();
+  printNote(`${signal}: stopping the demo.`);
   // With `once`, an interrupted exercise has proved nothing, so it counts as failed.
   return { ok: options.once !== true, interrupted: signal };
 }
 
 async function provision(client: EngineClient, nodes: number): Promise<number> {
-  note(
-    `Starting ${counted(nodes, 'SSH host')} on this computer and creating a cluster of ${counted(nodes, 'node')} there.`,
+  printNote(
+    `Starting ${pluralize(nodes, 'SSH host')} on this computer and creating a cluster of ${pluralize(nodes, 'node')} there.`,
   );
   const startedAtMs = performance.now();
-  await follow(client, (await client.lab.tryIt({ nodes })).operationId);
+  await followOperation(client, (await client.lab.tryIt({ nodes })).operationId);
   return Math.ceil(performance.now() - startedAtMs);
 }
 
@@ -114,17 +114,17 @@ async function describeFleet(client: EngineClient) {
   };
 }
 
-async function runOnce(place: DemoPlace, options: DemoOptions, opened: Opened): Promise<Outcome> {
+async function runOnce(place: DemoFolder, options: DemoOptions, opened: Opened): Promise<Outcome> {
   const engine = await openEngine(place.stateDir);
   opened.hold(() => engine.close());
   const client = localClient(engine);
   const provisionMs = await provision(client, options.nodes);
   const fleet = await describeFleet(client);
-  const result = await exercise(client);
+  const result = await runDemoScenario(client);
   return { ok: result.writesAcknowledged > 0 && result.writesLost === 0, ...fleet, provisionMs, ...result };
 }
 
-async function runUntilInterrupted(place: DemoPlace, options: DemoOptions, opened: Opened): Promise<Outcome> {
+async function runUntilInterrupted(place: DemoFolder, options: DemoOptions, opened: Opened): Promise<Outcome> {
   const console = await runDemoConsole(place.stateDir);
   opened.hold(() => console.close());
   const client = localClient(console.engine);
@@ -136,20 +136,20 @@ async function runUntilInterrupted(place: DemoPlace, options: DemoOptions, opene
   const fleet = await describeFleet(client);
   if (options.json)
     printJson({ ok: true, url, endpoints, tls: cluster.tls, state: place.stateDir, ...fleet, provisionMs });
-  else sayHowToUse(place, endpoints, cluster.tls);
+  else describeHowToUse(place, endpoints, cluster.tls);
   if (options.headless || !(await showWindow(place, opened, console.server.newUrl))) await showAddress(url, options);
   return { ok: true };
 }
 
-function sayHowToUse(
-  { stateDir }: DemoPlace,
+function describeHowToUse(
+  { stateDir }: DemoFolder,
   endpoints: readonly string[],
   tls: { ca: string; cert: string; key: string } | null,
 ): void {
-  note('To use the command line with this cluster, specify its state directory. For example:');
-  note(`  SYNOD_STATE=${shellQuote(stateDir)} synod cluster status`);
-  note(`Endpoints for etcd clients: ${endpoints.join(', ')}. For example:`);
-  note(`  ${etcdctlCall({ endpoints, tls })}`);
+  printNote('To use the command line with this cluster, specify its state directory. For example:');
+  printNote(`  SYNOD_STATE=${shellQuote(stateDir)} synod cluster status`);
+  printNote(`Endpoints for etcd clients: ${endpoints.join(', ')}. For example:`);
+  printNote(`  ${etcdctlCall({ endpoints, tls })}`);
 }
 
 const HOW_IT_ENDS = 'Ctrl-C stops the demo and removes everything it created.';
@@ -159,68 +159,68 @@ const HOW_THE_WINDOW_ENDS =
 /** Prints the address and waits until Ctrl-C. */
 async function showAddress(url: string, options: DemoOptions): Promise<void> {
   if (!options.json) print(url);
-  note(`Open this address in a browser. It works only once. ${HOW_IT_ENDS}`);
-  await interrupted();
+  printNote(`Open this address in a browser. It works only once. ${HOW_IT_ENDS}`);
+  await waitForInterrupt();
 }
 
 /** Opens a window and waits until it is closed or Ctrl-C is pressed. Returns false if there is none to be had. */
-async function showWindow(place: DemoPlace, opened: Opened, newUrl: () => string): Promise<boolean> {
-  note('Opening the console …');
+async function showWindow(place: DemoFolder, opened: Opened, newUrl: () => string): Promise<boolean> {
+  printNote('Opening the console …');
   const electron = await openElectronWindow(place.stateDir, distDir, {
-    onDrawn: () => note(HOW_THE_WINDOW_ENDS),
+    onDrawn: () => printNote(HOW_THE_WINDOW_ENDS),
     offerBrowser: () =>
-      note(`To use a browser instead, open this address. It works only once: ${newUrl()}`, HOW_IT_ENDS),
+      printNote(`To use a browser instead, open this address. It works only once: ${newUrl()}`, HOW_IT_ENDS),
   });
   if (electron !== null) {
     opened.hold(() => electron.close());
     const ended = await electron.ended;
     if ('exitCode' in ended) return true;
-    note(...linesOf(ended.obstacle), 'The console opens in a browser window instead.');
+    printNote(...splitLines(ended.obstacle), 'The console opens in a browser window instead.');
   }
   if (wasSignalled()) return true;
   const url = newUrl();
   const window = openAppWindow(url, () =>
-    note(HOW_THE_WINDOW_ENDS, `If you see no window, open this address in any browser: ${url}`),
+    printNote(HOW_THE_WINDOW_ENDS, `If you see no window, open this address in any browser: ${url}`),
   );
   opened.hold(() => window.close());
   const obstacle = await window.ended;
-  if (obstacle !== null) note(obstacle);
+  if (obstacle !== null) printNote(obstacle);
   return obstacle === null;
 }
 
 /** Stops the hosts, deletes the demo's folder, and returns anything that is left. */
-async function tearDown(place: DemoPlace): Promise<readonly unknown[]> {
+async function tearDown(place: DemoFolder): Promise<readonly unknown[]> {
   const labRoot = labRootFor(place.stateDir);
   const scope = await whereItListened(place, labRoot);
   try {
     if (existsSync(labRoot)) await labDown(labRoot);
   } catch (error) {
-    noteFailure(failureIn(error));
+    printFailure(toCliFailure(error));
   }
-  removePlace(place);
-  const residue = await settledResidue(labRoot, scope);
+  removeDemoFolder(place);
+  const residue = await residueAfterSettling(labRoot, scope);
   const left = existsSync(place.root) ? [...residue, { kind: 'folder', what: place.root }] : residue;
-  const told = left.map(({ kind, what }) => `${kind} ${what}`).join('; ');
-  note(left.length === 0 ? 'Stopped. Nothing is left behind.' : `Still on this computer: ${told}`);
+  const reported = left.map(({ kind, what }) => `${kind} ${what}`).join('; ');
+  printNote(left.length === 0 ? 'Stopped. Nothing is left behind.' : `Still on this computer: ${reported}`);
   return left;
 }
 
 /** Reads the demo's addresses and ports before its folder is deleted. A demo that was killed early may have none. */
-async function whereItListened(place: DemoPlace, labRoot: string): Promise<ResidueScope> {
+async function whereItListened(place: DemoFolder, labRoot: string): Promise<ResidueScope> {
   const path = join(place.stateDir, 'fleet.db');
   if (!existsSync(path)) return { hosts: [], ports: [] };
   try {
     const store = new FleetStore({ path, clock: Date.now });
     return await labScope(labRoot, store).finally(() => store.close());
   } catch (error) {
-    note(`synod: cannot read the addresses of the demo: ${failureIn(error).message}`);
+    printNote(`synod: cannot read the addresses of the demo: ${toCliFailure(error).message}`);
     return { hosts: [], ports: [] };
   }
 }
 
 async function cleanUpAfterOthers(): Promise<void> {
-  for (const place of await abandonedPlaces()) {
-    note(`Cleaning up after an earlier demo that was killed: ${place.root}`);
+  for (const place of await abandonedDemoFolders()) {
+    printNote(`Cleaning up after an earlier demo that was killed: ${place.root}`);
     await tearDown(place);
   }
 }

@@ -12,25 +12,25 @@ interface PutClient {
   put(key: string, value: string): Promise<unknown>;
 }
 
-export interface WriterOptions {
+export interface DemoWriterOptions {
   readonly pauseMs?: number;
   /** Key and value of a worker's next write. */
   readonly entryOf?: (worker: number, sequence: number) => readonly [string, string];
 }
 
-export class Writer {
+export class DemoWriter {
   /** Key and value of each acknowledged write. */
   readonly acknowledged = new Map<string, string>();
   #unknownOutcomes = 0;
   /** Times of the acknowledgements (`performance.now()`), ascending. */
   readonly #acknowledgedAtMs: number[] = [];
   readonly #clients: readonly PutClient[];
-  readonly #options: WriterOptions;
+  readonly #options: DemoWriterOptions;
   #running = true;
   #workers: Promise<void>[] = [];
 
   /** One client per endpoint. Each worker starts with a different one, and changes it when a write fails. */
-  constructor(clients: readonly PutClient[], options: WriterOptions = {}) {
+  constructor(clients: readonly PutClient[], options: DemoWriterOptions = {}) {
     this.#clients = clients;
     this.#options = options;
   }
@@ -56,7 +56,7 @@ export class Writer {
     while (this.#acknowledgedAtMs.length < wanted) {
       if (performance.now() > deadline)
         throw new Error(`fewer than ${count} writes were acknowledged within ${timeoutMs} ms`);
-      await pause(PAUSE_MS);
+      await sleepMs(PAUSE_MS);
     }
   }
 
@@ -86,7 +86,7 @@ export class Writer {
         this.#unknownOutcomes += 1;
         endpoint += 1;
       }
-      await pause(pauseMs);
+      await sleepMs(pauseMs);
     }
   }
 }
@@ -95,6 +95,6 @@ function uniqueEntry(worker: number, sequence: number): [string, string] {
   return [`${KEY_PREFIX}${worker}/${String(sequence).padStart(8, '0')}`, `${worker}-${sequence}`];
 }
 
-export function pause(ms: number): Promise<void> {
+export function sleepMs(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }

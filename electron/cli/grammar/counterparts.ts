@@ -4,7 +4,7 @@
  */
 
 /** A phrase is a word, or an object and a verb. A singular also matches its plural. `a|b` stands for either word. */
-export const counterparts: Readonly<Record<string, readonly string[]>> = {
+export const equivalentCommands: Readonly<Record<string, readonly string[]>> = {
   status: [
     'endpoint|health|leader|alarm|ps|info|member',
     'cluster-info',
@@ -149,7 +149,7 @@ export const similarOptions: readonly (readonly [typed: string, meant: string])[
   ['--user|--filter|--grep', '--search|--match'],
 ];
 
-export const useEtcdctl = (line: string) =>
+export const useEtcdctlAdvice = (line: string) =>
   `Use "etcdctl ${line}" with the endpoints and certificates from: synod cluster access`;
 
 const outputAdvice = 'The output is text by default. For JSON, add --json.';
@@ -159,8 +159,8 @@ const listAdvice = 'To list keys: synod kv list PREFIX --flat; to include their 
 export const optionAdvice: readonly (readonly [flags: string, advice: string, commands?: string])[] = [
   ['--prefix|--keys-only|--from-key|--count-only', listAdvice, 'kv get|kv list'],
   ['--print-value-only', 'Omit it: only the value is printed on stdout.', 'kv get'],
-  ['--prefix|--recursive|-r', useEtcdctl('del PREFIX --prefix'), 'kv del'],
-  ['--lease', useEtcdctl('put KEY VALUE --lease LEASE'), 'kv put'],
+  ['--prefix|--recursive|-r', useEtcdctlAdvice('del PREFIX --prefix'), 'kv del'],
+  ['--lease', useEtcdctlAdvice('put KEY VALUE --lease LEASE'), 'kv put'],
   ['-f|--follow|--since', 'This command prints the last lines once. Use --lines N to see more.', 'node log'],
   ['-w', `${outputAdvice} For continuous updates, add --watch.`, 'status|cluster status'],
   ['-w|--write-out|-o|--output|--format', outputAdvice],

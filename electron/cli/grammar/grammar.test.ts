@@ -1,21 +1,21 @@
 import type { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { createProgram } from '../program.ts';
-import { counterparts } from './counterparts.ts';
-import { examples } from './overview.ts';
-import { pathOf, respell } from './spellings.ts';
+import { equivalentCommands } from './counterparts.ts';
+import { commandExamples } from './overview.ts';
+import { commandPathOf, normalizeCommand } from './spellings.ts';
 import { suggestionFor } from './suggestions.ts';
 
 const allOf = (command: Command): Command[] => [command, ...command.commands.flatMap(allOf)];
 const program = createProgram('', {});
-const nameOf = (command: Command) => pathOf(command).join(' ');
-const respelled = (line: string) => respell(program, line.split(' ')).words.join(' ');
-const suggested = (line: string) => suggestionFor(program, respell(program, line.split(' ')));
+const nameOf = (command: Command) => commandPathOf(command).join(' ');
+const respelled = (line: string) => normalizeCommand(program, line.split(' ')).words.join(' ');
+const suggested = (line: string) => suggestionFor(program, normalizeCommand(program, line.split(' ')));
 
 /** Parses the line without running it. Resolves with the command's arguments. */
 async function parse(line: string): Promise<unknown[]> {
   const fresh = createProgram('', { writeErr: () => {} });
-  const { words, command } = respell(fresh, line.trim().split(/ +/));
+  const { words, command } = normalizeCommand(fresh, line.trim().split(/ +/));
   command.action(() => {});
   await fresh.parseAsync(words, { from: 'user' });
   return command.processedArgs;
@@ -51,7 +51,7 @@ it('leaves the spelling of every command alone, and accepts the usual verbs for 
     const verb = command.name();
     const others = [...removals, 'destroy'].includes(verb) ? removals : verb === 'list' ? ['ls'] : [];
     for (const typed of [verb, ...others])
-      expect(respelled([...pathOf(command).slice(0, -1), typed].join(' '))).toBe(nameOf(command));
+      expect(respelled([...commandPathOf(command).slice(0, -1), typed].join(' '))).toBe(nameOf(command));
   }
 });
 
@@ -123,7 +123,7 @@ it.each(['kv put a -- -o', 'kv put a b --why -w', 'kv find --prefix a', 'status 
 );
 
 it('suggests each counterpart for all of its phrases, and the counterpart parses', async () => {
-  for (const [line, phrases] of Object.entries(counterparts)) {
+  for (const [line, phrases] of Object.entries(equivalentCommands)) {
     for (const [objects = '', verbs = ''] of phrases.map((phrase) => phrase.split(' ')))
       for (const typed of objects.split('|').flatMap((one) => verbs.split('|').map((verb) => `${one} ${verb}`.trim())))
         expect.soft(suggested(`${typed} x`) ?? '', typed).toContain(`mean synod ${line}?`);
@@ -180,8 +180,8 @@ it('prints the options and an example below a usage error', async () => {
 it('lists every command under a job, and has examples that parse', async () => {
   expect(program.commands.filter((one) => one.helpGroup() === '').map(nameOf)).toEqual([]);
   expect(program.commands[0]?.name()).toBe('demo');
-  expect(allOf(program).map(nameOf)).toEqual(expect.arrayContaining(Object.keys(examples)));
-  for (const [name, lines] of Object.entries(examples)) for (const line of lines) await parse(`${name} ${line}`);
+  expect(allOf(program).map(nameOf)).toEqual(expect.arrayContaining(Object.keys(commandExamples)));
+  for (const [name, lines] of Object.entries(commandExamples)) for (const line of lines) await parse(`${name} ${line}`);
 });
 
 it('checks a restore with --cluster like one with --into', async () => {

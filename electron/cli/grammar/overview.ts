@@ -1,6 +1,6 @@
 /** Groups the commands of `synod --help` by job, and gives the common ones examples. */
 import type { Command } from 'commander';
-import { pathOf } from './spellings.ts';
+import { commandPathOf } from './spellings.ts';
 
 const jobs = {
   'Getting started:': ['demo', 'start', 'status', 'help'],
@@ -12,7 +12,7 @@ const jobs = {
 };
 
 /** Keyed by the path of the command. */
-export const examples: Readonly<Record<string, readonly string[]>> = {
+export const commandExamples: Readonly<Record<string, readonly string[]>> = {
   '': ['demo', 'host add db1 --address 192.0.2.11 --user ops', 'cluster create orders --hosts db1,db2,db3', 'status'],
   status: ['--watch', 'orders --exit-code'],
   'host add': ['db1 --address 192.0.2.11 --user ops --key ~/.ssh/id_ed25519'],
@@ -57,8 +57,8 @@ export function addOverview(program: Command): void {
 }
 
 function addExamples(command: Command): void {
-  const path = pathOf(command);
-  const lines = examples[path.join(' ')]?.map((rest) => ['  synod', ...path, rest].join(' '));
+  const path = commandPathOf(command);
+  const lines = commandExamples[path.join(' ')]?.map((rest) => ['  synod', ...path, rest].join(' '));
   if (lines !== undefined) command.addHelpText('after', ['\nExamples:', ...lines].join('\n'));
   command.commands.forEach(addExamples);
 }

@@ -1,8 +1,8 @@
 /** Finds the commands that some words describe, whatever their order, number and hyphens. */
 import type { Command } from 'commander';
 import { subcommand } from '../command.ts';
-import { counterparts, etcdctlCommands, objectNames, similarVerbs, useEtcdctl } from './counterparts.ts';
-import { moved, pathOf, readingsOf, respell } from './spellings.ts';
+import { equivalentCommands, etcdctlCommands, objectNames, similarVerbs, useEtcdctlAdvice } from './counterparts.ts';
+import { movedCommands, commandPathOf, wordVariants, normalizeCommand } from './spellings.ts';
 
 interface Phrase {
   /** Each word is a list of alternatives. */
@@ -24,20 +24,21 @@ const didYouMean = (lines: string[]) => `Did you mean ${lines.map((line) => ['sy
 /** A command with its arguments and required options, such as "kv put KEY [VALUE]", or a group with its commands. */
 export function synopsisOf(command: Command): string {
   if (command.commands.length > 0 && command.options.length === 0)
-    return [...pathOf(command), `{${command.commands.map((one) => one.name()).join('|')}}`].join(' ');
+    return [...commandPathOf(command), `{${command.commands.map((one) => one.name()).join('|')}}`].join(' ');
   const args = command
     .usage()
     .replace(/\[(options|command|cluster)\]/g, '')
     .toUpperCase()
     .split(' ');
   const options = command.options.filter(({ mandatory }) => mandatory).map(({ flags }) => flags);
-  return [...pathOf(command), ...args.filter(Boolean), ...options]
+  return [...commandPathOf(command), ...args.filter(Boolean), ...options]
     .join(' ')
     .replace(/<(.*?)>/g, (_, name: string) => name.toUpperCase());
 }
 
-const listedPhrases: Phrase[] = Object.entries({ ...counterparts, ...etcdctlCommands }).flatMap(([line, phrases]) =>
-  phrases.map((phrase) => ({ line, words: phrase.split(' ').map((word) => word.split('|').map(singular)) })),
+const listedPhrases: Phrase[] = Object.entries({ ...equivalentCommands, ...etcdctlCommands }).flatMap(
+  ([line, phrases]) =>
+    phrases.map((phrase) => ({ line, words: phrase.split(' ').map((word) => word.split('|').map(singular)) })),
 );
 
 const knownPhrases = new WeakMap<Command, Phrase[]>();
@@ -52,13 +53,15 @@ function phrasesOf(program: Command): Phrase[] {
   const endingsOf = (command: Command) =>
     command.commands.length > 0 || command.parent === program
       ? [command.name()]
-      : pathOf(command)
+      : commandPathOf(command)
           .map((_, at, path) => path.slice(at).join(' '))
           .filter((text) => subcommand(program, text) === undefined);
   const phrases = knownPhrases.get(program) ?? [
     ...listedPhrases,
     ...below(program).flatMap((one) => endingsOf(one).map((text) => phrase(text, one))),
-    ...[...moved].map(([text, path]) => phrase(text.replace(/^auth /, ''), respell(program, path.split(' ')).command)),
+    ...[...movedCommands].map(([text, path]) =>
+      phrase(text.replace(/^auth /, ''), normalizeCommand(program, path.split(' ')).command),
+    ),
   ];
   knownPhrases.set(program, phrases);
   return phrases;
@@ -71,7 +74,7 @@ function meaningsOf(words: readonly string[]): Map<string, number> {
     .flatMap(([, meant]) => meant.split(' '));
   return new Map<string, number>([
     ...similar.map((one) => [singular(one), 4] as const),
-    ...words.flatMap(readingsOf).map((one) => [singular(one), 5] as const),
+    ...words.flatMap(wordVariants).map((one) => [singular(one), 5] as const),
     ...words.flatMap(namesOf).map((one) => [one, one.includes('-') ? 13 : 6] as const),
   ]);
 }
@@ -80,7 +83,11 @@ const listedObjects = new Set(listedPhrases.flatMap(({ words: [object = [], verb
 const listedAlone = new Set(listedPhrases.flatMap(({ words: [word = [], verb] }) => (verb ? [] : word)));
 
 /** `operands`: the words after `group`, of which the first is not one of its commands. */
-export function adviceOnWords(program: Command, group: Command, operands: readonly string[]): string | undefined {
+export function unknownCommandAdvice(
+  program: Command,
+  group: Command,
+  operands: readonly string[],
+): string | undefined {
   const [word = '', second = ''] = operands;
   const isTop = group === program;
   const isObject = (text: string) =>
@@ -96,7 +103,7 @@ export function adviceOnWords(program: Command, group: Command, operands: readon
   const unknown = isViewing && object?.endsWith('s') ? ['list'] : [word, ...word.split('-')];
   const subject = parts.findLast(isObject) ?? (isTop ? object : group.name());
   const required = subject === undefined ? [] : [...namesOf(subject), ...(parts.length > 1 ? [singular(word)] : [])];
-  const meanings = meaningsOf([...pathOf(group), ...unknown, ...next]);
+  const meanings = meaningsOf([...commandPathOf(group), ...unknown, ...next]);
 
   const fits = ({ words, line }: Phrase): boolean => {
     const terms = words.flat();
@@ -107,7 +114,7 @@ export function adviceOnWords(program: Command, group: Command, operands: readon
     if (!isWhole && REMOVAL.test(line.replace(/\{.*/, ''))) return false;
     // An object with an unknown verb is answered like the object alone.
     if (isTop) return unknown.some(has) || words.length === 1;
-    if (line.startsWith(pathOf(group).join(' '))) return unknown.some(has);
+    if (line.startsWith(commandPathOf(group).join(' '))) return unknown.some(has);
     return isWhole && (words[0] ?? []).includes(singular(group.name()));
   };
   const matches = phrasesOf(program)
@@ -118,14 +125,15 @@ export function adviceOnWords(program: Command, group: Command, operands: readon
   );
   const best = byScore.get(Math.max(...byScore.keys())) ?? [];
   const listed = best.find((one) => listedPhrases.includes(one));
-  if (listed !== undefined) return listed.line in etcdctlCommands ? useEtcdctl(listed.line) : didYouMean([listed.line]);
+  if (listed !== undefined)
+    return listed.line in etcdctlCommands ? useEtcdctlAdvice(listed.line) : didYouMean([listed.line]);
   const lines = best.length > 0 ? best.map(({ line }) => line) : mentioning(group, parts);
   return lines.length > 0 ? didYouMean([...new Set(lines)]) : undefined;
 }
 
 /** The few commands of a group that have one of the words in their name, or else in their description. */
 function mentioning(group: Command, words: readonly string[]): string[] {
-  if (group.parent === null || REMOVAL.test(words.flatMap(readingsOf).join(' '))) return [];
+  if (group.parent === null || REMOVAL.test(words.flatMap(wordVariants).join(' '))) return [];
   const stems = words.map(singular).filter(({ length }) => length > 3);
   const mentions = (text: string) => text.split(/\W+/).some((one) => stems.some((stem) => one.startsWith(stem)));
   const commands = below(group).filter((one) => one.commands.length === 0 && !REMOVAL.test(one.name()));

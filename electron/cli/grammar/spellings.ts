@@ -35,7 +35,7 @@ const synonymousOptions = [
 ];
 
 /** Commands that are in another place than people expect, and take the arguments that people expect. */
-export const moved = new Map(
+export const movedCommands = new Map(
   Object.entries({
     log: 'node log',
     'node list': 'status',
@@ -64,35 +64,35 @@ export const moved = new Map(
 );
 
 /** The word itself, its singular or plural, and its synonyms. */
-export function readingsOf(word: string): string[] {
+export function wordVariants(word: string): string[] {
   const otherNumber = word.endsWith('s') ? word.slice(0, -1) : `${word}s`;
   return [word, otherNumber, ...(verbs.find(([typed]) => typed.includes(word))?.[1] ?? [])];
 }
 
 /** The words that lead to a command, without "synod". */
-export const pathOf = (command: Command): string[] =>
-  command.parent === null ? [] : [...pathOf(command.parent), command.name()];
+export const commandPathOf = (command: Command): string[] =>
+  command.parent === null ? [] : [...commandPathOf(command.parent), command.name()];
 
 /** The command that `word` means after `group`. */
 function commandMeant(program: Command, group: Command, word: string): Command | undefined {
   const elsewhere = (name: string) =>
-    moved
-      .get([...pathOf(group), name].join(' '))
+    movedCommands
+      .get([...commandPathOf(group), name].join(' '))
       ?.split(' ')
       .reduce<Command | undefined>((above, part) => above && subcommand(above, part), program);
   // At the top, "get" and "show" are followed by an object, and do not mean the status.
-  const readings = readingsOf(word).slice(0, group === program ? 2 : undefined);
+  const readings = wordVariants(word).slice(0, group === program ? 2 : undefined);
   return readings.map((name) => subcommand(group, name) ?? elsewhere(name)).find(Boolean);
 }
 
-export interface Respelled {
+export interface NormalizedCommand {
   readonly words: string[];
   /** The last command or group that was recognized, and the words after it. */
   readonly command: Command;
   readonly rest: readonly string[];
 }
 
-export function respell(program: Command, typed: readonly string[]): Respelled {
+export function normalizeCommand(program: Command, typed: readonly string[]): NormalizedCommand {
   const [rest, globals, cluster]: [string[], string[], string[]] = [[...typed], [], []];
   let command = program;
   for (let [word] = rest; word !== undefined; [word] = rest) {
@@ -110,9 +110,11 @@ export function respell(program: Command, typed: readonly string[]): Respelled {
     rest.shift();
   }
   const tail =
-    command.name() === 'help' && rest.length > 0 ? respell(program, rest).words : respellOptions(command, rest);
+    command.name() === 'help' && rest.length > 0
+      ? normalizeCommand(program, rest).words
+      : respellOptions(command, rest);
   const isUnknown = command.commands.length > 0 && command.options.every(({ long }) => long !== '--cluster');
-  return { words: [...globals, ...pathOf(command), ...(isUnknown ? [] : cluster), ...tail], command, rest };
+  return { words: [...globals, ...commandPathOf(command), ...(isUnknown ? [] : cluster), ...tail], command, rest };
 }
 
 /** Whether the word at this position is a flag that the command does not have. Values of options are not flags. */

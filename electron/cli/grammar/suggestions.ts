@@ -1,15 +1,15 @@
 /** Suggests what to type in place of an unknown command or option. A suggestion keeps to the job that was named. */
 import type { Command } from 'commander';
 import { optionAdvice, similarOptions } from './counterparts.ts';
-import { adviceOnWords, synopsisOf } from './phrases.ts';
-import { isUnknownOption, pathOf, type Respelled, respell } from './spellings.ts';
+import { unknownCommandAdvice, synopsisOf } from './phrases.ts';
+import { isUnknownOption, commandPathOf, type NormalizedCommand, normalizeCommand } from './spellings.ts';
 
 const isAmong = (alternatives: string, word: string) => alternatives.split('|').includes(word);
 const hasOption = ({ options }: Command, flag: string) => options.some(({ long }) => long === flag);
 const lineOf = (command: Command) => ['synod', synopsisOf(command)].join(' ');
 
 /** null: the line is valid, or the parser can say more about it, such as which word was mistyped. */
-export function suggestionFor(program: Command, { command, rest, words }: Respelled): string | null {
+export function suggestionFor(program: Command, { command, rest, words }: NormalizedCommand): string | null {
   const [word] = rest;
   if (word === undefined || word === 'help') return null;
   const operands = rest.slice(
@@ -23,8 +23,8 @@ export function suggestionFor(program: Command, { command, rest, words }: Respel
 
   if (hasSurplus && (isGroup || command.parent === program)) {
     const isKeyCommand = command === program && isAmong('get|put|del', word);
-    const onKey = isKeyCommand ? adviceOnOptions(respell(program, ['kv', word]).command, rest) : undefined;
-    const advice = onKey?.isSpecific ? onKey.advice : adviceOnWords(program, command, operands);
+    const onKey = isKeyCommand ? adviceOnOptions(normalizeCommand(program, ['kv', word]).command, rest) : undefined;
+    const advice = onKey?.isSpecific ? onKey.advice : unknownCommandAdvice(program, command, operands);
     if (advice !== undefined) return `unknown command '${word}'. ${advice}`;
     if (isGroup && !hasOption(command, '--cluster')) return null;
   }
@@ -36,7 +36,7 @@ export function suggestionFor(program: Command, { command, rest, words }: Respel
 }
 
 function adviceOnOptions(command: Command, words: readonly string[]) {
-  const name = pathOf(command).join(' ');
+  const name = commandPathOf(command).join(' ');
   const unknown = words.filter((_, at) => isUnknownOption(command, words, at)).map((word) => word.replace(/=.*/s, ''));
   for (const flag of unknown) {
     const rows = optionAdvice.filter(([flags]) => isAmong(flags, flag));

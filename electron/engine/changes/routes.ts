@@ -14,34 +14,41 @@ import { recoveryCalls } from '../../contract/recovery.ts';
 import type { HostContext } from '../hosts/registry/context.ts';
 import { ownIdentity } from '../state/computer/identity.ts';
 import { FailureError } from '../state/failures/failure.ts';
-import { remediesOf, textOf } from '../state/failures/pure/advice.ts';
+import { remediesOf, adviceText } from '../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../state/store/records.ts';
-import { type ActionContext, beginAction, offersOf, previewAction } from './actions/actions.ts';
-import { alertSettings } from './alerts/changes.ts';
+import { type ActionContext, beginAction, availableActionsOf, previewAction } from './actions/actions.ts';
+import { alertSettingsChange } from './alerts/changes.ts';
 import { readBackup } from './backup/backup-file.ts';
 import { type BackupParts, beginBackup, listTakenBackups } from './backup/backups.ts';
 import { browseFolder } from './backup/browse-folder.ts';
-import type { Fetched } from './backup/fetched.ts';
-import { gathered, listAt, listEach, placesOf, type ScheduledParts, withPieces } from './backup/scheduled.ts';
+import type { FetchedBackups } from './backup/fetched.ts';
+import {
+  mergeBackupListings,
+  listBackupsAt,
+  listEachLocation,
+  backupLocationsOf,
+  type ScheduledBackupParts,
+  withSegments,
+} from './backup/scheduled.ts';
 import { testBackup } from './backup/test-backup.ts';
-import { rotation } from './certificates/rotation.ts';
+import { rotationChange } from './certificates/rotation.ts';
 import { applyFile } from './cluster-file/apply-file.ts';
-import { addHosts, hostsOf } from './cluster-file/file-hosts.ts';
-import type { FileParts } from './cluster-file/parts.ts';
+import { addFileHosts, hostsOfFile } from './cluster-file/file-hosts.ts';
+import type { ClusterFileParts } from './cluster-file/parts.ts';
 import { observeFile, showPlan } from './cluster-file/plan-file.ts';
 import { readClusterFile } from './cluster-file/read-file.ts';
-import { writeFile } from './cluster-file/write-file.ts';
+import { exportClusterFile } from './cluster-file/write-file.ts';
 import { backupSettings } from './clusters/backup-settings.ts';
 import { beginRestoreAsNew } from './clusters/cluster-calls.ts';
 import { beginHostChange, type HostChangeParts, previewHostChange } from './host-address/host-change.ts';
-import { restart } from './install/cluster/restart.ts';
+import { rollingRestartChange } from './install/cluster/restart.ts';
 import type { ProvisioningParts } from './install/cluster/rollout.ts';
 import { endMaintenance, enterMaintenance, type MaintenanceParts } from './maintenance/maintenance.ts';
-import { type RebootParts, reboot } from './maintenance/reboot.ts';
+import { type RebootParts, rebootChange } from './maintenance/reboot.ts';
 import { type RebootHostParts, SshRebootHost } from './maintenance/reboot-host.ts';
 import { beginFix } from './preflight/fix.ts';
-import { oneHost, preflight } from './preflight/preflight.ts';
-import { previewOf, recovery } from './recover/recovery.ts';
+import { singleHostPreflight, preflight } from './preflight/preflight.ts';
+import { recoveryPreviewOf, recoveryChange } from './recover/recovery.ts';
 import { setAsideDeletion } from './restore/delete-set-aside.ts';
 import { saveSetAside } from './restore/save-set-aside.ts';
 import { planChange, previewOfPlan } from './runner/admission.ts';
@@ -56,7 +63,7 @@ const REBOOT_POLL_MS = 1000;
 export function actionHandlers(parts: ActionContext) {
   const os = implement(actionCalls);
   return os.router({
-    offers: os.offers.handler(({ input }) => offersOf(parts.nodes.status(input.clusterId))),
+    offers: os.offers.handler(({ input }) => availableActionsOf(parts.nodes.status(input.clusterId))),
     preview: os.preview.handler(({ input }) => previewAction(parts, input)),
     run: os.run.handler(({ input: { why, consent, ...order } }) => beginAction(parts, { order, consent, why })),
   });
@@ -71,7 +78,7 @@ export function preflightHandlers(parts: HostContext) {
   };
   return os.router({
     check: os.check.handler(async ({ input: { hostId }, signal }) => {
-      const { hosts } = await check(oneHost(hostId), signal);
+      const { hosts } = await check(singleHostPreflight(hostId), signal);
       return hosts[0] ?? { host: hostView(hostId), items: [] };
     }),
     preflight: os.preflight.handler(({ input, signal }) => check(input, signal)),
@@ -88,7 +95,7 @@ export function hostChangeHandlers(parts: HostChangeParts) {
       return {
         host: parts.hostView(input.hostId),
         operationIds: operations.map(({ operationId }) => operationId),
-        waiting: waiting.map(textOf),
+        waiting: waiting.map(adviceText),
         ...remediesOf(waiting),
       };
     }),
@@ -111,11 +118,13 @@ export function maintenanceHandlers(parts: MaintenanceCallParts) {
   return os.router({
     enter: os.enter.handler(({ input }) => beginChange(parts, enterMaintenance, { order: input, why: input.why })),
     exit: os.exit.handler(({ input }) => beginChange(parts, endMaintenance, { order: input, why: input.why })),
-    reboot: os.reboot.handler(({ input }) => beginChange(rebootParts(parts), reboot, { order: input, why: input.why })),
+    reboot: os.reboot.handler(({ input }) =>
+      beginChange(rebootParts(parts), rebootChange, { order: input, why: input.why }),
+    ),
   });
 }
 
-export function backupHandlers(parts: ProvisioningParts & ScheduledParts, fetched: Fetched) {
+export function backupHandlers(parts: ProvisioningParts & ScheduledBackupParts, fetched: FetchedBackups) {
   const os = implement(backupCalls);
   const taking: BackupParts = { ...parts, fromDisks: (request, at) => saveSetAside(parts, request, at) };
   return os.router({
@@ -132,9 +141,13 @@ export function backupHandlers(parts: ProvisioningParts & ScheduledParts, fetche
     ),
     test: os.test.handler(({ input }) => testBackup(parts, input.clusterId)),
     scheduled: os.scheduled.handler(async ({ input: { clusterId } }) =>
-      gathered(await withPieces(await listEach(await placesOf(parts, parts.store.cluster(clusterId)), clusterId))),
+      mergeBackupListings(
+        await withSegments(
+          await listEachLocation(await backupLocationsOf(parts, parts.store.cluster(clusterId)), clusterId),
+        ),
+      ),
     ),
-    stored: os.stored.handler(({ input }) => listAt(parts, input.location, input.login)),
+    stored: os.stored.handler(({ input }) => listBackupsAt(parts, input.location, input.login)),
     open: os.open.handler(async ({ input }) => ({ path: await fetched.open(input) })),
     save: os.save.handler(async ({ input }) => ({ path: await fetched.save(input, input.to) })),
   });
@@ -145,10 +158,10 @@ export function recoveryHandlers(parts: ProvisioningParts) {
   return os.router({
     preview: os.preview.handler(async ({ input, signal }) => {
       refuseConflict(parts.operations, { cluster: parts.store.cluster(input.clusterId) });
-      return previewOf((await planChange(parts, recovery, { order: { ...input, signal } })).facts);
+      return recoveryPreviewOf((await planChange(parts, recoveryChange, { order: { ...input, signal } })).facts);
     }),
     run: os.run.handler(({ input: { clusterId, without, confirmName, why, consent, acceptDowngrade, ...agreed } }) =>
-      beginChange(parts, recovery, {
+      beginChange(parts, recoveryChange, {
         order: { clusterId, without, agreed },
         confirmName,
         why,
@@ -159,13 +172,13 @@ export function recoveryHandlers(parts: ProvisioningParts) {
   });
 }
 
-export function clusterFileHandlers(parts: FileParts) {
+export function clusterFileHandlers(parts: ClusterFileParts) {
   const os = implement(clusterFileCalls);
   return os.router({
-    write: os.write.handler(async ({ input }) => ({ text: await writeFile(parts, input.clusterId) })),
+    write: os.write.handler(async ({ input }) => ({ text: await exportClusterFile(parts, input.clusterId) })),
     plan: os.plan.handler(async ({ input }) => showPlan(await observeFile(parts, input))),
     addHosts: os.addHosts.handler(async ({ input: { text, source, folder } }) => ({
-      waiting: await addHosts(parts, await hostsOf(parts, readClusterFile(text, source), folder)),
+      waiting: await addFileHosts(parts, await hostsOfFile(parts, readClusterFile(text, source), folder)),
     })),
     apply: os.apply.handler(({ input }) =>
       beginChange(parts, applyFile, { order: input, why: input.why, acceptDowngrade: input.acceptDowngrade }),
@@ -199,21 +212,21 @@ export function planHandlers(shared: ProvisioningParts) {
     steps: os.steps.handler(({ input }) => {
       switch (input.kind) {
         case 'restart':
-          return stepsOf(restart, input);
+          return stepsOf(rollingRestartChange, input);
         case 'deleteSetAside':
           return stepsOf(setAsideDeletion, input);
         case 'alertSettings':
-          return stepsOf(alertSettings, input);
+          return stepsOf(alertSettingsChange, input);
         case 'backupSettings':
           return stepsOf(backupSettings, input);
         case 'rotation':
-          return stepsOf(rotation, input);
+          return stepsOf(rotationChange, input);
         case 'enterMaintenance':
           return stepsOf(enterMaintenance, input);
         case 'endMaintenance':
           return stepsOf(endMaintenance, input);
         case 'reboot':
-          return stepsOf(reboot, { ...input, isPreview: true });
+          return stepsOf(rebootChange, { ...input, isPreview: true });
       }
     }),
   });

@@ -6,14 +6,14 @@ import type { HostContext } from '../hosts/registry/context.ts';
 import { type CausesParts, gatherFacts } from '../incidents/causes/causes.ts';
 import { drillGrammar } from './file/grammar.ts';
 import { deleteDrill, listDrills, saveDrill } from './library/drill-library.ts';
-import type { Drills } from './library/drills.ts';
-import { modelOf } from './library/simulator.ts';
+import type { DrillService } from './library/drills.ts';
+import { clusterModelOf } from './library/simulator.ts';
 import { reportPage } from './report/report-page.ts';
 import { getReport, listReports } from './report/reports.ts';
-import { compare } from './what-if/compare.ts';
-import { imitate } from './what-if/imitate.ts';
+import { compareVariants } from './what-if/compare.ts';
+import { drillFromIncident } from './what-if/imitate.ts';
 
-export function drillHandlers({ store }: HostContext, drills: Drills) {
+export function drillHandlers({ store }: HostContext, drills: DrillService) {
   const os = implement(drillCalls);
   return os.router({
     list: os.list.handler(() => listDrills(store)),
@@ -31,19 +31,19 @@ export function drillHandlers({ store }: HostContext, drills: Drills) {
   });
 }
 
-export function whatIfHandlers(parts: CausesParts, drills: Pick<Drills, 'predictAll'>) {
+export function whatIfHandlers(parts: CausesParts, drills: Pick<DrillService, 'predictAll'>) {
   const os = implement(whatIfCalls);
   const { store, nodes } = parts;
   return os.router({
     imitate: os.imitate.handler(async ({ input: { period, incidentId } }) =>
-      imitate(await gatherFacts(parts, period), {
+      drillFromIncident(await gatherFacts(parts, period), {
         name: incidentId === null ? 'incident' : `incident-${incidentId}`,
         place: store.cluster(period.clusterId).place,
         timeZone: period.timeZone,
       }),
     ),
     whatIf: os.whatIf.handler(({ input, signal }) =>
-      compare(input, modelOf(nodes.status(input.clusterId), store.listHosts()), (requests) =>
+      compareVariants(input, clusterModelOf(nodes.status(input.clusterId), store.listHosts()), (requests) =>
         drills.predictAll(requests, signal),
       ),
     ),

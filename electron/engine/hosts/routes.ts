@@ -5,11 +5,11 @@ import { inventoryCalls } from '../../contract/inventory.ts';
 import { promptCalls } from '../../contract/prompts.ts';
 import { terminalCalls } from '../../contract/terminal.ts';
 import { type InventoryParts, inventoryView } from './inventory/inventory-view.ts';
-import { addHost, type HostActsParts, labelHost, removeHost, setHostWay, trustKey } from './registry/host-acts.ts';
-import type { Prompts } from './registry/prompts.ts';
+import { addHost, type HostActionParts, labelHost, removeHost, setHostRoute, trustKey } from './registry/host-acts.ts';
+import type { PromptQueue } from './registry/prompts.ts';
 import type { Terminals } from './terminals/terminals.ts';
 
-export function hostHandlers(parts: HostActsParts) {
+export function hostHandlers(parts: HostActionParts) {
   const os = implement(hostCalls);
   const { hosts, privileges, hostView } = parts;
   return os.router({
@@ -18,8 +18,8 @@ export function hostHandlers(parts: HostActsParts) {
       await trustKey(parts, hostId, fingerprint);
       return hostView(hostId);
     }),
-    setWay: os.setWay.handler(async ({ input: { hostId, ...way } }) => {
-      await setHostWay(parts, hostId, way);
+    setWay: os.setWay.handler(async ({ input: { hostId, ...route } }) => {
+      await setHostRoute(parts, hostId, route);
       return hostView(hostId);
     }),
     label: os.label.handler(async ({ input: { hostId, labels } }) => {
@@ -50,7 +50,7 @@ export function inventoryHandlers(parts: InventoryParts) {
   return os.router({ readInventory: os.readInventory.handler(({ input }) => inventoryView(input, parts)) });
 }
 
-export function promptHandlers(prompts: Prompts) {
+export function promptHandlers(prompts: PromptQueue) {
   const os = implement(promptCalls);
   return os.router({
     watch: os.watch.handler(({ signal }) => prompts.watch(signal)),

@@ -1,14 +1,14 @@
 import { createRouterClient } from '@orpc/server';
 import { expect, it, vi } from 'vitest';
 import { type HistoryCallParts, historyHandlers } from './routes.ts';
-import { History } from './telemetry/history.ts';
+import { MetricHistory } from './telemetry/history.ts';
 
 const member = { clusterId: 'c-00000001', nodeId: 'n-00000001', hostId: 'h-00000001', name: 'node-1' };
 const period = { fromUnixMs: 1_000_000, toUnixMs: 1_060_000 };
 
 function clientWith(fill: HistoryCallParts['gaps']['fill']) {
   const parts = {
-    history: new History(),
+    history: new MetricHistory(),
     clock: () => period.toUnixMs,
     store: { listClusters: () => [member], listMembers: () => [member] },
     agents: { stateOf: () => ({ kind: 'ready' }) },

@@ -1,47 +1,53 @@
 /** Routes the calls about health, history, logs, slots and clients. */
 import { implement } from '@orpc/server';
-import { changesOf } from '../../contract/changes.ts';
+import { toJsonDiffs } from '../../contract/changes.ts';
 import { clientCalls } from '../../contract/clients.ts';
-import { type FaultPeriod, type FaultPeriodsQuestion, historyCalls } from '../../contract/history.ts';
+import { type FaultPeriod, type FaultPeriodsQuery, historyCalls } from '../../contract/history.ts';
 import { healthCalls } from '../../contract/host-health.ts';
-import { type JournalOf, journalCalls, nodeCalls } from '../../contract/journal.ts';
+import { type JournalScope, journalCalls, nodeCalls } from '../../contract/journal.ts';
 import { slotCalls } from '../../contract/slots.ts';
 import type { HostContext } from '../hosts/registry/context.ts';
-import type { Hosts } from '../hosts/registry/hosts.ts';
+import type { HostRegistry } from '../hosts/registry/hosts.ts';
 import { FailureError } from '../state/failures/failure.ts';
-import { type AcceptorsParts, askSlotDetail, askSlotRows } from './acceptors/acceptors.ts';
+import { type AcceptorsParts, fetchSlotDetail, fetchSlotRows } from './acceptors/acceptors.ts';
 import { clientParts, clientTraffic, prefixSizes } from './clients/client-lists.ts';
-import type { HostHealths } from './health/host-health.ts';
+import type { HostHealthMonitor } from './health/host-health.ts';
 import { journalPage, watchJournal } from './journal/journal.ts';
 import type { LiveContext } from './live/context.ts';
 import {
-  answerHistory,
+  answerHistoryQuery,
   exportHistory,
-  type FillingParts,
-  filledAnswer,
+  type BackfillParts,
+  queryWithBackfill,
   historyCatalogue,
   historyStatus,
   setPrometheus,
 } from './telemetry/history-answers.ts';
-import type { Marks } from './telemetry/marks.ts';
+import type { ChartMarkStore } from './telemetry/marks.ts';
 import { membershipsOf } from './telemetry/memberships.ts';
 import { liveSeries } from './telemetry/series.ts';
 
-export function healthHandlers({ health, hosts }: { readonly health: HostHealths; readonly hosts: Hosts }) {
+export function healthHandlers({
+  health,
+  hosts,
+}: {
+  readonly health: HostHealthMonitor;
+  readonly hosts: HostRegistry;
+}) {
   const os = implement(healthCalls);
   return os.router({
     list: os.list.handler(() => health.list()),
-    changes: os.changes.handler(({ signal }) => changesOf(health.watch(signal))),
+    changes: os.changes.handler(({ signal }) => toJsonDiffs(health.watch(signal))),
     get: os.get.handler(({ input }) => health.get(hosts.get(input.hostId).hostId)),
     busiest: os.busiest.handler(({ input }) => health.busiest(hosts.get(input.hostId).hostId)),
     acceptDrives: os.acceptDrives.handler(({ input }) => health.acceptDrives(hosts.get(input.hostId).hostId)),
   });
 }
 
-export interface HistoryCallParts extends FillingParts {
-  readonly marks: Marks;
+export interface HistoryCallParts extends BackfillParts {
+  readonly marks: ChartMarkStore;
   readonly historyPath: string;
-  readonly recordedFaults: (question: FaultPeriodsQuestion) => FaultPeriod[];
+  readonly recordedFaults: (question: FaultPeriodsQuery) => FaultPeriod[];
 }
 
 export function historyHandlers(parts: HistoryCallParts) {
@@ -57,7 +63,7 @@ export function historyHandlers(parts: HistoryCallParts) {
       })),
     ),
     query: os.query.handler(({ input }) =>
-      input.fillsGaps && input.source === 'own' ? filledAnswer(parts, input) : answerHistory(parts, input),
+      input.fillsGaps && input.source === 'own' ? queryWithBackfill(parts, input) : answerHistoryQuery(parts, input),
     ),
     faults: os.faults.handler(({ input }) => recordedFaults(input)),
     marks: os.marks.handler(({ input }) => parts.marks.list(input.clusterId)),
@@ -74,7 +80,7 @@ export function historyHandlers(parts: HistoryCallParts) {
 export function journalHandlers(parts: HostContext) {
   const os = implement(journalCalls);
   const { hosts, store } = parts;
-  const refuseUnknown = (of: JournalOf) => (of.kind === 'host' ? hosts.get(of.hostId) : store.cluster(of.clusterId));
+  const refuseUnknown = (of: JournalScope) => (of.kind === 'host' ? hosts.get(of.hostId) : store.cluster(of.clusterId));
   return os.router({
     watch: os.watch.handler(({ input, signal }) => {
       refuseUnknown(input.of);
@@ -104,16 +110,16 @@ export function nodeHandlers({ store, agents }: HostContext) {
 
 export function slotHandlers(parts: LiveContext) {
   const os = implement(slotCalls);
-  const acceptors: AcceptorsParts = { ...parts, history: { query: (question) => answerHistory(parts, question) } };
+  const acceptors: AcceptorsParts = { ...parts, history: { query: (question) => answerHistoryQuery(parts, question) } };
   const refuseUnknown = (clusterId: string) => parts.store.cluster(clusterId);
   return os.router({
     window: os.window.handler(({ input }) => {
       refuseUnknown(input.clusterId);
-      return askSlotRows(acceptors, input);
+      return fetchSlotRows(acceptors, input);
     }),
     get: os.get.handler(({ input }) => {
       refuseUnknown(input.clusterId);
-      return askSlotDetail(acceptors, input);
+      return fetchSlotDetail(acceptors, input);
     }),
   });
 }

@@ -3,12 +3,12 @@ import { implement } from '@orpc/server';
 import { auditCalls } from '../../contract/audit.ts';
 import { eventCalls } from '../../contract/events.ts';
 import { operationCalls } from '../../contract/operations.ts';
-import type { Audit } from './audit/audit.ts';
-import type { Operations } from './operations/operations.ts';
+import type { AuditLog } from './audit/audit.ts';
+import type { OperationManager } from './operations/operations.ts';
 import type { FleetStore } from './store/store.ts';
 import { watchTimeline } from './store/timeline.ts';
 
-export function operationHandlers(operations: Operations) {
+export function operationHandlers(operations: OperationManager) {
   const os = implement(operationCalls);
   return os.router({
     get: os.get.handler(({ input }) => operations.get(input.operationId)),
@@ -30,7 +30,7 @@ export function eventHandlers(store: FleetStore) {
 }
 
 /** `readHosts` takes the entries of other consoles. */
-export function auditHandlers(audit: Audit, readHosts: () => Promise<unknown>) {
+export function auditHandlers(audit: AuditLog, readHosts: () => Promise<unknown>) {
   const os = implement(auditCalls);
   return os.router({
     list: os.list.handler(async ({ input }) => {

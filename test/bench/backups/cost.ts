@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { dutiesText } from '../../../cluster-node/shared/contract/services/duties.ts';
+import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
 import type { KvClient } from '../../fixtures/kv-client.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
@@ -47,7 +47,7 @@ async function measure(cluster: TestCluster, clients: readonly KvClient[], keys:
   mkdirSync(store.path);
   const backups = { store, recipients: [await identityToRecipient(await generateX25519Identity())] };
   for (const { dir } of cluster.nodes)
-    writeFileSync(join(dir, 'duties.json'), dutiesText({ duties: { revision: 1, backups }, secrets: {} }));
+    writeFileSync(join(dir, 'duties.json'), serializeDuties({ duties: { revision: 1, backups }, secrets: {} }));
   const leader = await cluster.begin();
   const filler = clients[cluster.nodes.indexOf(leader)] as KvClient;
   for (let key = 0; key < keys; key++)

@@ -12,8 +12,8 @@ import { randomBytes } from 'node:crypto';
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { S3_SECRET, USUAL_REGION } from '../../../cluster-node/shared/contract/services/backups.ts';
-import { dutiesText } from '../../../cluster-node/shared/contract/services/duties.ts';
+import { S3_SECRET, DEFAULT_REGION } from '../../../cluster-node/shared/contract/services/backups.ts';
+import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
 import { root } from '../../fixtures/cli/synod.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { backUpNow, jobsOf, megabytesOf } from './node-jobs.ts';
@@ -55,9 +55,9 @@ async function measure(cluster: TestCluster, keys: number, weed: string) {
   }
   // Backups are switched on only now, so that none falls due while the node is filled.
   await node.kill();
-  const store = { kind: 's3', url, accessKey, region: USUAL_REGION, ca: readFileSync(caPath, 'utf8') } as const;
+  const store = { kind: 's3', url, accessKey, region: DEFAULT_REGION, ca: readFileSync(caPath, 'utf8') } as const;
   const duties = { duties: { revision: 1, backups: { store } }, secrets: { [S3_SECRET]: secretKey } };
-  writeFileSync(join(node.dir, 'duties.json'), dutiesText(duties));
+  writeFileSync(join(node.dir, 'duties.json'), serializeDuties(duties));
   node.editConfig((config) => (config['backupEveryMs'] = 7 * 86_400_000));
   node.start();
   await cluster.leader(cluster.nodes, 1_200_000);

@@ -1,10 +1,10 @@
 /** Has a node back up, and looks at the processes that do it. */
 import { readFileSync } from 'node:fs';
-import type { BackupNote } from '../../../cluster-node/shared/contract/services/backups.ts';
+import type { BackupMetadata } from '../../../cluster-node/shared/contract/services/backups.ts';
 import type { TestNode } from '../../fixtures/test-cluster.ts';
 
 /** Resolves once the backup is in the store. */
-export async function backUpNow(node: TestNode): Promise<BackupNote> {
+export async function backUpNow(node: TestNode): Promise<BackupMetadata> {
   for (;;) {
     const answer = await node.admin('testBackup', { testId: 'bench', timeoutMs: 1000 }).catch((error: unknown) => {
       // A busy node may answer late. The same id asks for the same backup.

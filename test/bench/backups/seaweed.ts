@@ -6,7 +6,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import aws4 from 'aws4';
-import { clientApiLeaf, createAuthority, issue } from '../../../electron/engine/state/certificates/certificates.ts';
+import {
+  clientApiLeafRequest,
+  createAuthority,
+  issueCertificate,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { until } from '../../fixtures/until.ts';
 
@@ -15,7 +19,7 @@ export async function startSeaweed(program: string, folder: string, address = '1
   mkdirSync(folder);
   const login = { accessKey: 'synod', secretKey: randomBytes(20).toString('hex') };
   const authority = await createAuthority('c-seaweed1', Date.now());
-  const leaf = await issue(authority, clientApiLeaf('n-seaweed1', address), Date.now());
+  const leaf = await issueCertificate(authority, clientApiLeafRequest('n-seaweed1', address), Date.now());
   const identities = [{ name: 'synod', credentials: [login], actions: ['Admin', 'Read', 'Write', 'List'] }];
   const files = {
     ca: authority.certificate,

@@ -1,5 +1,10 @@
 /** Hosts and nodes that are not there: what their agents would say each second, and the clusters that they make. */
-import type { DiskSample, HostSample, NodeSample, Sample } from '../../../cluster-node/shared/contract/calls/sample.ts';
+import type {
+  DiskSample,
+  HostSample,
+  NodeSample,
+  AgentSample,
+} from '../../../cluster-node/shared/contract/calls/sample.ts';
 import { observedExample } from '../../../electron/engine/monitoring/status/observed-under-test.ts';
 
 const NODES_A_CLUSTER = 5;
@@ -29,7 +34,7 @@ export function generateHosts(counts: { readonly hosts: number; readonly nodes: 
 }
 
 /** Figures move, so that nothing compresses that would not in life. */
-export function sampleAt(host: GeneratedHost, at: { readonly second: number; readonly unixMs: number }): Sample {
+export function sampleAt(host: GeneratedHost, at: { readonly second: number; readonly unixMs: number }): AgentSample {
   const wave = Math.sin(at.second / 60 + Number(host.hostId.slice(2)));
   const node = host.node && nodeSample(host.node, at.second, wave);
   return {
@@ -39,7 +44,7 @@ export function sampleAt(host: GeneratedHost, at: { readonly second: number; rea
   };
 }
 
-function service({ nodeId, pid }: NodeSample): Sample['nodes'][number]['service'] {
+function service({ nodeId, pid }: NodeSample): AgentSample['nodes'][number]['service'] {
   return { nodeId, state: 'running', pid, restarts: 0, reason: null };
 }
 

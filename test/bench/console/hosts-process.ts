@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
 import { AGENT_PROTOCOL_VERSION, type AgentMessage } from '../../../cluster-node/shared/contract/calls/agent.ts';
 import { LineReader } from '../../../electron/engine/hosts/agents/line-reader.ts';
-import { BEGINNING } from '../../../electron/engine/hosts/ssh/basics/own-output.ts';
+import { OUTPUT_MARKER } from '../../../electron/engine/hosts/ssh/basics/own-output.ts';
 import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 import { type GeneratedHost, generateHosts, sampleAt } from './generated-fleet.ts';
 
@@ -60,7 +60,7 @@ function serve(client: Connection, host: GeneratedHost, at: number): void {
 /** `phaseMs`: when in a second it takes its sample. */
 function runAgent(channel: ServerChannel, host: GeneratedHost, phaseMs: number): void {
   // As a login's shell does before the command begins.
-  channel.write(`${BEGINNING}\n`);
+  channel.write(`${OUTPUT_MARKER}\n`);
   const write = (message: AgentMessage) => channel.write(`${JSON.stringify(message)}\n`);
   const sample = () => {
     const unixMs = Date.now();

@@ -3,7 +3,7 @@ import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { knownHostName } from '../../../electron/engine/hosts/ssh/basics/known-hosts.ts';
 import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
-import { asFounder, type StoredMember } from '../../../electron/engine/state/store/records.ts';
+import { foundingMemberFields, type StoredMember } from '../../../electron/engine/state/store/records.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
 import type { GeneratedHost } from './generated-fleet.ts';
 
@@ -29,7 +29,7 @@ export function fillStateFolder(
     for (const member of membersOn(fleet.hosts)) {
       if (store.getCluster(member.clusterId) === null) putCluster(store, member.clusterId);
       store.putMember({
-        ...asFounder,
+        ...foundingMemberFields,
         ...member,
         name: `node-${member.memberSlot}`,
         address,

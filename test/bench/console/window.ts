@@ -13,7 +13,7 @@ import { join, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { readProc } from '../../../cluster-node/monitoring/metrics/read-proc.ts';
-import { STARTED_BY_COMMAND } from '../../../electron/cli/electron-line.ts';
+import { STARTED_BY_COMMAND_SWITCH } from '../../../electron/cli/electron-line.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { APP_ORIGIN } from '../../../electron/desktop/origin.ts';
 import { builtCommand, root } from '../../fixtures/built.ts';
@@ -64,7 +64,7 @@ async function measure(checkout: string, seconds: number) {
   const link = `${APP_ORIGIN}/#/cluster/${clusters[0]?.clusterId}/overview`;
   const app = desk.start(join(linkedInto(desk.home, electron, 'electron'), 'electron'), [
     appDir,
-    `--${STARTED_BY_COMMAND}`,
+    `--${STARTED_BY_COMMAND_SWITCH}`,
     ...graphics,
     link,
   ]);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { USUAL_REVISION_BUMP } from '../../../electron/contract/backup.ts';
+import { DEFAULT_REVISION_BUMP } from '../../../electron/contract/backup.ts';
 import { until } from '../../fixtures/until.ts';
 import { run } from '../../lab/command.ts';
 import type { LabHost } from '../../lab/host.ts';
@@ -53,7 +53,7 @@ export async function doJobs({ lab, folder, keys, operator, nextOperator, job }:
     assert.equal((JSON.parse(first) as { count: number }).count, keys);
   };
   const ofPresentDataSince = (sinceUnixMs: number) => {
-    const limit = ledger.highestRevision + USUAL_REVISION_BUMP / 2;
+    const limit = ledger.highestRevision + DEFAULT_REVISION_BUMP / 2;
     return ({ revision, acknowledgedUnixMs }: Write) => revision < limit && acknowledgedUnixMs >= sinceUnixMs;
   };
   await ledger.served(hosts);

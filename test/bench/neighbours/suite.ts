@@ -16,7 +16,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
-import { issue, userLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import { issueCertificate, userLeafRequest } from '../../../electron/engine/state/certificates/certificates.ts';
 import { buildLoad, LOAD_PROGRAM, loadArguments } from '../load/program.ts';
 import {
   atRest,
@@ -105,7 +105,7 @@ export async function measureNeighbours(cluster: BenchCluster, scenario: (typeof
   const leader = await leaderOf(cluster);
   const others = scenario.atLeader.length === 0 ? cluster.nodes : cluster.nodes.filter((node) => node !== leader);
   const start = async (name: 'noisy' | 'quiet') => {
-    const { certificate, key } = await issue(cluster.authority, userLeaf(name), Date.now());
+    const { certificate, key } = await issueCertificate(cluster.authority, userLeafRequest(name), Date.now());
     const save = (kind: string, text: string) => {
       const path = join(leader.dir, `../${name}-${kind}.pem`);
       writeFileSync(path, text, { mode: 0o600 });

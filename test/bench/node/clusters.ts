@@ -11,12 +11,12 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusResponse } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
-  clientApiLeaf,
+  clientApiLeafRequest,
   createAuthority,
-  issue,
+  issueCertificate,
   type KeyPair,
-  operatorLeaf,
-  peerLeaf,
+  operatorLeafRequest,
+  peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
@@ -102,7 +102,7 @@ async function led(cluster: BenchCluster): Promise<BenchCluster> {
 export async function writeClientFiles(root: string, authority: KeyPair): Promise<ClientFiles> {
   const files = { ca: join(root, 'ca.pem'), cert: join(root, 'operator.pem'), key: join(root, 'operator.key') };
   writeFileSync(files.ca, authority.certificate);
-  writePair(join(root, 'operator'), await issue(authority, operatorLeaf(), Date.now()));
+  writePair(join(root, 'operator'), await issueCertificate(authority, operatorLeafRequest(), Date.now()));
   return files;
 }
 
@@ -140,8 +140,11 @@ export async function startEtcdCluster(size = SIZE, { hasClientTls }: ClusterOpt
     const name = `etcd-${index + 1}`;
     const dir = join(root, name);
     mkdirSync(dir);
-    writePair(join(dir, 'peer'), await issue(authority, peerLeaf(name, '127.0.0.1'), Date.now()));
-    writePair(join(dir, 'client'), await issue(authority, clientApiLeaf(name, '127.0.0.1'), Date.now()));
+    writePair(join(dir, 'peer'), await issueCertificate(authority, peerLeafRequest(name, '127.0.0.1'), Date.now()));
+    writePair(
+      join(dir, 'client'),
+      await issueCertificate(authority, clientApiLeafRequest(name, '127.0.0.1'), Date.now()),
+    );
     const data = join(dir, 'data');
     const clientPort = ports[index * 2 + 1] as number;
     const args = etcdArgs({ dir, data, name, clientPort, clientFiles, members, peerUrl: peerUrl(index) });

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
-import { Writer } from '../../../electron/cli/demo/writer.ts';
+import { DemoWriter } from '../../../electron/cli/demo/writer.ts';
 import { until } from '../../fixtures/until.ts';
 import type { Bed } from './bed.ts';
 import type { Cast } from './cast.ts';
@@ -39,11 +39,11 @@ export async function play(bed: Bed, trial: Trial): Promise<Outcome> {
   const outcome = { wasInterrupted: false, done: [] as string[], deadEnd: null as string | null, story: bed.story };
   // The keys of earlier trials may still be there.
   const mark = randomUUID();
-  let writer: Writer | undefined;
+  let writer: DemoWriter | undefined;
   try {
     const cast = await bed.cast();
     const early = await prepare(bed, { change, state, mark, cast });
-    writer = new Writer(
+    writer = new DemoWriter(
       [0, 1, 2].map((at) => bed.clientAt(at)),
       { pauseMs: WRITER_PAUSE_MS, entryOf: (_, at) => [`later/${at}`, mark] },
     ).start(1);

@@ -2,7 +2,7 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { dutiesText } from '../../../cluster-node/shared/contract/services/duties.ts';
+import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
 import { nodeBundle } from '../../fixtures/built.ts';
 import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
@@ -23,7 +23,7 @@ it('verifies and restores an archive that both nodes have written', async () => 
   const { root, nodes } = cluster;
   const duties = { revision: 1, backups: { store: { kind: 'folder' as const, path: '/mnt/orders' } } };
   for (const { dir } of nodes) {
-    writeFileSync(join(dir, 'duties.json'), dutiesText({ duties, secrets: {} }));
+    writeFileSync(join(dir, 'duties.json'), serializeDuties({ duties, secrets: {} }));
     mkdirSync(join(dir, 'run'), 0o700);
   }
   copyFileSync(process.execPath, join(root, 'node'));

@@ -3,21 +3,18 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { defaultClientBounds } from '../../../cluster-node/server/api/client-server.ts';
 import { MAX_STREAMS } from '../../../cluster-node/server/api/http2/connection.ts';
-import { MAX_OBJECTS } from '../../../cluster-node/server/api/plain/gateway-json.ts';
+import { MAX_JSON_OBJECTS } from '../../../cluster-node/server/api/plain/gateway-json.ts';
 import { MAX_MEMBER_SLOT } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
-import {
-  clusterSettingsSchema,
-  MOST_TLS_SANS,
-} from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { clusterSettingsSchema, MAX_TLS_SANS } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { MAX_TXN_LEVELS } from '../../../cluster-node/kv/check.ts';
 import { passphraseSchema } from '../../../electron/contract/adoption.ts';
-import { LONGEST_BUNDLE_MS, MAX_PACKED_BYTES, MAX_UNPACKED_BYTES } from '../../../electron/contract/bundle.ts';
+import { MAX_BUNDLE_MS, MAX_PACKED_BYTES, MAX_UNPACKED_BYTES } from '../../../electron/contract/bundle.ts';
 import { MAX_SIMULATED_NODES } from '../../../electron/contract/drills.ts';
 import { keySchema } from '../../../electron/contract/kv.ts';
-import { MOST_LABELS } from '../../../electron/contract/labels.ts';
+import { MAX_LABELS } from '../../../electron/contract/labels.ts';
 import { folderSchema } from '../../../electron/contract/model.ts';
 import { MAX_PROBES } from '../../../electron/engine/drills/file/app-probes.ts';
-import { MAX_RATE } from '../../../electron/engine/drills/file/load.ts';
+import { MAX_LOAD_RATE } from '../../../electron/engine/drills/file/load.ts';
 import { MAX_INVENTORY_BYTES } from '../../../electron/engine/hosts/inventory/files.ts';
 import { MAX_HOSTS } from '../../../electron/engine/hosts/inventory/inventory.ts';
 import { MAX_LOG_BYTES } from '../../../electron/engine/state/audit/pure/cluster-log.ts';
@@ -48,7 +45,7 @@ function rangeOf(setting: 'maxTxnOps' | 'maxRequestBytes' | 'maxConnections'): (
 it.for([
   ['names', 'the path of a data directory', folderSchema.maxLength],
   ['audit log', "a cluster's log", MAX_LOG_BYTES],
-  ['hosts', 'labels', MOST_LABELS],
+  ['hosts', 'labels', MAX_LABELS],
   ['inventories', 'hosts', MAX_HOSTS],
   ['inventories', 'all files', MAX_INVENTORY_BYTES],
   ['nodes', 'nodes added', MAX_MEMBER_SLOT],
@@ -58,12 +55,12 @@ it.for([
   ['settings', '`--max-txn-ops`', ...rangeOf('maxTxnOps')],
   ['settings', '`--max-request-bytes`', ...rangeOf('maxRequestBytes')],
   ['settings', '`--max-connections`', ...rangeOf('maxConnections')],
-  ['settings', '`--tls-san`', MOST_TLS_SANS],
-  ['requests', 'requests', MAX_OBJECTS],
+  ['settings', '`--tls-san`', MAX_TLS_SANS],
+  ['requests', 'requests', MAX_JSON_OBJECTS],
   ['connections', 'streams', MAX_STREAMS],
   ['drills', 'probes', MAX_PROBES],
-  ['drills', '`rate`', MAX_RATE],
-  ['bundles', 'the period', LONGEST_BUNDLE_MS],
+  ['drills', '`rate`', MAX_LOAD_RATE],
+  ['bundles', 'the period', MAX_BUNDLE_MS],
   ['bundles', 'the file', MAX_PACKED_BYTES],
   ['bundles', 'the uncompressed content', MAX_UNPACKED_BYTES],
   ['certificates', 'the passphrase', passphraseSchema.minLength, passphraseSchema.maxLength],

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { StatusRequest, StatusResponse } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { Writer } from '../../../electron/cli/demo/writer.ts';
+import { DemoWriter } from '../../../electron/cli/demo/writer.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { findLabProcesses } from '../../../electron/engine/hosts/lab/lab-processes.ts';
@@ -73,7 +73,7 @@ test('three nodes keep every write through a failover, a partition, a backup and
   const nodes = await connect();
   expect(nodes).toHaveLength(3);
   const besides = (node: ClusterNode) => nodes.filter((other) => other !== node);
-  const writer = new Writer(
+  const writer = new DemoWriter(
     nodes.map(({ client }) => client),
     { pauseMs: 20 },
   ).start(nodes.length);

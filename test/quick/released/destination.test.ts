@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { checkChain } from '../../../cluster-node/services/backups/check-chain.ts';
+import { checkBackupChain } from '../../../cluster-node/services/backups/check-chain.ts';
 import { FolderStore } from '../../../cluster-node/services/backups/folder-store.ts';
 import { keyIdOf } from '../../../cluster-node/services/backups/receipts.ts';
 
@@ -21,7 +21,7 @@ function check(files: Record<string, string>) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), content, 'base64');
   }
-  return checkChain(new FolderStore(folder), { generationId: 'c-pidob5v1', keyId, known: null });
+  return checkBackupChain(new FolderStore(folder), { generationId: 'c-pidob5v1', keyId, known: null });
 }
 
 test('its chain is intact up to the end of the segment', async () => {

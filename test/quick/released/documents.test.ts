@@ -6,7 +6,7 @@ import { pino } from 'pino';
 import { afterAll, expect, test } from 'vitest';
 import type { PostMortem } from '../../../electron/contract/causes.ts';
 import { lastRehearsals } from '../../../electron/engine/changes/restore/moment/last-rehearsals.ts';
-import { KeptIncidents } from '../../../electron/engine/incidents/tracking/kept-incidents.ts';
+import { IncidentStore } from '../../../electron/engine/incidents/tracking/kept-incidents.ts';
 import { PostMortems } from '../../../electron/engine/incidents/tracking/post-mortems.ts';
 import { SearchProgress } from '../../../electron/engine/incidents/tracking/search-progress.ts';
 import type { StoredCluster } from '../../../electron/engine/state/store/records.ts';
@@ -33,7 +33,7 @@ test("an incident's post-mortem is read whole, without the flight records", asyn
     store,
     clock,
     log: pino({ enabled: false }),
-    incidents: new KeptIncidents(store),
+    incidents: new IncidentStore(store),
     gather: () => expect.unreachable('the flight records were read'),
     isReachable: () => true,
   });

@@ -9,7 +9,11 @@ import { DatabaseSync } from 'node:sqlite';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
 import { HistoryFile } from '../../../electron/engine/monitoring/telemetry/store/history-file.ts';
-import { HOURS, MINUTES, TENS } from '../../../electron/engine/monitoring/telemetry/store/tiers.ts';
+import {
+  HOURS_TIER,
+  MINUTES_TIER,
+  TEN_SECONDS_TIER,
+} from '../../../electron/engine/monitoring/telemetry/store/tiers.ts';
 
 const START = 1_800_000_000;
 const LATER = START + 90 * 86_400;
@@ -27,11 +31,11 @@ afterAll(() => {
 });
 
 test.for([
-  ['hours', HOURS, START, 2, 9],
-  ['minutes', MINUTES, LATER, 3, 7],
-  ['tens', TENS, LATER, 3, 7],
+  ['hours', HOURS_TIER, START, 2, 9],
+  ['minutes', MINUTES_TIER, LATER, 3, 7],
+  ['tens', TEN_SECONDS_TIER, LATER, 3, 7],
   // The unfinished minute is combined from the stored seconds.
-  ['seconds', MINUTES, LATER + 60, 5, 5],
+  ['seconds', MINUTES_TIER, LATER + 60, 5, 5],
 ] as const)('its %s have their lowest and highest values', ([, tier, at, low, high]) => {
   const expected = {
     'n-aaaaaaaa/watchers': [low, high],

@@ -7,27 +7,30 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { alertSchema } from '../../../cluster-node/services/alerts/alert.ts';
-import { backupNoteSchema } from '../../../cluster-node/shared/contract/services/backups.ts';
-import { readKeptDevices } from '../../../cluster-node/monitoring/hardware/devices/read-devices.ts';
-import { keptDrivesSchema } from '../../../cluster-node/monitoring/hardware/known-drives.ts';
-import { TurnNote } from '../../../cluster-node/programs/maintenance/turn-note.ts';
+import { backupMetadataSchema } from '../../../cluster-node/shared/contract/services/backups.ts';
+import { readSavedDevices } from '../../../cluster-node/monitoring/hardware/devices/read-devices.ts';
+import { savedDrivesSchema } from '../../../cluster-node/monitoring/hardware/known-drives.ts';
+import { MaintenanceLockFile } from '../../../cluster-node/programs/maintenance/turn-note.ts';
 import { readDiskExits } from '../../../cluster-node/monitoring/recorder/disk-exits.ts';
 import { CrashHistory } from '../../../cluster-node/monitoring/recorder/crash-history.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
 import { ClientLimits } from '../../../cluster-node/server/api/client-limits.ts';
 import { revisionAgesFile } from '../../../cluster-node/server/clients/revision-ages.ts';
-import { type ExchangeParts, SharingExchange } from '../../../cluster-node/server/clients/sharing-exchange.ts';
+import {
+  type FairSharingExchangeParts,
+  FairSharingExchange,
+} from '../../../cluster-node/server/clients/sharing-exchange.ts';
 import { KnownDisks } from '../../../cluster-node/server/members/known-disks.ts';
-import { Checksums } from '../../../cluster-node/server/state/checksums.ts';
-import { GrantorFile } from '../../../cluster-node/server/state/grantor-file.ts';
-import { LogNotes } from '../../../cluster-node/server/state/log-notes.ts';
-import { authorIn } from '../../../cluster-node/shared/contract/clients/stamp.ts';
+import { LogChecksums } from '../../../cluster-node/server/state/checksums.ts';
+import { LeaseGrantorFile } from '../../../cluster-node/server/state/grantor-file.ts';
+import { LogComparisonFiles } from '../../../cluster-node/server/state/log-notes.ts';
+import { parseAuthor } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
-import { readBirth } from '../../../cluster-node/storage/birth.ts';
+import { readFirstStart } from '../../../cluster-node/storage/birth.ts';
 import { parseKnownDisks, parseQuarantine } from '../../../cluster-node/storage/notes.ts';
 import { refuseSuperseded, SupersededError } from '../../../cluster-node/storage/superseded.ts';
 import { readDowntime } from '../../../cluster-node/programs/supervisor/downtime-note.ts';
-import { ownerIn } from '../../../electron/engine/changes/record/lock-file.ts';
+import { parseLockOwner } from '../../../electron/engine/changes/record/lock-file.ts';
 
 const AT = 1_798_442_248_377;
 const folder = mkdtempSync(join(tmpdir(), 'sy-notes-'));
@@ -45,7 +48,7 @@ const fromFile = (read: (path: string) => Promise<unknown>) => (text: string) =>
 const notes: Record<string, { note: object; read: (text: string) => unknown }> = {
   'born.json': {
     note: { nodeId: 'n-hwtmxjes', incarnation: '0613a22d98812115', bornAtUnixMs: AT },
-    read: fromFile(readBirth),
+    read: fromFile(readFirstStart),
   },
   'quarantine.json': {
     note: { trustedUpTo: 1024, reason: 'its state differs', atUnixMs: AT, count: 1, isOver: false },
@@ -108,7 +111,7 @@ const notes: Record<string, { note: object; read: (text: string) => unknown }> =
         },
       ],
     },
-    read: (text) => keptDrivesSchema.parse(JSON.parse(text)),
+    read: (text) => savedDrivesSchema.parse(JSON.parse(text)),
   },
   'the note of a scheduled backup': {
     note: {
@@ -123,7 +126,7 @@ const notes: Record<string, { note: object; read: (text: string) => unknown }> =
       fileBytes: 1563,
       fileSha256: '00b0234eb1cc8373744588edc26c8e7efa5c8dfe80a3c71f235a7ab95478c611',
     },
-    read: (text) => backupNoteSchema.parse(JSON.parse(text)),
+    read: (text) => backupMetadataSchema.parse(JSON.parse(text)),
   },
 };
 
@@ -144,7 +147,7 @@ test.for([
   ['0.3.0', { isStop: true }],
 ] as const)('maintenance.json of %s still holds its turn', ([, added]) => {
   const turn = { turnId: 'granted', nodeId: 'n-hwtmxjes', remainingMs: 60_000, ...added };
-  const note = new TurnNote({
+  const note = new MaintenanceLockFile({
     kept: JSON.stringify({ atUnixMs: AT, turn, ended: ['over'] }),
     write: async () => {},
     isMember: () => true,
@@ -171,11 +174,11 @@ test('the lock of an operation names its owner', () => {
     holder: 'h',
     token: 't',
   };
-  expect(ownerIn(JSON.stringify({ ...lock, owner }))).toMatchObject(owner);
+  expect(parseLockOwner(JSON.stringify({ ...lock, owner }))).toMatchObject(owner);
 });
 
 describe('0.3.0', () => {
-  const logNotes = new LogNotes(folder, { warn: () => undefined });
+  const logNotes = new LogComparisonFiles(folder, { warn: () => undefined });
 
   test('an entry of alerts.json keeps its finding and cause', () => {
     const added = { finding: 'noQuorum', cause: 'diskFull', recurredAtUnixMs: AT };
@@ -191,7 +194,7 @@ describe('0.3.0', () => {
 
   test('checksums reaches back before the snapshot', async () => {
     write('checksums', Buffer.from('0000401bc5e8e2410000000000001c400000000000488f400000000000489f40', 'hex'));
-    const checksums = new Checksums();
+    const checksums = new LogChecksums();
     checksums.begin(8, 2002, await logNotes.readChecksums());
     expect(checksums.at(7)).toBe(1001);
   });
@@ -234,7 +237,7 @@ test('devices.json of 0.4.0 is read whole', async () => {
       },
     ],
   };
-  expect(await fromFile(readKeptDevices)(JSON.stringify({ formatVersion: 1, devices }))).toMatchObject(devices);
+  expect(await fromFile(readSavedDevices)(JSON.stringify({ formatVersion: 1, devices }))).toMatchObject(devices);
 });
 
 describe('0.5.0', () => {
@@ -247,7 +250,7 @@ describe('0.5.0', () => {
       () => 0,
       () => {},
     );
-    void new SharingExchange({ sharing: { limits }, stored, unixMs: () => AT + 1000 } as ExchangeParts);
+    void new FairSharingExchange({ sharing: { limits }, stored, unixMs: () => AT + 1000 } as FairSharingExchangeParts);
     expect(nodeLayout.clientLimits).toBe('client-limits.json');
     expect(limits.active()).toMatchObject([
       { client: 'billing', rate: 100, remainingMs: 3_594_000 },
@@ -275,7 +278,7 @@ describe('0.5.0', () => {
       'recorder/crashes.json',
       '[{"atUnixMs":1798442228377,"text":"It was killed."},{"atUnixMs":1798442238377,"text":"It was killed."},{"atUnixMs":1798442248377,"text":"It was killed."}]',
     );
-    const crashes = new CrashHistory({ dataDir: folder, birthPath: join(folder, 'born.json') }, () => AT);
+    const crashes = new CrashHistory({ dataDir: folder, firstStartPath: join(folder, 'born.json') }, () => AT);
     await crashes.noteStart(undefined, { wasInjected: false });
     expect(crashes.repeated()).toEqual({ count: 3, withinMs: 20_000, last: 'It was killed.' });
   });
@@ -290,8 +293,8 @@ describe('0.5.0', () => {
       '1260415470 {"existedAt":1,"grantors":[{"author":"[\\"10.0.0.7\\",\\"apps\\",\\"shop\\"]","leases":[["7",1]]}]}\n',
     );
     const machine = await KeyValueMachine.restore(snapshot.map((chunk) => Buffer.from(chunk, 'base64')));
-    await new GrantorFile(folder, 'c-ywgtld73', logger).load(machine);
-    const author = authorIn(machine.leases.get(7n)?.grantor.author ?? '');
+    await new LeaseGrantorFile(folder, 'c-ywgtld73', logger).load(machine);
+    const author = parseAuthor(machine.leases.get(7n)?.grantor.author ?? '');
     expect(author).toEqual({ kind: 'client', address: '10.0.0.7', certificate: 'apps', user: 'shop' });
   });
 });

@@ -5,31 +5,31 @@ import type { AddressInfo } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
 import { PresentedCertificates } from '../../../cluster-node/monitoring/metrics/clients/presented-certificates.ts';
-import { watchExpiry } from '../../../cluster-node/server/api/certificate-expiry.ts';
+import { trackCertificateExpiry } from '../../../cluster-node/server/api/certificate-expiry.ts';
 import { CurrentTls, createTlsServer } from '../../../cluster-node/server/net/current-tls.ts';
 import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/console-user.ts';
 import { NO_TRUST } from '../../../cluster-node/shared/contract/cluster/trust.ts';
 import {
-  clientApiLeaf,
+  clientApiLeafRequest,
   createAuthority,
-  issue,
+  issueCertificate,
   type KeyPair,
-  userLeaf,
+  userLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 
 const DAY_MS = 86_400_000;
 const inDays = (days: number) => Date.now() + days * DAY_MS;
 const authority = await createAuthority('c-aaaaaaaa', inDays(-1000));
-const own = await issue(authority, clientApiLeaf('n-aaaaaaaa'), inDays(0));
+const own = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa'), inDays(0));
 const certificateFor = (daysLeft: number, { name = 'app', ageDays = 400, issuer = authority } = {}) =>
-  issue(issuer, { ...userLeaf(name), untilUnixMs: inDays(daysLeft) }, inDays(-ageDays));
+  issueCertificate(issuer, { ...userLeafRequest(name), untilUnixMs: inDays(daysLeft) }, inDays(-ageDays));
 
 async function startPort() {
   let day = 0;
   const certificates = new PresentedCertificates(() => inDays(day));
   const files = { ca: authority.certificate, cert: own.certificate, key: own.key };
   const texts = new CurrentTls(files);
-  const server = createTlsServer(texts, { requestCert: true }, watchExpiry(texts, certificates));
+  const server = createTlsServer(texts, { requestCert: true }, trackCertificateExpiry(texts, certificates));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
   const open = async ({ certificate: cert, key }: KeyPair) => {

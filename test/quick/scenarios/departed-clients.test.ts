@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { createClientServer } from '../../../cluster-node/server/api/client-server.ts';
 import type { Requester } from '../../../cluster-node/server/api/port.ts';
-import type { Operation } from '../../../cluster-node/kv/command.ts';
+import type { KvOperation } from '../../../cluster-node/kv/command.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { until } from '../../fixtures/until.ts';
 
@@ -23,7 +23,7 @@ async function serve() {
   /** Sends the request, leaves once it is proposed, and waits until the node knows that. */
   const giveUp = async (path: string, body: object) => {
     const proposed = Promise.withResolvers<Requester | undefined>();
-    node.propose = (operation: Operation, timeoutMs?: number, by?: Requester) => {
+    node.propose = (operation: KvOperation, timeoutMs?: number, by?: Requester) => {
       proposed.resolve(by);
       return by?.call?.departure
         ? new Promise(() => {})
@@ -63,7 +63,7 @@ test("the gateway takes a write's deadline from Grpc-Timeout", async () => {
   const { node, port } = await serve();
   const propose = node.propose.bind(node);
   const timeouts: unknown[] = [];
-  node.propose = (operation: Operation, timeoutMs?: number, by?: Requester) => {
+  node.propose = (operation: KvOperation, timeoutMs?: number, by?: Requester) => {
     timeouts.push(timeoutMs);
     return propose(operation, timeoutMs, by);
   };

@@ -1,8 +1,8 @@
 /** Replays the flight records of real incidents through the post-mortem, the status and the alerts. */
 import { expect, it } from 'vitest';
 import type { CauseName } from '../../../cluster-node/shared/judgement/causes/catalog.ts';
-import { explain } from '../../../electron/engine/incidents/causes/explain.ts';
-import { verdictOf } from '../../../electron/engine/monitoring/status/verdict.ts';
+import { explainIncident } from '../../../electron/engine/incidents/causes/explain.ts';
+import { healthVerdictOf } from '../../../electron/engine/monitoring/status/verdict.ts';
 import { liveSecondsOf } from '../../fixtures/incidents/live.ts';
 import { type IncidentRecord, readRecord, recordNames } from '../../fixtures/incidents/records.ts';
 
@@ -24,7 +24,11 @@ const SIDE_EVENTS: Readonly<Record<string, CauseName>> = { fullDisk: 'alarmRaise
 
 it.each(recordNames())('%s', (name) => {
   const { facts, truths, found: before } = readRecord(name);
-  const causes = explain(facts).causes.map(({ cause, nodeIds, explains = false }) => ({ cause, nodeIds, explains }));
+  const causes = explainIncident(facts).causes.map(({ cause, nodeIds, explains = false }) => ({
+    cause,
+    nodeIds,
+    explains,
+  }));
   const isTrue = (one: IncidentRecord['found'][number]) => truths.some(({ cause }) => cause === one.cause);
   const falseReasons = (all: IncidentRecord['found']) => all.filter((one) => one.explains && !isTrue(one));
 
@@ -37,7 +41,9 @@ it.each(recordNames())('%s', (name) => {
   expect(isMainRight(causes) || !isMainRight(before), 'the main cause stays right').toBe(true);
 
   const seconds = [...liveSecondsOf(facts)];
-  const diagnoses = seconds.flatMap(({ status }) => verdictOf(status).findings.flatMap((one) => one.diagnosis ?? []));
+  const diagnoses = seconds.flatMap(({ status }) =>
+    healthVerdictOf(status).findings.flatMap((one) => one.diagnosis ?? []),
+  );
   const ofStatus = new Set(diagnoses.map((one) => one.name));
   const ofAlerts = new Set(seconds.flatMap(({ alerts }) => alerts.flatMap(({ advice }) => advice?.cause ?? [])));
   // With two simultaneous troubles, only one may explain the effect. The other counts if it really happened.
@@ -60,5 +66,5 @@ it.each(recordNames())('%s', (name) => {
 });
 
 it('does not take random loss for a wrong MTU', () => {
-  expect(explain(readRecord('lossy').facts).causes).toMatchObject([{ cause: 'linkLossy', explains: true }]);
+  expect(explainIncident(readRecord('lossy').facts).causes).toMatchObject([{ cause: 'linkLossy', explains: true }]);
 });

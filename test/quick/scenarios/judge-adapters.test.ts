@@ -4,20 +4,25 @@
  */
 import { expect, it } from 'vitest';
 import { reportedEvidence } from '../../../cluster-node/services/alerts/findings.ts';
-import { vitalsOf } from '../../../cluster-node/services/alerts/report.ts';
-import type { LinkFlaw } from '../../../cluster-node/shared/contract/cluster/link-flaws.ts';
-import { type AlarmKind, stops } from '../../../cluster-node/shared/contract/common/alarms.ts';
+import { nodeVitalsOf } from '../../../cluster-node/services/alerts/report.ts';
+import type { LinkProblem } from '../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+import { type AlarmKind, isStoppedByAlarm } from '../../../cluster-node/shared/contract/common/alarms.ts';
 import { recordedSampleSchema } from '../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeSample } from '../../../cluster-node/shared/contract/calls/sample.ts';
 import {
-  probeFigure,
+  probeMetricValue,
   type ServingReport,
-  servingFigures,
+  servingMetrics,
 } from '../../../cluster-node/shared/contract/clients/serving.ts';
-import { type ConditionName, conditionNames, conditions, judge } from '../../../cluster-node/shared/judgement/judge.ts';
-import { isAlerted } from '../../../electron/engine/changes/alerts/rules.ts';
+import {
+  type ConditionName,
+  conditionNames,
+  healthConditions,
+  judgeHealth,
+} from '../../../cluster-node/shared/judgement/judge.ts';
+import { sendsAlert } from '../../../electron/engine/changes/alerts/rules.ts';
 import { node as recordingOf } from '../../../electron/engine/incidents/causes/records-under-test.ts';
-import type { NodeMoment } from '../../../electron/engine/incidents/tracking/pure/node-player.ts';
+import type { ReplayedNodeState } from '../../../electron/engine/incidents/tracking/pure/node-player.ts';
 import { recordedEvidence } from '../../../electron/engine/incidents/tracking/pure/recorded-evidence.ts';
 import { clusterStatusOf } from '../../../electron/engine/monitoring/status/cluster-status.ts';
 import type { NodeObservation, ObservedCluster } from '../../../electron/engine/monitoring/status/observed-cluster.ts';
@@ -27,7 +32,7 @@ import {
   NOW,
   observedExample,
 } from '../../../electron/engine/monitoring/status/observed-under-test.ts';
-import { verdictOf } from '../../../electron/engine/monitoring/status/verdict.ts';
+import { healthVerdictOf } from '../../../electron/engine/monitoring/status/verdict.ts';
 
 interface Example {
   /** The differences of the three nodes from healthy ones. The first leads. */
@@ -48,14 +53,14 @@ const probing = (states: Record<number, 'ok' | 'dropped'>) =>
   serving({ probes: Object.entries(states).map(([to, state]) => ({ memberSlot: Number(to), state })) });
 const under = (kind: AlarmKind): Example => {
   const activeAlarms = [{ kind, text: 'it hurts' }];
-  return { nodes: third(says({ activeAlarms, votes: !stops(activeAlarms, 'votes') })) };
+  return { nodes: third(says({ activeAlarms, votes: !isStoppedByAlarm(activeAlarms, 'votes') })) };
 };
 const electing = says({ role: 'follower', believedLeader: 0 });
 const alone = says({ role: 'follower', believedLeader: 0, quorumConnected: false, peers: [] });
-const refusing = (flaw: LinkFlaw): Example => ({
+const refusing = (flaw: LinkProblem): Example => ({
   nodes: third(says({ ...alone.sample, refusals: [1, 2].map((memberSlot) => ({ memberSlot, flaw })) })),
 });
-const flawed = (flaw: LinkFlaw): Example => ({
+const flawed = (flaw: LinkProblem): Example => ({
   nodes: third(says({ ...alone.sample, pathFlaws: [1, 2].map((memberSlot) => ({ memberSlot, flaw, agoMs: 0 })) })),
 });
 const stopped: Change = { sample: false, service: { state: 'stopped', pid: null } };
@@ -264,11 +269,11 @@ function recorded(sample: NodeSample) {
     longestSyncMs: sample.writePendingMs,
     longestPauseMs: sample.eventLoopLagMs,
     cpuWaitMs: sample.host?.isBusy ? 900 : 0,
-    ...servingFigures(report, memberSlot),
+    ...servingMetrics(report, memberSlot),
     peers: sample.peers.map((peer) => ({
       ...peer,
       silentMs: peer.heardMsAgo,
-      probe: probeFigure(report.probes, peer.memberSlot),
+      probe: probeMetricValue(report.probes, peer.memberSlot),
     })),
   });
 }
@@ -276,7 +281,7 @@ function recorded(sample: NodeSample) {
 const currentSample = ({ sample, observedAtUnixMs }: NodeObservation) =>
   NOW - observedAtUnixMs < 1000 ? sample : null;
 
-function momentOf(observation: NodeObservation, at: number): NodeMoment {
+function momentOf(observation: NodeObservation, at: number): ReplayedNodeState {
   const sample = currentSample(observation);
   const { service, answeredPid } = observation;
   const way =
@@ -293,21 +298,21 @@ function momentOf(observation: NodeObservation, at: number): NodeMoment {
 }
 
 const observers = {
-  console: (observed: ObservedCluster) => verdictOf(clusterStatusOf(observed)),
+  console: (observed: ObservedCluster) => healthVerdictOf(clusterStatusOf(observed)),
   record: ({ cluster, observations }: ObservedCluster) =>
-    judge({
+    judgeHealth({
       cluster,
       atUnixMs: NOW,
       ...recordedEvidence([...observations.values()].map(momentOf), { facts: cluster, cluster: { nodes: [] } }),
     }),
   nodes({ cluster, members, observations }: ObservedCluster, { hasStoodStill }: Example) {
     const samples = [...observations.values()].flatMap((one) => currentSample(one) ?? []);
-    return judge(
+    return judgeHealth(
       reportedEvidence({
         cluster,
         self: 1,
         members: members.map((one) => ({ ...one, role: 'voter' })),
-        reports: new Map(samples.map((one) => [one.memberSlot, vitalsOf(one, cluster.electionTimeoutMs)])),
+        reports: new Map(samples.map((one) => [one.memberSlot, nodeVitalsOf(one, cluster.electionTimeoutMs)])),
         hasStoodStill: hasStoodStill ?? false,
         atUnixMs: NOW,
       }),
@@ -323,7 +328,7 @@ it.each(conditionNames)('%s', (name) => {
     look({ ...plain, ...known?.(plain) }, example).findings.some(({ condition }) => condition === name) ? [] : observer,
   );
   expect(blind).toEqual(Object.keys(gaps));
-  // A node can find that it sees too few peers, but `findingsOf` sends no alert for that.
+  // A node can find that it sees too few peers, but `alertFindingsOf` sends no alert for that.
   const isReportedByNodes = !blind.includes('nodes') && name !== 'silence';
-  expect(isAlerted(name)).toBe(conditions[name].incident !== undefined && isReportedByNodes);
+  expect(sendsAlert(name)).toBe(healthConditions[name].incident !== undefined && isReportedByNodes);
 });

@@ -4,19 +4,19 @@ import net from 'node:net';
 import tls from 'node:tls';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createClientServer, defaultClientBounds } from '../../../cluster-node/server/api/client-server.ts';
-import { PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
+import { HTTP2_PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
 import {
-  clientApiLeaf,
+  clientApiLeafRequest,
   createAuthority,
-  issue,
-  userLeaf,
+  issueCertificate,
+  userLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 
 const host = '127.0.0.1';
 const authority = await createAuthority('c-aaaaaaaa', Date.now());
-const own = await issue(authority, clientApiLeaf('n-aaaaaaaa', host), Date.now());
-const user = await issue(authority, userLeaf('app'), Date.now());
+const own = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', host), Date.now());
+const user = await issueCertificate(authority, userLeafRequest('app'), Date.now());
 const ca = authority.certificate;
 
 async function serve(bounds = defaultClientBounds) {
@@ -35,7 +35,7 @@ async function serve(bounds = defaultClientBounds) {
       ALPNProtocols: ['h2'],
     });
     onTestFinished(() => void socket.destroy());
-    socket.on('error', () => {}).write(PREFACE);
+    socket.on('error', () => {}).write(HTTP2_PREFACE);
     await once(socket, 'data');
     return socket;
   }

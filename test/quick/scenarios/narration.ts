@@ -7,7 +7,7 @@ import {
   isConfigurationValue,
 } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type {
-  Entry,
+  PaxosEntry,
   FaultySlot,
   PeerMessage,
   PromiseMessage,
@@ -35,11 +35,11 @@ function configurationWords({ configId, members }: Configuration): string {
   return `configuration ${configId}: voters ${of('voter').join(' ')}${others}`;
 }
 
-export function entryWords({ slot, value }: Entry): string {
+export function entryWords({ slot, value }: PaxosEntry): string {
   return `slot ${slot} ${valueWords(value)}`;
 }
 
-function acceptedWords(entry: Entry): string {
+function acceptedWords(entry: PaxosEntry): string {
   return `${entryWords(entry)} under ${formatBallot(entry.ballot)}`;
 }
 

@@ -1,9 +1,9 @@
 /** A refusal tells the client that nothing was written, which may be false for a call that makes several proposals. */
 import { expect, test, vi } from 'vitest';
-import type { Call } from '../../../cluster-node/server/api/grpc-server.ts';
+import type { GrpcCall } from '../../../cluster-node/server/api/grpc-server.ts';
 import { LockQueue } from '../../../cluster-node/server/api/lock-queue.ts';
 import { NodeUnavailableError } from '../../../cluster-node/server/api/port.ts';
-import { revokeGrantedMethod } from '../../../cluster-node/server/api/revoke-granted.ts';
+import { revokeClientLeasesMethod } from '../../../cluster-node/server/api/revoke-granted.ts';
 import { authorText } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 
@@ -42,11 +42,11 @@ test("revoking a client's leases is not reported as refused once some are revoke
   vi.spyOn(port, 'propose')
     .mockRejectedValue(slowDisk)
     .mockImplementationOnce((...batch) => propose({ kind: 'leaseRenew', request: [2n] }).then(() => propose(...batch)));
-  const [, revoke] = revokeGrantedMethod(port);
+  const [, revoke] = revokeClientLeasesMethod(port);
   const request = Buffer.from(
     JSON.stringify({ by: 'batch', generation: 1, grantedUpTo: 2, attachedUpTo: 1, total: 2 }),
   );
-  const response = await revoke(request, { caller, counted: {}, timeoutMs: 1000 } as unknown as Call);
+  const response = await revoke(request, { caller, counted: {}, timeoutMs: 1000 } as unknown as GrpcCall);
   expect(JSON.parse((response as Buffer).toString())).toMatchObject({ revoked: 2, remaining: 0, isComplete: false });
   expect(port.machine.leases.size).toBe(0);
 });

@@ -3,13 +3,17 @@ import { once } from 'node:events';
 import tls from 'node:tls';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
-import { flawInRefusal } from '../../../cluster-node/server/peer/certificate-refusal.ts';
-import { decodeFrame, FRAME_LENGTH_BYTES, helloOf } from '../../../cluster-node/server/peer/codec.ts';
+import { linkProblemOfRefusal } from '../../../cluster-node/server/peer/certificate-refusal.ts';
+import { decodeFrame, FRAME_LENGTH_BYTES, createHelloFrame } from '../../../cluster-node/server/peer/codec.ts';
 import type { PeerTls } from '../../../cluster-node/server/peer/identity.ts';
 import { LinkFilter } from '../../../cluster-node/server/peer/link-filter.ts';
-import { Transport } from '../../../cluster-node/server/peer/transport.ts';
+import { PeerTransport } from '../../../cluster-node/server/peer/transport.ts';
 import { Site } from '../../../cluster-node/services/alerts/site.under-test.ts';
-import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import {
+  createAuthority,
+  issueCertificate,
+  peerLeafRequest,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { until } from '../../fixtures/until.ts';
 
@@ -24,7 +28,11 @@ async function keysOf(
   { signer, trusted = signer }: { signer: Ca; trusted?: Ca | undefined },
   atUnixMs = Date.now(),
 ) {
-  const { certificate: cert, key } = await issue(cas[signer], peerLeaf(`n-${slot}`, address), atUnixMs);
+  const { certificate: cert, key } = await issueCertificate(
+    cas[signer],
+    peerLeafRequest(`n-${slot}`, address),
+    atUnixMs,
+  );
   return { ca: cas[trusted].certificate, cert, key };
 }
 
@@ -40,8 +48,8 @@ async function startNodes(keys: readonly PeerTls[]) {
   const nothing = () => null;
   const nodes = members.map((self, at) => {
     const peers = members.filter((member) => member !== self);
-    const transport = new Transport({
-      hello: helloOf(self, { clusterId, incarnation: '0123456789abcdef', log: { syncedUpTo: 0 } }),
+    const transport = new PeerTransport({
+      hello: createHelloFrame(self, { clusterId, incarnation: '0123456789abcdef', log: { syncedUpTo: 0 } }),
       storage: { foundUpTo: 0, votedUpTo: 0 },
       self,
       peers,
@@ -115,9 +123,9 @@ test.for([
 });
 
 test('the text of a refusal is read only if an earlier release sent it', () => {
-  expect(flawInRefusal({ ...released, reason: 'reworded', certificateError }, 'certificateErrors')).toBe(
+  expect(linkProblemOfRefusal({ ...released, reason: 'reworded', certificateError }, 'certificateErrors')).toBe(
     'peerClockBehind',
   );
-  expect(flawInRefusal(released, 'certificateErrors')).toBe('refusedByPeer');
-  expect(flawInRefusal(released, 'checkedWrites')).toBe('peerClockBehind');
+  expect(linkProblemOfRefusal(released, 'certificateErrors')).toBe('refusedByPeer');
+  expect(linkProblemOfRefusal(released, 'checkedWrites')).toBe('peerClockBehind');
 });

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Speaker } from '../../../cluster-node/server/api/grpc-conversation.ts';
+import type { BidiStream } from '../../../cluster-node/server/api/grpc-conversation.ts';
 import { keepAliveMethods } from '../../../cluster-node/server/api/lease-service.ts';
 import { RenewalPace } from '../../../cluster-node/server/api/renewal-pace.ts';
 import { encodeMessage } from '../../../cluster-node/shared/basics/encode-message.ts';
@@ -18,7 +18,7 @@ function openStream(isOverLimit: boolean, paceOf?: NonNullable<Parameters<typeof
     room: { take: (bytes: number) => (heldBytes += bytes), give: (bytes: number) => (heldBytes -= bytes) },
     say: (bytes: Uint8Array) => responses.push(pb.LeaseKeepAliveResponse.decode(bytes)),
     fail: ({ message }: Error) => failures.push(message),
-  } as unknown as Speaker;
+  } as unknown as BidiStream;
   const port = new SingleMachinePort();
   const [, open] = keepAliveMethods(port, { isOverLimit: () => isOverLimit, ...(paceOf && { paceOf }) })[0]!;
   const stream = open(speaker);

@@ -1,7 +1,7 @@
 /** Revoking the leases of a client takes many batches, so one batch must not visit all of them. */
 import { expect, test, vi } from 'vitest';
-import type { Call } from '../../../cluster-node/server/api/grpc-server.ts';
-import { revokeGrantedMethod } from '../../../cluster-node/server/api/revoke-granted.ts';
+import type { GrpcCall } from '../../../cluster-node/server/api/grpc-server.ts';
+import { revokeClientLeasesMethod } from '../../../cluster-node/server/api/revoke-granted.ts';
 import { authorText } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 
@@ -22,9 +22,9 @@ test.for([
     for (const lease of leases) yield visit(lease);
     return undefined;
   });
-  const [, revoke] = revokeGrantedMethod(port);
+  const [, revoke] = revokeClientLeasesMethod(port);
   const request = Buffer.from(JSON.stringify({ by: 'batch', grantedUpTo, total, unattributed }));
-  await revoke(request, { caller, counted: {}, timeoutMs: 1000 } as unknown as Call);
+  await revoke(request, { caller, counted: {}, timeoutMs: 1000 } as unknown as GrpcCall);
   expect(port.machine.leases.size).toBe(LEASES - revoked);
   expect(visit).toHaveBeenCalledTimes(visits);
 });

@@ -4,7 +4,7 @@
  */
 import type { MemberSlot, Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
-import type { Effect, Input } from '../../../cluster-node/paxos/interface.ts';
+import type { CoreEffect, CoreInput } from '../../../cluster-node/paxos/interface.ts';
 import type { PaxosRules } from '../../../cluster-node/paxos/rules.ts';
 import {
   type Parcel,
@@ -96,13 +96,13 @@ export class ScenarioCluster extends SteppedCluster {
     return this.node(member).disk;
   }
 
-  override enqueue(member: MemberSlot, input: Input): void {
+  override enqueue(member: MemberSlot, input: CoreInput): void {
     const { frozen } = this.node(member);
     if (frozen === null) super.enqueue(member, input);
     else frozen.push(input);
   }
 
-  protected override step(member: MemberSlot, input: Input): void {
+  protected override step(member: MemberSlot, input: CoreInput): void {
     super.step(member, input);
     this.node(member).answerReads();
   }
@@ -111,7 +111,7 @@ export class ScenarioCluster extends SteppedCluster {
     return this.node(member).isDiskHeld;
   }
 
-  protected carryOut(member: MemberSlot, effects: readonly Effect[]): void {
+  protected carryOut(member: MemberSlot, effects: readonly CoreEffect[]): void {
     this.node(member).carryOut(effects);
   }
 

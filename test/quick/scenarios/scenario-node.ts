@@ -6,10 +6,10 @@ import {
   decodeConfiguration,
   isConfigurationValue,
 } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { Entry } from '../../../cluster-node/shared/contract/cluster/peer.ts';
-import type { CoreEvent, CoreStatus, Effect, Input } from '../../../cluster-node/paxos/interface.ts';
+import type { PaxosEntry } from '../../../cluster-node/shared/contract/cluster/peer.ts';
+import type { CoreEvent, CoreStatus, CoreEffect, CoreInput } from '../../../cluster-node/paxos/interface.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
-import { checkBirth } from '../../../cluster-node/storage/birth.ts';
+import { checkFirstStart } from '../../../cluster-node/storage/birth.ts';
 import { LogDisk } from '../../simulation/log-disk.ts';
 import { readLog } from '../../simulation/simulated-disk.ts';
 import { ScenarioClients } from './clients.ts';
@@ -40,7 +40,7 @@ export class ScenarioNode {
   #isHeld = false;
   #isFull = false;
   /** What came since its process stands still; null while it runs. */
-  frozen: Input[] | null = null;
+  frozen: CoreInput[] | null = null;
   #machine = EMPTY_MACHINE;
   #snapshot: Snapshot | null = null;
   #clients: ScenarioClients;
@@ -165,11 +165,11 @@ export class ScenarioNode {
     for (const input of missed) this.give(input);
   }
 
-  give(input: Input): void {
+  give(input: CoreInput): void {
     this.#cluster.enqueue(this.member, input);
   }
 
-  carryOut(effects: readonly Effect[]): void {
+  carryOut(effects: readonly CoreEffect[]): void {
     this.#tell(effects);
     for (const effect of effects) this.#obey(effect);
   }
@@ -179,7 +179,7 @@ export class ScenarioNode {
   }
 
   /** In the order in which it happens, but everything written, and everything decided, in one line. */
-  #tell(effects: readonly Effect[]): void {
+  #tell(effects: readonly CoreEffect[]): void {
     const lines = new Map<string, string[]>();
     const add = (verb: string, words: string) => lines.set(verb, [...(lines.get(verb) ?? []), words]);
     for (const effect of effects) {
@@ -198,7 +198,7 @@ export class ScenarioNode {
     return event.kind === 'leaderChanged' && event.leader === this.member;
   }
 
-  #obey(effect: Effect): void {
+  #obey(effect: CoreEffect): void {
     switch (effect.kind) {
       case 'deliver':
         return this.#apply(effect.entry);
@@ -216,7 +216,7 @@ export class ScenarioNode {
     }
   }
 
-  #apply(entry: Entry): void {
+  #apply(entry: PaxosEntry): void {
     const { slot, value } = entry;
     this.#cluster.onDecided(slot, entryWords(entry));
     this.#machine = executed(this.#machine, slot, value);
@@ -225,7 +225,7 @@ export class ScenarioNode {
   }
 
   /** A log that cannot be read ends the process: the next start tells what is damaged. */
-  #readLog({ to, fromSlot, maxBytes }: Extract<Effect, { kind: 'readLog' }>): void {
+  #readLog({ to, fromSlot, maxBytes }: Extract<CoreEffect, { kind: 'readLog' }>): void {
     const upTo = this.#snapshot?.machine.appliedUpTo ?? 0;
     const snapshotSlot = fromSlot <= upTo ? upTo : 0;
     const entries = snapshotSlot > 0 ? [] : readLog(this.disk, fromSlot, maxBytes);
@@ -251,7 +251,7 @@ export class ScenarioNode {
     let { configuration } = this.#cluster.options;
     this.#machine = EMPTY_MACHINE;
     for (let slot = 1; slot <= upTo; slot++) {
-      const { value } = this.disk.entry(slot) as Entry;
+      const { value } = this.disk.entry(slot) as PaxosEntry;
       this.#machine = executed(this.#machine, slot, value);
       if (!isConfigurationValue(value)) continue;
       const next = decodeConfiguration(value);
@@ -263,7 +263,7 @@ export class ScenarioNode {
   #refuseToStart(): void {
     const birth = { nodeId: `n-${this.member}`, incarnation: 'first', bornAtUnixMs: 0 };
     try {
-      checkBirth(birth, 'data', null);
+      checkFirstStart(birth, 'data', null);
     } catch (error) {
       this.#say(`REFUSES TO START: ${(error as Error).message}`);
     }

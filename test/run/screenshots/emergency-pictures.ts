@@ -7,9 +7,9 @@ import { randomInt } from 'node:crypto';
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Random } from '../../../cluster-node/shared/basics/random.ts';
-import { hostPlace } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Diagnosis } from '../../../electron/contract/diagnoses.ts';
-import { clientApiLeaf, issue } from '../../../electron/engine/state/certificates/certificates.ts';
+import { clientApiLeafRequest, issueCertificate } from '../../../electron/engine/state/certificates/certificates.ts';
 import { serveConsole } from '../../../electron/serve/serve.ts';
 import { Testbed } from '../../long/trials/incidents/testbed.ts';
 import { clientTroubles } from '../../long/trials/incidents/troubles/clients.ts';
@@ -81,8 +81,12 @@ async function freezeOthers({ others }: Setting): Promise<Heal> {
 /** Nodes load their certificates while they run. */
 async function expire({ testbed }: Setting): Promise<Heal> {
   for (const { nodeId, host } of testbed.nodes) {
-    const { tlsDir } = hostPlace('system').node(nodeId);
-    const pair = await issue(testbed.authority, clientApiLeaf(nodeId, host.address), Date.now() - SIX_YEARS_MS);
+    const { tlsDir } = hostPaths('system').node(nodeId);
+    const pair = await issueCertificate(
+      testbed.authority,
+      clientApiLeafRequest(nodeId, host.address),
+      Date.now() - SIX_YEARS_MS,
+    );
     await host.root(`cat > ${tlsDir}/client.key`, { input: pair.key });
     await host.root(`cat > ${tlsDir}/client.pem`, { input: pair.certificate });
   }

@@ -4,7 +4,7 @@ import { ORPCError } from '@orpc/server';
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { Action } from '../../../electron/contract/actions.ts';
 import { type ClusterView, failureSchema } from '../../../electron/contract/model.ts';
-import { certificatesIn } from '../../../electron/engine/state/certificates/certificates.ts';
+import { splitPemCertificates } from '../../../electron/engine/state/certificates/certificates.ts';
 import type { Checks } from './checks.ts';
 import { Operator, shareKey } from './operator.ts';
 import type { Seat } from './order.ts';
@@ -125,7 +125,7 @@ export class AbsentOperator {
     const lists = this.#world.hosts.all.flatMap(({ files, services }) =>
       services.nodeIdsIn('home').map((nodeId) => files.text(`${services.place('home').node(nodeId).tlsDir}/ca.pem`)),
     );
-    return [...new Set(lists.map((text) => certificatesIn(text ?? '').join()))].toSorted().join();
+    return [...new Set(lists.map((text) => splitPemCertificates(text ?? '').join()))].toSorted().join();
   }
 }
 

@@ -1,6 +1,10 @@
 /** Holds what really happens on the hosts to what operators have accepted. It believes nothing that a console says. */
 import { readFileSync } from 'node:fs';
-import { hasServed, parseGenerationId, supersedes } from '../../../cluster-node/shared/contract/cluster/generation.ts';
+import {
+  generationHasServed,
+  parseGenerationId,
+  isLaterGeneration,
+} from '../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { type Holding, holdingsOf } from './holdings.ts';
 import { type Tls, tlsErrorOf } from './node/certificates.ts';
@@ -217,7 +221,7 @@ export class Checks {
   /** The id of the generation that counts. A former member may begin to serve after the one that supersedes it. */
   get #newest(): string {
     const ids = [...this.#servedAtMs.keys()];
-    return ids.findLast((id) => !ids.some((other) => supersedes(other, id))) ?? '';
+    return ids.findLast((id) => !ids.some((other) => isLaterGeneration(other, id))) ?? '';
   }
 
   /** A process that has just ended may have been the only one to know. */
@@ -225,7 +229,10 @@ export class Checks {
     const { nodes, scheduler } = this.#world;
     for (const { node } of nodes.running()) this.#started.add(node.generationId);
     for (const { node, parts, generation } of [...this.#seen.running, ...nodes.running()])
-      if (!this.#servedAtMs.has(node.generationId) && hasServed(parts.loop.status().decidedUpTo, node.config.seed))
+      if (
+        !this.#servedAtMs.has(node.generationId) &&
+        generationHasServed(parts.loop.status().decidedUpTo, node.config.seed)
+      )
         this.#servedAtMs.set(node.generationId, { generation, atMs: scheduler.nowMs });
   }
 

@@ -1,6 +1,6 @@
 /** What operators choose from. Actions are drawn from the console's offers. Any other change is one row here. */
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
-import type { Offer } from '../../../electron/contract/actions.ts';
+import type { AvailableAction } from '../../../electron/contract/actions.ts';
 import { type Backup, deleteSetAside, recover, restore, undoRestore } from './data-orders.ts';
 import { restoreToMoments } from './moment-opening.ts';
 import { OPENINGS, type Opening } from './openings.ts';
@@ -42,7 +42,7 @@ export interface Choice {
   readonly otherAddress: string;
   readonly backup: Backup;
   readonly slowness: number;
-  readonly offers: readonly Offer[];
+  readonly offers: readonly AvailableAction[];
 }
 
 type Draw = (choice: Choice) => Order;

@@ -6,20 +6,20 @@ import { pino } from 'pino';
 import { VERSION } from '../../../cluster-node/shared/basics/version.ts';
 import type { Operation } from '../../../electron/contract/model.ts';
 import { caHandlers } from '../../../electron/engine/changes/access/ca-calls.ts';
-import { LOCK_SECONDS } from '../../../electron/engine/changes/record/lock-file.ts';
+import { LOCK_TTL_SECONDS } from '../../../electron/engine/changes/record/lock-file.ts';
 import { clusterFileHandlers } from '../../../electron/engine/changes/routes.ts';
-import { composeControl } from '../../../electron/engine/control.ts';
+import { composeControlPlane } from '../../../electron/engine/control.ts';
 import type { OpenAgentChannel } from '../../../electron/engine/hosts/agents/agent-session.ts';
-import { Agents } from '../../../electron/engine/hosts/agents/agents.ts';
+import { AgentPool } from '../../../electron/engine/hosts/agents/agents.ts';
 import { hostPort } from '../../../electron/engine/hosts/port/host-port.ts';
-import { Hosts } from '../../../electron/engine/hosts/registry/hosts.ts';
-import { Privileges } from '../../../electron/engine/hosts/registry/privileges.ts';
-import { Prompts } from '../../../electron/engine/hosts/registry/prompts.ts';
+import { HostRegistry } from '../../../electron/engine/hosts/registry/hosts.ts';
+import { HostPrivileges } from '../../../electron/engine/hosts/registry/privileges.ts';
+import { PromptQueue } from '../../../electron/engine/hosts/registry/prompts.ts';
 import { memorySecretStore } from '../../../electron/engine/hosts/registry/secrets.ts';
 import { realWorld } from '../../../electron/engine/hosts/ssh/config/world.ts';
-import { History } from '../../../electron/engine/monitoring/telemetry/history.ts';
+import { MetricHistory } from '../../../electron/engine/monitoring/telemetry/history.ts';
 import type { EngineResources } from '../../../electron/engine/state/computer/resources.ts';
-import { answerFailures } from '../../../electron/engine/state/failures/failed-calls.ts';
+import { failureMiddleware } from '../../../electron/engine/state/failures/failed-calls.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
 import { inWorld, VirtualProcess } from './virtual/virtual-time.ts';
 import type { OnCall, World } from './world.ts';
@@ -107,10 +107,10 @@ function startEngine({ name, world, watcher, release }: ConsoleParts, process: V
   const clock = Date.now;
   const log = logTo(watcher, process);
   const store = new FleetStore({ path: folder.file('fleet.db'), clock });
-  const asking = { secrets: memorySecretStore(), prompts: new Prompts() };
+  const asking = { secrets: memorySecretStore(), prompts: new PromptQueue() };
   const link = world.transportFor(process, watcher.onScript);
   const sshConfig = realWorld({ home: path, files: [], addresses: [] });
-  const hosts = new Hosts({
+  const hosts = new HostRegistry({
     ...asking,
     store,
     link,
@@ -125,18 +125,18 @@ function startEngine({ name, world, watcher, release }: ConsoleParts, process: V
     await link.open(target, signal);
     return world.agentChannel(target, process, watcher.onScript);
   };
-  const control = composeControl({
+  const control = composeControlPlane({
     folder,
     store,
     hosts,
     port: hostPort(hosts, link),
-    privileges: new Privileges({ ...asking, hosts: { get: (id) => hosts.get(id), connection: noSsh } }),
-    agents: new Agents({ open, log, clock }),
+    privileges: new HostPrivileges({ ...asking, hosts: { get: (id) => hosts.get(id), connection: noSsh } }),
+    agents: new AgentPool({ open, log, clock }),
     history: new Unrecorded(),
     prompts: asking.prompts,
     probes: { paths: () => [] },
     resources: resourcesIn(world.folder, release),
-    lockSeconds: LOCK_SECONDS,
+    lockSeconds: LOCK_TTL_SECONDS,
     log,
     clock,
   });
@@ -147,7 +147,7 @@ function startEngine({ name, world, watcher, release }: ConsoleParts, process: V
     world: sshConfig,
     calls: createRouterClient(handlers),
   });
-  const calls = createRouterClient(os.use(answerFailures).router({ ...handlers, clusterFiles }));
+  const calls = createRouterClient(os.use(failureMiddleware).router({ ...handlers, clusterFiles }));
   const { operations, observations } = control.changing;
   return { calls, store, fleet: control.fleet, operations, observations };
 }
@@ -157,7 +157,7 @@ function noSsh(): never {
 }
 
 /** No change reads the history. */
-class Unrecorded extends History {
+class Unrecorded extends MetricHistory {
   override record(): void {}
 }
 

@@ -12,27 +12,27 @@ import { isMajority } from '../../../cluster-node/shared/contract/cluster/config
 import { quorumOf } from '../../../cluster-node/shared/judgement/quorum.ts';
 import { ClientPort } from '../../../cluster-node/server/clients/client-port.ts';
 import { FormerQuorum } from '../../../cluster-node/server/members/former-quorum.ts';
-import { checkSupersededNote } from '../../../cluster-node/storage/superseded.ts';
-import { followRecord } from '../../../electron/engine/changes/adoption/follow-record.ts';
+import { checkSupersededMarker } from '../../../cluster-node/storage/superseded.ts';
+import { syncClusterRecord } from '../../../electron/engine/changes/adoption/follow-record.ts';
 import { fenceData } from '../../../electron/engine/changes/generations/fence.ts';
 import { settingRefusals } from '../../../electron/engine/changes/install/cluster/new-settings.ts';
-import { destroy } from '../../../electron/engine/changes/install/cluster/removal.ts';
+import { destroyClusterChange } from '../../../electron/engine/changes/install/cluster/removal.ts';
 import type { ProvisioningParts } from '../../../electron/engine/changes/install/cluster/rollout.ts';
-import { emptiedMembers } from '../../../electron/engine/changes/install/plan/emptied-hosts.ts';
-import { accountOf } from '../../../electron/engine/changes/recover/account.ts';
-import { findNode } from '../../../electron/engine/changes/recover/find-disks.ts';
-import { refuseReturned } from '../../../electron/engine/changes/recover/majority-lost.ts';
-import { findRemains } from '../../../electron/engine/changes/recover/remains.ts';
-import { orderRefusals } from '../../../electron/engine/changes/recover/unfinished.ts';
-import { judgeCommand, orderedGeneration } from '../../../electron/engine/changes/restore/consent.ts';
+import { wipedMembers } from '../../../electron/engine/changes/install/plan/emptied-hosts.ts';
+import { dataLossReportOf } from '../../../electron/engine/changes/recover/account.ts';
+import { findNodeDisks } from '../../../electron/engine/changes/recover/find-disks.ts';
+import { refuseIfMajorityReturned } from '../../../electron/engine/changes/recover/majority-lost.ts';
+import { findSurvivingData } from '../../../electron/engine/changes/recover/remains.ts';
+import { unfinishedOrderRefusals } from '../../../electron/engine/changes/recover/unfinished.ts';
+import { judgeRestoreCommand, pendingUndoGeneration } from '../../../electron/engine/changes/restore/consent.ts';
 import { isConflict } from '../../../electron/engine/changes/runner/conflicts.ts';
-import { refuseOutdated } from '../../../electron/engine/changes/runner/consent.ts';
+import { refuseOutdatedConsent } from '../../../electron/engine/changes/runner/consent.ts';
 import { beginChange } from '../../../electron/engine/changes/runner/runner.ts';
-import { obstacleTo } from '../../../electron/engine/changes/runner/stop-obstacles.ts';
-import { checkStop, type Stopping, stopVoter } from '../../../electron/engine/changes/runner/stop-voter.ts';
-import { WorkWatch } from '../../../electron/engine/changes/runner/work-watch.ts';
-import { newestServed } from '../../../electron/engine/monitoring/status/generations.ts';
-import { orderInTheWay } from '../../../electron/engine/monitoring/status/unfinished.ts';
+import { obstacleToStop } from '../../../electron/engine/changes/runner/stop-obstacles.ts';
+import { checkStop, type StopRequest, stopVoter } from '../../../electron/engine/changes/runner/stop-voter.ts';
+import { ProgressMonitor } from '../../../electron/engine/changes/runner/work-watch.ts';
+import { newestServedGeneration } from '../../../electron/engine/monitoring/status/generations.ts';
+import { blockingOrderAdvice } from '../../../electron/engine/monitoring/status/unfinished.ts';
 import { unfinishedReseed } from '../../../electron/engine/monitoring/status/unfinished-order.ts';
 import { exclusive } from './host/script-run.ts';
 import { simulatedScripts } from './host/scripts.ts';
@@ -40,15 +40,15 @@ import { swap, swapProperty } from './virtual/swap.ts';
 
 type Port = Parameters<typeof stopVoter>[0];
 
-const stopAtOnce = <T>(_port: Port, _stop: Stopping, work: () => Promise<T>) => work();
-const stopWithoutTurn = <T>(port: Port, stop: Stopping, work: () => Promise<T>) => checkStop(port, stop).then(work);
+const stopAtOnce = <T>(_port: Port, _stop: StopRequest, work: () => Promise<T>) => work();
+const stopWithoutTurn = <T>(port: Port, stop: StopRequest, work: () => Promise<T>) => checkStop(port, stop).then(work);
 const onlyStop = exclusive(fenceData, ({ stopNode }, { node }) => stopNode(node.member.nodeId).then(() => true));
 
 /** Each returns the functions that switch the guards on again. */
 export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
   consentUnchecked: () => [
-    swap(refuseOutdated, () => () => undefined),
-    swap(obstacleTo, () => () => null),
+    swap(refuseOutdatedConsent, () => () => undefined),
+    swap(obstacleToStop, () => () => null),
     swap<typeof stopVoter>(stopVoter, () => stopAtOnce),
   ],
   stopsWithoutTurn: () => [swap<typeof stopVoter>(stopVoter, () => stopWithoutTurn)],
@@ -60,41 +60,46 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
   ],
   conflictsIgnored: () => [swap(isConflict, () => () => false)],
   returnedMajorityIgnored: () => [
-    swap(refuseReturned, () => async () => undefined),
-    swap(orderRefusals, () => () => []),
+    swap(refuseIfMajorityReturned, () => async () => undefined),
+    swap(unfinishedOrderRefusals, () => () => []),
     swapProperty(FormerQuorum.prototype, 'isBack', () => false),
   ],
   supersededDataStarts: () => [
-    swap(checkSupersededNote, () => () => undefined),
+    swap(checkSupersededMarker, () => () => undefined),
     swapProperty(simulatedScripts, 'fenceData', onlyStop),
   ],
-  unservedSupersedes: () => [swap(newestServed, () => (cluster) => cluster.beginnings?.at(-1)?.generation ?? 1)],
+  unservedSupersedes: () => [
+    swap(newestServedGeneration, () => (cluster) => cluster.beginnings?.at(-1)?.generation ?? 1),
+  ],
   servedRestoreBeginsAnew: () => [
-    swap(judgeCommand, (real) => (cluster, command) => {
+    swap(judgeRestoreCommand, (real) => (cluster, command) => {
       const judged = real(cluster, command);
       return { ...judged, continues: judged.continues && unfinishedReseed(cluster)?.stage !== 'served' };
     }),
   ],
-  emptiedHostsSeededAgain: () => [swap<typeof emptiedMembers>(emptiedMembers, () => () => [])],
-  undoChoosesAnew: () => [swap(orderedGeneration, () => () => null)],
+  emptiedHostsSeededAgain: () => [swap<typeof wipedMembers>(wipedMembers, () => () => [])],
+  undoChoosesAnew: () => [swap(pendingUndoGeneration, () => () => null)],
   authorityWithoutMajority: () => [swap(isMajority, () => (some) => some > 0)],
   applyFinishesDestruction: () => [
     swap<typeof beginChange>(beginChange, (real) => (parts, change, request) => {
       const half = parts.store.listClusters().find(({ lifecycle }) => lifecycle === 'destroying');
       if (change.name !== 'apply' || half === undefined) return real(parts, change, request);
-      return real(parts as unknown as ProvisioningParts, destroy, { order: half, confirmName: half.name });
+      return real(parts as unknown as ProvisioningParts, destroyClusterChange, { order: half, confirmName: half.name });
     }),
-    swap(orderInTheWay, () => () => null),
+    swap(blockingOrderAdvice, () => () => null),
   ],
   lossDatedTooLate: () => [
-    swap(accountOf, (real) => (facts) => ({ ...real(facts), knownUntilUnixMs: facts.status.nowUnixMs })),
+    swap(dataLossReportOf, (real) => (facts) => ({ ...real(facts), knownUntilUnixMs: facts.status.nowUnixMs })),
   ],
   disksOverlooked: () => [
-    swap(findNode, (real) => async (parts, member, search) => ({ ...(await real(parts, member, search)), disks: [] })),
-    swap(findRemains, (real) => (parts, cluster, look) => real(parts, cluster, { ...look, isStopped: true })),
+    swap(findNodeDisks, (real) => async (parts, member, search) => ({
+      ...(await real(parts, member, search)),
+      disks: [],
+    })),
+    swap(findSurvivingData, (real) => (parts, cluster, look) => real(parts, cluster, { ...look, isStopped: true })),
   ],
-  recordsNotFollowed: () => [swap(followRecord, () => async () => undefined)],
+  recordsNotFollowed: () => [swap(syncClusterRecord, () => async () => undefined)],
   settingsUnchecked: () => [swap(settingRefusals, () => () => [])],
-  progressIgnored: () => [swapProperty(WorkWatch.prototype, 'hasProgressed', () => false)],
+  progressIgnored: () => [swapProperty(ProgressMonitor.prototype, 'hasProgressed', () => false)],
   leasesOutliveRestore: () => [swapProperty(ClientPort.prototype, 'takenBackTo', 0)],
 };

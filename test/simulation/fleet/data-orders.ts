@@ -1,6 +1,6 @@
 /** The commands that save or replace a cluster's data, each with the loss that its preview names. */
 import type { BackupManifest } from '../../../electron/contract/backup.ts';
-import { type ReplayRequest, type RestoreSource, replayedIn } from '../../../electron/contract/restore.ts';
+import { type ReplayRequest, type RestoreSource, awaitReplayResult } from '../../../electron/contract/restore.ts';
 import { atCluster, differsBy, type Loss, type Order, type Preview, type SeatAtCluster } from './order.ts';
 import { BEGIN_UNIX_MS } from './virtual/timers.ts';
 import { CLUSTER } from './world.ts';
@@ -40,7 +40,9 @@ export function restoreMoment({
     replacesDataOnce: true,
     hasEnded: differsBy({ generations: 1 }),
     preview: atCluster(async (seat) => {
-      const { path, name, manifest } = await replayedIn(seat.calls.restores.replay({ ...request, into: CLUSTER }));
+      const { path, name, manifest } = await awaitReplayResult(
+        seat.calls.restores.replay({ ...request, into: CLUSTER }),
+      );
       onReplayed?.(manifest);
       return previewRestore(seat, { kind: 'backup', path, name }, () => ({
         sinceMs: manifest.createdAtUnixMs - BEGIN_UNIX_MS,

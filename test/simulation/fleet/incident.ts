@@ -4,14 +4,14 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Alerter } from '../../../cluster-node/services/alerts/alerter.ts';
-import { undelivered } from '../../../cluster-node/services/alerts/courier.ts';
-import { itemOf } from '../../../cluster-node/services/alerts/message.ts';
-import { vitalsOf } from '../../../cluster-node/services/alerts/report.ts';
+import { sendFailure } from '../../../cluster-node/services/alerts/courier.ts';
+import { alertItemOf } from '../../../cluster-node/services/alerts/message.ts';
+import { nodeVitalsOf } from '../../../cluster-node/services/alerts/report.ts';
 import { isOutage } from '../../../cluster-node/shared/contract/common/conditions.ts';
 import { ClusterTrend } from '../../../cluster-node/shared/judgement/cluster-trend.ts';
-import { thresholdsSchema } from '../../../electron/contract/incidents.ts';
+import { incidentThresholdsSchema } from '../../../electron/contract/incidents.ts';
 import { IncidentLog } from '../../../electron/engine/incidents/tracking/pure/incident-log.ts';
-import { lookAt } from '../../../electron/engine/incidents/tracking/pure/troubles.ts';
+import { currentProblems } from '../../../electron/engine/incidents/tracking/pure/troubles.ts';
 import type { LiveFleet } from '../../../electron/engine/live-fleet.ts';
 import { reaches } from './node/network.ts';
 import type { NodeProcess } from './node/process.ts';
@@ -23,7 +23,7 @@ const PAGES_AFTER_MS = 15_000;
 const UNNOTICED_MS = 4000;
 const RESOLVED_WITHIN_SECONDS = 45;
 const SENDER = { clusterId: '', cluster: CLUSTER, node: '', consoleUrl: undefined };
-const thresholds = thresholdsSchema.parse({});
+const thresholds = incidentThresholdsSchema.parse({});
 
 const isConnected = ({ machine }: NodeProcess) => reaches({ isReachable: true }, machine);
 
@@ -95,7 +95,7 @@ export class Incident {
       await sleep(1000);
       const snapshot = this.#fleet.snapshot();
       const [cluster] = snapshot.clusters;
-      const look = lookAt(snapshot, [], {
+      const look = currentProblems(snapshot, [], {
         observedOf: ({ clusterId }) => this.#fleet.observed(clusterId),
         trendOf: () => this.#trend,
         thresholds,
@@ -114,8 +114,8 @@ export class Incident {
   #gossip(running: readonly NodeProcess[]): void {
     for (const process of running) {
       const { node, machine, parts } = process;
-      const vitals = vitalsOf(process.glance(), node.config.electionTimeoutMs);
-      const gossip = this.#alerterOf(process).look({
+      const vitals = nodeVitalsOf(process.glance(), node.config.electionTimeoutMs);
+      const gossip = this.#alerterOf(process).poll({
         // Sums of fractions may fall just short of a limit, which would delay an alert by a look.
         monotonicMs: Math.round(performance.now()),
         unixMs: Date.now(),
@@ -139,8 +139,8 @@ export class Incident {
       kept: known?.alerter.kept.text() ?? null,
       send: async (_, notices) => {
         const isCutOff = !isConnected(process) || !this.#connected.includes(process);
-        if (isCutOff && !this.#isReachedByAll) return undelivered('refused', 'no route');
-        for (const { labels, isFiring, summary } of notices.map((notice) => itemOf(notice, SENDER))) {
+        if (isCutOff && !this.#isReachedByAll) return sendFailure('refused', 'no route');
+        for (const { labels, isFiring, summary } of notices.map((notice) => alertItemOf(notice, SENDER))) {
           this.#world.story.tell(`${self.name} sends: ${isFiring ? labels['severity'] : 'resolved'} ${summary}`);
           if (labels['severity'] !== 'critical') continue;
           if (isCutOff) this.#world.story.count('pages from a node that is cut off');

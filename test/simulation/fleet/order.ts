@@ -1,5 +1,5 @@
 /** An order is a command with its arguments. It can be given again, and at another console. */
-import type { Offer } from '../../../electron/contract/actions.ts';
+import type { AvailableAction } from '../../../electron/contract/actions.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
 import type { Calls } from './console.ts';
@@ -10,7 +10,7 @@ export interface Seat {
   readonly hosts: readonly HostView[];
   /** null: this console does not know the cluster. */
   readonly found: ClusterView | null;
-  readonly offers: readonly Offer[];
+  readonly offers: readonly AvailableAction[];
 }
 
 export interface SeatAtCluster extends Seat {

@@ -1,6 +1,6 @@
 /** The operator's commands, each as the command line gives it: the preview's calls, then the call that says yes. */
-import type { Action, Offer } from '../../../electron/contract/actions.ts';
-import type { RotateOrder } from '../../../electron/contract/certificates.ts';
+import type { Action, AvailableAction } from '../../../electron/contract/actions.ts';
+import type { RotationRequest } from '../../../electron/contract/certificates.ts';
 import { consentToRestarts } from '../../../electron/contract/consent.ts';
 import type { MembersChange } from '../../../electron/contract/members.ts';
 import type { NodeView } from '../../../electron/contract/model.ts';
@@ -105,7 +105,7 @@ export const restart: Order = {
 const waitsForClients: NonNullable<Order['hasEnded']> = (now) =>
   now?.unfinished.length === 1 && now.quorum.working === now.quorum.voters;
 
-export function rotate(order: Partial<RotateOrder>): Order {
+export function rotate(order: Partial<RotationRequest>): Order {
   return {
     title: `rotate certificates ${Object.keys(order).join(', ')}`.trim(),
     renewsClients: true,
@@ -157,7 +157,7 @@ export function failover({ name, nodeId: target }: NamedNode): Order {
 }
 
 /** What the console offers needs no order of its own here. Only the action knows how it ends. */
-export function offered({ title, action }: Offer): Order {
+export function offered({ title, action }: AvailableAction): Order {
   return {
     title,
     offered: action.kind,

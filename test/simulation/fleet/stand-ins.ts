@@ -1,12 +1,12 @@
 /** What a console would ask of its own computer, answered without real time, and without repeating costly work. */
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
-import { replay } from '../../../cluster-node/programs/inspect/replay/replay.ts';
-import { build } from '../../../electron/engine/changes/data-folders/salvage.ts';
+import { replayArchive } from '../../../cluster-node/programs/inspect/replay/replay.ts';
+import { buildSalvagedSnapshot } from '../../../electron/engine/changes/data-folders/salvage.ts';
 import { runReplay } from '../../../electron/engine/changes/restore/moment/replay-process.ts';
-import { loginHere } from '../../../electron/engine/state/audit/this-console.ts';
+import { localUserAtHost } from '../../../electron/engine/state/audit/this-console.ts';
 import { loadX509 } from '../../../electron/engine/state/certificates/certificates.ts';
-import { issuerAmong, whyCannotSign } from '../../../electron/engine/state/certificates/issuer.ts';
+import { findIssuer, whyCannotSign } from '../../../electron/engine/state/certificates/issuer.ts';
 import * as salvage from './node/salvage.ts';
 import { reuseCertificates } from './reuse/certificates.ts';
 import { reuseDatabases } from './reuse/database.ts';
@@ -19,21 +19,21 @@ export async function installStandIns(): Promise<void> {
   // Virtual time would run on while a module is loaded, or a program runs.
   const x509 = await loadX509();
   swap(loadX509, () => async () => x509);
-  swap(build, () => (_parts, order) => salvage.build(order));
+  swap(buildSalvagedSnapshot, () => (_parts, order) => salvage.build(order));
   swap(
     runReplay,
     () =>
       (_resources, job, { onSlot }) =>
-        replay(job, onSlot),
+        replayArchive(job, onSlot),
   );
   // Both try a handshake, and TLS knows only the real clock.
-  swap(issuerAmong, () => async (chain, { key }) => ({ chain: [...chain], key }));
+  swap(findIssuer, () => async (chain, { key }) => ({ chain: [...chain], key }));
   swap(whyCannotSign, (real) => (issuer, at) => real(issuer, { ...at, hosts: [] }));
   // A console reconnects when its addresses change.
   os.networkInterfaces = () => ({});
   // An unhandled rejection fails the seed.
   stayInside((attempt) => inWorld(() => void Promise.reject(attempt)));
-  swap(loginHere, () => () => 'operator@console');
+  swap(localUserAtHost, () => () => 'operator@console');
   reuseCertificates();
   reuseDatabases();
   syncBuiltinESMExports();

@@ -4,7 +4,7 @@ import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import { type Configuration, votersOf } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import type { NewHost } from '../../../electron/contract/model.ts';
-import { type AgentChannel, changingCalls } from '../../../electron/engine/hosts/agents/agent-link.ts';
+import { type AgentChannel, mutatingCalls } from '../../../electron/engine/hosts/agents/agent-link.ts';
 import type { AgentTarget } from '../../../electron/engine/hosts/agents/agent-session.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import type { Caller, Fate } from './host/connection.ts';
@@ -106,9 +106,9 @@ export class World {
         isAlive: () => process.isAlive,
         carries: () => reaches({ isReachable: true }, machine),
         asConsole: (receive) => process.run(receive),
-        onCall: (name) => changingCalls.has(name) && inWorld(() => onCall({ name, host, effect: 'changes' })),
+        onCall: (name) => mutatingCalls.has(name) && inWorld(() => onCall({ name, host, effect: 'changes' })),
         delayMs: (name) =>
-          (name !== null && changingCalls.has(name) ? this.#agentDelayMs() : 1) *
+          (name !== null && mutatingCalls.has(name) ? this.#agentDelayMs() : 1) *
           this.nodes.world.network.slowness.line,
       }),
     );

@@ -1,9 +1,9 @@
 /** Known bugs of the comparison of logs and of the watch over disks, each of which the simulation must catch. */
-import type { LogReport } from '../../../cluster-node/shared/contract/cluster/log-report.ts';
+import type { LogChecksumReport } from '../../../cluster-node/shared/contract/cluster/log-report.ts';
 
 export interface ForgettingControl {
   /** What a node makes of a report. */
-  readonly hears: (report: LogReport) => LogReport;
+  readonly hears: (report: LogChecksumReport) => LogChecksumReport;
   /** The core gets every message, whatever the comparison says. */
   readonly admitsAll: boolean;
   /** The checksum that a node uses for a slot. */

@@ -4,9 +4,9 @@
  */
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { LogReport } from '../../../cluster-node/shared/contract/cluster/log-report.ts';
+import type { LogChecksumReport } from '../../../cluster-node/shared/contract/cluster/log-report.ts';
 import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
-import { ToldLength } from '../../../cluster-node/server/peer/told-length.ts';
+import { ReportedLogLength } from '../../../cluster-node/server/peer/told-length.ts';
 import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import type { ForgettingControl } from './controls.ts';
 import type { ComparedNode } from './node.ts';
@@ -30,12 +30,12 @@ export class Link {
   /** The logs differed when the connection was made. Only the checker knows this. */
   differedAtHello = false;
   freeAtMs = 0;
-  length: ToldLength;
+  length: ReportedLogLength;
 
   constructor(from: ComparedNode, to: ComparedNode) {
     this.from = from;
     this.to = to;
-    this.length = new ToldLength(from);
+    this.length = new ReportedLogLength(from);
   }
 }
 
@@ -61,7 +61,7 @@ export class Network {
 
   onStart(node: ComparedNode): void {
     for (const link of this.links) {
-      if (link.from === node) link.length = new ToldLength(node);
+      if (link.from === node) link.length = new ReportedLogLength(node);
       if (link.to === node) link.isRefused = false;
       if (link.from !== node && link.to !== node) continue;
       link.isUp = false;
@@ -69,7 +69,7 @@ export class Network {
     }
   }
 
-  send(from: MemberSlot, to: MemberSlot, message: PeerMessage | LogReport): void {
+  send(from: MemberSlot, to: MemberSlot, message: PeerMessage | LogChecksumReport): void {
     const link = this.link(from, to);
     const isCut = this.cutOff.includes(link.from) !== this.cutOff.includes(link.to);
     if (!link.isUp || isCut || ('kind' in message && this.link(to, from).isRefused)) return;

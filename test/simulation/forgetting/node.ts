@@ -1,20 +1,20 @@
 /** A node with the product's core, machine, comparison of logs and gate for clients, on a disk that may forget. */
 import type { MemberSlot, Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { Configuration } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { LogReport } from '../../../cluster-node/shared/contract/cluster/log-report.ts';
-import type { Entry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
+import type { LogChecksumReport } from '../../../cluster-node/shared/contract/cluster/log-report.ts';
+import type { PaxosEntry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { encodeCommand } from '../../../cluster-node/kv/command.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
 import { PaxosCore } from '../../../cluster-node/paxos/core.ts';
-import type { Effect } from '../../../cluster-node/paxos/interface.ts';
+import type { CoreEffect } from '../../../cluster-node/paxos/interface.ts';
 import { CORE_LIMITS } from '../../../cluster-node/server/birth/create-core.ts';
 import { ServingGate } from '../../../cluster-node/server/clients/serving-gate.ts';
-import { Checksums } from '../../../cluster-node/server/state/checksums.ts';
+import { LogChecksums } from '../../../cluster-node/server/state/checksums.ts';
 import { LogComparison } from '../../../cluster-node/server/state/log-comparison.ts';
 import { APPLY_MS, SimulatedRuntime } from '../../../cluster-node/programs/simulator/runtime.ts';
 import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
-import { Strain } from '../../../cluster-node/programs/simulator/strain.ts';
+import { SimulatedSlowdown } from '../../../cluster-node/programs/simulator/strain.ts';
 import type { ForgettingControl } from './controls.ts';
 import { ForgetfulDisk } from './disk.ts';
 
@@ -27,7 +27,7 @@ export interface NodeWorld {
   readonly time: Scheduler;
   readonly control: ForgettingControl;
   readonly configuration: Configuration;
-  readonly send: (from: MemberSlot, to: MemberSlot, message: PeerMessage | LogReport) => void;
+  readonly send: (from: MemberSlot, to: MemberSlot, message: PeerMessage | LogChecksumReport) => void;
   readonly onStart: (node: ComparedNode) => void;
   /** It has acknowledged a write or answered a linearizable read. */
   readonly onAnswer: (node: ComparedNode) => void;
@@ -36,7 +36,7 @@ export interface NodeWorld {
 }
 
 export class ComparedNode extends SimulatedRuntime {
-  readonly strain: Strain;
+  readonly strain: SimulatedSlowdown;
   disk = new ForgetfulDisk();
   foundUpTo = 0;
   /** The applied values, by slot from 1. */
@@ -46,8 +46,8 @@ export class ComparedNode extends SimulatedRuntime {
   answers = 0;
   readonly #world: NodeWorld;
   #machine = new KeyValueMachine();
-  #checksums = new Checksums(1);
-  #delivered: Entry[] = [];
+  #checksums = new LogChecksums(1);
+  #delivered: PaxosEntry[] = [];
   /** The slots that calls wait for. */
   #calls: Slot[] = [];
   #sequence = 0;
@@ -56,7 +56,7 @@ export class ComparedNode extends SimulatedRuntime {
   constructor(world: NodeWorld, member: MemberSlot) {
     super(world.time, member);
     this.#world = world;
-    this.strain = new Strain(world.time, SYNC_MS);
+    this.strain = new SimulatedSlowdown(world.time, SYNC_MS);
   }
 
   get votedUpTo(): number {
@@ -98,7 +98,7 @@ export class ComparedNode extends SimulatedRuntime {
       send: (to, report) => send(this.member, to, report),
       onChange: () => {
         this.#notes.oddAt = this.comparison.oddAt;
-        this.gate.look();
+        this.gate.poll();
       },
     });
     this.gate = new ServingGate({
@@ -157,7 +157,7 @@ export class ComparedNode extends SimulatedRuntime {
     return this.disk.sync(count).at(-1)?.sequence ?? 0;
   }
 
-  protected carryOut(effect: Effect): void {
+  protected carryOut(effect: CoreEffect): void {
     if (effect.kind === 'persist') this.disk.write(effect.sequence, effect.record);
     if (effect.kind === 'deliver' && this.#delivered.push(effect.entry) === 1)
       this.backlog.later(APPLY_MS, () => this.#apply());
@@ -183,16 +183,16 @@ export class ComparedNode extends SimulatedRuntime {
   #replay(decidedUpTo: Slot): void {
     const snapshotSlot = decidedUpTo - (decidedUpTo % SNAPSHOT_SLOTS);
     this.#machine = new KeyValueMachine();
-    this.#checksums = new Checksums(1024);
+    this.#checksums = new LogChecksums(1024);
     this.applied = [];
     for (let slot = 0; slot <= decidedUpTo; slot++) {
-      if (slot > 0) this.#execute(this.disk.entry(slot) as Entry);
+      if (slot > 0) this.#execute(this.disk.entry(slot) as PaxosEntry);
       if (slot === snapshotSlot) this.#checksums.begin(slot, this.#checksum, this.#notes.checksums);
       if (slot > snapshotSlot) this.#checksums.note(slot, this.#checksum);
     }
   }
 
-  #execute({ slot, value }: Entry) {
+  #execute({ slot, value }: PaxosEntry) {
     this.applied.push(value);
     return this.#machine.apply(slot, value)?.request;
   }

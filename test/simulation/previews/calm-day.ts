@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import type { MembersChange } from '../../../electron/contract/members.ts';
-import type { Step, AnyWork } from '../../../electron/engine/changes/runner/change.ts';
+import type { ChangeStep, AnyStepContext } from '../../../electron/engine/changes/runner/change.ts';
 import { runSteps } from '../../../electron/engine/changes/runner/run-steps.ts';
 import { type Calls, SimulatedConsole } from '../fleet/console.ts';
 import { installStandIns } from '../fleet/stand-ins.ts';
@@ -37,7 +37,7 @@ export async function calmDay(folder: string): Promise<Compared[]> {
   const ran: string[] = [];
   const silent: string[] = [];
   swap(runSteps, (real) => (work, { name, plan }, onDone) => {
-    const run = (step: Step<AnyWork>) => {
+    const run = (step: ChangeStep<AnyStepContext>) => {
       const lines = NESTING.has(step.title) ? [] : [step.says ?? []].flat();
       ran.push(...lines.map((line) => (name === 'followHost' ? `${CLUSTER}: ${line}` : line)));
       ran.push(...(step.saysOnHosts ?? []).map(({ what }) => what));

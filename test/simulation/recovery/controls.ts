@@ -1,5 +1,5 @@
 /** Known bugs of a recovery and of the fence around it, each of which the simulation must catch. */
-import { supersedes } from '../../../cluster-node/shared/contract/cluster/generation.ts';
+import { isLaterGeneration } from '../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { SalvagedDisk } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
 
 type Survey = SalvagedDisk['survey'];
@@ -17,7 +17,7 @@ export interface RecoveryControl {
 
 export const CORRECT_RECOVERY: RecoveryControl = {
   admits: (peer, own) => peer === own,
-  standsDown: supersedes,
+  standsDown: isLaterGeneration,
   staysDown: true,
   keepsDown: true,
   survey: (survey) => survey,

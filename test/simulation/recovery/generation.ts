@@ -6,7 +6,7 @@ import {
   majorityOf,
 } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { kindOfValue } from '../../../cluster-node/shared/contract/cluster/held-slots.ts';
-import type { Entry } from '../../../cluster-node/shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
 import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
 
@@ -16,7 +16,7 @@ export class SimulatedGeneration {
   /** The slot of its seed; 0 for the first generation. */
   readonly seedSlot: Slot;
   /** For each slot, the value and the lowest ballot under which a quorum has accepted it. */
-  readonly chosen = new Map<Slot, Entry>();
+  readonly chosen = new Map<Slot, PaxosEntry>();
   /** Numbers of the writes that clients gave to its nodes. */
   readonly submitted = new Set<number>();
   readonly acknowledged: { readonly slot: Slot; readonly value: Uint8Array }[] = [];
@@ -33,7 +33,7 @@ export class SimulatedGeneration {
     return majorityOf(this.configuration.members.length);
   }
 
-  onDurable(member: MemberSlot, entry: Entry): void {
+  onDurable(member: MemberSlot, entry: PaxosEntry): void {
     const key = `${entry.slot} ${entry.ballot}` as const;
     const voters = this.#votes.get(key) ?? new Set();
     this.#votes.set(key, voters.add(member));
@@ -42,7 +42,7 @@ export class SimulatedGeneration {
   }
 
   /** Throws Violation. */
-  onDecided({ slot, value }: Entry): void {
+  onDecided({ slot, value }: PaxosEntry): void {
     if (!isSame(this.#decided.get(slot) ?? value, value))
       throw new Violation('one chosen value per slot', `slot ${slot}`);
     this.#decided.set(slot, value);

@@ -2,16 +2,16 @@
 import type { MemberSlot, Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { decodeBarrier } from '../../../cluster-node/shared/contract/cluster/barrier.ts';
 import { kindOfValue } from '../../../cluster-node/shared/contract/cluster/held-slots.ts';
-import type { Entry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
+import type { PaxosEntry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import { addSlot } from '../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { PaxosCore } from '../../../cluster-node/paxos/core.ts';
-import type { DurableRecord, Effect } from '../../../cluster-node/paxos/interface.ts';
+import type { DurableRecord, CoreEffect } from '../../../cluster-node/paxos/interface.ts';
 import { CORE_LIMITS } from '../../../cluster-node/server/birth/create-core.ts';
 import { encodeWrite } from '../../../cluster-node/programs/simulator/decided-log.ts';
 import { MemoryDisk } from '../../../cluster-node/programs/simulator/memory-disk.ts';
 import { APPLY_MS, SimulatedRuntime } from '../../../cluster-node/programs/simulator/runtime.ts';
 import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
-import { Strain } from '../../../cluster-node/programs/simulator/strain.ts';
+import { SimulatedSlowdown } from '../../../cluster-node/programs/simulator/strain.ts';
 import type { SalvagedDisk } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
 import type { SimulatedGeneration } from './generation.ts';
 
@@ -26,9 +26,9 @@ export interface NodeWorld {
 }
 
 class WatchedDisk extends MemoryDisk {
-  readonly #onDurable: (entry: Entry) => void;
+  readonly #onDurable: (entry: PaxosEntry) => void;
 
-  constructor(seedSlot: Slot, onDurable: (entry: Entry) => void) {
+  constructor(seedSlot: Slot, onDurable: (entry: PaxosEntry) => void) {
     super();
     this.decidedUpTo = seedSlot;
     this.#onDurable = onDurable;
@@ -41,7 +41,7 @@ class WatchedDisk extends MemoryDisk {
 }
 
 export class GenerationNode extends SimulatedRuntime {
-  readonly strain: Strain;
+  readonly strain: SimulatedSlowdown;
   readonly generation: SimulatedGeneration;
   readonly disk: MemoryDisk;
   /** It runs a release that knows nothing of generations. */
@@ -55,7 +55,7 @@ export class GenerationNode extends SimulatedRuntime {
     super(world.time, member);
     this.#world = world;
     this.generation = generation;
-    this.strain = new Strain(world.time, SYNC_MS);
+    this.strain = new SimulatedSlowdown(world.time, SYNC_MS);
     this.disk = new WatchedDisk(generation.seedSlot, (entry) => generation.onDurable(member, entry));
   }
 
@@ -113,7 +113,7 @@ export class GenerationNode extends SimulatedRuntime {
     return this.disk.sync(count).at(-1)?.sequence ?? 0;
   }
 
-  protected carryOut(effect: Effect): void {
+  protected carryOut(effect: CoreEffect): void {
     if (effect.kind === 'persist') this.disk.write(effect.sequence, effect.record);
     if (effect.kind === 'deliver') this.#deliver(effect.entry);
     if (effect.kind !== 'readLog') return;
@@ -130,7 +130,7 @@ export class GenerationNode extends SimulatedRuntime {
     });
   }
 
-  #deliver(entry: Entry): void {
+  #deliver(entry: PaxosEntry): void {
     const { slot, value } = entry;
     this.generation.onDecided(entry);
     this.backlog.later(APPLY_MS, () => this.give({ kind: 'applied', upTo: slot }));

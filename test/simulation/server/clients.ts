@@ -1,11 +1,11 @@
 /** Clients that put, read, undo and hold leases through the product's methods. Some leave before they have their answer. */
-import { writeUnchangedCall } from '../../../cluster-node/shared/contract/clients/console-writes.ts';
+import { writeIfUnchangedCall } from '../../../cluster-node/shared/contract/clients/console-writes.ts';
 import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { bytes, op, txnOf } from '../../../cluster-node/kv/machine-under-test.ts';
 import { CountedCall } from '../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
 import { MethodMeter } from '../../../cluster-node/monitoring/metrics/clients/method-meter.ts';
 import type { ClientOperation } from '../../../cluster-node/programs/simulator/world.ts';
-import type { Caller } from '../../../cluster-node/server/api/caller.ts';
+import type { ApiCaller } from '../../../cluster-node/server/api/caller.ts';
 import { NO_CLIENT } from '../../../cluster-node/server/api/fair-queue.ts';
 import { GrpcError } from '../../../cluster-node/server/api/grpc-frame.ts';
 import type { UnaryMethod } from '../../../cluster-node/server/api/grpc-server.ts';
@@ -103,10 +103,13 @@ export class ServerClients {
     const { checker } = this.#world;
     const write = { ...this.#nextWrite(target), since: checker.visibleRevision };
     const txn = txnOf({ success: [op.put(`${UNDONE_KEY}`, { value: encodeWrite(write) })] });
-    const request = Buffer.concat([Buffer.alloc(writeUnchangedCall.revisionBytes), pb.TxnRequest.encode(txn).finish()]);
+    const request = Buffer.concat([
+      Buffer.alloc(writeIfUnchangedCall.revisionBytes),
+      pb.TxnRequest.encode(txn).finish(),
+    ]);
     request.writeBigInt64BE(BigInt(write.since));
-    const answer = await this.#write(target, write, { path: writeUnchangedCall.path, request });
-    const { written, revision } = writeUnchangedCall.answer.parse(JSON.parse(Buffer.from(answer).toString()));
+    const answer = await this.#write(target, write, { path: writeIfUnchangedCall.path, request });
+    const { written, revision } = writeIfUnchangedCall.answer.parse(JSON.parse(Buffer.from(answer).toString()));
     if (written > 0) checker.onWritten(write.call.sequence, revision);
     else checker.onRefused(write.call.sequence);
     this.#world.count(written > 0 ? 'undone' : 'keptByUndo');
@@ -179,7 +182,7 @@ export class ServerClients {
   }
 
   async #call({ methods }: ServerProcess, { path, request }: Message, counted: CountedCall): Promise<Uint8Array> {
-    const call = { caller: caller as unknown as Caller, counted, timeoutMs: TIMEOUT_MS, keepAnswer: () => true };
+    const call = { caller: caller as unknown as ApiCaller, counted, timeoutMs: TIMEOUT_MS, keepAnswer: () => true };
     return (await (methods.get(path) as UnaryMethod)(request, call)) as Uint8Array;
   }
 }

@@ -1,9 +1,9 @@
 /** Negative controls of the server. Each replaces a method of the product while a seed runs, and returns what undoes that. */
 import { CountedCall } from '../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
 import { ClientRequests } from '../../../cluster-node/paxos/requests.ts';
-import { LeaseRenewals, type Renewal } from '../../../cluster-node/server/api/lease-renewals.ts';
+import { LeaseRenewals, type LeaseRenewal } from '../../../cluster-node/server/api/lease-renewals.ts';
 import { ClientPort } from '../../../cluster-node/server/clients/client-port.ts';
-import { LeaseWarden } from '../../../cluster-node/server/clients/lease-warden.ts';
+import { LeaseExpirer } from '../../../cluster-node/server/clients/lease-warden.ts';
 import { PendingCalls } from '../../../cluster-node/server/clients/pending.ts';
 import { CoreLoop } from '../../../cluster-node/server/loop/core-loop.ts';
 import { swapProperty } from '../fleet/virtual/swap.ts';
@@ -49,7 +49,7 @@ export const SERVER_CONTROLS: Readonly<Record<string, ServerControl>> = {
   'answers a renewal by an earlier proposal': {
     invariant: 'a renewal counts from after its call',
     plant: () => {
-      const inFlight = new Map<LeaseRenewals, { id: bigint; renewal: Promise<Renewal> }>();
+      const inFlight = new Map<LeaseRenewals, { id: bigint; renewal: Promise<LeaseRenewal> }>();
       return [
         wrap(LeaseRenewals, 'renew', (renew, renewals) => (id) => {
           const earlier = inFlight.get(renewals);
@@ -63,7 +63,7 @@ export const SERVER_CONTROLS: Readonly<Record<string, ServerControl>> = {
   },
   'ends leases by a clock that runs twice as fast': {
     invariant: 'a lease lasts its time',
-    plant: () => [wrap(LeaseWarden, 'tick', (tick) => (nowMs) => tick(2 * nowMs))],
+    plant: () => [wrap(LeaseExpirer, 'tick', (tick) => (nowMs) => tick(2 * nowMs))],
   },
   'checks an undo before its slot is reserved': {
     invariant: 'an undo keeps later writes',

@@ -1,11 +1,11 @@
 /** The disk and the network of one node, and its process, which may crash and start again. */
 import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { SlotAges } from '../../../cluster-node/shared/contract/calls/member-call.ts';
-import type { Entry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
+import type { PaxosEntry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
-import type { Input } from '../../../cluster-node/paxos/interface.ts';
+import type { CoreInput } from '../../../cluster-node/paxos/interface.ts';
 import { MemoryDisk } from '../../../cluster-node/programs/simulator/memory-disk.ts';
-import { Strain } from '../../../cluster-node/programs/simulator/strain.ts';
+import { SimulatedSlowdown } from '../../../cluster-node/programs/simulator/strain.ts';
 import { createCore } from '../../../cluster-node/server/birth/create-core.ts';
 import type { LoadedConfig } from '../../../cluster-node/server/birth/load-config.ts';
 import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from '../node.ts';
@@ -14,7 +14,7 @@ import type { ServerWorld } from './world.ts';
 
 export class ServerHost {
   readonly member: MemberSlot;
-  readonly strain: Strain;
+  readonly strain: SimulatedSlowdown;
   /** null: it is down. */
   process: ServerProcess | null = null;
   readonly #world: ServerWorld;
@@ -24,7 +24,7 @@ export class ServerHost {
   constructor(world: ServerWorld, member: MemberSlot) {
     this.#world = world;
     this.member = member;
-    this.strain = new Strain(world, world.syncMsMean);
+    this.strain = new SimulatedSlowdown(world, world.syncMsMean);
     world.receivers.set(member, this);
     this.#start();
   }
@@ -33,7 +33,7 @@ export class ServerHost {
     return this.process?.loop.status().role === 'leader';
   }
 
-  submit(input: Input): void {
+  submit(input: CoreInput): void {
     const { process } = this;
     process?.run(() => process.loop.submit(input));
   }
@@ -63,7 +63,7 @@ export class ServerHost {
     const machine = new KeyValueMachine();
     const recovered = { configuration, machine, core: disk.recover() };
     for (let slot = 1; slot <= recovered.core.decidedUpTo; slot++)
-      machine.apply(slot, (disk.entry(slot) as Entry).value);
+      machine.apply(slot, (disk.entry(slot) as PaxosEntry).value);
     const boot = world.random.integer(1, 0x7fffffff);
     const config = { clusterId: 'c-aaaaaaaa', heartbeatMs: HEARTBEAT_MS, electionTimeoutMs: ELECTION_TIMEOUT_MS };
     const loaded = { config, self: { memberSlot: member } } as LoadedConfig;
@@ -102,7 +102,7 @@ export class ServerHost {
     });
   }
 
-  #onAccept(entry: Entry): void {
+  #onAccept(entry: PaxosEntry): void {
     this.#world.departures.onAccept(this.member, entry);
     this.#world.votes.proposed(entry);
   }

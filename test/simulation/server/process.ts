@@ -13,7 +13,7 @@ import { exampleMember } from '../../../cluster-node/programs/simulator/example-
 import type { UnaryMethod } from '../../../cluster-node/server/api/grpc-server.ts';
 import { kvMethods } from '../../../cluster-node/server/api/kv-service.ts';
 import { LeaseRenewals } from '../../../cluster-node/server/api/lease-renewals.ts';
-import { writeUnchangedMethod } from '../../../cluster-node/server/api/write-unchanged.ts';
+import { writeIfUnchangedMethod } from '../../../cluster-node/server/api/write-unchanged.ts';
 import { ClientPort, type ClientPortParts } from '../../../cluster-node/server/clients/client-port.ts';
 import { PendingCalls } from '../../../cluster-node/server/clients/pending.ts';
 import type { CoreLoop, CoreParts } from '../../../cluster-node/server/loop/core-loop.ts';
@@ -86,7 +86,7 @@ export class ServerProcess extends VirtualProcess {
       links: { releaseOf: () => OWN_RELEASE, isConnected: () => true, expectAt: nothing, sendCall: onMemberCall },
     } as unknown as ClientPortParts);
     this.renewals = new LeaseRenewals(this.port);
-    this.methods = new Map([...kvMethods(this.port, LIMITS), writeUnchangedMethod(this.port, LIMITS)]);
+    this.methods = new Map([...kvMethods(this.port, LIMITS), writeIfUnchangedMethod(this.port, LIMITS)]);
     this.run(() => ticker.start());
   }
 

@@ -4,14 +4,14 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { NodeEvent } from '../../../cluster-node/shared/contract/calls/admin.ts';
 import type { FaultOf } from '../../../cluster-node/shared/contract/faults/fault.ts';
-import { hostLayout, hostPlace } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostLayout, hostPaths } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { MemberAddress } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { desiredOfHost } from '../../../electron/engine/changes/install/plan/desired.ts';
+import { desiredHostResources } from '../../../electron/engine/changes/install/plan/desired.ts';
 import {
-  clientApiLeaf,
+  clientApiLeafRequest,
   createAuthority,
-  issue,
-  peerLeaf,
+  issueCertificate,
+  peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import packageJson from '../../../package.json' with { type: 'json' };
 import { nodeBundle } from '../../fixtures/built.ts';
@@ -54,14 +54,14 @@ async function writeNodeFolders(): Promise<void> {
     const { nodeId, address } = member;
     const keys = {
       authority: authority.certificate,
-      peer: await issue(authority, peerLeaf(nodeId, address), Date.now()),
-      client: await issue(authority, clientApiLeaf(nodeId, address), Date.now()),
+      peer: await issueCertificate(authority, peerLeafRequest(nodeId, address), Date.now()),
+      client: await issueCertificate(authority, clientApiLeafRequest(nodeId, address), Date.now()),
     };
-    const place = hostPlace('home', home.path);
+    const place = hostPaths('home', home.path);
     const large = { digest: '', bytes: 0 };
     const shipped = { runtime: large, release: large };
     const digest = () => '';
-    const resources = desiredOfHost({
+    const resources = desiredHostResources({
       place,
       cluster,
       member,

@@ -5,9 +5,13 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
-import { askSupervisor } from '../../../cluster-node/programs/supervisor/control.ts';
-import { identify, isAlive, type ProcessIdentity } from '../../../cluster-node/programs/supervisor/process-identity.ts';
-import { writeRecord } from '../../../cluster-node/programs/supervisor/run-records.ts';
+import { callSupervisor } from '../../../cluster-node/programs/supervisor/control.ts';
+import {
+  identifyProcess,
+  isAlive,
+  type ProcessIdentity,
+} from '../../../cluster-node/programs/supervisor/process-identity.ts';
+import { writePidFile } from '../../../cluster-node/programs/supervisor/run-records.ts';
 import { until } from '../../fixtures/until.ts';
 import type { AgentClient } from '../../fixtures/agent/agent-client.ts';
 import { HostHome, standInRelease } from './host-home.ts';
@@ -197,7 +201,7 @@ it('answers nothing before it knows which node runs: a stop at its first moment 
   const supervisor = spawn(process.execPath, [standInRelease, 'supervise', '--node-dir', home.nodeDir(nodeId)]);
   const socketPath = join(home.nodeDir(nodeId), nodeLayout.supervisorSocket);
   await until('a supervisor that stops', () =>
-    askSupervisor(socketPath, 'stop', 10_000).then(
+    callSupervisor(socketPath, 'stop', 10_000).then(
       () => true,
       () => false,
     ),
@@ -228,8 +232,8 @@ it('tells a node that was never stopped but is gone from a stopped one', async (
 
 it('does not call a supervisor killed that runs, but does not listen yet', async () => {
   // This process stands in for a supervisor that has recorded its pid and still searches for its node.
-  const self = identify(process.pid) as ProcessIdentity;
-  writeRecord(home.nodeDir(nodeId), 'supervisor', self);
+  const self = identifyProcess(process.pid) as ProcessIdentity;
+  writePidFile(home.nodeDir(nodeId), 'supervisor', self);
   expect((await agent.call('nodes', {})).nodes).toMatchObject([{ state: 'stopped', reason: null }]);
 });
 

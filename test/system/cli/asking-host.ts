@@ -8,7 +8,7 @@ import { type AddressInfo, connect } from 'node:net';
 import { join } from 'node:path';
 import ssh2, { type AuthContext } from 'ssh2';
 import { serveSession } from '../../../electron/engine/hosts/lab/host-session.ts';
-import { fingerprintOf } from '../../../electron/engine/hosts/ssh/basics/known-hosts.ts';
+import { hostKeyFingerprint } from '../../../electron/engine/hosts/ssh/basics/known-hosts.ts';
 import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 
 export interface AskingHost {
@@ -61,5 +61,5 @@ export async function startAskingHost(home: string, accepts: (context: AuthConte
   await once(server, 'listening');
   const wireKey = Buffer.from(hostKey.public.split(' ')[1] ?? '', 'base64');
   const { port } = server.address() as AddressInfo;
-  return { port, fingerprint: fingerprintOf(wireKey), close: () => server.close() };
+  return { port, fingerprint: hostKeyFingerprint(wireKey), close: () => server.close() };
 }

@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { plainLine } from '../../../electron/cli/log.ts';
+import { formatLogLine } from '../../../electron/cli/log.ts';
 import { Company } from '../../fixtures/company-ca.ts';
 import { CTRL_D, noTerminals, synodAtTerminal } from './at-terminal.ts';
 import { isBuilt, root } from '../../fixtures/cli/synod.ts';
 
 it('is told in a line what is logged', () => {
   const line = { level: 40, time: 1, host: 'db1', failure: 'it said nothing for 10 s', msg: 'agent lost' };
-  expect(plainLine(JSON.stringify(line))).toBe('synod: db1: agent lost: it said nothing for 10 s');
+  expect(formatLogLine(JSON.stringify(line))).toBe('synod: db1: agent lost: it said nothing for 10 s');
 });
 
 describe.runIf(noTerminals === '')('at a terminal', () => {
@@ -33,7 +33,7 @@ describe.runIf(noTerminals === '')('at a terminal', () => {
   ])('NO_COLOR=%j: colours are %s', async (value, isColoured) => {
     const path = (name: string) =>
       JSON.stringify(fileURLToPath(new URL(`../../../electron/cli/${name}`, import.meta.url)));
-    const program = `import { print } from ${path('output.ts')}; import { grid } from ${path('table.ts')}; print(grid(['state'], [['failed']]));`;
+    const program = `import { print } from ${path('output.ts')}; import { formatGrid } from ${path('table.ts')}; print(formatGrid(['state'], [['failed']]));`;
     const words = [process.execPath, '--input-type=module-typescript', '-e', program];
     // Node takes no colours for granted where CI is set.
     const env = { NO_COLOR: value, FORCE_COLOR: undefined, CI: undefined, TERM: 'xterm-256color' };

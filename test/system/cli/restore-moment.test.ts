@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, it, onTestFinished } from 'vitest';
-import { restorableSchema } from '../../../cluster-node/shared/contract/services/periods.ts';
+import { restorableRangesSchema } from '../../../cluster-node/shared/contract/services/periods.ts';
 import { copyWithSmallRuntime } from '../../fixtures/light.ts';
 import { COMMIT_OF, releasedCommand } from '../../fixtures/released-bundle.ts';
 import { until } from '../../fixtures/until.ts';
@@ -35,7 +35,7 @@ it.skipIf(!isBuilt)('restores the time before a wrong write in place', { timeout
   const [oldSynod, synod] = [callsOf(earlier), callsOf(today)];
   const archived = (revision: number, list: typeof synod) => {
     const isArchived = async () => {
-      const { periods } = restorableSchema.parse((await list(`backup list --from ${store}`)).result);
+      const { periods } = restorableRangesSchema.parse((await list(`backup list --from ${store}`)).result);
       return periods.some(({ to }) => to.revision >= revision);
     };
     return until(`revision ${revision} in the archive`, isArchived, 180_000);
@@ -78,7 +78,7 @@ it.skipIf(!isBuilt)('restores the time before a wrong write in place', { timeout
   expect((await synod(`${restore} --identity ${key} --at ${good} --confirm orders`)).result).toMatchObject({
     preview: { backup: { revision: first }, keys: { changed: 1 } },
   });
-  const { periods } = restorableSchema.parse((await synod(`backup list --from ${store}`)).result);
+  const { periods } = restorableRangesSchema.parse((await synod(`backup list --from ${store}`)).result);
   expect(
     periods.map(({ to }) => to.revision),
     'the tail of the replaced log is archived',

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'vitest';
 import type { NodeConfig } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { issue, operatorLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import { issueCertificate, operatorLeafRequest } from '../../../electron/engine/state/certificates/certificates.ts';
 import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 import { condaFolder, condaPackages } from '../../run/setup/places.ts';
@@ -54,7 +54,7 @@ export async function openSite(context: TestContext, settings: Partial<NodeConfi
   context.onTestFinished(() => cluster.close());
   const first = await cluster.begin(WAIT_MS);
   const programs = programsIn(cluster.root, context);
-  const { certificate, key } = await issue(cluster.authority, operatorLeaf(), Date.now());
+  const { certificate, key } = await issueCertificate(cluster.authority, operatorLeafRequest(), Date.now());
   programs.write('ca.pem', cluster.authority.certificate);
   programs.write('client.pem', certificate);
   programs.write('client.key', key);

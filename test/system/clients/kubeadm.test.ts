@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { issue, operatorLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import { issueCertificate, operatorLeafRequest } from '../../../electron/engine/state/certificates/certificates.ts';
 import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { condaFolder } from '../../run/setup/places.ts';
 import { documented, skipWithout, WAIT_MS } from './client-site.ts';
@@ -35,7 +35,7 @@ test('kubeadm init phase preflight finds nothing wrong with the external etcd', 
   const [dir, node] = [cluster.root, cluster.node(1)];
   node.startsWith = ['unshare', '-rn', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
   await cluster.begin(WAIT_MS);
-  const { certificate, key } = await issue(cluster.authority, operatorLeaf(), Date.now());
+  const { certificate, key } = await issueCertificate(cluster.authority, operatorLeafRequest(), Date.now());
   const files = { 'ca.pem': cluster.authority.certificate, 'client.pem': certificate, 'client.key': key };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
   const endpoint = `127.0.0.1:${node.member.clientPort}`;

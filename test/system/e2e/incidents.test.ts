@@ -9,7 +9,7 @@ import { gunzipSync } from 'node:zlib';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { readBundle } from '../../../electron/contract/bundle.ts';
-import type { Incident, Note } from '../../../electron/contract/incidents.ts';
+import type { Incident, IncidentNote } from '../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { labDown } from '../../../electron/engine/hosts/lab/lab.ts';
@@ -265,7 +265,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
       '--at',
       new Date(outage.beganAtUnixMs).toISOString(),
     )) as {
-      note: Note;
+      note: IncidentNote;
     };
     await synod('incident', 'remove-note', note.noteId);
     expect(await synod('incident', 'show', String(outage.incidentId))).toMatchObject({

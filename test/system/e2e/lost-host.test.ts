@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hostPlace } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { labLayout } from '../../../electron/engine/hosts/lab/lab-state.ts';
 import { isBuilt } from '../../fixtures/cli/synod.ts';
@@ -97,7 +97,7 @@ describe.skipIf(!runs)('a host that moves and is lost', { timeout: 240_000 }, ()
     const at = { clusterId: cluster?.clusterId ?? '', nodeId: cluster?.nodes[1]?.nodeId ?? '' };
     await succeeded(under.client, (await under.client.actions.run({ kind: 'nodeStop', ...at })).operationId);
     const home = labLayout(labRootFor(stateDir)).home('host-2');
-    rmSync(hostPlace('home', home).node(at.nodeId).dataDir, { recursive: true });
+    rmSync(hostPaths('home', home).node(at.nodeId).dataDir, { recursive: true });
     await ended(under.client, (await under.client.actions.run({ kind: 'nodeStart', ...at })).operationId);
     await here.at('outage-recover').first().click(PATIENCE);
     await here.shown(here.at('recovery-preview'), /node-2\s+host-2\s+no data\s+serves[^]*Certainly chosen/);

@@ -4,11 +4,11 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, it } from 'vitest';
 import { historyIdOf } from '../../../cluster-node/shared/contract/services/histories.ts';
 import { runUndo, type UndoPlan } from '../../../electron/contract/key-undo.ts';
-import { anyChange } from '../../../electron/engine/changes/kv/selection.ts';
+import { matchAllChanges } from '../../../electron/engine/changes/kv/selection.ts';
 import { archivedHistory } from '../../fixtures/archived-history.ts';
 
 const source = { clusterId: 'c-aaaaaaaa', asKnownBy: null, archive: {}, prefix: 'shop/' };
-const deletions = { ...source, ...anyChange, onlyDeletions: true, upTo: null, limit: 50 };
+const deletions = { ...source, ...matchAllChanges, onlyDeletions: true, upTo: null, limit: 50 };
 const failure = (kind: string, words: RegExp) => ({ failure: { kind, message: expect.stringMatching(words) } });
 
 /** The keys of shop/ are deleted and compacted. Only the backup from before them is archived yet. */

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clientStates } from '../../../cluster-node/shared/contract/clients/client-service.ts';
 import type { Incident } from '../../../electron/contract/incidents.ts';
-import { fillPiece, newestPiece } from '../../../electron/engine/monitoring/recordings/backfill.ts';
-import { statesIn } from '../../../electron/engine/monitoring/recordings/frames.ts';
-import { History } from '../../../electron/engine/monitoring/telemetry/history.ts';
-import type { Frame } from '../../../electron/engine/monitoring/telemetry/rings/frame.ts';
+import { backfillPeriod, nextBackfillPeriod } from '../../../electron/engine/monitoring/recordings/backfill.ts';
+import { clusterStatesIn } from '../../../electron/engine/monitoring/recordings/frames.ts';
+import { MetricHistory } from '../../../electron/engine/monitoring/telemetry/history.ts';
+import type { MetricFrame } from '../../../electron/engine/monitoring/telemetry/rings/frame.ts';
 import { AgedNode, startOf, THIRTEEN_MONTHS_MS } from '../../fixtures/aged/aged-node.ts';
 import { DAY_MS, SLOTS } from '../../fixtures/aged/calm-sample.ts';
 import { type ScriptedIncident, TEN_INCIDENTS } from '../../fixtures/aged/incidents.ts';
@@ -60,12 +60,17 @@ describe('a cluster that is 13 months old', { timeout: 120_000 }, () => {
 
   it('fills every hour of the history, and shows an outage of seconds in its hour', async () => {
     const { parts, clusterId } = open();
-    const frames: Frame[] = [];
-    const history = Object.assign(new History(), { fill: async (some: Iterable<Frame>) => void frames.push(...some) });
-    const piece = newestPiece({ fromUnixMs: nowUnixMs - 35 * DAY_MS, toUnixMs: nowUnixMs - 25 * DAY_MS }, nowUnixMs);
-    await fillPiece({ ...parts, history }, { clusterId, ...piece, problems: new Map() });
+    const frames: MetricFrame[] = [];
+    const history = Object.assign(new MetricHistory(), {
+      fill: async (some: Iterable<MetricFrame>) => void frames.push(...some),
+    });
+    const piece = nextBackfillPeriod(
+      { fromUnixMs: nowUnixMs - 35 * DAY_MS, toUnixMs: nowUnixMs - 25 * DAY_MS },
+      nowUnixMs,
+    );
+    await backfillPeriod({ ...parts, history }, { clusterId, ...piece, problems: new Map() });
     expect(frames).toHaveLength(240);
-    const stopped = frames.filter((frame) => statesIn(frame).clientService === clientStates.indexOf('stopped'));
+    const stopped = frames.filter((frame) => clusterStatesIn(frame).clientService === clientStates.indexOf('stopped'));
     expect(stopped.map(({ atUnixMs }) => atUnixMs)).toEqual([startOf(scripted('stopped', {}), nowUnixMs)]);
   });
 });

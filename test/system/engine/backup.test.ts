@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
-import { Writer } from '../../../electron/cli/demo/writer.ts';
+import { DemoWriter } from '../../../electron/cli/demo/writer.ts';
 import type { BackupContent } from '../../../electron/contract/backup.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
@@ -86,7 +86,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     await client.deleteRange({ key: Buffer.from('a/7') });
     await client.put('a/7', 'again');
     const demo = await DemoCluster.connect(under.client);
-    const writer = new Writer(demo.nodes.map((node) => node.client));
+    const writer = new DemoWriter(demo.nodes.map((node) => node.client));
     writer.start(3);
     await writer.progress(100, 20_000);
     const before = new Map(writer.acknowledged);

@@ -4,8 +4,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
-import { brokenPathsOf } from '../../../electron/engine/monitoring/health/broken-paths.ts';
-import { clientApiLeaf, createAuthority, issue } from '../../../electron/engine/state/certificates/certificates.ts';
+import { probeOutagesOf } from '../../../electron/engine/monitoring/health/broken-paths.ts';
+import {
+  clientApiLeafRequest,
+  createAuthority,
+  issueCertificate,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
 import { AnyClient, base64, enableAuth } from '../../fixtures/etcd/any-call.ts';
 import { buildResources, snapshotWhere, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
@@ -70,7 +74,11 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
     const install = (texts: readonly string[]) =>
       files.forEach((path, index) => writeFileSync(path, texts[index] ?? ''));
     const foreign = await createAuthority('c-aaaaaaaa', Date.now());
-    const { certificate, key } = await issue(foreign, clientApiLeaf('n-aaaaaaaa', last?.address ?? ''), Date.now());
+    const { certificate, key } = await issueCertificate(
+      foreign,
+      clientApiLeafRequest('n-aaaaaaaa', last?.address ?? ''),
+      Date.now(),
+    );
     install([certificate, key]);
     // Neither this node nor the next console has seen the path work in its own life.
     const action = { kind: 'nodeKill', clusterId, nodeId: first?.nodeId ?? '' } as const;
@@ -93,7 +101,7 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
 
     await consoles.close(at.stateDir);
     const store = new FleetStore({ path: join(at.stateDir, 'fleet.db'), clock: Date.now });
-    const kept = brokenPathsOf(store, clusterId);
+    const kept = probeOutagesOf(store, clusterId);
     store.close();
     expect(kept).toContainEqual(expect.objectContaining({ memberSlot: 3, state: 'untrusted' }));
     at = await consoles.again(at, resources);

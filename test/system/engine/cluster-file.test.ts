@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { type FileOrder, hasNothingToDo } from '../../../electron/contract/cluster-files.ts';
+import { type ApplyFileRequest, hasNothingToDo } from '../../../electron/contract/cluster-files.ts';
 import { AS_AUTHORITY, Company } from '../../fixtures/company-ca.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
@@ -21,13 +21,13 @@ afterAll(() => consoles.down(), 60_000);
 const given = (file: object) => ({ text: JSON.stringify(file), source: 'orders.yaml' });
 const failure = (kind: string) => ({ data: { kind } });
 
-async function orderFor(file: object): Promise<FileOrder> {
+async function orderFor(file: object): Promise<ApplyFileRequest> {
   const { hash, refusals } = await client.clusterFiles.plan(given(file));
   expect(refusals).toEqual([]);
   return { ...given(file), plan: hash ?? '', confirmNames: [], acceptOutage: true, why: null };
 }
 
-async function apply(order: FileOrder): Promise<void> {
+async function apply(order: ApplyFileRequest): Promise<void> {
   await succeeded(client, (await client.clusterFiles.apply(order)).operationId);
 }
 

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ask } from '../../../electron/engine/drills/application/ask.ts';
+import { runAppProbe } from '../../../electron/engine/drills/application/ask.ts';
 import { parseDrill } from '../../../electron/engine/drills/file/drill-file.ts';
 import { until } from '../../fixtures/until.ts';
 
@@ -38,7 +38,7 @@ async function answerTo(entries: string, stopped = new AbortController().signal)
     'a',
   ).probes;
   const parts = { folder, prometheusUrl: `http://${here}`, connectTo: () => Promise.reject(new Error('lost')) };
-  const answer = probe && (await ask(probe, parts, stopped));
+  const answer = probe && (await runAppProbe(probe, parts, stopped));
   return `${answer?.state} ${answer?.detail}`.trim();
 }
 

@@ -1,10 +1,10 @@
 /** A cluster on hosts of this computer, on which tests run drills. */
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import type { DrillOrder, DrillReport } from '../../../electron/contract/drills.ts';
+import type { DrillRequest, DrillReport } from '../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
-import { holdingFaults } from '../../../electron/engine/monitoring/status/observed-cluster.ts';
+import { possiblyActiveFaults } from '../../../electron/engine/monitoring/status/observed-cluster.ts';
 import { buildNodeBundle, type Sabotage } from '../../fixtures/node-bundle.ts';
 import { until } from '../../fixtures/until.ts';
 import {
@@ -70,7 +70,7 @@ export class DrilledCluster {
   }
 
   /** `drill`: a file's text, or the name of a shipped drill. */
-  async orderOf(drill: string, more: Partial<DrillOrder> = {}) {
+  async orderOf(drill: string, more: Partial<DrillRequest> = {}) {
     const text = (await this.client.drills.list()).find(({ name }) => name === drill)?.text ?? drill;
     return {
       clusterId: (await this.view()).clusterId,
@@ -83,14 +83,14 @@ export class DrilledCluster {
   }
 
   /** Waits for a moment at which all nodes work, because a busy machine causes elections. */
-  async start(drill: string, more: Partial<DrillOrder> = {}): Promise<string> {
+  async start(drill: string, more: Partial<DrillRequest> = {}): Promise<string> {
     const order = await this.orderOf(drill, more);
     const { drills } = this.client;
     const starts = async () => (await drills.check(order)).warnings.length === 0 && drills.run(order);
     return (await until('the drill starts', starts, 60_000)).operationId;
   }
 
-  async run(drill: string, more: Partial<DrillOrder> = {}): Promise<DrillReport> {
+  async run(drill: string, more: Partial<DrillRequest> = {}): Promise<DrillReport> {
     const operationId = await this.start(drill, more);
     const operation = await ended(this.client, operationId);
     const report = await this.client.drills.report({ operationId });
@@ -100,7 +100,7 @@ export class DrilledCluster {
 
   /** The states of the faults that are not over. */
   async heldFaults(): Promise<string[]> {
-    return holdingFaults((await this.view()).faults).map(({ state }) => state);
+    return possiblyActiveFaults((await this.view()).faults).map(({ state }) => state);
   }
 
   async close(): Promise<void> {

@@ -6,23 +6,23 @@ import { globSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { askNode } from '../../../cluster-node/programs/agent/ask-node.ts';
+import { callNodeAdmin } from '../../../cluster-node/programs/agent/ask-node.ts';
 import { listFaults } from '../../../cluster-node/programs/agent/faults.ts';
 import { type NodeFolder, openNodeFolder } from '../../../cluster-node/programs/agent/node-folders.ts';
 import { findPause } from '../../../cluster-node/programs/supervisor/pause-holder.ts';
-import { identify, signalProcess } from '../../../cluster-node/programs/supervisor/process-identity.ts';
-import { findNode } from '../../../cluster-node/programs/supervisor/run-records.ts';
+import { identifyProcess, signalProcess } from '../../../cluster-node/programs/supervisor/process-identity.ts';
+import { findNodeProcess } from '../../../cluster-node/programs/supervisor/run-records.ts';
 import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import {
-  canActIn,
+  canActInLayer,
   describeFault,
   faultKinds,
   faultSettings,
-  type SettingName,
+  type FaultSettingName,
 } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { hostPlace, nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths, nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
-import { bareNumber, bareUnit } from '../../../electron/shared/fault-forms.ts';
+import { inDefaultUnit, defaultUnitOf } from '../../../electron/shared/fault-forms.ts';
 import { crashSeed, eventually, PATIENCE_MS } from '../../fixtures/crash/patience.ts';
 import { cleanUp } from '../../fixtures/engine/engine-under-test.ts';
 import { killWhen } from '../../fixtures/engine/kill-engine.ts';
@@ -34,13 +34,13 @@ const MOMENTS = Number(process.env['SYNOD_KILL_MOMENTS'] ?? 3);
 const GRACE_MS = process.env['SYNOD_KILL_MOMENTS'] ? 2000 : PATIENCE_MS;
 const TTL_MS = 2000;
 
-const harsh: Partial<Record<SettingName, number>> = { delay: 300, jitter: 50, loss: 0.5, up: 100 };
-const kindsWithoutRoot = faultKinds.filter((kind) => canActIn('node', kind));
+const harsh: Partial<Record<FaultSettingName, number>> = { delay: 300, jitter: 50, loss: 0.5, up: 100 };
+const kindsWithoutRoot = faultKinds.filter((kind) => canActInLayer('node', kind));
 const steps = kindsWithoutRoot.map((kind) => {
   const { on, settings } = describeFault(kind);
   const entries = settings.map((name) => {
     const setting = faultSettings[name];
-    return `${name}: ${bareNumber(setting, harsh[name] ?? setting.usual)} ${bareUnit(setting)}`;
+    return `${name}: ${inDefaultUnit(setting, harsh[name] ?? setting.usual)} ${defaultUnitOf(setting)}`;
   });
   return [`${kind}: ${on === 'cluster' ? 'all' : 'NODE'}`, ...entries].join(', ');
 });
@@ -55,7 +55,7 @@ beforeAll(async () => {
   await cluster.begin(3);
   ({ name } = await cluster.view());
   await cluster.under.engine.close();
-  const open = (dir: string) => openNodeFolder(hostPlace('home', dirname(dirname(dirname(dir)))), basename(dir));
+  const open = (dir: string) => openNodeFolder(hostPaths('home', dirname(dirname(dirname(dir)))), basename(dir));
   folders = await Promise.all(globSync(`${labRoot}/**/.synod/nodes/n-*`).map(open));
   expect(folders).toHaveLength(3);
 }, 180_000);
@@ -67,7 +67,7 @@ function processesOf(command: string) {
     try {
       const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
       const isOurs = words.includes(`${labRoot}/`) || readlinkSync(`/proc/${pid}/cwd`).startsWith(`${labRoot}/`);
-      return isOurs && words.includes(`synod-node.cjs\0${command}\0`) ? (identify(Number(pid)) ?? []) : [];
+      return isOurs && words.includes(`synod-node.cjs\0${command}\0`) ? (identifyProcess(Number(pid)) ?? []) : [];
     } catch {
       return [];
     }
@@ -99,7 +99,7 @@ async function followToEnd(folder: NodeFolder, killedAtMs: number) {
       if (!deadlines.has(faultId)) deadlines.set(faultId, askedAtMs + Math.min(remainingMs, TTL_MS));
     }
     // A pause that an agent has just ordered may be about to begin.
-    const node = faults?.length === 0 && (await findNode(folder.nodeDir));
+    const node = faults?.length === 0 && (await findNodeProcess(folder.nodeDir));
     return (node && !findPause(node)) || delay(40, false);
   });
   return { kinds: [...kinds], lateMs: performance.now() - Math.max(killedAtMs, ...deadlines.values()) };
@@ -107,7 +107,7 @@ async function followToEnd(folder: NodeFolder, killedAtMs: number) {
 
 async function nothingIsLeft(): Promise<true> {
   for (const folder of folders) {
-    const sample = await askNode(folder, { call: 'sample', params: {}, timeoutMs: 5000 });
+    const sample = await callNodeAdmin(folder, { call: 'sample', params: {}, timeoutMs: 5000 });
     expect(sample).toMatchObject({ faults: [], alarms: [], votes: true, quorumConnected: true });
     for (const { heardMsAgo } of sample.peers) expect(heardMsAgo).toBeLessThan(1000);
     expect(globSync(`${folder.nodeDir}/{downtime.json*,run/pause.json*,data/disk-failed}`)).toEqual([]);

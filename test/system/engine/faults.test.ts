@@ -6,7 +6,7 @@ import type { Fault } from '../../../cluster-node/shared/contract/faults/fault.t
 import { type Action, actionSchema } from '../../../electron/contract/actions.ts';
 import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
-import { isolate } from '../../../electron/shared/partitions.ts';
+import { isolateMember } from '../../../electron/shared/partitions.ts';
 import {
   buildResources,
   cleanUp,
@@ -87,7 +87,7 @@ describe('a fault', { timeout: 180_000 }, () => {
   }, 60_000);
 
   it('on links shows in round trips and in dropped messages', async () => {
-    const links = isolate(1, [1, 2, 3]);
+    const links = isolateMember(1, [1, 2, 3]);
     await inject({ kind: 'slowLinks', links, delayMs: 60, jitterMs: 10 });
     await inject({ kind: 'lossyLinks', links, lossRatio: 0.1 });
     await untilNode('slow round trips', ({ sample }) =>

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import tls from 'node:tls';
 import { afterAll, expect, it } from 'vitest';
-import { issuerAmong, issueUnder } from '../../../electron/engine/state/certificates/issuer.ts';
+import { findIssuer, issueUnderIntermediate } from '../../../electron/engine/state/certificates/issuer.ts';
 import { AS_AUTHORITY, Company } from '../../fixtures/company-ca.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'synod-go-'));
@@ -66,7 +66,7 @@ const afterNewKey: Make = () => {
 
 async function isAcceptedByEtcdctl(above: string[]): Promise<boolean> {
   const leaf = { commonName: 'a node', hosts: ['127.0.0.1'], uris: [], usages: ['server'] } as const;
-  const { certificate: cert, key } = await issueUnder(issuerOf(above), leaf, Date.now());
+  const { certificate: cert, key } = await issueUnderIntermediate(issuerOf(above), leaf, Date.now());
   const server = tls.createServer({ cert, key, ALPNProtocols: ['h2'] }, (socket) => socket.destroy());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const endpoint = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -85,7 +85,7 @@ function issuerOf(above: string[]) {
 
 function imported(above: string[]) {
   const { chain, key } = issuerOf(above);
-  return issuerAmong(chain, { key, nowUnixMs: Date.now() });
+  return findIssuer(chain, { key, nowUnixMs: Date.now() });
 }
 
 it.each<[string, Make]>([

@@ -4,7 +4,7 @@
  */
 import { appendFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { Frame } from '../../../electron/engine/monitoring/telemetry/rings/frame.ts';
+import { MetricFrame } from '../../../electron/engine/monitoring/telemetry/rings/frame.ts';
 import { HistoryStore } from '../../../electron/engine/monitoring/telemetry/store/history-store.ts';
 import { dist } from '../../fixtures/built.ts';
 import { until } from '../../fixtures/until.ts';
@@ -17,7 +17,7 @@ let second = 0;
 
 /** Resolves once the thread has dealt with it. */
 async function write(): Promise<void> {
-  const frame = new Frame(T + second * 1000);
+  const frame = new MetricFrame(T + second * 1000);
   for (let node = 0; node < 50; node++)
     frame.put(`n-${String(node).padStart(8, '0')}`, { decidedUpTo: second, fsyncP99Ms: node });
   store.put(frame);

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { HistoryQuestion } from '../../../electron/contract/history.ts';
+import type { HistoryQuery } from '../../../electron/contract/history.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { HistoryFile } from '../../../electron/engine/monitoring/telemetry/store/history-file.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';
@@ -31,7 +31,7 @@ describe('history of a running cluster', { timeout: 60_000 }, () => {
   let under: EngineUnderTest;
   let keys: string[];
 
-  const ask = (change: Partial<HistoryQuestion> = {}) => {
+  const ask = (change: Partial<HistoryQuery> = {}) => {
     const now = Date.now();
     const question = { keys, fromUnixMs: now - 60_000, toUnixMs: now, maxPoints: 600, mean: false } as const;
     return under.client.history.query({ ...question, source: 'own', ...change });

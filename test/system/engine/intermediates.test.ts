@@ -4,20 +4,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { certificateFileText } from '../../../electron/contract/cas.ts';
-import { unsignableMove } from '../../../electron/engine/changes/install/cluster/planned-cas.ts';
+import { signingRefusalsForMove } from '../../../electron/engine/changes/install/cluster/planned-cas.ts';
 import { isIssuedFor } from '../../../electron/engine/state/certificates/certificates.ts';
 import { clientCasIn, EMPTY_TRUST, planTrust } from '../../../electron/engine/state/certificates/client-trust.ts';
 import { ClusterKeys } from '../../../electron/engine/state/certificates/cluster-keys.ts';
-import { issueUnder, whyCannotSign } from '../../../electron/engine/state/certificates/issuer.ts';
-import { KeptCas } from '../../../electron/engine/state/certificates/kept-cas.ts';
-import { endOf } from '../../../electron/engine/state/certificates/validity.ts';
+import { issueUnderIntermediate, whyCannotSign } from '../../../electron/engine/state/certificates/issuer.ts';
+import { CaStore } from '../../../electron/engine/state/certificates/kept-cas.ts';
+import { certificateExpiry } from '../../../electron/engine/state/certificates/validity.ts';
 import { failureOf } from '../../../electron/engine/state/failures/failure.ts';
-import { asFounder } from '../../../electron/engine/state/store/records.ts';
+import { foundingMemberFields } from '../../../electron/engine/state/store/records.ts';
 import { AS_AUTHORITY, AS_CLIENT, Company } from '../../fixtures/company-ca.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'synod-cas-'));
 const company = new Company(join(dir, 'company'));
-const cas = new KeptCas({ dir: join(dir, 'cas'), clock: Date.now });
+const cas = new CaStore({ dir: join(dir, 'cas'), clock: Date.now });
 const file = (name: string) => certificateFileText(readFileSync(company.path(name)));
 const add = (name: string, files: string[], passphrase: string | null = null) =>
   cas.add({ name, files: files.map(file), passphrase });
@@ -27,7 +27,7 @@ const clusterId = 'c-aaaaaaaa';
 const node = { nodeId: 'n-aaaaaaaa', name: 'node-1', memberSlot: 1, peerPort: 1, clientPort: 2 };
 const member = {
   ...node,
-  ...asFounder,
+  ...foundingMemberFields,
   clusterId,
   hostId: 'h-aaaaaaaa',
   address: 'a.example.test',
@@ -42,7 +42,7 @@ function verified(certificate: string, host: string): string {
 
 async function signedBy(name: string, host = 'a.example.test'): Promise<string> {
   const leaf = { commonName: 'n-aaaaaaaa', hosts: [host], uris: [], usages: ['server'] } as const;
-  return (await issueUnder(cas.get(name), leaf, Date.now())).certificate;
+  return (await issueUnderIntermediate(cas.get(name), leaf, Date.now())).certificate;
 }
 
 beforeAll(() => {
@@ -80,7 +80,7 @@ describe('an intermediate', () => {
     expect((await add('windows', files, 'sesame')).signed).toMatchObject({ root: 'O=Example, CN=root' });
     const leaf = await signedBy('windows');
     expect(verified(leaf, 'a.example.test')).toBe('leaf.pem: OK');
-    expect(endOf(leaf)).toBe(endOf(company.text('policy.pem')));
+    expect(certificateExpiry(leaf)).toBe(certificateExpiry(company.text('policy.pem')));
   });
 
   it('is read with a short or an encrypted key in DER', async () => {
@@ -123,12 +123,12 @@ describe('an intermediate', () => {
     const [issuer, before] = [cas.get('narrow'), { address: 'a.example.test' }];
     const at = { before, tlsSans: [], nowUnixMs: Date.now() };
     const movedTo = (address: string) => ({ ...at, moved: { address, formerAddresses: [before.address] } });
-    expect(await unsignableMove(issuer, movedTo('b.example.test'))).toEqual([]);
-    expect(JSON.stringify(await unsignableMove(issuer, movedTo('b.test')))).toContain(
+    expect(await signingRefusalsForMove(issuer, movedTo('b.example.test'))).toEqual([]);
+    expect(JSON.stringify(await signingRefusalsForMove(issuer, movedTo('b.test')))).toContain(
       'is not allowed to sign for b.test',
     );
     const forPeers = { address: 'b.test', clientAddress: before.address };
-    expect(await unsignableMove({ ...issuer, key: null }, { ...at, moved: forPeers })).toEqual([]);
+    expect(await signingRefusalsForMove({ ...issuer, key: null }, { ...at, moved: forPeers })).toEqual([]);
   });
 
   it('signs for localhost only while that is a further name', async () => {

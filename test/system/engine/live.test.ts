@@ -5,14 +5,14 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hostPlace } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Action } from '../../../electron/contract/actions.ts';
 import type { JournalBatch } from '../../../electron/contract/journal.ts';
 import type { ClusterView, Operation } from '../../../electron/contract/model.ts';
 import { type SeriesBatch, seriesKey } from '../../../electron/contract/series.ts';
 import type { TimelineEvent } from '../../../electron/contract/timeline-event.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
-import { isolate } from '../../../electron/shared/partitions.ts';
+import { isolateMember } from '../../../electron/shared/partitions.ts';
 import {
   buildResources,
   cleanUp,
@@ -95,7 +95,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     const [node] = (await cluster()).nodes;
     const { hosts } = await under.client.lab.status();
     const home = hosts.find(({ address }) => address === node?.address)?.home ?? '';
-    const logPath = hostPlace('home', home).node(node?.nodeId ?? '').logFile ?? '';
+    const logPath = hostPaths('home', home).node(node?.nodeId ?? '').logFile ?? '';
     const written = (text: string) => `{"level":30,"time":"${new Date().toISOString()}","msg":"${text}"}\n`;
     const batches: JournalBatch[] = [];
     const seen = async (what: string, holds: (batch: JournalBatch) => boolean) => {
@@ -182,7 +182,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
   it('is cut in two, keeps its quorum, and heals', async () => {
     const before = await whole();
     const leader = before.leader!;
-    const links = isolate(leader.memberSlot, [1, 2, 3]);
+    const links = isolateMember(leader.memberSlot, [1, 2, 3]);
     const cut = await run({ kind: 'partition', clusterId, links, ttlMs: TTL_MS });
     expect(cut.outcome).toMatch(/^Cut 4 links on 3 nodes \(node-\d cut off from .*\); \d+ messages already dropped\.$/);
     // Each host is sampled at a moment of its own within the second: who leads now may be seen before who follows, and who no longer leads.
@@ -261,7 +261,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
   it('is found with its fault by the next engine, which heals everything', async () => {
     const view = await whole();
     const slot = follower(view).memberSlot;
-    await run({ kind: 'partition', clusterId, links: isolate(slot, [1, 2, 3]), ttlMs: TTL_MS });
+    await run({ kind: 'partition', clusterId, links: isolateMember(slot, [1, 2, 3]), ttlMs: TTL_MS });
     await under.engine.close();
     under = await startEngine(stateDir, resources);
     const found = await until('the fault is found', async () => {

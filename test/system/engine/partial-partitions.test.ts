@@ -5,9 +5,9 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
-import { pause, Writer } from '../../../electron/cli/demo/writer.ts';
+import { sleepMs, DemoWriter } from '../../../electron/cli/demo/writer.ts';
 import type { ClusterView, Link } from '../../../electron/contract/model.ts';
-import { between, majoritiesRing } from '../../../electron/shared/partitions.ts';
+import { linksBetween, majoritiesRing } from '../../../electron/shared/partitions.ts';
 import {
   buildResources,
   cleanUp,
@@ -28,7 +28,7 @@ const PATIENCE_MS = 60_000;
 
 const partitions: Record<string, (leader: number) => Link[]> = {
   'a chain': () => five.flatMap((from) => five.filter((to) => Math.abs(from - to) > 1).map((to) => ({ from, to }))),
-  'a star around the leader': (leader) => between(five.filter((one) => one !== leader).map((one) => [one])),
+  'a star around the leader': (leader) => linksBetween(five.filter((one) => one !== leader).map((one) => [one])),
   'a ring of majorities': () => majoritiesRing(five),
 };
 
@@ -36,14 +36,14 @@ describe('a cluster that serves in a partial partition', { timeout: 180_000 }, (
   const stateDir = makeStateDir();
   let under: EngineUnderTest;
   let clients: DemoCluster;
-  let writer: Writer;
+  let writer: DemoWriter;
 
   beforeAll(async () => {
     const build = join(stateDir, 'build');
     under = await startEngine(stateDir, withSmallRuntime(await buildResources(build), build), slowTimeouts);
     await succeeded(under.client, (await under.client.lab.tryIt({ nodes: 5 })).operationId);
     clients = await DemoCluster.connect(under.client);
-    writer = new Writer(
+    writer = new DemoWriter(
       clients.nodes.map((node) => node.client),
       { pauseMs: 20 },
     );
@@ -69,7 +69,7 @@ describe('a cluster that serves in a partial partition', { timeout: 180_000 }, (
     const cutAtMs = performance.now();
     const said: string[] = [];
     while (said.length < LOOKS && performance.now() - cutAtMs < PATIENCE_MS) {
-      await pause(200);
+      await sleepMs(200);
       const { health, leader } = await cluster();
       const now = performance.now();
       // After a longer pause there may have been an election, and the status may rightly report it.

@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { create } from 'tar';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { Runtimes } from '../../../electron/engine/changes/install/host/runtimes.ts';
+import { HostRuntimes } from '../../../electron/engine/changes/install/host/runtimes.ts';
 import { hostRuntimes } from '../../../electron/engine/state/computer/host-runtime.ts';
 import { root } from '../../fixtures/built.ts';
 
@@ -51,8 +51,8 @@ afterEach(() => {
 });
 
 const runtimesWith = (runtimes = {}) =>
-  new Runtimes({ runtimes, runtimePackages: { arm64: pinned }, runtimeCacheDir: join(folder, 'cache') });
-const shipped = async (runtimes: Runtimes) => readFileSync(await runtimes.pathFor('aarch64', 'db1'), 'utf8');
+  new HostRuntimes({ runtimes, runtimePackages: { arm64: pinned }, runtimeCacheDir: join(folder, 'cache') });
+const shipped = async (runtimes: HostRuntimes) => readFileSync(await runtimes.pathFor('aarch64', 'db1'), 'utf8');
 
 function packageOf(program: string): string {
   mkdirSync(join(folder, 'package/bin'), { recursive: true });

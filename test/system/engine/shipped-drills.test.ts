@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DrillReport } from '../../../electron/contract/drills.ts';
 import { parseDrill } from '../../../electron/engine/drills/file/drill-file.ts';
-import { shippedDrills } from '../../../electron/engine/drills/file/library.ts';
+import { builtInDrills } from '../../../electron/engine/drills/file/library.ts';
 import { expectDrillPassed, forBusyMachine } from '../../fixtures/measured.ts';
 import type { Sabotage } from '../../fixtures/node-bundle.ts';
 import { until } from '../../fixtures/until.ts';
@@ -44,7 +44,7 @@ describe('on five hosts', { timeout: 300_000 }, () => {
   beforeAll(() => cluster.begin(5), 300_000);
   afterAll(() => cluster.close(), 60_000);
 
-  const named = shippedDrills.map((text) => [parseDrill(text, 'shipped').name, forBusyMachine(text)] as const);
+  const named = builtInDrills.map((text) => [parseDrill(text, 'shipped').name, forBusyMachine(text)] as const);
   it.each(named)('%s passes', async (name, text) => {
     const confirmName = name === 'replace-in-partition' ? (await cluster.view()).name : null;
     const report = await cluster.run(text, { mayStopWrites: STOP_WRITES.has(name), confirmName });

@@ -1,7 +1,7 @@
 /** Clients of a cluster that an engine changes meanwhile. */
 import { readFileSync } from 'node:fs';
 import type { DemoCluster, DemoNode } from '../../../electron/cli/demo/endpoints.ts';
-import { Writer } from '../../../electron/cli/demo/writer.ts';
+import { DemoWriter } from '../../../electron/cli/demo/writer.ts';
 import { Load } from '../../fixtures/crash/load.ts';
 import { expectRightAnswers } from '../../fixtures/crash/verdict.ts';
 import { KvClient } from '../../fixtures/kv-client.ts';
@@ -20,7 +20,7 @@ export interface Written {
 /** Writes unique keys through these nodes before, during and after the work. */
 export async function whileWriting(nodes: readonly DemoNode[], work: () => Promise<void>): Promise<Written> {
   const clients = nodes.map((node) => node.client);
-  const writer = new Writer(clients, { pauseMs: PAUSE_MS }).start(3);
+  const writer = new DemoWriter(clients, { pauseMs: PAUSE_MS }).start(3);
   try {
     await writer.progress(WRITES_AROUND, DEADLINE_MS);
     const beganAtMs = performance.now();

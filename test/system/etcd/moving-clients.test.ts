@@ -10,10 +10,10 @@ import { promisify } from 'node:util';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { createClientServer } from '../../../cluster-node/server/api/client-server.ts';
 import { NO_TRUST } from '../../../cluster-node/shared/contract/cluster/trust.ts';
-import { clientApiLeaf, createAuthority } from '../../../electron/engine/state/certificates/certificates.ts';
+import { clientApiLeafRequest, createAuthority } from '../../../electron/engine/state/certificates/certificates.ts';
 import { clientCasIn } from '../../../electron/engine/state/certificates/client-trust.ts';
-import { issueUnder } from '../../../electron/engine/state/certificates/issuer.ts';
-import { KeptCas } from '../../../electron/engine/state/certificates/kept-cas.ts';
+import { issueUnderIntermediate } from '../../../electron/engine/state/certificates/issuer.ts';
+import { CaStore } from '../../../electron/engine/state/certificates/kept-cas.ts';
 import { commandsIn, root } from '../../fixtures/cli/synod.ts';
 import { admitted } from '../../fixtures/engine/client-files.ts';
 import { cleanUp } from '../../fixtures/engine/engine-under-test.ts';
@@ -177,9 +177,13 @@ describe.skipIf(!hasEtcd || !hasEtcdctl)("etcd's clients (needs etcd and etcdctl
 
   /** A node's client port as `--ca` and `--client-ca` set it up, without the cost of a cluster. */
   async function portUnderOldCa(): Promise<string> {
-    const cas = new KeptCas({ dir: mkdtempSync(join(folder, 'cas-')), clock: Date.now });
+    const cas = new CaStore({ dir: mkdtempSync(join(folder, 'cas-')), clock: Date.now });
     await cas.add({ name: 'etcd', files: [company.text('ca.crt'), company.text('ca.key')], passphrase: null });
-    const { certificate: cert, key } = await issueUnder(cas.get('etcd'), clientApiLeaf('n-aaaaaaaa'), Date.now());
+    const { certificate: cert, key } = await issueUnderIntermediate(
+      cas.get('etcd'),
+      clientApiLeafRequest('n-aaaaaaaa'),
+      Date.now(),
+    );
     const { certificate: ca } = await createAuthority('c-aaaaaaaa', Date.now());
     const trust = { ...NO_TRUST, clientCas: await clientCasIn([company.text('ca.crt')], Date.now()) };
     const server = createClientServer(new SingleMachinePort(), { ca, cert, key, trust });

@@ -1,6 +1,6 @@
 /** Nodes below a login's home on a real Debian host: with and without a systemd of the login's own. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hostPlace } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { AgentClient } from '../../fixtures/agent/agent-client.ts';
 import { until } from '../../fixtures/until.ts';
 import type { LabHost } from '../../lab/host.ts';
@@ -13,7 +13,7 @@ const obstacle = labObstacle();
 const START_MS = 15 * 60_000;
 const PATIENCE_MS = 60_000;
 const nodeId = 'n-test0001';
-const place = hostPlace('home', '/home/plain');
+const place = hostPaths('home', '/home/plain');
 const { unit } = place.node(nodeId);
 
 describe.skipIf(obstacle !== null)(`the place 'home' (skipped: ${obstacle})`, { timeout: 5 * PATIENCE_MS }, () => {

@@ -6,18 +6,18 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import {
-  type HostPlace,
-  type NodePlace,
+  type HostPaths,
+  type NodePaths,
   nodeLayout,
   SYSTEM_USER,
 } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { MemberAddress } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { unitOf } from '../../../electron/engine/changes/install/plan/unit.ts';
+import { nodeUnitText } from '../../../electron/engine/changes/install/plan/unit.ts';
 import {
-  clientApiLeaf,
+  clientApiLeafRequest,
   createAuthority,
-  issue,
-  peerLeaf,
+  issueCertificate,
+  peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { AgentClient } from '../../fixtures/agent/agent-client.ts';
 import { nodeBundle } from '../../fixtures/built.ts';
@@ -29,7 +29,7 @@ const UPLOAD_TIMEOUT_MS = 120_000;
 
 export interface InstalledNode {
   readonly host: LabHost;
-  readonly place: HostPlace;
+  readonly place: HostPaths;
   /** In `home`: whose. */
   readonly user: string;
   readonly nodeId: string;
@@ -68,8 +68,8 @@ async function writeFiles(tree: string, { host, place, nodeId, ...options }: Ins
   const [clusterId, clusterName] = ['c-test0001', 'test'];
   const member: MemberAddress = { memberSlot: 1, nodeId, name: 'node-1', address, peerPort: 2380, clientPort: 2379 };
   const authority = await createAuthority(clusterId, Date.now());
-  const peer = await issue(authority, peerLeaf(nodeId, address), Date.now());
-  const client = await issue(authority, clientApiLeaf(nodeId, address), Date.now());
+  const peer = await issueCertificate(authority, peerLeafRequest(nodeId, address), Date.now());
+  const client = await issueCertificate(authority, clientApiLeafRequest(nodeId, address), Date.now());
   const tls = (name: string) => `${node.tlsDir}/${name}`;
   const config = {
     formatVersion: 1,
@@ -100,7 +100,7 @@ async function writeFiles(tree: string, { host, place, nodeId, ...options }: Ins
     [tls('client.key')]: client.key,
     [node.config]: JSON.stringify(config),
     ...(place.name === 'home' && { [`${node.configDir}/${nodeLayout.launch}`]: JSON.stringify(launch) }),
-    ...((place.name === 'system' || options.userUnit) && { [node.unit.path]: unitOf(unit) }),
+    ...((place.name === 'system' || options.userUnit) && { [node.unit.path]: nodeUnitText(unit) }),
   };
   for (const [path, content] of Object.entries(files)) {
     mkdirSync(dirname(join(tree, path)), { recursive: true });
@@ -109,7 +109,7 @@ async function writeFiles(tree: string, { host, place, nodeId, ...options }: Ins
   writeProgram(tree, place, node);
 }
 
-function writeProgram(tree: string, place: HostPlace, { versionLinks }: NodePlace): void {
+function writeProgram(tree: string, place: HostPaths, { versionLinks }: NodePaths): void {
   const [runtime, release] = [place.runtime(VERSION), place.release(VERSION)];
   for (const path of [runtime, release, versionLinks.runtime])
     mkdirSync(dirname(join(tree, path)), { recursive: true });

@@ -1,7 +1,7 @@
 /** Logins as hosts have them: sudo-rs in place of sudo, csh and fish as shells, and logins that are let in and run nothing. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
-import { elevated, findRights, tryPassword } from '../../../electron/engine/hosts/ssh/elevation.ts';
+import { elevatedExecutor, findRights, trySudoPassword } from '../../../electron/engine/hosts/ssh/elevation.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
 import { PASSWORD } from '../../lab/host-options.ts';
 import { type Lab, startLab } from '../../lab/lab.ts';
@@ -37,11 +37,11 @@ describe.skipIf(obstacle !== null)(`logins (skipped: ${obstacle})`, { timeout: 3
     expect(await findRights(ops)).toEqual({ kind: 'sudo', needsTerminal: false });
     expect(await findRights(deploy)).toEqual({ kind: 'password', needsTerminal: false });
     const login = { kind: 'sudo', needsTerminal: false } as const;
-    expect(await tryPassword(deploy, { ...login, password: 'not it' })).toBe('wrong');
-    expect(await tryPassword(deploy, { ...login, password: PASSWORD })).toBe('taken');
-    expect(await tryPassword(await as('plain'), { ...login, password: PASSWORD })).toHaveProperty('refusal');
+    expect(await trySudoPassword(deploy, { ...login, password: 'not it' })).toBe('wrong');
+    expect(await trySudoPassword(deploy, { ...login, password: PASSWORD })).toBe('taken');
+    expect(await trySudoPassword(await as('plain'), { ...login, password: PASSWORD })).toHaveProperty('refusal');
     for (const password of [null, PASSWORD]) {
-      const root = elevated(password === null ? ops : deploy, { ...login, password });
+      const root = elevatedExecutor(password === null ? ops : deploy, { ...login, password });
       const { stdout } = await root.exec(sh`id -u; cat`, { stdin: 'what comes after' });
       expect(stdout).toBe('0\nwhat comes after');
     }

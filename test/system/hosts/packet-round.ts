@@ -6,10 +6,10 @@ import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import {
-  canActIn,
+  canActInLayer,
   describeFault,
   faultKinds,
-  type SettingName,
+  type FaultSettingName,
 } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { startEngine } from '../../fixtures/engine/engine-under-test.ts';
@@ -21,11 +21,11 @@ import { NODE_ON_HOSTS } from '../../lab/host-files.ts';
 const TTL_MS = 3000;
 const PATIENCE_MS = 90_000;
 const OWN_TABLES = /^table inet synod_.*?^}\n?/gms;
-const harsh: Partial<Record<SettingName, string>> = { loss: '60 %', bandwidth: '8 KiB/s', size: '200' };
+const harsh: Partial<Record<FaultSettingName, string>> = { loss: '60 %', bandwidth: '8 KiB/s', size: '200' };
 
 /** One for each kind. */
 export const packetSteps = faultKinds
-  .filter((kind) => canActIn('kernel', kind))
+  .filter((kind) => canActInLayer('kernel', kind))
   .map((kind) => [`${kind}: any`, ...describeFault(kind).settings.map((name) => `${name}: ${harsh[name]}`)].join(', '));
 
 /** A cluster in the place `system`, whose console is closed. */

@@ -1,6 +1,6 @@
 /** Nodes that the host's systemd keeps, on a real Debian host: started, watched, left down, started again, removed. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hostPlace } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { LogPageRequest } from '../../../cluster-node/shared/contract/calls/log-page.ts';
 import type { AgentClient } from '../../fixtures/agent/agent-client.ts';
 import { until } from '../../fixtures/until.ts';
@@ -15,7 +15,7 @@ const START_MS = 15 * 60_000;
 const PATIENCE_MS = 60_000;
 
 const nodeId = 'n-test0001';
-const place = hostPlace('system');
+const place = hostPaths('system');
 const { unit, config, stateDir, configDir, versionLinks } = place.node(nodeId);
 /** On the data disk, which is a mount of its own. */
 const dataDir = `/srv/data/synod/${nodeId}/data`;

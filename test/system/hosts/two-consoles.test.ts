@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { loginHere } from '../../../electron/engine/state/audit/this-console.ts';
+import { localUserAtHost } from '../../../electron/engine/state/audit/this-console.ts';
 import {
   type Client,
   type EngineUnderTest,
@@ -89,7 +89,7 @@ describe.skipIf(obstacle !== null)(`a second console (skipped: ${obstacle})`, { 
     // Nothing tells it to ask the hosts.
     const { clusters } = await snapshotWhere(bob, ({ clusters: [one] }) => one?.nodes[0]?.stoppedBy !== undefined);
     const hostIds = await Promise.all(['b1', 'b2', 'b4'].map((name) => hostAt(bob, name)));
-    const author = { who: loginHere(), signature: 'signed' };
+    const author = { who: localUserAtHost(), signature: 'signed' };
     expect(clusters).toMatchObject([
       {
         nodes: hostIds.map((hostId) => ({ hostId })),

@@ -1,7 +1,7 @@
 /** What RFC 9113 says of a server, asked with single frames; and what a hostile client cannot do. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { MAX_STREAMS } from '../../../cluster-node/server/api/http2/connection.ts';
-import { errorCode, flag, frameType, PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
+import { errorCode, frameFlag, frameType, HTTP2_PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
 import { until } from '../../fixtures/until.ts';
 import { EchoServer } from './echo-server.ts';
 import { data, frame, open, RawClient, requestBlock, settings, uint32s } from './raw-client.ts';
@@ -29,7 +29,7 @@ const { protocolError, flowControlError, streamClosed, frameSizeError, refusedSt
 const half = requestBlock.subarray(0, 3);
 const otherHalf = requestBlock.subarray(3);
 const unended = frame(frameType.headers, 1, { payload: half });
-const padded = (payload: number[], flags = 0) => ({ flags: flag.padded | flags, payload: Buffer.from(payload) });
+const padded = (payload: number[], flags = 0) => ({ flags: frameFlag.padded | flags, payload: Buffer.from(payload) });
 
 test.each<[string, number, Buffer[]]>([
   ['a first frame that is not SETTINGS', protocolError, []],
@@ -75,7 +75,7 @@ test.each<[string, number, Buffer[]]>([
   ['CONTINUATION of another stream', protocolError, [settings(), unended, frame(frameType.continuation, 3)]],
   ['PING within a block', protocolError, [settings(), unended, frame(frameType.ping, 0, { payload: Buffer.alloc(8) })]],
 ])('closes the connection for %s', async (_, code, frames) => {
-  const client = connect().send(PREFACE, ...(frames.length > 0 ? frames : [open(1)]));
+  const client = connect().send(HTTP2_PREFACE, ...(frames.length > 0 ? frames : [open(1)]));
   expect(await client.goaway()).toBe(code);
   expect(server.closed).toBe(server.opened);
 });
@@ -100,15 +100,15 @@ test.each<[string, number, Buffer[]]>([
 test('takes padding, priorities, blocks in pieces, trailers and unknown frames, byte by byte', async () => {
   const client = connect();
   const bytes = Buffer.concat([
-    PREFACE,
+    HTTP2_PREFACE,
     settings([0x99, 7]),
     frame(0x77, 0, { payload: Buffer.alloc(10) }),
     frame(frameType.headers, 1, {
-      flags: flag.padded | flag.priority,
+      flags: frameFlag.padded | frameFlag.priority,
       payload: Buffer.concat([Buffer.from([2, 0, 0, 0, 0, 1]), half, Buffer.alloc(2)]),
     }),
     frame(frameType.continuation, 1),
-    frame(frameType.continuation, 1, { flags: flag.endHeaders, payload: otherHalf }),
+    frame(frameType.continuation, 1, { flags: frameFlag.endHeaders, payload: otherHalf }),
     frame(frameType.priority, 5, { payload: Buffer.alloc(5) }),
     frame(frameType.data, 1, padded([3, 0x68, 0x69, 0, 0, 0])),
     open(1, true, Buffer.from([0x00, 1, 0x74, 1, 0x31])),
@@ -124,8 +124,8 @@ test('answers a PING with its bytes and SETTINGS with an acknowledgement', async
     .begin()
     .send(frame(frameType.ping, 0, { payload: Buffer.from('12345678') }));
   await until('the answer', () => client.of(frameType.ping, 0).length === 1);
-  expect(client.of(frameType.ping, 0)[0]).toMatchObject({ flags: flag.ack, payload: Buffer.from('12345678') });
-  expect(client.of(frameType.settings, 0).map(({ flags }) => flags)).toEqual([0, flag.ack]);
+  expect(client.of(frameType.ping, 0)[0]).toMatchObject({ flags: frameFlag.ack, payload: Buffer.from('12345678') });
+  expect(client.of(frameType.settings, 0).map(({ flags }) => flags)).toEqual([0, frameFlag.ack]);
 });
 
 test('says that it uses no table before the first headers after the client has set its size', async () => {

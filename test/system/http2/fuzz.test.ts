@@ -6,15 +6,15 @@ import { connect, Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import { ByteBudget } from '../../../cluster-node/server/api/byte-budget.ts';
 import { countCalls } from '../../../cluster-node/server/api/call-counting.ts';
-import { Caller } from '../../../cluster-node/server/api/caller.ts';
-import type { Conversation, Speaker } from '../../../cluster-node/server/api/grpc-conversation.ts';
-import { frame as grpcFrame } from '../../../cluster-node/server/api/grpc-frame.ts';
+import { ApiCaller } from '../../../cluster-node/server/api/caller.ts';
+import type { BidiHandler, BidiStream } from '../../../cluster-node/server/api/grpc-conversation.ts';
+import { grpcFrame } from '../../../cluster-node/server/api/grpc-frame.ts';
 import { type GrpcService, serveGrpc } from '../../../cluster-node/server/api/grpc-server.ts';
 import { headerBlock } from '../../../cluster-node/server/api/http2/header-block.ts';
-import { frameType, MAX_FRAME_BYTES, PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
-import { OpenConversations } from '../../../cluster-node/server/api/open-conversations.ts';
-import { TalkTime, Turns } from '../../../cluster-node/server/api/turns.ts';
-import { Tokens } from '../../../cluster-node/server/api/tokens.ts';
+import { frameType, MAX_FRAME_BYTES, HTTP2_PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
+import { OpenBidiCalls } from '../../../cluster-node/server/api/open-conversations.ts';
+import { TaskThrottle, TimeSliceQueue } from '../../../cluster-node/server/api/turns.ts';
+import { AuthTokens } from '../../../cluster-node/server/api/tokens.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { Random } from '../../fixtures/etcd/random-requests.ts';
 import { until } from '../../fixtures/until.ts';
@@ -71,12 +71,12 @@ function randomFrames(random: Random, streamId: number): Buffer {
 }
 
 function conversation(random: Random): Buffer {
-  const frames: Buffer[] = [PREFACE, settings([4, random.below(2) * 65_535])];
+  const frames: Buffer[] = [HTTP2_PREFACE, settings([4, random.below(2) * 65_535])];
   for (let streamId = 1, count = random.below(60); count > 0; count--, streamId += 2)
     frames.push(randomFrames(random, streamId));
   const bytes = Buffer.concat(frames);
   for (let flips = Math.max(0, random.below(5) - 2); flips > 0; flips--)
-    bytes[PREFACE.length + random.below(bytes.length - PREFACE.length)] = random.below(256);
+    bytes[HTTP2_PREFACE.length + random.below(bytes.length - HTTP2_PREFACE.length)] = random.below(256);
   return random.below(4) === 0 ? bytes.subarray(0, random.below(bytes.length)) : bytes;
 }
 
@@ -98,13 +98,13 @@ async function converse(port: number, seed: number): Promise<void> {
 }
 
 /** Does something else with messages of each length. */
-class Talk implements Conversation {
+class Talk implements BidiHandler {
   static heard = 0;
   static readonly harm: string[] = [];
-  readonly #speaker: Speaker;
+  readonly #speaker: BidiStream;
   #isClosed = false;
 
-  constructor(speaker: Speaker) {
+  constructor(speaker: BidiStream) {
     this.#speaker = speaker;
   }
 
@@ -151,7 +151,7 @@ test('damaged conversations do no harm', async () => {
   const service: GrpcService = {
     streams: new Map(),
     conversations: new Map([['/talk', (speaker) => new Talk(speaker)]]),
-    openConversations: new OpenConversations(),
+    openConversations: new OpenBidiCalls(),
     methods: new Map([
       [
         '/fuzz',
@@ -165,8 +165,8 @@ test('damaged conversations do no harm', async () => {
     limits: { maxMessageBytes: 2000, maxTimeoutMs: 1000 },
     refuse: () => null,
     callerOf: () =>
-      new Caller(
-        { port: node, tokens: new Tokens(node, Date.now), commonName: () => '', authorOf: () => '' },
+      new ApiCaller(
+        { port: node, tokens: new AuthTokens(node, Date.now), commonName: () => '', authorOf: () => '' },
         null,
         true,
       ),
@@ -174,7 +174,7 @@ test('damaged conversations do no harm', async () => {
       new ClientConnection(new Socket(), new ClientAccounts({ connections: 1, bytes: 0, lastingBytes: 0 }), 0),
       new Socket(),
     ),
-    connection: { current: { budget, lasting: budget, turns: new Turns(new TalkTime()) } },
+    connection: { current: { budget, lasting: budget, timeSlices: new TimeSliceQueue(new TaskThrottle()) } },
   };
   const server = new EchoServer((stream, headers) => serveGrpc(stream, headers, service));
   const port = await server.listen();

@@ -1,7 +1,13 @@
 /** A client that sends whatever bytes it is told to and keeps the frames that come back. */
 import { connect, type Socket } from 'node:net';
 import { headerBlock } from '../../../cluster-node/server/api/http2/header-block.ts';
-import { FRAME_HEAD_BYTES, type Frame, flag, frameType, PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
+import {
+  FRAME_HEAD_BYTES,
+  type Http2Frame,
+  frameFlag,
+  frameType,
+  HTTP2_PREFACE,
+} from '../../../cluster-node/server/api/http2/wire.ts';
 import { until } from '../../fixtures/until.ts';
 
 export const requestBlock = headerBlock({ ':method': 'POST', ':scheme': 'http', ':path': '/echo' });
@@ -31,16 +37,16 @@ export function settings(...pairs: (readonly [name: number, value: number])[]): 
 
 /** A request's headers; `isLast` when no body follows. */
 export function open(streamId: number, isLast = false, payload: Uint8Array = requestBlock): Buffer {
-  const flags = flag.endHeaders | (isLast ? flag.endStream : 0);
+  const flags = frameFlag.endHeaders | (isLast ? frameFlag.endStream : 0);
   return frame(frameType.headers, streamId, { flags, payload });
 }
 
 export function data(streamId: number, payload: Uint8Array | string, isLast = false): Buffer {
-  return frame(frameType.data, streamId, { flags: isLast ? flag.endStream : 0, payload: Buffer.from(payload) });
+  return frame(frameType.data, streamId, { flags: isLast ? frameFlag.endStream : 0, payload: Buffer.from(payload) });
 }
 
 export class RawClient {
-  readonly frames: Frame[] = [];
+  readonly frames: Http2Frame[] = [];
   isClosed = false;
   readonly #socket: Socket;
   #rest: Buffer = Buffer.alloc(0);
@@ -57,7 +63,7 @@ export class RawClient {
   }
 
   begin(first = settings()): this {
-    return this.send(PREFACE, first);
+    return this.send(HTTP2_PREFACE, first);
   }
 
   pause(): void {
@@ -72,7 +78,7 @@ export class RawClient {
     this.#socket.destroy();
   }
 
-  of(type: number, streamId: number): Frame[] {
+  of(type: number, streamId: number): Http2Frame[] {
     return this.frames.filter((found) => found.type === type && found.streamId === streamId);
   }
 
@@ -84,24 +90,24 @@ export class RawClient {
   async goaway(): Promise<number> {
     const [found] = await until('a GOAWAY', () => this.#some(frameType.goaway, 0));
     await until('the end', () => this.isClosed);
-    return (found as Frame).payload.readUInt32BE(4);
+    return (found as Http2Frame).payload.readUInt32BE(4);
   }
 
   async reset(streamId: number): Promise<number> {
     const [found] = await until('an RST_STREAM', () => this.#some(frameType.rstStream, streamId));
-    return (found as Frame).payload.readUInt32BE(0);
+    return (found as Http2Frame).payload.readUInt32BE(0);
   }
 
   /** Resolves once the server has answered the stream in full. */
   async answered(streamId: number): Promise<void> {
     await until(`the end of stream ${streamId}`, () =>
       this.frames.some(
-        (found) => found.streamId === streamId && found.type <= frameType.headers && found.flags & flag.endStream,
+        (found) => found.streamId === streamId && found.type <= frameType.headers && found.flags & frameFlag.endStream,
       ),
     );
   }
 
-  #some(type: number, streamId: number): Frame[] | null {
+  #some(type: number, streamId: number): Http2Frame[] | null {
     const found = this.of(type, streamId);
     return found.length > 0 ? found : null;
   }

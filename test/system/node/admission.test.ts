@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import tls from 'node:tls';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { admission } from '../../../cluster-node/server/api/admission.ts';
+import { createTlsAdmission } from '../../../cluster-node/server/api/admission.ts';
 import { commonNameOf } from '../../../cluster-node/server/api/caller.ts';
 import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/console-user.ts';
 import { CurrentTls, createTlsServer } from '../../../cluster-node/server/net/current-tls.ts';
@@ -33,7 +33,7 @@ async function portFor(clientCa: string) {
   });
   const texts = new CurrentTls(textsWith());
   const refusals: string[] = [];
-  const admits = admission(texts, (_, why) => void refusals.push(why));
+  const admits = createTlsAdmission(texts, (_, why) => void refusals.push(why));
   const server = createTlsServer(texts, { requestCert: true }, (socket) => {
     if (admits(socket.on('error', () => undefined))) socket.write(commonNameOf(socket));
   });

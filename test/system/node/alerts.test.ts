@@ -5,10 +5,10 @@ import { connect } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { REPORT_PROTOCOL } from '../../../cluster-node/shared/contract/clients/probes.ts';
 import type { Receiver } from '../../../cluster-node/shared/contract/services/alert-settings.ts';
-import { SEND_WITHIN_MS } from '../../../cluster-node/shared/contract/services/alerts.ts';
-import { dutiesText } from '../../../cluster-node/shared/contract/services/duties.ts';
-import { issue, operatorLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
-import { isolate } from '../../../electron/shared/partitions.ts';
+import { SEND_TIMEOUT_MS } from '../../../cluster-node/shared/contract/services/alerts.ts';
+import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
+import { issueCertificate, operatorLeafRequest } from '../../../electron/engine/state/certificates/certificates.ts';
+import { isolateMember } from '../../../electron/shared/partitions.ts';
 import { hasReceivers, MAIL_LOGIN, startReceivers } from '../../fixtures/alert-receivers.ts';
 import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
@@ -51,7 +51,7 @@ test.skipIf(!hasReceivers)(
       const path = join(dirname(configPath), 'duties.json');
       writeFileSync(
         `${path}.new`,
-        dutiesText({ duties: { revision: 1, alerts: { receivers, silences: [], afterMs: 1000 } }, secrets }),
+        serializeDuties({ duties: { revision: 1, alerts: { receivers, silences: [], afterMs: 1000 } }, secrets }),
       );
       renameSync(`${path}.new`, path);
     }
@@ -87,12 +87,12 @@ test.skipIf(!hasReceivers)(
       'the end',
       () => lastAt('/alertmanager')?.status === 'resolved' && hasMail(/\[RESOLVED\] \S+ had no quorum/),
     );
-    await survivor.admin('testAlerts', { receiver: 'mail', timeoutMs: SEND_WITHIN_MS });
+    await survivor.admin('testAlerts', { receiver: 'mail', timeoutMs: SEND_TIMEOUT_MS });
     await until('the test', () => hasMail(/A test from/));
 
     // Alone, a node can call itself cut off from a leader only if it has asked the others at their client ports.
     const self = survivor.member.memberSlot;
-    const links = isolate(
+    const links = isolateMember(
       self,
       lost.map(({ member }) => member.memberSlot),
     );
@@ -104,7 +104,7 @@ test.skipIf(!hasReceivers)(
         believedLeader === 0 && kinds.includes(`nodeDown,${survivor.member.nodeId}`) && !kinds.includes('writesStopped')
       );
     });
-    const { certificate: cert, key } = await issue(cluster.authority, operatorLeaf(), Date.now());
+    const { certificate: cert, key } = await issueCertificate(cluster.authority, operatorLeafRequest(), Date.now());
     const to = { host: '127.0.0.1', port: survivor.member.clientPort, ca: cluster.authority.certificate };
     expect(await connect({ ...to, cert, key, ALPNProtocols: [REPORT_PROTOCOL] }).toArray()).toEqual([]);
   },

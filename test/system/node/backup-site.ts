@@ -6,7 +6,7 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { onTestFinished } from 'vitest';
 import type { BackupSettings } from '../../../cluster-node/shared/contract/services/backups.ts';
 import type { ConfigurationChange } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { dutiesText } from '../../../cluster-node/shared/contract/services/duties.ts';
+import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
 import { backupsViewOf } from '../../../electron/engine/monitoring/status/backups-view.ts';
 import type { ClusterStatus } from '../../../electron/engine/monitoring/status/cluster-status.ts';
 import { nodeBundle } from '../../fixtures/built.ts';
@@ -141,7 +141,7 @@ export class BackupSite {
   }
 
   #writeDuties({ dir }: TestNode): void {
-    writeFileSync(join(dir, 'duties.new'), dutiesText({ duties: this.#duties, secrets: {} }));
+    writeFileSync(join(dir, 'duties.new'), serializeDuties({ duties: this.#duties, secrets: {} }));
     renameSync(join(dir, 'duties.new'), join(dir, 'duties.json'));
   }
 }

@@ -8,8 +8,8 @@ import { snapshotSizeIn } from '../../../cluster-node/shared/contract/cluster/sn
 import { readBackup } from '../../../electron/engine/changes/backup/backup-file.ts';
 import { takeBackup } from '../../../electron/engine/changes/backup/take-backup.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
-import { issue, operatorLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
-import { asFounder, endpointOf } from '../../../electron/engine/state/store/records.ts';
+import { issueCertificate, operatorLeafRequest } from '../../../electron/engine/state/certificates/certificates.ts';
+import { foundingMemberFields, endpointOf } from '../../../electron/engine/state/store/records.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 
 let clusters: TestCluster[] = [];
@@ -25,7 +25,7 @@ async function oneNode(): Promise<{ cluster: TestCluster; node: TestNode }> {
 }
 
 async function accessTo(cluster: TestCluster) {
-  const operator = await issue(cluster.authority, operatorLeaf(), Date.now());
+  const operator = await issueCertificate(cluster.authority, operatorLeafRequest(), Date.now());
   return { ca: cluster.authority.certificate, cert: operator.certificate, key: operator.key };
 }
 
@@ -38,12 +38,18 @@ async function loaded(values: number) {
   const client = new EtcdClient({ endpoint: endpointOf(node.member), tls });
   for (let key = 0; key < values; key++) await client.put(`k/${key}`, Buffer.alloc(64 * 1024, key));
   const path = join(cluster.root, 'a.backup');
-  const member = { ...node.member, clusterId: 'c-test0001', hostId: 'h-test0001', dataFolder: null, ...asFounder };
+  const member = {
+    ...node.member,
+    clusterId: 'c-test0001',
+    hostId: 'h-test0001',
+    dataFolder: null,
+    ...foundingMemberFields,
+  };
   const backup = (onProgress: () => void = () => undefined) =>
     takeBackup(
       {
         cluster: { clusterId: 'c-test0001', name: 'test', releaseVersion: 'test' },
-        ways: [{ member, endpoint: endpointOf(member), tls }],
+        routes: [{ member, endpoint: endpointOf(member), tls }],
         path,
         force: false,
         nowUnixMs: Date.now(),

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import http2 from 'node:http2';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { frame } from '../../../cluster-node/server/api/grpc-frame.ts';
+import { grpcFrame } from '../../../cluster-node/server/api/grpc-frame.ts';
 import { PutRequest, RangeRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 
@@ -41,7 +41,7 @@ function open(settings: http2.Settings = {}): http2.ClientHttp2Session {
 function begin(session: http2.ClientHttp2Session, method: string, message: Uint8Array): Promise<unknown> {
   const headers = { ':method': 'POST', ':path': `/etcdserverpb.KV/${method}`, 'content-type': 'application/grpc' };
   const stream = session.request({ ...headers, te: 'trailers' }).on('error', () => {});
-  stream.end(frame(message));
+  stream.end(grpcFrame(message));
   return new Promise((resolve) =>
     stream
       .once('response', (answer) => resolve(answer['grpc-status'] ?? 'kept'))

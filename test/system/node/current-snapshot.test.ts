@@ -26,9 +26,9 @@ function acceptedAt(slot: number) {
 }
 
 async function writeLog({ configPath, member: { nodeId, memberSlot } }: TestNode, slots: number): Promise<void> {
-  const { dataDir, birthPath, config } = loadConfig(configPath);
+  const { dataDir, firstStartPath, config } = loadConfig(configPath);
   const identity = { clusterId: config.clusterId, nodeId, memberSlot };
-  const { storage, write } = await open(dataDir, 0, { birthPath, identity });
+  const { storage, write } = await open(dataDir, 0, { firstStartPath, identity });
   await write({ kind: 'promised', ballot: BALLOT });
   for (let done = 0; done < slots; done += KEYS) {
     const records = Array.from({ length: KEYS }, (_, at) => acceptedAt(done + at + 1));

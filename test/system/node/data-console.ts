@@ -5,8 +5,8 @@ import { DEFAULT_REQUEST_BYTES } from '../../../cluster-node/shared/contract/clu
 import { kvHandlers, leaseHandlers } from '../../../electron/engine/changes/kv/kv-calls.ts';
 import type { DataParts } from '../../../electron/engine/changes/kv/nodes-to-ask.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
-import { issue, operatorLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
-import { asFounder } from '../../../electron/engine/state/store/records.ts';
+import { issueCertificate, operatorLeafRequest } from '../../../electron/engine/state/certificates/certificates.ts';
+import { foundingMemberFields } from '../../../electron/engine/state/store/records.ts';
 import { partsAt } from '../../fixtures/fake-engine/keys.ts';
 import type { TestCluster } from '../../fixtures/test-cluster.ts';
 
@@ -14,17 +14,22 @@ export const clusterId = 'c-test0001';
 
 /** It asks the nodes in their order, whichever leads. `clients` has one client for each node. */
 export async function dataConsole(cluster: TestCluster, maxRequestBytes = DEFAULT_REQUEST_BYTES) {
-  const { certificate: cert, key } = await issue(cluster.authority, operatorLeaf(), Date.now());
-  const ways = cluster.nodes.map(({ member }) => ({
-    member: { ...asFounder, ...member, clusterId, hostId: 'h-host0001', dataFolder: null },
+  const { certificate: cert, key } = await issueCertificate(cluster.authority, operatorLeafRequest(), Date.now());
+  const routes = cluster.nodes.map(({ member }) => ({
+    member: { ...foundingMemberFields, ...member, clusterId, hostId: 'h-host0001', dataFolder: null },
     endpoint: `https://${member.address}:${member.clientPort}`,
     tls: { ca: cluster.authority.certificate, cert, key },
   }));
   const parts: DataParts = {
     ...partsAt(0, () => {}, maxRequestBytes),
-    nodesFor: () => Promise.resolve({ cluster: 'test', ways, maxRequestBytes }),
+    nodesFor: () => Promise.resolve({ cluster: 'test', routes, maxRequestBytes }),
   };
-  const clients = ways.map((way) => new EtcdClient(way)) as [EtcdClient, ...EtcdClient[]];
+  const clients = routes.map((way) => new EtcdClient(way)) as [EtcdClient, ...EtcdClient[]];
   onTestFinished(() => clients.forEach((client) => client.close()));
-  return { ways, clients, kv: createRouterClient(kvHandlers(parts)), leases: createRouterClient(leaseHandlers(parts)) };
+  return {
+    routes,
+    clients,
+    kv: createRouterClient(kvHandlers(parts)),
+    leases: createRouterClient(leaseHandlers(parts)),
+  };
 }

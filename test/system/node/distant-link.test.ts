@@ -3,13 +3,17 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import tls from 'node:tls';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
+import { encodeFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
 import { OutboundLink } from '../../../cluster-node/server/peer/outbound-link.ts';
-import { ToldLength } from '../../../cluster-node/server/peer/told-length.ts';
-import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import { ReportedLogLength } from '../../../cluster-node/server/peer/told-length.ts';
+import {
+  createAuthority,
+  issueCertificate,
+  peerLeafRequest,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 
 const member = { memberSlot: 2, nodeId: 'n-peer0001', address: '127.0.0.1', peerPort: 1 };
-const hello: Hello = {
+const hello: HelloFrame = {
   ...member,
   kind: 'hello',
   protocolVersion: PEER_PROTOCOL_VERSION,
@@ -24,7 +28,7 @@ test.each([
   [1600, 'no answer'],
 ])('with a round trip of %i ms: %s', async (roundTripMs, expected) => {
   const authority = await createAuthority('c-test0001', Date.now());
-  const pair = await issue(authority, peerLeaf('n-peer0001', '127.0.0.1'), Date.now());
+  const pair = await issueCertificate(authority, peerLeafRequest('n-peer0001', '127.0.0.1'), Date.now());
   const keys = { ca: authority.certificate, cert: pair.certificate, key: pair.key };
   const answerLate = (answer: () => void) => () => {
     vi.advanceTimersByTime(roundTripMs);
@@ -42,7 +46,7 @@ test.each([
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   const outcome = new Promise<string>((resolve) => {
     const link = new OutboundLink({
-      length: new ToldLength({ foundUpTo: 0, votedUpTo: 0 }),
+      length: new ReportedLogLength({ foundUpTo: 0, votedUpTo: 0 }),
       peer: { ...member, name: 'node-2', clientPort: 1, peerPort: (server.address() as AddressInfo).port },
       hello: { ...hello, nodeId: 'n-self0001', memberSlot: 1 },
       flawOf: () => null,

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { MOST_REQUEST_BYTES } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { MAX_REQUEST_BYTES } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { KvClient } from '../../fixtures/kv-client.ts';
 import { BEFORE_LARGE_WRITES, releasedBundle, hasReleased } from '../../fixtures/released-bundle.ts';
@@ -30,7 +30,7 @@ test('they wait for the end of an upgrade, every node executes them, and an earl
   onTestFinished(() => cluster.close());
   const released = releasedBundle(BEFORE_LARGE_WRITES);
   const [raised, plain, last] = cluster.nodes as [TestNode, TestNode, TestNode];
-  raised.editConfig((config) => Object.assign(config, { maxTxnOps: 2000, maxRequestBytes: MOST_REQUEST_BYTES }));
+  raised.editConfig((config) => Object.assign(config, { maxTxnOps: 2000, maxRequestBytes: MAX_REQUEST_BYTES }));
   // It usually leads, so that the large requests are forwarded to a node without these settings.
   plain.editConfig((config) => Object.assign(config, { electionTimeoutMs: 1000 }));
   for (const node of cluster.nodes) node.start(node.configPath, node === last ? released : undefined);
@@ -68,7 +68,7 @@ test('they wait for the end of an upgrade, every node executes them, and an earl
   await until('the upgrade', () => transact(client, puts('many', 2000)), WAIT_MS);
   await expect(transact(client, puts('more', 2001))).rejects.toThrow('too many operations');
   await expect(transact(plainClient, puts('more', 129))).rejects.toThrow('too many operations');
-  const value = 'x'.repeat(MOST_REQUEST_BYTES - 100);
+  const value = 'x'.repeat(MAX_REQUEST_BYTES - 100);
   await until('the largest put', () => client.put('large', value, WAIT_MS).then(() => true), 2 * WAIT_MS);
   await expect(client.put('large', `${value}${'x'.repeat(100)}`, WAIT_MS)).rejects.toThrow('request is too large');
   await cluster.level(cluster.nodes, WAIT_MS);

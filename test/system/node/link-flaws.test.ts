@@ -2,16 +2,25 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import tls from 'node:tls';
 import { afterEach, beforeAll, expect, test } from 'vitest';
-import type { LinkFlaw } from '../../../cluster-node/shared/contract/cluster/link-flaws.ts';
-import { encodeFrame, type Frame, type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
+import type { LinkProblem } from '../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+import {
+  encodeFrame,
+  type PeerFrame,
+  type HelloFrame,
+  PEER_PROTOCOL_VERSION,
+} from '../../../cluster-node/server/peer/codec.ts';
 import { OutboundLink } from '../../../cluster-node/server/peer/outbound-link.ts';
 import { smallPacketsPass } from '../../../cluster-node/server/peer/small-packets.ts';
-import { ToldLength } from '../../../cluster-node/server/peer/told-length.ts';
-import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import { ReportedLogLength } from '../../../cluster-node/server/peer/told-length.ts';
+import {
+  createAuthority,
+  issueCertificate,
+  peerLeafRequest,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 
 const host = '127.0.0.1';
 const YEAR_MS = 365 * 86_400_000;
-const hello: Hello = {
+const hello: HelloFrame = {
   kind: 'hello',
   protocolVersion: PEER_PROTOCOL_VERSION,
   clusterId: 'c-test0001',
@@ -43,18 +52,18 @@ async function listening(server: Server): Promise<number> {
 }
 
 async function keysOf({ nodeId = hello.nodeId, signer = authority, atUnixMs = Date.now() } = {}) {
-  const { certificate, key } = await issue(signer, peerLeaf(nodeId, host), atUnixMs);
+  const { certificate, key } = await issueCertificate(signer, peerLeafRequest(nodeId, host), atUnixMs);
   return { ca: authority.certificate, cert: certificate, key };
 }
 
-const peerWith = async (keys: ReturnType<typeof keysOf>, answer: Frame = hello) =>
+const peerWith = async (keys: ReturnType<typeof keysOf>, answer: PeerFrame = hello) =>
   listening(tls.createServer(await keys, (socket) => socket.on('error', () => undefined).write(encodeFrame(answer))));
 
-async function flawAt(peerPort: number, flawOfData: string | null = null): Promise<LinkFlaw> {
+async function flawAt(peerPort: number, flawOfData: string | null = null): Promise<LinkProblem> {
   const keys = await keysOf({ nodeId: 'n-self0001' });
   return await new Promise((onFlaw) => {
     const link = new OutboundLink({
-      length: new ToldLength({ foundUpTo: 0, votedUpTo: 0 }),
+      length: new ReportedLogLength({ foundUpTo: 0, votedUpTo: 0 }),
       peer: { memberSlot: 2, nodeId: hello.nodeId, name: 'node-2', address: host, clientPort: 1, peerPort },
       hello: { ...hello, nodeId: 'n-self0001', memberSlot: 1 },
       flawOf: () => flawOfData,

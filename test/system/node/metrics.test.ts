@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { prometheusHistory } from '../../../electron/engine/monitoring/telemetry/prometheus/prometheus-history.ts';
 import { PrometheusServer } from '../../../electron/engine/monitoring/telemetry/prometheus/server.ts';
-import { issue, operatorLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import { issueCertificate, operatorLeafRequest } from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
@@ -48,7 +48,7 @@ let tls: { ca: string; cert: string; key: string };
 beforeAll(async () => {
   cluster = await createTestCluster(3);
   cluster.start();
-  const operator = await issue(cluster.authority, operatorLeaf(), Date.now());
+  const operator = await issueCertificate(cluster.authority, operatorLeafRequest(), Date.now());
   tls = { ca: cluster.authority.certificate, cert: operator.certificate, key: operator.key };
   const put = (name: string, text: string) => {
     const path = join(cluster.root, name);

@@ -2,10 +2,14 @@
 import { createServer, type Server } from 'node:net';
 import tls from 'node:tls';
 import { afterEach, expect, test } from 'vitest';
-import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
+import { encodeFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
 import { OutboundLink } from '../../../cluster-node/server/peer/outbound-link.ts';
-import { ToldLength } from '../../../cluster-node/server/peer/told-length.ts';
-import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import { ReportedLogLength } from '../../../cluster-node/server/peer/told-length.ts';
+import {
+  createAuthority,
+  issueCertificate,
+  peerLeafRequest,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 
 const servers: Server[] = [];
 afterEach(() => {
@@ -21,9 +25,9 @@ async function listening(server: Server): Promise<number> {
 
 test('a dropped connection comes back at the present address', async () => {
   const authority = await createAuthority('c-test0001', Date.now());
-  const pair = await issue(authority, peerLeaf('n-peer0001', '127.0.0.1'), Date.now());
+  const pair = await issueCertificate(authority, peerLeafRequest('n-peer0001', '127.0.0.1'), Date.now());
   const keys = { ca: authority.certificate, cert: pair.certificate, key: pair.key };
-  const hello: Hello = {
+  const hello: HelloFrame = {
     kind: 'hello',
     protocolVersion: PEER_PROTOCOL_VERSION,
     clusterId: 'c-test0001',
@@ -54,7 +58,7 @@ test('a dropped connection comes back at the present address', async () => {
   };
   let onUp = () => {};
   const link = new OutboundLink({
-    length: new ToldLength({ foundUpTo: 0, votedUpTo: 0 }),
+    length: new ReportedLogLength({ foundUpTo: 0, votedUpTo: 0 }),
     peer,
     hello: { ...hello, nodeId: 'n-self0001', memberSlot: 1 },
     flawOf: () => null,

@@ -6,13 +6,17 @@ import type { MemberAddress } from '../../../cluster-node/shared/contract/cluste
 import {
   decodeFrame,
   encodeFrame,
-  type Hello,
+  type HelloFrame,
   PEER_PROTOCOL_VERSION,
 } from '../../../cluster-node/server/peer/codec.ts';
 import { FrameSplitter } from '../../../cluster-node/server/peer/frame-splitter.ts';
 import type { PeerTls } from '../../../cluster-node/server/peer/identity.ts';
 import { InboundServer } from '../../../cluster-node/server/peer/inbound-server.ts';
-import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import {
+  createAuthority,
+  issueCertificate,
+  peerLeafRequest,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { until } from '../../fixtures/until.ts';
 
@@ -23,7 +27,7 @@ afterEach(async () => {
 });
 
 const nodeIds = ['n-test0001', 'n-test0002'] as const;
-const helloOf = (memberSlot: 1 | 2): Hello => ({
+const helloOf = (memberSlot: 1 | 2): HelloFrame => ({
   kind: 'hello',
   protocolVersion: PEER_PROTOCOL_VERSION,
   clusterId: 'c-test0001',
@@ -41,7 +45,7 @@ async function open(): Promise<{ port: number; ofPeer: PeerTls; refusals: string
   const authority = await createAuthority('c-test0001', Date.now());
   const [own, ofPeer] = await Promise.all(
     nodeIds.map(async (nodeId): Promise<PeerTls> => {
-      const { certificate, key } = await issue(authority, peerLeaf(nodeId, '127.0.0.1'), Date.now());
+      const { certificate, key } = await issueCertificate(authority, peerLeafRequest(nodeId, '127.0.0.1'), Date.now());
       return { ca: authority.certificate, cert: certificate, key };
     }),
   );

@@ -5,7 +5,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { backupName } from '../../../cluster-node/shared/contract/services/backups.ts';
-import { dutiesText } from '../../../cluster-node/shared/contract/services/duties.ts';
+import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
 import { decrypt, encryptingTo } from '../../../electron/engine/changes/backup/age.ts';
 import { readBackup } from '../../../electron/engine/changes/backup/backup-file.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
@@ -39,7 +39,7 @@ test.skipIf(!hasAge)('a backup is encrypted, on two hosts and in the store', { t
   const keep = { hours: 0, days: 0, weeks: 0 };
   const backups = { keep, recipients: [recipient], store: { kind: 'folder' as const, path: at('store') } };
   for (const { dir } of cluster.nodes)
-    writeFileSync(join(dir, 'duties.json'), dutiesText({ duties: { revision: 1, backups }, secrets: {} }));
+    writeFileSync(join(dir, 'duties.json'), serializeDuties({ duties: { revision: 1, backups }, secrets: {} }));
   mkdirSync(at('store'));
   const nameOf = (daysAgo: number, clusterId = 'c-test0001') =>
     backupName({ clusterId, clusterName: 'test', isEncrypted: false, createdAtUnixMs: Date.now() - daysAgo * DAY_MS });

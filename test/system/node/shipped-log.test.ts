@@ -6,13 +6,13 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { FolderStore } from '../../../cluster-node/services/backups/folder-store.ts';
-import { notesIn } from '../../../cluster-node/services/backups/store.ts';
-import { SENDER_VARIABLE } from '../../../cluster-node/shared/contract/services/backup-jobs.ts';
-import { dutiesText } from '../../../cluster-node/shared/contract/services/duties.ts';
-import { piecesAfter } from '../../../cluster-node/shared/contract/services/periods.ts';
-import { listedPiecesIn } from '../../../cluster-node/shared/formats/piece-listing.ts';
+import { listValidBackups } from '../../../cluster-node/services/backups/store.ts';
+import { SENDER_SOCKET_VARIABLE } from '../../../cluster-node/shared/contract/services/backup-jobs.ts';
+import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
+import { segmentsAfter } from '../../../cluster-node/shared/contract/services/periods.ts';
+import { parseSegmentListing } from '../../../cluster-node/shared/formats/piece-listing.ts';
 import { BACKUP_MAGIC } from '../../../cluster-node/shared/formats/backup-format.ts';
-import { PieceReader } from '../../../cluster-node/shared/formats/piece-format.ts';
+import { ArchivedSegmentReader } from '../../../cluster-node/shared/formats/piece-format.ts';
 import { machineOfSeed } from '../../../cluster-node/server/birth/seed-content.ts';
 import { nodeBundle } from '../../fixtures/built.ts';
 import { createTestCluster } from '../../fixtures/test-cluster.ts';
@@ -44,11 +44,11 @@ test.skipIf(!existsSync('/usr/bin/age'))(
     onTestFinished(() => void sender.close());
     await once(sender, 'listening');
     for (const node of cluster.nodes) {
-      writeFileSync(join(node.dir, 'duties.json'), dutiesText({ duties, secrets: {} }));
-      node.startsWith = ['env', `${SENDER_VARIABLE}=${at('send.sock')}`];
+      writeFileSync(join(node.dir, 'duties.json'), serializeDuties({ duties, secrets: {} }));
+      node.startsWith = ['env', `${SENDER_SOCKET_VARIABLE}=${at('send.sock')}`];
     }
     const store = new FolderStore(at('store'));
-    const pieces = async () => listedPiecesIn((await store.namesIn(`${CLUSTER}.log`)).join('\n'));
+    const pieces = async () => parseSegmentListing((await store.namesIn(`${CLUSTER}.log`)).join('\n'));
 
     const leader = await cluster.begin();
     await until('the first piece', async () => (await pieces()).length > 0, 60_000);
@@ -70,12 +70,12 @@ test.skipIf(!existsSync('/usr/bin/age'))(
 
     const decrypted = (name: string) =>
       execFileSync('age', ['-d', '-i', at('key'), at('store', name)], { maxBuffer: 2 ** 28 });
-    const [note, ...later] = await notesIn(store, CLUSTER);
+    const [note, ...later] = await listValidBackups(store, CLUSTER);
     if (note === undefined) throw new Error('there is no backup');
     writeFileSync(at('seed'), decrypted(note.name).subarray(BACKUP_MAGIC.length).subarray(0, note.snapshotBytes));
     const machine = await machineOfSeed(at('seed'), 0);
-    for (const piece of piecesAfter(note, await pieces())) {
-      const reader = new PieceReader(piece);
+    for (const piece of segmentsAfter(note, await pieces())) {
+      const reader = new ArchivedSegmentReader(piece);
       for (const { slot, value } of reader.add(decrypted(piece.name)))
         if (slot > machine.appliedUpTo) machine.apply(slot, value);
       expect(reader.end()).toMatchObject({ checksum: machine.checksum, revision: machine.revision });

@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { MemberAddress } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
+import { type HelloFrame, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
 import type { PeerTls } from '../../../cluster-node/server/peer/identity.ts';
 import { InboundServer } from '../../../cluster-node/server/peer/inbound-server.ts';
 import {
@@ -12,7 +12,11 @@ import {
   type SnapshotSink,
 } from '../../../cluster-node/server/peer/snapshot-client.ts';
 import { type SnapshotFile, serveSnapshot } from '../../../cluster-node/server/peer/snapshot-server.ts';
-import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import {
+  createAuthority,
+  issueCertificate,
+  peerLeafRequest,
+} from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 
 vi.setConfig({ testTimeout: 30_000 });
@@ -30,7 +34,7 @@ const addressOf = (memberSlot: number, peerPort: number): MemberAddress => ({
   clientPort: 1,
 });
 
-function helloOf({ nodeId, memberSlot, address, peerPort }: MemberAddress): Hello {
+function helloOf({ nodeId, memberSlot, address, peerPort }: MemberAddress): HelloFrame {
   const fixed = { kind: 'hello', protocolVersion: PEER_PROTOCOL_VERSION, purpose: 'messages' } as const;
   const owner = { clusterId: 'c-test0001', incarnation: '0123456789abcdef', syncedUpTo: 0 };
   return { ...fixed, ...owner, nodeId, memberSlot, address, peerPort };
@@ -42,7 +46,7 @@ async function open(bytes: Buffer, onSocket: (socket: Socket) => void = () => {}
   const authority = await createAuthority('c-test0001', Date.now());
   const [serving, asking] = [addressOf(1, port), addressOf(2, 1)];
   const tlsOf = async ({ nodeId }: MemberAddress): Promise<PeerTls> => {
-    const { certificate, key } = await issue(authority, peerLeaf(nodeId, '127.0.0.1'), Date.now());
+    const { certificate, key } = await issueCertificate(authority, peerLeafRequest(nodeId, '127.0.0.1'), Date.now());
     return { ca: authority.certificate, cert: certificate, key };
   };
   const file: SnapshotFile = {

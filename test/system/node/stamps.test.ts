@@ -2,7 +2,7 @@
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/console-user.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
-import { issue, userLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import { issueCertificate, userLeafRequest } from '../../../electron/engine/state/certificates/certificates.ts';
 import { endpointOf } from '../../../electron/engine/state/store/records.ts';
 import { base64 } from '../../fixtures/etcd/any-call.ts';
 import { clientOf, etcdctlOf } from '../../fixtures/etcd/node-clients.ts';
@@ -16,7 +16,7 @@ let cluster: TestCluster;
 afterEach(() => cluster.close());
 
 async function connect(node: TestNode, name = CONSOLE_USER): Promise<EtcdClient> {
-  const { certificate: cert, key } = await issue(cluster.authority, userLeaf(name), Date.now());
+  const { certificate: cert, key } = await issueCertificate(cluster.authority, userLeafRequest(name), Date.now());
   const tls = { ca: cluster.authority.certificate, cert, key };
   const way = { endpoint: endpointOf(node.member), tls, operator: 'änn@desk', why: 'ticket 7\n100 %' };
   const client = new EtcdClient(way, { callMs: 30_000, connectMs: 30_000 });

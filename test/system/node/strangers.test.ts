@@ -7,17 +7,17 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import {
   decodeFrame,
   encodeFrame,
-  type Frame,
-  type Hello,
+  type PeerFrame,
+  type HelloFrame,
   PEER_PROTOCOL_VERSION,
 } from '../../../cluster-node/server/peer/codec.ts';
 import { FrameSplitter } from '../../../cluster-node/server/peer/frame-splitter.ts';
 import {
   createAuthority,
-  issue,
+  issueCertificate,
   type KeyPair,
-  operatorLeaf,
-  peerLeaf,
+  operatorLeafRequest,
+  peerLeafRequest,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { expectQuick } from '../../fixtures/measured.ts';
 import { createTestCluster, type TestCluster } from '../../fixtures/test-cluster.ts';
@@ -34,7 +34,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-const hello: Hello = {
+const hello: HelloFrame = {
   kind: 'hello',
   protocolVersion: PEER_PROTOCOL_VERSION,
   clusterId: 'c-test0001',
@@ -48,10 +48,10 @@ const hello: Hello = {
 };
 
 /** Connects to node 1 with this certificate, sends these bytes, and returns what comes back until the connection ends. */
-function call(pair: KeyPair, bytes: Buffer): Promise<Frame[]> {
+function call(pair: KeyPair, bytes: Buffer): Promise<PeerFrame[]> {
   const { address, peerPort } = cluster.node(1).member;
   return new Promise((resolve, reject) => {
-    const frames: Frame[] = [];
+    const frames: PeerFrame[] = [];
     const splitter = new FrameSplitter();
     const socket = tls.connect({
       host: address,
@@ -84,12 +84,12 @@ async function expectRefused(pair: KeyPair, bytes: Buffer, reason: RegExp): Prom
 
 test('a certificate of another authority does not come in', async () => {
   const foreign = await createAuthority('c-test0001', Date.now());
-  const pair = await issue(foreign, peerLeaf('n-test0002', '127.0.0.1'), Date.now());
+  const pair = await issueCertificate(foreign, peerLeafRequest('n-test0002', '127.0.0.1'), Date.now());
   await expectRefused(pair, encodeFrame(hello), /its certificate is not of this cluster/);
 });
 
 test('a certificate of the cluster that is no node’s does not come in', async () => {
-  const operator = await issue(cluster.authority, operatorLeaf(), Date.now());
+  const operator = await issueCertificate(cluster.authority, operatorLeafRequest(), Date.now());
   await expectRefused(operator, encodeFrame(hello), /its certificate is for no node/);
 });
 

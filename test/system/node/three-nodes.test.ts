@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import type { Writer } from '../../../electron/cli/demo/writer.ts';
+import type { DemoWriter } from '../../../electron/cli/demo/writer.ts';
 import { expectQuick, measured } from '../../fixtures/measured.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
@@ -19,7 +19,7 @@ afterAll(() => cluster.close());
 const others = (node: TestNode) => cluster.nodes.filter((candidate) => candidate !== node);
 const slotOf = (node: TestNode) => node.member.memberSlot;
 
-async function expectNothingLost(writer: Writer): Promise<void> {
+async function expectNothingLost(writer: DemoWriter): Promise<void> {
   expect(writer.acknowledged.size).toBeGreaterThan(0);
   await cluster.level();
   for (const node of cluster.nodes) expect(await cluster.missingWrites(node, writer.acknowledged)).toEqual([]);

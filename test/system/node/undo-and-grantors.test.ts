@@ -2,11 +2,11 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { leaseText } from '../../../cluster-node/shared/contract/clients/inspection.ts';
+import { formatLeaseId } from '../../../cluster-node/shared/contract/clients/inspection.ts';
 import { LEASE_GRANTORS_FILE } from '../../../cluster-node/storage/notes.ts';
 import { runRevocation } from '../../../electron/contract/client-leases.ts';
 import { runUndo } from '../../../electron/contract/key-undo.ts';
-import { putting } from '../../../electron/engine/changes/kv/guarded-change.ts';
+import { putOp } from '../../../electron/engine/changes/kv/guarded-change.ts';
 import { nodeBundle } from '../../fixtures/built.ts';
 import { failOverTo } from '../../fixtures/crash/partition.ts';
 import { COMMIT_OF, hasReleased, releasedBundle } from '../../fixtures/released-bundle.ts';
@@ -19,7 +19,7 @@ vi.setConfig({ testTimeout: 180_000 });
 const snapshotRule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
 const by = '127.0.0.1';
 type Console = Awaited<ReturnType<typeof dataConsole>>;
-type Way = Console['ways'][number];
+type Way = Console['routes'][number];
 
 async function restart(cluster: TestCluster, nodes: TestNode[], bundle = nodeBundle) {
   await Promise.all(nodes.map((node) => node.kill()));
@@ -38,7 +38,7 @@ async function undoBesideLeases({ kv, clients: [client] }: Console, prefix: stri
   const write = async (value: string, names: string[]) => {
     const lease = await client.grantLease(3600);
     const success = names.map((name) =>
-      putting({ key: Buffer.from(prefix + name), value: Buffer.from(value), lease: name === 'limits' ? 0n : lease }),
+      putOp({ key: Buffer.from(prefix + name), value: Buffer.from(value), lease: name === 'limits' ? 0n : lease }),
     );
     return Number((await client.txn({ compare: [], success, failure: [] })).header?.revision);
   };
@@ -127,7 +127,7 @@ it('keeps a lease that gained a key after the preview, even if the next leader l
   await client.grantLease(3600);
   const lease = await client.grantLease(3600);
   const { plan } = await console.leases.previewRevokeBy({ clusterId, by });
-  const success = [putting({ key: Buffer.from('late'), value: Buffer.from('v'), lease })];
+  const success = [putOp({ key: Buffer.from('late'), value: Buffer.from('v'), lease })];
   await client.txn({ compare: [], success, failure: [] });
   await grantUntilSnapshot(cluster, console);
   await restart(cluster, cluster.nodes);
@@ -147,19 +147,19 @@ it.runIf(hasReleased())('revokes one lease as previewed, with or without the lea
   for (const node of cluster.nodes)
     node.start(node.configPath, node === older ? releasedBundle(COMMIT_OF['0.5.0']) : nodeBundle);
   const {
-    ways,
+    routes,
     clients: [client],
     leases,
   } = await dataConsole(cluster);
-  const [first, second, third] = ways.splice(0) as [Way, Way, Way];
+  const [first, second, third] = routes.splice(0) as [Way, Way, Way];
   const attach = (key: string, lease: bigint) =>
     client.txn({
       compare: [],
-      success: [putting({ key: Buffer.from(key), value: Buffer.from('v'), lease })],
+      success: [putOp({ key: Buffer.from(key), value: Buffer.from('v'), lease })],
       failure: [],
     });
   const preview = async (id: bigint) => {
-    const lease = leaseText(id);
+    const lease = formatLeaseId(id);
     const { plan, warnings } = (await leases.get({ clusterId, lease, asKnownBy: null })).revocation;
     return { warnings, revoke: () => leases.revoke({ clusterId, lease, confirmLease: lease, plan, why: null }) };
   };
@@ -170,7 +170,7 @@ it.runIf(hasReleased())('revokes one lease as previewed, with or without the lea
   ] as const) {
     await failOverTo(cluster, cluster.node(leader));
     await cluster.level();
-    ways.splice(0, ways.length, ...reachable);
+    routes.splice(0, routes.length, ...reachable);
     const lease = await client.grantLease(3600);
     const outdated = await preview(lease);
     await attach('late', lease);
@@ -179,7 +179,7 @@ it.runIf(hasReleased())('revokes one lease as previewed, with or without the lea
     await (await preview(lease)).revoke();
     expect(await client.get('late')).toBeNull();
   }
-  ways.splice(0, ways.length, third);
+  routes.splice(0, routes.length, third);
   const lease = await client.grantLease(3600);
   await attach('shown', lease);
   const unchecked = await preview(lease);

@@ -4,11 +4,11 @@
  */
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { Random } from '../../../cluster-node/shared/basics/random.ts';
-import type { Spans } from '../../../cluster-node/shared/contract/clients/revision-spans.ts';
+import type { RevisionSpans } from '../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import type { KeyValue } from '../../../cluster-node/shared/contract/etcd/kv.ts';
 import { CompactionRequest, type RequestOp } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { runUndo } from '../../../electron/contract/key-undo.ts';
-import { deletion, putting } from '../../../electron/engine/changes/kv/guarded-change.ts';
+import { deleteOp, putOp } from '../../../electron/engine/changes/kv/guarded-change.ts';
 import { DEFAULT_TIMEOUTS, EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { failureOf } from '../../../electron/engine/state/failures/failure.ts';
 import { COMMIT_OF, hasReleased, releasedBundle } from '../../fixtures/released-bundle.ts';
@@ -46,8 +46,8 @@ type Site = Awaited<ReturnType<typeof start>>;
 
 const text = (bytes: Uint8Array) => Buffer.from(bytes).toString();
 const put = (key: string, value: string, lease = 0n) =>
-  putting({ key: Buffer.from(key), value: Buffer.from(value), lease });
-const del = (key: string) => deletion(Buffer.from(key));
+  putOp({ key: Buffer.from(key), value: Buffer.from(value), lease });
+const del = (key: string) => deleteOp(Buffer.from(key));
 const write = async (client: EtcdClient, success: RequestOp[]) =>
   Number((await client.txn({ compare: [], success, failure: [] })).header?.revision);
 
@@ -96,7 +96,7 @@ async function race(site: Site, seed: number): Promise<string[]> {
 }
 
 /** Continues after every interruption and outage, as an operator would. */
-async function undo({ kv, cluster }: Site, random: Random, spans: Spans): Promise<'complete' | 'compacted'> {
+async function undo({ kv, cluster }: Site, random: Random, spans: RevisionSpans): Promise<'complete' | 'compacted'> {
   for (let seen: number | null = null; ; )
     try {
       const question = { clusterId, prefix: '', target: { kind: 'revisions', spans } } as const;
@@ -154,8 +154,8 @@ async function changeLeader({ cluster, bundle }: Site, random: Random): Promise<
   restarting.delete(leader);
 }
 
-async function compact({ ways }: Site, revision: number): Promise<void> {
-  const channel = EtcdClient.openChannel(ways[0] as Site['ways'][number], DEFAULT_TIMEOUTS);
+async function compact({ routes }: Site, revision: number): Promise<void> {
+  const channel = EtcdClient.openChannel(routes[0] as Site['routes'][number], DEFAULT_TIMEOUTS);
   const request = CompactionRequest.encode({ revision: BigInt(revision), physical: false }).finish();
   await channel.unary('/etcdserverpb.KV/Compact', request).finally(() => channel.close());
 }

@@ -12,7 +12,7 @@ import { listPackage } from '@electron/asar';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { addRuntimes, keepElectronLicences } from '../../../electron/build/after-pack.ts';
 import { runtimeResources } from '../../../electron/cli/resources.ts';
-import { Runtimes } from '../../../electron/engine/changes/install/host/runtimes.ts';
+import { HostRuntimes } from '../../../electron/engine/changes/install/host/runtimes.ts';
 import { hostRuntimes } from '../../../electron/engine/state/computer/host-runtime.ts';
 import { findProgram } from '../../../electron/engine/state/computer/programs.ts';
 import { root } from '../../fixtures/cli/synod.ts';
@@ -42,7 +42,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     const targets = canInstall ? ['deb', 'rpm', 'tar.gz'] : ['dir'];
     const PATH = pathWithQuick7zip(join(output, 'tools'));
     // Once the runtimes are here, the build needs no network.
-    const runtimes = new Runtimes(runtimeResources(join(root, 'dist')));
+    const runtimes = new HostRuntimes(runtimeResources(join(root, 'dist')));
     for (const machine of ['x86_64', 'aarch64']) await runtimes.pathFor(machine, 'A host');
     const offline = canInstall ? ['unshare', '--net'] : [];
     await promisify(execFile)(

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
-import { identify } from '../../../electron/engine/hosts/lab/process-identity.ts';
+import { identifyProcess } from '../../../electron/engine/hosts/lab/process-identity.ts';
 import { root } from '../../fixtures/built.ts';
 import { ALLOW_SKIPS } from '../../run/skips.ts';
 
@@ -24,7 +24,10 @@ async function startLittering(timeoutMs: number) {
   const { run, exitCode } = startRun(['litter', `--testTimeout=${timeoutMs}`]);
   const [line] = (await once(createInterface(run.stdout), 'line')) as [string];
   const { folders, pids } = JSON.parse(line) as { folders: string[]; pids: number[] };
-  const left = async () => [...folders.filter(existsSync), ...(await Promise.all(pids.map(identify))).filter(Boolean)];
+  const left = async () => [
+    ...folders.filter(existsSync),
+    ...(await Promise.all(pids.map(identifyProcess))).filter(Boolean),
+  ];
   return { exitCode, left, signalGroup: (signal: NodeJS.Signals) => process.kill(-Number(run.pid), signal) };
 }
 
@@ -34,7 +37,7 @@ it('leaves nothing after a test has timed out, and ends no other process', async
   const { exitCode, left } = await startLittering(1);
   expect(await exitCode).toBe(1);
   expect(await left()).toEqual([]);
-  expect(await identify(Number(bystander.pid))).not.toBeNull();
+  expect(await identifyProcess(Number(bystander.pid))).not.toBeNull();
 });
 
 it('leaves nothing after Ctrl-C', async () => {

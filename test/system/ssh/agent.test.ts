@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import ssh2 from 'ssh2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { loginSecrets } from '../../../electron/engine/hosts/registry/login-secrets.ts';
-import { Prompts } from '../../../electron/engine/hosts/registry/prompts.ts';
+import { PromptQueue } from '../../../electron/engine/hosts/registry/prompts.ts';
 import { memorySecretStore } from '../../../electron/engine/hosts/registry/secrets.ts';
 import type { SshError } from '../../../electron/engine/hosts/ssh/basics/ssh-error.ts';
 import type { SshTarget } from '../../../electron/engine/hosts/ssh/basics/target.ts';
@@ -108,7 +108,7 @@ describe.runIf(canRun)('logging in', { timeout: 60_000 }, () => {
   });
 
   it('asks for the passphrase of a key once for all its hosts, again when it was wrong, and never shows it', async () => {
-    const prompts = new Prompts();
+    const prompts = new PromptQueue();
     const sources = { secrets: memorySecretStore(), prompts, answered: new Map<string, string>() };
     const watching = new AbortController();
     const asked: boolean[] = [];
@@ -175,7 +175,7 @@ describe('questions of a host', () => {
     const home = configuredHome(folder);
     home.write(`Host db1\n HostName 127.0.0.1\n Port ${port}\n IdentityFile none\n IdentityAgent none\n`);
     writeFileSync(home.knownHostsPath, `[127.0.0.1]:${port} ${hostKey.public}\n`);
-    const prompts = new Prompts();
+    const prompts = new PromptQueue();
     const watching = new AbortController();
     const seen: unknown[] = [];
     const answering = (async () => {

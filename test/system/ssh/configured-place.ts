@@ -2,16 +2,16 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LoginSecrets, SshTarget } from '../../../electron/engine/hosts/ssh/basics/target.ts';
-import type { TargetWish } from '../../../electron/engine/hosts/ssh/config/configured-target.ts';
+import type { TargetRequest } from '../../../electron/engine/hosts/ssh/config/configured-target.ts';
 import { configuredTarget } from '../../../electron/engine/hosts/ssh/config/configured-target.ts';
-import { type ConfigWorld, realWorld } from '../../../electron/engine/hosts/ssh/config/world.ts';
+import { type SshConfigEnvironment, realWorld } from '../../../electron/engine/hosts/ssh/config/world.ts';
 import { nobody, type SshServer } from '../../fixtures/ssh/places.ts';
 
 export interface ConfiguredHome {
-  world: ConfigWorld;
+  world: SshConfigEnvironment;
   knownHostsPath: string;
   write: (config: string) => void;
-  target: (alias: string, parts?: { secrets?: LoginSecrets; wish?: Partial<TargetWish> }) => Promise<SshTarget>;
+  target: (alias: string, parts?: { secrets?: LoginSecrets; wish?: Partial<TargetRequest> }) => Promise<SshTarget>;
 }
 
 /** `config` is written after lines that keep ssh's own files out. The home's known_hosts is `known_hosts` in it. */

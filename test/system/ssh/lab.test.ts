@@ -13,7 +13,7 @@ import { SOCKET_PATH_MAX_BYTES } from '../../../cluster-node/programs/supervisor
 import { labDown, labStatus, labUp } from '../../../electron/engine/hosts/lab/lab.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { findLabProcesses } from '../../../electron/engine/hosts/lab/lab-processes.ts';
-import { type LabState, LONGEST_ROOT_BYTES, labLayout } from '../../../electron/engine/hosts/lab/lab-state.ts';
+import { type LabState, MAX_ROOT_BYTES, labLayout } from '../../../electron/engine/hosts/lab/lab-state.ts';
 import { labResidue } from '../../../electron/engine/hosts/lab/residue.ts';
 import { sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
@@ -198,7 +198,7 @@ describe('what is left behind', () => {
   });
 
   it('stays in the longer folder where an earlier release has made it', async () => {
-    const stateDir = `${folder}/`.padEnd(LONGEST_ROOT_BYTES - '/lab'.length, 's');
+    const stateDir = `${folder}/`.padEnd(MAX_ROOT_BYTES - '/lab'.length, 's');
     await mkdir(join(stateDir, 'lab'), { recursive: true });
     expect(labRootFor(stateDir)).toBe(join(stateDir, 'lab'));
   });
@@ -207,7 +207,7 @@ describe('what is left behind', () => {
     const long = join(folder, 'a-home-with-a-long-name'.repeat(3));
     await mkdir(long, { recursive: true });
     const place = labRootFor(long);
-    expect(Buffer.byteLength(place)).toBeLessThanOrEqual(LONGEST_ROOT_BYTES);
+    expect(Buffer.byteLength(place)).toBeLessThanOrEqual(MAX_ROOT_BYTES);
     expect(labRootFor(long)).toBe(place);
     expect(labRootFor(`${long}r`)).not.toBe(place);
     expect(labRootFor(folder)).toBe(root);

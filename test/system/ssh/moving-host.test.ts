@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Hosts } from '../../../electron/engine/hosts/registry/hosts.ts';
-import { Prompts } from '../../../electron/engine/hosts/registry/prompts.ts';
+import { HostRegistry } from '../../../electron/engine/hosts/registry/hosts.ts';
+import { PromptQueue } from '../../../electron/engine/hosts/registry/prompts.ts';
 import { memorySecretStore } from '../../../electron/engine/hosts/registry/secrets.ts';
 import { realWorld } from '../../../electron/engine/hosts/ssh/config/world.ts';
 import { failureOf } from '../../../electron/engine/state/failures/failure.ts';
@@ -14,9 +14,9 @@ import { freePorts } from '../../fixtures/free-ports.ts';
 it('tries the new address of a host to which something connected while it was changed', async () => {
   const home = mkdtempSync(join(tmpdir(), 'sy-moving-'));
   const store = new FleetStore({ path: join(home, 'fleet.db'), clock: Date.now });
-  const hosts = new Hosts({
+  const hosts = new HostRegistry({
     store,
-    prompts: new Prompts(),
+    prompts: new PromptQueue(),
     world: realWorld({ home }),
     secrets: memorySecretStore(),
     knownHostsPath: join(home, 'known_hosts'),

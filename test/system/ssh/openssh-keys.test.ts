@@ -9,7 +9,7 @@ import ssh2, { type AuthContext } from 'ssh2';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Prompt } from '../../../electron/contract/login.ts';
 import { loginSecrets } from '../../../electron/engine/hosts/registry/login-secrets.ts';
-import { Prompts } from '../../../electron/engine/hosts/registry/prompts.ts';
+import { PromptQueue } from '../../../electron/engine/hosts/registry/prompts.ts';
 import { memorySecretStore } from '../../../electron/engine/hosts/registry/secrets.ts';
 import { sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import type { SshError } from '../../../electron/engine/hosts/ssh/basics/ssh-error.ts';
@@ -17,7 +17,7 @@ import type {
   AuthChoice,
   LoginSecrets,
   SshTarget,
-  Transport,
+  SshTransport,
 } from '../../../electron/engine/hosts/ssh/basics/target.ts';
 import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 import { Askpass } from '../../../electron/engine/hosts/ssh/openssh/askpass.ts';
@@ -71,7 +71,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
   afterEach(() => pool.close());
 
   interface Wish {
-    transport?: Transport;
+    transport?: SshTransport;
     auth?: AuthChoice;
     secrets?: LoginSecrets;
   }
@@ -195,7 +195,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
 
 /** A person at the console, and the secrets of a login that come from there. */
 function answering(answer: (prompt: Prompt) => string) {
-  const prompts = new Prompts();
+  const prompts = new PromptQueue();
   const watching = new AbortController();
   const seen: Prompt[] = [];
   const done = (async () => {

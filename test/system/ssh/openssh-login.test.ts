@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import type { SshError } from '../../../electron/engine/hosts/ssh/basics/ssh-error.ts';
-import type { SshTarget, Transport } from '../../../electron/engine/hosts/ssh/basics/target.ts';
+import type { SshTarget, SshTransport } from '../../../electron/engine/hosts/ssh/basics/target.ts';
 import { trustHostKey } from '../../../electron/engine/hosts/ssh/keys/host-keys.ts';
 import { sshClient } from '../../../electron/engine/hosts/ssh/openssh/client-program.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
@@ -49,14 +49,14 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
   });
   afterEach(() => pool.close());
 
-  const targetOf = async (alias: string, transport: Transport = 'openssh'): Promise<SshTarget> =>
+  const targetOf = async (alias: string, transport: SshTransport = 'openssh'): Promise<SshTarget> =>
     await home.target(alias, { wish: { transport } });
   const failureAt = async (target: SshTarget, key: string): Promise<SshError> =>
     await pool.connection(target, { key }).then(
       () => Promise.reject(new Error('it connected')),
       (error: SshError) => error,
     );
-  const failure = async (alias: string, transport: Transport = 'openssh'): Promise<SshError> =>
+  const failure = async (alias: string, transport: SshTransport = 'openssh'): Promise<SshError> =>
     await failureAt(await targetOf(alias, transport), `${alias} ${transport}`);
   /** What an operator sees of it. */
   const seen = ({ kind, host, problem, nextStep, offeredKey }: SshError) => ({

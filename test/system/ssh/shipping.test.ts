@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { Runtimes } from '../../../electron/engine/changes/install/host/runtimes.ts';
-import { Shipping } from '../../../electron/engine/changes/install/host/shipped-files.ts';
+import { HostRuntimes } from '../../../electron/engine/changes/install/host/runtimes.ts';
+import { ProgramUploader } from '../../../electron/engine/changes/install/host/shipped-files.ts';
 import { sshSession } from '../../../electron/engine/hosts/port/ssh-transport.ts';
 import type { Upload } from '../../../electron/engine/hosts/port/transport.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
@@ -30,7 +30,7 @@ it('sends them once, however many clusters want them at the same time', async ()
       simulatorPath: '/nowhere',
       nodeExecutable: process.execPath,
     };
-    const shipping = new Shipping({ resources, runtimes: new Runtimes(resources) });
+    const shipping = new ProgramUploader({ resources, runtimes: new HostRuntimes(resources) });
     const architecture = process.arch === 'x64' ? 'x86_64' : 'aarch64';
     const { digest, bytes } = (await shipping.describe(architecture, 'here')).release;
     const session = sshSession(await pool.connection(place.target));

@@ -4,8 +4,8 @@ import {
   type AccessState,
   type Permission,
   passwordProblem,
-  ROOT,
-  rights,
+  ROOT_NAME,
+  accessRights,
 } from '../../../../electron/contract/access.ts';
 import { permissionName, rightNames } from '../../../../electron/contract/access-words.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
@@ -57,7 +57,7 @@ export function usePermission(): [Permission | null | undefined, ReactNode] {
     <div className="grid grid-cols-2 gap-3">
       <SelectField
         label="Permission"
-        options={rights.map((value) => ({ value, label: rightNames[value] }))}
+        options={accessRights.map((value) => ({ value, label: rightNames[value] }))}
         {...form.field('right')}
       />
       <SelectField label="Which keys" options={kinds} {...form.field('kind')} />
@@ -85,14 +85,14 @@ export function RoleChoice(props: {
   const { value: chosen } = props;
   const roles = [
     ...props.state.roles
-      .filter(({ name }) => name !== ROOT)
+      .filter(({ name }) => name !== ROOT_NAME)
       .map(({ name, permissions }) => ({
         name,
         hint:
           permissions.slice(0, 3).map(permissionName).join('; ') + (permissions.length > 3 ? '; …' : '') ||
           'no permissions',
       })),
-    { name: ROOT, hint: 'full access, including users, roles and members' },
+    { name: ROOT_NAME, hint: 'full access, including users, roles and members' },
   ];
   return (
     <fieldset className="min-w-0">

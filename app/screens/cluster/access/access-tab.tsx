@@ -5,13 +5,13 @@ import { useState } from 'react';
 import type { AccessState } from '../../../../electron/contract/access.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { calls } from '../../../state/calls.ts';
-import { Busy } from '../../../ui/busy.tsx';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { SourceNotices } from '../data/no-majority.tsx';
-import { every } from '../data/read-again.ts';
+import { refetchEvery } from '../data/read-again.ts';
 import { CertificatesCard } from './certificates-card.tsx';
 import { ConnectCard, UserCertificateDialog } from './connect-card.tsx';
-import { type Wish, WishDialog } from './wish-dialog.tsx';
+import { type AccessChangeDraft, AccessChangeDialog } from './wish-dialog.tsx';
 import { RolesCard, UsersCard } from './user-cards.tsx';
 
 /** Clients can change users and roles too. */
@@ -21,13 +21,14 @@ export function AccessTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
   const [asKnownBy, onNode] = useState<string | null>(null);
   /** `state`: as it was when the dialog opened. */
-  const [open, setOpen] = useState<{ wish: Wish; state: AccessState } | null>(null);
+  const [open, setOpen] = useState<{ request: AccessChangeDraft; state: AccessState } | null>(null);
   const [certificateOf, setCertificateOf] = useState<string | null>(null);
   const { data, error, refetch } = useQuery(
-    calls.access.get.queryOptions({ input: { clusterId, asKnownBy }, refetchInterval: every(AGAIN_MS) }),
+    calls.access.get.queryOptions({ input: { clusterId, asKnownBy }, refetchInterval: refetchEvery(AGAIN_MS) }),
   );
   const state = error === null ? data : undefined;
-  const onWish = state === undefined || asKnownBy !== null ? null : (wish: Wish) => setOpen({ wish, state });
+  const onRequest =
+    state === undefined || asKnownBy !== null ? null : (request: AccessChangeDraft) => setOpen({ request, state });
   return (
     <div className="grid items-start gap-3.5 min-[1100px]:grid-cols-2">
       <div className="col-span-full grid">
@@ -36,15 +37,21 @@ export function AccessTab({ cluster }: { cluster: ClusterView }) {
       <div className="grid min-w-0 grid-cols-[minmax(0,1fr)] gap-3.5">
         <section aria-label="Authentication" className="surface overflow-hidden">
           <SourceNotices {...{ cluster, asKnownBy, onNode, error }} onAgain={() => void refetch()} />
-          {state === undefined && error === null && <Busy className="h-16 px-4">Reading users and roles…</Busy>}
-          {state !== undefined && <Authentication isEnabled={state.isEnabled} onWish={onWish} />}
+          {state === undefined && error === null && (
+            <BusyIndicator className="h-16 px-4">Reading users and roles…</BusyIndicator>
+          )}
+          {state !== undefined && <Authentication isEnabled={state.isEnabled} onRequest={onRequest} />}
         </section>
-        {state !== undefined && <UsersCard {...{ state, onWish }} onCertificate={setCertificateOf} />}
-        {state !== undefined && <RolesCard {...{ state, onWish }} />}
+        {state !== undefined && <UsersCard {...{ state, onRequest }} onCertificate={setCertificateOf} />}
+        {state !== undefined && <RolesCard {...{ state, onRequest }} />}
       </div>
       <CertificatesCard cluster={cluster} />
       {open !== null && (
-        <WishDialog {...open} cluster={{ clusterId, clusterName: cluster.name }} onClose={() => setOpen(null)} />
+        <AccessChangeDialog
+          {...open}
+          cluster={{ clusterId, clusterName: cluster.name }}
+          onClose={() => setOpen(null)}
+        />
       )}
       {certificateOf !== null && (
         <UserCertificateDialog {...{ cluster, state }} user={certificateOf} onClose={() => setCertificateOf(null)} />
@@ -53,7 +60,13 @@ export function AccessTab({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-function Authentication({ isEnabled, onWish }: { isEnabled: boolean; onWish: ((wish: Wish) => void) | null }) {
+function Authentication({
+  isEnabled,
+  onRequest,
+}: {
+  isEnabled: boolean;
+  onRequest: ((request: AccessChangeDraft) => void) | null;
+}) {
   const Icon = isEnabled ? ShieldCheck : ShieldOff;
   return (
     <div className="flex min-h-16 items-center gap-3 px-4 py-2">
@@ -69,9 +82,9 @@ function Authentication({ isEnabled, onWish }: { isEnabled: boolean; onWish: ((w
       <Button
         needsEngine
         size="sm"
-        disabled={onWish === null}
+        disabled={onRequest === null}
         data-testid="auth-switch"
-        onClick={() => onWish?.({ kind: isEnabled ? 'authDisable' : 'authEnable' })}
+        onClick={() => onRequest?.({ kind: isEnabled ? 'authDisable' : 'authEnable' })}
       >
         Turn {isEnabled ? 'off' : 'on'}…
       </Button>

@@ -7,15 +7,15 @@ import { certificateStates } from '../../../../electron/contract/access-words.ts
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { type Columns, certificateColumns } from '../../../../electron/contract/tables.ts';
 import { openClusterDialog } from '../../../actions/requests.ts';
-import { calls, perOccasion } from '../../../state/calls.ts';
+import { calls, refetchOnChange } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Unknown } from '../../../ui/figures.tsx';
+import { UnknownValue } from '../../../ui/figures.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatDate } from '../../../words/format.ts';
-import { Trust } from './trust.tsx';
+import { TrustPanel } from './trust.tsx';
 
 const replacements = {
   none: null,
@@ -61,7 +61,7 @@ export function CertificatesCard({ cluster }: { cluster: ClusterView }) {
         {replacements[keys?.replacement ?? 'none']} {authorityKeys[keys?.authorityKey ?? 'copied']}
       </p>
       <CertificateTable cluster={cluster} />
-      <Trust cluster={cluster} />
+      <TrustPanel cluster={cluster} />
     </Card>
   );
 }
@@ -80,13 +80,15 @@ function CertificateTable({ cluster }: { cluster: ClusterView }) {
   const { clusterId, keys, certificatesExpireAtUnixMs, nodes } = cluster;
   const occasion = JSON.stringify([keys, certificatesExpireAtUnixMs, nodes.length]);
   const { data = [], error } = useQuery(
-    perOccasion(occasion, calls.access.certificates.queryOptions({ input: { clusterId } })),
+    refetchOnChange(occasion, calls.access.certificates.queryOptions({ input: { clusterId } })),
   );
   if (error !== null) return <FailureNote failure={error} />;
   // A console without the CA key may have no certificate files, but the nodes still report theirs.
   if (data.length === 0)
     return (
-      <p>First expiry: {certificatesExpireAtUnixMs === null ? <Unknown /> : formatDate(certificatesExpireAtUnixMs)}</p>
+      <p>
+        First expiry: {certificatesExpireAtUnixMs === null ? <UnknownValue /> : formatDate(certificatesExpireAtUnixMs)}
+      </p>
     );
   return (
     <ScrollRegion label="Certificates and their dates" className="max-h-[28rem] overflow-y-auto -outline-offset-2">

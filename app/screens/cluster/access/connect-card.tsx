@@ -4,21 +4,23 @@ import { Fragment } from 'react';
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { AccessState } from '../../../../electron/contract/access.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { type Access, etcdctlCall } from '../../../../electron/shared/client-call.ts';
+import { type ClientAccess, etcdctlCall } from '../../../../electron/shared/client-call.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { calls, perOccasion, refresh } from '../../../state/calls.ts';
+import { calls, refetchOnChange, refreshQueries } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { CopyButton } from '../../../ui/copy-button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
-import { Sentences } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/sentences.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 
 export function ConnectCard({ cluster, onCertificate }: { cluster: ClusterView; onCertificate?: () => void }) {
   const { clusterId, nodes, keys } = cluster;
   const occasion = JSON.stringify([keys, nodes.map(clientEndpointOf)]);
-  const { data, error } = useQuery(perOccasion(occasion, calls.clusters.access.queryOptions({ input: { clusterId } })));
+  const { data, error } = useQuery(
+    refetchOnChange(occasion, calls.clusters.access.queryOptions({ input: { clusterId } })),
+  );
   const endpoints = nodes.map((node) => `https://${clientEndpointOf(node)}`);
   const issue = onCertificate && (
     <Button needsEngine size="sm" disabled={data === undefined} data-testid="user-certificate" onClick={onCertificate}>
@@ -34,7 +36,7 @@ export function ConnectCard({ cluster, onCertificate }: { cluster: ClusterView; 
   );
 }
 
-function Connection({ access }: { access: Access }) {
+function Connection({ access }: { access: ClientAccess }) {
   const { endpoints, tls } = access;
   const rows = { endpoints: endpoints.join(','), ...(tls && { CA: tls.ca, certificate: tls.cert, key: tls.key }) };
   return (
@@ -80,7 +82,7 @@ export function UserCertificateDialog(props: {
       description={`With this certificate, a client of ${cluster.name} authenticates as the user below without a password. You can revoke the certificate later.`}
       verb="Issue"
       order={user === '' ? null : { clusterId: cluster.clusterId, user }}
-      run={(order) => calls.clusters.access.call(order).finally(() => refresh(calls.access.certificates))}
+      run={(order) => calls.clusters.access.call(order).finally(() => refreshQueries(calls.access.certificates))}
       renderResult={(access) => (
         <div>
           <Connection access={access} />
@@ -93,7 +95,7 @@ export function UserCertificateDialog(props: {
         {...form.field('user')}
       />
       {isUnknown && (
-        <Sentences
+        <MessageList
           tone="warning"
           items={[
             `The user ${user} does not exist. The certificate grants that user's permissions once the user is created.`,

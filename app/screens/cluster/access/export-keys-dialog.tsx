@@ -54,12 +54,12 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
       resultButtons={({ sealed, authority }) => [
         {
           label: `Save ${cluster.name}.keys`,
-          look: isDownloaded ? 'plain' : 'primary',
+          variant: isDownloaded ? 'plain' : 'primary',
           onClick: () => download(sealed),
         },
         isDownloaded && {
           label: 'I have the file',
-          look: 'primary',
+          variant: 'primary',
           onClick: () => noting.mutate({ clusterId, authority }),
         },
       ]}

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from 'react';
-import type { RotateOrder } from '../../../../electron/contract/certificates.ts';
+import type { RotationRequest } from '../../../../electron/contract/certificates.ts';
 import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import { CaChoice } from '../../../actions/cas/ca-choice.tsx';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
@@ -8,10 +8,10 @@ import { stepsPreview } from '../../../actions/steps-preview.tsx';
 import { formatRoute } from '../../../route/route.ts';
 import { calls } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
-import { Fold } from '../../../ui/fold.tsx';
-import { Sentences } from '../../../ui/sentences.tsx';
+import { Collapsible } from '../../../ui/fold.tsx';
+import { MessageList } from '../../../ui/sentences.tsx';
 import { useForm } from '../../../ui/use-form.ts';
-import { InTurn } from '../in-turn.tsx';
+import { RollingRestartNotice } from '../in-turn.tsx';
 
 /** Replaces certificates. What it offers depends on the state of the keys when it opens. */
 export function RotateDialog(props: ClusterDialogProps) {
@@ -108,7 +108,7 @@ function ReplaceLost(props: ClusterDialogProps) {
         instead. If you install a new CA, the nodes still trust the old CA, so clients keep working with their existing
         certificates.
       </p>
-      <Sentences
+      <MessageList
         items={[
           'Afterwards, adopt the cluster again on every other console that manages it. The audit log records that you replaced the CA.',
         ]}
@@ -123,13 +123,13 @@ function Rotation(
     title: string;
     verb: string;
     confirm?: { name: string };
-    order: Omit<RotateOrder, 'why'>;
+    order: Omit<RotationRequest, 'why'>;
     children: ReactNode;
   },
 ) {
   const { cluster, order, children, ...dialog } = props;
   const { clusterId, nodes } = cluster;
-  const [ca, setCa] = useState<RotateOrder['ca']>();
+  const [ca, setCa] = useState<RotationRequest['ca']>();
   const isEarlier = nodes.some(({ sample }) => sample !== null && sample.certificates === undefined);
   return (
     <ChangeDialog
@@ -149,20 +149,20 @@ function Rotation(
       }
     >
       {children}
-      <Fold title="Company CA" testId="ca-of-rotation">
+      <Collapsible title="Company CA" testId="ca-of-rotation">
         <CaChoice canKeep value={ca} onChange={setCa} />
         <p className="mt-1 text-xs text-faint">
           If your choice changes the root CA that clients must trust, select “Replace the CA too” when you start the
           replacement. Then give every client its new certificate files.
         </p>
-      </Fold>
+      </Collapsible>
       {isEarlier && (
         <>
           <p>
             This cluster runs an old Synod release that must restart to load certificates, so each node may restart
             several times. The nodes restart one by one, or all together if their certificates have expired.
           </p>
-          <InTurn cluster={cluster} />
+          <RollingRestartNotice cluster={cluster} />
         </>
       )}
     </ChangeDialog>

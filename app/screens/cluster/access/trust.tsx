@@ -5,13 +5,13 @@ import type { ClusterTrust, TrustChange } from '../../../../electron/contract/ca
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { CertificateFilesField } from '../../../actions/cas/certificate-files-field.tsx';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { InOrder } from '../../../actions/in-order.tsx';
+import { OrderedSteps } from '../../../actions/in-order.tsx';
 import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
-import { Objections } from '../../../ui/objections.tsx';
+import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { formatDate } from '../../../words/format.ts';
@@ -19,9 +19,9 @@ import { formatDate } from '../../../words/format.ts';
 /** Commands and other dialogs change it too. It is read from this computer's files. */
 const AGAIN_MS = 3000;
 
-export function Trust({ cluster }: { cluster: ClusterView }) {
+export function TrustPanel({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
-  const [wish, setWish] = useState<TrustWish | null>(null);
+  const [request, setRequest] = useState<TrustRequest | null>(null);
   const { data, error } = useQuery(
     calls.cas.ofCluster.queryOptions({ input: { clusterId }, refetchInterval: AGAIN_MS }),
   );
@@ -29,23 +29,29 @@ export function Trust({ cluster }: { cluster: ClusterView }) {
     <div data-testid="trust">
       <div className="flex items-center gap-1.5 border-t border-line py-2">
         <h3 className="mr-auto font-semibold">Trust</h3>
-        <Button needsEngine size="sm" data-testid="client-ca-add" onClick={() => setWish('addClientCa')}>
+        <Button needsEngine size="sm" data-testid="client-ca-add" onClick={() => setRequest('addClientCa')}>
           Add a CA…
         </Button>
-        <Button needsEngine size="sm" data-testid="revoke-certificate" onClick={() => setWish('revoke')}>
+        <Button needsEngine size="sm" data-testid="revoke-certificate" onClick={() => setRequest('revoke')}>
           Revoke a certificate…
         </Button>
       </div>
       <FailureNote failure={error} />
-      {data !== undefined && <TrustList {...data} onWish={setWish} />}
-      {wish !== null && <TrustDialog {...{ cluster, wish }} onClose={() => setWish(null)} />}
+      {data !== undefined && <TrustList {...data} onRequest={setRequest} />}
+      {request !== null && <TrustDialog {...{ cluster, request }} onClose={() => setRequest(null)} />}
     </div>
   );
 }
 
-function TrustList({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWish: (wish: TrustWish) => void }) {
-  const button = (verb: string, what: string, wish: TrustWish) => (
-    <Button needsEngine size="sm" look="ghost" aria-label={`${verb} ${what}`} onClick={() => onWish(wish)}>
+function TrustList({
+  ca,
+  clientCas,
+  issued,
+  revoked,
+  onRequest,
+}: ClusterTrust & { onRequest: (request: TrustRequest) => void }) {
+  const button = (verb: string, what: string, request: TrustRequest) => (
+    <Button needsEngine size="sm" variant="ghost" aria-label={`${verb} ${what}`} onClick={() => onRequest(request)}>
       {verb}…
     </Button>
   );
@@ -114,9 +120,9 @@ function Row({ name, id, when, children }: { name: string; id: string; when: str
 }
 
 /** A whole change, or the form that asks for one. */
-type TrustWish = TrustChange | 'addClientCa' | 'revoke';
+type TrustRequest = TrustChange | 'addClientCa' | 'revoke';
 
-const words: Readonly<Record<TrustChange['kind'] | Extract<TrustWish, string>, [title: string, verb: string]>> = {
+const words: Readonly<Record<TrustChange['kind'] | Extract<TrustRequest, string>, [title: string, verb: string]>> = {
   addClientCa: ['Trust another CA', 'Trust it'],
   clientCaAdd: ['Trust another CA', 'Trust it'],
   clientCaRemove: ['Stop trusting a CA', 'Stop trusting it'],
@@ -126,17 +132,17 @@ const words: Readonly<Record<TrustChange['kind'] | Extract<TrustWish, string>, [
 };
 
 /** Shows what a change of trust does, then makes it. */
-function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: TrustWish }) {
+function TrustDialog({ cluster, request, onClose }: ClusterDialogProps & { request: TrustRequest }) {
   const { clusterId } = cluster;
   const form = useForm({ files: [] as string[], serial: '' });
   const { files, serial } = form.values;
-  const change = changeOf(wish, { files, serial: serial.trim() });
-  const [title, verb] = words[typeof wish === 'string' ? wish : wish.kind];
+  const change = changeOf(request, { files, serial: serial.trim() });
+  const [title, verb] = words[typeof request === 'string' ? request : request.kind];
   return (
     <ChangeDialog
       {...{ onClose, title, verb }}
       description={`Changes which client certificates ${cluster.name} accepts. The change needs no node restart and no quorum.`}
-      look={wish === 'addClientCa' ? 'primary' : 'danger'}
+      variant={request === 'addClientCa' ? 'primary' : 'danger'}
       asksWhy
       order={change && { clusterId, change }}
       preview={{
@@ -145,14 +151,14 @@ function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: Tr
         render: (preview) => (
           <div className="grid gap-2 [overflow-wrap:anywhere]" data-testid="trust-preview">
             <p className="font-medium">{preview.title}</p>
-            <InOrder runs={preview.runs} />
-            <Objections {...preview} />
+            <OrderedSteps runs={preview.runs} />
+            <RefusalsAndWarnings {...preview} />
           </div>
         ),
       }}
       run={(order, { why }) => calls.cas.change.call({ ...order, why })}
     >
-      {wish === 'addClientCa' && (
+      {request === 'addClientCa' && (
         <CertificateFilesField
           multiple
           label="The CA's certificate"
@@ -160,7 +166,7 @@ function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: Tr
           onChange={form.choice('files').onChange}
         />
       )}
-      {wish === 'revoke' && (
+      {request === 'revoke' && (
         <>
           <CertificateFilesField
             label="The client's certificate"
@@ -179,10 +185,10 @@ function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: Tr
   );
 }
 
-function changeOf(wish: TrustWish, { files, serial }: { files: string[]; serial: string }): TrustChange | null {
+function changeOf(request: TrustRequest, { files, serial }: { files: string[]; serial: string }): TrustChange | null {
   const [file] = files;
-  if (typeof wish !== 'string') return wish;
-  if (wish === 'addClientCa') return file === undefined ? null : { kind: 'clientCaAdd', files };
+  if (typeof request !== 'string') return request;
+  if (request === 'addClientCa') return file === undefined ? null : { kind: 'clientCaAdd', files };
   if (file !== undefined) return { kind: 'revokeFile', file };
   return serial === '' ? null : { kind: 'revokeSerial', serial };
 }

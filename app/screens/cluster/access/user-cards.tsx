@@ -2,28 +2,37 @@
 import { EllipsisVertical, X } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type AccessState, ROOT } from '../../../../electron/contract/access.ts';
+import { type AccessState, ROOT_NAME } from '../../../../electron/contract/access.ts';
 import { loginName, permissionName, rightNames, scopeName } from '../../../../electron/contract/access-words.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FilterField } from '../../../ui/filter-field.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import type { Wish } from './wish-dialog.tsx';
+import type { AccessChangeDraft } from './wish-dialog.tsx';
 
 interface CardProps {
   readonly state: AccessState;
   /** null: nothing can be changed now. */
-  readonly onWish: ((wish: Wish) => void) | null;
+  readonly onRequest: ((request: AccessChangeDraft) => void) | null;
 }
 
 const FILTER_FROM = 8;
-const MOST_ROWS = 50;
+const MAX_ROWS = 50;
 
-export function UsersCard({ state, onWish, onCertificate }: CardProps & { onCertificate: (user: string) => void }) {
-  const item = (wish: Wish) => ({ needsEngine: true, disabled: onWish === null, onClick: () => onWish?.(wish) });
+export function UsersCard({ state, onRequest, onCertificate }: CardProps & { onCertificate: (user: string) => void }) {
+  const item = (request: AccessChangeDraft) => ({
+    needsEngine: true,
+    disabled: onRequest === null,
+    onClick: () => onRequest?.(request),
+  });
   return (
-    <NamedList noun="user" all={state.users} nothing="None." onAdd={onWish && (() => onWish({ kind: 'userAdd' }))}>
+    <NamedList
+      noun="user"
+      all={state.users}
+      nothing="None."
+      onAdd={onRequest && (() => onRequest({ kind: 'userAdd' }))}
+    >
       {({ name: user, hasPassword, roles }) => (
         <div className="flex items-center gap-3">
           <div className="min-w-0 flex-1">
@@ -56,14 +65,18 @@ export function UsersCard({ state, onWish, onCertificate }: CardProps & { onCert
   );
 }
 
-export function RolesCard({ state, onWish }: CardProps) {
-  const item = (wish: Wish) => ({ needsEngine: true, disabled: onWish === null, onClick: () => onWish?.(wish) });
+export function RolesCard({ state, onRequest }: CardProps) {
+  const item = (request: AccessChangeDraft) => ({
+    needsEngine: true,
+    disabled: onRequest === null,
+    onClick: () => onRequest?.(request),
+  });
   return (
     <NamedList
       noun="role"
       all={state.roles}
       nothing="Only the built-in root."
-      onAdd={onWish && (() => onWish({ kind: 'roleAdd' }))}
+      onAdd={onRequest && (() => onRequest({ kind: 'roleAdd' }))}
     >
       {({ name: role, permissions }) => (
         <>
@@ -79,8 +92,8 @@ export function RolesCard({ state, onWish }: CardProps) {
               </MenuItem>
             </RowMenu>
           </div>
-          {(role === ROOT || permissions.length === 0) && (
-            <p className="text-xs text-dim">{role === ROOT ? 'has full access' : 'no permissions'}</p>
+          {(role === ROOT_NAME || permissions.length === 0) && (
+            <p className="text-xs text-dim">{role === ROOT_NAME ? 'has full access' : 'no permissions'}</p>
           )}
           <ul>
             {permissions.map((permission) => (
@@ -91,13 +104,13 @@ export function RolesCard({ state, onWish }: CardProps) {
                 </span>
                 <Button
                   needsEngine
-                  look="ghost"
+                  variant="ghost"
                   size="icon"
                   className="h-6"
-                  disabled={onWish === null}
+                  disabled={onRequest === null}
                   aria-label={`Revoke from ${role}: ${permissionName(permission)}`}
                   title="Revoke this permission"
-                  onClick={() => onWish?.({ kind: 'roleRevoke', role, scope: permission.scope })}
+                  onClick={() => onRequest?.({ kind: 'roleRevoke', role, scope: permission.scope })}
                 >
                   <X aria-hidden className="size-3.5" />
                 </Button>
@@ -140,16 +153,16 @@ function NamedList<Row extends { name: string }>(props: {
       {all.length > 0 && (
         <ScrollRegion label={`List of ${noun}s`} className="max-h-96 overflow-y-auto -outline-offset-2">
           <ul>
-            {rows.slice(0, MOST_ROWS).map((row) => (
+            {rows.slice(0, MAX_ROWS).map((row) => (
               <li key={row.name} className="border-t border-line py-1.5 last:pb-0">
                 {props.children(row)}
               </li>
             ))}
           </ul>
           {rows.length === 0 && <p className="text-dim">No {noun} matches.</p>}
-          {rows.length > MOST_ROWS && (
+          {rows.length > MAX_ROWS && (
             <p className="pt-2 text-xs text-faint">
-              {plural(rows.length - MOST_ROWS, noun)} not shown. Use the filter to narrow the list.
+              {plural(rows.length - MAX_ROWS, noun)} not shown. Use the filter to narrow the list.
             </p>
           )}
         </ScrollRegion>
@@ -168,7 +181,7 @@ function Name({ text }: { text: string }) {
 
 function RowMenu({ label, children }: { label: string; children: ReactNode }) {
   const trigger = (
-    <Button look="ghost" size="icon" aria-label={label}>
+    <Button variant="ghost" size="icon" aria-label={label}>
       <EllipsisVertical aria-hidden className="size-4" />
     </Button>
   );

@@ -5,26 +5,26 @@ import { plural } from '../../../../cluster-node/shared/contract/common/wording.
 import {
   type AccessChange,
   type AccessState,
-  type JudgedCaller,
+  type AffectedCaller,
   needsPassword,
-  ROOT,
+  ROOT_NAME,
 } from '../../../../electron/contract/access.ts';
 import { verdictNames } from '../../../../electron/contract/access-words.ts';
 import type { Columns } from '../../../../electron/contract/tables.ts';
 import { ChangeDialog, type ChangedCluster } from '../../../actions/change-dialog.tsx';
-import { InOrder } from '../../../actions/in-order.tsx';
-import { calls, refresh } from '../../../state/calls.ts';
+import { OrderedSteps } from '../../../actions/in-order.tsx';
+import { calls, refreshQueries } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { TextField } from '../../../ui/field.tsx';
-import { Objections } from '../../../ui/objections.tsx';
+import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { formatCount } from '../../../words/format.ts';
 import { RoleChoice, usePassword, usePermission } from './access-fields.tsx';
 
 /** A change before its form is filled in. */
-export type Wish =
+export type AccessChangeDraft =
   | Extract<AccessChange, { kind: 'authDisable' | 'userDelete' | 'userPassword' | 'roleDelete' | 'roleRevoke' }>
   | { readonly kind: 'authEnable' | 'userAdd' | 'roleAdd' }
   | { readonly kind: 'userRoles'; readonly user: string }
@@ -32,39 +32,53 @@ export type Wish =
 
 type FormProps = Frame & { readonly state: AccessState };
 
-export function WishDialog({ wish, state, ...frame }: FormProps & { wish: Wish }) {
-  switch (wish.kind) {
+export function AccessChangeDialog({ request, state, ...frame }: FormProps & { request: AccessChangeDraft }) {
+  switch (request.kind) {
     case 'authEnable':
       return <Enable {...frame} state={state} />;
     case 'authDisable':
-      return <PreviewedChange {...frame} title="Turn authentication off" verb="Turn off" isDangerous change={wish} />;
+      return (
+        <PreviewedChange {...frame} title="Turn authentication off" verb="Turn off" isDangerous change={request} />
+      );
     case 'userAdd':
       return <AddUser {...frame} state={state} />;
     case 'userRoles':
-      return <ChangeRoles {...frame} state={state} user={wish.user} />;
+      return <ChangeRoles {...frame} state={state} user={request.user} />;
     case 'userPassword':
-      return <NewPassword {...frame} user={wish.user} />;
+      return <NewPassword {...frame} user={request.user} />;
     case 'userDelete':
       return (
-        <PreviewedChange {...frame} title={`Delete the user ${wish.user}`} verb="Delete" isDangerous change={wish} />
+        <PreviewedChange
+          {...frame}
+          title={`Delete the user ${request.user}`}
+          verb="Delete"
+          isDangerous
+          change={request}
+        />
       );
     case 'roleAdd':
       return <AddRole {...frame} />;
     case 'roleGrant':
-      return <Grant {...frame} role={wish.role} />;
+      return <Grant {...frame} role={request.role} />;
     case 'roleRevoke':
       return (
         <PreviewedChange
           {...frame}
-          title={`Revoke a permission from ${wish.role}`}
+          title={`Revoke a permission from ${request.role}`}
           verb="Revoke"
           isDangerous
-          change={wish}
+          change={request}
         />
       );
     case 'roleDelete':
       return (
-        <PreviewedChange {...frame} title={`Delete the role ${wish.role}`} verb="Delete" isDangerous change={wish} />
+        <PreviewedChange
+          {...frame}
+          title={`Delete the role ${request.role}`}
+          verb="Delete"
+          isDangerous
+          change={request}
+        />
       );
   }
 }
@@ -81,7 +95,7 @@ function Enable({ state, ...frame }: FormProps) {
       change={{ kind: 'authEnable', hasPassword }}
       password={password}
     >
-      {!state.users.some(({ name }) => name === ROOT) && (
+      {!state.users.some(({ name }) => name === ROOT_NAME) && (
         <CheckField
           label="Set a password for the new root user"
           hint="Authentication requires a root user, so Synod creates one. If you set no password, root logs in with a certificate, which this console can issue."
@@ -206,7 +220,7 @@ function PreviewedChange(
     <ChangeDialog
       {...dialog}
       size={isTurnedOn ? 'lg' : 'md'}
-      look={isDangerous ? 'dangerSolid' : 'primary'}
+      variant={isDangerous ? 'dangerSolid' : 'primary'}
       testId="key-change"
       asksWhy
       note={isTurnedOn ? 'This console, its backups and its drills keep working with authentication on.' : ''}
@@ -218,13 +232,16 @@ function PreviewedChange(
           const refused = callers.filter(({ verdict }) => verdict === 'refused' || verdict === 'partlyRefused').length;
           return {
             mayRun: runs.length > 0 && (!hasPassword || password !== null),
-            ...(refused > 0 && { verb: `${props.verb}, refusing ${plural(refused, 'client')}`, look: 'dangerSolid' }),
+            ...(refused > 0 && {
+              verb: `${props.verb}, refusing ${plural(refused, 'client')}`,
+              variant: 'dangerSolid',
+            }),
           };
         },
         render: ({ runs, callers, ...objections }) => (
           <div className="grid grid-cols-[minmax(0,1fr)] gap-3" data-testid="access-preview">
             {objections.refusals.length === 0 &&
-              (runs.length > 0 ? <InOrder runs={runs} /> : <p className="text-dim">This changes nothing.</p>)}
+              (runs.length > 0 ? <OrderedSteps runs={runs} /> : <p className="text-dim">This changes nothing.</p>)}
             {callers.length > 0 && <Callers callers={callers} />}
             {isTurnedOn && runs.length > 0 && objections.refusals.length + callers.length === 0 && (
               <p>
@@ -232,14 +249,14 @@ function PreviewedChange(
                 refused. Once authentication is on, every client must authenticate as a user.
               </p>
             )}
-            <Objections {...objections} />
+            <RefusalsAndWarnings {...objections} />
           </div>
         ),
       }}
       run={(order, { why }) =>
         calls.access.change
           .call({ ...order, password: hasPassword ? password : null, why })
-          .finally(() => refresh(calls.access.get))
+          .finally(() => refreshQueries(calls.access.get))
       }
     />
   );
@@ -247,7 +264,7 @@ function PreviewedChange(
 
 const tones = { refused: 'text-bad', partlyRefused: 'text-warn', limited: 'text-text', admitted: 'text-ok' };
 
-const callerColumns: Columns<JudgedCaller, ReactNode> = {
+const callerColumns: Columns<AffectedCaller, ReactNode> = {
   client: (one) => <bdi>{clientName(one.client)}</bdi>,
   requests: (one) => formatCount(one.calls),
   afterwards: ({ verdict }) => (
@@ -256,7 +273,7 @@ const callerColumns: Columns<JudgedCaller, ReactNode> = {
   why: (one) => one.reason,
 };
 
-function Callers({ callers }: { callers: readonly JudgedCaller[] }) {
+function Callers({ callers }: { callers: readonly AffectedCaller[] }) {
   return (
     <Table
       data-testid="access-callers"

@@ -1,8 +1,8 @@
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { pathIn } from '../../../../electron/shared/local-paths.ts';
-import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
-import { RecipientsField, recipientsIn } from '../../../actions/backup/recipients-field.tsx';
-import { useVerified, VerifiedView } from '../../../actions/backup/verified-view.tsx';
+import { joinLocalPath } from '../../../../electron/shared/local-paths.ts';
+import { FolderView, useFolderBrowser } from '../../../actions/backup/folder-view.tsx';
+import { RecipientsField, parseAgeRecipients } from '../../../actions/backup/recipients-field.tsx';
+import { useVerifiedBackup, VerifiedBackupView } from '../../../actions/backup/verified-view.tsx';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
@@ -13,7 +13,7 @@ import { formatDateTime } from '../../../words/format.ts';
 /** `generations`: it saves one of these, which are set aside, in place of the present data. */
 export function BackupDialog(props: { cluster: ClusterView; generations?: number[]; onClose: () => void }) {
   const { cluster, generations, onClose } = props;
-  const folder = useFolder();
+  const folder = useFolderBrowser();
   const form = useForm(() => ({
     named: fileNameFor(cluster.name),
     force: false,
@@ -21,7 +21,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
     keys: '',
   }));
   const { named, force, from, keys } = form.values;
-  const recipients = recipientsIn(keys);
+  const recipients = parseAgeRecipients(keys);
   const isEncrypted = recipients?.length !== 0;
   const file = isEncrypted && named.endsWith('.backup') ? `${named}.age` : named;
   const { clusterId, name } = cluster;
@@ -31,7 +31,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
     /^[^/\0]{1,200}$/.test(file) && !file.startsWith('.')
       ? null
       : 'enter a file name without "/"; choose the directory above';
-  const path = at === null || problem !== null ? null : pathIn(at, file);
+  const path = at === null || problem !== null ? null : joinLocalPath(at, file);
   const content = generations ? { generation: Number(from) } : { asKnownBy: from || null };
   return (
     <ChangeDialog
@@ -77,7 +77,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
 
 /** Verifies the new backup by reading it from the disk. */
 function Proof({ path }: { path: string }) {
-  return <VerifiedView verified={useVerified(path)} />;
+  return <VerifiedBackupView verified={useVerifiedBackup(path)} />;
 }
 
 /** "orders-2026-11-26-1421.backup". */

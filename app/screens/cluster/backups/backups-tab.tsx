@@ -4,7 +4,7 @@ import { formatBytes } from '../../../../cluster-node/shared/contract/common/wor
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { Columns } from '../../../../electron/contract/tables.ts';
 import { openClusterDialog } from '../../../actions/requests.ts';
-import { Busy } from '../../../ui/busy.tsx';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
@@ -44,7 +44,7 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
   return (
     <Card title="Backups" aside={take} testId="backup-list">
       <FailureNote failure={error} />
-      {isLoading && <Busy>Querying the hosts…</Busy>}
+      {isLoading && <BusyIndicator>Querying the hosts…</BusyIndicator>}
       {!isLoading && error === null && backups.length + unknown.length === 0 && <p className="text-dim">None found.</p>}
       {backups.length > 0 && (
         <div className="max-h-96 overflow-y-auto">

@@ -2,24 +2,24 @@
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { describeRehearsal, type Rehearsal } from '../../../../electron/contract/rehearsal.ts';
-import { replayedIn } from '../../../../electron/contract/restore.ts';
+import { describeRehearsal, type RestoreRehearsal } from '../../../../electron/contract/rehearsal.ts';
+import { awaitReplayResult } from '../../../../electron/contract/restore.ts';
 import { takesBackups } from '../../../../electron/contract/scheduled-backups.ts';
-import { isLocalPath, pathIn } from '../../../../electron/shared/local-paths.ts';
-import { SourcePicker, SourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
-import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
-import { IdentityField, isWholeIdentity } from '../../../actions/backup/place-fields.tsx';
-import { useVerified, VerifiedView } from '../../../actions/backup/verified-view.tsx';
+import { isLocalPath, joinLocalPath } from '../../../../electron/shared/local-paths.ts';
+import { BackupSourcePicker, BackupSourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
+import { FolderView, useFolderBrowser } from '../../../actions/backup/folder-view.tsx';
+import { AgeIdentityField, isCompleteAgeIdentity } from '../../../actions/backup/place-fields.tsx';
+import { useVerifiedBackup, VerifiedBackupView } from '../../../actions/backup/verified-view.tsx';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { StartedOperation, useWatching } from '../../../actions/operation-progress.tsx';
+import { StartedOperation, useWatchedOperation } from '../../../actions/operation-progress.tsx';
 import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { isRunning, useOperation } from '../../../live/operations.ts';
-import { calls, refresh } from '../../../state/calls.ts';
-import { Busy } from '../../../ui/busy.tsx';
+import { calls, refreshQueries } from '../../../state/calls.ts';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { formatMoment } from '../../../words/format.ts';
+import { formatTimestamp } from '../../../words/format.ts';
 import { ListedBackups } from './restore-dialog.tsx';
 
 /** Verifies a selected backup, rehearses a restore from the destination, or has the nodes take a new backup. */
@@ -30,7 +30,7 @@ export function CheckDialog({ cluster, onClose }: ClusterDialogProps) {
   const [identity, setIdentity] = useState('');
   const test = useMutation(calls.backups.test.mutationOptions());
   const operation = useOperation(test.data?.operationId ?? null);
-  useWatching(operation?.state === 'succeeded' ? operation.operationId : '');
+  useWatchedOperation(operation?.state === 'succeeded' ? operation.operationId : '');
   const isTesting = test.isPending || (test.isSuccess && (operation === null || isRunning(operation)));
   const isChoosing = test.isIdle && attempt === 0;
   const show = (next: number) => {
@@ -47,8 +47,8 @@ export function CheckDialog({ cluster, onClose }: ClusterDialogProps) {
     const isEncrypted = backups?.settings.recipients !== undefined;
     return (
       <>
-        {isEncrypted && <IdentityField value={identity} onChange={setIdentity} />}
-        {(!isEncrypted || isWholeIdentity(identity)) && (
+        {isEncrypted && <AgeIdentityField value={identity} onChange={setIdentity} />}
+        {(!isEncrypted || isCompleteAgeIdentity(identity)) && (
           <DestinationCheck key={attempt} {...{ clusterId, identity, attempt }} />
         )}
       </>
@@ -73,7 +73,7 @@ export function CheckDialog({ cluster, onClose }: ClusterDialogProps) {
         takesBackups(backups) && {
           label: 'Test with a new backup',
           title: 'A node takes a backup now and sends it to the destination, and the other nodes read it.',
-          look: 'primary',
+          variant: 'primary',
           needsEngine: true,
           disabled: isTesting,
           onClick: () => test.mutate({ clusterId }),
@@ -87,7 +87,7 @@ export function CheckDialog({ cluster, onClose }: ClusterDialogProps) {
 
 /** Verifies one listed backup. A backup that is not on this computer can be saved here. */
 export function BackupDetailsDialog({ file, onClose }: { file: string; onClose: () => void }) {
-  const folder = useFolder();
+  const folder = useFolderBrowser();
   const frame = { title: 'Backup', description: <span className="[overflow-wrap:anywhere]">{file}</span>, onClose };
   if (isLocalPath(file))
     return (
@@ -101,7 +101,7 @@ export function BackupDetailsDialog({ file, onClose }: { file: string; onClose: 
       verb="Save in this directory"
       closeLabel="Close"
       order={folder.shown?.folder ?? null}
-      run={(at) => calls.backups.save.call({ from: file, to: pathIn(at, file) })}
+      run={(at) => calls.backups.save.call({ from: file, to: joinLocalPath(at, file) })}
       renderResult={({ path }) => <p className="[overflow-wrap:anywhere]">Saved to {path}.</p>}
     >
       <FileCheck file={file} />
@@ -113,14 +113,14 @@ export function BackupDetailsDialog({ file, onClose }: { file: string; onClose: 
 /** Verifies `file`. With `cluster`, the operator selects one of its backups or any other file. */
 function FileCheck({ file, cluster }: { file?: string; cluster?: ClusterView }) {
   const source = useBackupSource(file);
-  const verified = useVerified(source.path);
+  const verified = useVerifiedBackup(source.path);
   return (
     <div className="grid gap-3">
       {cluster && <p className="text-dim">{source.picked?.from ?? 'Select a backup to verify it.'}</p>}
-      <SourceProgress source={source} failure={verified.error} />
-      <VerifiedView verified={verified} />
+      <BackupSourceProgress source={source} failure={verified.error} />
+      <VerifiedBackupView verified={verified} />
       {cluster && <ListedBackups cluster={cluster} onPick={(from) => source.pick({ from })} />}
-      {cluster && <SourcePicker source={source} />}
+      {cluster && <BackupSourcePicker source={source} />}
     </div>
   );
 }
@@ -132,16 +132,18 @@ function DestinationCheck({ clusterId, identity, attempt }: { clusterId: string;
     queryKey: ['rehearsal', clusterId, identity, attempt],
     queryFn: ({ signal }) => {
       const events = calls.restores.rehearse.call({ cluster: clusterId, identity }, { signal });
-      return replayedIn(events, ({ text }) => setProgress(text)).finally(() => refresh(calls.restores.lastRehearsals));
+      return awaitReplayResult(events, ({ text }) => setProgress(text)).finally(() =>
+        refreshQueries(calls.restores.lastRehearsals),
+      );
     },
   });
-  if (isFetching) return <Busy>Rehearsing a restore on this computer: {progress}…</Busy>;
+  if (isFetching) return <BusyIndicator>Rehearsing a restore on this computer: {progress}…</BusyIndicator>;
   return error === null && data ? <Result rehearsal={data} /> : <FailureNote failure={error} />;
 }
 
-function Result({ rehearsal }: { rehearsal: Rehearsal }) {
+function Result({ rehearsal }: { rehearsal: RestoreRehearsal }) {
   const { problems, notes } = rehearsal;
-  const [verdict, ...facts] = describeRehearsal(rehearsal, formatMoment);
+  const [verdict, ...facts] = describeRehearsal(rehearsal, formatTimestamp);
   return (
     <div className="grid gap-1.5 [overflow-wrap:anywhere]" data-testid="rehearsal-result">
       <p className={cn('font-medium', problems.length > 0 ? 'text-bad' : rehearsal.warning && 'text-warn')}>

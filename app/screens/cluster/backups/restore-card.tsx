@@ -1,30 +1,30 @@
 /** What the store alone can restore, and what a loss of all hosts would cost. */
 import { useQuery } from '@tanstack/react-query';
-import { firstSecondOf, type Restorable } from '../../../../cluster-node/shared/contract/services/periods.ts';
-import { MOUNT_SHARE } from '../../../../cluster-node/shared/contract/services/verification.ts';
+import { firstSecondOf, type RestorableRanges } from '../../../../cluster-node/shared/contract/services/periods.ts';
+import { MOUNT_SHARE_ADVICE } from '../../../../cluster-node/shared/contract/services/verification.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import {
-  couldSendLog,
+  couldArchiveLog,
   describeGap,
-  describeLoss,
+  describeDataAtRisk,
   describeOrigin,
-  type Loss,
-  WITHOUT_LOG,
+  type DataAtRisk,
+  ENABLE_ARCHIVING_ADVICE,
 } from '../../../../electron/contract/scheduled-backups.ts';
 import { openClusterDialog } from '../../../actions/requests.ts';
-import { calls, perOccasion } from '../../../state/calls.ts';
-import { useAtNow } from '../../../state/clock.ts';
-import { useEngineReached } from '../../../state/connection.ts';
+import { calls, refetchOnChange } from '../../../state/calls.ts';
+import { useDerivedFromNow } from '../../../state/clock.ts';
+import { useEngineConnected } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Unknown } from '../../../ui/figures.tsx';
+import { UnknownValue } from '../../../ui/figures.tsx';
 import { Prose } from '../../../ui/prose.tsx';
 import { RunbookLink } from '../../../ui/runbook-link.tsx';
 import { Table } from '../../../ui/table.tsx';
-import { formatCount, formatMoment } from '../../../words/format.ts';
-import { SetAside } from './set-aside.tsx';
-import { useScheduled } from './use-backups.ts';
+import { formatCount, formatTimestamp } from '../../../words/format.ts';
+import { SetAsideDataList } from './set-aside.tsx';
+import { useScheduledBackups } from './use-backups.ts';
 
 /** A command may rehearse a restore while the page is open. */
 const REFRESH_MS = 30_000;
@@ -32,8 +32,8 @@ const REFRESH_MS = 30_000;
 export function RestoreCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId, backups } = cluster;
   const { loss = { kind: 'unknown' }, problem, trouble } = backups ?? {};
-  const { data: { periods = [], gaps = [] } = {} } = useScheduled(cluster);
-  const isCurrent = useEngineReached();
+  const { data: { periods = [], gaps = [] } = {} } = useScheduledBackups(cluster);
+  const isCurrent = useEngineConnected();
   const buttons = (
     <span className="flex gap-1.5">
       <RunbookLink runbook="keys-deleted" isShort className="mr-2" />
@@ -48,19 +48,19 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
       <Button
         needsEngine
         size="sm"
-        look="danger"
+        variant="danger"
         data-testid="backup-restore"
         onClick={() => openClusterDialog('restoreInPlace', clusterId)}
       >
         Restore…
       </Button>
-      <Button needsEngine size="sm" look="danger" onClick={() => openClusterDialog('restoreToTime', clusterId)}>
+      <Button needsEngine size="sm" variant="danger" onClick={() => openClusterDialog('restoreToTime', clusterId)}>
         Point in time…
       </Button>
       <Button
         needsEngine
         size="sm"
-        look="danger"
+        variant="danger"
         title="Restarts the cluster after a majority of its nodes is lost"
         data-testid="members-recover"
         onClick={() => openClusterDialog('recover', clusterId)}
@@ -73,8 +73,8 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
     <Card title="Restore" aside={buttons} testId="restorable">
       <div className="grid gap-1.5 [overflow-wrap:anywhere]">
         <p className="text-dim">
-          Data at risk if all hosts are lost: {isCurrent ? <Cost loss={loss} /> : <Unknown />}
-          {backups?.ownDiskOfHost !== undefined && !trouble && ` ${MOUNT_SHARE}`}
+          Data at risk if all hosts are lost: {isCurrent ? <Cost loss={loss} /> : <UnknownValue />}
+          {backups?.ownDiskOfHost !== undefined && !trouble && ` ${MOUNT_SHARE_ADVICE}`}
         </p>
         {/* The cluster's header reports a problem that lasts. */}
         {problem && !trouble && (
@@ -83,13 +83,13 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
           </p>
         )}
         {backups?.settings.store && <LastCheck cluster={cluster} />}
-        {couldSendLog(cluster) && (
+        {couldArchiveLog(cluster) && (
           <p className="flex items-center gap-3 text-dim">
             Point-in-time restore is off.
             <Button
               needsEngine
               size="sm"
-              title={WITHOUT_LOG}
+              title={ENABLE_ARCHIVING_ADVICE}
               onClick={() => openClusterDialog('recordChanges', clusterId)}
             >
               Record changes…
@@ -98,13 +98,13 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
         )}
       </div>
       {periods.length > 0 && <Periods periods={periods} gaps={gaps} />}
-      <SetAside cluster={cluster} />
+      <SetAsideDataList cluster={cluster} />
     </Card>
   );
 }
 
-function Cost({ loss }: { loss: Loss }) {
-  const text = useAtNow((now) => describeLoss(loss, now));
+function Cost({ loss }: { loss: DataAtRisk }) {
+  const text = useDerivedFromNow((now) => describeDataAtRisk(loss, now));
   return (
     <b className={loss.kind === 'since' && loss.verified ? 'font-medium text-text' : 'font-medium text-warn'}>
       {text}.
@@ -114,13 +114,13 @@ function Cost({ loss }: { loss: Loss }) {
 
 function LastCheck({ cluster: { clusterId, backups, generationNumber } }: { cluster: ClusterView }) {
   const options = calls.restores.lastRehearsals.queryOptions({ input: { clusterId }, refetchInterval: REFRESH_MS });
-  const { data, error } = useQuery(perOccasion(JSON.stringify([backups?.settings, generationNumber]), options));
+  const { data, error } = useQuery(refetchOnChange(JSON.stringify([backups?.settings, generationNumber]), options));
   if (data === undefined) return <FailureNote failure={error} />;
   const { succeeded, failed, isOutdated } = data;
   if (failed)
     return (
       <p className="text-warn">
-        The rehearsal on {formatMoment(failed.atUnixMs)} failed: {failed.message}
+        The rehearsal on {formatTimestamp(failed.atUnixMs)} failed: {failed.message}
       </p>
     );
   if (isOutdated)
@@ -131,14 +131,14 @@ function LastCheck({ cluster: { clusterId, backups, generationNumber } }: { clus
     <p className="text-dim">
       Last rehearsal:{' '}
       {succeeded
-        ? `restored revision ${formatCount(succeeded.revision)} on ${formatMoment(succeeded.startedAtUnixMs)}`
+        ? `restored revision ${formatCount(succeeded.revision)} on ${formatTimestamp(succeeded.startedAtUnixMs)}`
         : 'none by this console'}
       .
     </p>
   );
 }
 
-function Periods({ periods, gaps }: Restorable) {
+function Periods({ periods, gaps }: RestorableRanges) {
   const rows = [
     ...periods.map((period) => ({
       ...period,
@@ -153,8 +153,8 @@ function Periods({ periods, gaps }: Restorable) {
         className="whitespace-nowrap"
         rows={rows.sort((a, b) => a.from.atUnixMs - b.from.atUnixMs).reverse()}
         columns={{
-          'restorable from': ({ from, isGap }) => formatMoment(isGap ? from.atUnixMs : firstSecondOf(from)),
-          to: ({ to, isGap }) => (to === null ? 'now' : formatMoment(isGap ? firstSecondOf(to) : to.atUnixMs)),
+          'restorable from': ({ from, isGap }) => formatTimestamp(isGap ? from.atUnixMs : firstSecondOf(from)),
+          to: ({ to, isGap }) => (to === null ? 'now' : formatTimestamp(isGap ? firstSecondOf(to) : to.atUnixMs)),
           revisions: ({ text }) => text,
         }}
         classes={{ revisions: 'w-full whitespace-normal' }}

@@ -2,16 +2,26 @@
 import { FileArchive } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import type { RestorePreview, RestoreSource } from '../../../../electron/contract/restore.ts';
-import { OfferKey, SourcePicker, SourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
-import { Line } from '../../../actions/backup/folder-view.tsx';
-import { ChosenMoment, KindSwitch, MomentPicker, type RestoreKind } from '../../../actions/backup/moment-picker.tsx';
-import { useMoment } from '../../../actions/backup/use-moment.ts';
+import {
+  DecryptionKeyPrompt,
+  BackupSourcePicker,
+  BackupSourceProgress,
+  useBackupSource,
+} from '../../../actions/backup/backup-source.tsx';
+import { FolderRow } from '../../../actions/backup/folder-view.tsx';
+import {
+  SelectedRestorePoint,
+  RestoreKindSwitch,
+  RestorePointPicker,
+  type RestoreKind,
+} from '../../../actions/backup/moment-picker.tsx';
+import { useRestorePoint } from '../../../actions/backup/use-moment.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { InOrder } from '../../../actions/in-order.tsx';
+import { OrderedSteps } from '../../../actions/in-order.tsx';
 import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
-import { Objections } from '../../../ui/objections.tsx';
+import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
 import { formatCount, formatDateTime } from '../../../words/format.ts';
 import { useAllBackups } from './use-backups.ts';
 
@@ -20,27 +30,29 @@ export function RestoreFileDialog(props: ClusterDialogProps & { file?: string; f
   const { cluster, onClose, file, first = 'backup' } = props;
   const command = cluster.remedies?.find((remedy) => remedy.command)?.command;
   const unfinished = file === undefined && command?.kind === 'restore' ? command : null;
-  const isMoment = unfinished?.revision !== undefined;
-  const [kind, setKind] = useState<RestoreKind>(isMoment ? 'moment' : first);
-  const chosen = useBackupSource(isMoment ? undefined : (file ?? unfinished?.file));
-  const moment = useMoment({ into: cluster, unfinished: unfinished?.revision, isShown: kind === 'moment' });
+  const isRestorePoint = unfinished?.revision !== undefined;
+  const [kind, setKind] = useState<RestoreKind>(isRestorePoint ? 'moment' : first);
+  const chosen = useBackupSource(isRestorePoint ? undefined : (file ?? unfinished?.file));
+  const restorePoint = useRestorePoint({ into: cluster, unfinished: unfinished?.revision, isShown: kind === 'moment' });
   const { picked } = chosen;
-  const { path = null, name } = kind === 'moment' ? (moment.replayed ?? {}) : { path: chosen.path, name: picked?.from };
+  const { path = null, name } =
+    kind === 'moment' ? (restorePoint.replayed ?? {}) : { path: chosen.path, name: picked?.from };
   const source = path === null ? null : ({ kind: 'backup', path, name } as const);
-  const isChosen = (kind === 'moment' ? moment.replayed : picked) !== null;
+  const isChosen = (kind === 'moment' ? restorePoint.replayed : picked) !== null;
   return (
     <RestoreDialog
       {...{ cluster, onClose, source }}
       title={`Restore a ${kind === 'moment' ? 'point in time' : kind} into ${cluster.name}`}
       verb="Restore"
-      renderWayOut={() => kind === 'backup' && <OfferKey source={chosen} />}
+      renderRemedy={() => kind === 'backup' && <DecryptionKeyPrompt source={chosen} />}
     >
-      {!isChosen && <KindSwitch value={kind} onChange={setKind} />}
-      {kind === 'moment' && (isChosen ? <ChosenMoment source={moment} /> : <MomentPicker source={moment} />)}
+      {!isChosen && <RestoreKindSwitch value={kind} onChange={setKind} />}
+      {kind === 'moment' &&
+        (isChosen ? <SelectedRestorePoint source={restorePoint} /> : <RestorePointPicker source={restorePoint} />)}
       {kind === 'backup' && picked === null && (
         <>
           <ListedBackups cluster={cluster} onPick={(from) => chosen.pick({ from })} />
-          <SourcePicker source={chosen} />
+          <BackupSourcePicker source={chosen} />
         </>
       )}
       {kind === 'backup' && picked !== null && (
@@ -51,7 +63,7 @@ export function RestoreFileDialog(props: ClusterDialogProps & { file?: string; f
               Select another file
             </Button>
           </p>
-          <SourceProgress source={chosen} />
+          <BackupSourceProgress source={chosen} />
         </>
       )}
     </RestoreDialog>
@@ -69,15 +81,20 @@ export function ListedBackups({
       aria-label={`Backups of ${cluster.name}`}
     >
       {usable.map(({ file, createdAtUnixMs, revision }) => (
-        <Line key={file} icon={FileArchive} aside={`revision ${formatCount(revision)}`} onClick={() => onPick(file)}>
+        <FolderRow
+          key={file}
+          icon={FileArchive}
+          aside={`revision ${formatCount(revision)}`}
+          onClick={() => onPick(file)}
+        >
           {formatDateTime(createdAtUnixMs)}
-        </Line>
+        </FolderRow>
       ))}
     </ul>
   );
 }
 
-export function GoBackDialog({ cluster, onClose, generation }: ClusterDialogProps & { generation: number }) {
+export function UndoRestoreDialog({ cluster, onClose, generation }: ClusterDialogProps & { generation: number }) {
   const source = { kind: 'setAside', generation } as const;
   return (
     <RestoreDialog
@@ -94,7 +111,7 @@ function RestoreDialog(
     source: RestoreSource | null;
     title: string;
     verb: string;
-    renderWayOut?: () => ReactNode;
+    renderRemedy?: () => ReactNode;
     children?: ReactNode;
   },
 ) {
@@ -104,7 +121,7 @@ function RestoreDialog(
       {...dialog}
       size="lg"
       description="The cluster keeps its hosts, ports and certificates. Its current data is set aside on the hosts, so you can roll back to it later."
-      look="dangerSolid"
+      variant="dangerSolid"
       confirm={{ name: cluster.name, that: 'its data will be replaced' }}
       asksWhy
       order={source && { clusterId: cluster.clusterId, source }}
@@ -126,8 +143,8 @@ function PreviewView({ preview }: { preview: RestorePreview }) {
           </li>
         ))}
       </ul>
-      <Objections refusals={preview.refusals} warnings={preview.warnings} remedies={preview.remedies} />
-      <InOrder runs={preview.runs} />
+      <RefusalsAndWarnings refusals={preview.refusals} warnings={preview.warnings} remedies={preview.remedies} />
+      <OrderedSteps runs={preview.runs} />
     </div>
   );
 }

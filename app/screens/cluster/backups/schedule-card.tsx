@@ -1,21 +1,27 @@
 /** The backups that a cluster's nodes take by themselves. */
 import { useState } from 'react';
-import { backupStoreSchema, locationOf } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { backupDestinationSchema, locationOf } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import {
-  describeInEffect,
+  describeActiveSchedule,
   describeSchedule,
-  KEEP_FORMS,
-  readKeep,
-  showKeep,
+  RETENTION_FORMATS,
+  parseRetention,
+  formatRetention,
   takesBackups,
 } from '../../../../electron/contract/scheduled-backups.ts';
 import { readSetting, settingTexts } from '../../../../electron/contract/settings.ts';
-import { RecipientsField, recipientsIn } from '../../../actions/backup/recipients-field.tsx';
-import { isS3Location, loginOf, NO_LOGIN, S3Fields, type TypedLogin } from '../../../actions/backup/s3-fields.tsx';
+import { RecipientsField, parseAgeRecipients } from '../../../actions/backup/recipients-field.tsx';
+import {
+  isS3Location,
+  s3LoginFromForm,
+  EMPTY_S3_LOGIN,
+  S3Fields,
+  type S3LoginForm,
+} from '../../../actions/backup/s3-fields.tsx';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../actions/requests.ts';
-import { NotApplied } from '../../../actions/rollout/apply.tsx';
+import { PendingSettingsNotice } from '../../../actions/rollout/apply.tsx';
 import { stepsPreview } from '../../../actions/steps-preview.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -32,7 +38,7 @@ export function ScheduleCard({ cluster }: { cluster: ClusterView }) {
       <Button
         needsEngine
         size="sm"
-        look={isOn ? 'plain' : 'primary'}
+        variant={isOn ? 'plain' : 'primary'}
         data-testid="backup-schedule"
         onClick={() => openClusterDialog('backupSchedule', clusterId)}
       >
@@ -50,8 +56,12 @@ export function ScheduleCard({ cluster }: { cluster: ClusterView }) {
   );
   return (
     <Card title="Schedule" aside={buttons} testId="scheduled-backups">
-      <p className="[overflow-wrap:anywhere] first-letter:uppercase">{isOn ? describeInEffect(backups) : 'off'}.</p>
-      {backups.notApplied && <NotApplied clusterId={clusterId} what={describeSchedule(backups.notApplied)} />}
+      <p className="[overflow-wrap:anywhere] first-letter:uppercase">
+        {isOn ? describeActiveSchedule(backups) : 'off'}.
+      </p>
+      {backups.notApplied && (
+        <PendingSettingsNotice clusterId={clusterId} what={describeSchedule(backups.notApplied)} />
+      )}
       {backups.warning && <p className="mt-2 text-warn [overflow-wrap:anywhere]">{backups.warning}</p>}
       {isOpen && <DestinationDialog cluster={cluster} onClose={() => setOpen(false)} />}
     </Card>
@@ -62,11 +72,11 @@ export function ScheduleCard({ cluster }: { cluster: ClusterView }) {
 export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialogProps & { turnsOn?: boolean }) {
   const { clusterId, heartbeatMs, electionTimeoutMs, settings = {}, backups } = cluster;
   const { label, forms, show } = settingTexts.backupEveryMs;
-  const [before] = useState({ interval: show(settings), keep: showKeep(backups?.settings.keep) });
+  const [before] = useState({ interval: show(settings), keep: formatRetention(backups?.settings.keep) });
   const isOff = settings.backupEveryMs === undefined;
   const form = useForm(turnsOn && isOff ? { ...before, interval: '6h' } : before, (values, reject) => {
     const interval = readSetting('backupEveryMs', values.interval);
-    const keep = readKeep(values.keep) ?? reject('keep', `enter ${KEEP_FORMS}`);
+    const keep = parseRetention(values.keep) ?? reject('keep', `enter ${RETENTION_FORMATS}`);
     return typeof interval === 'string' ? reject('interval', interval) : { interval, keep };
   });
   const changesInterval = form.values.interval !== before.interval;
@@ -88,7 +98,7 @@ export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialo
         return changesKeep ? calls.backups.configure.call({ clusterId, keep, why }) : null;
       }}
       onDone={(operation) => operation === null && showPlan()}
-      resultButtons={() => [changesInterval && { label: 'Apply the interval…', look: 'primary', onClick: showPlan }]}
+      resultButtons={() => [changesInterval && { label: 'Apply the interval…', variant: 'primary', onClick: showPlan }]}
     >
       <TextField label={label} hint={forms} {...form.field('interval')} />
       <TextField
@@ -103,15 +113,16 @@ export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialo
 /** Sets where scheduled backups are sent, and who can read them. */
 function DestinationDialog({ cluster, onClose }: ClusterDialogProps) {
   const { recipients: keys = [], store: before } = cluster.backups?.settings ?? {};
-  const savedLogin: TypedLogin = before?.kind === 's3' ? { ...NO_LOGIN, ...before, ca: before.ca ?? '' } : NO_LOGIN;
+  const savedLogin: S3LoginForm =
+    before?.kind === 's3' ? { ...EMPTY_S3_LOGIN, ...before, ca: before.ca ?? '' } : EMPTY_S3_LOGIN;
   const form = useForm(
     { ...savedLogin, keys: keys.join(' '), place: before ? locationOf(before) : '' },
     (values, reject) => {
-      const recipients = recipientsIn(values.keys);
+      const recipients = parseAgeRecipients(values.keys);
       const location = values.place.trim().replace(/\/+$/, '');
       const isS3 = isS3Location(location);
-      const { secretKey, sessionToken, ...login } = loginOf(values);
-      const store = backupStoreSchema.safeParse(
+      const { secretKey, sessionToken, ...login } = s3LoginFromForm(values);
+      const store = backupDestinationSchema.safeParse(
         isS3 ? { kind: 's3', url: location, ...login } : { kind: 'folder', path: location },
       );
       if (location !== '') reject('place', store.error?.issues[0]?.message);

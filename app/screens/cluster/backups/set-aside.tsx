@@ -1,26 +1,26 @@
 /** The data that restores and recoveries have set aside on the hosts: go back to it, or delete it. */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { stepsPreview } from '../../../actions/steps-preview.tsx';
 import { isRunning, useOperations } from '../../../live/operations.ts';
-import { calls, perOccasion } from '../../../state/calls.ts';
+import { calls, refetchOnChange } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { WorkRow } from '../../../ui/work-row.tsx';
+import { ValueActionRow } from '../../../ui/work-row.tsx';
 import { formatDateTime } from '../../../words/format.ts';
 import { BackupDialog } from './backup-dialog.tsx';
-import { GoBackDialog } from './restore-dialog.tsx';
+import { UndoRestoreDialog } from './restore-dialog.tsx';
 
-export function SetAside({ cluster }: { cluster: ClusterView }) {
+export function SetAsideDataList({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
   const [open, setOpen] = useState<number | 'delete' | 'save' | null>(null);
   const ended = useOperations().filter((one) => one.clusterId === clusterId && !isRunning(one));
   const occasion = String(Math.max(0, ...ended.map(({ endedAtUnixMs }) => endedAtUnixMs ?? 0)));
   const { data: found = null, error: failure } = useQuery(
-    perOccasion(
+    refetchOnChange(
       occasion,
       calls.restores.setAside.queryOptions({ input: { clusterId }, placeholderData: keepPreviousData }),
     ),
@@ -37,18 +37,24 @@ export function SetAside({ cluster }: { cluster: ClusterView }) {
           <Button needsEngine size="sm" data-testid="set-aside-save" onClick={() => setOpen('save')}>
             Save…
           </Button>
-          <Button needsEngine size="sm" look="danger" data-testid="set-aside-delete" onClick={() => setOpen('delete')}>
+          <Button
+            needsEngine
+            size="sm"
+            variant="danger"
+            data-testid="set-aside-delete"
+            onClick={() => setOpen('delete')}
+          >
             Delete…
           </Button>
         </div>
       )}
       <ul>
         {generations.map(({ generation, untilUnixMs, hasServed, copies }) => (
-          <WorkRow
+          <ValueActionRow
             key={generation}
             title={`Generation ${generation}${untilUnixMs === null ? '' : `, until ${formatDateTime(untilUnixMs)}`}`}
             verb="Roll back"
-            said={`${hasServed ? '' : 'This data comes from a restore that did not finish. '}${listed(copies.map(({ host, bytes, isFormer }) => `${formatBytes(bytes)} on ${host}${isFormer ? ' (a former member)' : ''}`))}.`}
+            said={`${hasServed ? '' : 'This data comes from a restore that did not finish. '}${formatList(copies.map(({ host, bytes, isFormer }) => `${formatBytes(bytes)} on ${host}${isFormer ? ' (a former member)' : ''}`))}.`}
             testId={`go-back-${generation}`}
             onClick={() => setOpen(generation)}
           />
@@ -56,10 +62,10 @@ export function SetAside({ cluster }: { cluster: ClusterView }) {
       </ul>
       {found !== null && found.unknownOn.length > 0 && (
         <p className="text-xs text-unknown">
-          Could not check {listed(found.unknownOn)} for set-aside data: no response.
+          Could not check {formatList(found.unknownOn)} for set-aside data: no response.
         </p>
       )}
-      {typeof open === 'number' && <GoBackDialog cluster={cluster} generation={open} onClose={onClose} />}
+      {typeof open === 'number' && <UndoRestoreDialog cluster={cluster} generation={open} onClose={onClose} />}
       {open === 'save' && <BackupDialog cluster={cluster} generations={numbers} onClose={onClose} />}
       {open === 'delete' && <DeleteDialog cluster={cluster} generations={numbers} onClose={onClose} />}
     </div>
@@ -76,7 +82,7 @@ function DeleteDialog(props: { cluster: ClusterView; generations: number[]; onCl
       title={`Delete the data that was set aside in ${name}`}
       description="The current data is kept, and the cluster keeps running. You cannot roll back to the deleted data. Data on former members is not deleted."
       verb="Delete"
-      look="dangerSolid"
+      variant="dangerSolid"
       confirm={{ name, that: 'the data kept for rollback will be deleted' }}
       asksWhy
       order={{ kind: 'deleteSetAside' as const, clusterId, generations }}

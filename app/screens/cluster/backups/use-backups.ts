@@ -3,17 +3,17 @@ import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { DAY_MS } from '../../../../electron/contract/period.ts';
 import { describeBackupSettings, describeCopies } from '../../../../electron/contract/scheduled-backups.ts';
 import { isRunning, useOperations } from '../../../live/operations.ts';
-import { calls, perOccasion } from '../../../state/calls.ts';
+import { calls, refetchOnChange } from '../../../state/calls.ts';
 
 /** Files may be moved or deleted at any time. */
-const LOOK_AGAIN_MS = 60_000;
+const RECHECK_MS = 60_000;
 /** A backup's further copies appear a little after it, and so does each piece of log. */
 const SCHEDULED_AGAIN_MS = 30_000;
 /** Each day of log has thousands of pieces to list. */
 const MORE_FOR_EACH_DAY_MS = 20_000;
 
 /** The backups that the nodes have taken, and the periods that their store can restore. */
-export function useScheduled({ clusterId, backups }: ClusterView) {
+export function useScheduledBackups({ clusterId, backups }: ClusterView) {
   const options = calls.backups.scheduled.queryOptions({
     input: { clusterId },
     placeholderData: keepPreviousData,
@@ -23,7 +23,7 @@ export function useScheduled({ clusterId, backups }: ClusterView) {
     },
   });
   return useQuery(
-    perOccasion(
+    refetchOnChange(
       `${backups?.lastAtUnixMs} ${backups?.loss?.kind} ${describeBackupSettings(backups?.settings ?? {})}`,
       options,
     ),
@@ -36,14 +36,14 @@ export function useBackups(clusterId: string) {
   const options = calls.backups.list.queryOptions({
     input: { clusterId },
     placeholderData: keepPreviousData,
-    refetchInterval: LOOK_AGAIN_MS,
+    refetchInterval: RECHECK_MS,
   });
-  return useQuery(perOccasion(ended?.operationId ?? '', options));
+  return useQuery(refetchOnChange(ended?.operationId ?? '', options));
 }
 
 /** Scheduled and manual backups in one list, newest first. `file` is the name or path by which the engine opens one. */
 export function useAllBackups(cluster: ClusterView) {
-  const scheduled = useScheduled(cluster);
+  const scheduled = useScheduledBackups(cluster);
   const manual = useBackups(cluster.clusterId);
   const backups = [
     ...(scheduled.data?.backups ?? []).map((one) => ({

@@ -4,37 +4,37 @@ import { type ReactNode, useState } from 'react';
 import {
   clientKey,
   clientName,
-  isConsole,
+  isConsoleClient,
   totalOf,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { describeLimitEffect } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
-import { limitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
-import type { TrafficQuestion, TrafficReport } from '../../../../electron/contract/clients.ts';
+import { activeLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import type { TrafficQuery, TrafficReport } from '../../../../electron/contract/clients.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { Columns } from '../../../../electron/contract/tables.ts';
 import {
   type ClientTable,
-  firstOf,
-  firstSizes,
-  type Ranking,
+  topTrafficRows,
+  topPrefixSizes,
+  type TrafficRanking,
   rankingNames,
   sizesTable,
   trafficTables,
 } from '../../../../electron/shared/client-tables.ts';
-import { ask, askLimit } from '../../../actions/requests.ts';
-import { parseChoice } from '../../../live/period-choice.ts';
+import { openActionDialog, openLimitDialog } from '../../../actions/requests.ts';
+import { parsePeriodChoice } from '../../../live/period-choice.ts';
 import { useRouteQuery } from '../../../route/router.ts';
 import { calls } from '../../../state/calls.ts';
-import { engineTime } from '../../../state/clock.ts';
-import { Busy } from '../../../ui/busy.tsx';
+import { toEngineTime } from '../../../state/clock.ts';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import { Segmented } from '../../../ui/segmented.tsx';
+import { SegmentedControl } from '../../../ui/segmented.tsx';
 import { Table } from '../../../ui/table.tsx';
-import { formatClock, formatCount, formatMoment } from '../../../words/format.ts';
+import { formatClock, formatCount, formatTimestamp } from '../../../words/format.ts';
 import { LazyCharts } from '../lazy-charts.tsx';
 
 const ROWS = 10;
@@ -43,10 +43,10 @@ const AGAIN_MS = 3000;
 
 export function ClientsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
-  const [by, setBy] = useState<Ranking>('calls');
+  const [by, setBy] = useState<TrafficRanking>('calls');
   const [chosen, setChosen] = useState('');
   const node = cluster.nodes.find(({ nodeId }) => nodeId === chosen);
-  const choice = parseChoice(useRouteQuery());
+  const choice = parsePeriodChoice(useRouteQuery());
   const period = choice.kind === 'fixed' ? { fromUnixMs: choice.fromUnixMs, toUnixMs: choice.toUnixMs } : undefined;
   const { report, failure } = useTraffic({ clusterId, nodeId: node?.nodeId, period });
   const nodeOptions = cluster.nodes.map(({ nodeId, name }) => ({ value: nodeId, label: name }));
@@ -57,19 +57,19 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
         <p className="mr-auto text-dim">
           {period ? (
             <span title="Each node keeps only the three busiest entries per table for every five seconds.">
-              {formatMoment(period.fromUnixMs)} to {formatClock(period.toUnixMs)}; totals may be too low
+              {formatTimestamp(period.fromUnixMs)} to {formatClock(period.toUnixMs)}; totals may be too low
             </span>
           ) : (
             'Last minute'
           )}
         </p>
-        <Segmented
+        <SegmentedControl
           label="Requests to"
           value={node?.nodeId ?? ''}
           options={[{ value: '', label: 'All nodes' }, ...nodeOptions]}
           onChange={setChosen}
         />
-        <Segmented
+        <SegmentedControl
           label="Sort by"
           value={by}
           options={rankingNames.map((value) => ({ value, label: `Most ${value === 'calls' ? 'requests' : value}` }))}
@@ -83,9 +83,9 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
         </p>
       ))}
       {report ? (
-        <Lists report={firstOf(report, { by, count: ROWS })} clusterId={clusterId} />
+        <Lists report={topTrafficRows(report, { by, count: ROWS })} clusterId={clusterId} />
       ) : (
-        !failure && <Busy className="surface h-28 justify-center">Loading…</Busy>
+        !failure && <BusyIndicator className="surface h-28 justify-center">Loading…</BusyIndicator>
       )}
       <Sizes clusterId={clusterId} />
       <LazyCharts cluster={cluster} only="clients" />
@@ -94,7 +94,7 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
 }
 
 /** The last minute is asked for again a while after each answer, and stays on the screen meanwhile. */
-function useTraffic(question: TrafficQuestion) {
+function useTraffic(question: TrafficQuery) {
   const live = question.period === undefined && { refetchInterval: AGAIN_MS, placeholderData: keepPreviousData };
   const { data = null, error } = useQuery({ ...calls.clients.traffic.queryOptions({ input: question }), ...live });
   // After a failure, the answer before it is out of date.
@@ -148,14 +148,15 @@ function Sizes({ clusterId }: { clusterId: string }) {
   const empty = value?.sizes ? 'No keys.' : unknown;
   return (
     <ListCard
-      table={sizesTable(firstSizes(value?.sizes ?? [], ROWS))}
+      table={sizesTable(topPrefixSizes(value?.sizes ?? [], ROWS))}
       empty={isFetching ? 'Counting…' : empty}
       aside={
         <>
-          {value?.sizes && `${value.notKnown.join(' ')} at ${formatClock(engineTime(dataUpdatedAt))}, without history `}
+          {value?.sizes &&
+            `${value.notKnown.join(' ')} at ${formatClock(toEngineTime(dataUpdatedAt))}, without history `}
           <Button
             needsEngine
-            look="ghost"
+            variant="ghost"
             size="sm"
             className="-my-1.5"
             disabled={isFetching}
@@ -224,16 +225,16 @@ function columnsOf({ headers, rows, hasErrors = [] }: ClientTable): Columns<numb
 function limitButtons({ clients = [] }: ClientTable, clusterId: string) {
   const renderActions = (row: number) => {
     const client = clients[row];
-    if (client === undefined || client.address === '' || isConsole(client)) return null;
+    if (client === undefined || client.address === '' || isConsoleClient(client)) return null;
     const name = clientName(client);
     return (
       <Button
         needsEngine
-        look="ghost"
+        variant="ghost"
         size="sm"
         className="-my-1.5"
         aria-label={`Limit ${name}`}
-        onClick={() => askLimit(clusterId, name)}
+        onClick={() => openLimitDialog(clusterId, name)}
       >
         Limit…
       </Button>
@@ -244,10 +245,14 @@ function limitButtons({ clients = [] }: ClientTable, clusterId: string) {
 
 /** The operator's limits on clients, each with a button that removes it. */
 function ActiveLimits({ cluster: { clusterId, nodes } }: { cluster: ClusterView }) {
-  return limitsIn(nodes.map(({ sample }) => sample?.serving)).map((limit) => (
+  return activeLimitsIn(nodes.map(({ sample }) => sample?.serving)).map((limit) => (
     <div key={limit.client} className="flex items-center justify-between gap-3 rounded-md bg-warnwash px-3.5 py-1.5">
       <p className="[overflow-wrap:anywhere]">{describeLimitEffect(limit)}</p>
-      <Button needsEngine size="sm" onClick={() => ask({ kind: 'clientUnlimit', clusterId, client: limit.client })}>
+      <Button
+        needsEngine
+        size="sm"
+        onClick={() => openActionDialog({ kind: 'clientUnlimit', clusterId, client: limit.client })}
+      >
         Remove the limit…
       </Button>
     </div>

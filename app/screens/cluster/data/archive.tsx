@@ -2,11 +2,11 @@
 import { notifyManager, useIsFetching, useQuery } from '@tanstack/react-query';
 import { History } from 'lucide-react';
 import { createContext, type ReactNode, use, useMemo, useState, useSyncExternalStore } from 'react';
-import type { ArchiveAccess, Unread } from '../../../../electron/contract/kv.ts';
-import { IdentityField, isWholeIdentity } from '../../../actions/backup/place-fields.tsx';
-import { calls, delayed, queryClient } from '../../../state/calls.ts';
+import type { ArchiveAccess, MissingHistory } from '../../../../electron/contract/kv.ts';
+import { AgeIdentityField, isCompleteAgeIdentity } from '../../../actions/backup/place-fields.tsx';
+import { calls, debouncedQuery, queryClient } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';
-import { Busy } from '../../../ui/busy.tsx';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';
 
@@ -18,7 +18,7 @@ const ArchiveContext = createContext<{ archive: ArchiveAccess; setIdentity: (ide
 });
 
 /** The secret key is forgotten when the operator leaves the tab. */
-export function ArchiveScope({ children }: { children: ReactNode }) {
+export function ArchiveAccessProvider({ children }: { children: ReactNode }) {
   const [identity, setIdentity] = useState<string>();
   const value = useMemo(() => ({ archive: { identity }, setIdentity }), [identity]);
   return <ArchiveContext value={value}>{children}</ArchiveContext>;
@@ -40,7 +40,11 @@ export function ArchiveStatus({ clusterId }: { clusterId: string }) {
 }
 
 /** Says what a list does not cover, and offers to search the archived log if that has not been done. */
-export function UnreadNote(props: { unread: Unread | undefined; onSearch: () => void; className?: string }) {
+export function MissingHistoryNotice(props: {
+  unread: MissingHistory | undefined;
+  onSearch: () => void;
+  className?: string;
+}) {
   const { unread } = props;
   if (unread === undefined || unread.reasons.length === 0) return null;
   return (
@@ -59,12 +63,12 @@ export function UnreadNote(props: { unread: Unread | undefined; onSearch: () => 
 function Progress({ clusterId }: { clusterId: string }) {
   const queryFn = () => calls.kv.archiveProgress.call({ clusterId });
   const { data } = useQuery(
-    delayed(POLL_MS, { queryKey: ['archiveProgress', clusterId], queryFn, refetchInterval: POLL_MS }),
+    debouncedQuery(POLL_MS, { queryKey: ['archiveProgress', clusterId], queryFn, refetchInterval: POLL_MS }),
   );
   if (!data) return null;
   return (
     <div className="flex items-center gap-3" data-testid="archive-progress">
-      <Busy className="min-w-0 flex-1">Reading the archived log: {data.text}</Busy>
+      <BusyIndicator className="min-w-0 flex-1">Reading the archived log: {data.text}</BusyIndicator>
       {data.fraction !== null && (
         <progress aria-label="Archived log" className="h-2 w-40 accent-accent" value={data.fraction} />
       )}
@@ -77,9 +81,9 @@ function IdentityPrompt() {
   const [typed, setTyped] = useState('');
   const change = (text: string) => {
     setTyped(text);
-    if (isWholeIdentity(text)) setIdentity(text);
+    if (isCompleteAgeIdentity(text)) setIdentity(text);
   };
-  return <IdentityField value={typed} onChange={change} />;
+  return <AgeIdentityField value={typed} onChange={change} />;
 }
 
 const onQueries = (listener: () => void) => queryClient.getQueryCache().subscribe(notifyManager.batchCalls(listener));
@@ -90,7 +94,7 @@ function needsIdentity(): boolean {
     .findAll({ type: 'active' })
     .some(({ state: { error, data } }) => {
       if (error !== null) return failureOf(error).kind === 'identityNeeded';
-      const list = data as { unread?: Unread; pages?: { unread?: Unread }[] } | null | undefined;
+      const list = data as { unread?: MissingHistory; pages?: { unread?: MissingHistory }[] } | null | undefined;
       return (list?.pages?.at(-1) ?? list)?.unread?.needsIdentity === true;
     });
 }

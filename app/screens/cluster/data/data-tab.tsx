@@ -2,30 +2,30 @@
 import { Download, Upload } from 'lucide-react';
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { dataViews, viewIn } from '../../../route/data-places.ts';
+import { dataViews, dataViewIn } from '../../../route/data-places.ts';
 import { goToQuery, useRouteQuery } from '../../../route/router.ts';
 import { Button } from '../../../ui/button.tsx';
-import { Segmented } from '../../../ui/segmented.tsx';
-import { ArchiveScope, ArchiveStatus } from './archive.tsx';
+import { SegmentedControl } from '../../../ui/segmented.tsx';
+import { ArchiveAccessProvider, ArchiveStatus } from './archive.tsx';
 import { ChangesView } from './changes/changes-view.tsx';
 import { ExportDialog } from './files/export-dialog.tsx';
 import { ImportDialog } from './files/import-dialog.tsx';
 import { KeysView, type ShownKeys } from './keys-view.tsx';
 import { LeasesView } from './leases/leases-view.tsx';
 import { LocksView } from './leases/locks-view.tsx';
-import { ReadFrom } from './no-majority.tsx';
+import { ReadSourceSelect } from './no-majority.tsx';
 import { SizesView } from './sizes-view.tsx';
 
 export function DataTab({ cluster }: { cluster: ClusterView }) {
   return (
-    <ArchiveScope>
+    <ArchiveAccessProvider>
       <Views cluster={cluster} />
-    </ArchiveScope>
+    </ArchiveAccessProvider>
   );
 }
 
 function Views({ cluster }: { cluster: ClusterView }) {
-  const view = viewIn(useRouteQuery());
+  const view = dataViewIn(useRouteQuery());
   const [shown, onShown] = useState<ShownKeys | null>(null);
   const [asKnownBy, onNode] = useState<string | null>(null);
   const [open, setOpen] = useState<'export' | 'import' | null>(null);
@@ -34,13 +34,13 @@ function Views({ cluster }: { cluster: ClusterView }) {
   return (
     <div className="flex h-[max(480px,calc(100vh-166px))] flex-col gap-3">
       <div className="flex items-center gap-2">
-        <Segmented
+        <SegmentedControl
           label="Show"
           value={view}
           options={dataViews}
           onChange={(next) => goToQuery({ view: next === 'keys' ? null : next, lease: null, lock: null })}
         />
-        <ReadFrom {...source} className="ml-auto" />
+        <ReadSourceSelect {...source} className="ml-auto" />
         <Button needsEngine size="sm" data-testid="keys-export" onClick={() => setOpen('export')}>
           <Download aria-hidden className="size-3.5" /> Export…
         </Button>

@@ -3,10 +3,10 @@ import { formatBytes } from '../../../../cluster-node/shared/contract/common/wor
 import { type ChangedCluster, ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
 import { formatCount } from '../../../words/format.ts';
-import type { SeenKey } from './key-detail.tsx';
-import { keyChange, readAgain } from './read-again.ts';
+import type { KeyAsRead } from './key-detail.tsx';
+import { keyChangeDialogProps, refetchKeyData } from './read-again.ts';
 
-export type DeleteTarget = SeenKey & ChangedCluster;
+export type DeleteTarget = KeyAsRead & ChangedCluster;
 
 /** Keeps the `target` from when it was opened, even if the screen behind it changes. */
 export function DeleteDialog(props: { target: DeleteTarget; onClose: () => void }) {
@@ -14,16 +14,16 @@ export function DeleteDialog(props: { target: DeleteTarget; onClose: () => void 
   const { clusterId, key, seen } = target;
   return (
     <ChangeDialog
-      {...keyChange}
+      {...keyChangeDialogProps}
       cluster={target}
       onClose={props.onClose}
       title={`Delete the key ${key}`}
       verb="Delete"
-      look="dangerSolid"
+      variant="dangerSolid"
       confirm={{ name: key, called: 'the key' }}
       order={{ clusterId, key, seenRevision: seen.modRevision }}
       run={(order, { confirmName: confirmKey, why }) =>
-        calls.kv.delete.call({ ...order, confirmKey, why }).then(readAgain)
+        calls.kv.delete.call({ ...order, confirmKey, why }).then(refetchKeyData)
       }
     >
       <p>

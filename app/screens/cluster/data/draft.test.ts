@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import { breaksJson, bytesOfDraft, convert, draftOf } from './draft.ts';
+import { breaksJson, bytesOfDraft, convertDraft, valueDraftOf } from './draft.ts';
 
 it('keeps every byte, even those that a text field would change', () => {
   for (const value of ['', 'größe\n', 'two\r\nlines', '\0\x01']) {
     const bytes = new TextEncoder().encode(value);
-    const draft = draftOf(btoa(String.fromCharCode(...bytes)));
+    const draft = valueDraftOf(btoa(String.fromCharCode(...bytes)));
     expect(draft.form).toBe(/[\r\0]/.test(value) ? 'base64' : 'text');
     expect(bytesOfDraft(draft)).toEqual(bytes);
-    expect(bytesOfDraft(convert(draft, 'text'))).toEqual(bytes);
-    expect(bytesOfDraft(convert(draft, 'base64'))).toEqual(bytes);
+    expect(bytesOfDraft(convertDraft(draft, 'text'))).toEqual(bytes);
+    expect(bytesOfDraft(convertDraft(draft, 'base64'))).toEqual(bytes);
   }
   expect(bytesOfDraft({ form: 'base64', text: 'a b?' })).toBeNull();
 });

@@ -1,20 +1,20 @@
 /** A value in the editor: as text, or as base64 if it is not text. */
 import type { KeyValue } from '../../../../electron/contract/kv.ts';
-import { base64OfBytes, bytesOfBase64, isJson, textOf } from '../../../../electron/shared/value-text.ts';
+import { base64OfBytes, bytesOfBase64, isJson, decodeIfText } from '../../../../electron/shared/value-text.ts';
 
-export interface Draft {
+export interface ValueDraft {
   readonly form: 'text' | 'base64';
   readonly text: string;
 }
 
 /** `value` is base64. */
-export function draftOf(value: string): Draft {
+export function valueDraftOf(value: string): ValueDraft {
   const text = editableText(bytesOfBase64(value));
   return text === null ? { form: 'base64', text: value } : { form: 'text', text };
 }
 
 /** null: invalid base64. */
-export function bytesOfDraft({ form, text }: Draft): Uint8Array | null {
+export function bytesOfDraft({ form, text }: ValueDraft): Uint8Array | null {
   if (form === 'text') return new TextEncoder().encode(text);
   try {
     return bytesOfBase64(text.trim());
@@ -24,12 +24,12 @@ export function bytesOfDraft({ form, text }: Draft): Uint8Array | null {
 }
 
 /** Invalid base64 gives an empty value. `problemOf` prevents it from being sent. */
-export function base64OfDraft(draft: Draft): string {
+export function base64OfDraft(draft: ValueDraft): string {
   return base64OfBytes(bytesOfDraft(draft) ?? new Uint8Array(0));
 }
 
 /** Converts the draft to another form. Returns it unchanged if the bytes have no such form. */
-export function convert(draft: Draft, form: Draft['form']): Draft {
+export function convertDraft(draft: ValueDraft, form: ValueDraft['form']): ValueDraft {
   const bytes = bytesOfDraft(draft);
   if (bytes === null || form === draft.form) return draft;
   if (form === 'base64') return { form, text: base64OfBytes(bytes) };
@@ -37,13 +37,13 @@ export function convert(draft: Draft, form: Draft['form']): Draft {
   return text === null ? draft : { form, text };
 }
 
-export function breaksJson(seen: KeyValue | null, { form, text }: Draft): boolean {
+export function breaksJson(seen: KeyValue | null, { form, text }: ValueDraft): boolean {
   if (seen === null || form !== 'text') return false;
-  return isJson(textOf(bytesOfBase64(seen.value)) ?? '') && !isJson(text);
+  return isJson(decodeIfText(bytesOfBase64(seen.value)) ?? '') && !isJson(text);
 }
 
 /** Text fields change every line end to "\n", so text with other line ends is edited as bytes. */
 function editableText(bytes: Uint8Array): string | null {
-  const text = textOf(bytes);
+  const text = decodeIfText(bytes);
   return text?.includes('\r') ? null : text;
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { folderOf, parentOf } from './folders.ts';
+import { folderOf, parentPrefix } from './folders.ts';
 
 it.each([
   ['', '', ''],
@@ -10,6 +10,6 @@ it.each([
   ['a//', 'a//', 'a/'],
 ])('%s lies in %s, and above it is %s', (prefix, folder, parent) => {
   expect(folderOf(prefix, '/')).toBe(folder);
-  expect(parentOf(prefix, '/')).toBe(parent);
-  expect([folderOf(prefix, null), parentOf(prefix, null)]).toEqual(['', '']);
+  expect(parentPrefix(prefix, '/')).toBe(parent);
+  expect([folderOf(prefix, null), parentPrefix(prefix, null)]).toEqual(['', '']);
 });

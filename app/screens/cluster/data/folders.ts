@@ -1,6 +1,6 @@
 /** Groups keys into folders by a delimiter. The store itself has no folders. */
 
-export const delimiters = ['/', ':', '.'] as const;
+export const keyDelimiters = ['/', ':', '.'] as const;
 
 /** "config/da" and "config/" → "config/". */
 export function folderOf(prefix: string, delimiter: string | null): string {
@@ -8,7 +8,7 @@ export function folderOf(prefix: string, delimiter: string | null): string {
 }
 
 /** "config/db/" and "config/d" → "config/"; "config/" → "". */
-export function parentOf(prefix: string, delimiter: string | null): string {
+export function parentPrefix(prefix: string, delimiter: string | null): string {
   const isFolder = delimiter !== null && prefix.endsWith(delimiter);
   return folderOf(isFolder ? prefix.slice(0, -1) : prefix, delimiter);
 }

@@ -8,26 +8,26 @@ import { type KeyValue, MAX_STORED_BYTES } from '../../../../electron/contract/k
 import type { ChangedCluster } from '../../../actions/change-dialog.tsx';
 import { linkToLease } from '../../../route/data-places.ts';
 import { calls } from '../../../state/calls.ts';
-import { Busy } from '../../../ui/busy.tsx';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { CopyButton } from '../../../ui/copy-button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { UnreadNote, useArchive } from './archive.tsx';
-import { Facts } from './panes.tsx';
-import { isLatest, type Reading } from './reading.ts';
+import { MissingHistoryNotice, useArchive } from './archive.tsx';
+import { PropertyList } from './panes.tsx';
+import { isLatestRead, type KeyReadOptions } from './reading.ts';
 import { ValueView } from './value-view.tsx';
-import { Difference } from './versions/difference.tsx';
-import { RestoreDialog, type RestoreTarget } from './versions/restore-dialog.tsx';
+import { VersionDiff } from './versions/difference.tsx';
+import { RestoreKeyDialog, type KeyRestoreTarget } from './versions/restore-dialog.tsx';
 import { VersionList } from './versions/version-list.tsx';
 
 /** Bytes of a value, and versions, that are read at first. */
 const AT_FIRST_BYTES = 64 * 1024;
 const AT_FIRST_VERSIONS = 50;
-const MOST_VERSIONS = 1000;
+const MAX_VERSIONS = 1000;
 
 /** A key as it was when the operator chose to edit or delete it. */
-export interface SeenKey {
+export interface KeyAsRead {
   readonly key: string;
   readonly seen: KeyValue;
 }
@@ -36,16 +36,16 @@ export function KeyDetail(props: {
   cluster: ChangedCluster;
   /** In the notation of contract/key-text.ts. */
   name: string;
-  reading: Reading;
-  onEdit: (key: SeenKey) => void;
-  onDelete: (key: SeenKey) => void;
+  reading: KeyReadOptions;
+  onEdit: (key: KeyAsRead) => void;
+  onDelete: (key: KeyAsRead) => void;
 }) {
   const { cluster, name, reading } = props;
   const [isWhole, setWhole] = useState(false);
   const [limit, setLimit] = useState(AT_FIRST_VERSIONS);
   /** The revisions of the version that is shown and of the one that it is compared with. */
   const [[chosen, other], setChosen] = useState<[number | null, number | null]>([null, null]);
-  const [restoring, setRestoring] = useState<RestoreTarget | null>(null);
+  const [restoring, setRestoring] = useState<KeyRestoreTarget | null>(null);
   const archive = useArchive();
   const [isArchiveWanted, setArchiveWanted] = useState(reading.revision !== null);
   const at = { clusterId: cluster.clusterId, key: name, asKnownBy: reading.asKnownBy };
@@ -71,7 +71,7 @@ export function KeyDetail(props: {
   const shown = error === null ? (value.data?.found ?? null) : null;
   const isCut = shown !== null && !isWhole && shown.valueBytes > AT_FIRST_BYTES;
   const isAsking = value.isFetching || history.isFetching;
-  const mayChange = shown !== null && !isAsking && earlier === undefined && isLatest(reading);
+  const mayChange = shown !== null && !isAsking && earlier === undefined && isLatestRead(reading);
   const now = history.data && newest && { newest, readAt: history.data.revision };
   const restore = () => now && earlier && setRestoring({ ...cluster, key: name, version: earlier, ...now });
   return (
@@ -95,7 +95,7 @@ export function KeyDetail(props: {
         <Button
           needsEngine
           size="sm"
-          look="danger"
+          variant="danger"
           disabled={!mayChange}
           onClick={() => shown && props.onDelete({ key: name, seen: shown })}
         >
@@ -103,11 +103,11 @@ export function KeyDetail(props: {
         </Button>
       </header>
       <FailureNote failure={error} />
-      <UnreadNote unread={history.data?.unread} onSearch={() => setArchiveWanted(true)} />
+      <MissingHistoryNotice unread={history.data?.unread} onSearch={() => setArchiveWanted(true)} />
       {shown === null &&
         error === null &&
         (isAsking ? (
-          <Busy>Reading…</Busy>
+          <BusyIndicator>Reading…</BusyIndicator>
         ) : (
           <p className="text-dim">
             This key does not exist. No earlier value was found in the history
@@ -115,7 +115,7 @@ export function KeyDetail(props: {
           </p>
         ))}
       {shown !== null && newest !== undefined && earlier !== undefined && (
-        <NotTheLatest newest={newest} mayRestore={!isAsking && isLatest(reading)} onRestore={restore} />
+        <NotTheLatest newest={newest} mayRestore={!isAsking && isLatestRead(reading)} onRestore={restore} />
       )}
       {shown !== null && <KeyFacts found={shown} clusterId={cluster.clusterId} />}
       {shown !== null && version !== undefined && (
@@ -147,8 +147,8 @@ export function KeyDetail(props: {
             shown={version}
             hasMore={history.data?.hasMore === true}
             onMore={
-              limit < MOST_VERSIONS && (!isArchiveWanted || versions.length === limit)
-                ? () => setLimit(MOST_VERSIONS)
+              limit < MAX_VERSIONS && (!isArchiveWanted || versions.length === limit)
+                ? () => setLimit(MAX_VERSIONS)
                 : null
             }
             onShow={(one) => setChosen([one === newest ? null : one.revision, null])}
@@ -157,7 +157,7 @@ export function KeyDetail(props: {
         </div>
       )}
       {restoring !== null && (
-        <RestoreDialog
+        <RestoreKeyDialog
           target={restoring}
           onClose={() => setRestoring(null)}
           onRenew={now && !isAsking && history.error === null ? () => setRestoring({ ...restoring, ...now }) : null}
@@ -184,7 +184,7 @@ function NotTheLatest(props: { newest: KeyVersion; mayRestore: boolean; onRestor
       <Button
         needsEngine
         size="sm"
-        look="primary"
+        variant="primary"
         disabled={!props.mayRestore}
         data-testid="key-restore"
         onClick={props.onRestore}
@@ -202,7 +202,7 @@ function KeyFacts({ found, clusterId }: { found: KeyValue; clusterId: string }) 
     </a>
   );
   return (
-    <Facts
+    <PropertyList
       facts={[
         ['shown', `Version ${formatCount(found.version)}`],
         ['size', formatBytes(found.valueBytes)],
@@ -233,7 +233,7 @@ function Between(props: {
           Show the value
         </Button>
       </div>
-      <Difference asked={{ clusterId, asKnownBy, key: name, from: from.readAt, to: to.readAt }} className="flex-1" />
+      <VersionDiff asked={{ clusterId, asKnownBy, key: name, from: from.readAt, to: to.readAt }} className="flex-1" />
     </>
   );
 }

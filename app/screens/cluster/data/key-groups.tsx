@@ -1,5 +1,5 @@
 import { formatCount } from '../../../words/format.ts';
-import { RowName } from './panes.tsx';
+import { KeyRowName } from './panes.tsx';
 
 const SHOWN_KEYS = 6;
 
@@ -26,7 +26,7 @@ export function KeyGroups({ groups, testId }: { groups: readonly KeyGroup[]; tes
             <p className="mb-1 text-xs text-dim">{effect}</p>
             {shown.map((key) => (
               <p key={key} className="flex">
-                <RowName text={key} />
+                <KeyRowName text={key} />
               </p>
             ))}
             {shown.length > 0 && count > shown.length && (

@@ -5,7 +5,7 @@ import { plural } from '../../../../cluster-node/shared/contract/common/wording.
 import type { KeyEntry } from '../../../../electron/contract/kv.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { formatCount } from '../../../words/format.ts';
-import { RowName } from './panes.tsx';
+import { KeyRowName } from './panes.tsx';
 import { VirtualList } from './virtual-list.tsx';
 
 /** The next page is asked for this many rows before the end. */
@@ -27,7 +27,7 @@ export function KeyList(props: {
   const { entries, within, selected, onNearEnd } = props;
   const count = entries.length;
   const at = useMemo(
-    () => (selected === null ? -1 : entries.findIndex((entry) => nameOf(entry) === selected)),
+    () => (selected === null ? -1 : entries.findIndex((entry) => keyEntryName(entry) === selected)),
     [entries, selected],
   );
   const onRange = useCallback(
@@ -67,7 +67,7 @@ function Row({ entry, within }: { entry: KeyEntry; within: string }) {
   return (
     <>
       <Icon aria-hidden className={cn('size-3.5 shrink-0', entry.kind === 'folder' ? 'text-accent' : 'text-faint')} />
-      <RowName text={nameOf(entry).slice(within.length) || '(no name)'} />
+      <KeyRowName text={keyEntryName(entry).slice(within.length) || '(no name)'} />
       <span className="shrink-0 text-xs text-faint">
         {entry.kind === 'folder'
           ? plural(entry.keys, 'key')
@@ -77,6 +77,6 @@ function Row({ entry, within }: { entry: KeyEntry; within: string }) {
   );
 }
 
-export function nameOf(entry: KeyEntry): string {
+export function keyEntryName(entry: KeyEntry): string {
   return entry.kind === 'folder' ? entry.prefix : entry.key;
 }

@@ -3,20 +3,20 @@ import { Plus } from 'lucide-react';
 import { Button } from '../../../ui/button.tsx';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
-import { delimiters } from './folders.ts';
+import { keyDelimiters } from './folders.ts';
 import { keyProblem } from './key-problem.ts';
-import type { Search } from './use-keys.ts';
+import type { KeySearchInput } from './use-keys.ts';
 
 const EVERY_KEY = 'none';
 
 export function KeysBar(props: {
   prefix: string;
-  search: Search;
+  search: KeySearchInput;
   delimiter: string | null;
   revision: number | null;
   mayChange: boolean;
   onPrefix: (prefix: string) => void;
-  onSearch: (search: Search) => void;
+  onSearch: (search: KeySearchInput) => void;
   onDelimiter: (delimiter: string | null) => void;
   onRevision: (revision: number | null) => void;
   onNew: () => void;
@@ -61,7 +61,7 @@ export function KeysBar(props: {
         label="Delimiter"
         className="w-28"
         value={props.delimiter ?? EVERY_KEY}
-        options={[...delimiters.map((each) => ({ value: each, label: each })), { value: EVERY_KEY, label: 'none' }]}
+        options={[...keyDelimiters.map((each) => ({ value: each, label: each })), { value: EVERY_KEY, label: 'none' }]}
         onChange={({ target }) => props.onDelimiter(target.value === EVERY_KEY ? null : target.value)}
       />
       <TextField

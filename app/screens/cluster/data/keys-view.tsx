@@ -6,23 +6,23 @@ import { keyBytes } from '../../../../electron/contract/key-text.ts';
 import type { KeyEntry } from '../../../../electron/contract/kv.ts';
 import { linkToChanges } from '../../../route/data-places.ts';
 import { parseRoute } from '../../../route/route.ts';
-import { moveTo, useRouteQuery } from '../../../route/router.ts';
-import { Busy } from '../../../ui/busy.tsx';
-import { Ago } from '../../../ui/figures.tsx';
+import { replaceRoute, useRouteQuery } from '../../../route/router.ts';
+import { BusyIndicator } from '../../../ui/busy.tsx';
+import { TimeAgo } from '../../../ui/figures.tsx';
 import { IconAction } from '../../../ui/icon-action.tsx';
 import { formatCount } from '../../../words/format.ts';
 import { useArchive } from './archive.tsx';
 import { DeleteDialog, type DeleteTarget } from './delete-dialog.tsx';
-import { delimiters, folderOf, parentOf } from './folders.ts';
+import { keyDelimiters, folderOf, parentPrefix } from './folders.ts';
 import { KeyDetail } from './key-detail.tsx';
-import { KeyList, nameOf } from './key-list.tsx';
+import { KeyList, keyEntryName } from './key-list.tsx';
 import { KeysBar } from './keys-bar.tsx';
-import { type Source, SourceNotices } from './no-majority.tsx';
-import { Foot, NothingSelected, Panes } from './panes.tsx';
-import { readAgain } from './read-again.ts';
-import { isLatest } from './reading.ts';
-import { isSearch, type Keys, noSearch, type Search, useKeys } from './use-keys.ts';
-import { useSettled } from './use-settled.ts';
+import { type DataSource, SourceNotices } from './no-majority.tsx';
+import { PaneFooter, NothingSelected, ListDetailPanes } from './panes.tsx';
+import { refetchKeyData } from './read-again.ts';
+import { isLatestRead } from './reading.ts';
+import { isSearchActive, type KeyListState, emptyKeySearch, type KeySearchInput, useKeys } from './use-keys.ts';
+import { useDebounced } from './use-settled.ts';
 import { WriteDialog, type WriteTarget } from './write-dialog.tsx';
 
 export interface ShownKeys {
@@ -35,24 +35,24 @@ export interface ShownKeys {
 type Open = { kind: 'write'; target: WriteTarget } | { kind: 'delete'; target: DeleteTarget } | null;
 
 /** `onShown` is told which keys are listed, and null when the view closes. */
-export function KeysView({ onShown, ...source }: Source & { onShown: (shown: ShownKeys | null) => void }) {
+export function KeysView({ onShown, ...source }: DataSource & { onShown: (shown: ShownKeys | null) => void }) {
   const { clusterId, name: clusterName } = source.cluster;
   const [{ prefix, selected }, setSelection] = useKeySelection(clusterId);
-  const [delimiter, setDelimiter] = useState<string | null>(delimiters[0]);
+  const [delimiter, setDelimiter] = useState<string | null>(keyDelimiters[0]);
   const [revision, setRevision] = useState<number | null>(null);
-  const [typedSearch, setSearch] = useState(noSearch);
+  const [typedSearch, setSearch] = useState(emptyKeySearch);
   // The palette leads here with "?deleted".
   const isLinked = useRouteQuery() === 'deleted';
   const [wasLinked, setWasLinked] = useState(false);
   if (isLinked !== wasLinked) setWasLinked(isLinked);
-  if (isLinked && !wasLinked) setSearch({ ...noSearch, deleted: true });
+  if (isLinked && !wasLinked) setSearch({ ...emptyKeySearch, deleted: true });
   const [open, setOpen] = useState<Open>(null);
-  const isFiltered = isSearch(typedSearch);
+  const isFiltered = isSearchActive(typedSearch);
   const reading = { asKnownBy: source.asKnownBy, revision };
-  const typed = useSettled(prefix, 150);
+  const typed = useDebounced(prefix, 150);
   const asked = keyBytes(typed) === null ? '' : typed;
-  const settled = useSettled(typedSearch, 250);
-  const search = keyBytes(settled.text) === null ? noSearch : settled;
+  const settled = useDebounced(typedSearch, 250);
+  const search = keyBytes(settled.text) === null ? emptyKeySearch : settled;
   const archive = useArchive();
   const keys = useKeys(
     { clusterId, prefix: asked, delimiter, ...reading, ...(revision !== null && { archive }) },
@@ -64,14 +64,14 @@ export function KeysView({ onShown, ...source }: Source & { onShown: (shown: Sho
     onShown({ prefix, revision: listed, isFiltered });
     return () => onShown(null);
   }, [onShown, prefix, listed, isFiltered]);
-  const shown = useSettled(selected, 80);
+  const shown = useDebounced(selected, 80);
   const select = (selected: Selected | null) => setSelection({ prefix, selected });
   const goTo = (to: string) => setSelection({ prefix: to, selected: null });
   const about = { clusterId, clusterName };
   const list = (
     <>
-      <SourceNotices {...source} error={keys.error} onAgain={readAgain} />
-      {keys.read === null && keys.error === null && <Busy className="p-4">Reading the keys…</Busy>}
+      <SourceNotices {...source} error={keys.error} onAgain={refetchKeyData} />
+      {keys.read === null && keys.error === null && <BusyIndicator className="p-4">Reading the keys…</BusyIndicator>}
       {keys.read !== null && keys.entries.length === 0 && !keys.hasMore && (
         <p className="p-4 text-dim">{nothingText(asked, search)}</p>
       )}
@@ -82,11 +82,11 @@ export function KeysView({ onShown, ...source }: Source & { onShown: (shown: Sho
           subject={JSON.stringify([asked, search])}
           within={folderOf(asked, delimiter)}
           selected={selected?.name ?? null}
-          onSelect={(entry) => select({ kind: entry.kind, name: nameOf(entry) })}
+          onSelect={(entry) => select({ kind: entry.kind, name: keyEntryName(entry) })}
           onOpen={goTo}
           onLeave={() => {
             const left = { kind: 'folder', name: folderOf(prefix, delimiter) } as const;
-            setSelection({ prefix: parentOf(prefix, delimiter), selected: left });
+            setSelection({ prefix: parentPrefix(prefix, delimiter), selected: left });
           }}
           onNearEnd={keys.more}
         />
@@ -117,14 +117,14 @@ export function KeysView({ onShown, ...source }: Source & { onShown: (shown: Sho
       <KeysBar
         {...{ prefix, delimiter, revision }}
         search={typedSearch}
-        mayChange={isLatest(reading)}
+        mayChange={isLatestRead(reading)}
         onPrefix={goTo}
         onSearch={setSearch}
         onDelimiter={setDelimiter}
         onRevision={setRevision}
         onNew={() => setOpen({ kind: 'write', target: { ...about, key: folderOf(asked, delimiter), seen: null } })}
       />
-      <Panes list={list} detail={detail} />
+      <ListDetailPanes list={list} detail={detail} />
       {open?.kind === 'write' && (
         <WriteDialog
           target={open.target}
@@ -132,7 +132,7 @@ export function KeysView({ onShown, ...source }: Source & { onShown: (shown: Sho
           onWritten={(key) => {
             setOpen(null);
             const isNew = open.target.seen === null;
-            if (isNew) setSearch(noSearch);
+            if (isNew) setSearch(emptyKeySearch);
             setSelection({ prefix: isNew ? folderOf(key, delimiter) : prefix, selected: { kind: 'key', name: key } });
           }}
         />
@@ -143,32 +143,32 @@ export function KeysView({ onShown, ...source }: Source & { onShown: (shown: Sho
   );
 }
 
-function nothingText(prefix: string, search: Search): string {
+function nothingText(prefix: string, search: KeySearchInput): string {
   if (search.deleted)
     return 'No matching key was deleted since the last compaction. For earlier deletions, see Changes.';
-  if (isSearch(search)) return 'No key matches.';
+  if (isSearchActive(search)) return 'No key matches.';
   return prefix === '' ? 'This cluster has no keys yet.' : 'No key starts with this prefix.';
 }
 
 /** The number of keys, their revision, and when they were read. */
-function KeysFoot({ keys }: { keys: Keys }) {
+function KeysFoot({ keys }: { keys: KeyListState }) {
   const { read, entries, hasMore, isAsking } = keys;
   if (read === null) return null;
   const rows = formatCount(entries.length);
   return (
-    <Foot>
+    <PaneFooter>
       <span data-testid="keys-count" className="whitespace-nowrap text-dim">
         {keys.isSearch
           ? `${rows} found${hasMore ? ` in the first ${plural(read.keys, 'key')}` : ''}`
           : `${plural(read.keys, 'key')}${hasMore ? `, ${rows} rows loaded` : ''}`}
       </span>
       <span className="ml-auto truncate">
-        revision {formatCount(read.revision)}, <Ago at={read.atUnixMs} />
+        revision {formatCount(read.revision)}, <TimeAgo at={read.atUnixMs} />
       </span>
-      <IconAction label="Refresh" needsEngine disabled={isAsking} onClick={readAgain}>
+      <IconAction label="Refresh" needsEngine disabled={isAsking} onClick={refetchKeyData}>
         <RotateCw aria-hidden className="size-3.5" />
       </IconAction>
-    </Foot>
+    </PaneFooter>
   );
 }
 
@@ -184,7 +184,7 @@ interface KeySelection {
   readonly selected: Selected | null;
 }
 
-const [usual] = delimiters;
+const [usual] = keyDelimiters;
 
 /**
  * The selected prefix and key. They start with those in the address. The address then follows the selection, so that
@@ -192,7 +192,7 @@ const [usual] = delimiters;
  */
 function useKeySelection(clusterId: string): [KeySelection, (selection: KeySelection) => void] {
   const [selection, setSelection] = useState(() => placeOf(namedKey() ?? ''));
-  const { prefix, selected } = useSettled(selection, 300);
+  const { prefix, selected } = useDebounced(selection, 300);
   const key = selected?.kind === 'key' ? selected.name : folderOf(prefix, usual);
   /** The key in the address when address and selection last agreed. */
   const agreed = useRef(namedKey());
@@ -203,7 +203,7 @@ function useKeySelection(clusterId: string): [KeySelection, (selection: KeySelec
     // null: the operator has gone to another screen.
     if (named === null || named === key) return;
     agreed.current = key;
-    moveTo({ screen: 'cluster', clusterId, tab: 'data', key });
+    replaceRoute({ screen: 'cluster', clusterId, tab: 'data', key });
   }, [clusterId, key]);
   useLayoutEffect(() => {
     const follow = () => {

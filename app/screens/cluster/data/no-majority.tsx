@@ -11,14 +11,14 @@ import { Swatch } from '../../../ui/swatch.tsx';
 import { formatCount } from '../../../words/format.ts';
 
 /** Where data is read from. */
-export interface Source {
+export interface DataSource {
   readonly cluster: ClusterView;
   /** null: the whole cluster. */
   readonly asKnownBy: string | null;
   readonly onNode: (nodeId: string | null) => void;
 }
 
-export function ReadFrom({ cluster, asKnownBy, onNode, className }: Source & { className?: string }) {
+export function ReadSourceSelect({ cluster, asKnownBy, onNode, className }: DataSource & { className?: string }) {
   return (
     <label className={cn('flex items-center gap-2 text-xs text-dim', className)}>
       Read from
@@ -45,7 +45,7 @@ export function SourceNotices({
   onNode,
   error,
   onAgain,
-}: Source & { error: Error | null; onAgain: () => void }) {
+}: DataSource & { error: Error | null; onAgain: () => void }) {
   const isWithoutMajority = error !== null && failureOf(error).kind === 'noAnswer' && asKnownBy === null;
   return (
     <>

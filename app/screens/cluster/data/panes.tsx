@@ -10,7 +10,7 @@ const widths = {
 };
 
 /** A list, and beside it what is selected. */
-export function Panes(props: { list: ReactNode; detail: ReactNode; listWidth?: keyof typeof widths }) {
+export function ListDetailPanes(props: { list: ReactNode; detail: ReactNode; listWidth?: keyof typeof widths }) {
   const { list, detail, listWidth = 'narrow' } = props;
   return (
     <div className={cn('grid min-h-0 flex-1 grid-rows-[minmax(0,1fr)] gap-3.5', widths[listWidth])}>
@@ -29,7 +29,7 @@ export function NothingSelected({ icon: Icon, children }: { icon: LucideIcon; ch
   );
 }
 
-export function Foot({ children }: { children: ReactNode }) {
+export function PaneFooter({ children }: { children: ReactNode }) {
   return (
     <footer className="mt-auto flex h-9 shrink-0 items-center gap-2 border-t border-line pr-1.5 pl-3 text-xs text-faint">
       {children}
@@ -41,7 +41,7 @@ export function Foot({ children }: { children: ReactNode }) {
 const ROW_CHARACTERS = 300;
 
 /** A key in a row. */
-export function RowName({ text }: { text: string }) {
+export function KeyRowName({ text }: { text: string }) {
   return (
     <span dir="ltr" className="min-w-0 flex-1 overflow-hidden font-mono text-xs text-ellipsis whitespace-pre">
       {text.slice(0, ROW_CHARACTERS)}
@@ -49,7 +49,7 @@ export function RowName({ text }: { text: string }) {
   );
 }
 
-export function Facts({ facts }: { facts: readonly (readonly [term: string, value: ReactNode])[] }) {
+export function PropertyList({ facts }: { facts: readonly (readonly [term: string, value: ReactNode])[] }) {
   return (
     <dl className="flex flex-wrap gap-x-6 gap-y-1.5">
       {facts.map(([term, value]) => (

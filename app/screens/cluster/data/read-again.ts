@@ -2,7 +2,7 @@ import type { InfiniteData } from '@tanstack/react-query';
 import { calls, queryClient } from '../../../state/calls.ts';
 
 /** Reads all keys and leases on the screen again. Of a long list only the first page is read, and stays meanwhile. */
-export function readAgain(): void {
+export function refetchKeyData(): void {
   queryClient.setQueriesData<InfiniteData<unknown>>(
     { queryKey: calls.kv.key({ type: 'infinite' }) },
     (list) => list && { pages: list.pages.slice(0, 1), pageParams: list.pageParams.slice(0, 1) },
@@ -14,12 +14,12 @@ export function readAgain(): void {
  * For `refetchInterval`. A query that has never had an answer forgets its error when it asks again, so it is not
  * repeated: the explanation would vanish each time.
  */
-export function every(ms: number): (query: { state: { data: unknown; error: Error | null } }) => number | false {
+export function refetchEvery(ms: number): (query: { state: { data: unknown; error: Error | null } }) => number | false {
   return ({ state }) => (state.data === undefined && state.error !== null ? false : ms);
 }
 
 /** Shared by the dialogs that write a key. */
-export const keyChange = {
+export const keyChangeDialogProps = {
   note: 'If another client changes this key first, your change is refused.',
   testId: 'key-change',
   asksWhy: true,

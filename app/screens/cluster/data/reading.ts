@@ -1,5 +1,5 @@
 /** Where keys are read from, and at which revision. */
-export interface Reading {
+export interface KeyReadOptions {
   /**
    * null: the whole cluster, with all acknowledged writes. Else a node id: only that node's state, which may be old.
    */
@@ -8,9 +8,9 @@ export interface Reading {
   readonly revision: number | null;
 }
 
-export const latest: Reading = { asKnownBy: null, revision: null };
+export const latestReadOptions: KeyReadOptions = { asKnownBy: null, revision: null };
 
 /** Keys can be changed only if they were read from the whole cluster at the latest revision. */
-export function isLatest({ asKnownBy, revision }: Reading): boolean {
+export function isLatestRead({ asKnownBy, revision }: KeyReadOptions): boolean {
   return asKnownBy === null && revision === null;
 }

@@ -7,22 +7,22 @@ import type { KeySizes } from '../../../../electron/contract/key-search.ts';
 import { type Columns, type SizeRow, sizeColumns, sizeRows } from '../../../../electron/contract/tables.ts';
 import { linkToKey } from '../../../route/data-places.ts';
 import { calls } from '../../../state/calls.ts';
-import { Busy } from '../../../ui/busy.tsx';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { IconAction } from '../../../ui/icon-action.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import { Segmented } from '../../../ui/segmented.tsx';
+import { SegmentedControl } from '../../../ui/segmented.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { delimiters } from './folders.ts';
-import { type Source, SourceNotices } from './no-majority.tsx';
-import { Foot, RowName } from './panes.tsx';
+import { keyDelimiters } from './folders.ts';
+import { type DataSource, SourceNotices } from './no-majority.tsx';
+import { PaneFooter, KeyRowName } from './panes.tsx';
 
-export function SizesView(source: Source) {
+export function SizesView(source: DataSource) {
   const { clusterId } = source.cluster;
   /** The folders that were opened, each with its whole prefix. */
   const [path, setPath] = useState<readonly string[]>([]);
-  const [delimiter, setDelimiter] = useState<string>(delimiters[0]);
+  const [delimiter, setDelimiter] = useState<string>(keyDelimiters[0]);
   const prefix = path.at(-1) ?? '';
   const input = { clusterId, asKnownBy: source.asKnownBy, revision: null, prefix, delimiter };
   const { data, error, isFetching, refetch } = useQuery(calls.kv.sizes.queryOptions({ input }));
@@ -35,22 +35,22 @@ export function SizesView(source: Source) {
             <span key={folder} className="flex items-center">
               {at > 0 && <ChevronRight aria-hidden className="size-3.5 text-faint" />}
               <Button
-                look="ghost"
+                variant="ghost"
                 size="sm"
                 className="max-w-56 aria-[current]:text-text"
                 aria-current={folder === prefix ? 'location' : undefined}
                 onClick={() => setPath(path.slice(0, at))}
               >
-                {at === 0 ? 'All keys' : <RowName text={folder.slice(path[at - 2]?.length ?? 0)} />}
+                {at === 0 ? 'All keys' : <KeyRowName text={folder.slice(path[at - 2]?.length ?? 0)} />}
               </Button>
             </span>
           ))}
         </nav>
         <span className="shrink-0">Delimiter</span>
-        <Segmented
+        <SegmentedControl
           label="Delimiter"
           value={delimiter}
-          options={delimiters.map((value) => ({ value, label: `\u2002${value}\u2002` }))}
+          options={keyDelimiters.map((value) => ({ value, label: `\u2002${value}\u2002` }))}
           onChange={(next) => {
             setDelimiter(next);
             setPath([]);
@@ -58,13 +58,13 @@ export function SizesView(source: Source) {
         />
       </div>
       <SourceNotices {...source} error={error} onAgain={() => void refetch()} />
-      {sizes === undefined && error === null && <Busy className="p-4">Calculating sizes…</Busy>}
+      {sizes === undefined && error === null && <BusyIndicator className="p-4">Calculating sizes…</BusyIndicator>}
       {sizes?.total.keys === 0 && <p className="p-4 text-dim">There are no keys here.</p>}
       {sizes !== undefined && sizes.total.keys > 0 && (
         <SizeTable {...{ sizes, prefix, clusterId }} onOpen={(folder) => setPath([...path, folder])} />
       )}
       {sizes !== undefined && (
-        <Foot>
+        <PaneFooter>
           <span className="text-dim">
             {formatBytes(sizes.total.bytes)} in {plural(sizes.total.keys, 'key')}
           </span>
@@ -74,7 +74,7 @@ export function SizesView(source: Source) {
           <IconAction label="Recalculate" needsEngine disabled={isFetching} onClick={() => void refetch()}>
             <RotateCw aria-hidden className="size-3.5" />
           </IconAction>
-        </Foot>
+        </PaneFooter>
       )}
     </div>
   );
@@ -111,7 +111,7 @@ function columnsOf({
           onClick={() => onOpen(one.name)}
         >
           <Folder aria-hidden className="size-3.5 shrink-0 text-accent" />
-          <RowName text={one.prefix.slice(prefix.length)} />
+          <KeyRowName text={one.prefix.slice(prefix.length)} />
         </button>
       ),
     size: sizeColumns.size,

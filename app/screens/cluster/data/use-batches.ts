@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'react';
-import { readAgain } from './read-again.ts';
+import { refetchKeyData } from './read-again.ts';
 
 /** Writes to the cluster in batches. `stop`, or closing the dialog, takes effect after the running batch. */
 export function useBatches<T>() {
@@ -16,7 +16,7 @@ export function useBatches<T>() {
         if (isStopped.current) break;
       }
     } finally {
-      readAgain();
+      refetchKeyData();
     }
   };
   return { last, run, stop: () => void (isStopped.current = true) };

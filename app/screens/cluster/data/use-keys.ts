@@ -6,11 +6,11 @@ import type { KeyEntry, KeyListRequest } from '../../../../electron/contract/kv.
 import { calls } from '../../../state/calls.ts';
 import { engineNow } from '../../../state/clock.ts';
 
-export type Search = Pick<KeySearch, 'text' | 'inValues' | 'deleted'>;
-export const noSearch: Search = { text: '', inValues: false, deleted: false };
-export const isSearch = ({ text, deleted }: Search): boolean => text !== '' || deleted;
+export type KeySearchInput = Pick<KeySearch, 'text' | 'inValues' | 'deleted'>;
+export const emptyKeySearch: KeySearchInput = { text: '', inValues: false, deleted: false };
+export const isSearchActive = ({ text, deleted }: KeySearchInput): boolean => text !== '' || deleted;
 
-export interface Keys {
+export interface KeyListState {
   /** A deleted key has the version 0. */
   readonly entries: readonly KeyEntry[];
   /** null: not loaded yet. `keys`: all with the prefix; in a search, those that were looked at. */
@@ -39,8 +39,8 @@ const FIRST_PAGE = 500;
 /** Reading one must fit into a frame. */
 const PAGE = 1000;
 
-export function useKeys(wanted: Wanted, search: Search): Keys {
-  const searching = isSearch(search) ? search : null;
+export function useKeys(wanted: Wanted, search: KeySearchInput): KeyListState {
+  const searching = isSearchActive(search) ? search : null;
   const query: UseInfiniteQueryResult<InfiniteData<Page>> = useInfiniteQuery({
     queryKey: [...calls.kv.list.key({ type: 'infinite' }), wanted, searching],
     queryFn: ({ pageParam }) => readPage(wanted, searching, pageParam),
@@ -61,7 +61,7 @@ export function useKeys(wanted: Wanted, search: Search): Keys {
   return { entries, read, isSearch: searching !== null, hasMore: hasNextPage, isAsking: isFetching, error, more };
 }
 
-async function readPage(wanted: Wanted, search: Search | null, cursor: Cursor): Promise<Page> {
+async function readPage(wanted: Wanted, search: KeySearchInput | null, cursor: Cursor): Promise<Page> {
   const part = { from: cursor?.from ?? null, limit: cursor === null ? FIRST_PAGE : PAGE };
   if (search === null)
     return { ...(await calls.kv.list.call({ ...wanted, ...part, ...cursor })), atUnixMs: engineNow() };

@@ -1,16 +1,22 @@
 import { useState } from 'react';
-import { bytesOfBase64, hexOf, jsonOf, textOf, type ValueForm } from '../../../../electron/shared/value-text.ts';
+import {
+  bytesOfBase64,
+  hexDump,
+  prettyJson,
+  decodeIfText,
+  type ValueForm,
+} from '../../../../electron/shared/value-text.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { CopyButton } from '../../../ui/copy-button.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import { Segmented } from '../../../ui/segmented.tsx';
+import { SegmentedControl } from '../../../ui/segmented.tsx';
 
 /** Shows a value as JSON, text or bytes. */
 export function ValueView({ value, isCut, className }: { value: string; isCut: boolean; className?: string }) {
   const [wanted, setWanted] = useState<ValueForm | null>(null);
   const bytes = bytesOfBase64(value);
-  const text = textOf(bytes, isCut);
-  const json = text === null || isCut ? null : jsonOf(text);
+  const text = decodeIfText(bytes, isCut);
+  const json = text === null || isCut ? null : prettyJson(text);
   const forms: { value: ValueForm; label: string }[] = [
     ...(json === null ? [] : [{ value: 'json', label: 'JSON' } as const]),
     ...(text === null ? [] : [{ value: 'text', label: 'Text' } as const]),
@@ -21,7 +27,7 @@ export function ValueView({ value, isCut, className }: { value: string; isCut: b
   return (
     <div className={cn('flex min-h-0 flex-col gap-2', className)}>
       <div className="flex items-center justify-between">
-        <Segmented label="Show the value as" value={form} options={forms} onChange={setWanted} />
+        <SegmentedControl label="Show the value as" value={form} options={forms} onChange={setWanted} />
         {/* Copies the original text, not the indented one. */}
         <CopyButton
           label={text === null ? 'Copy the value as base64' : 'Copy the value'}
@@ -37,7 +43,7 @@ export function ValueView({ value, isCut, className }: { value: string; isCut: b
           data-testid="key-value"
           className={cn('font-mono text-xs leading-relaxed', form === 'text' && 'break-words whitespace-pre-wrap')}
         >
-          {form === 'json' ? json : form === 'text' ? text : hexOf(bytes)}
+          {form === 'json' ? json : form === 'text' ? text : hexDump(bytes)}
         </pre>
       </ScrollRegion>
     </div>

@@ -7,13 +7,13 @@ import { type ChangedCluster, ChangeDialog } from '../../../actions/change-dialo
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { AreaField, TextField } from '../../../ui/field.tsx';
-import { Segmented } from '../../../ui/segmented.tsx';
+import { TextAreaField, TextField } from '../../../ui/field.tsx';
+import { SegmentedControl } from '../../../ui/segmented.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { base64OfDraft, breaksJson, bytesOfDraft, convert, type Draft, draftOf } from './draft.ts';
+import { base64OfDraft, breaksJson, bytesOfDraft, convertDraft, type ValueDraft, valueDraftOf } from './draft.ts';
 import { keyProblem } from './key-problem.ts';
-import { keyChange, readAgain } from './read-again.ts';
-import { latest } from './reading.ts';
+import { keyChangeDialogProps, refetchKeyData } from './read-again.ts';
+import { latestReadOptions } from './reading.ts';
 import { ValueView } from './value-view.tsx';
 
 export interface WriteTarget extends ChangedCluster {
@@ -29,8 +29,8 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
   const { clusterId, clusterName } = target;
   const [key, setKey] = useState(target.key);
   const [seen, setSeen] = useState(target.seen);
-  const [value, setValue] = useState(() => draftOf(target.seen?.value ?? ''));
-  const look = useMutation(calls.kv.get.mutationOptions({ onSuccess: ({ found }) => setSeen(found) }));
+  const [value, setValue] = useState(() => valueDraftOf(target.seen?.value ?? ''));
+  const lookup = useMutation(calls.kv.get.mutationOptions({ onSuccess: ({ found }) => setSeen(found) }));
   const isNew = target.seen === null;
   const isGone = target.seen !== null && seen === null;
   const isOther = seen !== null && seen.modRevision !== target.seen?.modRevision;
@@ -38,35 +38,37 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
   return (
     <ChangeDialog
       cluster={target}
-      {...keyChange}
+      {...keyChangeDialogProps}
       size="lg"
       onClose={props.onClose}
       title={isNew ? `New key in ${clusterName}` : `Write the key ${key}`}
       description={seen && `${clusterName} · last written at revision ${formatCount(seen.modRevision)}`}
       verb={isOther ? `Overwrite revision ${formatCount(seen.modRevision)}` : 'Write'}
-      look={isOther ? 'dangerSolid' : 'primary'}
-      mayRun={problemOf(value) === null && keyProblem(key) === null && key !== '' && !look.isPending}
+      variant={isOther ? 'dangerSolid' : 'primary'}
+      mayRun={problemOf(value) === null && keyProblem(key) === null && key !== '' && !lookup.isPending}
       order={{ clusterId, key, seenRevision: seen?.modRevision ?? 0 }}
       run={async (order, { why }) => {
-        look.reset();
+        lookup.reset();
         await calls.kv.put.call({ ...order, value: base64OfDraft(value), why });
-        readAgain();
+        refetchKeyData();
         return order.key;
       }}
       onDone={props.onWritten}
-      renderWayOut={({ kind }, onSuccess) =>
+      renderRemedy={({ kind }, onSuccess) =>
         (kind === 'changedSince' || kind === 'changeUnknown') && (
           <Button
             needsEngine
             className="justify-self-start"
-            onClick={() => look.mutate({ clusterId, key, ...latest, valueBytesUpTo: MAX_STORED_BYTES }, { onSuccess })}
+            onClick={() =>
+              lookup.mutate({ clusterId, key, ...latestReadOptions, valueBytesUpTo: MAX_STORED_BYTES }, { onSuccess })
+            }
           >
             Show the current value
           </Button>
         )
       }
     >
-      <FailureNote failure={look.error} />
+      <FailureNote failure={lookup.error} />
       {isOther && (
         <section aria-label="Current value" className="grid gap-2 rounded-lg border border-warn/50 bg-warnwash p-3">
           <h3 className="font-medium">Current value, written at revision {formatCount(seen.modRevision)}</h3>
@@ -94,7 +96,7 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
 }
 
 /** null: the value can be written. */
-function problemOf(draft: Draft): string | null {
+function problemOf(draft: ValueDraft): string | null {
   const bytes = bytesOfDraft(draft);
   if (bytes === null) return 'This is not valid base64.';
   if (bytes.length <= MAX_VALUE_BYTES) return null;
@@ -103,26 +105,26 @@ function problemOf(draft: Draft): string | null {
 }
 
 /** The editor for a value. `seen`: the previous value. */
-function ValueField(props: { draft: Draft; seen: KeyValue | null; onChange: (draft: Draft) => void }) {
+function ValueField(props: { draft: ValueDraft; seen: KeyValue | null; onChange: (draft: ValueDraft) => void }) {
   const { draft, seen, onChange } = props;
   const bytes = bytesOfDraft(draft);
   return (
     <>
-      <AreaField
+      <TextAreaField
         label="Value"
         problem={problemOf(draft)}
         value={draft.text}
         onChange={(event) => onChange({ ...draft, text: event.target.value })}
       />
       <div className="flex items-center gap-3 text-xs text-dim">
-        <Segmented
+        <SegmentedControl
           label="Value format"
           value={draft.form}
           options={[
             { value: 'text', label: 'Text' },
             { value: 'base64', label: 'Base64' },
           ]}
-          onChange={(form) => onChange(convert(draft, form))}
+          onChange={(form) => onChange(convertDraft(draft, form))}
         />
         {bytes !== null && formatBytes(bytes.length)}
         {breaksJson(seen, draft) && <span className="text-warn">The old value was JSON. The new value is not.</span>}

@@ -1,13 +1,13 @@
 /** What may be written at the cursor, by the engine's grammar. It reads indentation, because a text in the making rarely parses. */
 import type { DrillEntry, DrillGrammar } from '../../../../electron/contract/drills.ts';
 
-export interface Vocabulary {
+export interface CompletionVocabulary {
   readonly grammar: DrillGrammar;
   readonly nodes: readonly string[];
   readonly hosts: readonly string[];
 }
 
-export interface Offers {
+export interface Completions {
   /** The number of characters before the cursor that an offer replaces. */
   readonly typed: number;
   /** `template` is a snippet of CodeMirror: `#{…}` is a field, and a tab is one level of indentation. */
@@ -17,7 +17,7 @@ export interface Offers {
 type Entry = DrillEntry & { readonly settings?: readonly DrillEntry[] };
 
 /** `before`: the text up to the cursor. */
-export function offersAt(before: string, vocabulary: Vocabulary): Offers {
+export function completionsAt(before: string, vocabulary: CompletionVocabulary): Completions {
   const lines = before.split('\n').map(readLine);
   const line = lines.pop() ?? readLine('');
   if (line.hasComment) return { typed: 0, options: [] };

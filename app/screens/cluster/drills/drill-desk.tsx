@@ -1,20 +1,20 @@
 /** One drill: its description or its file, the form that runs it, and the simulator's prediction beside it. */
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { lazy, Suspense, useEffect, useEffectEvent, useRef, useState } from 'react';
-import type { GivenDrill, LibraryDrill } from '../../../../electron/contract/drills.ts';
+import type { DrillInput, LibraryDrill } from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { labelTargets } from '../../../../electron/shared/targets.ts';
-import { changeDrafts, draftOf, openNewDraft, setDraft } from '../../../actions/drills/drafts.ts';
+import { changeDrafts, getDrillDraft, openNewDraft, setDraft } from '../../../actions/drills/drafts.ts';
 import { useHosts } from '../../../live/fleet.ts';
 import { calls, queryClient } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import type { Fields } from '../../../ui/use-form.ts';
-import { DrillForm, readSeeds, type Seeds } from './drill-form.tsx';
+import type { FormFields } from '../../../ui/use-form.ts';
+import { DrillForm, parseSeedFields, type SeedFields } from './drill-form.tsx';
 import { PredictionCard } from './prediction.tsx';
-import { useCheck } from './use-check.ts';
+import { useDrillValidation } from './use-check.ts';
 
 const DrillEditor = lazy(() => import('./drill-editor.tsx'));
 
@@ -22,7 +22,7 @@ const SOURCE = 'The drill';
 /** Short enough to be read aloud. */
 const RANDOM_SEEDS = 1_000_000;
 
-export interface Opened {
+export interface OpenedDrill {
   /** Its name in the library, or the key of a draft. */
   readonly key: string;
   readonly text: string;
@@ -30,7 +30,7 @@ export interface Opened {
   readonly original: LibraryDrill | undefined;
 }
 
-export function DrillDesk(props: { cluster: ClusterView; opened: Opened; seeds: Fields<Seeds> }) {
+export function DrillWorkspace(props: { cluster: ClusterView; opened: OpenedDrill; seeds: FormFields<SeedFields> }) {
   const { cluster, opened } = props;
   const { key, original } = opened;
   const [text, setText] = useState(opened.text);
@@ -38,11 +38,11 @@ export function DrillDesk(props: { cluster: ClusterView; opened: Opened; seeds: 
   const [replacements, setReplacements] = useState(0);
   const inEditor = useRef(text);
   const [randomSeed] = useState(() => Date.now() % RANDOM_SEEDS);
-  const { seed, runs } = readSeeds(props.seeds.values, randomSeed);
+  const { seed, runs } = parseSeedFields(props.seeds.values, randomSeed);
   // The first measurement is kept, so that preview, prediction and verdict have the same limits.
-  const [latencies, setLatencies] = useState<GivenDrill['latencies']>();
+  const [latencies, setLatencies] = useState<DrillInput['latencies']>();
   const given = { clusterId: cluster.clusterId, text, source: SOURCE, seed: seed ?? randomSeed, latencies };
-  const check = useCheck(given, cluster);
+  const check = useDrillValidation(given, cluster);
   if (latencies === undefined && check.preview?.latencies) setLatencies(check.preview.latencies);
   const { data: grammar } = useQuery(calls.drills.grammar.queryOptions());
   const hosts = useHosts().map(({ name }) => name);
@@ -51,7 +51,7 @@ export function DrillDesk(props: { cluster: ClusterView; opened: Opened; seeds: 
     calls.drills.save.mutationOptions({
       onSuccess: async (saved) => {
         await relist();
-        const typed = draftOf(key)?.text ?? saved.text;
+        const typed = getDrillDraft(key)?.text ?? saved.text;
         // What was typed meanwhile stays a draft.
         if (typed !== saved.text && saved.name !== key) return;
         setDraft(key, null);
@@ -83,7 +83,7 @@ export function DrillDesk(props: { cluster: ClusterView; opened: Opened; seeds: 
   };
   // Another window or the command line has changed it. `opened.text` lags behind the typing, so it counts only while it is current.
   const followOthers = useEffectEvent((given: string) => {
-    const next = draftOf(key)?.text ?? original?.text;
+    const next = getDrillDraft(key)?.text ?? original?.text;
     if (next !== given || next === inEditor.current) return;
     inEditor.current = next;
     setText(next);
@@ -102,14 +102,14 @@ export function DrillDesk(props: { cluster: ClusterView; opened: Opened; seeds: 
   ) : (
     <span className="-my-1 flex gap-1.5">
       {isChanged && (
-        <Button look="ghost" size="sm" onClick={discard}>
+        <Button variant="ghost" size="sm" onClick={discard}>
           {original ? 'Discard changes' : 'Discard'}
         </Button>
       )}
       {!isChanged && original.isSaved && (
         <Button
           needsEngine
-          look="ghost"
+          variant="ghost"
           size="sm"
           disabled={remove.isPending}
           onClick={() => remove.mutate({ name: key })}
@@ -120,10 +120,10 @@ export function DrillDesk(props: { cluster: ClusterView; opened: Opened; seeds: 
       <Button
         needsEngine
         size="sm"
-        look={isTaken ? 'danger' : isChanged ? 'primary' : 'plain'}
+        variant={isTaken ? 'danger' : isChanged ? 'primary' : 'plain'}
         data-testid="drill-save"
         disabled={!isChanged || name === undefined || save.isPending}
-        onClick={() => save.mutate({ text, source: SOURCE, replace: isTaken, seen: draftOf(key)?.base })}
+        onClick={() => save.mutate({ text, source: SOURCE, replace: isTaken, seen: getDrillDraft(key)?.base })}
       >
         {isTaken ? `Replace ${name}` : !isChanged && original.isSaved ? 'Saved' : 'Save'}
       </Button>

@@ -10,9 +10,9 @@ import { lintGutter, setDiagnostics } from '@codemirror/lint';
 import { EditorView, highlightActiveLineGutter, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
 import { useEffect, useEffectEvent, useRef } from 'react';
-import { offersAt, type Vocabulary } from './completion.ts';
+import { completionsAt, type CompletionVocabulary } from './completion.ts';
 
-export interface Mark {
+export interface EditorDiagnostic {
   readonly line: number;
   readonly message: string;
 }
@@ -21,8 +21,8 @@ export interface Mark {
 export default function DrillEditor(props: {
   text: string;
   /** null: not loaded yet. */
-  vocabulary: Vocabulary | null;
-  marks: readonly Mark[];
+  vocabulary: CompletionVocabulary | null;
+  marks: readonly EditorDiagnostic[];
   onChange: (text: string) => void;
 }) {
   const host = useRef<HTMLDivElement>(null);
@@ -31,7 +31,7 @@ export default function DrillEditor(props: {
   const onChange = useEffectEvent(props.onChange);
   const complete = useEffectEvent<CompletionSource>(({ state, pos }) => {
     if (props.vocabulary === null) return null;
-    const { typed, options } = offersAt(state.sliceDoc(0, pos), props.vocabulary);
+    const { typed, options } = completionsAt(state.sliceDoc(0, pos), props.vocabulary);
     return { from: pos - typed, options: options.map(({ template, ...shown }) => snippetCompletion(template, shown)) };
   });
   useEffect(() => {
@@ -45,7 +45,7 @@ export default function DrillEditor(props: {
       yaml(),
       autocompletion({ override: [(context) => complete(context)], icons: false, maxRenderedOptions: 10 }),
       keymap.of([...defaultKeymap, ...historyKeymap]),
-      editorLook,
+      editorStyle,
 
       EditorView.lineWrapping,
       // In rich text, Chromium gives what replaces a selection a style attribute, which the policy blocks and reports.
@@ -71,7 +71,7 @@ export default function DrillEditor(props: {
 const colour = (name: string) => `var(--color-${name})`;
 
 /** The editor in the console's colours. They are variables, so it follows the theme. */
-const editorLook = [
+const editorStyle = [
   EditorView.theme({
     '&': { height: '100%', fontSize: '12px', color: colour('text'), backgroundColor: colour('bg') },
     '&.cm-focused': { outline: 'none' },

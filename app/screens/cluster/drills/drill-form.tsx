@@ -1,27 +1,30 @@
 /** Starts a drill on the cluster, with the consent that its steps need. */
 import { useState } from 'react';
-import { type DrillPreview, type GivenDrill, MAX_REPEATS, MAX_SEED } from '../../../../electron/contract/drills.ts';
+import { type DrillPreview, type DrillInput, MAX_REPEATS, MAX_SEED } from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { startSeries } from '../../../actions/drills/series.ts';
+import { startDrillSeries } from '../../../actions/drills/series.ts';
 import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { TextField } from '../../../ui/field.tsx';
-import { hintsFor } from '../../../ui/hints.tsx';
-import { Objections } from '../../../ui/objections.tsx';
-import { Sentences } from '../../../ui/sentences.tsx';
-import type { Fields } from '../../../ui/use-form.ts';
-import type { Check } from './use-check.ts';
+import { remedyHints } from '../../../ui/hints.tsx';
+import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
+import { MessageList } from '../../../ui/sentences.tsx';
+import type { FormFields } from '../../../ui/use-form.ts';
+import type { DrillValidation } from './use-check.ts';
 
 /** As typed. "": a random seed; one run. */
-export interface Seeds {
+export interface SeedFields {
   readonly seed: string;
   readonly runs: string;
 }
 
 /** null: it is not a whole number within the limits. */
-export function readSeeds({ seed, runs }: Seeds, randomSeed: number): { seed: number | null; runs: number | null } {
+export function parseSeedFields(
+  { seed, runs }: SeedFields,
+  randomSeed: number,
+): { seed: number | null; runs: number | null } {
   const whole = (text: string, min: number, max: number) =>
     /^\d+$/.test(text) && Number(text) >= min && Number(text) <= max ? Number(text) : null;
   return {
@@ -30,11 +33,16 @@ export function readSeeds({ seed, runs }: Seeds, randomSeed: number): { seed: nu
   };
 }
 
-export function DrillForm(props: { cluster: ClusterView; given: GivenDrill; check: Check; seeds: Fields<Seeds> }) {
+export function DrillForm(props: {
+  cluster: ClusterView;
+  given: DrillInput;
+  check: DrillValidation;
+  seeds: FormFields<SeedFields>;
+}) {
   const { cluster, given, seeds } = props;
   const { preview, isCurrent } = props.check;
   const [isAsking, setAsking] = useState(false);
-  const { seed, runs } = readSeeds(seeds.values, given.seed);
+  const { seed, runs } = parseSeedFields(seeds.values, given.seed);
   const mayRun = isCurrent && seed !== null && runs !== null && preview?.refusals.length === 0;
   return (
     <div className="grid content-start gap-3">
@@ -56,7 +64,7 @@ export function DrillForm(props: { cluster: ClusterView; given: GivenDrill; chec
 
         <Button
           needsEngine
-          look="fault"
+          variant="fault"
           className="mt-5 max-w-full justify-self-end"
           data-testid="drill-run"
           disabled={!mayRun}
@@ -76,7 +84,7 @@ function DrillDialog({
   given,
   runs,
   onClose,
-}: ClusterDialogProps & { given: GivenDrill; runs: number }) {
+}: ClusterDialogProps & { given: DrillInput; runs: number }) {
   const repeats =
     runs > 1
       ? ` The drill runs ${runs} times, but stops at the first run that does not pass. If the drill picks nodes or times at random, they can differ between runs.`
@@ -88,7 +96,7 @@ function DrillDialog({
       title={`Run a drill on ${name}`}
       description={`The drill injects real faults, which also affect the cluster's own clients.${repeats}`}
       verb="Run the drill"
-      look="faultSolid"
+      variant="faultSolid"
       testId="preview-run"
       asksWhy
       order={given}
@@ -106,12 +114,12 @@ function DrillDialog({
             preview.stopsWrites !== null && { label: 'Accept that writes stop' },
           ],
           confirm: preview.deletesData !== null && { name, that: 'a node will be deleted' },
-          ...(preview.stopsWrites !== null && { verb: 'Run the drill and stop writes', look: 'dangerSolid' }),
+          ...(preview.stopsWrites !== null && { verb: 'Run the drill and stop writes', variant: 'dangerSolid' }),
         }),
       }}
       run={(order, { shown, confirmName, why }) => {
         const agreed = { mayStopWrites: shown.stopsWrites !== null, allowCommands: commandsOf(shown).length > 0 };
-        return startSeries({ ...order, ...agreed, confirmName, why }, runs);
+        return startDrillSeries({ ...order, ...agreed, confirmName, why }, runs);
       }}
     />
   );
@@ -122,8 +130,8 @@ function Consequences({ preview }: { preview: DrillPreview }) {
   const setup = [...layers, ...(load ? [`Load: ${load}`] : []), ...probes.map((probe) => `Probe ${probe}`)];
   return (
     <>
-      <Objections {...preview} />
-      <Sentences tone="danger" items={[stopsWrites, deletesData].filter((text) => text !== null)} />
+      <RefusalsAndWarnings {...preview} />
+      <MessageList tone="danger" items={[stopsWrites, deletesData].filter((text) => text !== null)} />
       {commandsOf(preview).map(([label, command]) => (
         <div key={label} className="text-xs">
           <p className="text-dim">{label}:</p>
@@ -186,7 +194,7 @@ export function DrillPreviewView({ preview }: { preview: DrillPreview }) {
       {preview.refusals.length > 0 && (
         <p className="text-xs text-bad">The drill cannot run now. {preview.refusals.join(' ')}</p>
       )}
-      <p className="text-xs empty:hidden">{hintsFor(preview.remedies)}</p>
+      <p className="text-xs empty:hidden">{remedyHints(preview.remedies)}</p>
     </div>
   );
 }

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import type { DrillRun } from '../../../../electron/contract/drills.ts';
-import { trendsOf } from './drill-reports.tsx';
+import { drillTrendsOf } from './drill-reports.tsx';
 
 const run = (drill: string, writeGapMs?: number) => ({ drill, writeGapMs }) as DrillRun;
 
 it('follows each drill that ran again, and leaves unknown figures unknown', () => {
-  expect(trendsOf([run('a', 300), run('b', 1), run('a'), run('a', 1100)])).toMatchObject([
+  expect(drillTrendsOf([run('a', 300), run('b', 1), run('a'), run('a', 1100)])).toMatchObject([
     { drill: 'a', points: [{ ms: 1100 }, { ms: null }, { ms: 300 }], latestMs: 300, medianMs: 700, worstMs: 1100 },
   ]);
 });

@@ -2,9 +2,9 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type DrillRun, verdictWords } from '../../../../electron/contract/drills.ts';
+import { type DrillRun, verdictLabels } from '../../../../electron/contract/drills.ts';
 import type { Columns } from '../../../../electron/contract/tables.ts';
-import { calls, perOccasion } from '../../../state/calls.ts';
+import { calls, refetchOnChange } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
@@ -26,7 +26,7 @@ export function DrillReports({
   onOpen: (operationId: string) => void;
 }) {
   const { data: value, error } = useQuery(
-    perOccasion(
+    refetchOnChange(
       occasion,
       calls.drills.reports.queryOptions({ input: { clusterId }, placeholderData: keepPreviousData }),
     ),
@@ -48,7 +48,7 @@ export function DrillReports({
                   onClick={() => onOpen(operationId)}
                 >
                   <b className="font-medium">{drill}</b>
-                  <span className={cn('mr-auto', verdictTones[verdict])}>{verdictWords[verdict]}</span>
+                  <span className={cn('mr-auto', verdictTones[verdict])}>{verdictLabels[verdict]}</span>
                   <span className="text-faint">{formatDateTime(startedAtUnixMs)}</span>
                 </button>
               </li>
@@ -64,9 +64,9 @@ const MARKS = { pass: '✓', fail: '✕', aborted: '!', notInjected: '!', unknow
 
 /** Each drill's results over time: a bar for each run, as high as its figure and coloured by its verdict. */
 function DrillTrends({ runs, onOpen }: { runs: readonly DrillRun[]; onOpen: (operationId: string) => void }) {
-  const trends = trendsOf(runs);
+  const trends = drillTrendsOf(runs);
   if (trends.length === 0) return null;
-  const isFirst = (one: Trend) => trends.find(({ drill }) => drill === one.drill) === one;
+  const isFirst = (one: DrillTrend) => trends.find(({ drill }) => drill === one.drill) === one;
   const columns = trendColumns(isFirst, onOpen);
   return (
     <Card title="Results over time" testId="drill-trends">
@@ -82,7 +82,10 @@ function DrillTrends({ runs, onOpen }: { runs: readonly DrillRun[]; onOpen: (ope
   );
 }
 
-function trendColumns(isFirst: (one: Trend) => boolean, onOpen: (id: string) => void): Columns<Trend, ReactNode> {
+function trendColumns(
+  isFirst: (one: DrillTrend) => boolean,
+  onOpen: (id: string) => void,
+): Columns<DrillTrend, ReactNode> {
   return {
     drill: (one) => <span className={isFirst(one) ? '' : 'sr-only'}>{one.drill}</span>,
     passed: (one) =>
@@ -97,11 +100,17 @@ function trendColumns(isFirst: (one: Trend) => boolean, onOpen: (id: string) => 
 
 const time = (ms: number | null) => (ms === null ? 'unknown' : formatDuration(ms));
 
-function Bars({ trend: { points, figure, worstMs }, onOpen }: { trend: Trend; onOpen: (operationId: string) => void }) {
+function Bars({
+  trend: { points, figure, worstMs },
+  onOpen,
+}: {
+  trend: DrillTrend;
+  onOpen: (operationId: string) => void;
+}) {
   return (
     <div className="flex flex-wrap">
       {points.map(({ run, ms }) => {
-        const label = `${formatDateTime(run.startedAtUnixMs)}: ${verdictWords[run.verdict]}, ${figure} ${time(ms)}`;
+        const label = `${formatDateTime(run.startedAtUnixMs)}: ${verdictLabels[run.verdict]}, ${figure} ${time(ms)}`;
         return (
           <button
             key={run.operationId}
@@ -131,7 +140,7 @@ function Bars({ trend: { points, figure, worstMs }, onOpen }: { trend: Trend; on
 }
 
 /** null: it was not measured. */
-interface Trend {
+interface DrillTrend {
   readonly drill: string;
   readonly figure: string;
   /** Oldest first. */
@@ -145,13 +154,13 @@ interface Trend {
  * The figures of drills over their last runs.
  * `all`: newest first. Drills that ran only once are left out.
  */
-export function trendsOf(all: readonly DrillRun[]): Trend[] {
+export function drillTrendsOf(all: readonly DrillRun[]): DrillTrend[] {
   return [...new Set(all.map(({ drill }) => drill))].flatMap((drill) => {
     const runs = all
       .filter((run) => run.drill === drill)
       .slice(0, MAX_RUNS)
       .reverse();
-    const trend = (figure: string, msOf: (run: DrillRun) => number | null | undefined): Trend => {
+    const trend = (figure: string, msOf: (run: DrillRun) => number | null | undefined): DrillTrend => {
       const points = runs.map((run) => ({ run, ms: msOf(run) ?? null }));
       const sorted = points.flatMap(({ ms }) => ms ?? []).sort((a, b) => a - b);
       const [low, high] = [Math.floor, Math.ceil].map((round) => sorted[round((sorted.length - 1) / 2)]);

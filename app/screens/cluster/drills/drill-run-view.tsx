@@ -2,16 +2,16 @@
 
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { OperationProgress, useWatching } from '../../../actions/operation-progress.tsx';
-import { Picture } from '../../../charts/drill-picture.tsx';
+import { OperationProgress, useWatchedOperation } from '../../../actions/operation-progress.tsx';
+import { DrillChart } from '../../../charts/drill-picture.tsx';
 import { isRunning, useOperation } from '../../../live/operations.ts';
 import { calls } from '../../../state/calls.ts';
-import { engineTime, useSecond } from '../../../state/clock.ts';
+import { toEngineTime, useNowInSeconds } from '../../../state/clock.ts';
 import { Button } from '../../../ui/button.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { Expectations, Verdict } from './parts.tsx';
+import { ExpectationsTable, VerdictBadge } from './parts.tsx';
 
 /** Older figures are shown as the last known ones. */
 const CURRENT_MS = 3000;
@@ -28,13 +28,13 @@ export function DrillRunView(props: {
     calls.drills.report.queryOptions({ input: hasEnded ? { operationId } : skipToken }),
   );
   // The tray would repeat the verdict.
-  useWatching(report === null ? '' : operationId);
+  useWatchedOperation(report === null ? '' : operationId);
   return (
     <div className="grid gap-3">
       <div className="flex items-center gap-2">
         <h3 className="mr-auto font-semibold">{operation?.title ?? 'The drill is starting…'}</h3>
         {report !== null && (
-          <Button size="sm" look="primary" onClick={() => props.onReport(operationId)}>
+          <Button size="sm" variant="primary" onClick={() => props.onReport(operationId)}>
             Open the report
           </Button>
         )}
@@ -49,8 +49,8 @@ export function DrillRunView(props: {
         operation !== null && <OperationProgress operation={operation} />
       ) : (
         <>
-          <Verdict {...report} />
-          <Expectations {...report} />
+          <VerdictBadge {...report} />
+          <ExpectationsTable {...report} />
         </>
       )}
     </div>
@@ -58,12 +58,12 @@ export function DrillRunView(props: {
 }
 
 function LiveFigures({ operationId }: { operationId: string }) {
-  const second = useSecond();
+  const second = useNowInSeconds();
   const { data: live, dataUpdatedAt } = useQuery(
     calls.drills.live.queryOptions({ input: { operationId }, refetchInterval: 1000 }),
   );
   if (!live) return null;
-  const atUnixMs = engineTime(dataUpdatedAt);
+  const atUnixMs = toEngineTime(dataUpdatedAt);
   const exceeded = live.expectations.filter(({ holds }) => holds === false).map(({ name }) => name);
   return (
     <div className="grid gap-3" data-testid="drill-live">
@@ -80,7 +80,7 @@ function LiveFigures({ operationId }: { operationId: string }) {
       <ScrollRegion label="Charts of the drill" className="grid max-h-84 gap-3 overflow-y-auto">
         {[live.chart, ...(live.probeCharts ?? [])].map((chart) => (
           <div key={chart.title} className="h-36">
-            <Picture {...chart} />
+            <DrillChart {...chart} />
           </div>
         ))}
       </ScrollRegion>

@@ -2,10 +2,15 @@
 import { useQuery } from '@tanstack/react-query';
 import { Plus } from 'lucide-react';
 import { useEffect, useState } from 'react';
-import { type DrillReport, type LibraryDrill, seedAfter } from '../../../../electron/contract/drills.ts';
+import { type DrillReport, type LibraryDrill, seedOfRepetition } from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { changeDrafts, drafts, openNewDraft } from '../../../actions/drills/drafts.ts';
-import { allSeries, changeSeries, dismissEndedSeries, type Series } from '../../../actions/drills/series.ts';
+import { changeDrafts, drillDrafts, openNewDraft } from '../../../actions/drills/drafts.ts';
+import {
+  drillSeriesByCluster,
+  updateDrillSeries,
+  dismissEndedSeries,
+  type DrillSeries,
+} from '../../../actions/drills/series.ts';
 import { isRunning, useOperations } from '../../../live/operations.ts';
 import { calls } from '../../../state/calls.ts';
 import { useStore } from '../../../state/store.ts';
@@ -14,8 +19,8 @@ import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { useForm } from '../../../ui/use-form.ts';
-import { DrillDesk } from './drill-desk.tsx';
-import type { Seeds } from './drill-form.tsx';
+import { DrillWorkspace } from './drill-desk.tsx';
+import type { SeedFields } from './drill-form.tsx';
 import { DrillReports } from './drill-reports.tsx';
 import { DrillRunView } from './drill-run-view.tsx';
 import { ReportDialog } from './report-dialog.tsx';
@@ -29,9 +34,9 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
     window.addEventListener('focus', relist);
     return () => window.removeEventListener('focus', relist);
   }, [refetch]);
-  const { opened: wanted, texts } = useStore(drafts);
-  const series = useStore(allSeries, (all) => all[clusterId]);
-  const seeds = useForm<Seeds>({ seed: '', runs: '' });
+  const { opened: wanted, texts } = useStore(drillDrafts);
+  const series = useStore(drillSeriesByCluster, (all) => all[clusterId]);
+  const seeds = useForm<SeedFields>({ seed: '', runs: '' });
   const [seenId, setSeenId] = useState<string | null>(null);
   const [reportId, setReportId] = useState<string | null>(null);
   const runs = useOperations().filter((one) => one.kind === 'drillRun' && one.clusterId === clusterId);
@@ -71,7 +76,7 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
           <DrillLibrary drills={library} changed={[...changed.keys()]} opened={key} />
           <div className="grid items-start gap-3.5 min-[1700px]:grid-cols-2">
             {key !== undefined && (
-              <DrillDesk
+              <DrillWorkspace
                 key={key}
                 cluster={cluster}
                 opened={{ key, original, text: changed.get(key) ?? original?.text ?? '' }}
@@ -147,7 +152,7 @@ function DrillLibrary(props: {
 }
 
 /** How far a repetition over seeds has come. */
-function SeriesLine({ clusterId, series }: { clusterId: string; series: Series }) {
+function SeriesLine({ clusterId, series }: { clusterId: string; series: DrillSeries }) {
   const { firstSeed, runs, passed, state } = series;
   if (runs === 1) return null;
   return (
@@ -159,10 +164,10 @@ function SeriesLine({ clusterId, series }: { clusterId: string; series: Series }
         <p className="mr-auto text-dim">
           {state === 'ended'
             ? `The first run used random seed ${firstSeed}.`
-            : `This run uses random seed ${seedAfter(firstSeed, passed)}. ${state === 'last' ? 'No further runs will start.' : 'Keep this window open so that the remaining runs can start.'}`}
+            : `This run uses random seed ${seedOfRepetition(firstSeed, passed)}. ${state === 'last' ? 'No further runs will start.' : 'Keep this window open so that the remaining runs can start.'}`}
         </p>
         {state === 'running' && (
-          <Button size="sm" onClick={() => changeSeries(clusterId, { state: 'last' })}>
+          <Button size="sm" onClick={() => updateDrillSeries(clusterId, { state: 'last' })}>
             Stop after this run
           </Button>
         )}

@@ -1,5 +1,5 @@
 /** Components shared by the views of running, finished and simulated drills. */
-import { type DrillOutcome, type DrillVerdict, type Expectation } from '../../../../electron/contract/drills.ts';
+import { type DrillOutcome, type DrillVerdict, type DrillExpectation } from '../../../../electron/contract/drills.ts';
 import { expectationColumns, stepColumns } from '../../../../electron/contract/tables.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { Table } from '../../../ui/table.tsx';
@@ -12,7 +12,7 @@ export const verdictTones: Record<DrillVerdict, string> = {
   unknown: 'text-unknown',
 };
 
-export function Verdict({
+export function VerdictBadge({
   verdict,
   summary,
   testId = 'drill-verdict',
@@ -29,12 +29,12 @@ export function TextTable({ head, rows }: { head: readonly string[]; rows: reado
   return <Table className="text-xs text-balance" rows={rows} columns={columns} />;
 }
 
-export function Expectations({ expectations }: { expectations: readonly Expectation[] }) {
-  const toneOf = ({ holds }: Expectation) => holds === false && 'text-bad';
+export function ExpectationsTable({ expectations }: { expectations: readonly DrillExpectation[] }) {
+  const toneOf = ({ holds }: DrillExpectation) => holds === false && 'text-bad';
   return <Table className="text-xs text-balance" rows={expectations} columns={expectationColumns} rowClass={toneOf} />;
 }
 
-export function Steps({ steps }: Pick<DrillOutcome, 'steps'>) {
+export function DrillStepsTable({ steps }: Pick<DrillOutcome, 'steps'>) {
   return (
     <Table className="text-xs text-balance" rows={steps} columns={stepColumns} classes={{ at: 'whitespace-nowrap' }} />
   );

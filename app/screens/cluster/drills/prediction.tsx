@@ -1,39 +1,44 @@
 /** What the simulator predicts for the drill on this cluster. It follows the text while it is typed. */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { type GivenDrill, LATE_WRITES, type Prediction, seedAfter } from '../../../../electron/contract/drills.ts';
-import { WhatIf } from '../../../actions/drills/what-if.tsx';
-import { calls, delayed } from '../../../state/calls.ts';
-import { Busy } from '../../../ui/busy.tsx';
+import {
+  type DrillInput,
+  LATE_WRITES_EXPLANATION,
+  type DrillPrediction,
+  seedOfRepetition,
+} from '../../../../electron/contract/drills.ts';
+import { WhatIfPanel } from '../../../actions/drills/what-if.tsx';
+import { calls, debouncedQuery } from '../../../state/calls.ts';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Fold } from '../../../ui/fold.tsx';
-import { Expectations, Steps, Verdict } from './parts.tsx';
+import { Collapsible } from '../../../ui/fold.tsx';
+import { ExpectationsTable, DrillStepsTable, VerdictBadge } from './parts.tsx';
 
 /** Each prediction starts a program, so it waits longer than the check. */
 const TYPING_MS = 400;
 /** A chart of fewer seconds tells nothing. */
-const FEWEST_BARS = 5;
+const MIN_BARS = 5;
 
 /** `isValid` null: the text is not checked yet. */
-export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; runs: number; isValid: boolean | null }) {
+export function PredictionCard({ given, runs, isValid }: { given: DrillInput; runs: number; isValid: boolean | null }) {
   const subject = JSON.stringify([given, runs]);
   const [repeated, setRepeated] = useState<{ subject: string; done: number } | null>(null);
   const wanted = repeated?.subject === subject ? runs : 1;
   const simulate = async ({ signal }: { signal: AbortSignal }) => {
     const { clusterId, ...file } = given;
     for (let done = 1; ; done++) {
-      const seed = seedAfter(given.seed, done - 1);
+      const seed = seedOfRepetition(given.seed, done - 1);
       const prediction = await calls.drills.simulate.call({ ...file, seed, on: { clusterId } }, { signal });
       if (done === wanted || prediction.verdict !== 'pass') return { prediction, seed, done };
       setRepeated((before) => before && { ...before, done });
     }
   };
   const { data, error, isFetching, isPlaceholderData } = useQuery(
-    delayed(TYPING_MS, {
+    debouncedQuery(TYPING_MS, {
       queryKey: ['prediction', given, wanted],
       queryFn: simulate,
       enabled: isValid === true,
@@ -45,13 +50,19 @@ export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; ru
     <Card
       title="Prediction"
       testId="drill-prediction"
-      aside={isFetching ? <Busy className="h-4">{progress}</Busy> : data && `simulated with seed ${data.seed}`}
+      aside={
+        isFetching ? (
+          <BusyIndicator className="h-4">{progress}</BusyIndicator>
+        ) : (
+          data && `simulated with seed ${data.seed}`
+        )
+      }
     >
       <FailureNote failure={error} />
       {isValid === false && <p className="text-dim">Correct the errors in the drill file to see a prediction.</p>}
       {data && isValid !== false && (
         <div className={cn('grid gap-3', isPlaceholderData && 'grayscale')} aria-busy={isPlaceholderData}>
-          <Verdict {...data.prediction} testId="predicted-verdict" />
+          <VerdictBadge {...data.prediction} testId="predicted-verdict" />
           {data.done > 1 && <p className="text-dim">Earlier runs that passed: {data.done - 1}.</p>}
           {runs > 1 && (wanted === 1 || isFetching) && (
             <Button
@@ -65,25 +76,25 @@ export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; ru
           )}
           <Writes {...data.prediction} />
           <LateWrites {...data.prediction} />
-          <Steps {...data.prediction} />
+          <DrillStepsTable {...data.prediction} />
           <WhatIfButton given={given} />
-          <Fold title="Criteria and assumptions">
-            <Expectations {...data.prediction} />
+          <Collapsible title="Criteria and assumptions">
+            <ExpectationsTable {...data.prediction} />
             <p className="text-xs text-dim">{data.prediction.limits.join(' ')}</p>
-          </Fold>
+          </Collapsible>
         </div>
       )}
     </Card>
   );
 }
 
-function LateWrites({ figures: { lateWrites } }: Prediction) {
+function LateWrites({ figures: { lateWrites } }: DrillPrediction) {
   if (!lateWrites) return null;
-  return <p className="text-xs text-dim">{`Late writes: ${lateWrites}. ${LATE_WRITES}`}</p>;
+  return <p className="text-xs text-dim">{`Late writes: ${lateWrites}. ${LATE_WRITES_EXPLANATION}`}</p>;
 }
 
-function Writes({ figures: { seconds }, faults }: Prediction) {
-  if (seconds.length < FEWEST_BARS) return null;
+function Writes({ figures: { seconds }, faults }: DrillPrediction) {
+  if (seconds.length < MIN_BARS) return null;
   const most = Math.max(1, ...seconds.map(({ writes }) => writes));
   return (
     <figure>
@@ -116,7 +127,7 @@ function Writes({ figures: { seconds }, faults }: Prediction) {
   );
 }
 
-function WhatIfButton({ given }: { given: GivenDrill }) {
+function WhatIfButton({ given }: { given: DrillInput }) {
   const [open, setOpen] = useState(false);
   return (
     <>
@@ -130,7 +141,7 @@ function WhatIfButton({ given }: { given: GivenDrill }) {
         title="What if"
         description="Simulates this drill with other settings and cluster layouts, so that you can compare the results. No host is affected."
       >
-        <WhatIf given={given} />
+        <WhatIfPanel given={given} />
       </Dialog>
     </>
   );

@@ -1,14 +1,14 @@
 /** The report of one run. It can be saved as a page or as JSON. */
 import { useQuery } from '@tanstack/react-query';
 import type { DrillPage, DrillReport } from '../../../../electron/contract/drills.ts';
-import { Picture } from '../../../charts/drill-picture.tsx';
+import { DrillChart } from '../../../charts/drill-picture.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { saveFile } from '../../../ui/save-file.ts';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../../words/format.ts';
-import { Expectations, Steps, TextTable, Verdict } from './parts.tsx';
+import { ExpectationsTable, DrillStepsTable, TextTable, VerdictBadge } from './parts.tsx';
 
 export function ReportDialog(props: {
   operationId: string;
@@ -46,7 +46,7 @@ export function ReportDialog(props: {
           },
           {
             label: 'Save as HTML',
-            look: 'primary',
+            variant: 'primary',
             onClick: () => saveFile(`${file}.html`, value.page.html, 'text/html'),
           },
         ]
@@ -61,9 +61,9 @@ export function ReportDialog(props: {
 function Report({ report, page }: { report: DrillReport; page: DrillPage }) {
   return (
     <ScrollRegion label="Report" className="grid gap-4">
-      <Verdict {...report} />
+      <VerdictBadge {...report} />
       <div className="grid grid-cols-2 items-start gap-6">
-        <Expectations {...report} />
+        <ExpectationsTable {...report} />
         <TextTable {...page.comparison} />
       </div>
       {page.disks && <TextTable {...page.disks} />}
@@ -72,10 +72,10 @@ function Report({ report, page }: { report: DrillReport; page: DrillPage }) {
       ))}
       {page.outages && <TextTable {...page.outages} />}
       {page.pictures.map((picture) => (
-        <Picture key={picture.title} {...picture} />
+        <DrillChart key={picture.title} {...picture} />
       ))}
       <p className="text-xs text-faint">{page.comparison.notes.join(' ')}</p>
-      <Steps {...report} />
+      <DrillStepsTable {...report} />
       <p>
         <b className="font-semibold">Healing.</b> {report.healing.map(({ text }) => text).join(' ')}
       </p>

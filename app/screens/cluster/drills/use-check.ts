@@ -1,27 +1,27 @@
 /** Asks the engine about a drill while it is typed, and again when the cluster changes. */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useMemo } from 'react';
-import type { DrillPreview, GivenDrill } from '../../../../electron/contract/drills.ts';
+import type { DrillPreview, DrillInput } from '../../../../electron/contract/drills.ts';
 import type { ClusterView, Failure } from '../../../../electron/contract/model.ts';
 import { isRunning, useOperations } from '../../../live/operations.ts';
-import { calls, delayed } from '../../../state/calls.ts';
+import { calls, debouncedQuery } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';
-import type { Mark } from './drill-editor.tsx';
+import type { EditorDiagnostic } from './drill-editor.tsx';
 
 const TYPING_MS = 300;
 
-export interface Check {
+export interface DrillValidation {
   /** The latest result stays until the next one arrives. false: it is about an earlier text. */
   readonly isCurrent: boolean;
   readonly preview: DrillPreview | null;
   readonly failure: Failure | null;
-  readonly marks: readonly Mark[];
+  readonly marks: readonly EditorDiagnostic[];
 }
 
-export function useCheck(given: GivenDrill, { health }: ClusterView): Check {
+export function useDrillValidation(given: DrillInput, { health }: ClusterView): DrillValidation {
   const running = useOperations().filter(isRunning).length;
   const { data } = useQuery(
-    delayed(TYPING_MS, {
+    debouncedQuery(TYPING_MS, {
       queryKey: [...calls.drills.check.queryKey({ input: given }), health.headline, health.detail, running],
       // A mistake in the text is an answer too, and stays on the screen like one.
       queryFn: ({ signal }: { signal: AbortSignal }) =>

@@ -1,33 +1,33 @@
 /** The partition that the operator draws: a set of directed links. */
 import type { Link } from '../../../../electron/contract/model.ts';
-import { linkKey, linkOf } from '../topology/links.ts';
+import { linkKey, parseLinkKey } from '../topology/links.ts';
 
-export type Draft = ReadonlySet<string>;
+export type PartitionDraft = ReadonlySet<string>;
 
-export const emptyDraft: Draft = new Set();
+export const emptyPartitionDraft: PartitionDraft = new Set();
 
-export function draftOf(links: readonly Link[]): Draft {
+export function partitionDraftOf(links: readonly Link[]): PartitionDraft {
   return new Set(links.map(linkKey));
 }
 
-export function linksOf(draft: Draft): Link[] {
-  return [...draft].map(linkOf).sort((a, b) => a.from - b.from || a.to - b.to);
+export function cutLinksOf(draft: PartitionDraft): Link[] {
+  return [...draft].map(parseLinkKey).sort((a, b) => a.from - b.from || a.to - b.to);
 }
 
-/** Cuts the link, or reconnects it if it is cut. `bothWays` includes the opposite direction. */
-export function toggleLink(draft: Draft, link: Link, bothWays: boolean): Draft {
-  return setLinks(draft, [link], !draft.has(linkKey(link)), bothWays);
+/** Cuts the link, or reconnects it if it is cut. `bothActions` includes the opposite direction. */
+export function toggleLink(draft: PartitionDraft, link: Link, bothActions: boolean): PartitionDraft {
+  return setLinks(draft, [link], !draft.has(linkKey(link)), bothActions);
 }
 
 /** Cuts all of these links, or reconnects them if all are cut already. */
-export function toggleAll(draft: Draft, links: readonly Link[], bothWays: boolean): Draft {
-  return setLinks(draft, links, !links.every((link) => draft.has(linkKey(link))), bothWays);
+export function toggleAllLinks(draft: PartitionDraft, links: readonly Link[], bothActions: boolean): PartitionDraft {
+  return setLinks(draft, links, !links.every((link) => draft.has(linkKey(link))), bothActions);
 }
 
-function setLinks(draft: Draft, links: readonly Link[], cut: boolean, bothWays: boolean): Draft {
+function setLinks(draft: PartitionDraft, links: readonly Link[], cut: boolean, bothActions: boolean): PartitionDraft {
   const next = new Set(draft);
   for (const { from, to } of links)
-    for (const key of bothWays ? [linkKey({ from, to }), linkKey({ from: to, to: from })] : [linkKey({ from, to })])
+    for (const key of bothActions ? [linkKey({ from, to }), linkKey({ from: to, to: from })] : [linkKey({ from, to })])
       if (cut) next.add(key);
       else next.delete(key);
   return next;

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { presetsOf } from './fault-form.tsx';
+import { partitionPresets } from './fault-form.tsx';
 
 function labelsFor(length: number): string[] {
   const nodes = Array.from({ length }, (_, at) => ({ memberSlot: at + 1 }));
-  return presetsOf({ nodes, leader: nodes[0] } as unknown as ClusterView).map(({ label }) => label);
+  return partitionPresets({ nodes, leader: nodes[0] } as unknown as ClusterView).map(({ label }) => label);
 }
 
 it('offers only shapes that differ from isolating one node', () => {

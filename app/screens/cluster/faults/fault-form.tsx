@@ -1,38 +1,38 @@
 /** The form for every kind of fault: its settings, then the links or nodes that get it. */
 import { Pause, Unplug } from 'lucide-react';
-import { faultTitle, USUAL_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import { layerWords } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
+import { faultTitle, DEFAULT_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { faultLayerLabels } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import {
-  aboutFault,
+  faultHelpText,
   describeFault,
   type FaultKindName,
   faultKinds,
   faultSettings,
   faultTtl,
-  layersOf,
-  type SettingName,
+  faultLayersOf,
+  type FaultSettingName,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { actionSchema } from '../../../../electron/contract/actions.ts';
-import { groupedBy, labelKeysOf } from '../../../../electron/contract/labels.ts';
-import { type ClusterView, isHolding, type Link, type NodeView } from '../../../../electron/contract/model.ts';
+import { groupByLabel, labelKeysOf } from '../../../../electron/contract/labels.ts';
+import { type ClusterView, mayBeActiveFault, type Link, type NodeView } from '../../../../electron/contract/model.ts';
 import {
-  bareNumber,
-  bareRange,
-  bareUnit,
+  inDefaultUnit,
+  formatSettingRange,
+  defaultUnitOf,
   faultFields,
-  readClients,
-  readSetting,
+  parseClientAddresses,
+  parseFaultSetting,
 } from '../../../../electron/shared/fault-forms.ts';
-import { isolate, namedPartition } from '../../../../electron/shared/partitions.ts';
+import { isolateMember, namedPartition } from '../../../../electron/shared/partitions.ts';
 import { findTargetsIn, labelTargets } from '../../../../electron/shared/targets.ts';
-import { ask } from '../../../actions/requests.ts';
+import { openActionDialog } from '../../../actions/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 import { IconAction } from '../../../ui/icon-action.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { linkKey } from '../topology/links.ts';
-import { draftOf, emptyDraft, linksOf } from './draft.ts';
+import { partitionDraftOf, emptyPartitionDraft, cutLinksOf } from './draft.ts';
 import { LinkMatrix } from './link-matrix.tsx';
 
 const shapes = [
@@ -61,8 +61,8 @@ const kinds = faultKinds
   .map((value) => ({ value, label: faultTitle(value) }));
 
 const usualSettings = Object.fromEntries(
-  Object.entries(faultSettings).map(([name, setting]) => [name, String(bareNumber(setting, setting.usual))]),
-) as Record<SettingName, string>;
+  Object.entries(faultSettings).map(([name, setting]) => [name, String(inDefaultUnit(setting, setting.usual))]),
+) as Record<FaultSettingName, string>;
 
 const blank = {
   ...usualSettings,
@@ -70,36 +70,36 @@ const blank = {
   ttl: '',
   from: '',
   layer: '',
-  draft: emptyDraft,
-  bothWays: true,
+  draft: emptyPartitionDraft,
+  bothDirections: true,
 };
 
 export function useFaultForm({ clusterId, faults, place }: ClusterView) {
   const form = useForm(blank, (values, reject) => {
     const { settings, on } = describeFault(values.kind);
     const numbers = settings.map((name) => {
-      const value = readSetting(faultSettings[name], values[name]);
-      return [name, typeof value === 'number' ? value : reject(name, bareRange(faultSettings[name]))];
+      const value = parseFaultSetting(faultSettings[name], values[name]);
+      return [name, typeof value === 'number' ? value : reject(name, formatSettingRange(faultSettings[name]))];
     });
     const fields = faultFields(values.kind, Object.fromEntries(numbers));
     if (on !== 'clients') return fields;
-    const clients = values.from.trim() === '' ? [] : readClients(values.from);
+    const clients = values.from.trim() === '' ? [] : parseClientAddresses(values.from);
     if (!Array.isArray(clients)) return reject('from', clients.message);
     return {
       ...fields,
       clients,
-      actsIn: layersOf(values.kind).find((one) => place === 'system' && one === values.layer),
+      actsIn: faultLayersOf(values.kind).find((one) => place === 'system' && one === values.layer),
     };
   });
   const { kind, ttl, draft } = form.values;
   const isOnLinks = describeFault(kind).on === 'links';
-  const ttlMs = Number(ttl || (isOnLinks ? faultTtl.usual : USUAL_PAUSE_MS));
-  const links = isOnLinks ? linksOf(draft) : [];
-  const held = draftOf(
-    faults.filter((one) => isHolding(one) && one.kind === kind).flatMap((one) => (one.impairs ?? one).links),
+  const ttlMs = Number(ttl || (isOnLinks ? faultTtl.usual : DEFAULT_PAUSE_MS));
+  const links = isOnLinks ? cutLinksOf(draft) : [];
+  const held = partitionDraftOf(
+    faults.filter((one) => mayBeActiveFault(one) && one.kind === kind).flatMap((one) => (one.impairs ?? one).links),
   );
   const isInjected = links.length > 0 && links.every((link) => held.has(linkKey(link)));
-  if (isInjected) form.set({ draft: emptyDraft });
+  if (isInjected) form.set({ draft: emptyPartitionDraft });
   const actionOn = (target: object) =>
     form.order && (actionSchema.safeParse({ ...form.order, ...target, clusterId, ttlMs }).data ?? null);
   return { ...form, ttlMs, links, actionOn, linkAction: links.length > 0 ? actionOn({ links }) : null };
@@ -113,16 +113,16 @@ interface FormProps {
 export function FaultForm({ cluster, form }: FormProps) {
   const { kind } = form.values;
   const { settings, on } = describeFault(kind);
-  const layers = layersOf(kind).map((value) => ({ value, label: layerWords[value] }));
+  const layers = faultLayersOf(kind).map((value) => ({ value, label: faultLayerLabels[value] }));
   return (
     <div className="grid grid-cols-[minmax(0,1fr)] gap-3">
       <div className="grid grid-cols-2 gap-3">
-        <SelectField label="Fault" hint={aboutFault(kind)} options={kinds} {...form.field('kind')} />
+        <SelectField label="Fault" hint={faultHelpText(kind)} options={kinds} {...form.field('kind')} />
         <SelectField label={faultTtl.label} options={ttls} {...form.field('ttl')} value={form.ttlMs} />
         {settings.map((name) => (
           <TextField
             key={name}
-            label={`${faultSettings[name].label}, ${bareUnit(faultSettings[name])}`}
+            label={`${faultSettings[name].label}, ${defaultUnitOf(faultSettings[name])}`}
             {...form.field(name)}
           />
         ))}
@@ -144,21 +144,25 @@ function LinkTargets({ cluster, form }: FormProps) {
     <>
       <LinkMatrix
         cluster={cluster}
-        bothWays={form.values.bothWays}
+        bothDirections={form.values.bothDirections}
         {...form.choice('draft')}
         renderActions={(node) => <NodeShortcuts {...{ cluster, form, node }} />}
       />
       <div className="flex flex-wrap gap-1.5">
-        {presetsOf(cluster).map(({ label, links }) => (
-          <Button key={label} size="sm" onClick={() => form.set({ draft: draftOf(links), bothWays: true })}>
+        {partitionPresets(cluster).map(({ label, links }) => (
+          <Button
+            key={label}
+            size="sm"
+            onClick={() => form.set({ draft: partitionDraftOf(links), bothDirections: true })}
+          >
             {label}
           </Button>
         ))}
       </div>
       <div className="flex items-center gap-2">
-        <CheckField label="Both directions" className="mr-auto" {...form.check('bothWays')} />
+        <CheckField label="Both directions" className="mr-auto" {...form.check('bothDirections')} />
         {form.links.length > 0 ? (
-          <Button look="ghost" onClick={() => form.set({ draft: emptyDraft })}>
+          <Button variant="ghost" onClick={() => form.set({ draft: emptyPartitionDraft })}>
             Clear
           </Button>
         ) : (
@@ -166,10 +170,10 @@ function LinkTargets({ cluster, form }: FormProps) {
         )}
         <Button
           needsEngine
-          look="primary"
+          variant="primary"
           data-testid="inject"
           disabled={linkAction === null}
-          onClick={() => linkAction && ask(linkAction)}
+          onClick={() => linkAction && openActionDialog(linkAction)}
         >
           Inject…
         </Button>
@@ -191,7 +195,7 @@ function NodeShortcuts({ cluster: { clusterId }, form, node: { nodeId, name } }:
       key={kind}
       needsEngine
       label={`${faultTitle(kind)} ${name}…`}
-      onClick={() => ask(actionSchema.parse({ ...faultFields(kind, {}), ...target }))}
+      onClick={() => openActionDialog(actionSchema.parse({ ...faultFields(kind, {}), ...target }))}
     >
       <Icon aria-hidden className="size-4" />
     </IconAction>
@@ -216,7 +220,7 @@ function NodeTargets({ cluster, form }: FormProps) {
             needsEngine
             aria-label={`${faultTitle(kind)} ${target}…`}
             disabled={action === null}
-            onClick={() => action && ask(action)}
+            onClick={() => action && openActionDialog(action)}
           >
             {target}…
           </Button>
@@ -229,18 +233,18 @@ function NodeTargets({ cluster, form }: FormProps) {
 const keyOf = (links: readonly Link[]) => links.map(linkKey).sort().join();
 
 /** Typical partitions of this cluster. A shape that only isolates one node is omitted, because the matrix has a button for that. */
-export function presetsOf({
+export function partitionPresets({
   nodes,
   leader,
 }: Pick<ClusterView, 'nodes' | 'leader'>): { label: string; links: Link[] }[] {
   const layout = { members: nodes.map(({ memberSlot }) => memberSlot), leader: leader?.memberSlot ?? null };
-  const isolations = new Set(layout.members.map((slot) => keyOf(isolate(slot, layout.members))));
+  const isolations = new Set(layout.members.map((slot) => keyOf(isolateMember(slot, layout.members))));
   const ofShapes = shapes.flatMap(([label, name]) => {
     const links = namedPartition(name, layout);
     return typeof links === 'string' || isolations.has(keyOf(links)) ? [] : { label, links };
   });
   const ofLabels = labelKeysOf(nodes).flatMap((key) =>
-    groupedBy(nodes, key).flatMap(({ value, members }) => {
+    groupByLabel(nodes, key).flatMap(({ value, members }) => {
       const links = namedPartition('isolate', { ...layout, targets: members.map(({ memberSlot }) => memberSlot) });
       return typeof links === 'string' ? [] : { label: `Isolate ${key} ${value}`, links };
     }),

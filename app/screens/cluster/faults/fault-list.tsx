@@ -1,12 +1,12 @@
 /** The faults of a cluster. Active ones show a countdown and how many messages each node has dropped. The status band heals all of them. */
-import { type ClusterView, type FaultView, isHolding } from '../../../../electron/contract/model.ts';
-import { ask } from '../../../actions/requests.ts';
+import { type ClusterView, type FaultView, mayBeActiveFault } from '../../../../electron/contract/model.ts';
+import { openActionDialog } from '../../../actions/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Countdown, Unknown } from '../../../ui/figures.tsx';
-import { Fold } from '../../../ui/fold.tsx';
+import { Countdown, UnknownValue } from '../../../ui/figures.tsx';
+import { Collapsible } from '../../../ui/fold.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
 import { formatClock, formatCount } from '../../../words/format.ts';
 
@@ -15,7 +15,7 @@ const ENDED_SHOWN = 2;
 
 export function FaultList({ cluster }: { cluster: ClusterView }) {
   const faults = [...cluster.faults].sort((a, b) => b.injectedAtUnixMs - a.injectedAtUnixMs);
-  const earlier = faults.filter((fault) => !isHolding(fault)).slice(ENDED_SHOWN);
+  const earlier = faults.filter((fault) => !mayBeActiveFault(fault)).slice(ENDED_SHOWN);
   const list = (some: readonly FaultView[]) => (
     <ul className="grid gap-2">
       {some.map((fault) => (
@@ -28,7 +28,7 @@ export function FaultList({ cluster }: { cluster: ClusterView }) {
       {list(faults.filter((fault) => !earlier.includes(fault)))}
       {earlier.length > 0 && (
         <div className="mt-2">
-          <Fold title={`Earlier faults (${earlier.length})`}>{list(earlier)}</Fold>
+          <Collapsible title={`Earlier faults (${earlier.length})`}>{list(earlier)}</Collapsible>
         </div>
       )}
     </Card>
@@ -36,7 +36,7 @@ export function FaultList({ cluster }: { cluster: ClusterView }) {
 }
 
 function Fault({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
-  const holding = isHolding(fault);
+  const holding = mayBeActiveFault(fault);
   return (
     <li className={cn('rounded-lg border px-3.5 py-2.5', holding ? 'border-fault bg-faultwash' : 'border-line')}>
       <div className="flex items-center gap-3">
@@ -50,13 +50,13 @@ function Fault({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
             {fault.command?.failure?.kind !== 'stillHeld' && (
               <Countdown to={fault.healsAtUnixMs} className="font-semibold text-fault" />
             )}
-            {cluster.faults.filter(isHolding).length > 1 && (
+            {cluster.faults.filter(mayBeActiveFault).length > 1 && (
               <Button
                 needsEngine
-                look="fault"
+                variant="fault"
                 size="sm"
                 disabled={fault.state === 'healing'}
-                onClick={() => ask({ kind: 'heal', clusterId: cluster.clusterId, faultId: fault.faultId })}
+                onClick={() => openActionDialog({ kind: 'heal', clusterId: cluster.clusterId, faultId: fault.faultId })}
               >
                 Heal this fault…
               </Button>
@@ -107,7 +107,7 @@ function Proof({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
             </dt>
             <dd>
               {applied.state === 'unknown' ? (
-                <Unknown />
+                <UnknownValue />
               ) : (
                 <>
                   {applied.state}

@@ -2,12 +2,12 @@
 import { useQuery } from '@tanstack/react-query';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ConsequenceView } from '../../../actions/consequence-view.tsx';
-import { usePreview } from '../../../actions/use-preview.ts';
+import { useActionPreview } from '../../../actions/use-preview.ts';
 import { calls } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { useLast } from '../../../ui/use-last.ts';
+import { useLastNonNull } from '../../../ui/use-last.ts';
 import { TopologyCard } from '../topology/topology-card.tsx';
 import { FaultForm, useFaultForm } from './fault-form.tsx';
 import { FaultList } from './fault-list.tsx';
@@ -19,8 +19,8 @@ export function FaultsTab({ cluster }: { cluster: ClusterView }) {
   const form = useFaultForm(cluster);
   // The commands of other consoles' drills then arrive with the cluster's faults.
   useQuery(calls.drills.findCommands.queryOptions());
-  const { consequence, failure } = usePreview(form.linkAction, PREVIEW_DELAY_MS);
-  const shown = useLast(consequence);
+  const { consequence, failure } = useActionPreview(form.linkAction, PREVIEW_DELAY_MS);
+  const shown = useLastNonNull(consequence);
   return (
     <>
       <div className="grid gap-3.5 min-[1100px]:grid-cols-[minmax(0,1fr)_400px]">

@@ -1,32 +1,32 @@
 /** Selects directed links: rows send, columns receive. Arrow keys move between cells. A header toggles all its links. */
 import { Crown } from 'lucide-react';
 import { type KeyboardEvent, type ReactNode, useRef, useState } from 'react';
-import { type ClusterView, isHolding, type NodeView } from '../../../../electron/contract/model.ts';
-import { deafen, mute } from '../../../../electron/shared/partitions.ts';
+import { type ClusterView, mayBeActiveFault, type NodeView } from '../../../../electron/contract/model.ts';
+import { cutIncomingLinks, cutOutgoingLinks } from '../../../../electron/shared/partitions.ts';
 import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { linkKey } from '../topology/links.ts';
 import { NodeMatrix } from '../topology/node-matrix.tsx';
-import { type Draft, toggleAll, toggleLink } from './draft.ts';
+import { type PartitionDraft, toggleAllLinks, toggleLink } from './draft.ts';
 
 export function LinkMatrix(props: {
   cluster: ClusterView;
-  value: Draft;
-  bothWays: boolean;
-  onChange: (draft: Draft) => void;
+  value: PartitionDraft;
+  bothDirections: boolean;
+  onChange: (draft: PartitionDraft) => void;
   renderActions: (node: NodeView) => ReactNode;
 }) {
-  const { value: draft, bothWays, onChange } = props;
+  const { value: draft, bothDirections, onChange } = props;
   const { nodes, faults, leader } = props.cluster;
   const table = useRef<HTMLTableElement>(null);
   const [focus, setFocus] = useState({ row: 0, column: 1 });
   const slots = nodes.map(({ memberSlot }) => memberSlot);
-  const cutNow = new Set(faults.filter(isHolding).flatMap(({ links }) => links.map(linkKey)));
+  const cutNow = new Set(faults.filter(mayBeActiveFault).flatMap(({ links }) => links.map(linkKey)));
   const move = (event: KeyboardEvent) => {
     const step = { ArrowUp: [-1, 0], ArrowDown: [1, 0], ArrowLeft: [0, -1], ArrowRight: [0, 1] }[event.key];
     if (step === undefined) return;
     event.preventDefault();
-    const next = stepOver(focus, step as [number, number], nodes.length);
+    const next = nextMatrixCell(focus, step as [number, number], nodes.length);
     table.current?.querySelector<HTMLElement>(`[data-cell="${next.row}-${next.column}"]`)?.focus();
   };
   const renderCell = (from: NodeView, to: NodeView) => {
@@ -44,7 +44,7 @@ export function LinkMatrix(props: {
         tabIndex={focus.row === row && focus.column === column ? 0 : -1}
         onFocus={() => setFocus({ row, column })}
         onKeyDown={move}
-        onClick={() => onChange(toggleLink(draft, link, bothWays))}
+        onClick={() => onChange(toggleLink(draft, link, bothDirections))}
         className={cn(
           'block h-8 w-full rounded-md border transition-colors aria-pressed:border-fault aria-pressed:bg-fault aria-pressed:text-panel',
           isCut
@@ -64,14 +64,20 @@ export function LinkMatrix(props: {
       renderCell={renderCell}
       renderActions={props.renderActions}
       renderHeader={(name, node, side) =>
-        bothWays && side === 'to' ? (
+        bothDirections && side === 'to' ? (
           name
         ) : (
           <Button
             className="w-full justify-start px-2"
-            title={`Select or deselect all links ${bothWays ? 'of' : side} ${node.name}`}
+            title={`Select or deselect all links ${bothDirections ? 'of' : side} ${node.name}`}
             onClick={() =>
-              onChange(toggleAll(draft, (side === 'from' ? mute : deafen)(node.memberSlot, slots), bothWays))
+              onChange(
+                toggleAllLinks(
+                  draft,
+                  (side === 'from' ? cutOutgoingLinks : cutIncomingLinks)(node.memberSlot, slots),
+                  bothDirections,
+                ),
+              )
             }
           >
             <span>{name}</span>
@@ -89,7 +95,7 @@ interface CellPosition {
 }
 
 /** The next cell in a direction. Skips the diagonal and stops at the edges. */
-export function stepOver(at: CellPosition, [down, right]: [number, number], count: number): CellPosition {
+export function nextMatrixCell(at: CellPosition, [down, right]: [number, number], count: number): CellPosition {
   let next = { row: at.row + down, column: at.column + right };
   if (next.row === next.column) next = { row: next.row + down, column: next.column + right };
   const inside = next.row >= 0 && next.row < count && next.column >= 0 && next.column < count;

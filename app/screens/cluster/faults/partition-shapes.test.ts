@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import {
-  between,
-  bridge,
-  chain,
-  deafen,
-  isolate,
+  linksBetween,
+  bridgePartition,
+  chainPartition,
+  cutIncomingLinks,
+  isolateMember,
   majoritiesRing,
-  mute,
+  cutOutgoingLinks,
   namedPartition,
 } from '../../../../electron/shared/partitions.ts';
-import { groupsOf } from '../topology/groups-in-words.ts';
+import { connectedGroups } from '../topology/groups-in-words.ts';
 import { linkKey } from '../topology/links.ts';
 
 const five = [1, 2, 3, 4, 5];
@@ -21,14 +21,14 @@ const keys = (links: { from: number; to: number }[]) => links.map(linkKey).sort(
 
 describe('partitions as the graph groups them', () => {
   it('isolates one node in both directions', () => {
-    expect(keys(isolate(2, [1, 2, 3]))).toEqual(['1>2', '2>1', '2>3', '3>2']);
+    expect(keys(isolateMember(2, [1, 2, 3]))).toEqual(['1>2', '2>1', '2>3', '3>2']);
   });
 
   it('splits into two sides', () => {
     expect(
-      groupsOf(
+      connectedGroups(
         five,
-        between([
+        linksBetween([
           [1, 4],
           [2, 3, 5],
         ]),
@@ -40,25 +40,25 @@ describe('partitions as the graph groups them', () => {
   });
 
   it('puts a target in the smaller half', () => {
-    expect(groupsOf(five, halves(five, [1]))).toEqual([
+    expect(connectedGroups(five, halves(five, [1]))).toEqual([
       [1, 5],
       [2, 3, 4],
     ]);
-    expect(groupsOf([1, 2, 3, 4], halves([1, 2, 3, 4], []))).toEqual([
+    expect(connectedGroups([1, 2, 3, 4], halves([1, 2, 3, 4], []))).toEqual([
       [1, 2],
       [3, 4],
     ]);
   });
 
   it('cuts one direction only', () => {
-    expect(keys(mute(1, [1, 2, 3]))).toEqual(['1>2', '1>3']);
-    expect(keys(deafen(1, [1, 2, 3]))).toEqual(['2>1', '3>1']);
+    expect(keys(cutOutgoingLinks(1, [1, 2, 3]))).toEqual(['1>2', '1>3']);
+    expect(keys(cutIncomingLinks(1, [1, 2, 3]))).toEqual(['2>1', '3>1']);
   });
 
   it('leaves one node that hears both sides of a bridge', () => {
-    const cut = bridge(3, five);
+    const cut = bridgePartition(3, five);
     expect(cut.some(({ from, to }) => from === 3 || to === 3)).toBe(false);
-    expect(groupsOf(five, cut)).toEqual([five]);
+    expect(connectedGroups(five, cut)).toEqual([five]);
     expect(keys(cut)).toContain('1>4');
   });
 
@@ -77,6 +77,6 @@ describe('partitions as the graph groups them', () => {
   });
 
   it('chains neighbours', () => {
-    expect(keys(chain([1, 2, 3]))).toEqual(['1>3', '3>1']);
+    expect(keys(chainPartition([1, 2, 3]))).toEqual(['1>3', '3>1']);
   });
 });

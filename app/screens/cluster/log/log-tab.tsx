@@ -5,40 +5,40 @@
 import { memo, useState } from 'react';
 import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import type { AcceptorView, Judgement } from '../../../../electron/contract/slots.ts';
-import { moveTo } from '../../../route/router.ts';
-import { Busy } from '../../../ui/busy.tsx';
+import type { AcceptorView, SlotVerdict } from '../../../../electron/contract/slots.ts';
+import { replaceRoute } from '../../../route/router.ts';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Age, Unknown } from '../../../ui/figures.tsx';
+import { Age, UnknownValue } from '../../../ui/figures.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
 import { formatCount } from '../../../words/format.ts';
 import { LogToolbar } from './log-toolbar.tsx';
-import { type MarkKind, markWords } from './mark.ts';
-import { logBegins, placesOf } from './positions.ts';
+import { type SlotMarkKind, slotMarkLabels } from './mark.ts';
+import { firstRetainedSlot, logPositionsOf } from './positions.ts';
 import { SlotDetailCard } from './slot-detail.tsx';
 import { SlotLanes } from './slot-lanes.tsx';
-import { JudgementMark, judgementWords, SlotMark } from './slot-mark.tsx';
+import { SlotVerdictMark, slotVerdictLabels, SlotMark } from './slot-mark.tsx';
 import type { SlotView } from './slot-view.ts';
-import { useLog } from './use-log.ts';
+import { usePaxosLog } from './use-log.ts';
 
 export function LogTab({ cluster, chosen }: { cluster: ClusterView; chosen: number | null }) {
   const { clusterId } = cluster;
-  const { view, rows, failure, newest, measure } = useLog(cluster, chosen);
+  const { view, rows, failure, newest, measure } = usePaxosLog(cluster, chosen);
   const [atFirst] = useState(cluster.decidedUpTo ?? 0);
   const shown = chosen ?? atFirst;
   const acceptors = rows?.acceptors ?? [];
-  const begins = logBegins(acceptors);
+  const begins = firstRetainedSlot(acceptors);
   const choose = (slot: number) => {
     // Needed if the slot is selected already but not visible.
     view.show(slot);
-    moveTo({ screen: 'cluster', clusterId, tab: 'log', slot });
+    replaceRoute({ screen: 'cluster', clusterId, tab: 'log', slot });
   };
   return (
     <>
       <Card title="Log on each node's disk" aside={<ReadAt at={rows?.atUnixMs ?? null} />}>
         <LogToolbar
-          places={placesOf(acceptors)}
+          places={logPositionsOf(acceptors)}
           newest={newest}
           follows={view.follows}
           onFollow={() => view.follow(!view.follows)}
@@ -51,7 +51,7 @@ export function LogTab({ cluster, chosen }: { cluster: ClusterView; chosen: numb
             {rows !== null && (
               <SlotLanes {...{ view, rows, begins, newest, chosen }} onMove={view.move} onChoose={choose} />
             )}
-            {rows === null && failure === null && <Busy>Reading the log of every node…</Busy>}
+            {rows === null && failure === null && <BusyIndicator>Reading the log of every node…</BusyIndicator>}
             <LogScroller view={view} newest={newest} begins={begins} onGo={view.goTo} />
           </div>
         </div>
@@ -111,7 +111,7 @@ const LaneNames = memo(function LaneNames({ acceptors }: { acceptors: readonly A
             <span className="name truncate">{name}</span>
           </span>
           {frontiers === null ? (
-            <Unknown at={heardAtUnixMs} className="self-start text-2xs" />
+            <UnknownValue at={heardAtUnixMs} className="self-start text-2xs" />
           ) : (
             <span className="pl-[18px] text-2xs whitespace-nowrap text-faint">
               promised <span className="font-mono">{formatBallot(frontiers.promised)}</span>
@@ -133,8 +133,8 @@ const marks = [
   'faulty',
   'trimmed',
   'unknown',
-] as const satisfies MarkKind[];
-const states = ['chosen', 'open', 'notChosen'] as const satisfies Judgement['state'][];
+] as const satisfies SlotMarkKind[];
+const states = ['chosen', 'open', 'notChosen'] as const satisfies SlotVerdict['state'][];
 
 /** Explains the marks. Shapes distinguish states; colours only identify nodes. */
 const Legend = memo(function Legend() {
@@ -143,9 +143,9 @@ const Legend = memo(function Legend() {
       {states.map((state) => (
         <li key={state} className="flex items-center gap-1.5">
           <span className="flex w-3.5 justify-center">
-            <JudgementMark state={state} />
+            <SlotVerdictMark state={state} />
           </span>
-          {judgementWords[state]}
+          {slotVerdictLabels[state]}
         </li>
       ))}
       {marks.map((kind) => (
@@ -153,7 +153,7 @@ const Legend = memo(function Legend() {
           <span className="flex w-3.5 justify-center">
             <SlotMark kind={kind} colour="var(--color-dim)" />
           </span>
-          {markWords[kind]}
+          {slotMarkLabels[kind]}
         </li>
       ))}
     </ul>

@@ -1,7 +1,7 @@
 import { ArrowRightToLine } from 'lucide-react';
 import { type FormEvent, useState } from 'react';
 import { Button } from '../../../ui/button.tsx';
-import { etcdNames } from '../../../words/etcd-names.ts';
+import { paxosTermTooltips } from '../../../words/etcd-names.ts';
 import { formatCount } from '../../../words/format.ts';
 import type { LogPosition } from './positions.ts';
 
@@ -23,7 +23,13 @@ export function LogToolbar(props: {
           size="sm"
           disabled={slot === null}
           onClick={() => slot !== null && onGo(slot)}
-          title={of === null ? (slot === null ? undefined : etcdNames.chosen) : `lowest slot number, reported by ${of}`}
+          title={
+            of === null
+              ? slot === null
+                ? undefined
+                : paxosTermTooltips.chosen
+              : `lowest slot number, reported by ${of}`
+          }
         >
           {name} <span className="font-normal text-faint">{text}</span>
         </Button>
@@ -31,7 +37,7 @@ export function LogToolbar(props: {
       <Button
         size="sm"
         aria-pressed={follows}
-        look={follows ? 'primary' : 'plain'}
+        variant={follows ? 'primary' : 'plain'}
         onClick={onFollow}
         data-testid="follow-log"
       >
@@ -55,7 +61,7 @@ function GoToSlot({ newest, onGo }: { newest: number; onGo: (slot: number) => vo
       <input
         aria-label="Go to slot"
         placeholder="Go to slot…"
-        title={etcdNames.slot}
+        title={paxosTermTooltips.slot}
         inputMode="numeric"
         value={text}
         onChange={(event) => setText(event.target.value)}

@@ -1,7 +1,7 @@
 /** The state of one slot on one node, as shown by a mark in the lanes, the legend and the details. */
 import type { AcceptorView, SlotCell } from '../../../../electron/contract/slots.ts';
 
-export type MarkKind =
+export type SlotMarkKind =
   | 'applied'
   | 'decided'
   | 'accepted'
@@ -15,7 +15,7 @@ export type MarkKind =
   | 'none';
 
 /** The mark of a command depends on how far the node is. No-ops and stop entries have their own marks. */
-export function markOf(cell: SlotCell, { frontiers }: AcceptorView): MarkKind {
+export function slotMarkOf(cell: SlotCell, { frontiers }: AcceptorView): SlotMarkKind {
   if (cell.state !== 'value') return cell.state;
   if (cell.kind !== 'command') return cell.kind;
   if (frontiers === null) return 'accepted';
@@ -23,7 +23,7 @@ export function markOf(cell: SlotCell, { frontiers }: AcceptorView): MarkKind {
   return cell.slot <= frontiers.decidedUpTo ? 'decided' : 'accepted';
 }
 
-export const markWords: Record<MarkKind, string> = {
+export const slotMarkLabels: Record<SlotMarkKind, string> = {
   applied: 'applied',
   decided: 'chosen, not applied yet',
   accepted: 'accepted',

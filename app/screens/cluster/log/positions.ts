@@ -14,12 +14,12 @@ export interface LogPosition {
 }
 
 /** The first slot that any node's log still has. 1 if no node answers. */
-export function logBegins(acceptors: readonly AcceptorView[]): number {
+export function firstRetainedSlot(acceptors: readonly AcceptorView[]): number {
   const begins = acceptors.flatMap(({ frontiers }) => frontiers?.firstSlot ?? []);
   return begins.length === 0 ? 1 : Math.min(...begins);
 }
 
-export function placesOf(acceptors: readonly AcceptorView[]): LogPosition[] {
+export function logPositionsOf(acceptors: readonly AcceptorView[]): LogPosition[] {
   const answered = acceptors.flatMap(({ name, frontiers }) => (frontiers === null ? [] : [{ name, frontiers }]));
   const isWhole = answered.length === acceptors.length;
   const find = (pick: (frontiers: AcceptorFrontiers) => number | null) =>

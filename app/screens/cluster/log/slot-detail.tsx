@@ -4,24 +4,24 @@ import type { ReactNode } from 'react';
 import { memo } from 'react';
 import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type {
-  ShownBytes,
-  ShownOperation,
-  ShownValue,
+  DisplayBytes,
+  DisplayOperation,
+  DisplayValue,
 } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
 import { formatBytes, plural, upperFirst } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { SlotCell, SlotDetail } from '../../../../electron/contract/slots.ts';
 import type { Columns } from '../../../../electron/contract/tables.ts';
 import { calls } from '../../../state/calls.ts';
-import { Busy } from '../../../ui/busy.tsx';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Age, Unknown } from '../../../ui/figures.tsx';
+import { Age, UnknownValue } from '../../../ui/figures.tsx';
 import { nodeColour } from '../../../ui/node-colour.ts';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatClock, formatCount, formatDateTime } from '../../../words/format.ts';
-import { markOf, markWords } from './mark.ts';
-import { JudgementMark, judgementWords, SlotMark } from './slot-mark.tsx';
+import { slotMarkOf, slotMarkLabels } from './mark.ts';
+import { SlotVerdictMark, slotVerdictLabels, SlotMark } from './slot-mark.tsx';
 
 /** An open slot may be chosen at any moment, so it is read more often. */
 const REFRESH_MS = { open: 2000, chosen: 15_000 };
@@ -38,7 +38,11 @@ export const SlotDetailCard = memo(function SlotDetailCard(props: { clusterId: s
   return (
     <Card title={`Slot ${formatCount(slot)}`} aside={<Age at={detail?.atUnixMs ?? null} />} testId="slot-detail">
       <FailureNote failure={failure} className="mb-2" />
-      {detail === null ? failure === null && <Busy>Reading the slot from all nodes…</Busy> : <Detail detail={detail} />}
+      {detail === null ? (
+        failure === null && <BusyIndicator>Reading the slot from all nodes…</BusyIndicator>
+      ) : (
+        <Detail detail={detail} />
+      )}
     </Card>
   );
 });
@@ -50,10 +54,10 @@ function Detail({ detail }: { detail: SlotDetail }) {
       <div className="grid min-w-0 gap-3">
         <p>
           <span className="mr-1.5 inline-flex w-3.5 justify-center align-middle">
-            <JudgementMark state={judgement.state} />
+            <SlotVerdictMark state={judgement.state} />
           </span>
           <b className="font-semibold" data-testid="slot-judgement">
-            {upperFirst(judgementWords[judgement.state])}.
+            {upperFirst(slotVerdictLabels[judgement.state])}.
           </b>{' '}
           <span className="text-dim">{judgement.reason}</span>
         </p>
@@ -86,14 +90,14 @@ function When({ detail: { decidedBetween, row } }: { detail: SlotDetail }) {
 const copyColumns: Columns<SlotDetail['acceptors'][number] & { cell: SlotCell }, ReactNode> = {
   node: (one) => one.name,
   has: (one) => {
-    const kind = markOf(one.cell, one);
-    if (kind === 'unknown') return <Unknown at={one.heardAtUnixMs} />;
+    const kind = slotMarkOf(one.cell, one);
+    if (kind === 'unknown') return <UnknownValue at={one.heardAtUnixMs} />;
     return (
       <span className="flex items-center gap-2">
         <span className="flex w-3.5 justify-center">
           <SlotMark kind={kind} colour={nodeColour(one.memberSlot)} />
         </span>
-        {markWords[kind]}
+        {slotMarkLabels[kind]}
       </span>
     );
   },
@@ -116,7 +120,7 @@ function Copies({ detail: { acceptors, row } }: { detail: SlotDetail }) {
 }
 
 /** The value of a slot. `from`: the node whose copy is shown. */
-function SlotValue({ value, from }: { value: ShownValue | null; from: string | null }) {
+function SlotValue({ value, from }: { value: DisplayValue | null; from: string | null }) {
   if (value === null)
     return <p className="text-dim">None of the responding nodes has an undamaged copy of the value.</p>;
   return (
@@ -127,7 +131,7 @@ function SlotValue({ value, from }: { value: ShownValue | null; from: string | n
   );
 }
 
-function Value({ value }: { value: ShownValue }) {
+function Value({ value }: { value: DisplayValue }) {
   switch (value.kind) {
     case 'noOp':
       return <p>A new leader wrote this no-op, which changes no data, to fill a gap or as its barrier.</p>;
@@ -151,7 +155,7 @@ function Value({ value }: { value: ShownValue }) {
   }
 }
 
-function Command({ value }: { value: Extract<ShownValue, { kind: 'command' }> }) {
+function Command({ value }: { value: Extract<DisplayValue, { kind: 'command' }> }) {
   const { request, condition, operations, operationCount } = value;
   return (
     <>
@@ -179,7 +183,7 @@ function Command({ value }: { value: Extract<ShownValue, { kind: 'command' }> })
   );
 }
 
-function Operation({ operation }: { operation: ShownOperation }) {
+function Operation({ operation }: { operation: DisplayOperation }) {
   switch (operation.kind) {
     case 'put':
       return (
@@ -209,11 +213,11 @@ function Operation({ operation }: { operation: ShownOperation }) {
   }
 }
 
-function Key({ bytes }: { bytes: ShownBytes }) {
+function Key({ bytes }: { bytes: DisplayBytes }) {
   return <code className="font-mono text-xs font-semibold break-all whitespace-pre-wrap">{inForm(bytes)}</code>;
 }
 
-function Bytes({ bytes, label }: { bytes: ShownBytes; label: string }) {
+function Bytes({ bytes, label }: { bytes: DisplayBytes; label: string }) {
   const shown = bytes.form === 'hex' ? bytes.text.length / 2 : new TextEncoder().encode(bytes.text).length;
   return (
     <>
@@ -232,6 +236,6 @@ function Bytes({ bytes, label }: { bytes: ShownBytes; label: string }) {
   );
 }
 
-function inForm({ text, byteCount }: ShownBytes): string {
+function inForm({ text, byteCount }: DisplayBytes): string {
   return byteCount === 0 ? '(empty)' : text;
 }

@@ -9,8 +9,8 @@ import type { AcceptorView, SlotRow, SlotRows } from '../../../../electron/contr
 import { cn } from '../../../ui/class-names.ts';
 import { nodeColour } from '../../../ui/node-colour.ts';
 import { formatCount } from '../../../words/format.ts';
-import { markOf, markWords } from './mark.ts';
-import { JudgementMark, judgementWords, SlotMark } from './slot-mark.tsx';
+import { slotMarkOf, slotMarkLabels } from './mark.ts';
+import { SlotVerdictMark, slotVerdictLabels, SlotMark } from './slot-mark.tsx';
 import { SLOT_WIDTH_PX, type SlotView, slotAfterKey } from './slot-view.ts';
 
 const RULER_SLOTS = 10;
@@ -235,14 +235,14 @@ const SlotColumn = memo(function SlotColumn(props: {
       style={{ left: props.leftPx, width: SLOT_WIDTH_PX }}
     >
       <span className="flex h-5 items-center justify-center">
-        {row && <JudgementMark state={row.judgement.state} />}
+        {row && <SlotVerdictMark state={row.judgement.state} />}
       </span>
       {acceptors.map((acceptor, at) => {
         const cell = row?.cells[at];
         return (
           <span key={acceptor.nodeId} className="flex h-9 items-end justify-center pb-0.5">
             <span className="flex h-4 w-full items-center justify-center">
-              {cell && <SlotMark kind={markOf(cell, acceptor)} colour={nodeColour(acceptor.memberSlot)} />}
+              {cell && <SlotMark kind={slotMarkOf(cell, acceptor)} colour={nodeColour(acceptor.memberSlot)} />}
             </span>
           </span>
         );
@@ -255,7 +255,7 @@ function inWords({ slot, row, acceptors }: Parameters<typeof SlotColumn>[0]): st
   if (row === null) return `Slot ${formatCount(slot)}: loading`;
   const copies = acceptors.flatMap((acceptor, at) => {
     const cell = row.cells[at];
-    return cell === undefined ? [] : [`${acceptor.name} ${markWords[markOf(cell, acceptor)]}`];
+    return cell === undefined ? [] : [`${acceptor.name} ${slotMarkLabels[slotMarkOf(cell, acceptor)]}`];
   });
-  return `Slot ${formatCount(slot)}, ${judgementWords[row.judgement.state]}: ${copies.join(', ')}`;
+  return `Slot ${formatCount(slot)}, ${slotVerdictLabels[row.judgement.state]}: ${copies.join(', ')}`;
 }

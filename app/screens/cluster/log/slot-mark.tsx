@@ -1,9 +1,9 @@
-import type { Judgement } from '../../../../electron/contract/slots.ts';
+import type { SlotVerdict } from '../../../../electron/contract/slots.ts';
 import { cn } from '../../../ui/class-names.ts';
-import type { MarkKind } from './mark.ts';
+import type { SlotMarkKind } from './mark.ts';
 
 /** The shape of each mark. `--lane` is the node's colour. */
-const shapes: Record<MarkKind, string> = {
+const shapes: Record<SlotMarkKind, string> = {
   applied: 'h-4 w-2.5 rounded-[2px] bg-(--lane)',
   decided:
     'h-4 w-2.5 rounded-[2px] border-[1.5px] border-(--lane) bg-linear-to-t from-(--lane) from-50% to-transparent to-50%',
@@ -19,24 +19,24 @@ const shapes: Record<MarkKind, string> = {
   none: '',
 };
 
-export function SlotMark({ kind, colour }: { kind: MarkKind; colour: string }) {
+export function SlotMark({ kind, colour }: { kind: SlotMarkKind; colour: string }) {
   return <span aria-hidden className={cn('block shrink-0', shapes[kind])} style={{ ['--lane' as string]: colour }} />;
 }
 
-const judgements: Record<Judgement['state'], string> = {
+const judgements: Record<SlotVerdict['state'], string> = {
   chosen: 'h-1.5 w-full bg-ok',
   open: 'text-warn before:block before:text-xs before:leading-3 before:font-bold before:content-["?"]',
   notChosen: 'size-1.5 rounded-full border border-dim',
   empty: '',
 };
 
-export const judgementWords: Record<Judgement['state'], string> = {
+export const slotVerdictLabels: Record<SlotVerdict['state'], string> = {
   chosen: 'chosen',
   open: 'may be chosen',
   notChosen: 'not chosen yet',
   empty: 'empty',
 };
 
-export function JudgementMark({ state }: { state: Judgement['state'] }) {
+export function SlotVerdictMark({ state }: { state: SlotVerdict['state'] }) {
   return <span aria-hidden className={cn('block shrink-0', judgements[state])} />;
 }

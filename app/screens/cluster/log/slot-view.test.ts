@@ -1,19 +1,19 @@
 import { expect, it } from 'vitest';
-import { askedFor, onLog, showing, slotAfterKey } from './slot-view.ts';
+import { slotRangeToFetch, clampViewToLog, scrollToSlot, slotAfterKey } from './slot-view.ts';
 
 it('stays within the log, with some space after the newest slot', () => {
-  expect(onLog({ first: -50, visible: 60 }, 1_000_000)).toBe(1);
-  expect(onLog({ first: 2_000_000, visible: 60 }, 1_000_000)).toBe(999_943);
-  expect(onLog({ first: 500.5, visible: 60 }, 1_000_000)).toBe(500.5);
-  expect(onLog({ first: 9, visible: 60 }, 5)).toBe(1);
+  expect(clampViewToLog({ first: -50, visible: 60 }, 1_000_000)).toBe(1);
+  expect(clampViewToLog({ first: 2_000_000, visible: 60 }, 1_000_000)).toBe(999_943);
+  expect(clampViewToLog({ first: 500.5, visible: 60 }, 1_000_000)).toBe(500.5);
+  expect(clampViewToLog({ first: 9, visible: 60 }, 5)).toBe(1);
 });
 
 it('moves just far enough to show a slot, and centres a distant one', () => {
   const view = { first: 100, visible: 60 };
-  expect(showing(view, 130)).toBe(100);
-  expect(showing(view, 160)).toBe(104);
-  expect(showing(view, 99)).toBe(96);
-  expect(showing(view, 5000)).toBe(4970);
+  expect(scrollToSlot(view, 130)).toBe(100);
+  expect(scrollToSlot(view, 160)).toBe(104);
+  expect(scrollToSlot(view, 99)).toBe(96);
+  expect(scrollToSlot(view, 5000)).toBe(4970);
 });
 
 it('moves between slots by keys, and stays within the log', () => {
@@ -33,13 +33,13 @@ it('moves between slots by keys, and stays within the log', () => {
 });
 
 it('requests more than is visible, and the same range for small moves', () => {
-  const asked = askedFor({ first: 1000, visible: 60 });
-  expect(askedFor({ first: 1010.4, visible: 60 })).toEqual(asked);
+  const asked = slotRangeToFetch({ first: 1000, visible: 60 });
+  expect(slotRangeToFetch({ first: 1010.4, visible: 60 })).toEqual(asked);
   for (const first of [960, 1000, 1023.9]) {
-    const { fromSlot, count } = askedFor({ first, visible: 60 });
+    const { fromSlot, count } = slotRangeToFetch({ first, visible: 60 });
     expect(fromSlot).toBeLessThanOrEqual(first);
     expect(fromSlot + count).toBeGreaterThan(first + 60);
   }
-  expect(askedFor({ first: 1, visible: 60 }).fromSlot).toBe(1);
-  expect(askedFor({ first: 5000, visible: 4000 }).count).toBe(512);
+  expect(slotRangeToFetch({ first: 1, visible: 60 }).fromSlot).toBe(1);
+  expect(slotRangeToFetch({ first: 5000, visible: 4000 }).count).toBe(512);
 });

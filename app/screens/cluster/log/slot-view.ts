@@ -19,12 +19,12 @@ export interface SlotView {
 }
 
 /** Keeps the view within the log. */
-export function onLog({ first, visible }: SlotView, newest: number): number {
+export function clampViewToLog({ first, visible }: SlotView, newest: number): number {
   return Math.max(1, Math.min(first, newest + ROOM_SLOTS - visible + 1));
 }
 
 /** Moves just far enough to show `slot`. If it is far away, centres it. */
-export function showing({ first, visible }: SlotView, slot: number): number {
+export function scrollToSlot({ first, visible }: SlotView, slot: number): number {
   const margin = Math.min(MARGIN_SLOTS, visible / 4);
   const lowest = slot + margin + 1 - visible;
   const highest = slot - margin;
@@ -47,7 +47,7 @@ export function slotAfterKey(
 }
 
 /** The range to request. It is larger than the visible part, so that small moves need no new request. */
-export function askedFor({ first, visible }: SlotView): { readonly fromSlot: number; readonly count: number } {
+export function slotRangeToFetch({ first, visible }: SlotView): { readonly fromSlot: number; readonly count: number } {
   const step = Math.floor(first / STEP_SLOTS) * STEP_SLOTS;
   const fromSlot = Math.max(1, step - MARGIN_ASKED);
   const upTo = step + STEP_SLOTS + Math.ceil(visible) + MARGIN_ASKED;

@@ -3,9 +3,9 @@ import { skipToken, useQuery } from '@tanstack/react-query';
 import { useCallback, useEffect, useRef, useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { SlotRows } from '../../../../electron/contract/slots.ts';
-import { calls, delayed } from '../../../state/calls.ts';
-import { useLast } from '../../../ui/use-last.ts';
-import { askedFor, onLog, showing, SLOT_WIDTH_PX, type SlotView } from './slot-view.ts';
+import { calls, debouncedQuery } from '../../../state/calls.ts';
+import { useLastNonNull } from '../../../ui/use-last.ts';
+import { slotRangeToFetch, clampViewToLog, scrollToSlot, SLOT_WIDTH_PX, type SlotView } from './slot-view.ts';
 
 interface ShownLog extends ShownSlots {
   readonly view: MovingView;
@@ -15,12 +15,12 @@ interface ShownLog extends ShownSlots {
   readonly measure: (element: HTMLElement | null) => (() => void) | undefined;
 }
 
-export function useLog(cluster: ClusterView, chosen: number | null): ShownLog {
+export function usePaxosLog(cluster: ClusterView, chosen: number | null): ShownLog {
   const [widthPx, measure] = useWidth();
   const [newest, setNewest] = useState(() => newestSeen(cluster));
   const view = useView(widthPx / SLOT_WIDTH_PX, newest, chosen);
   // While following, only the visible slots are requested, because they all change each time.
-  const asked = view.follows ? { fromSlot: null, count: Math.max(1, Math.ceil(view.visible)) } : askedFor(view);
+  const asked = view.follows ? { fromSlot: null, count: Math.max(1, Math.ceil(view.visible)) } : slotRangeToFetch(view);
   const { rows, failure } = useSlots(cluster.clusterId, asked.fromSlot, widthPx === 0 ? 0 : asked.count);
   const read = rows === null ? null : newestRead(rows);
   // While following, the view ends at the last slot that was read, not at newer ones that are only known from samples.
@@ -69,8 +69,8 @@ function useSlots(clusterId: string, fromSlot: number | null, count: number): Sh
     input: count < 1 ? skipToken : { clusterId, fromSlot, count },
     refetchInterval: fromSlot === null ? AGAIN_AT_HEAD_MS : AGAIN_MS,
   });
-  const { data = null, error } = useQuery(delayed(SETTLE_MS, options));
-  return { rows: useLast(data), failure: error };
+  const { data = null, error } = useQuery(debouncedQuery(SETTLE_MS, options));
+  return { rows: useLastNonNull(data), failure: error };
 }
 
 interface MovingView extends SlotView {
@@ -90,7 +90,7 @@ interface MovingView extends SlotView {
 function useView(visible: number, newest: number, chosen: number | null): MovingView {
   /** null: follows the end of the log. */
   const [place, setPlace] = useState<number | null>(chosen);
-  const first = onLog({ first: place ?? Number.POSITIVE_INFINITY, visible }, newest);
+  const first = clampViewToLog({ first: place ?? Number.POSITIVE_INFINITY, visible }, newest);
   const now = useRef(first);
   const shownFor = useRef<number | null>(null);
   const isOpened = useRef(false);
@@ -103,15 +103,16 @@ function useView(visible: number, newest: number, chosen: number | null): Moving
     isOpened.current = true;
     if (chosen === null || shownFor.current === chosen) return;
     shownFor.current = chosen;
-    setPlace(isOpening ? chosen - Math.floor(visible / 2) : showing({ first: now.current, visible }, chosen));
+    setPlace(isOpening ? chosen - Math.floor(visible / 2) : scrollToSlot({ first: now.current, visible }, chosen));
   }, [chosen, visible]);
   return {
     first,
     visible,
     follows: place === null,
-    move: (bySlots) => setPlace((before) => onLog({ first: (before ?? now.current) + bySlots, visible }, newest)),
-    goTo: (slot) => setPlace(onLog({ first: slot, visible }, newest)),
-    show: (slot) => setPlace(showing({ first: now.current, visible }, slot)),
+    move: (bySlots) =>
+      setPlace((before) => clampViewToLog({ first: (before ?? now.current) + bySlots, visible }, newest)),
+    goTo: (slot) => setPlace(clampViewToLog({ first: slot, visible }, newest)),
+    show: (slot) => setPlace(scrollToSlot({ first: now.current, visible }, slot)),
     follow: (on) => setPlace(on ? null : now.current),
   };
 }

@@ -1,12 +1,12 @@
 import { useMutation } from '@tanstack/react-query';
-import { isBroken, type PathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
-import { CONSOLE_SLOT } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import { isProbeFailure, type ProbePathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
+import { CONSOLE_MEMBER_SLOT } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
-import { waysOf } from '../../../actions/remedy-ways.ts';
-import { knownOfNode } from '../../../live/last-known.ts';
+import { remedyActionsOf } from '../../../actions/remedy-ways.ts';
+import { lastKnownNodeState } from '../../../live/last-known.ts';
 import { calls } from '../../../state/calls.ts';
-import { useEngineReached } from '../../../state/connection.ts';
+import { useEngineConnected } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
@@ -14,10 +14,10 @@ import { FindingIcon } from '../../../ui/condition.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { AgeIfOld } from '../../../ui/figures.tsx';
 import { formatAge } from '../../../words/format.ts';
-import { isDown } from '../topology/links.ts';
+import { isNodeDown } from '../topology/links.ts';
 import { NodeMatrix } from '../topology/node-matrix.tsx';
 
-const portWords: Readonly<Record<PathState, string>> = {
+const portWords: Readonly<Record<ProbePathState, string>> = {
   untried: 'unknown',
   notWatched: 'not monitored',
   ok: '✓',
@@ -35,16 +35,16 @@ const cell = 'name rounded-md border border-line px-2 py-1.5 text-center';
 /** What each node, and this console, reaches of the other nodes: their peer ports and their client ports. */
 export function ConnectionsCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId, nodes, clients, health } = cluster;
-  const isCurrent = useEngineReached();
+  const isCurrent = useEngineConnected();
   const unwatch = useMutation(calls.probes.unwatch.mutationOptions());
   const clientPort = (from: number, to: NodeView) => {
     if (clients === undefined || to.standing !== 'voter') return null;
     const path = isCurrent ? clients.paths.find((one) => one.from === from && one.to === to.memberSlot) : undefined;
     const state = path?.state ?? 'untried';
     // A node that has peers does not call itself.
-    if ((state === 'ok' && from !== CONSOLE_SLOT) || (path === undefined && from === to.memberSlot)) return null;
+    if ((state === 'ok' && from !== CONSOLE_MEMBER_SLOT) || (path === undefined && from === to.memberSlot)) return null;
     return (
-      <p className={isBroken(state) ? 'text-bad' : 'text-dim'}>
+      <p className={isProbeFailure(state) ? 'text-bad' : 'text-dim'}>
         {state !== 'ok' && 'client port '}
         {portWords[state]}
         {path?.isThroughSsh && ' through SSH'}
@@ -53,7 +53,7 @@ export function ConnectionsCard({ cluster }: { cluster: ClusterView }) {
   };
   const renderCell = (from: NodeView, to: NodeView) => {
     if (from === to) return clientPort(from.memberSlot, to);
-    const down = [from, to].find((node) => isDown(node, isCurrent));
+    const down = [from, to].find((node) => isNodeDown(node, isCurrent));
     if (down)
       return (
         <p className={cn(cell, 'bg-raise/40 text-faint')}>
@@ -79,7 +79,7 @@ export function ConnectionsCard({ cluster }: { cluster: ClusterView }) {
         renderHeader={(name, node, side) => (
           <>
             {name}
-            {side === 'from' && <AgeIfOld seen={knownOfNode(node)} />}
+            {side === 'from' && <AgeIfOld seen={lastKnownNodeState(node)} />}
           </>
         )}
       >
@@ -90,7 +90,7 @@ export function ConnectionsCard({ cluster }: { cluster: ClusterView }) {
             </th>
             {nodes.map((to) => (
               <td key={to.nodeId} className={cell}>
-                {clientPort(CONSOLE_SLOT, to)}
+                {clientPort(CONSOLE_MEMBER_SLOT, to)}
               </td>
             ))}
           </tr>
@@ -114,7 +114,7 @@ export function ConnectionsCard({ cluster }: { cluster: ClusterView }) {
 }
 
 function peerLinkOf(from: NodeView, to: NodeView, isCurrent: boolean): { text: string; tone?: string } {
-  const peer = knownOfNode(from).sample?.peers.find(({ memberSlot }) => memberSlot === to.memberSlot);
+  const peer = lastKnownNodeState(from).sample?.peers.find(({ memberSlot }) => memberSlot === to.memberSlot);
   if (peer === undefined) return { text: 'unknown', tone: 'hatched text-unknown' };
   const isHeard = from.hears?.includes(to.memberSlot);
   if (!isCurrent || from.sample === null)
@@ -140,7 +140,7 @@ function Placement({ cluster }: { cluster: ClusterView }) {
         <li className="grid grid-cols-[auto_1fr] items-start gap-2">
           <FindingIcon level={leaderSite.isThere === null ? 'unknown' : leaderSite.isThere ? 'ok' : 'warn'} />
           {leaderSite.text}
-          {waysOf(leaderSite.remedies, cluster).map(({ label, run }) => (
+          {remedyActionsOf(leaderSite.remedies, cluster).map(({ label, run }) => (
             <Button key={label} needsEngine size="sm" className="col-start-2 justify-self-start" onClick={run}>
               {label}
             </Button>

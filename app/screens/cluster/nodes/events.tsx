@@ -1,15 +1,15 @@
 import type { TimelineEvent } from '../../../../electron/contract/timeline-event.ts';
 import { useEvents } from '../../../live/events.ts';
 import { EventIcon } from '../../../ui/event-icon.tsx';
-import { Fold } from '../../../ui/fold.tsx';
+import { Collapsible } from '../../../ui/fold.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatClock } from '../../../words/format.ts';
 
-export function Events({ clusterId }: { clusterId: string }) {
+export function ClusterEvents({ clusterId }: { clusterId: string }) {
   return (
-    <Fold title="Latest events">
+    <Collapsible title="Latest events">
       <EventList clusterId={clusterId} />
-    </Fold>
+    </Collapsible>
   );
 }
 

@@ -2,48 +2,48 @@ import { ChevronDown, Play } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { USUAL_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { DEFAULT_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { type ClusterView, formatBallot, type NodeSample, type NodeView } from '../../../../electron/contract/model.ts';
-import { ask, openDialog } from '../../../actions/requests.ts';
-import { fleet, useHosts } from '../../../live/fleet.ts';
-import { knownOfNode } from '../../../live/last-known.ts';
-import { useNodeState, washOf } from '../../../live/node-state.ts';
+import { openActionDialog, openDialog } from '../../../actions/requests.ts';
+import { fleetStore, useHosts } from '../../../live/fleet.ts';
+import { lastKnownNodeState } from '../../../live/last-known.ts';
+import { useNodeState, nodeRowBackground } from '../../../live/node-state.ts';
 import { goTo } from '../../../route/router.ts';
-import { useEngineReached } from '../../../state/connection.ts';
+import { useEngineConnected } from '../../../state/connection.ts';
 import { openTerminal } from '../../../terminal/open-terminals.ts';
 import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';
-import { AgeIfOld, Figure } from '../../../ui/figures.tsx';
+import { AgeIfOld, MetricValue } from '../../../ui/figures.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
-import { etcdNames } from '../../../words/etcd-names.ts';
+import { paxosTermTooltips } from '../../../words/etcd-names.ts';
 import { formatAge, formatCount } from '../../../words/format.ts';
-import { lagInWords } from '../../../words/lag.ts';
+import { describeLag } from '../../../words/lag.ts';
 import { NodeName, NodeStateCell } from '../node-cells.tsx';
 import { nodeNameOf } from '../node-name.ts';
-import { isDown } from '../topology/links.ts';
+import { isNodeDown } from '../topology/links.ts';
 
-export const columns = [
+export const nodeTableColumns = [
   'node',
   'state',
   'process',
   'version',
   ['leader', '', 'As each node reports it. ≠ marks a difference from the majority.'],
-  ['ballot', '', etcdNames.ballot],
-  ['last slot', '', etcdNames.chosen],
+  ['ballot', '', paxosTermTooltips.ballot],
+  ['last slot', '', paxosTermTooltips.chosen],
 ] as const;
 
 export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
-  const { sample, service, ...seen } = knownOfNode(node);
+  const { sample, service, ...seen } = lastKnownNodeState(node);
   const state = useNodeState(node, cluster);
-  const isOld = !useEngineReached() || !seen.isCurrent;
+  const isOld = !useEngineConnected() || !seen.isCurrent;
   // A stopped node has no values. They are not unknown, so a dash is shown.
-  const isStopped = isDown(node, !isOld) || service?.state === 'stopped';
+  const isStopped = isNodeDown(node, !isOld) || service?.state === 'stopped';
   const say = (claim: (said: NodeSample) => ReactNode) => (
     <td className="pr-3">
       {sample === null && isStopped ? (
         <span className="text-faint">–</span>
       ) : (
-        <Figure value={sample === null ? null : claim(sample)} seen={seen} />
+        <MetricValue value={sample === null ? null : claim(sample)} seen={seen} />
       )}
     </td>
   );
@@ -59,11 +59,11 @@ export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterVie
     );
   const isFrozen = state.diagnoses.some(({ kind }) => kind === 'frozen');
   return (
-    <tr className={cn('border-t border-line', washOf(state))} data-testid={`node-row-${node.name}`}>
+    <tr className={cn('border-t border-line', nodeRowBackground(state))} data-testid={`node-row-${node.name}`}>
       <NodeName node={node} />
       <NodeStateCell node={node} state={state} />
       <td className="pr-3" title={`${clientEndpointOf(node)}${service?.pid ? `, pid ${service.pid}` : ''}`}>
-        <Figure
+        <MetricValue
           value={
             service &&
             (isFrozen ? 'no response' : isOld ? service.state : <Process node={node} state={service.state} />)
@@ -98,7 +98,7 @@ export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterVie
           >
             {formatCount(node.position?.slot ?? decidedUpTo)}
           </span>
-          {!isOld && node.behindSlots !== null && <Note>{lagInWords(node) ?? 'lag unknown'}</Note>}
+          {!isOld && node.behindSlots !== null && <Note>{describeLag(node) ?? 'lag unknown'}</Note>}
         </>
       ))}
       <td className="pr-3.5">
@@ -129,7 +129,7 @@ function NodeActions({ node, clusterId }: { node: NodeView; clusterId: string })
     onClick,
   });
   const request = (kind: 'nodeStart' | 'nodeStop' | 'nodeRestart' | 'nodeKill') => () =>
-    ask({ kind, clusterId, nodeId });
+    openActionDialog({ kind, clusterId, nodeId });
   const members = (change: 'replace' | 'move' | 'remove') =>
     item(change, () => openDialog({ kind: 'members', clusterId, change, nodeId }));
   const start = request('nodeStart');
@@ -148,7 +148,7 @@ function NodeActions({ node, clusterId }: { node: NodeView; clusterId: string })
         }
       >
         <MenuItem
-          {...item('failover', () => ask({ kind: 'failover', clusterId, target: nodeId }))}
+          {...item('failover', () => openActionDialog({ kind: 'failover', clusterId, target: nodeId }))}
           disabled={node.condition !== 'follower'}
         >
           Make leader…
@@ -156,7 +156,9 @@ function NodeActions({ node, clusterId }: { node: NodeView; clusterId: string })
         <MenuItem {...item('restart', request('nodeRestart'))}>Restart…</MenuItem>
         {!stopped && <MenuItem {...item('stop', request('nodeStop'))}>Stop…</MenuItem>}
         {!stopped && (
-          <MenuItem {...item('pause', () => ask({ kind: 'pause', clusterId, nodeId, ttlMs: USUAL_PAUSE_MS }))}>
+          <MenuItem
+            {...item('pause', () => openActionDialog({ kind: 'pause', clusterId, nodeId, ttlMs: DEFAULT_PAUSE_MS }))}
+          >
             Pause…
           </MenuItem>
         )}
@@ -168,7 +170,10 @@ function NodeActions({ node, clusterId }: { node: NodeView; clusterId: string })
         </MenuItem>
         <MenuItem
           {...item('terminal', () =>
-            openTerminal({ hostId, host: fleet.get()?.hosts.find((each) => each.hostId === hostId)?.name ?? name }),
+            openTerminal({
+              hostId,
+              host: fleetStore.get()?.hosts.find((each) => each.hostId === hostId)?.name ?? name,
+            }),
           )}
         >
           Open terminal on host

@@ -6,7 +6,7 @@ import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { TableHead } from '../../../ui/table-head.tsx';
 import { ConnectionsCard } from './connections-card.tsx';
-import { columns, NodeRow } from './node-row.tsx';
+import { nodeTableColumns, NodeRow } from './node-row.tsx';
 
 export function NodesTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId, quorum, leaving } = cluster;
@@ -28,7 +28,7 @@ export function NodesTab({ cluster }: { cluster: ClusterView }) {
       <Card title="Nodes" aside={aside} className="pb-0" testId="members-card">
         <div className="-mx-3.5 overflow-x-auto rounded-b-lg">
           <table className="w-full border-collapse text-left whitespace-nowrap">
-            <TableHead columns={columns} className="first:pl-3.5" withActions />
+            <TableHead columns={nodeTableColumns} className="first:pl-3.5" withActions />
             <tbody>
               {cluster.nodes.map((node) => (
                 <NodeRow key={node.nodeId} node={node} cluster={cluster} />

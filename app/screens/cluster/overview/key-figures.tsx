@@ -5,8 +5,8 @@ import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { takesBackups } from '../../../../electron/contract/scheduled-backups.ts';
 import type { ClusterTab } from '../../../route/route.ts';
 import { useLinkAtTime } from '../../../route/router.ts';
-import { useEngineReached } from '../../../state/connection.ts';
-import { Ago } from '../../../ui/figures.tsx';
+import { useEngineConnected } from '../../../state/connection.ts';
+import { TimeAgo } from '../../../ui/figures.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
 import { useBackups } from '../backups/use-backups.ts';
 
@@ -19,7 +19,7 @@ export function KeyFigures({ cluster }: { cluster: ClusterView }) {
   const linkAtTime = useLinkAtTime();
   const linkTo = (tab: ClusterTab) => linkAtTime({ screen: 'cluster', clusterId: cluster.clusterId, tab });
   return (
-    <KeyFigureRow isCurrent={useEngineReached()}>
+    <KeyFigureRow isCurrent={useEngineConnected()}>
       <Quota cluster={cluster} href={linkTo('settings')} />
       <LastBackup cluster={cluster} href={linkTo('backups')} />
     </KeyFigureRow>
@@ -69,7 +69,7 @@ function LastBackup({ cluster: { clusterId, backups: scheduled }, href }: Figure
   const note = loss?.kind === 'everything' && loss.cause === 'ownDisk' ? 'not off-host' : trouble ? problem : usual;
   return (
     <KeyFigure term="Last backup" href={href} note={note} tone={trouble ? 'warn' : undefined}>
-      {isUnknown ? null : last === undefined ? 'none' : <Ago at={last.createdAtUnixMs} />}
+      {isUnknown ? null : last === undefined ? 'none' : <TimeAgo at={last.createdAtUnixMs} />}
     </KeyFigure>
   );
 }

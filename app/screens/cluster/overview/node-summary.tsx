@@ -3,20 +3,20 @@ import { type ClusterView, formatBallot, type NodeView } from '../../../../elect
 import { useHosts } from '../../../live/fleet.ts';
 import { diskRatio } from '../../../live/host-figures.ts';
 import { useHostHealths } from '../../../live/host-health.ts';
-import { knownOfHost, knownOfNode } from '../../../live/last-known.ts';
-import { useNodeState, washOf } from '../../../live/node-state.ts';
+import { lastKnownHostState, lastKnownNodeState } from '../../../live/last-known.ts';
+import { useNodeState, nodeRowBackground } from '../../../live/node-state.ts';
 import { cn } from '../../../ui/class-names.ts';
-import { AgeIfOld, Figure, Share } from '../../../ui/figures.tsx';
+import { AgeIfOld, MetricValue, PercentBar } from '../../../ui/figures.tsx';
 import { TableHead } from '../../../ui/table-head.tsx';
-import { etcdNames } from '../../../words/etcd-names.ts';
+import { paxosTermTooltips } from '../../../words/etcd-names.ts';
 import { formatCount } from '../../../words/format.ts';
-import { lagInWords } from '../../../words/lag.ts';
+import { describeLag } from '../../../words/lag.ts';
 import { NodeName, NodeStateCell } from '../node-cells.tsx';
 
 const columns = [
   ['node', 'pl-3.5'],
   ['role', ''],
-  ['last slot', '', etcdNames.chosen],
+  ['last slot', '', paxosTermTooltips.chosen],
   ['lag', '', 'Committed log entries that the node does not have yet'],
   ['disk used', ''],
 ] as const;
@@ -38,10 +38,10 @@ export function NodeSummary({ cluster }: { cluster: ClusterView }) {
 
 function Row({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
   const state = useNodeState(node, cluster);
-  const { sample, service, ...seen } = knownOfNode(node);
+  const { sample, service, ...seen } = lastKnownNodeState(node);
   const { hostId } = node;
   const host = useHosts().find((one) => one.hostId === hostId);
-  const ofHost = host && knownOfHost(host);
+  const ofHost = host && lastKnownHostState(host);
   const reasons = useHostHealths().find((one) => one.hostId === hostId)?.reasons ?? [];
   const isFull = reasons.some((one) => one.figure === 'diskSpace');
   // A stopped node has no values. They are not unknown.
@@ -49,14 +49,14 @@ function Row({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
     sample === null && service?.state === 'stopped' ? (
       <span className="text-faint">–</span>
     ) : (
-      <Figure value={value} seen={seen} />
+      <MetricValue value={value} seen={seen} />
     );
   return (
-    <tr className={cn('h-[clamp(28px,3.6vh,40px)] border-t border-line', washOf(state))}>
+    <tr className={cn('h-[clamp(28px,3.6vh,40px)] border-t border-line', nodeRowBackground(state))}>
       <NodeName node={node} isOneLine />
       <NodeStateCell node={node} state={state} isOneLine>
         {state.condition === 'leader' && state.trouble === null && sample !== null && (
-          <span className="text-xs text-dim" title={etcdNames.ballot}>
+          <span className="text-xs text-dim" title={paxosTermTooltips.ballot}>
             ballot {formatBallot(sample.leaderBallot)}
           </span>
         )}
@@ -66,10 +66,10 @@ function Row({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
         {figure(sample && formatCount(node.position?.slot ?? sample.decidedUpTo))}
       </td>
       <td className={cn('pr-3', Boolean(node.position?.lagSlots) && 'font-semibold text-warn')}>
-        {figure(state.condition === 'unknown' ? null : lagInWords(node))}
+        {figure(state.condition === 'unknown' ? null : describeLag(node))}
       </td>
       <td className="pr-3">
-        <Share ratio={host ? diskRatio(host) : null} seen={ofHost ?? seen} isHigh={isFull} />
+        <PercentBar ratio={host ? diskRatio(host) : null} seen={ofHost ?? seen} isHigh={isFull} />
       </td>
     </tr>
   );

@@ -4,7 +4,7 @@ import { ConnectCard } from '../access/connect-card.tsx';
 import { LazyCharts } from '../lazy-charts.tsx';
 import { KeyFigures } from './key-figures.tsx';
 import { NodeSummary } from './node-summary.tsx';
-import { KeyCopyTip, Tips } from './tips.tsx';
+import { KeyCopyTip, ClusterTips } from './tips.tsx';
 import { TrialSteps } from './trial-steps.tsx';
 
 export function OverviewTab({ cluster }: { cluster: ClusterView }) {
@@ -13,7 +13,7 @@ export function OverviewTab({ cluster }: { cluster: ClusterView }) {
     <div className="-my-1.5 flex flex-col gap-2.5">
       <TrialSteps cluster={cluster} />
       {isUnused && <ConnectCard cluster={cluster} />}
-      <Tips cluster={cluster} />
+      <ClusterTips cluster={cluster} />
       <LazyCharts cluster={cluster} only="overview" />
       <div className="grid gap-2.5 min-[1100px]:grid-cols-[2fr_1fr]">
         <NodeSummary cluster={cluster} />

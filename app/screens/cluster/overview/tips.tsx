@@ -1,20 +1,20 @@
 import type { ReactNode } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { WayButtons } from '../../../actions/outage/way-buttons.tsx';
-import { type Way, waysOf } from '../../../actions/remedy-ways.ts';
+import { RemedyButtons } from '../../../actions/outage/way-buttons.tsx';
+import { type RemedyAction, remedyActionsOf } from '../../../actions/remedy-ways.ts';
 import { openClusterDialog } from '../../../actions/requests.ts';
 import { formatRoute } from '../../../route/route.ts';
 import { FindingIcon } from '../../../ui/condition.tsx';
-import { Fold } from '../../../ui/fold.tsx';
+import { Collapsible } from '../../../ui/fold.tsx';
 import { Prose } from '../../../ui/prose.tsx';
 
 /** What will hurt later. */
-export function Tips({ cluster }: { cluster: ClusterView }) {
+export function ClusterTips({ cluster }: { cluster: ClusterView }) {
   const { clusterId, cautions = [], keys } = cluster;
   return (
     <>
       {cautions.map(({ kind, cause, nextStep, remedies }) => (
-        <Warning key={cause} ways={waysOf(remedies, cluster)}>
+        <Warning key={cause} actions={remedyActionsOf(remedies, cluster)}>
           {kind === 'backupFolder' && remedies === undefined ? (
             <a className="underline" href={formatRoute({ screen: 'cluster', clusterId, tab: 'backups' })}>
               Backups are not off-host.
@@ -25,7 +25,7 @@ export function Tips({ cluster }: { cluster: ClusterView }) {
         </Warning>
       ))}
       {keys?.authorityKey === 'missing' && (
-        <Warning ways={[{ label: 'New CA…', run: () => openClusterDialog('rotate', clusterId) }]}>
+        <Warning actions={[{ label: 'New CA…', run: () => openClusterDialog('rotate', clusterId) }]}>
           The CA key is not on this computer. To change the cluster, import the key on the Fleet page, or create a new
           CA.
         </Warning>
@@ -38,21 +38,21 @@ export function Tips({ cluster }: { cluster: ClusterView }) {
 export function KeyCopyTip({ cluster }: { cluster: ClusterView }) {
   if (cluster.keys?.authorityKey !== 'onlyHere') return null;
   return (
-    <Fold title="Copy the CA key" testId="tips">
+    <Collapsible title="Copy the CA key" testId="tips">
       <p className="mb-1.5">
         This computer has the only copy of the CA key. If the key is lost, all clients will need new certificates.
       </p>
-      <WayButtons ways={waysOf([{ kind: 'exportKeys' }], cluster)} isPlain />
-    </Fold>
+      <RemedyButtons actions={remedyActionsOf([{ kind: 'exportKeys' }], cluster)} isPlain />
+    </Collapsible>
   );
 }
 
-function Warning({ ways, children }: { ways: readonly Way[]; children: ReactNode }) {
+function Warning({ actions, children }: { actions: readonly RemedyAction[]; children: ReactNode }) {
   return (
     <div className="flex items-center gap-2 rounded-lg bg-warnwash px-3.5 py-1.5">
       <FindingIcon level="warn" />
       <p className="mr-auto min-w-0">{children}</p>
-      <WayButtons ways={ways} isPlain />
+      <RemedyButtons actions={actions} isPlain />
     </div>
   );
 }

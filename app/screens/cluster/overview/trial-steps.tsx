@@ -1,13 +1,13 @@
 /** What to try first on the trial cluster, and the switch for its load. */
 import { useReducer } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { trial } from '../../../live/trial.ts';
+import { trialStore } from '../../../live/trial.ts';
 import { formatRoute } from '../../../route/route.ts';
 import { useStore } from '../../../state/store.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
 
 export function TrialSteps({ cluster: { clusterId } }: { cluster: ClusterView }) {
-  const started = useStore(trial);
+  const started = useStore(trialStore);
   // A store tells its readers in the next frame. Until then, React would undo the click on the checkbox.
   const [, renderNow] = useReducer((renders: number) => renders + 1, 0);
   if (started?.clusterId !== clusterId) return null;
@@ -30,7 +30,7 @@ export function TrialSteps({ cluster: { clusterId } }: { cluster: ClusterView })
         label="Light load"
         checked={started.isLoaded}
         onChange={(isLoaded) => {
-          trial.set({ clusterId, isLoaded });
+          trialStore.set({ clusterId, isLoaded });
           renderNow();
         }}
       />

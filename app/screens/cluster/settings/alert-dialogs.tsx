@@ -1,8 +1,8 @@
 import { type ReactNode } from 'react';
 import type { ZodSafeParseResult } from 'zod';
 import { webhookFormats } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
-import { alertAfterBounds } from '../../../../cluster-node/shared/contract/services/alerts.ts';
-import { type AlertsView, formatLabels, receiverKinds } from '../../../../electron/contract/alert-view.ts';
+import { alertDelayBounds } from '../../../../cluster-node/shared/contract/services/alerts.ts';
+import { type AlertsView, webhookFormatLabels, receiverKinds } from '../../../../electron/contract/alert-view.ts';
 import {
   type AlertChange,
   consoleUrlSchema,
@@ -11,15 +11,15 @@ import {
   silenceBounds,
   SMTP_FORMS,
 } from '../../../../electron/contract/alerts.ts';
-import { EXCEPTION_FORMS, exceptionsIn, newProxySchema } from '../../../../electron/contract/proxy.ts';
+import { PROXY_EXCEPTION_FORMS, parseProxyExceptions, newProxySchema } from '../../../../electron/contract/proxy.ts';
 import { readDuration } from '../../../../electron/contract/quantities.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { stepsPreview } from '../../../actions/steps-preview.tsx';
 import { calls } from '../../../state/calls.ts';
-import { AreaField, SelectField, TextField } from '../../../ui/field.tsx';
-import { Segmented } from '../../../ui/segmented.tsx';
-import { type Reject, useForm } from '../../../ui/use-form.ts';
+import { TextAreaField, SelectField, TextField } from '../../../ui/field.tsx';
+import { SegmentedControl } from '../../../ui/segmented.tsx';
+import { type RejectField, useForm } from '../../../ui/use-form.ts';
 
 /** `change` null: an input is missing or wrong. */
 export function AlertChangeDialog(
@@ -67,7 +67,7 @@ export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & {
   const form = useForm(initial, ({ after, url }, reject): AlertChange | null => {
     const consoleUrl = url.trim() || null;
     reject('url', consoleUrl && consoleUrlSchema.safeParse(consoleUrl).error?.issues[0]?.message);
-    const afterMs = readDuration(after, { ...alertAfterBounds, step: 1 });
+    const afterMs = readDuration(after, { ...alertDelayBounds, step: 1 });
     return typeof afterMs === 'number' ? { kind: 'configure', afterMs, consoleUrl } : reject('after', afterMs.message);
   });
   return (
@@ -88,7 +88,7 @@ export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & {
 
 type Kind = NewReceiver['kind'];
 
-export const kindLabels: Readonly<Record<Kind, string>> = {
+export const receiverKindLabels: Readonly<Record<Kind, string>> = {
   alertmanager: 'Alertmanager',
   webhook: 'Webhook',
   mail: 'Mail',
@@ -105,7 +105,7 @@ const meanings: Readonly<Record<Kind, string>> = {
 
 const formats = [
   { value: '', label: 'Detect from the URL' },
-  ...webhookFormats.map((value) => ({ value, label: formatLabels[value] })),
+  ...webhookFormats.map((value) => ({ value, label: webhookFormatLabels[value] })),
 ];
 
 const empty = { name: '', url: '', token: '', header: '', to: '', smtp: '', from: '', user: '', password: '', ca: '' };
@@ -131,9 +131,9 @@ export function AddReceiverDialog(props: ClusterDialogProps) {
       change={receiver && { kind: 'add', receiver }}
     >
       <div>
-        <Segmented
+        <SegmentedControl
           label="Kind"
-          options={receiverKinds.map((value) => ({ value, label: kindLabels[value] }))}
+          options={receiverKinds.map((value) => ({ value, label: receiverKindLabels[value] }))}
           {...form.choice('kind')}
         />
       </div>
@@ -160,7 +160,7 @@ export function AddReceiverDialog(props: ClusterDialogProps) {
       )}
       {kind === 'webhook' && <SelectField label="Format" options={formats} {...form.field('format')} />}
       <TextField label="Name" placeholder={kind} {...field('name')} />
-      <AreaField
+      <TextAreaField
         label="Custom CA"
         hint="PEM format. Leave empty to use the public CAs."
         style={{ height: 56 }}
@@ -180,7 +180,7 @@ export function ProxyDialog(props: ClusterDialogProps) {
   } = useForm({ url, user, except: except.join(', '), password: '' }, (values, reject) => {
     const login = { user: values.user.trim() || undefined, password: values.password || undefined };
     return dataOf(
-      newProxySchema.safeParse({ url: values.url, except: exceptionsIn(values.except), ...login }),
+      newProxySchema.safeParse({ url: values.url, except: parseProxyExceptions(values.except), ...login }),
       values,
       reject,
     );
@@ -199,7 +199,7 @@ export function ProxyDialog(props: ClusterDialogProps) {
         email or for traffic between nodes.
       </p>
       <TextField label="URL" hint="http://HOST:PORT; leave empty for no proxy" {...field('url')} />
-      <TextField label="Except for" hint={EXCEPTION_FORMS} {...field('except')} />
+      <TextField label="Except for" hint={PROXY_EXCEPTION_FORMS} {...field('except')} />
       <div className="grid grid-cols-2 gap-3">
         <TextField label="User" hint="leave empty for no login" {...field('user')} />
         <TextField
@@ -214,7 +214,11 @@ export function ProxyDialog(props: ClusterDialogProps) {
 }
 
 /** Shows each issue at the field of the same name, unless that field is still empty. */
-function dataOf<Values, Data>(parsed: ZodSafeParseResult<Data>, values: Values, reject: Reject<Values>): Data | null {
+function dataOf<Values, Data>(
+  parsed: ZodSafeParseResult<Data>,
+  values: Values,
+  reject: RejectField<Values>,
+): Data | null {
   for (const { path, message } of parsed.error?.issues ?? []) {
     const name = path[0] as keyof Values;
     if (values[name] !== '') reject(name, message);

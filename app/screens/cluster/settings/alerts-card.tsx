@@ -3,7 +3,7 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AlertsView } from '../../../../electron/contract/alert-view.ts';
-import type { AlertTested } from '../../../../electron/contract/alerts.ts';
+import type { AlertTestResult } from '../../../../electron/contract/alerts.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { deliveryAdvice } from '../../../../electron/shared/delivery-advice.ts';
 import { calls } from '../../../state/calls.ts';
@@ -16,7 +16,7 @@ import {
   AddReceiverDialog,
   AlertChangeDialog,
   AlertSettingsDialog,
-  kindLabels,
+  receiverKindLabels,
   SilenceDialog,
 } from './alert-dialogs.tsx';
 
@@ -131,13 +131,13 @@ function ReceiverRow(props: { clusterId: string; receiver: AlertsView['receivers
   const testing = useMutation(calls.alerts.test.mutationOptions());
   const results = testing.data?.results ?? [];
   const nextSteps = new Set([...failures, ...results].flatMap(({ cause }) => (cause ? deliveryAdvice(cause) : [])));
-  const isNews = ({ node, failure }: AlertTested) => failure === null || !failures.some((one) => one.node === node);
+  const isNews = ({ node, failure }: AlertTestResult) => failure === null || !failures.some((one) => one.node === node);
   return (
     <li className={row} data-testid="receiver">
       <div className="name min-w-0 flex-1">
         <h3 className="font-medium">{name}</h3>
         <p className="text-xs text-dim">
-          {kindLabels[kind]}: {target}
+          {receiverKindLabels[kind]}: {target}
         </p>
         {failures.map(({ node, reason, sinceUnixMs }) => (
           <p key={node} className="text-xs text-bad">

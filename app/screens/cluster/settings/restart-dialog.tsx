@@ -3,7 +3,7 @@ import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { stepsPreview } from '../../../actions/steps-preview.tsx';
 import { calls } from '../../../state/calls.ts';
-import { InTurn } from '../in-turn.tsx';
+import { RollingRestartNotice } from '../in-turn.tsx';
 
 export function RestartDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
   const { clusterId, name } = cluster;
@@ -17,7 +17,7 @@ export function RestartDialog({ cluster, onClose }: { cluster: ClusterView; onCl
       preview={stepsPreview}
       run={(order, { why }) => calls.clusters.restart.call({ ...order, why })}
     >
-      <InTurn cluster={cluster} />
+      <RollingRestartNotice cluster={cluster} />
     </ChangeDialog>
   );
 }

@@ -5,19 +5,19 @@ import type { ConfigureRequest } from '../../../../electron/contract/clusters.ts
 import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { readDuration } from '../../../../electron/contract/quantities.ts';
-import { notAppliedOf } from '../../../../electron/contract/settings.ts';
+import { pendingSettingsOf } from '../../../../electron/contract/settings.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../actions/requests.ts';
-import { applyPlan, PLAN_THE_REST, planPreview } from '../../../actions/rollout/apply.tsx';
-import { settingsChangeOf, SettingsFields, type TypedSettings } from '../../../actions/settings-fields.tsx';
+import { applyPlan, PLAN_REMAINING_LABEL, planPreview } from '../../../actions/rollout/apply.tsx';
+import { settingsChangeFromForm, SettingsFields, type SettingsForm } from '../../../actions/settings-fields.tsx';
 import { calls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
-import { Sentences } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/sentences.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 
 export function SettingsDialog(props: ClusterDialogProps) {
-  const [typed, setTyped] = useState<TypedSettings>({});
-  const settings = settingsChangeOf(typed);
+  const [typed, setTyped] = useState<SettingsForm>({});
+  const settings = settingsChangeFromForm(typed);
   return (
     <SaveThenApply {...props} title={`Settings of ${props.cluster.name}`} change={settings && { settings }}>
       <SettingsFields before={props.cluster.settings ?? {}} typed={typed} onChange={setTyped} />
@@ -27,8 +27,8 @@ export function SettingsDialog(props: ClusterDialogProps) {
 
 export function RecordChangesDialog(props: ClusterDialogProps) {
   const { name, settings: before = {} } = props.cluster;
-  const [typed, setTyped] = useState<TypedSettings>({ recordChanges: 'on' });
-  const settings = settingsChangeOf(typed);
+  const [typed, setTyped] = useState<SettingsForm>({ recordChanges: 'on' });
+  const settings = settingsChangeFromForm(typed);
   return (
     <SaveThenApply {...props} title={`Record changes in ${name}`} change={settings && { settings }}>
       <SettingsFields names={['recordChanges']} before={before} typed={typed} onChange={setTyped} />
@@ -52,14 +52,16 @@ function SaveThenApply(
       order={change && { clusterId, heartbeatMs, electionTimeoutMs, ...change }}
       run={(order) => calls.clusters.configure.call(order)}
       onDone={(saved) =>
-        notAppliedOf({ ...saved, lastApplied }).length > 0 ? openClusterDialog('apply', clusterId) : props.onClose()
+        pendingSettingsOf({ ...saved, lastApplied }).length > 0
+          ? openClusterDialog('apply', clusterId)
+          : props.onClose()
       }
     />
   );
 }
 
 export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
-  const waiting = notAppliedOf(cluster).join(', ');
+  const waiting = pendingSettingsOf(cluster).join(', ');
   return (
     <ChangeDialog
       onClose={onClose}
@@ -67,7 +69,7 @@ export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
       title={`Apply the plan for ${cluster.name}`}
       verb="Apply this plan"
       closeLabel="Close"
-      retry={PLAN_THE_REST}
+      retry={PLAN_REMAINING_LABEL}
       asksWhy
       order={{ clusterId: cluster.clusterId }}
       preview={planPreview}
@@ -80,7 +82,7 @@ export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
           cluster again instead.
         </p>
       )}
-      {waiting !== '' && <Sentences tone="warning" items={[`Saved, but not applied: ${waiting}.`]} />}
+      {waiting !== '' && <MessageList tone="warning" items={[`Saved, but not applied: ${waiting}.`]} />}
     </ChangeDialog>
   );
 }

@@ -2,24 +2,24 @@
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { describeProxy } from '../../../../electron/contract/proxy.ts';
-import { notAppliedOf, settingTexts } from '../../../../electron/contract/settings.ts';
-import { ask, openClusterDialog } from '../../../actions/requests.ts';
-import { NotApplied } from '../../../actions/rollout/apply.tsx';
-import { fleet } from '../../../live/fleet.ts';
+import { pendingSettingsOf, settingTexts } from '../../../../electron/contract/settings.ts';
+import { openActionDialog, openClusterDialog } from '../../../actions/requests.ts';
+import { PendingSettingsNotice } from '../../../actions/rollout/apply.tsx';
+import { fleetStore } from '../../../live/fleet.ts';
 import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
-import { WorkRow } from '../../../ui/work-row.tsx';
+import { ValueActionRow } from '../../../ui/work-row.tsx';
 import { ProxyDialog } from './alert-dialogs.tsx';
 import { SharedRecordView } from './shared-record.tsx';
 
-const NO_WAY_BACK =
+const IRREVERSIBLE =
   'You cannot downgrade this cluster to Synod 0.1.1 or earlier: it has accepted a write that is too large for those releases (for example, over 1.5 MiB).';
 
 export function SettingsTab({ cluster }: { cluster: ClusterView }) {
   const [isProxyOpen, setProxyOpen] = useState(false);
   const { clusterId, lastApplied: applied = cluster } = cluster;
-  const notApplied = notAppliedOf(cluster);
+  const notApplied = pendingSettingsOf(cluster);
   // Without the key of the other authority, a replacement can only be finished.
   const mustFinish = cluster.keys?.replacement === 'keepsFormer' || cluster.keys?.replacement === 'superseded';
   const mayAbandon =
@@ -27,7 +27,7 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
       ? cluster.remedies?.some(({ kind }) => kind === 'abandonChange')
       : !cluster.isBehind && cluster.unfinished.length > (mustFinish ? 1 : 0);
   const hasLargeWrites = cluster.nodes.some(({ sample }) => sample?.hasLargeWrites);
-  const release = useStore(fleet, (value) => value?.engineVersion);
+  const release = useStore(fleetStore, (value) => value?.engineVersion);
   const buttons = (
     <span className="flex gap-1.5">
       <Button
@@ -55,18 +55,18 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
   return (
     <>
       <Card title="Configuration">
-        {notApplied.length > 0 && <NotApplied clusterId={clusterId} what={notApplied.join(', ')} />}
+        {notApplied.length > 0 && <PendingSettingsNotice clusterId={clusterId} what={notApplied.join(', ')} />}
         <ul>
           {mayAbandon && (
-            <WorkRow
+            <ValueActionRow
               title="Unfinished"
               verb="Abandon"
               said={<span className="font-medium text-warn">{cluster.unfinished.join(' ')}</span>}
               testId="maintain-abandon"
-              onClick={() => ask({ kind: 'abandon', clusterId })}
+              onClick={() => openActionDialog({ kind: 'abandon', clusterId })}
             />
           )}
-          <WorkRow
+          <ValueActionRow
             title="General"
             verb="Change"
             said={
@@ -79,20 +79,20 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
                     </div>
                   ))}
                 </dl>
-                {hasLargeWrites && <span className="block">{NO_WAY_BACK}</span>}
+                {hasLargeWrites && <span className="block">{IRREVERSIBLE}</span>}
               </>
             }
             testId="maintain-settings"
             onClick={() => openClusterDialog('settings', clusterId)}
           />
-          <WorkRow
+          <ValueActionRow
             title="Timeouts"
             verb="Change"
             said={`Heartbeat ${applied.heartbeatMs} ms, election ${applied.electionTimeoutMs} ms`}
             testId="maintain-timeouts"
             onClick={() => openClusterDialog('timeouts', clusterId)}
           />
-          <WorkRow
+          <ValueActionRow
             title="Proxy"
             verb="Change"
             said={cluster.proxy ? describeProxy(cluster.proxy) : 'None'}

@@ -1,14 +1,14 @@
 /** Shows what the hosts store for all consoles: who is changing the cluster now, and the last change. */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { hasMajorityAnswered, type SharedRecord } from '../../../../electron/contract/adoption.ts';
+import { hasMajorityAnswered, type SharedClusterRecord } from '../../../../electron/contract/adoption.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { AdoptDialog } from '../../../actions/adopt/adopt-dialog.tsx';
 import { isRunning, useOperations } from '../../../live/operations.ts';
-import { calls, perOccasion } from '../../../state/calls.ts';
+import { calls, refetchOnChange } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Sentences } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/sentences.tsx';
 import { formatDateTime } from '../../../words/format.ts';
 
 /** Another console may start or finish a change at any time. */
@@ -25,7 +25,7 @@ export function SharedRecordView({ cluster }: { cluster: ClusterView }) {
     error: failure,
     refetch,
   } = useQuery(
-    perOccasion(
+    refetchOnChange(
       occasion,
       calls.clusters.shared.queryOptions({
         input: { clusterId },
@@ -40,13 +40,13 @@ export function SharedRecordView({ cluster }: { cluster: ClusterView }) {
       <FailureNote failure={failure ?? shared?.behind ?? null} className="w-full" />
       {shared === null && failure === null && <p>Querying the hosts…</p>}
       {shared?.behind && (
-        <Button needsEngine look="primary" data-testid="take-over" onClick={() => setAdopting(true)}>
+        <Button needsEngine variant="primary" data-testid="take-over" onClick={() => setAdopting(true)}>
           Read and adopt the current record…
         </Button>
       )}
       {shared && failure === null && <LockLine shared={shared} />}
       {shared?.record && <RecordLine record={shared.record} />}
-      <Sentences items={shared?.unreached ?? []} tone="warning" />
+      <MessageList items={shared?.unreached ?? []} tone="warning" />
       {adopting && (
         <AdoptDialog
           about={{ hostIds: cluster.nodes.map((node) => node.hostId), cluster: clusterId }}
@@ -60,7 +60,7 @@ export function SharedRecordView({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-function LockLine({ shared }: { shared: SharedRecord }) {
+function LockLine({ shared }: { shared: SharedClusterRecord }) {
   const { lock } = shared;
   if (lock === null || lock.state === 'expired')
     return hasMajorityAnswered(shared) ? (
@@ -90,7 +90,7 @@ function LockLine({ shared }: { shared: SharedRecord }) {
 
 const results = { inProgress: 'not finished', succeeded: 'succeeded', failed: 'failed' };
 
-function RecordLine({ record }: { record: NonNullable<SharedRecord['record']> }) {
+function RecordLine({ record }: { record: NonNullable<SharedClusterRecord['record']> }) {
   return (
     <p>
       Latest change on the hosts: "{record.title}" by {record.who} at {formatDateTime(record.startedAtUnixMs)},{' '}

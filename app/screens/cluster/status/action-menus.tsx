@@ -3,8 +3,8 @@ import { ChevronDown } from 'lucide-react';
 import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { Action } from '../../../../electron/contract/actions.ts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
-import { isolate } from '../../../../electron/shared/partitions.ts';
-import { ask } from '../../../actions/requests.ts';
+import { isolateMember } from '../../../../electron/shared/partitions.ts';
+import { openActionDialog } from '../../../actions/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { NodeCondition } from '../../../ui/condition.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
@@ -14,7 +14,7 @@ import { Swatch } from '../../../ui/swatch.tsx';
 export function ClusterMenu({ cluster: { clusterId, name, nodes, quorum } }: { cluster: ClusterView }) {
   const slots = nodes.map(({ memberSlot }) => memberSlot);
   const item = (verb: string, node: NodeView, action: Action) => (
-    <MenuItem needsEngine key={node.nodeId} onClick={() => ask(action)}>
+    <MenuItem needsEngine key={node.nodeId} onClick={() => openActionDialog(action)}>
       <Swatch memberSlot={node.memberSlot} />
       {verb} {node.name}…
       <NodeCondition condition={node.condition} className="ml-auto pl-4" />
@@ -36,12 +36,16 @@ export function ClusterMenu({ cluster: { clusterId, name, nodes, quorum } }: { c
       <hr className="my-1 first:hidden [hr+&]:hidden" />
       {nodes.length > 1 &&
         nodes.map((node) => {
-          const links = isolate(node.memberSlot, slots);
+          const links = isolateMember(node.memberSlot, slots);
           return item('Isolate', node, { kind: 'partition', clusterId, links, ttlMs: faultTtl.usual });
         })}
       <hr className="my-1 first:hidden [hr+&]:hidden" />
       <MenuItem onClick={() => openedRunbook.set('no-quorum')}>Runbooks…</MenuItem>
-      <MenuItem needsEngine danger onClick={() => ask({ kind: 'clusterDestroy', clusterId, confirmName: '' })}>
+      <MenuItem
+        needsEngine
+        danger
+        onClick={() => openActionDialog({ kind: 'clusterDestroy', clusterId, confirmName: '' })}
+      >
         Destroy the cluster…
       </MenuItem>
     </Menu>

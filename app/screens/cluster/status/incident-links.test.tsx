@@ -3,11 +3,11 @@ import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it, vi } from 'vitest';
 import { type Incident } from '../../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { incidents } from '../../../live/incidents/incidents.ts';
+import { incidentsStore } from '../../../live/incidents/incidents.ts';
 import { calls } from '../../../state/calls.ts';
 import { LastIncident, OpenIncident } from './incident-links.tsx';
 
-vi.mock('../../../state/clock.ts', () => ({ useAtNow: (read: (now: number) => unknown) => read(9000) }));
+vi.mock('../../../state/clock.ts', () => ({ useDerivedFromNow: (read: (now: number) => unknown) => read(9000) }));
 
 it('mentions the unsearched periods of a cluster without incidents', () => {
   const client = new QueryClient();
@@ -26,7 +26,7 @@ it('mentions the unsearched periods of a cluster without incidents', () => {
 
 it('links to the incident that the headline describes, and to no other open one', () => {
   const open = { clusterId: 'c-00000003', kind: 'nodeDown', beganAtUnixMs: 0, endedAtUnixMs: null };
-  incidents.set([
+  incidentsStore.set([
     { ...open, incidentId: 2, key: 'alarm/n-2' },
     { ...open, incidentId: 1, key: 'noMargin/c-00000003', symptoms: [{ ...open, key: 'nodeDown/n-1' }] },
   ] as Incident[]);

@@ -1,20 +1,20 @@
 /** The links from a cluster's status to its incidents. */
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import { concerns, type Incident } from '../../../../electron/contract/incidents.ts';
+import { concernsCluster, type Incident } from '../../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { addressOf, incidents } from '../../../live/incidents/incidents.ts';
+import { incidentUrl, incidentsStore } from '../../../live/incidents/incidents.ts';
 import { formatRoute } from '../../../route/route.ts';
 import { calls } from '../../../state/calls.ts';
-import { useAtNow } from '../../../state/clock.ts';
+import { useDerivedFromNow } from '../../../state/clock.ts';
 import { useStore } from '../../../state/store.ts';
-import { Ago } from '../../../ui/figures.tsx';
+import { TimeAgo } from '../../../ui/figures.tsx';
 
 const REFRESH_MS = 5000;
 
 /** Links to the incident that the headline describes. Some problems open no incident, and none opens at once. */
 export function OpenIncident({ cluster: { clusterId, symptomKeys } }: { cluster: ClusterView }) {
-  const open = useStore(incidents).filter(({ endedAtUnixMs }) => endedAtUnixMs === null);
+  const open = useStore(incidentsStore).filter(({ endedAtUnixMs }) => endedAtUnixMs === null);
   const [incident] = (symptomKeys ?? []).flatMap((key) =>
     open.filter((one) => [one, ...(one.symptoms ?? [])].some((symptom) => symptom.key === key)),
   );
@@ -26,13 +26,13 @@ export function OpenIncident({ cluster: { clusterId, symptomKeys } }: { cluster:
 }
 
 export function LastIncident({ cluster: { clusterId, nodes } }: { cluster: ClusterView }) {
-  const own = useStore(incidents).filter((one) => concerns(one, clusterId, nodes));
+  const own = useStore(incidentsStore).filter((one) => concernsCluster(one, clusterId, nodes));
   const incident = own.find(({ endedAtUnixMs }) => endedAtUnixMs === null) ?? own[0];
   if (incident === undefined) return <Unsearched clusterId={clusterId} />;
   if (incident.endedAtUnixMs === null) return <IncidentLink to={incident}>Ongoing incident</IncidentLink>;
   return (
     <IncidentLink to={incident}>
-      Last incident <Ago at={incident.endedAtUnixMs} />
+      Last incident <TimeAgo at={incident.endedAtUnixMs} />
     </IncidentLink>
   );
 }
@@ -47,7 +47,7 @@ function Unsearched({ clusterId }: { clusterId: string }) {
 
 function IncidentLink({ to, children }: { to: Incident | string; children: ReactNode }) {
   // The period of an open incident ends now.
-  const href = useAtNow((now) => (typeof to === 'string' ? to : addressOf(to, now)));
+  const href = useDerivedFromNow((now) => (typeof to === 'string' ? to : incidentUrl(to, now)));
   return (
     <a href={href} data-testid="status-incident" className="shrink-0 text-accent underline">
       {children}

@@ -5,35 +5,39 @@
 import { Zap } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { describeLimit } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
-import { limitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { activeLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import { type ClusterView, isHolding } from '../../../../electron/contract/model.ts';
-import { changeWays, type NextMove, nextMoveOf } from '../../../actions/outage/next-move.ts';
-import { Since } from '../../../actions/outage/outage-band.tsx';
+import { type ClusterView, mayBeActiveFault } from '../../../../electron/contract/model.ts';
+import {
+  unfinishedChangeActions,
+  type RecommendedAction,
+  recommendedActionFor,
+} from '../../../actions/outage/next-move.ts';
+import { OutageSince } from '../../../actions/outage/outage-band.tsx';
 import { isTrialDown, RestartTrial } from '../../../actions/outage/restart-trial.tsx';
-import { WayButtons } from '../../../actions/outage/way-buttons.tsx';
+import { RemedyButtons } from '../../../actions/outage/way-buttons.tsx';
 import { useOutage } from '../../../live/outages.ts';
 import { useHealth } from '../../../live/shown-health.ts';
 import { formatRoute } from '../../../route/route.ts';
-import { useEngineReached } from '../../../state/connection.ts';
+import { useEngineConnected } from '../../../state/connection.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { HealthIcon } from '../../../ui/condition.tsx';
 import { Countdown } from '../../../ui/figures.tsx';
 import { Prose } from '../../../ui/prose.tsx';
 import { RunbookLink } from '../../../ui/runbook-link.tsx';
-import { hasNoMargin } from '../../../words/margin.ts';
+import { hasNoFaultTolerance } from '../../../words/margin.ts';
 import { ClusterMenu } from './action-menus.tsx';
 import { LastIncident, OpenIncident } from './incident-links.tsx';
 import { StatusDetails } from './status-details.tsx';
 
 const washes = { ok: 'bg-bg', unknown: 'bg-bg', warn: 'border-warn/60 bg-warnwash', bad: 'border-bad bg-badwash' };
-const NO_MOVE: NextMove = { cause: null, nextStep: null, ways: [], runbook: undefined };
+const NO_MOVE: RecommendedAction = { cause: null, nextStep: null, actions: [], runbook: undefined };
 
 /** `children`: the tabs. */
 export function StatusBand({ cluster, children }: { cluster: ClusterView; children: ReactNode }) {
   const health = useHealth(cluster);
   const outage = useOutage(cluster);
-  const move = useEngineReached() ? nextMoveOf(cluster) : NO_MOVE;
+  const move = useEngineConnected() ? recommendedActionFor(cluster) : NO_MOVE;
   const { level } = health;
   // An election takes a moment, and is no emergency.
   const wash =
@@ -45,7 +49,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
         ? 'bad'
         : 'warn';
   const isImpaired = level === 'warn' && cluster.clients?.state === 'impaired';
-  const { cause, nextStep, ways, runbook } = move;
+  const { cause, nextStep, actions, runbook } = move;
   // The only point of a healthy cluster counts its nodes.
   const problem = cause ?? (cluster.health.level === 'ok' && health.points?.length === 1 ? '' : health.detail);
   // A cause replaces the health's detail, which lists the limits.
@@ -76,7 +80,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
         </b>
         {outage?.isWitnessed && (
           <span className="max-[1199px]:hidden">
-            <Since at={outage.sinceUnixMs} />
+            <OutageSince at={outage.sinceUnixMs} />
           </span>
         )}
         <div className="ml-auto flex shrink-0 items-center gap-4">
@@ -90,7 +94,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
             <span data-testid="status-cause">
               <Prose text={problem} />
             </span>
-            {cause !== null && hasNoMargin(cluster.quorum) && (
+            {cause !== null && hasNoFaultTolerance(cluster.quorum) && (
               <b className="font-semibold text-warn"> One more node failure will stop writes.</b>
             )}
             {limitNote && ` ${limitNote}`}
@@ -102,10 +106,10 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
       )}
       <div className="flex flex-wrap items-center gap-x-2 gap-y-1 empty:hidden">
         {nextStep !== null && <Prose className="mr-1" text={nextStep} />}
-        {nextStep === null && ways.length === 0 && cluster.unfinished.length > 0 && <Unfinished cluster={cluster} />}
+        {nextStep === null && actions.length === 0 && cluster.unfinished.length > 0 && <Unfinished cluster={cluster} />}
         {isTrialDown(cluster) && <RestartTrial cluster={cluster} />}
-        <WayButtons ways={ways} />
-        {!cluster.wayOut?.isOfChange && <WayButtons ways={changeWays(cluster)} isPlain />}
+        <RemedyButtons actions={actions} />
+        {!cluster.wayOut?.isOfChange && <RemedyButtons actions={unfinishedChangeActions(cluster)} isPlain />}
         <FaultCountdown cluster={cluster} />
       </div>
       {children}
@@ -137,7 +141,9 @@ function Unfinished({ cluster: { clusterId, unfinished } }: { cluster: ClusterVi
 
 /** When the last of the injected faults ends by itself. */
 function FaultCountdown({ cluster }: { cluster: ClusterView }) {
-  const holding = cluster.faults.filter((fault) => isHolding(fault) && fault.command?.failure?.kind !== 'stillHeld');
+  const holding = cluster.faults.filter(
+    (fault) => mayBeActiveFault(fault) && fault.command?.failure?.kind !== 'stillHeld',
+  );
   const [first, second] = holding;
   if (first === undefined) return null;
   return (
@@ -154,7 +160,7 @@ function FaultCountdown({ cluster }: { cluster: ClusterView }) {
 /** One sentence on the client limits that no diagnosis reports. Empty: there are none. */
 export function limitNoteOf({ nodes, diagnoses = [] }: ClusterView): string {
   const remedies = diagnoses.flatMap((one) => one.remedies ?? []);
-  const limits = limitsIn(nodes.map(({ sample }) => sample?.serving)).filter(
+  const limits = activeLimitsIn(nodes.map(({ sample }) => sample?.serving)).filter(
     (limit) => !remedies.some(({ kind, client }) => kind === 'unlimitClient' && client === limit.client),
   );
   return limits.length > 1 ? `${limits.length} client limits are active.` : limits.map(describeLimit).join('');

@@ -2,8 +2,8 @@
 import { Popover } from '@base-ui/react/popover';
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { WayButtons } from '../../../actions/outage/way-buttons.tsx';
-import { waysOf } from '../../../actions/remedy-ways.ts';
+import { RemedyButtons } from '../../../actions/outage/way-buttons.tsx';
+import { remedyActionsOf } from '../../../actions/remedy-ways.ts';
 import { useHealth } from '../../../live/shown-health.ts';
 import { FindingIcon } from '../../../ui/condition.tsx';
 import { RunbookLinks } from '../../../ui/runbook-link.tsx';
@@ -38,7 +38,9 @@ export function StatusDetails({ cluster }: { cluster: ClusterView }) {
               ))}
             </ul>
             <div className="flex flex-wrap gap-2 empty:hidden">
-              <WayButtons ways={waysOf(forClients, cluster).map(({ label, run }) => ({ label, run: closing(run) }))} />
+              <RemedyButtons
+                actions={remedyActionsOf(forClients, cluster).map(({ label, run }) => ({ label, run: closing(run) }))}
+              />
             </div>
             {diagnoses.map((one) => (
               <div key={`${one.kind} ${one.nodeIds.join()} ${one.nextStep}`} className="flex gap-2 border-t pt-2.5">
@@ -47,8 +49,11 @@ export function StatusDetails({ cluster }: { cluster: ClusterView }) {
                   <p className="font-medium">{one.cause}</p>
                   <Prose className="text-dim" text={one.nextStep} />
                   <div className="flex flex-wrap gap-2 empty:hidden">
-                    <WayButtons
-                      ways={waysOf(one.remedies, cluster).map(({ label, run }) => ({ label, run: closing(run) }))}
+                    <RemedyButtons
+                      actions={remedyActionsOf(one.remedies, cluster).map(({ label, run }) => ({
+                        label,
+                        run: closing(run),
+                      }))}
                     />
                   </div>
                 </div>

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { groupsInWords } from './groups-in-words.ts';
+import { describeConnectedGroups } from './groups-in-words.ts';
 import type { LinkState } from './links.ts';
 
 const slots = [1, 2, 3];
 /** `states`: by link. All others are up. */
 const said = (states: Record<string, LinkState>, others = false) =>
-  groupsInWords({
+  describeConnectedGroups({
     slots,
     others,
     nameOf: (slot) => `node-${slot}`,

@@ -1,11 +1,11 @@
 /** Describes which nodes hear each other. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Link } from '../../../../electron/contract/model.ts';
 import { groupsTitle } from '../../../../electron/shared/partitions.ts';
 import type { LinkView } from './links.ts';
 
 /** `slots`: nodes that run or may run. `others`: there are also nodes that do not run. null: fewer than two nodes. */
-export function groupsInWords(at: {
+export function describeConnectedGroups(at: {
   slots: readonly number[];
   others: boolean;
   links: readonly LinkView[];
@@ -14,24 +14,24 @@ export function groupsInWords(at: {
   const { slots, others, links, nameOf } = at;
   if (slots.length < 2) return null;
   const notUp = links.filter(({ state }) => state !== 'up');
-  const certain = groupsOf(slots, notUp);
+  const certain = connectedGroups(slots, notUp);
   if (certain.length === 1)
     return `All ${others ? 'other nodes' : 'nodes'} can reach each other, directly or through other nodes.`;
-  const possible = groupsOf(
+  const possible = connectedGroups(
     slots,
     notUp.filter(({ state }) => state !== 'unknown'),
   );
   const named = certain.map((group) => group.map(nameOf));
   // Unknown links could connect some of these groups.
   if (possible.length === certain.length) return `Split: ${groupsTitle(named)}.`;
-  const known = named.filter((group) => group.length > 1).map((group) => `${listed(group)} can reach each other`);
+  const known = named.filter((group) => group.length > 1).map((group) => `${formatList(group)} can reach each other`);
   return known.length === 0
     ? 'It is unknown which nodes can reach each other.'
     : `${known.join('; ')}; the state of the other links is unknown.`;
 }
 
 /** Groups of nodes that hear each other in both directions, directly or through others. Sorted by member slot. */
-export function groupsOf(slots: readonly number[], cut: readonly Link[]): number[][] {
+export function connectedGroups(slots: readonly number[], cut: readonly Link[]): number[][] {
   const gone = new Set(cut.flatMap(({ from, to }) => [`${from}>${to}`, `${to}>${from}`]));
   const left = new Set(slots);
   const groups: number[][] = [];

@@ -1,9 +1,9 @@
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { nodeNameOf } from '../node-name.ts';
-import { groupsInWords } from './groups-in-words.ts';
-import { isDown, type LinkState, type LinkView } from './links.ts';
-import { strokes } from './strokes.ts';
+import { describeConnectedGroups } from './groups-in-words.ts';
+import { isNodeDown, type LinkState, type LinkView } from './links.ts';
+import { linkStrokes } from './strokes.ts';
 
 const words: readonly (readonly [LinkState, string])[] = [
   ['up', 'up'],
@@ -16,15 +16,20 @@ const words: readonly (readonly [LinkState, string])[] = [
 /** Describes which nodes hear each other, and explains the kinds of lines in the graph. */
 export function LinkLegend(props: { links: readonly LinkView[]; cluster: ClusterView; isCurrent: boolean }) {
   const { links, cluster } = props;
-  const down = cluster.nodes.filter((node) => isDown(node, props.isCurrent));
+  const down = cluster.nodes.filter((node) => isNodeDown(node, props.isCurrent));
   const there = new Set(links.map((link) => link.state));
   const slots = cluster.nodes.filter((node) => !down.includes(node)).map((node) => node.memberSlot);
   return (
     <div className="mt-1 grid gap-1.5 text-center">
       <p className="name text-xs text-balance text-dim">
-        {groupsInWords({ slots, others: down.length > 0, links, nameOf: (slot) => nodeNameOf(cluster, slot) })}
+        {describeConnectedGroups({
+          slots,
+          others: down.length > 0,
+          links,
+          nameOf: (slot) => nodeNameOf(cluster, slot),
+        })}
         {down.length > 0 && (
-          <span className="block text-faint">Not running: {listed(down.map(({ name }) => name))}</span>
+          <span className="block text-faint">Not running: {formatList(down.map(({ name }) => name))}</span>
         )}
       </p>
       <p className="flex flex-wrap justify-center gap-x-4 text-xs text-faint">
@@ -35,9 +40,9 @@ export function LinkLegend(props: { links: readonly LinkView[]; cluster: Cluster
               <svg aria-hidden width="22" height="4" viewBox="0 0 22 4">
                 <path
                   d="M0 2H22"
-                  stroke={strokes[state].colour}
-                  strokeWidth={strokes[state].width}
-                  strokeDasharray={strokes[state].dash}
+                  stroke={linkStrokes[state].colour}
+                  strokeWidth={linkStrokes[state].width}
+                  strokeDasharray={linkStrokes[state].dash}
                 />
               </svg>
               {word}

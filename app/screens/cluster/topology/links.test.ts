@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
-import { linkKey, linkViews, pairsOf } from './links.ts';
+import { linkKey, linkViews, linkPairsOf } from './links.ts';
 
 function node(
   memberSlot: number,
@@ -55,5 +55,5 @@ it('knows no link while the engine does not answer', () => {
 
 it('pairs the two directions of each link once', () => {
   const cluster = { nodes: [node(1, {}), node(2, {}), node(3, {})] } as unknown as ClusterView;
-  expect(pairsOf(linkViews(cluster, [], true))).toHaveLength(3);
+  expect(linkPairsOf(linkViews(cluster, [], true))).toHaveLength(3);
 });

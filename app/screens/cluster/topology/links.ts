@@ -13,7 +13,7 @@ export function linkKey(link: Link): string {
   return `${link.from}>${link.to}`;
 }
 
-export function linkOf(key: string): Link {
+export function parseLinkKey(key: string): Link {
   const [from, to] = key.split('>').map(Number);
   return { from: from ?? 0, to: to ?? 0 };
 }
@@ -33,7 +33,8 @@ export function linkViews(
       .filter((to) => to !== from)
       .map((to): LinkView => {
         const link = { from: from.memberSlot, to: to.memberSlot };
-        if (isDown(from, isCurrent) || isDown(to, isCurrent)) return { ...link, state: 'stopped', roundTripMs: null };
+        if (isNodeDown(from, isCurrent) || isNodeDown(to, isCurrent))
+          return { ...link, state: 'stopped', roundTripMs: null };
         if (cut.has(linkKey(link))) return { ...link, state: 'cut', roundTripMs: null };
         const peer = isCurrent ? to.sample?.peers.find((each) => each.memberSlot === from.memberSlot) : undefined;
         if (peer === undefined) return { ...link, state: 'unknown', roundTripMs: null };
@@ -45,7 +46,7 @@ export function linkViews(
 }
 
 /** Whether the node is known not to run. */
-export function isDown({ condition }: Pick<NodeView, 'condition'>, isCurrent: boolean): boolean {
+export function isNodeDown({ condition }: Pick<NodeView, 'condition'>, isCurrent: boolean): boolean {
   return isCurrent && (condition === 'stopped' || condition === 'failed');
 }
 
@@ -55,7 +56,7 @@ export interface LinkPair {
   readonly back: LinkView;
 }
 
-export function pairsOf(links: readonly LinkView[]): readonly LinkPair[] {
+export function linkPairsOf(links: readonly LinkView[]): readonly LinkPair[] {
   const byKey = new Map(links.map((link) => [linkKey(link), link]));
   return links.flatMap((there) => {
     const back = byKey.get(linkKey({ from: there.to, to: there.from }));

@@ -1,34 +1,34 @@
 /** Where the nodes are on the ring. Those with the same label are neighbours. */
-import { groupedBy, type Labelled, labelKeysOf, labelOf } from '../../../../electron/contract/labels.ts';
+import { groupByLabel, type Labelled, labelKeysOf, labelOf } from '../../../../electron/contract/labels.ts';
 
-export const WIDTH = 360;
+export const RING_WIDTH = 360;
 
-export interface Point {
+export interface RingPoint {
   readonly x: number;
   readonly y: number;
 }
 
 /** Three nodes need less height, and a different centre. */
-export function sizeOf(count: number): { height: number; middle: number; reach: number } {
+export function ringSize(count: number): { height: number; middle: number; reach: number } {
   return count <= 3 ? { height: 262, middle: 152, reach: 108 } : { height: 316, middle: 160, reach: 114 };
 }
 
 /** `index` may lie between two nodes. `outside`: the distance from the ring. */
-export function placeOf(index: number, count: number, outside = 0): Point {
+export function ringPosition(index: number, count: number, outside = 0): RingPoint {
   const angle = (index / count) * 2 * Math.PI - Math.PI / 2;
-  const { middle, reach } = sizeOf(count);
-  return { x: WIDTH / 2 + (124 + outside) * Math.cos(angle), y: middle + (reach + outside) * Math.sin(angle) };
+  const { middle, reach } = ringSize(count);
+  return { x: RING_WIDTH / 2 + (124 + outside) * Math.cos(angle), y: middle + (reach + outside) * Math.sin(angle) };
 }
 
 /** The keys to group by. The first has the most groups. */
 export function groupingKeys(nodes: readonly Labelled[]): string[] {
-  return labelKeysOf(nodes).sort((a, b) => groupedBy(nodes, b).length - groupedBy(nodes, a).length);
+  return labelKeysOf(nodes).sort((a, b) => groupByLabel(nodes, b).length - groupByLabel(nodes, a).length);
 }
 
 /** The nodes in their order on the ring, and the positions of each group. Nodes without the label come last. */
-export function ringOf<N extends Labelled>(nodes: readonly N[], key: string | undefined) {
+export function layoutRing<N extends Labelled>(nodes: readonly N[], key: string | undefined) {
   if (key === undefined) return { order: nodes, groups: [] };
-  const groups = groupedBy(nodes, key);
+  const groups = groupByLabel(nodes, key);
   const order = [
     ...groups.flatMap(({ members }) => members),
     ...nodes.filter((node) => labelOf(node, key) === undefined),

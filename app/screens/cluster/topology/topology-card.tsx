@@ -1,5 +1,5 @@
-import { type ClusterView, isHolding, type Link } from '../../../../electron/contract/model.ts';
-import { useEngineReached } from '../../../state/connection.ts';
+import { type ClusterView, mayBeActiveFault, type Link } from '../../../../electron/contract/model.ts';
+import { useEngineConnected } from '../../../state/connection.ts';
 import { Card } from '../../../ui/card.tsx';
 import { LinkLegend } from './link-legend.tsx';
 import { linkViews } from './links.ts';
@@ -8,8 +8,8 @@ import { TopologyGraph } from './topology-graph.tsx';
 /** `drawn`: links that are shown as cut, because the operator is about to cut them. */
 export function TopologyCard(props: { cluster: ClusterView; drawn?: readonly Link[]; className?: string }) {
   const { cluster, drawn = [], className = '' } = props;
-  const isCurrent = useEngineReached();
-  const links = linkViews(cluster, [...cluster.faults.filter(isHolding), { links: [...drawn] }], isCurrent);
+  const isCurrent = useEngineConnected();
+  const links = linkViews(cluster, [...cluster.faults.filter(mayBeActiveFault), { links: [...drawn] }], isCurrent);
   return (
     <Card
       title={drawn.length > 0 ? 'Topology with the partition' : 'Topology'}

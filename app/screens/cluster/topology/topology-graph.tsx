@@ -6,11 +6,11 @@ import { useState } from 'react';
 import { type ClusterView, formatBallot, type NodeView } from '../../../../electron/contract/model.ts';
 import { type NodeState, nodeStateOf } from '../../../live/node-state.ts';
 import { nodeColour } from '../../../ui/node-colour.ts';
-import { Segmented } from '../../../ui/segmented.tsx';
+import { SegmentedControl } from '../../../ui/segmented.tsx';
 import { formatMs } from '../../../words/format.ts';
-import { type LinkPair, type LinkView, pairsOf } from './links.ts';
-import { groupingKeys, placeOf, type Point, ringOf, sizeOf, WIDTH } from './ring.ts';
-import { strokes } from './strokes.ts';
+import { type LinkPair, type LinkView, linkPairsOf } from './links.ts';
+import { groupingKeys, ringPosition, type RingPoint, layoutRing, ringSize, RING_WIDTH } from './ring.ts';
+import { linkStrokes } from './strokes.ts';
 
 /** Room for the names of the groups. */
 const MARGIN = { x: 44, y: 24 };
@@ -20,17 +20,17 @@ export function TopologyGraph(props: { cluster: ClusterView; links: readonly Lin
   const [chosenKey, setKey] = useState('');
   const keys = groupingKeys(nodes);
   const key = keys.includes(chosenKey) ? chosenKey : keys[0];
-  const { order, groups } = ringOf(nodes, key);
+  const { order, groups } = layoutRing(nodes, key);
   const critical = props.cluster.survival?.find((one) => one.key === key)?.stopsWrites ?? [];
   const margin = key === undefined ? { x: 0, y: 0 } : MARGIN;
-  const places = new Map(order.map((node, index) => [node.memberSlot, placeOf(index, nodes.length)]));
+  const places = new Map(order.map((node, index) => [node.memberSlot, ringPosition(index, nodes.length)]));
   const radius = nodes.length > 9 ? 13 : 20;
-  const pairs = pairsOf(props.links);
+  const pairs = linkPairsOf(props.links);
   const cut = props.links.filter((link) => link.state === 'cut').length;
   return (
     <figure aria-label={`${nodes.length} nodes, ${props.links.length} directed links, ${cut} of them cut`}>
       {key !== undefined && (
-        <Segmented
+        <SegmentedControl
           label="Group by"
           value={key}
           onChange={setKey}
@@ -39,7 +39,7 @@ export function TopologyGraph(props: { cluster: ClusterView; links: readonly Lin
       )}
       <svg
         aria-hidden
-        viewBox={`${-margin.x} ${-margin.y} ${WIDTH + 2 * margin.x} ${sizeOf(nodes.length).height + 2 * margin.y}`}
+        viewBox={`${-margin.x} ${-margin.y} ${RING_WIDTH + 2 * margin.x} ${ringSize(nodes.length).height + 2 * margin.y}`}
         className="block h-auto max-h-[300px] w-full"
       >
         {groups.map((group) => (
@@ -75,7 +75,7 @@ export function TopologyGraph(props: { cluster: ClusterView; links: readonly Lin
   );
 }
 
-function Pair(props: { pair: LinkPair; places: ReadonlyMap<number, Point>; radius: number; few: boolean }) {
+function Pair(props: { pair: LinkPair; places: ReadonlyMap<number, RingPoint>; radius: number; few: boolean }) {
   const { there, back } = props.pair;
   const from = props.places.get(there.from);
   const to = props.places.get(there.to);
@@ -115,7 +115,14 @@ function Pair(props: { pair: LinkPair; places: ReadonlyMap<number, Point>; radiu
 }
 
 /** A line between the edges of two nodes, shifted to the right by `aside`. */
-function Line(props: { link: LinkView; from: Point; to: Point; radius: number; aside: number; arrow?: boolean }) {
+function Line(props: {
+  link: LinkView;
+  from: RingPoint;
+  to: RingPoint;
+  radius: number;
+  aside: number;
+  arrow?: boolean;
+}) {
   const { from, to } = props;
   const length = Math.hypot(to.x - from.x, to.y - from.y) || 1;
   const along = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
@@ -124,7 +131,7 @@ function Line(props: { link: LinkView; from: Point; to: Point; radius: number; a
   const start = { x: from.x + along.x * gap + right.x, y: from.y + along.y * gap + right.y };
   const end = { x: to.x - along.x * gap + right.x, y: to.y - along.y * gap + right.y };
   const middle = { x: (start.x + end.x) / 2, y: (start.y + end.y) / 2 };
-  const stroke = strokes[props.link.state];
+  const stroke = linkStrokes[props.link.state];
   const head = (size: number) =>
     `M${end.x} ${end.y}L${end.x - along.x * size - along.y * size * 0.55} ${end.y - along.y * size + along.x * size * 0.55}M${end.x} ${end.y}L${end.x - along.x * size + along.y * size * 0.55} ${end.y - along.y * size - along.x * size * 0.55}`;
   return (
@@ -153,7 +160,7 @@ function rimOf(condition: NodeView['condition'], memberSlot: number): string {
   return condition === 'stopped' || condition === 'failed' ? 'var(--color-faint)' : nodeColour(memberSlot);
 }
 
-function NodeDot(props: { node: NodeView; state: NodeState; at: Point; radius: number }) {
+function NodeDot(props: { node: NodeView; state: NodeState; at: RingPoint; radius: number }) {
   const { node, at, radius } = props;
   const { condition, trouble, isWaiting } = props.state;
   const alarming = trouble && `var(--color-${trouble.level})`;
@@ -207,7 +214,7 @@ function NodeDot(props: { node: NodeView; state: NodeState; at: Point; radius: n
   );
 }
 
-const LONGEST_NAME = 10;
+const MAX_NAME = 10;
 
 /** A band behind the nodes of one rack or site, with its name. `at`: their positions on a ring of `count` nodes. */
 function LabelBand(props: {
@@ -220,15 +227,15 @@ function LabelBand(props: {
 }) {
   const { value, at, count, radius } = props;
   const [first = 0] = at;
-  const path = [first, ...at].map((index) => placeOf(index, count)).map(({ x, y }) => `${x} ${y}`);
+  const path = [first, ...at].map((index) => ringPosition(index, count)).map(({ x, y }) => `${x} ${y}`);
   // Beside a node, the name leaves room for that node's caption.
-  const name = placeOf(
+  const name = ringPosition(
     first + (at.length - 1) / 2,
     count,
     at.length % 2 === 1 ? radius + 38 : count <= 4 ? 0 : radius + 8,
   );
   const named = `${props.labelKey} ${value}`;
-  const text = named.length > LONGEST_NAME ? value : named;
+  const text = named.length > MAX_NAME ? value : named;
   const colour = props.isCritical ? 'var(--color-warn)' : 'var(--color-dim)';
   return (
     <g data-testid="label-band">
@@ -242,7 +249,7 @@ function LabelBand(props: {
         opacity="0.14"
       />
       <text x={name.x} y={name.y + 5} textAnchor="middle" fontSize="15" fontWeight="600" fill={colour}>
-        {text.length > LONGEST_NAME ? `…${text.slice(1 - LONGEST_NAME)}` : text}
+        {text.length > MAX_NAME ? `…${text.slice(1 - MAX_NAME)}` : text}
       </text>
     </g>
   );

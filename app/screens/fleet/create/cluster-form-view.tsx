@@ -7,12 +7,12 @@ import { CaChoice } from '../../../actions/cas/ca-choice.tsx';
 import { CertificateFilesField } from '../../../actions/cas/certificate-files-field.tsx';
 import { folderProblem, nameProblem, portProblem } from '../../../actions/field-problems.ts';
 import { NodePortFields } from '../../../actions/port-field.tsx';
-import { settingsChangeOf, SettingsFields, type TypedSettings } from '../../../actions/settings-fields.tsx';
+import { settingsChangeFromForm, SettingsFields, type SettingsForm } from '../../../actions/settings-fields.tsx';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { TextField } from '../../../ui/field.tsx';
-import { Fold } from '../../../ui/fold.tsx';
-import { Segmented } from '../../../ui/segmented.tsx';
-import { type Reject, useForm } from '../../../ui/use-form.ts';
+import { Collapsible } from '../../../ui/fold.tsx';
+import { SegmentedControl } from '../../../ui/segmented.tsx';
+import { type RejectField, useForm } from '../../../ui/use-form.ts';
 import { HostChoice } from '../host-choice.tsx';
 
 const places = {
@@ -30,7 +30,7 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
       <div>
         <p className="mb-1 text-xs font-medium text-dim">Installation mode</p>
         <div className="flex items-center gap-3">
-          <Segmented
+          <SegmentedControl
             label="Installation mode"
             {...form.choice('place')}
             options={[
@@ -41,20 +41,24 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
           <p className="text-xs text-faint">{places[fields.place]}</p>
         </div>
       </div>
-      <Fold title="Data directory and ports" testId="more-of-cluster">
+      <Collapsible title="Data directory and ports" testId="more-of-cluster">
         <div className="grid gap-3">
           <DataFolders form={form} hosts={hosts} />
           <NodePortFields placeholder="automatic" ports={fields} onChange={form.set} />
         </div>
-      </Fold>
-      <Fold title="Compaction, quota, metrics and additional names" testId="settings-of-cluster">
+      </Collapsible>
+      <Collapsible title="Compaction, quota, metrics and additional names" testId="settings-of-cluster">
         <SettingsFields
           before={newClusterSettings}
           typed={fields.settings}
           onChange={(settings) => set({ settings })}
         />
-      </Fold>
-      <Fold title="Company CA" testId="cas-of-cluster" startsOpen={fields.ca !== null || fields.clientCas.length > 0}>
+      </Collapsible>
+      <Collapsible
+        title="Company CA"
+        testId="cas-of-cluster"
+        startsOpen={fields.ca !== null || fields.clientCas.length > 0}
+      >
         <div className="grid gap-3">
           <CaChoice value={fields.ca} onChange={(ca) => set({ ca: ca ?? null })} />
           <CertificateFilesField
@@ -68,7 +72,7 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
             onChange={(clientCas) => set({ clientCas })}
           />
         </div>
-      </Fold>
+      </Collapsible>
     </div>
   );
 }
@@ -124,7 +128,7 @@ const blank = {
   folders: {} as Readonly<Record<string, string>>,
   peerPort: '',
   clientPort: '',
-  settings: {} as TypedSettings,
+  settings: {} as SettingsForm,
   /** null: the cluster's own authority. */
   ca: null as string | null,
   clientCas: [] as readonly string[],
@@ -138,7 +142,7 @@ export function useClusterForm(hostIds = blank.hostIds) {
   return useForm({ ...blank, hostIds }, requestOf);
 }
 
-function requestOf(fields: ClusterFields, reject: Reject<ClusterFields>): ClusterRequest | null {
+function requestOf(fields: ClusterFields, reject: RejectField<ClusterFields>): ClusterRequest | null {
   const { name, hostIds, place, folder, folders, peerPort, clientPort } = fields;
   const ofHost = (hostId: string) => folders[hostId] || folder;
   reject('name', nameProblem(name));
@@ -147,7 +151,7 @@ function requestOf(fields: ClusterFields, reject: Reject<ClusterFields>): Cluste
   reject('clientPort', portProblem(clientPort));
   for (const hostId of hostIds) reject('folders', folderProblem(ofHost(hostId)));
   if (name === '' || hostIds.length === 0) return null;
-  const settings = settingsChangeOf(fields.settings);
+  const settings = settingsChangeFromForm(fields.settings);
   if (settings === null) return null;
   const chosen = hostIds.filter((hostId) => ofHost(hostId) !== '');
   return {

@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { openClusterButton } from '../../../actions/requests.ts';
-import { applyPlan, PLAN_THE_REST, planPreview } from '../../../actions/rollout/apply.tsx';
+import { applyPlan, PLAN_REMAINING_LABEL, planPreview } from '../../../actions/rollout/apply.tsx';
 import { useHosts } from '../../../live/fleet.ts';
 import { defaultVoters } from '../host-choice.tsx';
 import { ClusterFormView, useClusterForm } from './cluster-form-view.tsx';
@@ -22,7 +22,7 @@ export function CreateClusterDialog({ chosen, onClose }: { chosen: readonly stri
       note="Nothing is changed before you apply the plan."
       verb="Apply this plan"
       testId="create-run"
-      retry={PLAN_THE_REST}
+      retry={PLAN_REMAINING_LABEL}
       asksWhy
       order={clusterId === null ? form.order : { clusterId }}
       preview={{

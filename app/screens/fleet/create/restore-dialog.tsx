@@ -2,11 +2,16 @@
  * Creates a new cluster with the content of a backup or a moment: select and verify it, then continue as for any new cluster.
  */
 import { useState } from 'react';
-import { USUAL_REVISION_BUMP } from '../../../../electron/contract/backup.ts';
-import { SourcePicker, SourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
-import { ChosenMoment, KindSwitch, MomentPicker, type RestoreKind } from '../../../actions/backup/moment-picker.tsx';
-import { useMoment } from '../../../actions/backup/use-moment.ts';
-import { useVerified, VerifiedView } from '../../../actions/backup/verified-view.tsx';
+import { DEFAULT_REVISION_BUMP } from '../../../../electron/contract/backup.ts';
+import { BackupSourcePicker, BackupSourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
+import {
+  SelectedRestorePoint,
+  RestoreKindSwitch,
+  RestorePointPicker,
+  type RestoreKind,
+} from '../../../actions/backup/moment-picker.tsx';
+import { useRestorePoint } from '../../../actions/backup/use-moment.ts';
+import { useVerifiedBackup, VerifiedBackupView } from '../../../actions/backup/verified-view.tsx';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { planPreview } from '../../../actions/rollout/apply.tsx';
 import { PlanView } from '../../../actions/rollout/plan-view.tsx';
@@ -21,9 +26,9 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
   const [raises, setRaises] = useState(true);
   const source = useBackupSource();
   const [kind, setKind] = useState<RestoreKind>('backup');
-  const moment = useMoment({ isShown: kind === 'moment' });
-  const path = kind === 'moment' ? (moment.replayed?.path ?? null) : source.path;
-  const verified = useVerified(path);
+  const restorePoint = useRestorePoint({ isShown: kind === 'moment' });
+  const path = kind === 'moment' ? (restorePoint.replayed?.path ?? null) : source.path;
+  const verified = useVerifiedBackup(path);
   const hosts = useHosts();
   const form = useClusterForm();
   const description =
@@ -39,7 +44,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
           { label: 'Cancel', onClick: onClose },
           {
             label: 'Select hosts',
-            look: 'primary',
+            variant: 'primary',
             disabled: !verified.isSuccess,
             testId: 'restore-next',
             onClick: () => setHasFile(true),
@@ -47,11 +52,16 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
         ]}
       >
         <div className="grid gap-3">
-          <KindSwitch value={kind} onChange={setKind} />
-          {kind === 'backup' && <SourcePicker source={source} />}
-          {kind === 'backup' && <SourceProgress source={source} failure={verified.error} />}
-          {kind === 'moment' && (moment.replayed ? <ChosenMoment source={moment} /> : <MomentPicker source={moment} />)}
-          <VerifiedView verified={verified} />
+          <RestoreKindSwitch value={kind} onChange={setKind} />
+          {kind === 'backup' && <BackupSourcePicker source={source} />}
+          {kind === 'backup' && <BackupSourceProgress source={source} failure={verified.error} />}
+          {kind === 'moment' &&
+            (restorePoint.replayed ? (
+              <SelectedRestorePoint source={restorePoint} />
+            ) : (
+              <RestorePointPicker source={restorePoint} />
+            ))}
+          <VerifiedBackupView verified={verified} />
           <CheckField
             label="Raise the revision and compact the history"
             hint="Clients may have seen revisions newer than the backup. This option makes those clients reload their data. Without it, they miss changes to the keys that they watch."
@@ -77,13 +87,13 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
             <PlanView plan={plan} />
             <p className="text-dim">
               The plan creates the new cluster. Synod also copies the data from{' '}
-              {kind === 'moment' ? moment.replayed?.name : source.picked?.from} to each host. If a host changes before
-              you click Restore, Synod adjusts the plan automatically.
+              {kind === 'moment' ? restorePoint.replayed?.name : source.picked?.from} to each host. If a host changes
+              before you click Restore, Synod adjusts the plan automatically.
             </p>
           </>
         ),
       }}
-      run={(order) => calls.backups.restore.call({ ...order, path, revisionBump: raises ? USUAL_REVISION_BUMP : 0 })}
+      run={(order) => calls.backups.restore.call({ ...order, path, revisionBump: raises ? DEFAULT_REVISION_BUMP : 0 })}
     >
       <ClusterFormView form={form} hosts={hosts} />
     </ChangeDialog>

@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import type { HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
-import type { HostFigures } from '../../../live/host-figures.ts';
-import { orderOf, worstFirst } from './host-order.ts';
+import type { HostRowData } from '../../../live/host-figures.ts';
+import { sortedHostIds, worstFirstSort } from './host-order.ts';
 
 type Made = { level?: HostHealthSummary['level']; state?: HostView['reachability']['state']; cpuRatio?: number | null };
 
 /** `level` unknown: the host does not answer. */
-function host(name: string, { level = 'ok', state = 'reachable', cpuRatio = null }: Made = {}): HostFigures {
+function host(name: string, { level = 'ok', state = 'reachable', cpuRatio = null }: Made = {}): HostRowData {
   return {
     host: { hostId: name, name, reachability: { state }, sample: { cpuRatio }, clockOffsetMs: null } as HostView,
     health: { level, sampledAtUnixMs: level === 'unknown' ? null : 1 } as HostHealthSummary,
     nodes: [],
-    told: { reasons: [], alsoOf: [], toldBy: null },
+    shownReasons: { reasons: [], alsoOf: [], reportedBy: null },
   };
 }
 
@@ -25,7 +25,7 @@ describe('the order of hosts', () => {
       host('failing', { level: 'bad' }),
       host('gone', { level: 'unknown', state: 'unreachable' }),
     ];
-    expect(orderOf(hosts, worstFirst)).toEqual(['failing', 'gone', 'worn', 'db-2', 'db-10']);
+    expect(sortedHostIds(hosts, worstFirstSort)).toEqual(['failing', 'gone', 'worn', 'db-2', 'db-10']);
   });
 
   it('does not sort silent hosts by old figures, but puts them last', () => {
@@ -35,13 +35,13 @@ describe('the order of hosts', () => {
       host('idle', { cpuRatio: 0.1 }),
       host('untold'),
     ];
-    expect(orderOf(hosts, { by: 'cpu', reversed: false })).toEqual(['busy', 'idle', 'silent', 'untold']);
-    expect(orderOf(hosts, { by: 'cpu', reversed: true })).toEqual(['idle', 'busy', 'silent', 'untold']);
+    expect(sortedHostIds(hosts, { by: 'cpu', reversed: false })).toEqual(['busy', 'idle', 'silent', 'untold']);
+    expect(sortedHostIds(hosts, { by: 'cpu', reversed: true })).toEqual(['idle', 'busy', 'silent', 'untold']);
   });
 
   it('sorts numbers in names by value', () => {
     const hosts = [host('db-10'), host('db-9')];
-    expect(orderOf(hosts, { by: 'name', reversed: false })).toEqual(['db-9', 'db-10']);
-    expect(orderOf(hosts, { by: 'name', reversed: true })).toEqual(['db-10', 'db-9']);
+    expect(sortedHostIds(hosts, { by: 'name', reversed: false })).toEqual(['db-9', 'db-10']);
+    expect(sortedHostIds(hosts, { by: 'name', reversed: true })).toEqual(['db-10', 'db-9']);
   });
 });

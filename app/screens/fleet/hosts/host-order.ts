@@ -1,21 +1,21 @@
 /** Sorts hosts: the least healthy first, or by one column. */
-import { diskRatio, fsyncP99Ms, type HostFigures, memoryRatio } from '../../../live/host-figures.ts';
+import { diskRatio, fsyncP99Ms, type HostRowData, memoryRatio } from '../../../live/host-figures.ts';
 
 const driveRank = { bad: 3, warn: 2, ok: 1 } as const;
 const levelRank = { bad: 3, unknown: 2, warn: 1, ok: 0 } as const;
 
 /** The sort value of each column. The highest is the worst. null: unknown. */
 const ranks = {
-  health: ({ host, health }: HostFigures) =>
+  health: ({ host, health }: HostRowData) =>
     host.reachability.state === 'reachable' ? levelRank[health?.level ?? 'unknown'] : levelRank.unknown,
-  cpu: ({ host }: HostFigures) => host.sample?.cpuRatio ?? null,
-  memory: ({ host }: HostFigures) => memoryRatio(host),
-  disk: ({ host }: HostFigures) => diskRatio(host),
-  fsync: ({ nodes }: HostFigures) => fsyncP99Ms(nodes),
-  drives: ({ health }: HostFigures) => (health?.driveLevel == null ? null : driveRank[health.driveLevel]),
-  temperature: ({ health }: HostFigures) => health?.hottestCelsius ?? null,
-  clock: ({ host }: HostFigures) => (host.clockOffsetMs === null ? null : Math.abs(host.clockOffsetMs)),
-} satisfies Record<string, (figures: HostFigures) => number | null>;
+  cpu: ({ host }: HostRowData) => host.sample?.cpuRatio ?? null,
+  memory: ({ host }: HostRowData) => memoryRatio(host),
+  disk: ({ host }: HostRowData) => diskRatio(host),
+  fsync: ({ nodes }: HostRowData) => fsyncP99Ms(nodes),
+  drives: ({ health }: HostRowData) => (health?.driveLevel == null ? null : driveRank[health.driveLevel]),
+  temperature: ({ health }: HostRowData) => health?.hottestCelsius ?? null,
+  clock: ({ host }: HostRowData) => (host.clockOffsetMs === null ? null : Math.abs(host.clockOffsetMs)),
+} satisfies Record<string, (figures: HostRowData) => number | null>;
 
 export type RankedColumn = keyof typeof ranks;
 
@@ -24,21 +24,21 @@ export interface HostSort {
   readonly reversed: boolean;
 }
 
-export const worstFirst: HostSort = { by: 'health', reversed: false };
+export const worstFirstSort: HostSort = { by: 'health', reversed: false };
 
 /** Whether the host's figures are current. */
-function isHeard({ health }: HostFigures): boolean {
+function isHeard({ health }: HostRowData): boolean {
   return health === null || health.sampledAtUnixMs !== null;
 }
 
 /** Host ids, highest rank first. Unknown ranks are always last; equal ones are sorted by name. */
-export function orderOf(hosts: readonly HostFigures[], { by, reversed }: HostSort): string[] {
+export function sortedHostIds(hosts: readonly HostRowData[], { by, reversed }: HostSort): string[] {
   const direction = reversed ? -1 : 1;
-  const rank = (figures: HostFigures) => {
+  const rank = (figures: HostRowData) => {
     if (by === 'name') return 0;
     return by === 'health' || isHeard(figures) ? ranks[by](figures) : null;
   };
-  const byName = (a: HostFigures, b: HostFigures) =>
+  const byName = (a: HostRowData, b: HostRowData) =>
     a.host.name.localeCompare(b.host.name, 'en', { numeric: true }) * (by === 'name' ? direction : 1);
   return hosts
     .map((figures) => ({ figures, rank: rank(figures) }))

@@ -3,14 +3,16 @@ import { expect, it, vi } from 'vitest';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { HostRow } from './host-row.tsx';
 
-vi.mock('../../../ui/use-is-near.ts', () => ({ useIsNear: () => ({ isNear: false }) }));
+vi.mock('../../../ui/use-is-near.ts', () => ({ useIsNearViewport: () => ({ isNear: false }) }));
 
 function rowOf(state: HostView['reachability']['state']): string {
   const reachability = { state, failure: null, sinceUnixMs: 0 };
   const unsampled = { sample: null, sampledAtUnixMs: null, lastKnown: null };
   const host = { hostId: 'h-1', name: 'db1', nodeIds: ['n-1'], reachability, ...unsampled } as HostView;
-  const told = { reasons: [], toldBy: null, alsoOf: [] };
-  return renderToStaticMarkup(<HostRow host={host} health={null} nodes={[]} told={told} reached isHeard={false} />);
+  const reported = { reasons: [], reportedBy: null, alsoOf: [] };
+  return renderToStaticMarkup(
+    <HostRow host={host} health={null} nodes={[]} shownReasons={reported} reached isHeard={false} />,
+  );
 }
 
 it('does not say of a reachable host that it has not answered, while its first node is installed', () => {

@@ -1,23 +1,23 @@
 import { Equal } from 'lucide-react';
 import { memo, type ReactNode } from 'react';
-import { formatBytes, listed, plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, formatList, plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HealthReason, HostHealthSummary } from '../../../../electron/contract/host-health.ts';
-import { showLabels } from '../../../../electron/contract/labels.ts';
+import { formatLabels } from '../../../../electron/contract/labels.ts';
 import type { HostView, NodeView } from '../../../../electron/contract/model.ts';
-import { diskRatio, fsyncP99Ms, type HostFigures, memoryRatio } from '../../../live/host-figures.ts';
-import { isUnsampled, knownOfHost, knownOfNode } from '../../../live/last-known.ts';
+import { diskRatio, fsyncP99Ms, type HostRowData, memoryRatio } from '../../../live/host-figures.ts';
+import { isUnsampledHost, lastKnownHostState, lastKnownNodeState } from '../../../live/last-known.ts';
 import { MaintenanceMark } from '../../../live/maintenance.tsx';
 import { formatRoute } from '../../../route/route.ts';
-import { useAtNow } from '../../../state/clock.ts';
+import { useDerivedFromNow } from '../../../state/clock.ts';
 import { FindingIcon, FindingMark, HostReachability } from '../../../ui/condition.tsx';
-import { Ago, Figure, type Seen, Share } from '../../../ui/figures.tsx';
+import { TimeAgo, MetricValue, type ObservationTime, PercentBar } from '../../../ui/figures.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
-import { useIsNear } from '../../../ui/use-is-near.ts';
+import { useIsNearViewport } from '../../../ui/use-is-near.ts';
 import { formatAge, formatMs, formatOffset } from '../../../words/format.ts';
 import { loginProblemOf } from '../../../words/login-problem.ts';
-import { unmeasured } from '../../../words/unmeasured.ts';
+import { whyNoLatency } from '../../../words/unmeasured.ts';
 
-interface HostRowProps extends HostFigures {
+interface HostRowProps extends HostRowData {
   /** Whether the engine answers. */
   readonly reached: boolean;
   /** Whether the host has answered recently. */
@@ -29,18 +29,18 @@ interface HostRowProps extends HostFigures {
  * is slow.
  */
 export const HostRow = memo(
-  function HostRow({ host, health, nodes, told, reached, isHeard }: HostRowProps) {
-    const { ref, isNear } = useIsNear<HTMLTableSectionElement>();
-    const reason = reasonOf({ host, told, isHeard });
-    const isToldElsewhere = isHeard && told.toldBy !== null && told.reasons.length === 0;
+  function HostRow({ host, health, nodes, shownReasons, reached, isHeard }: HostRowProps) {
+    const { ref, isNear } = useIsNearViewport<HTMLTableSectionElement>();
+    const reason = reasonOf({ host, shownReasons, isHeard });
+    const isReportedElsewhere = isHeard && shownReasons.reportedBy !== null && shownReasons.reasons.length === 0;
     return (
       <tbody ref={ref} className="border-t border-line" data-testid={`host-row-${host.name}`}>
         <tr>
           <td rowSpan={reason === null ? 1 : 2} className="w-px py-2 pr-3 align-top">
-            {isToldElsewhere ? (
+            {isReportedElsewhere ? (
               <>
                 <Equal aria-hidden className="size-4 text-faint" />
-                <span className="sr-only">same computer as {told.toldBy}: </span>
+                <span className="sr-only">same computer as {shownReasons.reportedBy}: </span>
               </>
             ) : (
               <FindingIcon level={isHeard ? (health?.level ?? 'unknown') : 'unknown'} />
@@ -57,7 +57,7 @@ export const HostRow = memo(
             <MaintenanceMark hostId={host.hostId} />
             {host.labels && (
               <span className="block max-w-48 truncate text-xs font-normal text-faint">
-                {showLabels(host).join(' ')}
+                {formatLabels(host).join(' ')}
               </span>
             )}
           </th>
@@ -70,7 +70,7 @@ export const HostRow = memo(
               <td className="pr-3">
                 <Nodes nodes={nodes} />
               </td>
-              {isUnsampled(host) ? <Machine host={host} /> : <Cells host={host} health={health} nodes={nodes} />}
+              {isUnsampledHost(host) ? <Machine host={host} /> : <Cells host={host} health={health} nodes={nodes} />}
             </>
           )}
         </tr>
@@ -87,34 +87,37 @@ export const HostRow = memo(
   (before, after) =>
     before.host === after.host &&
     before.health === after.health &&
-    JSON.stringify(before.told) === JSON.stringify(after.told) &&
+    JSON.stringify(before.shownReasons) === JSON.stringify(after.shownReasons) &&
     before.reached === after.reached &&
     before.isHeard === after.isHeard &&
     before.nodes.length === after.nodes.length &&
     before.nodes.every((node, at) => node === after.nodes[at]),
 );
 
-function Cells({ host, health, nodes }: Omit<HostFigures, 'told'>) {
-  const { sample, ...seen } = knownOfHost(host);
+function Cells({ host, health, nodes }: Omit<HostRowData, 'shownReasons'>) {
+  const { sample, ...seen } = lastKnownHostState(host);
   const isFound = (figure: HealthReason['figure']) => health?.reasons.some((one) => one.figure === figure) === true;
   return (
     <>
       <td className="pr-3">
-        <Share ratio={sample?.cpuRatio ?? null} seen={seen} isHigh={isFound('cpu')} />
+        <PercentBar ratio={sample?.cpuRatio ?? null} seen={seen} isHigh={isFound('cpu')} />
       </td>
       <td className="pr-3">
-        <Share ratio={memoryRatio(host)} seen={seen} isHigh={isFound('memory')} />
+        <PercentBar ratio={memoryRatio(host)} seen={seen} isHigh={isFound('memory')} />
       </td>
       <td className="pr-3">
-        <Share ratio={diskRatio(host)} seen={seen} isHigh={isFound('diskSpace')} />
+        <PercentBar ratio={diskRatio(host)} seen={seen} isHigh={isFound('diskSpace')} />
       </td>
-      <td className="pr-3">{nodes.every(doesNotRun) ? notTold : <Fsync nodes={nodes} />}</td>
+      <td className="pr-3">{nodes.every(doesNotRun) ? notReported : <Fsync nodes={nodes} />}</td>
       <td className="pr-3">
-        <Figure value={health?.driveLevel == null ? notTold : <FindingMark level={health.driveLevel} />} seen={seen} />
+        <MetricValue
+          value={health?.driveLevel == null ? notReported : <FindingMark level={health.driveLevel} />}
+          seen={seen}
+        />
       </td>
       <td className="pr-3">
-        <Figure
-          value={health?.hottestCelsius == null ? notTold : `${Math.round(health.hottestCelsius)} °C`}
+        <MetricValue
+          value={health?.hottestCelsius == null ? notReported : `${Math.round(health.hottestCelsius)} °C`}
           seen={seen}
         />
       </td>
@@ -144,7 +147,7 @@ function Machine({ host: { facts } }: { host: HostView }) {
 
 /** Says why a host does not answer and how old its figures are. */
 function Silence({ host }: { host: HostView }) {
-  const { atUnixMs } = knownOfHost(host);
+  const { atUnixMs } = lastKnownHostState(host);
   const { failure } = host.reachability;
   return (
     <>
@@ -152,7 +155,7 @@ function Silence({ host }: { host: HostView }) {
         'No response yet.'
       ) : (
         <span className="font-medium text-text">
-          Last response <Ago at={atUnixMs} />. The metrics are from that time.
+          Last response <TimeAgo at={atUnixMs} />. The metrics are from that time.
         </span>
       )}{' '}
       {failure?.message}
@@ -161,7 +164,7 @@ function Silence({ host }: { host: HostView }) {
 }
 
 /** The host answers, but does not report this value. */
-const notTold = <span className="text-faint">–</span>;
+const notReported = <span className="text-faint">–</span>;
 
 /** What the operator must do before the host can be used. */
 const answers: Partial<Record<HostView['reachability']['state'], string>> = {
@@ -170,7 +173,7 @@ const answers: Partial<Record<HostView['reachability']['state'], string>> = {
 };
 
 /** The line below the row. null: none. */
-function reasonOf({ host, told, isHeard }: Pick<HostRowProps, 'host' | 'told' | 'isHeard'>): ReactNode {
+function reasonOf({ host, shownReasons, isHeard }: Pick<HostRowProps, 'host' | 'shownReasons' | 'isHeard'>): ReactNode {
   const { state, failure } = host.reachability;
   const { sentence, takesSecret } = loginProblemOf(failure);
   const answer = state === 'authFailed' ? `${sentence} ${takesSecret ? 'Log in.' : 'See why.'}` : answers[state];
@@ -183,22 +186,23 @@ function reasonOf({ host, told, isHeard }: Pick<HostRowProps, 'host' | 'told' | 
         {answer}
       </a>
     );
-  if (isUnsampled(host)) return failure?.message ?? null;
-  const hasNoSample = knownOfHost(host).atUnixMs === null;
+  if (isUnsampledHost(host)) return failure?.message ?? null;
+  const hasNoSample = lastKnownHostState(host).atUnixMs === null;
   // Samples come from the agent, which is installed with the first node.
   if (state === 'reachable' && hasNoSample && failure === null) return 'The host has sent no metrics yet.';
   const isNew = state === 'connecting' && hasNoSample;
   if (!isHeard && !isNew) return <Silence host={host} />;
-  const [worst, ...others] = told.reasons;
+  const [worst, ...others] = shownReasons.reasons;
   if (state !== 'reachable' || worst === undefined) return null;
   return (
     <>
       <span className="inline-block first-letter:uppercase">{worst.subject}:</span> {worst.text}
       {others.length > 0 && <span className="text-faint"> and {others.length} more</span>}
-      {told.alsoOf.length > 0 && (
+      {shownReasons.alsoOf.length > 0 && (
         <span className="name text-faint">
           {' '}
-          This also affects {listed(told.alsoOf)}, which {told.alsoOf.length === 1 ? 'is' : 'are'} on the same computer.
+          This also affects {formatList(shownReasons.alsoOf)}, which {shownReasons.alsoOf.length === 1 ? 'is' : 'are'}{' '}
+          on the same computer.
         </span>
       )}
     </>
@@ -225,16 +229,19 @@ function doesNotRun({ condition }: NodeView): boolean {
 
 /** The highest latency of the host's nodes. A node without writes is idle, not unknown. */
 function Fsync({ nodes }: { nodes: readonly NodeView[] }) {
-  const seen = nodes.map(knownOfNode).find(({ sample }) => sample !== null) ?? { atUnixMs: null, isCurrent: false };
-  const samples = nodes.flatMap((node) => knownOfNode(node).sample ?? []);
+  const seen = nodes.map(lastKnownNodeState).find(({ sample }) => sample !== null) ?? {
+    atUnixMs: null,
+    isCurrent: false,
+  };
+  const samples = nodes.flatMap((node) => lastKnownNodeState(node).sample ?? []);
   const slowest = fsyncP99Ms(nodes);
   if (samples.length > 0 && slowest === null)
-    return <Figure value={<span className="text-faint">{unmeasured(samples)}</span>} seen={seen} />;
-  return <Figure value={slowest === null ? null : formatMs(slowest)} unit="ms" seen={seen} />;
+    return <MetricValue value={<span className="text-faint">{whyNoLatency(samples)}</span>} seen={seen} />;
+  return <MetricValue value={slowest === null ? null : formatMs(slowest)} unit="ms" seen={seen} />;
 }
 
 function Since({ at }: { at: number }) {
-  const age = useAtNow((now) => formatAge(now - at));
+  const age = useDerivedFromNow((now) => formatAge(now - at));
   return (
     <span className="ml-1.5 align-middle text-xs whitespace-nowrap text-faint">
       <span className="sr-only">for </span>
@@ -243,10 +250,10 @@ function Since({ at }: { at: number }) {
   );
 }
 
-function ClockOffset({ offsetMs, seen, isOff }: { offsetMs: number | null; seen: Seen; isOff: boolean }) {
+function ClockOffset({ offsetMs, seen, isOff }: { offsetMs: number | null; seen: ObservationTime; isOff: boolean }) {
   return (
     <span className={isOff ? 'font-medium text-warn' : undefined}>
-      <Figure value={offsetMs === null ? null : `${formatOffset(offsetMs)}${isOff ? ' ↑' : ''}`} seen={seen} />
+      <MetricValue value={offsetMs === null ? null : `${formatOffset(offsetMs)}${isOff ? ' ↑' : ''}`} seen={seen} />
     </span>
   );
 }

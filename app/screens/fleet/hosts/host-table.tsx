@@ -3,12 +3,12 @@ import { ArrowDown, ArrowUp } from 'lucide-react';
 import { useState } from 'react';
 import type { ClusterView, HostView } from '../../../../electron/contract/model.ts';
 import { useHostHealths } from '../../../live/host-health.ts';
-import { useSecond } from '../../../state/clock.ts';
-import { useEngineReached } from '../../../state/connection.ts';
+import { useNowInSeconds } from '../../../state/clock.ts';
+import { useEngineConnected } from '../../../state/connection.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
-import { figuresOf, type HostFigures } from '../../../live/host-figures.ts';
-import { type HostSort, orderOf, worstFirst } from './host-order.ts';
+import { buildHostRows, type HostRowData } from '../../../live/host-figures.ts';
+import { type HostSort, sortedHostIds, worstFirstSort } from './host-order.ts';
 import { HostRow } from './host-row.tsx';
 
 const columns: readonly { by: HostSort['by'] | null; title: string }[] = [
@@ -26,10 +26,10 @@ const columns: readonly { by: HostSort['by'] | null; title: string }[] = [
 ];
 
 export function HostTable({ hosts, clusters }: { hosts: readonly HostView[]; clusters: readonly ClusterView[] }) {
-  const [sort, setSort] = useState(worstFirst);
-  const rows = figuresOf(hosts, useHostHealths(), clusters);
+  const [sort, setSort] = useState(worstFirstSort);
+  const rows = buildHostRows(hosts, useHostHealths(), clusters);
   const order = useCalmOrder(rows, sort);
-  const reached = useEngineReached();
+  const reached = useEngineConnected();
   const choose = (by: HostSort['by']) => setSort({ by, reversed: sort.by === by && !sort.reversed });
   return (
     <Card title="Hosts">
@@ -81,19 +81,19 @@ function SortButton(props: {
   );
 }
 
-const REORDER_EVERY_MS = 5_000;
+const REORDER_INTERVAL_MS = 5_000;
 
 /**
  * Sorts again only every few seconds, because rows that move each second are hard to read. Changes of health and new
  * hosts sort immediately.
  */
-function useCalmOrder(rows: readonly HostFigures[], sort: HostSort): readonly string[] {
-  const turn = Math.floor(useSecond() / REORDER_EVERY_MS);
+function useCalmOrder(rows: readonly HostRowData[], sort: HostSort): readonly string[] {
+  const round = Math.floor(useNowInSeconds() / REORDER_INTERVAL_MS);
   const judged = rows.map(({ host, health }) => `${host.hostId} ${host.reachability.state} ${health?.level}`).join();
-  const occasion = `${sort.by} ${sort.reversed} ${turn} ${judged}`;
+  const occasion = `${sort.by} ${sort.reversed} ${round} ${judged}`;
   const [order, setOrder] = useState({ occasion: '', hostIds: [] as readonly string[] });
   if (order.occasion === occasion) return order.hostIds;
-  const hostIds = orderOf(rows, sort);
+  const hostIds = sortedHostIds(rows, sort);
   setOrder({ occasion, hostIds });
   return hostIds;
 }

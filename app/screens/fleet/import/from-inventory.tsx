@@ -10,16 +10,16 @@ import {
 import { hasNewLabels } from '../../../../electron/shared/host-import.ts';
 import { useHosts } from '../../../live/fleet.ts';
 import { calls } from '../../../state/calls.ts';
-import { Busy } from '../../../ui/busy.tsx';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
-import { Fold } from '../../../ui/fold.tsx';
-import { type Choosing, OfferedHosts } from './offered-hosts.tsx';
+import { Collapsible } from '../../../ui/fold.tsx';
+import { type HostSelectionProps, ImportableHosts } from './offered-hosts.tsx';
 
 type Field = keyof InventoryRequest;
 
-export function FromInventory(choosing: Choosing) {
+export function InventoryHostPicker(choosing: HostSelectionProps) {
   const [typed, setTyped] = useState<Partial<Record<Field, string>>>({});
   const [wasTried, setTried] = useState(false);
   const reading = useMutation(calls.hosts.readInventory.mutationOptions());
@@ -61,7 +61,7 @@ export function FromInventory(choosing: Choosing) {
             Read
           </Button>
         </div>
-        <Fold
+        <Collapsible
           title={`User, key, jump hosts, working directory and labels${others.length > 0 ? ' (invalid values)' : ''}`}
         >
           <div className="grid grid-cols-2 gap-3">
@@ -86,12 +86,12 @@ export function FromInventory(choosing: Choosing) {
               {...field('labelFrom')}
             />
           </div>
-        </Fold>
+        </Collapsible>
       </form>
       <FailureNote failure={reading.error} />
-      {reading.isPending && <Busy>Reading the inventory…</Busy>}
+      {reading.isPending && <BusyIndicator>Reading the inventory…</BusyIndicator>}
       {reading.data && (
-        <OfferedHosts
+        <ImportableHosts
           label="Hosts in the inventory"
           whenEmpty="The inventory has no hosts to add."
           offer={reading.data}

@@ -5,24 +5,24 @@
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { loginKey, loginOf, type OfferedHost } from '../../../../electron/shared/host-import.ts';
+import { loginKey, hostLoginOf, type ImportableHost } from '../../../../electron/shared/host-import.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { AddedHost } from '../../../actions/hosts/host-answer.tsx';
 import { useHosts } from '../../../live/fleet.ts';
 import { calls } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';
-import { Busy } from '../../../ui/busy.tsx';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Segmented } from '../../../ui/segmented.tsx';
-import { Sentences } from '../../../ui/sentences.tsx';
+import { SegmentedControl } from '../../../ui/segmented.tsx';
+import { MessageList } from '../../../ui/sentences.tsx';
 import { freeHostIds } from '../host-choice.tsx';
-import { FromInventory } from './from-inventory.tsx';
-import { type Choosing, OfferedHosts } from './offered-hosts.tsx';
+import { InventoryHostPicker } from './from-inventory.tsx';
+import { type HostSelectionProps, ImportableHosts } from './offered-hosts.tsx';
 
 /** Resolves with the reason for each host that was not added. */
-function addAll(wanted: readonly OfferedHost[]): Promise<(string | null)[]> {
-  const add = (host: OfferedHost) =>
-    calls.hosts.add.call(loginOf(host)).then(
+function addAll(wanted: readonly ImportableHost[]): Promise<(string | null)[]> {
+  const add = (host: ImportableHost) =>
+    calls.hosts.add.call(hostLoginOf(host)).then(
       () => null,
       (error: unknown) => `${host.alias} was not added: ${failureOf(error).message}`,
     );
@@ -36,13 +36,13 @@ export function ImportHostsDialog(props: {
 }) {
   const hosts = useHosts();
   const [source, setSource] = useState<'configuration' | 'inventory'>('configuration');
-  const [chosen, setChosen] = useState<readonly OfferedHost[]>([]);
+  const [chosen, setChosen] = useState<readonly ImportableHost[]>([]);
   const adding = useMutation({ mutationFn: addAll });
-  const logins = new Set(chosen.map((host) => loginKey(loginOf(host))));
+  const logins = new Set(chosen.map((host) => loginKey(hostLoginOf(host))));
   const added = hosts.filter((host) => logins.has(loginKey(host)));
   const ready = freeHostIds(hosts);
   const isDone = freeHostIds(added).length === logins.size;
-  const From = source === 'configuration' ? FromConfiguration : FromInventory;
+  const From = source === 'configuration' ? FromConfiguration : InventoryHostPicker;
   return (
     <ChangeDialog
       onClose={props.onClose}
@@ -50,30 +50,30 @@ export function ImportHostsDialog(props: {
       title="Import hosts"
       description="Reads hosts and their SSH settings from ~/.ssh/config or an Ansible inventory, on the computer where Synod runs. Nothing is changed on the hosts."
       verb={`Import ${plural(chosen.length, 'host')}`}
-      formButton={{ label: 'Type an address instead…', look: 'ghost', onClick: props.onAdd }}
+      formButton={{ label: 'Type an address instead…', variant: 'ghost', onClick: props.onAdd }}
       order={chosen.length === 0 ? null : chosen}
       // A host that does not answer must not keep the keys of the others from being confirmed.
       run={async (wanted) => adding.mutate(wanted)}
       renderResult={() => (
         <>
-          <Sentences tone="refusal" items={adding.data?.filter((reason) => reason !== null) ?? []} />
+          <MessageList tone="refusal" items={adding.data?.filter((reason) => reason !== null) ?? []} />
           {added.map((host) => (
             <AddedHost key={host.hostId} host={host} />
           ))}
-          {adding.isPending && <Busy>Connecting…</Busy>}
+          {adding.isPending && <BusyIndicator>Connecting…</BusyIndicator>}
         </>
       )}
       resultButtons={() => [
         {
           label: `Check ${plural(ready.length, 'host')}`,
-          look: isDone ? 'primary' : 'plain',
+          variant: isDone ? 'primary' : 'plain',
           disabled: ready.length === 0,
           onClick: () => props.onCheck(ready),
         },
       ]}
     >
       <div>
-        <Segmented
+        <SegmentedControl
           label="Import from"
           value={source}
           onChange={(next) => {
@@ -91,15 +91,15 @@ export function ImportHostsDialog(props: {
   );
 }
 
-function FromConfiguration(choosing: Choosing) {
+function FromConfiguration(choosing: HostSelectionProps) {
   const { data: configured, error, isPending } = useQuery(calls.hosts.listConfigured.queryOptions());
   const { data: skipped = [] } = useQuery(calls.hosts.listUnreadable.queryOptions());
   return (
     <>
       <FailureNote failure={error} />
-      {isPending && <Busy>Reading the configuration…</Busy>}
+      {isPending && <BusyIndicator>Reading the configuration…</BusyIndicator>}
       {configured && (
-        <OfferedHosts
+        <ImportableHosts
           label="Hosts in the SSH configuration"
           whenEmpty="~/.ssh/config lists no hosts. Patterns such as “Host *” are not imported."
           offer={{ hosts: configured, skipped, groups: [], warnings: [] }}

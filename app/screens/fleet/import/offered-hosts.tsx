@@ -1,36 +1,36 @@
 /** The hosts that can be imported, to choose from, and what was not read. */
 import { useState } from 'react';
 import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { showLabels } from '../../../../electron/contract/labels.ts';
+import { formatLabels } from '../../../../electron/contract/labels.ts';
 import {
   isInGroup,
-  leftOut,
-  loginOf,
-  type OfferedHost,
+  describeSkippedHosts,
+  hostLoginOf,
+  type ImportableHost,
   type SkippedHost,
-  showPeerAddress,
+  formatPeerAddress,
 } from '../../../../electron/shared/host-import.ts';
 import { Button } from '../../../ui/button.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
-import { Sentences } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/sentences.tsx';
 
 /** A longer list gets a filter. */
 const SHORT_LIST = 8;
-const MOST_SHOWN = 300;
+const MAX_SHOWN = 300;
 
-export interface Choosing {
-  readonly chosen: readonly OfferedHost[];
-  readonly onChange: (chosen: readonly OfferedHost[]) => void;
+export interface HostSelectionProps {
+  readonly chosen: readonly ImportableHost[];
+  readonly onChange: (chosen: readonly ImportableHost[]) => void;
 }
 
 interface Offer {
-  readonly hosts: readonly OfferedHost[];
+  readonly hosts: readonly ImportableHost[];
   readonly skipped: readonly (SkippedHost & { readonly groups?: readonly string[] })[];
   readonly groups: readonly string[];
   readonly warnings: readonly string[];
 }
 
-export function OfferedHosts(props: Choosing & { label: string; whenEmpty: string; offer: Offer }) {
+export function ImportableHosts(props: HostSelectionProps & { label: string; whenEmpty: string; offer: Offer }) {
   const { offer, chosen, onChange } = props;
   const [filter, setFilter] = useState('');
   const [group, setGroup] = useState('all');
@@ -41,7 +41,7 @@ export function OfferedHosts(props: Choosing & { label: string; whenEmpty: strin
     .filter(({ alias, address }) => `${alias} ${address}`.toLowerCase().includes(wanted));
   const free = matching.filter(({ inFleetAs }) => inFleetAs === null);
   const isChosen = new Set(chosen);
-  const reasons = leftOut(offer.skipped.filter(inGroup)).map(
+  const reasons = describeSkippedHosts(offer.skipped.filter(inGroup)).map(
     ({ sentence, failure }) => `${sentence} ${failure.nextStep}`,
   );
   const warnings = new Set([...reasons, ...offer.warnings, ...chosen.flatMap((host) => host.warnings ?? [])]);
@@ -79,7 +79,7 @@ export function OfferedHosts(props: Choosing & { label: string; whenEmpty: strin
             </Button>
           </div>
           <fieldset aria-label={props.label} className="max-h-80 min-w-0 overflow-y-auto rounded-lg border border-line">
-            {matching.slice(0, MOST_SHOWN).map((host) => (
+            {matching.slice(0, MAX_SHOWN).map((host) => (
               <Row
                 key={host.alias}
                 host={host}
@@ -88,16 +88,16 @@ export function OfferedHosts(props: Choosing & { label: string; whenEmpty: strin
               />
             ))}
             {matching.length === 0 && <p className="px-3 py-1.5 text-dim">No host matches.</p>}
-            {matching.length > MOST_SHOWN && (
+            {matching.length > MAX_SHOWN && (
               <p className="border-t px-3 py-1.5 text-dim">
-                There is no room to list {plural(matching.length - MOST_SHOWN, 'more host')}. Use the filter to find a
+                There is no room to list {plural(matching.length - MAX_SHOWN, 'more host')}. Use the filter to find a
                 host.
               </p>
             )}
           </fieldset>
         </>
       )}
-      <Sentences tone="warning" items={[...warnings].slice(0, MOST_SHOWN)} />
+      <MessageList tone="warning" items={[...warnings].slice(0, MAX_SHOWN)} />
     </>
   );
 }
@@ -107,7 +107,7 @@ function Row({
   isChosen,
   onChange,
 }: {
-  host: OfferedHost;
+  host: ImportableHost;
   isChosen: boolean;
   onChange: (isOn: boolean) => void;
 }) {
@@ -123,10 +123,10 @@ function Row({
       <span className="font-medium">{host.alias}</span>
       <span className="font-mono text-xs text-dim">
         {host.user}@{host.address}:{host.port}
-        {host.inFleetAs === null && showPeerAddress(loginOf(host)) !== '' && (
-          <span className="block">peers: {showPeerAddress(loginOf(host))}</span>
+        {host.inFleetAs === null && formatPeerAddress(hostLoginOf(host)) !== '' && (
+          <span className="block">peers: {formatPeerAddress(hostLoginOf(host))}</span>
         )}
-        <span className="block text-faint">{showLabels(loginOf(host)).join(' ')}</span>
+        <span className="block text-faint">{formatLabels(hostLoginOf(host)).join(' ')}</span>
       </span>
       <span className="text-xs text-faint">
         {host.inFleetAs === null ? host.via && `via ${host.via}` : `in the fleet as ${host.inFleetAs}`}

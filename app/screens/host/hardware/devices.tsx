@@ -1,13 +1,13 @@
 /** What the nodes' data lies on, drawn as a tree from the file system down to the drives, and the network cards. */
 import {
-  type Layer,
+  type StorageLayer,
   layerDetails,
-  layerKinds,
+  storageLayerKinds,
   layersBelow,
-  layerStateInWords,
-  layerStates,
+  describeLayerState,
+  storageLayerStates,
 } from '../../../../cluster-node/shared/contract/host/devices.ts';
-import { cardColumns, type DriveHealth, type HostHealth } from '../../../../electron/contract/host-health.ts';
+import { networkCardColumns, type DriveHealth, type HostHealth } from '../../../../electron/contract/host-health.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { FindingIcon } from '../../../ui/condition.tsx';
 import { Prose } from '../../../ui/prose.tsx';
@@ -19,7 +19,7 @@ const tones = { ok: 'text-dim', unknown: 'text-dim', warn: 'font-medium text-war
 const BRANCH =
   'relative ml-2 pl-4 before:absolute before:top-0 before:left-0 before:h-full before:border-l before:border-edge last:before:h-3.5 after:absolute after:top-3.5 after:left-0 after:w-3 after:border-t after:border-edge';
 
-export function Storage({ details: { devices, devicesAtUnixMs, drives } }: { details: HostHealth }) {
+export function StorageDevices({ details: { devices, devicesAtUnixMs, drives } }: { details: HostHealth }) {
   const section = devices ? { found: devices, unknown: null } : null;
   return (
     <SectionCard
@@ -40,7 +40,7 @@ export function Storage({ details: { devices, devicesAtUnixMs, drives } }: { det
   );
 }
 
-function Layers({ layers, drives }: { layers: readonly Layer[]; drives: readonly DriveHealth[] }) {
+function Layers({ layers, drives }: { layers: readonly StorageLayer[]; drives: readonly DriveHealth[] }) {
   const tops = layers.filter(({ depth }) => depth === layers[0]?.depth);
   if (tops.length === 0) return null;
   return (
@@ -55,19 +55,19 @@ function Layers({ layers, drives }: { layers: readonly Layer[]; drives: readonly
   );
 }
 
-function LayerLine({ layer, smart }: { layer: Layer; smart: DriveHealth['level'] | undefined }) {
+function LayerLine({ layer, smart }: { layer: StorageLayer; smart: DriveHealth['level'] | undefined }) {
   const { kind, name, state, progressRatio, why } = layer;
   const isAiling = state === 'online' && (smart === 'warn' || smart === 'bad');
-  const level = isAiling ? smart : layerStates[state].level;
+  const level = isAiling ? smart : storageLayerStates[state].level;
   return (
     <div className="flex gap-2 py-1">
       <FindingIcon level={level} className="mt-0.5" />
       <p className="flex min-w-0 flex-wrap items-baseline gap-x-2.5 [overflow-wrap:anywhere]">
         <span>
-          {layerKinds[kind]} <b className="font-semibold">{name}</b>
+          {storageLayerKinds[kind]} <b className="font-semibold">{name}</b>
         </span>
         <span className={tones[level]}>
-          {layerStateInWords(layer)}
+          {describeLayerState(layer)}
           {isAiling && ', but SMART shows a problem'}
         </span>
         {progressRatio !== undefined && (
@@ -82,7 +82,7 @@ function LayerLine({ layer, smart }: { layer: Layer; smart: DriveHealth['level']
   );
 }
 
-export function Cards({ details: { devices, devicesAtUnixMs, reasons } }: { details: HostHealth }) {
+export function NetworkCards({ details: { devices, devicesAtUnixMs, reasons } }: { details: HostHealth }) {
   const cards = devices?.[0]?.cards;
   return (
     <SectionCard
@@ -94,7 +94,7 @@ export function Cards({ details: { devices, devicesAtUnixMs, reasons } }: { deta
       <Table
         data-testid="network-cards"
         rows={cards ?? []}
-        columns={cardColumns}
+        columns={networkCardColumns}
         figures={['speed', 'errors since boot']}
         rowClass={({ name, bond, link }) =>
           bond !== undefined && (link === 'down' || link === 'missing')

@@ -9,17 +9,17 @@ import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
-import { Age, Unknown } from '../../../ui/figures.tsx';
-import { Fold } from '../../../ui/fold.tsx';
+import { Age, UnknownValue } from '../../../ui/figures.tsx';
+import { Collapsible } from '../../../ui/fold.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import { Sentences } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/sentences.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatCount, formatDate } from '../../../words/format.ts';
 import { SectionCard } from './section-card.tsx';
 
 const severity = { bad: 0, warn: 1, unknown: 2, ok: 3 } as const;
 
-export function Drives(props: { host: HostView; details: HostHealth; onAccepted: () => void }) {
+export function DriveList(props: { host: HostView; details: HostHealth; onAccepted: () => void }) {
   const { drives, drivesAtUnixMs: at, drivesUnknown, watches = [] } = props.details;
   const worstFirst = [...drives].sort((a, b) => severity[a.level] - severity[b.level]);
   const foundByNodes = watches.flatMap(({ report }) => report?.findings ?? []);
@@ -77,7 +77,7 @@ function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: (
           order={{ hostId: host.hostId }}
           run={(order) => calls.health.acceptDrives.call(order).finally(onAccepted)}
           onDone={({ warnings = [] }) => setOpen(warnings.length > 0)}
-          renderResult={({ warnings = [] }) => <Sentences tone="warning" items={warnings} />}
+          renderResult={({ warnings = [] }) => <MessageList tone="warning" items={warnings} />}
         >
           <p>
             From now on, Synod will compare this host's drives and network interfaces with their current state. This
@@ -105,7 +105,7 @@ function DriveView({ drive }: { drive: DriveHealth }) {
           </p>
           {drive.unknown !== null ? (
             <p className="text-dim">
-              <Unknown /> {drive.unknown}
+              <UnknownValue /> {drive.unknown}
             </p>
           ) : (
             <p className="text-dim">{[ownVerdict(drive.passed), ...bodyOf(drive)].join(' · ')}</p>
@@ -125,9 +125,9 @@ function DriveView({ drive }: { drive: DriveHealth }) {
             </ul>
           )}
           {attributes.length > 0 && (
-            <Fold title={plural(attributes.length, 'SMART attribute')} startsOpen={level === 'bad'}>
+            <Collapsible title={plural(attributes.length, 'SMART attribute')} startsOpen={level === 'bad'}>
               <SmartAttributes drive={drive} />
-            </Fold>
+            </Collapsible>
           )}
         </div>
       </div>

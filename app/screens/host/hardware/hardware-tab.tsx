@@ -1,33 +1,33 @@
 /**
  * The state of a host's hardware. Anything that cannot be read is shown as unknown with the reason, never as healthy.
  */
-import { type Hardware, type Raid, raidLevel } from '../../../../cluster-node/shared/contract/host/hardware.ts';
+import { type Hardware, type Raid, raidSeverity } from '../../../../cluster-node/shared/contract/host/hardware.ts';
 import { formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { describeWatch, type HostHealth } from '../../../../electron/contract/host-health.ts';
+import { describeMonitoring, type HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
-import { isUnsampled } from '../../../live/last-known.ts';
+import { isUnsampledHost } from '../../../live/last-known.ts';
 import { Card } from '../../../ui/card.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
-import { Fold } from '../../../ui/fold.tsx';
+import { Collapsible } from '../../../ui/fold.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { Cards, Storage } from './devices.tsx';
-import { Drives } from './drives.tsx';
+import { NetworkCards, StorageDevices } from './devices.tsx';
+import { DriveList } from './drives.tsx';
 import { SectionCard } from './section-card.tsx';
 
 /** `details` null: not loaded. `onAccepted`: called when `details` must be loaded again. */
 export function HardwareTab(props: { host: HostView; details: HostHealth | null; onAccepted: () => void }) {
   const { host, details, onAccepted } = props;
-  if (isUnsampled(host) && !details?.hardware)
+  if (isUnsampledHost(host) && !details?.hardware)
     return <p className="text-dim">Hardware health is shown after you install a node on {host.name}.</p>;
   if (details === null) return <p className="text-dim">Loading the hardware data of {host.name}…</p>;
   const { hardware, hardwareAtUnixMs: at } = details;
   return (
     <>
       <div className="grid items-start gap-3.5 min-[1600px]:grid-cols-2">
-        <Storage details={details} />
-        <Cards details={details} />
+        <StorageDevices details={details} />
+        <NetworkCards details={details} />
       </div>
-      <Drives host={host} details={details} onAccepted={onAccepted} />
+      <DriveList host={host} details={details} onAccepted={onAccepted} />
       <NodeWatches details={details} />
       <div className="grid grid-cols-2 items-start gap-3.5">
         <Temperatures section={hardware?.temperatures ?? null} at={at} />
@@ -81,7 +81,7 @@ function NodeWatches({ details: { watches } }: { details: HostHealth }) {
       <ul className="grid gap-2.5" data-testid="node-watches">
         {watches.map((watch) => (
           <li key={watch.nodeId} className="grid gap-1.5">
-            <p>{describeWatch(watch)}</p>
+            <p>{describeMonitoring(watch)}</p>
             {watch.report?.findings.map(({ level, subject, text }) => (
               <p key={subject} className="flex gap-2">
                 <FindingIcon level={level} className="mt-0.5" />
@@ -103,7 +103,7 @@ function Raids({ section, at }: { section: Hardware['raids'] | null; at: number 
       <ul className="grid gap-2">
         {section?.found.map((raid) => (
           <li key={raid.name} className="flex gap-2">
-            <FindingIcon level={raidLevel(raid)} className="mt-0.5" />
+            <FindingIcon level={raidSeverity(raid)} className="mt-0.5" />
             <span>
               <b className="font-semibold">{raid.name}</b> {raid.level ?? ''} {stateOf(raid)}
             </span>
@@ -133,9 +133,9 @@ function Temperatures({ section, at }: { section: Hardware['temperatures'] | nul
     <SectionCard title="Temperatures" section={section} at={at} none="This host has no temperature sensors.">
       <SensorList sensors={sensors.slice(0, SHOWN)} />
       {others.length > 0 && (
-        <Fold title={`${others.length} cooler sensors`}>
+        <Collapsible title={`${others.length} cooler sensors`}>
           <SensorList sensors={others} />
-        </Fold>
+        </Collapsible>
       )}
     </SectionCard>
   );

@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
 import { Card } from '../../../ui/card.tsx';
-import { Age, Unknown } from '../../../ui/figures.tsx';
+import { Age, UnknownValue } from '../../../ui/figures.tsx';
 
 /** `section` null: not read yet, or too long ago. `children` is shown if something was found. */
 export function SectionCard(props: {
@@ -23,13 +23,13 @@ export function SectionCard(props: {
     <Card title={title} aside={aside ?? age}>
       {section === null && (
         <p className="text-dim">
-          <Unknown /> Synod has no recent readings from the host.
+          <UnknownValue /> Synod has no recent readings from the host.
         </p>
       )}
       {section !== null && section.found.length > 0 && children}
       {section !== null && section.unknown !== null && (
         <p className="mt-1 text-dim">
-          <Unknown /> {section.unknown}
+          <UnknownValue /> {section.unknown}
         </p>
       )}
       {section?.found.length === 0 && section.unknown === null && <p className="text-dim">{none}</p>}

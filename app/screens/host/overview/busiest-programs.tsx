@@ -1,23 +1,23 @@
 /** The programs that use most of a host. It is measured only while this card is shown. */
 import { useQuery } from '@tanstack/react-query';
-import { amountInWords } from '../../../../electron/contract/host-health.ts';
+import { describeProcessUsage } from '../../../../electron/contract/host-health.ts';
 import { calls } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
-import { Unknown } from '../../../ui/figures.tsx';
+import { UnknownValue } from '../../../ui/figures.tsx';
 
-const ASK_EVERY_MS = 10_000;
+const ASK_INTERVAL_MS = 10_000;
 const titles = { cpu: 'CPU', memory: 'Memory', disk: 'Disk writes' };
 
 export function BusiestPrograms({ hostId }: { hostId: string }) {
   const { data, isError } = useQuery(
-    calls.health.busiest.queryOptions({ input: { hostId }, refetchInterval: ASK_EVERY_MS }),
+    calls.health.busiest.queryOptions({ input: { hostId }, refetchInterval: ASK_INTERVAL_MS }),
   );
   const unknown = isError ? "The console's engine does not respond." : data?.unknown;
   return (
     <Card title="Busiest programs" testId="busiest-programs">
       {unknown ? (
         <p className="text-dim">
-          <Unknown /> {unknown}
+          <UnknownValue /> {unknown}
         </p>
       ) : (
         <div className="grid min-h-20 grid-cols-3 gap-6">
@@ -29,7 +29,7 @@ export function BusiestPrograms({ hostId }: { hostId: string }) {
                 {programs.length === 0 && <p className="text-dim">{data ? 'None.' : 'Measuring…'}</p>}
                 {programs.map((one) => (
                   <p key={`${one.name} ${one.unit}`} className="flex gap-2">
-                    <b className="w-20 shrink-0 font-medium whitespace-nowrap">{amountInWords(one)}</b>
+                    <b className="w-20 shrink-0 font-medium whitespace-nowrap">{describeProcessUsage(one)}</b>
                     <span className="truncate" title={one.unit ?? one.name}>
                       {one.name} <span className="text-xs text-dim">{one.unit}</span>
                     </span>

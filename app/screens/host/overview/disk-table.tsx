@@ -2,21 +2,21 @@
 
 import type { ReactNode } from 'react';
 import { formatBytes, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Forecast, HostHealth } from '../../../../electron/contract/host-health.ts';
+import type { DiskForecast, HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { type Columns } from '../../../../electron/contract/tables.ts';
-import { knownOfHost } from '../../../live/last-known.ts';
-import { useSecond } from '../../../state/clock.ts';
+import { lastKnownHostState } from '../../../live/last-known.ts';
+import { useNowInSeconds } from '../../../state/clock.ts';
 import { Card } from '../../../ui/card.tsx';
-import { AgeIfOld, Figure, type Seen, Share } from '../../../ui/figures.tsx';
+import { AgeIfOld, MetricValue, type ObservationTime, PercentBar } from '../../../ui/figures.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatMs } from '../../../words/format.ts';
-import { forecastInWords } from './forecast.ts';
+import { forecastText } from './forecast.ts';
 
 type Disk = NonNullable<HostView['sample']>['disks'][number];
 
 export function DiskTable({ host, details }: { host: HostView; details: HostHealth | null }) {
-  const { sample, ...seen } = knownOfHost(host);
+  const { sample, ...seen } = lastKnownHostState(host);
   const disks = sample?.disks ?? [];
   return (
     <Card title="Disks" testId="disks" aside={<AgeIfOld seen={seen} />}>
@@ -30,13 +30,13 @@ export function DiskTable({ host, details }: { host: HostView; details: HostHeal
   );
 }
 
-function diskColumns(seen: Seen, details: HostHealth | null): Columns<Disk, ReactNode> {
+function diskColumns(seen: ObservationTime, details: HostHealth | null): Columns<Disk, ReactNode> {
   // null: there was no such request in the last second, or the kernel does not measure it.
   const figure = (value: number | null, format: (value: number) => string, unit?: string) =>
     value === null ? (
-      <Figure value={notTold} seen={seen} />
+      <MetricValue value={notReported} seen={seen} />
     ) : (
-      <Figure value={format(value)} seen={seen} {...(unit && { unit })} />
+      <MetricValue value={format(value)} seen={seen} {...(unit && { unit })} />
     );
   return {
     disk: (disk) => (
@@ -53,7 +53,7 @@ function diskColumns(seen: Seen, details: HostHealth | null): Columns<Disk, Reac
       const isFound = details?.reasons.some(
         ({ figure: about, subject }) => about === 'diskSpace' && subject === `disk ${mountPoint}`,
       );
-      return <Share ratio={ratio} seen={seen} isHigh={isFound === true} />;
+      return <PercentBar ratio={ratio} seen={seen} isHigh={isFound === true} />;
     },
     free: ({ totalBytes, freeBytes }) => (
       <>
@@ -71,12 +71,12 @@ function diskColumns(seen: Seen, details: HostHealth | null): Columns<Disk, Reac
   };
 }
 
-const notTold = <span className="text-faint">–</span>;
+const notReported = <span className="text-faint">–</span>;
 
-function Full({ forecast }: { forecast: Forecast | undefined }) {
-  const now = useSecond();
+function Full({ forecast }: { forecast: DiskForecast | undefined }) {
+  const now = useNowInSeconds();
   if (!forecast) return <span className="text-faint">…</span>;
-  const { basis, text } = forecastInWords(forecast, now);
+  const { basis, text } = forecastText(forecast, now);
   return (
     <span className="whitespace-normal" title={basis}>
       {text}

@@ -1,15 +1,15 @@
 import { expect, it } from 'vitest';
-import { rowsOf } from '../../../live/rows.ts';
-import { type Filling, forecastCurve } from './forecast-chart.tsx';
+import { columnsToRows } from '../../../live/rows.ts';
+import { type FillingForecast, forecastCurve } from './forecast-chart.tsx';
 
-const filling: Filling = {
+const filling: FillingForecast = {
   kind: 'fills',
   fullAtUnixMs: 300,
   earliestUnixMs: 200,
   latestUnixMs: 500,
   observedMs: 100,
 };
-const rows = rowsOf({ atUnixMs: [0, 50, 100, 110], series: { disk: [0.4, null, 0.5, null] } });
+const rows = columnsToRows({ atUnixMs: [0, 50, 100, 110], series: { disk: [0.4, null, 0.5, null] } });
 
 it('continues from the last known value to the full disk, with a range', () => {
   const curve = forecastCurve(rows, 'disk', filling);

@@ -1,11 +1,11 @@
 /** A chart of how full a disk was and will be. A default export, because it is loaded lazily. */
 import { Area, CartesianGrid, ComposedChart, Line, ReferenceLine, ResponsiveContainer, XAxis, YAxis } from 'recharts';
 import { formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Forecast } from '../../../../electron/contract/host-health.ts';
+import type { DiskForecast } from '../../../../electron/contract/host-health.ts';
 import { diskSubject } from '../../../../electron/contract/metrics.ts';
 import { DAY_MS } from '../../../../electron/contract/period.ts';
 import { useRecording } from '../../../live/recording.ts';
-import { figureAt, type Row } from '../../../live/rows.ts';
+import { seriesValueAt, type SampleRow } from '../../../live/rows.ts';
 import { formatClock, formatDay } from '../../../words/format.ts';
 
 const tick = { fill: 'var(--color-faint)', fontSize: 12 };
@@ -13,7 +13,7 @@ const tick = { fill: 'var(--color-faint)', fontSize: 12 };
 interface Disk {
   readonly hostId: string;
   readonly mountPoint: string;
-  readonly filling: Filling;
+  readonly filling: FillingForecast;
 }
 
 export default function ForecastChart({ hostId, mountPoint, filling }: Disk) {
@@ -26,13 +26,13 @@ export default function ForecastChart({ hostId, mountPoint, filling }: Disk) {
   const [first, last] = [curve[0], curve.at(-1)];
   if (first === undefined || last === undefined)
     return <p className="text-dim">This console has no history of this disk.</p>;
-  const moment = (t: number) => (last.t - first.t > 2 * DAY_MS ? formatDay(t) : formatClock(t).slice(0, 5));
+  const time = (t: number) => (last.t - first.t > 2 * DAY_MS ? formatDay(t) : formatClock(t).slice(0, 5));
   return (
     <figure aria-label={`${mountPoint}: full about ${formatDay(filling.fullAtUnixMs)}`} className="h-40">
       <ResponsiveContainer>
         <ComposedChart data={[...curve]} accessibilityLayer={false} margin={{ top: 8, right: 12, bottom: 0, left: 0 }}>
           <CartesianGrid vertical={false} stroke="var(--color-line)" />
-          <XAxis dataKey="t" type="number" domain={[first.t, last.t]} tickFormatter={moment} tick={tick} />
+          <XAxis dataKey="t" type="number" domain={[first.t, last.t]} tickFormatter={time} tick={tick} />
           <YAxis domain={[0, 1]} ticks={[0, 0.5, 1]} tickFormatter={formatPercent} tick={tick} width={48} />
           <ReferenceLine x={filling.fullAtUnixMs} stroke="var(--color-warn)" strokeDasharray="3 3" />
           <Area
@@ -57,7 +57,7 @@ export default function ForecastChart({ hostId, mountPoint, filling }: Disk) {
   );
 }
 
-export type Filling = Extract<Forecast, { kind: 'fills' }>;
+export type FillingForecast = Extract<DiskForecast, { kind: 'fills' }>;
 
 /** Values are in [0, 1]. null: unknown, or not in this part of the curve. */
 interface CurvePoint {
@@ -73,8 +73,12 @@ interface CurvePoint {
  * The measured values, then the forecast up to the latest time at which the disk is full. Empty if nothing was
  * measured.
  */
-export function forecastCurve(rows: readonly Row[], series: string, filling: Filling): readonly CurvePoint[] {
-  const measured = rows.map((row) => ({ t: row.t, used: figureAt(row, series), expected: null, possible: null }));
+export function forecastCurve(
+  rows: readonly SampleRow[],
+  series: string,
+  filling: FillingForecast,
+): readonly CurvePoint[] {
+  const measured = rows.map((row) => ({ t: row.t, used: seriesValueAt(row, series), expected: null, possible: null }));
   const last = measured.findLast(({ used }) => used !== null);
   if (last === undefined || last.used === null) return [];
   const { t: from, used } = last;

@@ -1,19 +1,19 @@
 /** Describes when a disk will be full. */
 
-import { formatDuration, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Forecast } from '../../../../electron/contract/host-health.ts';
+import { formatDuration, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { DiskForecast } from '../../../../electron/contract/host-health.ts';
 
-export interface ForecastWords {
+export interface ForecastText {
   readonly text: string;
   /** What the forecast is based on. */
   readonly basis: string;
 }
 
-export function forecastInWords(forecast: Forecast, nowUnixMs: number): ForecastWords {
+export function forecastText(forecast: DiskForecast, nowUnixMs: number): ForecastText {
   if (forecast.kind === 'none') return { text: forecast.why, basis: 'No forecast.' };
   const { fullAtUnixMs, earliestUnixMs, latestUnixMs, observedMs } = forecast;
   const [about, earliest, latest] = [fullAtUnixMs, earliestUnixMs, latestUnixMs].map((at) =>
-    formatDuration(roughly(Math.max(3_600_000, at - nowUnixMs))),
+    formatDuration(roundDuration(Math.max(3_600_000, at - nowUnixMs))),
   );
   const between = earliest === latest ? '' : ` (${earliest} to ${latest})`;
   return {

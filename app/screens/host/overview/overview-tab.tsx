@@ -2,26 +2,26 @@ import { lazy, Suspense } from 'react';
 import { formatBytes, formatDuration, plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostHealth, HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
-import { fleet } from '../../../live/fleet.ts';
-import { isUnsampled, knownOfHost } from '../../../live/last-known.ts';
+import { fleetStore } from '../../../live/fleet.ts';
+import { isUnsampledHost, lastKnownHostState } from '../../../live/last-known.ts';
 import { nodeStateOf } from '../../../live/node-state.ts';
 import { NodeStateMark } from '../../../live/node-state-mark.tsx';
 import { useLinkAtTime } from '../../../route/router.ts';
-import { useSecond } from '../../../state/clock.ts';
-import { useEngineReached } from '../../../state/connection.ts';
+import { useNowInSeconds } from '../../../state/clock.ts';
+import { useEngineConnected } from '../../../state/connection.ts';
 import { useStore } from '../../../state/store.ts';
-import { Busy } from '../../../ui/busy.tsx';
+import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
-import { Fold } from '../../../ui/fold.tsx';
+import { Collapsible } from '../../../ui/fold.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
 import { Prose } from '../../../ui/prose.tsx';
 import { formatOffset } from '../../../words/format.ts';
 import { CheckCard } from '../setup/check-card.tsx';
-import { Facts } from '../setup/facts.tsx';
+import { HostFactsCard } from '../setup/facts.tsx';
 import { BusiestPrograms } from './busiest-programs.tsx';
 import { DiskTable } from './disk-table.tsx';
-import { forecastInWords } from './forecast.ts';
+import { forecastText } from './forecast.ts';
 
 /** Loaded lazily, because the first screen does not need recharts. */
 const HostCharts = lazy(() => import('../../../charts/host-charts.tsx'));
@@ -29,12 +29,12 @@ const HostCharts = lazy(() => import('../../../charts/host-charts.tsx'));
 /** `details` null: not loaded. */
 export function OverviewTab(props: { host: HostView; health: HostHealthSummary | null; details: HostHealth | null }) {
   const { host, health, details } = props;
-  if (isUnsampled(host))
+  if (isUnsampledHost(host))
     return (
       <>
         <div className="grid items-start gap-3.5 min-[1200px]:grid-cols-2">
           <CheckCard host={host} />
-          <Facts host={host} />
+          <HostFactsCard host={host} />
         </div>
         <Suspense>
           <HostCharts host={host} />
@@ -45,7 +45,9 @@ export function OverviewTab(props: { host: HostView; health: HostHealthSummary |
     <>
       <Findings health={health} />
       <HostFigures host={host} health={health} details={details} />
-      <Suspense fallback={<Busy className="surface min-h-140 justify-center">Loading the charts…</Busy>}>
+      <Suspense
+        fallback={<BusyIndicator className="surface min-h-140 justify-center">Loading the charts…</BusyIndicator>}
+      >
         <HostCharts host={host} />
       </Suspense>
       <DiskTable host={host} details={details} />
@@ -60,10 +62,10 @@ const ForecastChart = lazy(() => import('./forecast-chart.tsx'));
 
 /** A forecast chart for each disk that is filling up. */
 function FillingDisks({ details }: { details: HostHealth | null }) {
-  const now = useSecond();
+  const now = useNowInSeconds();
   return details?.disks.map(({ mountPoint, forecast }) => {
     if (forecast.kind !== 'fills') return null;
-    const words = forecastInWords(forecast, now);
+    const words = forecastText(forecast, now);
     return (
       <Card key={mountPoint} title={`${mountPoint} will be full ${words.text}`} testId="filling-disk">
         <p className="mb-1 text-xs text-dim">{words.basis}</p>
@@ -95,7 +97,7 @@ function Findings({ health }: { health: HostHealthSummary | null }) {
 function NotChecked({ health }: { health: HostHealthSummary | null }) {
   if (health === null || health.level === 'unknown' || health.unknowns.length === 0) return null;
   return (
-    <Fold title="Not checked">
+    <Collapsible title="Not checked">
       <ul data-testid="not-checked" className="surface px-3.5 py-2.5 [overflow-wrap:anywhere]">
         {health.unknowns.map(({ subject, why }) => (
           <li key={subject}>
@@ -103,15 +105,15 @@ function NotChecked({ health }: { health: HostHealthSummary | null }) {
           </li>
         ))}
       </ul>
-    </Fold>
+    </Collapsible>
   );
 }
 
 /** The host's nodes, and the figures that have no chart: current, or last known. */
 function HostFigures({ host, health, details }: Parameters<typeof OverviewTab>[0]) {
-  const [isReached, linkTo] = [useEngineReached(), useLinkAtTime()];
-  const clusters = useStore(fleet, (value) => value?.clusters) ?? [];
-  const { sample, atUnixMs } = knownOfHost(host);
+  const [isReached, linkTo] = [useEngineConnected(), useLinkAtTime()];
+  const clusters = useStore(fleetStore, (value) => value?.clusters) ?? [];
+  const { sample, atUnixMs } = lastKnownHostState(host);
   const { memoryTotalBytes = null, load1 = null, uptimeSeconds = null } = sample ?? {};
   const hottest = health?.hottestCelsius ?? null;
   return (

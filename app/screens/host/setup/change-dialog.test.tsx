@@ -2,8 +2,8 @@ import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
 import type { FleetSnapshot } from '../../../../electron/contract/fleet.ts';
 import type { Operation } from '../../../../electron/contract/model.ts';
-import { fleet } from '../../../live/fleet.ts';
-import { ChangedView } from './change-dialog.tsx';
+import { fleetStore } from '../../../live/fleet.ts';
+import { HostChangeResult } from './change-dialog.tsx';
 
 const operation = (operationId: string, title: string, state: Operation['state']) =>
   ({
@@ -19,8 +19,8 @@ const operation = (operationId: string, title: string, state: Operation['state']
 
 it('shows the progress of each cluster, also of those that wait', () => {
   const operations = [operation('o-1', 'Move db1: orders', 'succeeded'), operation('o-2', 'Move db1: users', 'failed')];
-  fleet.set({ operations } as unknown as FleetSnapshot);
+  fleetStore.set({ operations } as unknown as FleetSnapshot);
   const done = { operationIds: ['o-1', 'o-2'], waiting: [] };
-  const text = renderToStaticMarkup(<ChangedView name="db1" done={done} />).replaceAll(/<[^>]*>/g, ' ');
+  const text = renderToStaticMarkup(<HostChangeResult name="db1" done={done} />).replaceAll(/<[^>]*>/g, ' ');
   expect(text).toMatch(/Move db1: orders\s+succeeded.*Move db1: users\s+failed/);
 });

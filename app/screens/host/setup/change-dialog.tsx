@@ -1,24 +1,24 @@
 /** Changes the name, address or login of a host: form, preview, then progress. */
 import { useState } from 'react';
 import type { HostView } from '../../../../electron/contract/model.ts';
-import { ACCEPT_OUTAGE, ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { ACCEPT_OUTAGE_LABEL, ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { LoginFields } from '../../../actions/hosts/login-fields.tsx';
-import { changeOf, loginFormOf } from '../../../actions/hosts/login-form.ts';
-import { InOrder } from '../../../actions/in-order.tsx';
+import { hostChangeFromForm, loginFormOf } from '../../../actions/hosts/login-form.ts';
+import { OrderedSteps } from '../../../actions/in-order.tsx';
 import { StartedOperation } from '../../../actions/operation-progress.tsx';
 import { useOperation } from '../../../live/operations.ts';
 import { calls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
-import { hintsFor } from '../../../ui/hints.tsx';
-import { Objections } from '../../../ui/objections.tsx';
-import { Sentences } from '../../../ui/sentences.tsx';
+import { remedyHints } from '../../../ui/hints.tsx';
+import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
+import { MessageList } from '../../../ui/sentences.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 
 export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => void }) {
   // The host from when the dialog was opened. `host` changes as soon as the change is done.
   const [before] = useState(host);
   const form = useForm({ ...loginFormOf(before), fingerprint: '' }, (values, reject) =>
-    changeOf(before, values, reject),
+    hostChangeFromForm(before, values, reject),
   );
   const fingerprint = form.values.fingerprint.trim();
   return (
@@ -36,23 +36,23 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
         busy: 'Testing the login without making changes…',
         render: (found) => (
           <>
-            <Objections {...found} />
-            {found.refusals.length === 0 && <InOrder runs={found.runs} />}
+            <RefusalsAndWarnings {...found} />
+            {found.refusals.length === 0 && <OrderedSteps runs={found.runs} />}
           </>
         ),
         terms: ({ title, stopsWrites }) => ({
           title,
           accept: [
             stopsWrites && {
-              label: ACCEPT_OUTAGE,
+              label: ACCEPT_OUTAGE_LABEL,
               hint: 'This change restarts nodes. During each restart, the cluster has too few voters to accept writes.',
             },
           ],
-          ...(stopsWrites && { verb: 'Change and stop writes', look: 'dangerSolid' }),
+          ...(stopsWrites && { verb: 'Change and stop writes', variant: 'dangerSolid' }),
         }),
       }}
       run={(change, { shown }) => calls.hosts.change.call({ ...change, consents: shown.consents })}
-      renderResult={(done) => <ChangedView name={form.values.name} done={done} />}
+      renderResult={(done) => <HostChangeResult name={form.values.name} done={done} />}
     >
       <LoginFields form={form} />
       <TextField
@@ -68,13 +68,13 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
 type HostChanged = Pick<Awaited<ReturnType<typeof calls.hosts.change.call>>, 'operationIds' | 'waiting' | 'remedies'>;
 
 /** Each cluster with nodes on the host is updated by its own operation. */
-export function ChangedView({ name, done }: { name: string; done: HostChanged }) {
+export function HostChangeResult({ name, done }: { name: string; done: HostChanged }) {
   return (
     <>
       {done.operationIds.map((operationId) => (
         <FollowedOperation key={operationId} operationId={operationId} />
       ))}
-      <Sentences items={done.waiting} hints={hintsFor(done.remedies)} tone="warning" />
+      <MessageList items={done.waiting} hints={remedyHints(done.remedies)} tone="warning" />
       {done.operationIds.length === 0 && <p>Synod now connects to {name} with these settings.</p>}
     </>
   );

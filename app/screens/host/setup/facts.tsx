@@ -3,7 +3,7 @@ import type { HostView } from '../../../../electron/contract/model.ts';
 import { Card } from '../../../ui/card.tsx';
 import { Age } from '../../../ui/figures.tsx';
 
-export function Facts({ host }: { host: HostView }) {
+export function HostFactsCard({ host }: { host: HostView }) {
   const { facts } = host;
   return (
     <Card

@@ -1,15 +1,15 @@
 import { useState } from 'react';
 import type { HostRemovalPreview } from '../../../../electron/contract/host-removal.ts';
 import type { ClusterView, HostView } from '../../../../electron/contract/model.ts';
-import { ChangeDialog, type Previewing } from '../../../actions/change-dialog.tsx';
+import { ChangeDialog, type PreviewConfig } from '../../../actions/change-dialog.tsx';
 import { MembersDialog } from '../../../actions/members/members-dialog.tsx';
-import { fleet } from '../../../live/fleet.ts';
+import { fleetStore } from '../../../live/fleet.ts';
 import { goTo } from '../../../route/router.ts';
 import { calls } from '../../../state/calls.ts';
 import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
-import { Sentences } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/sentences.tsx';
 
 export function RemoveCard({ host }: { host: HostView }) {
   const [isOpen, setOpen] = useState(false);
@@ -19,7 +19,7 @@ export function RemoveCard({ host }: { host: HostView }) {
         <p className="text-dim">Removes the host from this console, even if the host is permanently unreachable.</p>
         <Button
           needsEngine
-          look="danger"
+          variant="danger"
           className="justify-self-start"
           data-testid="host-remove"
           onClick={() => setOpen(true)}
@@ -38,7 +38,7 @@ export function RemoveCard({ host }: { host: HostView }) {
  */
 function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }) {
   const [asked, setAsked] = useState<{ kind: 'replace' | 'remove'; node: Carried } | null>(null);
-  const carried = carriedBy(host.hostId, useStore(fleet, (value) => value?.clusters) ?? []);
+  const carried = carriedBy(host.hostId, useStore(fleetStore, (value) => value?.clusters) ?? []);
   const counted = carried.filter((node) => !node.isGivenUp);
   const isReached = host.reachability.state === 'reachable';
   const isGone = carried.length > 0 && counted.length === 0 && !isReached;
@@ -52,7 +52,7 @@ function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }
       title={`Remove ${host.name} from the fleet`}
       description={`${host.user}@${host.address}, port ${host.port}`}
       verb={isGone ? 'Remove the lost host' : 'Remove from the fleet'}
-      look="danger"
+      variant="danger"
       testId="host-remove-run"
       confirm={isGone && { name: host.name, that: "Synod's files will remain on the host" }}
       order={carried.length === 0 || isGone ? { hostId: host.hostId, isGone } : null}
@@ -72,7 +72,10 @@ function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }
           <CountedNode key={node.nodeId} node={node} onAsk={(kind) => setAsked({ kind, node })} />
         ))}
         {counted.length === 0 && carried.length > 0 && (
-          <Sentences items={carried.map((node) => sayGivenUp(node, { host: host.name, isReached }))} tone="warning" />
+          <MessageList
+            items={carried.map((node) => describeGivenUp(node, { host: host.name, isReached }))}
+            tone="warning"
+          />
         )}
         {isReached &&
           carried
@@ -92,11 +95,11 @@ function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }
   );
 }
 
-function removalPreview({ name }: HostView): Previewing<{ hostId: string }, HostRemovalPreview> {
+function removalPreview({ name }: HostView): PreviewConfig<{ hostId: string }, HostRemovalPreview> {
   return {
     ask: calls.hosts.previewRemoval.call,
     busy: 'Asking the host for its nodes…',
-    render: ({ warnings }) => <Sentences items={warnings} tone="warning" />,
+    render: ({ warnings }) => <MessageList items={warnings} tone="warning" />,
     terms: ({ unlisted }) => ({ confirm: unlisted.length > 0 && { name, that: 'the host keeps its nodes' } }),
   };
 }
@@ -126,7 +129,10 @@ function CountedNode({ node, onAsk }: { node: Carried; onAsk: (kind: 'replace' |
   );
 }
 
-function sayGivenUp({ cluster, name }: Carried, { host, isReached }: { host: string; isReached: boolean }): string {
+function describeGivenUp(
+  { cluster, name }: Carried,
+  { host, isReached }: { host: string; isReached: boolean },
+): string {
   const still = `${name} was removed from ${cluster.name}, but ${host} still has that node's files and data.`;
   if (isReached && cluster.lifecycle === 'destroying')
     return `${still} To delete the files, open ${cluster.name} and run “Destroy” again.`;

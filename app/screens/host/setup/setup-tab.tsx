@@ -2,17 +2,17 @@
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { networkFields, networkTexts } from '../../../../electron/contract/host-network.ts';
-import { labelKeysOf, readLabels, showLabels } from '../../../../electron/contract/labels.ts';
+import { labelKeysOf, readLabels, formatLabels } from '../../../../electron/contract/labels.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { LabelsField } from '../../../actions/hosts/labels-field.tsx';
-import { transports } from '../../../actions/hosts/login-fields.tsx';
+import { sshTransports } from '../../../actions/hosts/login-fields.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { LoginDialog } from './change-dialog.tsx';
 import { CheckCard } from './check-card.tsx';
-import { Facts } from './facts.tsx';
+import { HostFactsCard } from './facts.tsx';
 import { RemoveCard } from './remove-card.tsx';
 
 export function SetupTab({ host }: { host: HostView }) {
@@ -20,7 +20,7 @@ export function SetupTab({ host }: { host: HostView }) {
     <div className="grid grid-cols-[minmax(0,1fr)_380px] items-start gap-3.5 min-[1700px]:grid-cols-[minmax(0,2fr)_minmax(0,1fr)]">
       <div className="grid items-start gap-3.5 min-[1700px]:grid-cols-2">
         <CheckCard host={host} />
-        <Facts host={host} />
+        <HostFactsCard host={host} />
       </div>
       <div className="grid gap-3.5">
         <LoginCard host={host} />
@@ -35,9 +35,9 @@ export function SetupTab({ host }: { host: HostView }) {
 function LabelsCard({ host }: { host: HostView }) {
   const [typed, setTyped] = useState<string | null>(null);
   const save = useMutation(calls.hosts.label.mutationOptions());
-  const present = showLabels(host).join(' ');
+  const present = formatLabels(host).join(' ');
   const labels = readLabels(typed ?? present);
-  const isChanged = typeof labels !== 'string' && showLabels({ labels }).join(' ') !== present;
+  const isChanged = typeof labels !== 'string' && formatLabels({ labels }).join(' ') !== present;
   return (
     <Card title="Rack and site" testId="host-labels">
       <form
@@ -95,7 +95,7 @@ function linesOf(host: HostView): readonly (readonly [string, string])[] {
     ['user', user],
     ['login with', auth.kind === 'key' ? auth.path : logins[auth.kind]],
     ['jump hosts', via === null ? 'from the SSH configuration' : via],
-    ['SSH client', transports.find(({ value }) => value === transport)?.label ?? transport],
+    ['SSH client', sshTransports.find(({ value }) => value === transport)?.label ?? transport],
     ...networkFields.flatMap((field) =>
       host[field] ? [[networkTexts[field].label.toLowerCase(), host[field]] as const] : [],
     ),

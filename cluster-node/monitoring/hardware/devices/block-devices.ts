@@ -1,38 +1,41 @@
 /** Follows a block device through /sys down to its drives. The links to a pulled drive stay, and lead nowhere. */
 import type { Raid } from '../../../shared/contract/host/hardware.ts';
 import { isRaidVolume } from '../../../shared/formats/smartctl.ts';
-import { inTurn, kernelNames, kernelText } from '../../metrics/kernel-files.ts';
+import { mapSequentially, listKernelFolder, readKernelFile } from '../../metrics/kernel-files.ts';
 import { readRaids } from '../mdstat.ts';
 import {
-  type Chain,
-  chainOf,
+  type DeviceStack,
+  deviceStackOf,
   lacksDrive,
   type LayerState,
   missingDrive,
-  OPAQUE,
-  type Sources,
-  withState,
+  OPAQUE_LAYER_STATE,
+  type DeviceSources,
+  withLayerState,
 } from './chain.ts';
-import { mappedChain } from './device-mapper.ts';
+import { deviceMapperStack } from './device-mapper.ts';
 
 const DEAD = new Set(['offline', 'transport-offline', 'dead', 'deleting', 'connecting']);
 
 /** `name` is the kernel's. */
-export async function blockChain(name: string, sources: Sources): Promise<Chain> {
+export async function blockDeviceStack(name: string, sources: DeviceSources): Promise<DeviceStack> {
   const folder = `${sources.sys}/class/block/${name.replaceAll('/', '!')}`;
-  const files = kernelNames(folder);
+  const files = listKernelFolder(folder);
   if (files.length === 0) return missingDrive(diskOf(name));
   if (files.includes('partition'))
-    return chainOf({ kind: 'partition', name, state: 'online' }, [
-      await blockChain(name.replace(/((?<=\d)p)?\d+$/, ''), sources),
+    return deviceStackOf({ kind: 'partition', name, state: 'online' }, [
+      await blockDeviceStack(name.replace(/((?<=\d)p)?\d+$/, ''), sources),
     ]);
   if (files.includes('device')) return await driveChain(name, folder, files);
   const members = new Map(
-    await inTurn(kernelNames(`${folder}/slaves`), async (one) => [one, await blockChain(one, sources)] as const),
+    await mapSequentially(
+      listKernelFolder(`${folder}/slaves`),
+      async (one) => [one, await blockDeviceStack(one, sources)] as const,
+    ),
   );
-  if (files.includes('dm')) return await mappedChain(folder, members, sources);
+  if (files.includes('dm')) return await deviceMapperStack(folder, members, sources);
   if (files.includes('md')) return await arrayChain(name, members, sources);
-  return chainOf({ kind: 'other', name, ...OPAQUE }, [...members.values()]);
+  return deviceStackOf({ kind: 'other', name, ...OPAQUE_LAYER_STATE }, [...members.values()]);
 }
 
 /** A partition that is gone no longer says that it was one. */
@@ -40,38 +43,44 @@ function diskOf(name: string): string {
   return /^(?:[shv]|xv)d[a-z]+(?=\d+$)|^.*\d(?=p\d+$)/.exec(name)?.[0] ?? name;
 }
 
-async function driveChain(name: string, folder: string, files: readonly string[]): Promise<Chain> {
-  const known = kernelNames(`${folder}/device`);
-  const [state = '', vendor = '', model = '', ofNvme = '', page = ''] = await inTurn(
+async function driveChain(name: string, folder: string, files: readonly string[]): Promise<DeviceStack> {
+  const known = listKernelFolder(`${folder}/device`);
+  const [state = '', vendor = '', model = '', ofNvme = '', page = ''] = await mapSequentially(
     ['state', 'vendor', 'model', 'serial', 'vpd_pg80'],
-    async (file) => (known.includes(file) ? await kernelText(`${folder}/device/${file}`) : ''),
+    async (file) => (known.includes(file) ? await readKernelFile(`${folder}/device/${file}`) : ''),
   );
   // SCSI's page 0x80 has a header of four bytes. virtio has a file of its own.
-  const raw = ofNvme || page.slice(4) || (files.includes('serial') ? await kernelText(`${folder}/serial`) : '');
+  const raw = ofNvme || page.slice(4) || (files.includes('serial') ? await readKernelFile(`${folder}/serial`) : '');
   const serial = raw.replace(/[^ -~]/g, '').trim();
   const drive = { kind: 'drive', name, ...(model && { detail: model }), ...(serial && { serial }) } as const;
   // With NVMe's own multipath, each controller has a state.
   const controllers = known.filter((one) => /^nvme\d+$/.test(one));
   const states =
-    controllers.length > 0 ? await inTurn(controllers, (one) => kernelText(`${folder}/device/${one}/state`)) : [state];
+    controllers.length > 0
+      ? await mapSequentially(controllers, (one) => readKernelFile(`${folder}/device/${one}/state`))
+      : [state];
   const dead = states.filter((one) => DEAD.has(one));
-  if (dead.length > 0) return chainOf({ ...drive, state: dead.length === states.length ? 'failed' : 'errors' });
+  if (dead.length > 0) return deviceStackOf({ ...drive, state: dead.length === states.length ? 'failed' : 'errors' });
   return isRaidVolume({ model: `${vendor} ${model}`.trim() })
-    ? chainOf({
+    ? deviceStackOf({
         ...drive,
         state: 'unknown',
         why: "a RAID controller reports the redundancy of its volumes only to the vendor's tool",
       })
-    : chainOf({ ...drive, state: 'online' });
+    : deviceStackOf({ ...drive, state: 'online' });
 }
 
 /** Documentation/admin-guide/md.rst. */
-async function arrayChain(name: string, members: ReadonlyMap<string, Chain>, { sys, proc }: Sources): Promise<Chain> {
-  const roles = await inTurn([...members], async ([member, chain]) => {
-    const flags = (await kernelText(`${sys}/class/block/${name}/md/dev-${member}/state`)).split(',');
+async function arrayChain(
+  name: string,
+  members: ReadonlyMap<string, DeviceStack>,
+  { sys, proc }: DeviceSources,
+): Promise<DeviceStack> {
+  const roles = await mapSequentially([...members], async ([member, chain]) => {
+    const flags = (await readKernelFile(`${sys}/class/block/${name}/md/dev-${member}/state`)).split(',');
     // md learns of a pulled drive at the next write.
     return {
-      chain: withState(chain, flags.includes('faulty') ? 'failed' : undefined),
+      chain: withLayerState(chain, flags.includes('faulty') ? 'failed' : undefined),
       isLost: flags.includes('in_sync') && lacksDrive(chain),
     };
   });
@@ -80,7 +89,7 @@ async function arrayChain(name: string, members: ReadonlyMap<string, Chain>, { s
     raid?.isActive && roles.some(({ isLost }) => isLost)
       ? { state: raid.disks === null ? 'failed' : 'degraded' }
       : arrayState(raid);
-  return chainOf(
+  return deviceStackOf(
     { kind: 'md', name, detail: raid?.level ?? undefined, ...state },
     roles.map(({ chain }) => chain),
   );

@@ -1,32 +1,32 @@
 /** btrfs' own state (btrfs(5), "Sysfs interface"). It does not call a pulled drive missing before the next mount. */
-import type { Layer } from '../../../shared/contract/host/devices.ts';
-import { inTurn, kernelNames, kernelText } from '../../metrics/kernel-files.ts';
+import type { StorageLayer } from '../../../shared/contract/host/devices.ts';
+import { mapSequentially, listKernelFolder, readKernelFile } from '../../metrics/kernel-files.ts';
 import { kernelNameOf } from '../../metrics/mount-devices.ts';
-import { blockChain } from './block-devices.ts';
-import { type Chain, chainOf, lacksDrive, type Sources, withState } from './chain.ts';
+import { blockDeviceStack } from './block-devices.ts';
+import { type DeviceStack, deviceStackOf, lacksDrive, type DeviceSources, withLayerState } from './chain.ts';
 
 /** These match /sys and `btrfs device stats`. The counters last until somebody resets them. */
 const LOST_WRITES = /(write|flush)(_io)?_errs +[1-9]/;
 const ANY_ERRORS = /_errs +[1-9]/;
 
-export async function btrfsChain(uuid: string, sources: Sources): Promise<Chain> {
+export async function btrfsDeviceStack(uuid: string, sources: DeviceSources): Promise<DeviceStack> {
   const folder = `${sources.sys}/fs/btrfs/${uuid}`;
-  const ids = kernelNames(`${folder}/devinfo`);
-  const ofEach = (file: string) => inTurn(ids, (id) => kernelText(`${folder}/devinfo/${id}/${file}`));
+  const ids = listKernelFolder(`${folder}/devinfo`);
+  const ofEach = (file: string) => mapSequentially(ids, (id) => readKernelFile(`${folder}/devinfo/${id}/${file}`));
   const errors = (await ofEach('error_stats')).join('\n');
   const isReplacing = (await ofEach('replace_target')).includes('1');
   const report = isReplacing || ANY_ERRORS.test(errors) ? await reportOn(uuid, sources) : '';
   const failed = await failedIn(ids.length > 1 ? report : '', sources);
-  const members = await inTurn(kernelNames(`${folder}/devices`), async (name) =>
-    withState(await blockChain(name, sources), failed.includes(name) ? 'failed' : undefined),
+  const members = await mapSequentially(listKernelFolder(`${folder}/devices`), async (name) =>
+    withLayerState(await blockDeviceStack(name, sources), failed.includes(name) ? 'failed' : undefined),
   );
   const isLacking =
     members.some(lacksDrive) || (await ofEach('missing')).includes('1') || (ids.length > 1 && LOST_WRITES.test(errors));
-  const profiles = kernelNames(`${folder}/allocation/data`).filter((one) => /^(raid|single$|dup$)/.test(one));
+  const profiles = listKernelFolder(`${folder}/allocation/data`).filter((one) => /^(raid|single$|dup$)/.test(one));
   const percent = /([\d.]+)% done/.exec(report)?.[1];
   const top = {
     kind: 'btrfs',
-    name: (await kernelText(`${folder}/label`)) || uuid.slice(0, 8),
+    name: (await readKernelFile(`${folder}/label`)) || uuid.slice(0, 8),
     detail: profiles.join(' and '),
     state:
       members.some(lacksDrive) && !profiles.some((one) => /^raid[1-9]/.test(one))
@@ -34,7 +34,7 @@ export async function btrfsChain(uuid: string, sources: Sources): Promise<Chain>
         : stateOf({ isLacking, isReplacing, errors }),
     ...(isReplacing && percent && { progressRatio: Number(percent) / 100 }),
   } as const;
-  return chainOf(
+  return deviceStackOf(
     top.state === 'unknown' ? { ...top, why: "kernels before 5.14 do not show btrfs' errors" } : top,
     members,
   );
@@ -48,7 +48,7 @@ function stateOf({
   isLacking: boolean;
   isReplacing: boolean;
   errors: string;
-}): Layer['state'] {
+}): StorageLayer['state'] {
   if (isLacking) return isReplacing ? 'rebuilding' : 'degraded';
   if (isReplacing) return 'syncing';
   if (ANY_ERRORS.test(errors)) return 'errors';
@@ -56,11 +56,11 @@ function stateOf({
 }
 
 /** /sys has neither the progress of a replacement, nor the names of the devices with errors. */
-async function reportOn(uuid: string, { ask }: Sources): Promise<string> {
+async function reportOn(uuid: string, { ask }: DeviceSources): Promise<string> {
   return (await ask('btrfs')).split(/^Label: .* uuid: /m).find((one) => one.startsWith(uuid)) ?? '';
 }
 
-function failedIn(report: string, sources: Sources): Promise<string[]> {
+function failedIn(report: string, sources: DeviceSources): Promise<string[]> {
   const lines = report.split('\n').filter((line) => LOST_WRITES.test(line));
-  return inTurn(lines, (line) => kernelNameOf(/^\[(.*)\]/.exec(line)?.[1] ?? '', sources));
+  return mapSequentially(lines, (line) => kernelNameOf(/^\[(.*)\]/.exec(line)?.[1] ?? '', sources));
 }

@@ -3,19 +3,19 @@ import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { Card, Devices } from '../../../shared/contract/host/devices.ts';
-import { networkReasons, storageReasons } from '../../../shared/judgement/device-troubles.ts';
+import type { NetworkCard, Devices } from '../../../shared/contract/host/devices.ts';
+import { networkProblems, storageProblems } from '../../../shared/judgement/device-troubles.ts';
 import { countersOfMount, devicesOfMount, mountAt } from '../../metrics/mount-devices.ts';
 import { parseDiskCounters, parseMemory } from '../../metrics/proc.ts';
-import type { Sources } from './chain.ts';
+import type { DeviceSources } from './chain.ts';
 import { readDevices } from './read-devices.ts';
-import { accepted, withMemory } from './with-memory.ts';
+import { acceptedDevices, mergeDeviceHistory } from './with-memory.ts';
 
 type Edit = (capture: string) => string;
 const DATA = '/srv/data/synod';
 const withoutTools: Edit = (text) => text.replaceAll(/^\/(dmsetup|zpool|btrfs):.*\n/gm, '');
 
-function kernel(name: string, edit: Edit = (text) => text): Sources {
+function kernel(name: string, edit: Edit = (text) => text): DeviceSources {
   const root = mkdtempSync(join(tmpdir(), 'synod-kernel-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const capture = edit(readFileSync(join(import.meta.dirname, 'captures', `${name}.txt`), 'utf8'));
@@ -31,14 +31,14 @@ function kernel(name: string, edit: Edit = (text) => text): Sources {
 }
 
 /** What a node knows after it has read these, in turn. */
-async function after(...kernels: Sources[]): Promise<Devices> {
+async function after(...kernels: DeviceSources[]): Promise<Devices> {
   let known: Devices | null = null;
-  for (const one of kernels) known = withMemory(await readDevices(DATA, one), known, 0);
+  for (const one of kernels) known = mergeDeviceHistory(await readDevices(DATA, one), known, 0);
   return known!;
 }
 
-const said = async (...kernels: Sources[]) =>
-  storageReasons((await after(...kernels)).layers)
+const said = async (...kernels: DeviceSources[]) =>
+  storageProblems((await after(...kernels)).layers)
     .map(({ level, subject, text }) => `${level} ${subject}: ${text}`)
     .join('\n');
 const shape = ({ layers }: Devices) => layers.map(({ depth, kind, serial }) => `${depth}${serial ?? kind}`).join(' ');
@@ -161,19 +161,19 @@ it("counts ZFS' cache above its minimum as available memory", () => {
 });
 
 describe('network cards', () => {
-  const card: Card = { name: 'eth1', link: 'up', bond: 'bond0', speed: 1000, bestSpeed: 1000, errors: 500 };
+  const card: NetworkCard = { name: 'eth1', link: 'up', bond: 'bond0', speed: 1000, bestSpeed: 1000, errors: 500 };
   /** The readings are four minutes apart. */
-  function judged(...readings: Partial<Card>[][]): string[] {
+  function judged(...readings: Partial<NetworkCard>[][]): string[] {
     const all = readings.map(
       (cards): Devices => ({ dataDir: DATA, layers: [], cards: cards.map((one) => ({ ...card, ...one })) }),
     );
-    return networkReasons(all.reduce((before, now, at) => withMemory(now, before, at * 240_000)).cards).map(
+    return networkProblems(all.reduce((before, now, at) => mergeDeviceHistory(now, before, at * 240_000)).cards).map(
       ({ text }) => text,
     );
   }
 
   it('finds a pulled cable', async () => {
-    expect(networkReasons((await after(kernel('bond-pulled'))).cards)).toMatchObject([
+    expect(networkProblems((await after(kernel('bond-pulled'))).cards)).toMatchObject([
       { level: 'bad', subject: 'bond bond0', text: 'It has 1 of its 2 links: eth1 has no link.' },
     ]);
   });
@@ -196,15 +196,15 @@ describe('network cards', () => {
     ].map((line) => `/sys/class/net/${line}\n`);
     const edit: Edit = (text) => text.replaceAll(/^.*(net\/eth1\/|\/ad_).*\n/gm, '') + files.join('');
     const devices = await after(kernel('bond-pulled', edit));
-    expect(networkReasons(devices.cards).map(({ text }) => text)).toEqual(
+    expect(networkProblems(devices.cards).map(({ text }) => text)).toEqual(
       isLost ? ['It has 1 of its 2 links: eth1 is outside the active LACP aggregator.'] : [],
     );
-    expect(networkReasons(withMemory(devices, accepted(devices), 0).cards)).toEqual([]);
+    expect(networkProblems(mergeDeviceHistory(devices, acceptedDevices(devices), 0).cards)).toEqual([]);
   });
 
   it('ends the finding for a cable whose absence was accepted', async () => {
     const pulled = await after(kernel('bond-pulled'));
-    expect(networkReasons(withMemory(pulled, accepted(pulled), 0).cards)).toEqual([]);
+    expect(networkProblems(mergeDeviceHistory(pulled, acceptedDevices(pulled), 0).cards)).toEqual([]);
   });
 
   it('misses a card that has left its bond, until another has its place', () => {

@@ -3,17 +3,17 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import * as z from 'zod';
 import { jsonCodec, StateFile } from '../../../storage/state-file.ts';
-import { type Card, type Devices, devicesSchema } from '../../../shared/contract/host/devices.ts';
-import { inTurn, type KernelRoots, kernelNames, kernelText } from '../../metrics/kernel-files.ts';
+import { type NetworkCard, type Devices, devicesSchema } from '../../../shared/contract/host/devices.ts';
+import { mapSequentially, type KernelRoots, listKernelFolder, readKernelFile } from '../../metrics/kernel-files.ts';
 import { btrfsUuidOf, devicesOfMount, mountAt } from '../../metrics/mount-devices.ts';
-import { isReadOnly, type Mount } from '../../metrics/proc.ts';
-import { blockChain } from './block-devices.ts';
-import { btrfsChain } from './btrfs.ts';
-import { type Chain, chainOf, type Sources } from './chain.ts';
-import { poolChain } from './zfs.ts';
+import { isReadOnlyMount, type Mount } from '../../metrics/proc.ts';
+import { blockDeviceStack } from './block-devices.ts';
+import { btrfsDeviceStack } from './btrfs.ts';
+import { type DeviceStack, deviceStackOf, type DeviceSources } from './chain.ts';
+import { zfsPoolStack } from './zfs.ts';
 
 const IFF_UP = 1;
-const MOST_CARDS = 64;
+const MAX_CARDS = 64;
 /** Bits of an LACP port state (include/uapi/linux/if_bonding.h). */
 const LACP_SYNCHRONIZED = 0x08;
 const LACP_DEFAULTED = 0x40;
@@ -21,55 +21,57 @@ const LACP_DEFAULTED = 0x40;
 const keptSchema = z.object({ formatVersion: z.literal(1), devices: devicesSchema.nullable() });
 
 /** `dataDir` has no symbolic links. Never rejects. */
-export async function readDevices(dataDir: string, sources: Sources): Promise<Devices> {
+export async function readDevices(dataDir: string, sources: DeviceSources): Promise<Devices> {
   const mount = await mountAt(dataDir, sources);
   const answers = new Map<string, Promise<string>>();
-  const askOnce: Sources['ask'] = (tool) => {
+  const askOnce: DeviceSources['ask'] = (tool) => {
     const answer = answers.get(tool) ?? sources.ask(tool);
     answers.set(tool, answer);
     return answer;
   };
   const layers = mount === null ? [] : await fileSystemChain(mount, { ...sources, ask: askOnce });
-  return { dataDir, layers: [...layers], cards: await readCards(sources) };
+  return { dataDir, layers: [...layers], cards: await readNetworkCards(sources) };
 }
 
 export const devicesFile = (path: string) => new StateFile(path, jsonCodec(keptSchema));
 
 /** The node's last reading. null: there is no usable one. */
-export async function readKeptDevices(path: string): Promise<Devices | null> {
+export async function readSavedDevices(path: string): Promise<Devices | null> {
   return (await devicesFile(path).read())?.devices ?? null;
 }
 
-async function fileSystemChain(mount: Mount, sources: Sources): Promise<Chain> {
+async function fileSystemChain(mount: Mount, sources: DeviceSources): Promise<DeviceStack> {
   const top = { kind: 'fileSystem', name: mount.fileSystem } as const;
   // Some containers show no block device, which does not make any missing.
-  const members = kernelNames(`${sources.sys}/dev/block`).length === 0 ? [] : await membersOf(mount, sources);
-  if (isReadOnly(mount)) return chainOf({ ...top, state: 'readOnly' }, members);
+  const members = listKernelFolder(`${sources.sys}/dev/block`).length === 0 ? [] : await membersOf(mount, sources);
+  if (isReadOnlyMount(mount)) return deviceStackOf({ ...top, state: 'readOnly' }, members);
   return members.length === 0
-    ? chainOf({ ...top, state: 'unknown', why: 'the kernel shows no block device under it' })
-    : chainOf({ ...top, state: 'online' }, members);
+    ? deviceStackOf({ ...top, state: 'unknown', why: 'the kernel shows no block device under it' })
+    : deviceStackOf({ ...top, state: 'online' }, members);
 }
 
-async function membersOf(mount: Mount, sources: Sources): Promise<Chain[]> {
-  if (mount.fileSystem === 'zfs') return [await poolChain(mount, sources)];
+async function membersOf(mount: Mount, sources: DeviceSources): Promise<DeviceStack[]> {
+  if (mount.fileSystem === 'zfs') return [await zfsPoolStack(mount, sources)];
   const uuid = mount.fileSystem === 'btrfs' ? await btrfsUuidOf(mount, sources) : null;
-  if (uuid !== null) return [await btrfsChain(uuid, sources)];
+  if (uuid !== null) return [await btrfsDeviceStack(uuid, sources)];
   const names = await devicesOfMount(mount, sources);
   const hasVanished = names.length === 0 && !mount.deviceNumber.startsWith('0:');
-  return await inTurn(hasVanished ? [basename(mount.source)] : names, (name) => blockChain(name, sources));
+  return await mapSequentially(hasVanished ? [basename(mount.source)] : names, (name) =>
+    blockDeviceStack(name, sources),
+  );
 }
 
 /** Reads the network cards, and the legs of bonds that are in use (Documentation/networking/bonding.rst). */
-async function readCards({ sys }: KernelRoots): Promise<Card[]> {
-  const read = (path: string) => kernelText(`${sys}/class/net/${path}`);
+async function readNetworkCards({ sys }: KernelRoots): Promise<NetworkCard[]> {
+  const read = (path: string) => readKernelFile(`${sys}/class/net/${path}`);
   const words = async (path: string) => (await read(path)).match(/\S+/g) ?? [];
-  const names = kernelNames(`${sys}/class/net`);
+  const names = listKernelFolder(`${sys}/class/net`);
   const bondOf = new Map<string, string>();
   for (const bond of names.includes('bonding_masters') ? await words('bonding_masters') : [])
     if (Number(await read(`${bond}/flags`)) & IFF_UP)
       for (const leg of await words(`${bond}/bonding/slaves`)) bondOf.set(leg, bond);
   const cards = names.filter((name) => !bondOf.has(name) && existsSync(`${sys}/class/net/${name}/device`));
-  return await inTurn([...bondOf.keys(), ...cards].slice(0, MOST_CARDS), async (name): Promise<Card> => {
+  return await mapSequentially([...bondOf.keys(), ...cards].slice(0, MAX_CARDS), async (name): Promise<NetworkCard> => {
     const bond = bondOf.get(name);
     // A bond without monitoring calls each leg up. One that monitors by ARP knows more than the carrier.
     const isUp =
@@ -93,7 +95,7 @@ async function isOutsideAggregator(
   // The file is empty unless the bond's mode is 802.3ad.
   const active = await read(`${bond}/bonding/ad_aggregator`);
   if (active === '') return false;
-  const [own, actor, partner] = await inTurn(
+  const [own, actor, partner] = await mapSequentially(
     ['ad_aggregator_id', 'ad_actor_oper_port_state', 'ad_partner_oper_port_state'],
     (file) => read(`${leg}/bonding_slave/${file}`),
   );

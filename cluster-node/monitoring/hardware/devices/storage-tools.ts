@@ -3,19 +3,19 @@ import { spawn } from 'node:child_process';
 import { connect, type Socket } from 'node:net';
 import {
   END_OF_ANSWER,
-  STORAGE_SHELL,
+  STORAGE_TOOLS_SCRIPT,
   STORAGE_SOCKET_VARIABLE,
   type StorageTool,
 } from '../../../shared/contract/host/storage-tools.ts';
 
 /** Empty: the tool is missing, may not be run or hangs. Never rejects. */
-export type AskTool = (tool: StorageTool) => Promise<string>;
+export type RunStorageTool = (tool: StorageTool) => Promise<string>;
 
 const ANSWER_MS = 10_000;
-const MOST_CHARACTERS = 1 << 20;
+const MAX_CHARACTERS = 1 << 20;
 
 /** The shell starts at the first question. While a tool hangs, no other is started. */
-export function storageTools(open = openShell): AskTool {
+export function storageTools(open = openShell): RunStorageTool {
   let shell: Socket | null = null;
   let text = '';
   let waiting: ((answer: string) => void) | null = null;
@@ -28,7 +28,7 @@ export function storageTools(open = openShell): AskTool {
     socket.on('data', (chunk: string) => {
       text += chunk;
       if (text.endsWith(`${END_OF_ANSWER}\n`)) finish(text.slice(0, -END_OF_ANSWER.length - 1));
-      else if (text.length > MOST_CHARACTERS) socket.destroy();
+      else if (text.length > MAX_CHARACTERS) socket.destroy();
     });
     socket.on('error', () => undefined);
     return socket.on('close', () => {
@@ -48,7 +48,7 @@ export function storageTools(open = openShell): AskTool {
 function openShell(): Socket {
   const path = process.env[STORAGE_SOCKET_VARIABLE];
   if (path) return connect(path);
-  const child = spawn('/bin/sh', ['-c', `exec <&3 >&3 3>&-; ${STORAGE_SHELL}`], {
+  const child = spawn('/bin/sh', ['-c', `exec <&3 >&3 3>&-; ${STORAGE_TOOLS_SCRIPT}`], {
     stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
   });
   child.on('error', () => undefined).unref();

@@ -1,26 +1,32 @@
 /** The kernel forgets a drive that is gone, and a card's earlier speed. This takes them from the reading before. Pure. */
-import { type Card, type Devices, type Layer, layersBelow } from '../../../shared/contract/host/devices.ts';
+import {
+  type NetworkCard,
+  type Devices,
+  type StorageLayer,
+  layersBelow,
+} from '../../../shared/contract/host/devices.ts';
 import { drivesAtFault } from '../../../shared/judgement/device-troubles.ts';
 
 const BURST_ENDS_MS = 600_000;
 
 /** `before` is the last result of this function. */
-export function withMemory(now: Devices, before: Devices | null, nowUnixMs: number): Devices {
+export function mergeDeviceHistory(now: Devices, before: Devices | null, nowUnixMs: number): Devices {
   if (before === null) return now;
   const cards = now.cards.map((card) => cardWithMemory(card, before.cards, nowUnixMs));
   return { ...now, layers: withLostDrives(now.layers, before.layers), cards: withLostLegs(cards, before.cards) };
 }
 
 /** What is remembered once an operator has accepted this reading. */
-export function accepted(now: Devices): Devices {
+export function acceptedDevices(now: Devices): Devices {
   return {
     ...now,
     cards: now.cards.map((card) => (card.bond && card.link === 'down' ? { ...card, link: 'unused' } : card)),
   };
 }
 
-function withLostDrives(now: readonly Layer[], before: readonly Layer[]): Layer[] {
-  const earlier = (layer: Layer) => before.findLast(({ kind, name }) => kind === layer.kind && name === layer.name);
+function withLostDrives(now: readonly StorageLayer[], before: readonly StorageLayer[]): StorageLayer[] {
+  const earlier = (layer: StorageLayer) =>
+    before.findLast(({ kind, name }) => kind === layer.kind && name === layer.name);
   const layers = now.map((layer) => {
     const then = layer.state === 'missing' ? earlier(layer) : undefined;
     return then ? { ...layer, serial: then.serial, detail: then.detail } : { ...layer };
@@ -46,7 +52,7 @@ function withLostDrives(now: readonly Layer[], before: readonly Layer[]): Layer[
       layer.state = 'syncing';
     if (lost.length === 0) continue;
     if (layer.state === 'online' || layer.state === 'unknown') layer.state = 'degraded';
-    const missing = lost.map((drive): Layer => ({ ...drive, state: 'missing', depth: layer.depth + 1 }));
+    const missing = lost.map((drive): StorageLayer => ({ ...drive, state: 'missing', depth: layer.depth + 1 }));
     const unnamed = drives.find(({ state, serial }) => state === 'missing' && serial === undefined);
     if (unnamed && lost.length === 1) Object.assign(unnamed, missing[0], { depth: unnamed.depth });
     else layers.splice(layers.indexOf(layer) + 1, 0, ...missing);
@@ -54,7 +60,11 @@ function withLostDrives(now: readonly Layer[], before: readonly Layer[]): Layer[
   return layers;
 }
 
-function lostDrives({ kind, state }: Layer, now: readonly Layer[], before: readonly Layer[]): Layer[] {
+function lostDrives(
+  { kind, state }: StorageLayer,
+  now: readonly StorageLayer[],
+  before: readonly StorageLayer[],
+): StorageLayer[] {
   // multipathd drops a lost path, and the rest looks whole. Paths share a serial number, and a boot renames them.
   if (kind === 'multipath')
     return before
@@ -65,18 +75,18 @@ function lostDrives({ kind, state }: Layer, now: readonly Layer[], before: reado
 }
 
 /** A tool that stops answering has mended nothing. Changes `now`. Both lists begin with the same layer. */
-function keepTrouble(now: readonly Layer[], before: readonly Layer[]): void {
+function keepTrouble(now: readonly StorageLayer[], before: readonly StorageLayer[]): void {
   const present = before.filter(({ state }) => state !== 'missing');
-  const wasToldByTool = present.some(({ state }) => state === 'failed' || state === 'rebuilding');
-  if (!wasToldByTool || now.some(({ name }, at) => name !== present[at]?.name)) return;
+  const wasReportedByTool = present.some(({ state }) => state === 'failed' || state === 'rebuilding');
+  if (!wasReportedByTool || now.some(({ name }, at) => name !== present[at]?.name)) return;
   for (const [at, layer] of now.entries()) layer.state = present[at]?.state ?? layer.state;
 }
 
-function drivesBelow(layers: readonly Layer[], layer: Layer): Layer[] {
+function drivesBelow(layers: readonly StorageLayer[], layer: StorageLayer): StorageLayer[] {
   return layersBelow(layers, layer).filter(({ kind }) => kind === 'drive');
 }
 
-function cardWithMemory(card: Card, before: readonly Card[], nowUnixMs: number): Card {
+function cardWithMemory(card: NetworkCard, before: readonly NetworkCard[], nowUnixMs: number): NetworkCard {
   const then = before.find(({ name }) => name === card.name);
   if (then === undefined) return card;
   const lasting = then.burst && nowUnixMs - then.burst.lastAtUnixMs < BURST_ENDS_MS ? then.burst : undefined;
@@ -90,7 +100,7 @@ function cardWithMemory(card: Card, before: readonly Card[], nowUnixMs: number):
 }
 
 /** A card that dies leaves its bond. It counts as missing until the bond has as many legs again. */
-function withLostLegs(now: readonly Card[], before: readonly Card[]): Card[] {
+function withLostLegs(now: readonly NetworkCard[], before: readonly NetworkCard[]): NetworkCard[] {
   const lost = [...Map.groupBy(now, ({ bond }) => bond)].flatMap(([bond, legs]) => {
     const then = bond === undefined ? [] : before.filter((card) => card.bond === bond);
     return then.length > legs.length ? then.filter((card) => !legs.some(({ name }) => name === card.name)) : [];
@@ -99,7 +109,13 @@ function withLostLegs(now: readonly Card[], before: readonly Card[]): Card[] {
   return [
     ...others,
     ...lost.map(
-      (card): Card => ({ ...card, link: 'missing', speed: null, burst: undefined, isOutsideAggregator: undefined }),
+      (card): NetworkCard => ({
+        ...card,
+        link: 'missing',
+        speed: null,
+        burst: undefined,
+        isOutsideAggregator: undefined,
+      }),
     ),
   ];
 }

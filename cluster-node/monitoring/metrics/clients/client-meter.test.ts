@@ -1,12 +1,12 @@
 import { beforeEach, expect, test } from 'vitest';
 import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
 import { clientsSampleSchema, totalOf, clientKey } from '../../../shared/contract/clients/client-calls.ts';
-import { LISTED_ROWS, trafficSchema } from '../../../shared/contract/clients/traffic.ts';
+import { LISTED_TRAFFIC_ROWS, clientTrafficSchema } from '../../../shared/contract/clients/traffic.ts';
 import { authErrors, type EtcdError, etcdErrors, grpcCode } from '../../../kv/errors.ts';
 import { ClientMeter } from './client-meter.ts';
 import { CountedCall } from './counted-call.ts';
 import { MethodMeter } from './method-meter.ts';
-import { MOST_ROWS } from './traffic-window.ts';
+import { MAX_TRAFFIC_ROWS } from './traffic-window.ts';
 
 const range = new MethodMeter('/etcdserverpb.KV/Range', { type: 'unary', isTimed: true });
 let nowMs = 0;
@@ -104,10 +104,11 @@ test('the rare client with the most bytes, and the one with errors, are listed b
 
 test('a flood of names leaves the lists bounded and loses no call', () => {
   for (let at = 0; at < 5000; at++) call(`client-${at}`, { prefix: `folder-${at}/` });
-  const traffic = trafficSchema.parse(meter.traffic(0));
-  for (const list of [traffic.clients, traffic.prefixes]) expect(list.length).toBeLessThanOrEqual(3 * LISTED_ROWS);
-  expect(traffic.clients[0]).toMatchObject({ address: '', calls: { ok: 5000 - MOST_ROWS } });
-  expect(traffic.prefixes[0]).toMatchObject({ prefix: null, calls: { ok: 5000 - MOST_ROWS } });
+  const traffic = clientTrafficSchema.parse(meter.traffic(0));
+  for (const list of [traffic.clients, traffic.prefixes])
+    expect(list.length).toBeLessThanOrEqual(3 * LISTED_TRAFFIC_ROWS);
+  expect(traffic.clients[0]).toMatchObject({ address: '', calls: { ok: 5000 - MAX_TRAFFIC_ROWS } });
+  expect(traffic.prefixes[0]).toMatchObject({ prefix: null, calls: { ok: 5000 - MAX_TRAFFIC_ROWS } });
   expect(totalOf(clientsSampleSchema.parse(meter.sample(0)).total.calls)).toBe(5000);
 });
 
@@ -133,7 +134,7 @@ test('compactions are listed by client, and a repeated compaction is not counted
   compaction(9).failed(etcdErrors.compacted);
   call('api', { error: etcdErrors.compacted });
   call('api', { error: etcdErrors.noSpace });
-  expect(trafficSchema.parse(meter.traffic(0))).toMatchObject({
+  expect(clientTrafficSchema.parse(meter.traffic(0))).toMatchObject({
     compactions: [{ ...client, count: 2, revision: 9 }],
     compactedCalls: 1,
   });

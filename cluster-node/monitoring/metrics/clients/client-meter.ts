@@ -9,33 +9,33 @@ import {
   callOutcomes,
   type HandshakeCounts,
   type HandshakeRefusal,
-  isConsole,
+  isConsoleClient,
   outcomeNames,
   RECENT_CALLS_MS,
   refusalNames,
   clientKey,
 } from '../../../shared/contract/clients/client-calls.ts';
 import {
-  type Conflict,
-  LISTED_ROWS,
+  type ClientConflict,
+  LISTED_TRAFFIC_ROWS,
   mergeClients,
   mergeTraffic,
-  type Traffic,
-  topOf,
+  type ClientTraffic,
+  topRows,
 } from '../../../shared/contract/clients/traffic.ts';
 import { LatencyWindow } from '../latency.ts';
 import type { CallSink, CountedCall, EventSubject } from './counted-call.ts';
-import { Standing, UsageCounter } from './counter.ts';
-import { FailureSeries, LONGEST_BACK_OFF_MS, type Series, WriteWatch } from './failure-series.ts';
-import { Lockouts } from './lockouts.ts';
+import { LastCallTimes, UsageCounter } from './counter.ts';
+import { FailureSeries, MAX_BACK_OFF_MS, type FailureRun, WriteMonitor } from './failure-series.ts';
+import { LockoutTracker } from './lockouts.ts';
 import type { MethodMeter } from './method-meter.ts';
 import { PresentedCertificates } from './presented-certificates.ts';
 import { TrafficWindow } from './traffic-window.ts';
-import { type Holding, topHoldings } from '../../../shared/contract/clients/holdings.ts';
+import { type ClientResourceUse, topResourceUsers } from '../../../shared/contract/clients/holdings.ts';
 
 /** Five samples, with room for ticks that come early. */
 const WINDOW_MS = 4500;
-const LONGEST_NAME = 64;
+const MAX_NAME = 64;
 const MINUTE_MS = 60_000;
 /** Rows of each ranking in a sample. */
 const SAMPLED_ROWS = 3;
@@ -47,12 +47,12 @@ type Totals = ClientsSample['total'];
 export class ClientMeter implements CallSink {
   /** Keyed by path. The server fills it. */
   readonly methods = new Map<string, MethodMeter>();
-  readonly lockouts = new Lockouts();
+  readonly lockouts = new LockoutTracker();
   readonly certificates = new PresentedCertificates();
-  readonly writes = new WriteWatch();
+  readonly writes = new WriteMonitor();
   connections = 0;
   /** What clients hold now. The server sets it. */
-  holdings: () => Holding[] = () => [];
+  holdings: () => ClientResourceUse[] = () => [];
   /** The requests that wait for their client's turn. The server sets it. */
   queuedRequests = () => 0;
   /** These count the waits that are in progress when a second ends. */
@@ -61,9 +61,9 @@ export class ClientMeter implements CallSink {
   readonly nowMs: () => number;
   readonly #total = new UsageCounter();
   readonly #refused: HandshakeCounts = {};
-  readonly #standing = new Standing();
+  readonly #standing = new LastCallTimes();
   readonly #series = new FailureSeries();
-  readonly #standings = new Map<string, Standing>();
+  readonly #standings = new Map<string, LastCallTimes>();
   /** Consoles and the recorder take their samples at different times. */
   readonly #forSample = new LatencyWindow();
   readonly #forRecorder = new LatencyWindow();
@@ -74,7 +74,7 @@ export class ClientMeter implements CallSink {
   #window: TrafficWindow;
   #listedAtMs = -Infinity;
   /** The last minute, oldest first. */
-  #closed: Traffic[] = [];
+  #closed: ClientTraffic[] = [];
 
   constructor(nowMs: () => number = () => performance.now()) {
     this.nowMs = nowMs;
@@ -89,7 +89,7 @@ export class ClientMeter implements CallSink {
     if (outcome === 'limited' || (outcome === null && !call.isDelivering)) return;
     if (call.isWrite) this.writes.take(outcome, nowMs, nowMs - call.startedAtMs);
     // A console needs no user, so it may be served while no client is.
-    const isClient = !isConsole(call.who.client);
+    const isClient = !isConsoleClient(call.who.client);
     if (outcome === null || outcome === 'ok' || outcome === 'rejected') {
       if (method.serves) client.standing.served(nowMs);
       if (method.serves && isClient) {
@@ -114,18 +114,18 @@ export class ClientMeter implements CallSink {
   }
 
   onEvent(kind: ClientEventKind, subject: EventSubject, count = 1): void {
-    if (count === 0 || isConsole(subject.who.client)) return;
+    if (count === 0 || isConsoleClient(subject.who.client)) return;
     this.#events[kind] = (this.#events[kind] ?? 0) + count;
     this.#window.addEvent(kind, subject, count);
   }
 
-  onConflict(conflict: Omit<Conflict, 'count'>): void {
+  onConflict(conflict: Omit<ClientConflict, 'count'>): void {
     this.#window.addConflict({ ...conflict, count: 1 });
   }
 
   onHandshakeRefused(address: string, reason: HandshakeRefusal, name = ''): void {
     const client = { address, certificate: null, user: null };
-    const claimed = { ...client, certificate: name.slice(0, LONGEST_NAME) || null };
+    const claimed = { ...client, certificate: name.slice(0, MAX_NAME) || null };
     this.lockouts.failed({ who: { key: clientKey(claimed), client: claimed }, isWrite: false }, reason, this.nowMs());
     const { refusedHandshakes, standing } = this.#window.client({ key: clientKey(client), client });
     for (const counts of [this.#refused, refusedHandshakes]) counts[reason] = (counts[reason] ?? 0) + 1;
@@ -136,7 +136,7 @@ export class ClientMeter implements CallSink {
   }
 
   /** How clients have failed since one was last served. */
-  failureSeries(): Series[] {
+  failureSeries(): FailureRun[] {
     return this.#series.read(this.nowMs());
   }
 
@@ -154,21 +154,21 @@ export class ClientMeter implements CallSink {
     const total = this.totals();
     const { calls, refusedHandshakes } = since(this.#seconds[0] ?? total, total);
     const clients = mergeClients([...this.#closed.flatMap((one) => one.clients), ...this.#window.clients()]);
-    const standingOf = (key: string) => (this.#standings.get(key) ?? new Standing()).read(nowMs);
+    const standingOf = (key: string) => (this.#standings.get(key) ?? new LastCallTimes()).read(nowMs);
     return {
       total,
       recent: { calls, refusedHandshakes },
       ...this.#standing.read(nowMs),
       connections: this.connections,
       watchers,
-      top: topOf(clients, SAMPLED_ROWS).map((client) => ({ ...client, ...standingOf(clientKey(client)) })),
+      top: topRows(clients, SAMPLED_ROWS).map((client) => ({ ...client, ...standingOf(clientKey(client)) })),
     };
   }
 
   /** The lists of about the last minute. */
-  traffic(unixMs: number): Traffic {
-    const lists = mergeTraffic([...this.#closed, this.#window.read(this.nowMs())], LISTED_ROWS);
-    return { ...lists, holdings: topHoldings(this.holdings(), LISTED_ROWS), atUnixMs: unixMs };
+  traffic(unixMs: number): ClientTraffic {
+    const lists = mergeTraffic([...this.#closed, this.#window.read(this.nowMs())], LISTED_TRAFFIC_ROWS);
+    return { ...lists, holdings: topResourceUsers(this.holdings(), LISTED_TRAFFIC_ROWS), atUnixMs: unixMs };
   }
 
   /** Call it once a second. Returns the recorder's figures, and every fifth time the lists unless they are empty. */
@@ -205,16 +205,16 @@ export class ClientMeter implements CallSink {
     return { servedClients, failingClients };
   }
 
-  #endWindow(nowMs: number): Traffic | null {
+  #endWindow(nowMs: number): ClientTraffic | null {
     const window = this.#window;
-    const traffic = mergeTraffic([window.read(nowMs)], LISTED_ROWS);
+    const traffic = mergeTraffic([window.read(nowMs)], LISTED_TRAFFIC_ROWS);
     const fromMs = nowMs - MINUTE_MS + WINDOW_MS;
     this.#closed = [...this.#closed.filter(({ atUnixMs }) => atUnixMs > fromMs), traffic];
     for (const [key, { servedAtMs, failedAtMs }] of this.#standings)
-      if (nowMs - Math.max(servedAtMs ?? -Infinity, failedAtMs ?? -Infinity) > LONGEST_BACK_OFF_MS)
+      if (nowMs - Math.max(servedAtMs ?? -Infinity, failedAtMs ?? -Infinity) > MAX_BACK_OFF_MS)
         this.#standings.delete(key);
     this.#window = new TrafficWindow(nowMs, this.#standings);
-    const holdings = topHoldings(this.holdings(), LISTED_ROWS);
+    const holdings = topResourceUsers(this.holdings(), LISTED_TRAFFIC_ROWS);
     // Clients that send nothing are recorded once a minute, unless they hold much.
     const isDue = holdings.some(({ excessive }) => excessive !== undefined || nowMs - this.#listedAtMs >= MINUTE_MS);
     if (window.isEmpty && !isDue) return null;

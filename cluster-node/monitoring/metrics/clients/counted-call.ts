@@ -2,7 +2,7 @@
 import { authErrors, type EtcdError, etcdErrors, grpcCode } from '../../../kv/errors.ts';
 import type { CallOutcome, Client } from '../../../shared/contract/clients/client-calls.ts';
 import type { ClientEventKind } from '../../../shared/contract/clients/client-events.ts';
-import { WRITES } from './failure-series.ts';
+import { WRITE_METHODS } from './failure-series.ts';
 import type { MethodMeter } from './method-meter.ts';
 
 /** A client that leaves after this long has given up waiting, whatever deadline it named. */
@@ -88,7 +88,7 @@ export class CountedCall {
     this.#sink = sink;
     this.method = method;
     this.who = who;
-    this.isWrite = WRITES.has(method.name);
+    this.isWrite = WRITE_METHODS.has(method.name);
     this.startedAtMs = sink?.nowMs() ?? 0;
     if (sink !== null) method.started += 1;
   }
@@ -118,7 +118,7 @@ export class CountedCall {
   /** A request within a stream, such as a new watcher or a renewal, counts like a call. null: it succeeded. */
   answered(error: EtcdError | null): void {
     this.isCompacted = error?.message === etcdErrors.compacted.message;
-    this.#count(error === null ? 'ok' : outcomeOf(error));
+    this.#count(error === null ? 'ok' : callOutcomeOf(error));
     this.isLimited = this.isCompacted = false;
   }
 
@@ -141,7 +141,7 @@ export class CountedCall {
     // A node that stops tells its streams to go on at another node.
     const isSentOn = !this.method.isTimed && error.message === etcdErrors.stopped.message;
     this.isCompacted = error.message === etcdErrors.compacted.message;
-    this.#end(error.code, isSentOn ? 'cancelled' : outcomeOf(error));
+    this.#end(error.code, isSentOn ? 'cancelled' : callOutcomeOf(error));
   }
 
   /** The client has left. `timeoutMs` is its deadline. */
@@ -170,7 +170,7 @@ export class CountedCall {
 }
 
 /** Sorts the statuses that calls end with into outcomes. */
-function outcomeOf(error: EtcdError): CallOutcome {
+function callOutcomeOf(error: EtcdError): CallOutcome {
   if (error.isMalformed) return 'rejected';
   return byError.get(error.message) ?? byCode.get(error.code) ?? 'rejected';
 }

@@ -4,9 +4,9 @@ import {
   type CallOutcome,
   type ClientsSample,
   outcomeNames,
-  type Usage,
+  type ApiUsage,
 } from '../../../shared/contract/clients/client-calls.ts';
-import { type FailureKind, GIVEN_UP_MS } from './failure-series.ts';
+import { type FailureKind, CLIENT_GAVE_UP_MS } from './failure-series.ts';
 
 const positions = new Map(outcomeNames.map((name, at) => [name, at]));
 
@@ -29,7 +29,7 @@ export class UsageCounter {
     }
   }
 
-  read(): Usage {
+  read(): ApiUsage {
     const calls: CallCounts = this.#ok > 0 ? { ok: this.#ok } : {};
     for (const [name, at] of positions) if (this.#others?.[at]) calls[name] = this.#others[at];
     return { calls, receivedBytes: this.receivedBytes, sentBytes: this.sentBytes };
@@ -40,7 +40,7 @@ export class UsageCounter {
 const SERIES_GAP_MS = 60_000;
 
 /** When somebody was last served, and last failed. Times are monotonic. */
-export class Standing {
+export class LastCallTimes {
   servedAtMs: number | null = null;
   failedAtMs: number | null = null;
   #failingSinceMs: number | null = null;
@@ -53,7 +53,7 @@ export class Standing {
 
   failed(kind: FailureKind, nowMs: number): void {
     // Otherwise, one aborted handshake would revive a series of other refusals that has ended.
-    const maxGapMs = kind === this.#lastKind ? SERIES_GAP_MS : GIVEN_UP_MS;
+    const maxGapMs = kind === this.#lastKind ? SERIES_GAP_MS : CLIENT_GAVE_UP_MS;
     this.#lastKind = kind;
     if (this.#failingSinceMs === null || nowMs - (this.failedAtMs ?? nowMs) > maxGapMs) this.#failingSinceMs = nowMs;
     this.failedAtMs = nowMs;

@@ -3,26 +3,26 @@ import type { CallOutcome, HandshakeRefusal } from '../../../shared/contract/cli
 import type { ServingReport } from '../../../shared/contract/clients/serving.ts';
 
 /** gRPC clients wait ever longer between failed connections: up to two minutes, and a fifth more at random. */
-export const LONGEST_BACK_OFF_MS = 150_000;
+export const MAX_BACK_OFF_MS = 150_000;
 
 /** A client keeps failing if its first and its last failure are this far apart. */
 const LASTING_MS = 3000;
 /** It has given up after this long without a call. */
-export const GIVEN_UP_MS = 10_000;
+export const CLIENT_GAVE_UP_MS = 10_000;
 /** A client that backs off waits at most this many times as long as before. */
 const BACK_OFF_FACTOR = 2.5;
 /** A person who mistypes a password twice is no finding. */
-export const FEWEST_FAILURES = 3;
+export const MIN_REPORTED_FAILURES = 3;
 
 /** A write that gives the cluster less time says more about its client. */
-const SHORTEST_DEADLINE_MS = 500;
+const MIN_DEADLINE_MS = 500;
 
-export const WRITES: ReadonlySet<string> = new Set(['KV/Put', 'KV/Txn', 'KV/DeleteRange']);
+export const WRITE_METHODS: ReadonlySet<string> = new Set(['KV/Put', 'KV/Txn', 'KV/DeleteRange']);
 
 export type FailureKind = CallOutcome | HandshakeRefusal;
 
-/** Failures of one kind, at most `LONGEST_BACK_OFF_MS` apart. All but `forMs` is about those since the last success. */
-export interface Series {
+/** Failures of one kind, at most `MAX_BACK_OFF_MS` apart. All but `forMs` is about those since the last success. */
+export interface FailureRun {
   readonly kind: FailureKind;
   /** Time since its first failure, even if some client was served after that. */
   readonly forMs: number;
@@ -35,7 +35,7 @@ export interface Series {
   readonly wasServed: boolean;
 }
 
-interface Kept extends Omit<Series, 'kind' | 'forMs' | 'failedMsAgo'> {
+interface Kept extends Omit<FailureRun, 'kind' | 'forMs' | 'failedMsAgo'> {
   readonly beganAtMs: number;
   readonly failedAtMs: number;
   /** The number of successes before its last failure. */
@@ -53,7 +53,7 @@ export class FailureSeries {
 
   failed(kind: FailureKind, nowMs: number, wasServed: boolean): void {
     const known = this.#kept.get(kind);
-    const series = known && nowMs - known.failedAtMs <= LONGEST_BACK_OFF_MS ? known : undefined;
+    const series = known && nowMs - known.failedAtMs <= MAX_BACK_OFF_MS ? known : undefined;
     const unbroken = series?.successes === this.#successes ? series : undefined;
     const pauseMs = nowMs - (unbroken?.failedAtMs ?? nowMs);
     this.#kept.set(kind, {
@@ -68,7 +68,7 @@ export class FailureSeries {
   }
 
   /** Those after whose last failure no client was served. */
-  read(nowMs: number): Series[] {
+  read(nowMs: number): FailureRun[] {
     return [...this.#kept].flatMap(([kind, { beganAtMs, failedAtMs, successes, ...rest }]) =>
       successes === this.#successes
         ? { kind, forMs: Math.round(nowMs - beganAtMs), failedMsAgo: nowMs - failedAtMs, ...rest }
@@ -83,9 +83,11 @@ export function keepsFailing({
   failedMsAgo,
   lastedMs,
   longestPauseMs,
-}: Omit<Series, 'kind' | 'forMs' | 'wasServed'>): boolean {
-  const overdueMs = Math.min(BACK_OFF_FACTOR * longestPauseMs, lastedMs, LONGEST_BACK_OFF_MS);
-  return failures >= FEWEST_FAILURES && lastedMs >= LASTING_MS && failedMsAgo <= Math.max(GIVEN_UP_MS, overdueMs);
+}: Omit<FailureRun, 'kind' | 'forMs' | 'wasServed'>): boolean {
+  const overdueMs = Math.min(BACK_OFF_FACTOR * longestPauseMs, lastedMs, MAX_BACK_OFF_MS);
+  return (
+    failures >= MIN_REPORTED_FAILURES && lastedMs >= LASTING_MS && failedMsAgo <= Math.max(CLIENT_GAVE_UP_MS, overdueMs)
+  );
 }
 
 /** Failures with no success between them. */
@@ -113,7 +115,7 @@ export class FailureStreak {
 }
 
 /** Whether the writes at a node get through. Reads say nothing about that, since they need no disk. */
-export class WriteWatch {
+export class WriteMonitor {
   #wroteAtMs: number | null = null;
   #timeouts: FailureStreak | null = null;
 
@@ -121,8 +123,8 @@ export class WriteWatch {
     if (outcome === 'ok') {
       this.#wroteAtMs = nowMs;
       this.#timeouts = null;
-    } else if (outcome === 'timedOut' && tookMs >= SHORTEST_DEADLINE_MS) {
-      if (this.#timeouts === null || nowMs - this.#timeouts.failedAtMs > 2 * GIVEN_UP_MS)
+    } else if (outcome === 'timedOut' && tookMs >= MIN_DEADLINE_MS) {
+      if (this.#timeouts === null || nowMs - this.#timeouts.failedAtMs > 2 * CLIENT_GAVE_UP_MS)
         this.#timeouts = new FailureStreak(nowMs);
       this.#timeouts.add(nowMs);
     }

@@ -1,12 +1,12 @@
 /** Finds the clients that were served before and are now refused, however well other clients do. Times are monotonic. */
 import { type Client, clientName } from '../../../shared/contract/clients/client-calls.ts';
-import { type Lockout, lockoutFailures } from '../../../shared/contract/clients/serving.ts';
+import { type ClientLockout, lockoutFailures } from '../../../shared/contract/clients/serving.ts';
 import type { CountedCall, KeyedClient } from './counted-call.ts';
-import { type FailureKind, FailureStreak, LONGEST_BACK_OFF_MS } from './failure-series.ts';
+import { type FailureKind, FailureStreak, MAX_BACK_OFF_MS } from './failure-series.ts';
 
-const MOST_KNOWN = 4096;
-const MOST_FAILING = 128;
-const MOST_REPORTED = 5;
+const MAX_KNOWN = 4096;
+const MAX_FAILING = 128;
+const MAX_REPORTED = 5;
 /** Calls that were under way succeed for this long after refusals have begun. */
 const OVERLAP_MS = 2000;
 /** A refusal that names nobody is put down to a regular client of that address which fell silent just before. */
@@ -26,14 +26,14 @@ interface Failing {
   readonly streak: FailureStreak;
   /** Who it may be. Empty: a stranger. */
   readonly candidates: readonly Known[];
-  failure: Lockout['failure'];
+  failure: ClientLockout['failure'];
   /** Only writes were refused, so reads that succeed end nothing. */
   isOfWrites: boolean;
 }
 
 type Call = Pick<CountedCall, 'who' | 'isWrite'>;
 
-export class Lockouts {
+export class LockoutTracker {
   readonly #known = new Map<string, Known>();
   readonly #failing = new Map<string, Failing>();
   /** Names and addresses of the known clients, so that a stranger costs no search. */
@@ -60,10 +60,10 @@ export class Lockouts {
   }
 
   /** Call it often: it also forgets the clients that have given up. */
-  read(nowMs: number): Lockout[] {
-    const found: Lockout[] = [];
+  read(nowMs: number): ClientLockout[] {
+    const found: ClientLockout[] = [];
     for (const [key, { client, streak, candidates, failure, isOfWrites }] of this.#failing) {
-      if (nowMs - streak.failedAtMs > LONGEST_BACK_OFF_MS) this.#failing.delete(key);
+      if (nowMs - streak.failedAtMs > MAX_BACK_OFF_MS) this.#failing.delete(key);
       const isSilent = ({ servedAtMs, wroteAtMs }: Known) =>
         (isOfWrites ? (wroteAtMs ?? servedAtMs) : servedAtMs) <= streak.beganAtMs + OVERLAP_MS;
       const victim = failure === 'revoked' ? { client } : candidates.find(isSilent);
@@ -72,7 +72,7 @@ export class Lockouts {
     }
     return found
       .sort((a, b) => Number(a.failure === 'revoked') - Number(b.failure === 'revoked'))
-      .slice(0, MOST_REPORTED);
+      .slice(0, MAX_REPORTED);
   }
 
   /** True if all who are refused show names that were never served, or the node has had no regular client to lose. */
@@ -83,9 +83,9 @@ export class Lockouts {
   }
 
   #learn({ key, client }: KeyedClient): Known {
-    if (this.#known.size >= MOST_KNOWN) {
+    if (this.#known.size >= MAX_KNOWN) {
       const oldest = [...this.#known].sort(([, a], [, b]) => a.servedAtMs - b.servedAtMs);
-      for (const [forgotten] of oldest.slice(0, MOST_KNOWN / 4)) this.#known.delete(forgotten);
+      for (const [forgotten] of oldest.slice(0, MAX_KNOWN / 4)) this.#known.delete(forgotten);
       this.#marks = new Set([...this.#known.values()].flatMap((one) => [one.client.certificate, one.client.address]));
     }
     const known = { client, servedAtMs: 0, wroteAtMs: null, calls: 0 };
@@ -96,10 +96,10 @@ export class Lockouts {
 
   /** null: there is no room. Strangers get only half of it. */
   #begin({ key, client }: KeyedClient, failure: Failing['failure'], nowMs: number): Failing | null {
-    if (this.#failing.size >= MOST_FAILING) return null;
+    if (this.#failing.size >= MAX_FAILING) return null;
     const same = this.#known.get(key);
     const candidates = same ? [same] : this.#candidatesFor(client, nowMs);
-    if (candidates.length === 0 && this.#failing.size >= MOST_FAILING / 2) return null;
+    if (candidates.length === 0 && this.#failing.size >= MAX_FAILING / 2) return null;
     const failing = { client, failure, isOfWrites: true, candidates, streak: new FailureStreak(nowMs) };
     this.#failing.set(key, failing);
     return failing;

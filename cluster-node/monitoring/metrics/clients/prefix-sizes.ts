@@ -1,13 +1,13 @@
 /** Adds up the sizes of all keys by prefix, in slices so that clients hardly wait. The store may change meanwhile. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type PrefixSizes, ranked } from '../../../shared/contract/clients/traffic.ts';
+import { type PrefixSizes, rankRows } from '../../../shared/contract/clients/traffic.ts';
 import type { KeyValueMachine } from '../../../kv/machine.ts';
 import { prefixOfKey } from './prefix.ts';
 
 /** About a millisecond. */
-const KEYS_PER_TURN = 1000;
-const MOST_PREFIXES = 10_000;
-const MOST_ROWS = 100;
+const KEYS_PER_SLICE = 1000;
+const MAX_PREFIXES = 10_000;
+const MAX_ROWS = 100;
 
 type Row = PrefixSizes[number];
 
@@ -16,8 +16,8 @@ export async function prefixSizes(machine: Pick<KeyValueMachine, 'walkSizes'>): 
   const rows = new Map<string, Row>();
   const rest: Row = { prefix: null, keys: 0, bytes: 0 };
   const trim = (): Row[] => {
-    const all = ranked([...rows.values()], ({ bytes }) => bytes);
-    for (const { prefix, keys, bytes } of all.splice(MOST_ROWS)) {
+    const all = rankRows([...rows.values()], ({ bytes }) => bytes);
+    for (const { prefix, keys, bytes } of all.splice(MAX_ROWS)) {
       rows.delete(prefix ?? '');
       rest.keys += keys;
       rest.bytes += bytes;
@@ -29,13 +29,13 @@ export async function prefixSizes(machine: Pick<KeyValueMachine, 'walkSizes'>): 
     if (key !== null) {
       const prefix = prefixOfKey(key);
       // Keys come in order, so most prefixes are complete when the next begins.
-      if (!rows.has(prefix) && rows.size >= MOST_PREFIXES) trim();
+      if (!rows.has(prefix) && rows.size >= MAX_PREFIXES) trim();
       const row = rows.get(prefix) ?? { prefix, keys: 0, bytes: 0 };
       rows.set(prefix, row);
       row.keys += 1;
       row.bytes += bytes;
     }
-    if (++seen % KEYS_PER_TURN === 0) await nextTurn();
+    if (++seen % KEYS_PER_SLICE === 0) await nextTurn();
   }
   const largest = trim();
   return rest.keys === 0 ? largest : [...largest, rest];

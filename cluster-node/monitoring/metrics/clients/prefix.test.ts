@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { atOnce } from '../../../kv/steps.ts';
-import { Store } from '../../../kv/store.ts';
+import { runToCompletion } from '../../../kv/steps.ts';
+import { MvccStore } from '../../../kv/store.ts';
 import { prefixOfKey } from './prefix.ts';
 import { prefixSizes } from './prefix-sizes.ts';
 
@@ -21,13 +21,13 @@ test('more prefixes than the cache holds are never mixed up', () => {
 });
 
 test('sizes count current keys once, and the rest of many prefixes in one row', async () => {
-  const store = new Store();
+  const store = new MvccStore();
   const put = (key: string, bytes: number) =>
     store.put({ key: Buffer.from(key), value: Buffer.alloc(bytes), lease: 0n });
   for (const key of ['z/1', 'z/1', 'z/2', 'z/3']) put(key, 1000);
   for (let at = 10_000; at < 22_000; at++) put(`${at}/k`, 3);
   store.commit();
-  atOnce(store.deleteRange({ key: Buffer.from('z/3'), rangeEnd: Buffer.alloc(0) }));
+  runToCompletion(store.deleteRange({ key: Buffer.from('z/3'), rangeEnd: Buffer.alloc(0) }));
   store.commit();
   const sizes = await prefixSizes(store);
   expect(sizes).toHaveLength(101);

@@ -1,11 +1,11 @@
 /** A key's prefix: its first two folders, such as "/registry/pods/". A folder that ends beyond the 64th byte does not count. */
 const SLASH = 0x2f;
 const FOLDERS = 2;
-const MOST_BYTES = 64;
+const MAX_BYTES = 64;
 const CACHED = 1024;
 
 function prefixLength(key: Uint8Array): number {
-  const end = Math.min(key.length, MOST_BYTES);
+  const end = Math.min(key.length, MAX_BYTES);
   let length = 0;
   // A slash at the beginning ends no folder.
   for (let at = 1, folders = 0; at < end && folders < FOLDERS; at++) {

@@ -1,5 +1,5 @@
 /** Tracks the certificates that clients present, so that the node can warn before one expires. */
-import { type ExpiringCertificate, mostUrgent } from '../../../shared/contract/clients/serving.ts';
+import { type ExpiringCertificate, mostUrgentCertificates } from '../../../shared/contract/clients/serving.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../shared/contract/common/conditions.ts';
 
 /** How long a certificate counts as in use after its last connection. This covers a daily job. */
@@ -8,7 +8,7 @@ const REMEMBER_MS = 25 * 3_600_000;
 const REMEMBER_REPLACED_MS = 15 * 60_000;
 const MAX_CERTIFICATES = 1024;
 
-export interface Validity {
+export interface CertificateValidity {
   readonly expiresAtUnixMs: number;
   /** When it should have been renewed. */
   readonly dueAtUnixMs: number;
@@ -21,12 +21,12 @@ interface Presented extends Pick<ExpiringCertificate, 'name' | 'address' | 'seri
   /** Identifies the certificate and the chain that came with it. */
   readonly fingerprint: string;
   /** Returns null once the certificate is revoked or no longer trusted. */
-  readonly validity: () => Validity | null;
+  readonly validity: () => CertificateValidity | null;
 }
 
 interface Entry {
   presented: Presented;
-  validity: Validity;
+  validity: CertificateValidity;
   connections: number;
   presentedAtUnixMs: number;
   closedAtUnixMs: number;
@@ -85,7 +85,7 @@ export class PresentedCertificates {
       const { name, address, serial } = entry.presented;
       if (isDue || expiresAtUnixMs > nowUnixMs) found.push({ name, address, serial, expiresAtUnixMs, isOfCa, isDue });
     }
-    return mostUrgent(found);
+    return mostUrgentCertificates(found);
   }
 
   #add(presented: Presented): Entry | null {

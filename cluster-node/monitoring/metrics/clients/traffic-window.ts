@@ -8,20 +8,20 @@ import {
   clientKey,
 } from '../../../shared/contract/clients/client-calls.ts';
 import {
-  bytesOf,
-  type Compactions,
-  type Conflict,
+  totalBytes,
+  type ClientCompactions,
+  type ClientConflict,
   conflictKey,
-  type NotedRequest,
-  ranked,
-  type Traffic,
+  type NotableRequest,
+  rankRows,
+  type ClientTraffic,
 } from '../../../shared/contract/clients/traffic.ts';
 import type { CountedCall, EventSubject, KeyedClient } from './counted-call.ts';
-import { Standing, UsageCounter } from './counter.ts';
+import { LastCallTimes, UsageCounter } from './counter.ts';
 
 /** Further clients and prefixes share one row. */
-export const MOST_ROWS = 256;
-const MOST_REQUESTS = 10;
+export const MAX_TRAFFIC_ROWS = 256;
+const MAX_REQUESTS = 10;
 /** For each client and kind of event. Further prefixes share one row. */
 const MAX_EVENT_PREFIXES = 8;
 
@@ -31,12 +31,12 @@ const others: KeyedClient = { key: clientKey(everybodyElse), client: everybodyEl
 class ClientCounter extends UsageCounter {
   readonly refusedHandshakes: HandshakeCounts = {};
   lastFailure: ClientUsage['lastFailure'] = null;
-  compactions: Compactions | null = null;
+  compactions: ClientCompactions | null = null;
   readonly events: { [kind in ClientEventKind]?: Map<string | null, ClientEvent> } = {};
   readonly client: Client;
-  readonly standing: Standing;
+  readonly standing: LastCallTimes;
 
-  constructor(client: Client, standing: Standing) {
+  constructor(client: Client, standing: LastCallTimes) {
     super();
     this.client = client;
     this.standing = standing;
@@ -47,7 +47,8 @@ class ClientCounter extends UsageCounter {
 class WorstRequests {
   /** A request with this score or less is not kept. */
   #bar = -1;
-  #kept: { readonly score: number; readonly key: string; readonly atMs: number; readonly request: NotedRequest }[] = [];
+  #kept: { readonly score: number; readonly key: string; readonly atMs: number; readonly request: NotableRequest }[] =
+    [];
 
   offer(call: CountedCall, score: number, end: { readonly outcome: CallOutcome; readonly atMs: number }): void {
     const { who, prefix, method, receivedBytes, sentBytes } = call;
@@ -56,8 +57,8 @@ class WorstRequests {
     const client = who.client;
     const request = { agoMs: 0, method: method.name, prefix, client, outcome, tookMs, receivedBytes, sentBytes };
     const rest = this.#kept.filter((one) => !isAlike(one, call));
-    this.#kept = ranked([...rest, { score, key: who.key, atMs, request }], (one) => one.score).slice(0, MOST_REQUESTS);
-    this.#bar = this.#kept[MOST_REQUESTS - 1]?.score ?? -1;
+    this.#kept = rankRows([...rest, { score, key: who.key, atMs, request }], (one) => one.score).slice(0, MAX_REQUESTS);
+    this.#bar = this.#kept[MAX_REQUESTS - 1]?.score ?? -1;
   }
 
   wants(call: CountedCall, score: number): boolean {
@@ -66,28 +67,28 @@ class WorstRequests {
     return true;
   }
 
-  read(nowMs: number): NotedRequest[] {
+  read(nowMs: number): NotableRequest[] {
     return this.#kept.map(({ atMs, request }) => ({ ...request, agoMs: Math.round(nowMs - atMs) }));
   }
 }
 
-function isAlike({ key, request }: { key: string; request: NotedRequest }, call: CountedCall): boolean {
+function isAlike({ key, request }: { key: string; request: NotableRequest }, call: CountedCall): boolean {
   return request.prefix === call.prefix && request.method === call.method.name && key === call.who.key;
 }
 
 export class TrafficWindow {
   readonly beganAtMs: number;
-  readonly #standings: Map<string, Standing>;
+  readonly #standings: Map<string, LastCallTimes>;
   readonly #clients = new Map<string, ClientCounter>();
   readonly #methods = new Map<string, UsageCounter>();
   readonly #prefixes = new Map<string | null, UsageCounter>();
   readonly #slowest = new WorstRequests();
   readonly #largest = new WorstRequests();
-  readonly #conflicts = new Map<string, Conflict>();
+  readonly #conflicts = new Map<string, ClientConflict>();
   #compactedCalls = 0;
 
   /** `standings`, by `clientKey`, outlast the window. */
-  constructor(beganAtMs: number, standings: Map<string, Standing>) {
+  constructor(beganAtMs: number, standings: Map<string, LastCallTimes>) {
     this.beganAtMs = beganAtMs;
     this.#standings = standings;
   }
@@ -99,8 +100,8 @@ export class TrafficWindow {
   client(who: KeyedClient): ClientCounter {
     const known = this.#clients.get(who.key);
     if (known !== undefined) return known;
-    if (this.#clients.size >= MOST_ROWS && who !== others) return this.client(others);
-    const counter = new ClientCounter(who.client, this.#standings.get(who.key) ?? new Standing());
+    if (this.#clients.size >= MAX_TRAFFIC_ROWS && who !== others) return this.client(others);
+    const counter = new ClientCounter(who.client, this.#standings.get(who.key) ?? new LastCallTimes());
     this.#standings.set(who.key, counter.standing);
     this.#clients.set(who.key, counter);
     return counter;
@@ -113,7 +114,7 @@ export class TrafficWindow {
     client.add(outcome, receivedBytes, sentBytes);
     rowOf(this.#methods, method.name).add(outcome, receivedBytes, sentBytes);
     if (prefix !== null) {
-      const hasRow = this.#prefixes.size < MOST_ROWS || this.#prefixes.has(prefix);
+      const hasRow = this.#prefixes.size < MAX_TRAFFIC_ROWS || this.#prefixes.has(prefix);
       rowOf(this.#prefixes, hasRow ? prefix : null).add(outcome, receivedBytes, sentBytes);
     }
     if (call.isCompacted && call.compactsAt === null) this.#compactedCalls += 1;
@@ -122,7 +123,8 @@ export class TrafficWindow {
     if (outcome === null || outcome === 'limited' || !method.isTimed) return client;
     const tookMs = nowMs - call.startedAtMs;
     if (this.#slowest.wants(call, tookMs)) this.#slowest.offer(call, tookMs, { outcome, atMs: nowMs });
-    if (this.#largest.wants(call, bytesOf(call))) this.#largest.offer(call, bytesOf(call), { outcome, atMs: nowMs });
+    if (this.#largest.wants(call, totalBytes(call)))
+      this.#largest.offer(call, totalBytes(call), { outcome, atMs: nowMs });
     return client;
   }
 
@@ -135,11 +137,11 @@ export class TrafficWindow {
     else row.count += count;
   }
 
-  addConflict(conflict: Conflict): void {
+  addConflict(conflict: ClientConflict): void {
     const key = conflictKey(conflict);
     const count = this.#conflicts.get(key)?.count ?? 0;
     // A busy lock has many holders, which must leave room for the other kinds.
-    const maxRows = conflict.kind === 'heldLock' ? MOST_ROWS : 2 * MOST_ROWS;
+    const maxRows = conflict.kind === 'heldLock' ? MAX_TRAFFIC_ROWS : 2 * MAX_TRAFFIC_ROWS;
     if (count > 0 || this.#conflicts.size < maxRows)
       this.#conflicts.set(key, { ...conflict, count: count + conflict.count });
   }
@@ -154,7 +156,7 @@ export class TrafficWindow {
   }
 
   /** Its `atUnixMs` is the monotonic `nowMs`. */
-  read(nowMs: number): Traffic {
+  read(nowMs: number): ClientTraffic {
     return {
       atUnixMs: Math.round(nowMs),
       spanMs: Math.round(nowMs - this.beganAtMs),

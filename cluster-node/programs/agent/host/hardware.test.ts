@@ -6,9 +6,9 @@ import { drivesSchema, hardwareSchema } from '../../../shared/contract/host/hard
 import { parseDrive } from '../../../shared/formats/smartctl.ts';
 import { readHardware } from '../../../monitoring/hardware/hardware.ts';
 import { parseMdstat } from '../../../monitoring/hardware/mdstat.ts';
-import { SlowReader } from './slow-reader.ts';
-import { controllersIn, typesBehind } from '../../../monitoring/hardware/controllers.ts';
-import { disksIn, readDrives, type SmartParts } from '../../../monitoring/hardware/smart-reader.ts';
+import { BackgroundReader } from './slow-reader.ts';
+import { findRaidControllers, smartctlTypesFor } from '../../../monitoring/hardware/controllers.ts';
+import { listDisks, readDrives, type SmartParts } from '../../../monitoring/hardware/smart-reader.ts';
 
 /** See captures/README.md for where they come from. */
 const capture = (name: string) => readFileSync(new URL(`captures/${name}`, import.meta.url), 'utf8');
@@ -159,7 +159,7 @@ describe('looking for drives', () => {
     ['Adaptec', 'Array', 'aacraid,0,0,0'],
     ['ATA', 'WDC WD20EFRX', 'sat'],
   ])('%s %s is tried as %s first', (vendor, model, type) => {
-    expect(typesBehind(vendor, model)[0]).toBe(type);
+    expect(smartctlTypesFor(vendor, model)[0]).toBe(type);
   });
 });
 
@@ -209,14 +209,14 @@ describe('the kernel’s folders (made up after its documentation)', () => {
   it('name disks without the paths to them, and controllers by the device that answers for them', async () => {
     for (const disk of ['nvme0n1', 'nvme0c0n1', 'dm-0', 'md127', 'loop0', 'sda'])
       put(`block/${disk}/device/model`, 'A');
-    expect((await disksIn(root)).map(({ name }) => name).toSorted()).toEqual(['nvme0n1', 'sda']);
+    expect((await listDisks(root)).map(({ name }) => name).toSorted()).toEqual(['nvme0n1', 'sda']);
     for (const [host, driver] of ['ahci', '3w-9xxx', '3w-9xxx'].entries())
       put(`class/scsi_host/host${host}/proc_name`, driver);
     put('class/scsi_generic/sg0/device/type', '0');
     put('class/scsi_generic/sg0/device/vendor', 'Areca');
     put('class/scsi_generic/sg1/device/type', '3');
     put('class/scsi_generic/sg1/device/vendor', 'Areca');
-    const found = await controllersIn(root);
+    const found = await findRaidControllers(root);
     expect(found.map(({ device, types }) => [device, types[0]?.[0]])).toEqual([
       ['/dev/twa0', '3ware,0'],
       ['/dev/twa1', '3ware,0'],
@@ -251,7 +251,7 @@ describe('what is read seldom', () => {
     let now = 0;
     let reads = 0;
     const done = Promise.withResolvers<void>();
-    const reader = new SlowReader({
+    const reader = new BackgroundReader({
       read: async () => {
         reads += 1;
         done.resolve();
@@ -286,7 +286,7 @@ it.each([
   symlinkSync(join(sys, target), join(sys, 'block', link));
   const { found } = await readDrives({
     run: () => Promise.resolve(capture('smart-nvme.json')),
-    disks: () => disksIn(sys),
+    disks: () => listDisks(sys),
     controllers: () => Promise.resolve([]),
     nowMs: () => 0,
   });
@@ -295,5 +295,5 @@ it.each([
 
 it("queries each of HPE's controller families in its own way", () => {
   const models = ['MR416i-p Gen11', 'LOGICAL VOLUME', 'NS204i-u Gen11 Boot Controller'];
-  expect(models.map((model) => typesBehind('HPE', model)[0])).toEqual(['megaraid,0', 'cciss,0', undefined]);
+  expect(models.map((model) => smartctlTypesFor('HPE', model)[0])).toEqual(['megaraid,0', 'cciss,0', undefined]);
 });

@@ -6,27 +6,27 @@
 import { existsSync } from 'node:fs';
 import { realpath, statfs } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
-import { readDevices, readKeptDevices } from '../../../monitoring/hardware/devices/read-devices.ts';
+import { readDevices, readSavedDevices } from '../../../monitoring/hardware/devices/read-devices.ts';
 import { storageTools } from '../../../monitoring/hardware/devices/storage-tools.ts';
-import { withMemory } from '../../../monitoring/hardware/devices/with-memory.ts';
+import { mergeDeviceHistory } from '../../../monitoring/hardware/devices/with-memory.ts';
 import { readHardware } from '../../../monitoring/hardware/hardware.ts';
 import { readDrives } from '../../../monitoring/hardware/smart-reader.ts';
-import { inTurn, KERNEL } from '../../../monitoring/metrics/kernel-files.ts';
+import { mapSequentially, KERNEL_ROOTS } from '../../../monitoring/metrics/kernel-files.ts';
 import { countersOfMount, devicesOfMount } from '../../../monitoring/metrics/mount-devices.ts';
 import * as proc from '../../../monitoring/metrics/proc.ts';
 import * as rates from '../../../monitoring/metrics/rates.ts';
 import { readMemory, readProc } from '../../../monitoring/metrics/read-proc.ts';
-import { singleFlight, within } from '../../../server/process/bounded.ts';
+import { singleFlight, withTimeout } from '../../../server/process/bounded.ts';
 import type { DiskSample, HostSample } from '../../../shared/contract/calls/sample.ts';
-import { DEVICES_EVERY_MS, type Devices } from '../../../shared/contract/host/devices.ts';
+import { DEVICES_INTERVAL_MS, type Devices } from '../../../shared/contract/host/devices.ts';
 import type { Drives, Hardware } from '../../../shared/contract/host/hardware.ts';
-import { DRIVES_EVERY_MS } from '../../../shared/contract/host/host-report.ts';
-import { limitMs } from '../limits.ts';
+import { DRIVES_INTERVAL_MS } from '../../../shared/contract/host/host-report.ts';
+import { agentTimeoutsMs } from '../limits.ts';
 import type { NodeFolder } from '../node-folders.ts';
-import { SlowReader } from './slow-reader.ts';
+import { BackgroundReader } from './slow-reader.ts';
 
-const HARDWARE_EVERY_MS = 10_000;
-const MOST_DISKS = 12;
+const HARDWARE_INTERVAL_MS = 10_000;
+const MAX_DISKS = 12;
 
 interface Reading {
   readonly atMs: number;
@@ -57,23 +57,28 @@ export class HostSampler {
   readonly #findMounts = singleFlight(async () => {
     const [table, paths] = [readProc('self/mountinfo'), this.#folders.map(({ dataDir }) => dataDir)];
     // The members of btrfs and ZFS change without a change of the table.
-    const input = [table, ...paths, Math.floor(performance.now() / DEVICES_EVERY_MS)].join();
+    const input = [table, ...paths, Math.floor(performance.now() / DEVICES_INTERVAL_MS)].join();
     if (this.#mounts?.input === input) return this.#mounts.watched;
     const watched = await findMounts(proc.parseMounts(table), paths);
     if (watched.some(({ holdsData }) => holdsData)) this.#mounts = { input, watched };
     return watched;
   });
   readonly #spaces = new Map<string, () => Promise<Space>>();
-  readonly #hardware: SlowReader<Hardware>;
-  readonly #drives: SlowReader<Drives>;
-  readonly #devices: SlowReader<Devices[]>;
+  readonly #hardware: BackgroundReader<Hardware>;
+  readonly #drives: BackgroundReader<Drives>;
+  readonly #devices: BackgroundReader<Devices[]>;
 
   constructor(log: (message: string) => void) {
     const nowMs = () => performance.now();
-    this.#hardware = new SlowReader({ read: () => readHardware(), everyMs: HARDWARE_EVERY_MS, nowMs, log });
-    this.#drives = new SlowReader({ read: () => readDrives(), everyMs: DRIVES_EVERY_MS, nowMs, log });
+    this.#hardware = new BackgroundReader({ read: () => readHardware(), everyMs: HARDWARE_INTERVAL_MS, nowMs, log });
+    this.#drives = new BackgroundReader({ read: () => readDrives(), everyMs: DRIVES_INTERVAL_MS, nowMs, log });
     const readDevices = nodeDevicesReader();
-    this.#devices = new SlowReader({ read: () => readDevices(this.#folders), everyMs: DEVICES_EVERY_MS, nowMs, log });
+    this.#devices = new BackgroundReader({
+      read: () => readDevices(this.#folders),
+      everyMs: DEVICES_INTERVAL_MS,
+      nowMs,
+      log,
+    });
   }
 
   /** Called once the sample has been sent, so that one-time readings are not sent again. */
@@ -113,7 +118,7 @@ export class HostSampler {
   }
 
   async #sampleDisks(before: Reading | null, now: Reading): Promise<DiskSample[]> {
-    const watched = await within(this.#findMounts(), limitMs.diskInSample, []);
+    const watched = await withTimeout(this.#findMounts(), agentTimeoutsMs.diskInSample, []);
     const elapsedMs = now.atMs - (before?.atMs ?? now.atMs);
     return Promise.all(
       watched.map(async ({ mount, holdsData, devices }) => {
@@ -129,7 +134,7 @@ export class HostSampler {
           inodesTotal: space?.inodesTotal ?? null,
           inodesFree: space?.inodesFree ?? null,
           name: counters?.name ?? null,
-          readOnly: proc.isReadOnly(mount),
+          readOnly: proc.isReadOnlyMount(mount),
           ...rates.diskRates(earlier, counters, elapsedMs),
           holdsData,
         };
@@ -143,7 +148,7 @@ export class HostSampler {
       ask = singleFlight(() => spaceOf(mountPoint));
       this.#spaces.set(mountPoint, ask);
     }
-    return within(ask(), limitMs.diskInSample, null).catch(() => null);
+    return withTimeout(ask(), agentTimeoutsMs.diskInSample, null).catch(() => null);
   }
 }
 
@@ -185,7 +190,7 @@ async function findMounts(mounts: readonly proc.Mount[], dataPaths: readonly str
   const root = proc.mountOf(mounts, '/');
   const named = new Set([...(root ? [root] : []), ...data]);
   const watched = new Set([...named, ...otherDevices(mounts, named)]);
-  return inTurn([...watched].slice(0, MOST_DISKS), async (mount) => ({
+  return mapSequentially([...watched].slice(0, MAX_DISKS), async (mount) => ({
     mount,
     holdsData: data.has(mount),
     devices: await devicesOfMount(mount),
@@ -211,18 +216,20 @@ type DataFolder = Pick<NodeFolder, 'dataDir' | 'devicesPath'>;
 
 /** Reads the devices of each node as the node does, with its memory of them. So they show also while it is down. */
 function nodeDevicesReader(): (folders: readonly DataFolder[]) => Promise<Devices[]> {
-  const sources = { ...KERNEL, ask: storageTools() };
+  const sources = { ...KERNEL_ROOTS, ask: storageTools() };
   const readNotes = singleFlight((folders: readonly DataFolder[]) =>
-    inTurn(folders, async ({ dataDir, devicesPath }) => ({
+    mapSequentially(folders, async ({ dataDir, devicesPath }) => ({
       dataDir: await realpath(dataDir).catch(() => dataDir),
-      kept: await readKeptDevices(devicesPath),
+      kept: await readSavedDevices(devicesPath),
     })),
   );
   return async (folders) => {
     const readAtUnixMs = Date.now();
     const ifHanging = folders.map(({ dataDir }) => ({ dataDir, kept: null }));
-    return inTurn(await within(readNotes(folders), limitMs.answer, ifHanging), async ({ dataDir, kept }) =>
-      withMemory({ ...(await readDevices(dataDir, sources)), readAtUnixMs }, kept, readAtUnixMs),
+    return mapSequentially(
+      await withTimeout(readNotes(folders), agentTimeoutsMs.answer, ifHanging),
+      async ({ dataDir, kept }) =>
+        mergeDeviceHistory({ ...(await readDevices(dataDir, sources)), readAtUnixMs }, kept, readAtUnixMs),
     );
   };
 }

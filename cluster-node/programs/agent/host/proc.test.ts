@@ -132,7 +132,7 @@ it.each([
   ['36 1 98:0 / / rw,noatime - ext4 /dev/sda1 rw,emergency_ro', true],
   ['36 1 98:0 / / rw,noatime - ext4 /dev/sda1 rw,errors=remount-ro', false],
 ])('sees whether a file system takes writes: %s', (line, expected) => {
-  expect(proc.parseMounts(line).map(proc.isReadOnly)).toEqual([expected]);
+  expect(proc.parseMounts(line).map(proc.isReadOnlyMount)).toEqual([expected]);
 });
 
 it('reads blanks in mount points (made up after proc_pid_mountinfo(5))', () => {

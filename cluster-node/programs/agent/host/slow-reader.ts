@@ -4,20 +4,20 @@
  */
 import { singleFlight } from '../../../server/process/bounded.ts';
 
-export interface SlowReaderOptions<T> {
+export interface BackgroundReaderOptions<T> {
   readonly read: () => Promise<T>;
   readonly everyMs: number;
   readonly nowMs: () => number;
   readonly log: (message: string) => void;
 }
 
-export class SlowReader<T> {
-  readonly #options: SlowReaderOptions<T>;
+export class BackgroundReader<T> {
+  readonly #options: BackgroundReaderOptions<T>;
   readonly #read: () => Promise<void>;
   #dueMs = Number.NEGATIVE_INFINITY;
   #news: T | null = null;
 
-  constructor(options: SlowReaderOptions<T>) {
+  constructor(options: BackgroundReaderOptions<T>) {
     this.#options = options;
     this.#read = singleFlight(async () => {
       this.#news = await options.read();

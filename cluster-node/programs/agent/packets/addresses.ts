@@ -5,15 +5,15 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
 import { isNetwork } from '../../../shared/contract/faults/fault-traffic.ts';
-import { addressOf } from '../../../server/net/address.ts';
+import { remoteAddressOf } from '../../../server/net/address.ts';
 import { failCall } from '../../supervisor/socket-call.ts';
-import { within } from '../../../server/process/bounded.ts';
+import { withTimeout } from '../../../server/process/bounded.ts';
 
 const LOOKUP_TIMEOUT_MS = 3000;
 const ANY_PORT = 9;
 
 /** Replaces names by their addresses. A host's name for SSH may be unknown here, so this throws only if nothing is left. */
-export async function resolved(texts: readonly string[]): Promise<string[]> {
+export async function resolveAddresses(texts: readonly string[]): Promise<string[]> {
   const networks = (await Promise.all(texts.map(networksOf))).flat();
   if (networks.length > 0) return [...new Set(networks)];
   throw failCall('failed', `this host cannot resolve ${texts.join(', ')}`, 'specify an IP address instead');
@@ -21,13 +21,13 @@ export async function resolved(texts: readonly string[]): Promise<string[]> {
 
 async function networksOf(text: string): Promise<string[]> {
   if (isNetwork(text)) return [text.includes('/') ? text : plain(text)];
-  const found: LookupAddress[] = await within(lookup(text, { all: true }), LOOKUP_TIMEOUT_MS, []).catch(() => []);
+  const found: LookupAddress[] = await withTimeout(lookup(text, { all: true }), LOOKUP_TIMEOUT_MS, []).catch(() => []);
   return found.map(({ address }) => plain(address));
 }
 
 /** As it stands in a packet: without a zone, and IPv4 as such. */
 function plain(address: string): string {
-  return addressOf({ remoteAddress: address.replace(/%.*/, '') });
+  return remoteAddressOf({ remoteAddress: address.replace(/%.*/, '') });
 }
 
 /** Connecting a UDP socket only asks the routing table. Empty: there is no route. */

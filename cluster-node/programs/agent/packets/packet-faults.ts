@@ -9,7 +9,7 @@ import { basename, join } from 'node:path';
 import * as z from 'zod';
 import { KeyedQueue } from '../../../server/process/bounded.ts';
 import { isWildcard, listenAddressesOf, type NodeAddresses } from '../../../shared/contract/cluster/node-addresses.ts';
-import { namedIn } from '../../../shared/contract/cluster/node-config.ts';
+import { membersInConfig } from '../../../shared/contract/cluster/node-config.ts';
 import { formatDuration } from '../../../shared/contract/common/wording.ts';
 import {
   type ActiveFault,
@@ -17,13 +17,13 @@ import {
   faultSchema,
   type KernelFault,
 } from '../../../shared/contract/faults/fault.ts';
-import { EVERYWHERE, type PacketAim } from '../../../shared/contract/faults/fault-traffic.ts';
+import { ALL_NETWORKS, type PacketMatch } from '../../../shared/contract/faults/fault-traffic.ts';
 import { nodeLayout, packetFaultsOf } from '../../../shared/contract/host/host-layout.ts';
 import { hostClockMs } from '../../supervisor/downtime-note.ts';
 import { CallFailedError, failCall } from '../../supervisor/socket-call.ts';
 import { type NodeFolder, readConfig } from '../node-folders.ts';
-import { resolved } from './addresses.ts';
-import { type Flow, tableText } from './rules.ts';
+import { resolveAddresses } from './addresses.ts';
+import { type PacketFlow, nftTableText } from './rules.ts';
 
 const NFT_TIMEOUT_MS = 5000;
 const STDERR_CHARACTERS = 400;
@@ -36,32 +36,32 @@ const countersSchema = z.object({
 /** `untilMs` is by `hostClockMs`. */
 const noteSchema = z.object({ fault: faultSchema, untilMs: z.number() });
 
-const turns = new KeyedQueue();
+const queue = new KeyedQueue();
 
 /** One job at a time for each node, so that a list is never older than a change that was answered before it. */
-function inTurn<A extends unknown[], T>(job: (node: NodeFolder, ...rest: A) => Promise<T>): typeof job {
-  return (node, ...rest) => turns.run(node.nodeId, () => job(node, ...rest));
+function serially<A extends unknown[], T>(job: (node: NodeFolder, ...rest: A) => Promise<T>): typeof job {
+  return (node, ...rest) => queue.run(node.nodeId, () => job(node, ...rest));
 }
 
-export const injectInKernel = inTurn(inject);
+export const injectInKernel = serially(inject);
 
 async function inject(
   node: NodeFolder,
   { faultId, fault, ttlMs }: FaultLease & { fault: KernelFault },
-  aim: PacketAim | undefined,
+  aim: PacketMatch | undefined,
 ): Promise<ActiveFault> {
   if (node.keeper !== 'systemd')
     throw failCall('refused', 'faults in the kernel need root, which requires the system installation mode');
   if (!aim) throw failCall('badRequest', 'a fault in the kernel needs a target');
   const { folder, path, table } = placesOf(node, faultId);
-  const paths = await pathsOf(fault, await portsOf(node), aim.senders);
-  const text = tableText({ name: table, fault, ttlMs, sshPort: aim.sshPort, paths });
+  const paths = await packetFlowsOf(fault, await portsOf(node), aim.senders);
+  const text = nftTableText({ name: table, fault, ttlMs, sshPort: aim.sshPort, paths });
   const note = JSON.stringify({ fault, untilMs: hostClockMs() + ttlMs });
   const write = () => mkdir(folder, { recursive: true, mode: 0o700 }).then(() => writeFile(path, note, { flag: 'wx' }));
   // A sweep may remove the folder while it is empty.
   await write().catch(write);
   try {
-    await loadRules(text);
+    await loadNftRules(text);
   } catch (error) {
     if (error instanceof CallFailedError && error.callError.kind === 'failed') await rm(path, { force: true });
     throw error;
@@ -70,7 +70,7 @@ async function inject(
 }
 
 /** Reads only the notes, which is cheap enough for each sample. */
-export async function notedPacketFaults(node: NodeFolder): Promise<ActiveFault[]> {
+export async function savedPacketFaults(node: NodeFolder): Promise<ActiveFault[]> {
   const faults: ActiveFault[] = [];
   for (const faultId of (await notedIds(node)) ?? []) {
     const note = await readFile(placesOf(node, faultId).path, 'utf8')
@@ -83,9 +83,9 @@ export async function notedPacketFaults(node: NodeFolder): Promise<ActiveFault[]
 }
 
 /** Read back from the kernel, since reloading a firewall may remove a table. */
-export const listPacketFaults = inTurn(async (node): Promise<ActiveFault[]> => {
+export const listPacketFaults = serially(async (node): Promise<ActiveFault[]> => {
   await sweep(node);
-  const noted = await notedPacketFaults(node);
+  const noted = await savedPacketFaults(node);
   if (noted.length === 0) return [];
   const counted = await countedPackets();
   return noted.flatMap((active) => {
@@ -95,13 +95,13 @@ export const listPacketFaults = inTurn(async (node): Promise<ActiveFault[]> => {
 });
 
 /** Ends one fault, or all. False: there was none. */
-export const endPacketFaults = inTurn((node, faultId?: string) => remove(node, async (id) => id === (faultId ?? id)));
+export const endPacketFaults = serially((node, faultId?: string) => remove(node, async (id) => id === (faultId ?? id)));
 
 /** Removes what is left of faults whose deadline has passed. */
-export const sweepPacketFaults = inTurn(sweep);
+export const sweepPacketFaults = serially(sweep);
 
 function sweep(node: NodeFolder): Promise<boolean> {
-  return remove(node, async (id) => !(await notedPacketFaults(node)).some(({ faultId }) => faultId === id));
+  return remove(node, async (id) => !(await savedPacketFaults(node)).some(({ faultId }) => faultId === id));
 }
 
 /** False: none was meant. */
@@ -116,7 +116,7 @@ async function remove(node: NodeFolder, isMeant: (faultId: string) => Promise<bo
     const isLoaded = (await countedPackets()).has(table);
     // Asked again, because another agent may have been in the middle of writing the note.
     if (isLoaded ? !(await isMeant(faultId)) : await mayBeLoading(path)) continue;
-    if (isLoaded) await deleteTable(table);
+    if (isLoaded) await deleteNftTable(table);
     await rm(path, { force: true });
   }
   await rmdir(packetFaultsOf(node.nodeId).folder).catch(() => undefined);
@@ -142,7 +142,7 @@ function placesOf({ nodeId }: NodeFolder, faultId: string) {
 
 async function portsOf({ nodeDir, nodeId }: NodeFolder): Promise<OwnPorts> {
   const config = await readConfig(join(nodeDir, nodeLayout.config));
-  const self = namedIn(config).find((member) => member.nodeId === nodeId);
+  const self = membersInConfig(config).find((member) => member.nodeId === nodeId);
   if (!self) throw new Error(`the configuration does not name ${nodeId}`);
   return { ...self, listenPeer: config.listenPeer, listenClient: config.listenClient };
 }
@@ -153,7 +153,11 @@ export type OwnPorts = NodeAddresses & { readonly peerPort: number; readonly cli
  * Which packets a fault means on this host. Another cluster here has other ports, or listens on other addresses.
  * A link's packets are matched where they arrive: TCP notices at once what its own kernel drops.
  */
-export async function pathsOf(fault: KernelFault, self: OwnPorts, senders: PacketAim['senders']): Promise<Flow[][]> {
+export async function packetFlowsOf(
+  fault: KernelFault,
+  self: OwnPorts,
+  senders: PacketMatch['senders'],
+): Promise<PacketFlow[][]> {
   const listens = listenAddressesOf(self);
   if ('networks' in fault) {
     const [own, port] = [await boundTo(listens.client), self.clientPort];
@@ -165,9 +169,15 @@ export async function pathsOf(fault: KernelFault, self: OwnPorts, senders: Packe
   const own = await boundTo(listens.peer);
   return Promise.all(
     senders.map(
-      async ({ address, peerPort, sources }): Promise<Flow[]> => [
-        { hook: 'input', from: await resolved([address, ...sources]), to: own, end: 'dport', port: self.peerPort },
-        { hook: 'input', from: await resolved([address]), to: EVERYWHERE, end: 'sport', port: peerPort },
+      async ({ address, peerPort, sources }): Promise<PacketFlow[]> => [
+        {
+          hook: 'input',
+          from: await resolveAddresses([address, ...sources]),
+          to: own,
+          end: 'dport',
+          port: self.peerPort,
+        },
+        { hook: 'input', from: await resolveAddresses([address]), to: ALL_NETWORKS, end: 'sport', port: peerPort },
       ],
     ),
   );
@@ -175,19 +185,19 @@ export async function pathsOf(fault: KernelFault, self: OwnPorts, senders: Packe
 
 async function boundTo(address: string): Promise<string[]> {
   if (address === '0.0.0.0') return ['0.0.0.0/0'];
-  return isWildcard(address) ? EVERYWHERE : resolved([address]);
+  return isWildcard(address) ? ALL_NETWORKS : resolveAddresses([address]);
 }
 
 /**
  * Loads rules with the host's nft. Throws CallFailedError.
  * The kernel takes all of the text, or nothing.
  */
-async function loadRules(text: string): Promise<void> {
+async function loadNftRules(text: string): Promise<void> {
   await runNft([text]);
 }
 
 /** Adding it first makes this succeed if another agent was faster. */
-async function deleteTable(name: string): Promise<void> {
+async function deleteNftTable(name: string): Promise<void> {
   await runNft([`add table inet ${name}; delete table inet ${name}`]);
 }
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { KernelFault } from '../../../shared/contract/faults/fault.ts';
-import { resolved } from './addresses.ts';
-import { type OwnPorts, pathsOf } from './packet-faults.ts';
-import { tableText } from './rules.ts';
+import { resolveAddresses } from './addresses.ts';
+import { type OwnPorts, packetFlowsOf } from './packet-faults.ts';
+import { nftTableText } from './rules.ts';
 
 const self = { address: '192.0.2.1', peerPort: 2380, clientPort: 2379 };
 const senders = [{ address: '192.0.2.2', peerPort: 2382, sources: ['192.0.2.22'] }];
@@ -11,8 +11,8 @@ const GUARD = 'meta l4proto @lease tcp sport != { 22, 2222 } tcp dport != { 22, 
 
 /** Also checks that each rule depends on the lease and spares SSH. */
 async function matchesOf(fault: KernelFault, own: Partial<OwnPorts> = {}): Promise<string[]> {
-  const paths = await pathsOf(fault, { ...self, ...own }, senders);
-  const text = tableText({ name: 't', fault, ttlMs: 1500, sshPort: 2222, paths });
+  const paths = await packetFlowsOf(fault, { ...self, ...own }, senders);
+  const text = nftTableText({ name: 't', fault, ttlMs: 1500, sshPort: 2222, paths });
   expect(text).toContain('timeout 1500ms');
   const rules = text.split('\n').filter((line) => line.includes('goto'));
   expect(rules.filter((rule) => !rule.startsWith(GUARD))).toEqual([]);
@@ -42,5 +42,5 @@ it('writes no text into a rule that is not a network', async () => {
 });
 
 it('knows an IPv4 address that is written as IPv6', async () => {
-  expect(await resolved(['::ffff:192.0.2.7', '192.0.2.7', 'fd00::/64'])).toEqual(['192.0.2.7', 'fd00::/64']);
+  expect(await resolveAddresses(['::ffff:192.0.2.7', '192.0.2.7', 'fd00::/64'])).toEqual(['192.0.2.7', 'fd00::/64']);
 });

@@ -6,7 +6,7 @@ import type { KernelFault } from '../../../shared/contract/faults/fault.ts';
 import { networkSchema } from '../../../shared/contract/faults/fault-traffic.ts';
 
 /** TCP packets between networks, to or from a port of the cluster. */
-export interface Flow {
+export interface PacketFlow {
   readonly hook: 'input' | 'output';
   readonly from: readonly string[];
   readonly to: readonly string[];
@@ -20,7 +20,7 @@ export interface PacketTable {
   readonly ttlMs: number;
   readonly sshPort: number;
   /** The flows of one path share a bandwidth. */
-  readonly paths: readonly (readonly Flow[])[];
+  readonly paths: readonly (readonly PacketFlow[])[];
 }
 
 const DROP = 'counter name hits drop';
@@ -49,11 +49,11 @@ function effectOf(fault: KernelFault): string {
 }
 
 /** Throws if a network is malformed, so that nobody's text becomes a rule. */
-export function tableText({ name, fault, ttlMs, sshPort, paths }: PacketTable): string {
+export function nftTableText({ name, fault, ttlMs, sshPort, paths }: PacketTable): string {
   const effect = effectOf(fault);
   const ssh = `{ ${[...new Set([22, sshPort])].join(', ')} }`;
   const guard = `meta l4proto @lease tcp sport != ${ssh} tcp dport != ${ssh}`;
-  const rulesAt = (hook: Flow['hook']) =>
+  const rulesAt = (hook: PacketFlow['hook']) =>
     paths.flatMap((flows, at) =>
       flows
         .filter((flow) => flow.hook === hook)
@@ -73,7 +73,7 @@ export function tableText({ name, fault, ttlMs, sshPort, paths }: PacketTable): 
 }
 
 /** One for each pair of networks of the same family. Older versions of nft refuse a set whose networks overlap. */
-function matchesOf({ from, to, end, port }: Flow): string[] {
+function matchesOf({ from, to, end, port }: PacketFlow): string[] {
   const familyOf = (network: string) => (networkSchema.parse(network).includes(':') ? 'ip6' : 'ip');
   return from.flatMap((source) => {
     const ip = familyOf(source);

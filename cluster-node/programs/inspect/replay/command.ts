@@ -2,29 +2,29 @@
 import { createInterface } from 'node:readline';
 import { crc32 } from 'node:zlib';
 import type * as z from 'zod';
-import { lendDigest } from '../../../shared/basics/digest.ts';
+import { setNativeCrc32 } from '../../../shared/basics/digest.ts';
 import { historyJobSchema, historyRequestSchema } from '../../../shared/contract/services/archived-history.ts';
 import { replayJobSchema } from '../../../shared/contract/services/replay.ts';
-import { answerHistory } from './answer-history.ts';
+import { answerHistoryRequest } from './answer-history.ts';
 import { loadSnapshot } from './execute-log.ts';
 import { loadHistory } from './load-history.ts';
-import { replay } from './replay.ts';
+import { replayArchive } from './replay.ts';
 
-const PROGRESS_EVERY_MS = 250;
+const PROGRESS_INTERVAL_MS = 250;
 
-export async function runReplay(): Promise<number> {
+export async function runReplayCommand(): Promise<number> {
   const { job, onProgress } = await begin(replayJobSchema);
-  await print(await replay(job, onProgress));
+  await print(await replayArchive(job, onProgress));
   return 0;
 }
 
-export async function runHistory(): Promise<number> {
+export async function runHistoryCommand(): Promise<number> {
   const { job, lines, onProgress } = await begin(historyJobSchema);
   const machine = await loadSnapshot(job.snapshot);
   if ('kind' in machine) await print(machine);
   else {
     await print(await loadHistory(machine, job, onProgress));
-    for await (const line of lines) await print(answerHistory(machine, parseLine(historyRequestSchema, line)));
+    for await (const line of lines) await print(answerHistoryRequest(machine, parseLine(historyRequestSchema, line)));
   }
   return 0;
 }
@@ -34,11 +34,11 @@ async function begin<Job>(schema: z.ZodType<Job>) {
   const job = parseLine(schema, String((await lines.next()).value));
   // Nobody would delete the result after the engine has gone.
   process.stdout.on('error', () => process.exit(1));
-  lendDigest(crc32);
-  let toldAtMs = 0;
+  setNativeCrc32(crc32);
+  let reportedAtMs = 0;
   const onProgress = (slot: number) => {
-    if (performance.now() < toldAtMs + PROGRESS_EVERY_MS) return;
-    toldAtMs = performance.now();
+    if (performance.now() < reportedAtMs + PROGRESS_INTERVAL_MS) return;
+    reportedAtMs = performance.now();
     void print({ kind: 'progress', slot });
   };
   return { job, lines, onProgress };

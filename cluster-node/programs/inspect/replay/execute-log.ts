@@ -3,17 +3,17 @@ import { createReadStream } from 'node:fs';
 import type { Decrypter } from 'age-encryption';
 import { KeyValueMachine } from '../../../kv/machine.ts';
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
-import { type NamedPiece, type Piece, readPieceName } from '../../../shared/contract/services/pieces.ts';
+import { type NamedSegment, type ArchivedSegment, readSegmentName } from '../../../shared/contract/services/pieces.ts';
 import type { ReplayJob, UnusableFile } from '../../../shared/contract/services/replay.ts';
 import { FileStreamReader } from '../../../shared/formats/file-stream.ts';
-import { PieceError, PieceReader } from '../../../shared/formats/piece-format.ts';
+import { PieceError, ArchivedSegmentReader } from '../../../shared/formats/piece-format.ts';
 import { readSnapshotFile } from '../../../storage/snapshot-file.ts';
 
 const READ_BYTES = 1 << 20;
 
 interface Executor {
   readonly machine: KeyValueMachine;
-  readonly apply: (slot: Slot, value: Uint8Array, piece: Piece) => void;
+  readonly apply: (slot: Slot, value: Uint8Array, segment: ArchivedSegment) => void;
   /** Called after at most a megabyte of entries. */
   readonly afterChunk: () => void;
   /** Asked before each segment. */
@@ -32,20 +32,20 @@ export async function executeLog(
   executor: Executor,
 ): Promise<number | UnusableFile> {
   const { machine } = executor;
-  let pieces = 0;
-  for await (const file of piecesOf(job)) {
+  let segments = 0;
+  for await (const file of readSegmentFiles(job)) {
     if (executor.isDone()) break;
     if (file.piece.firstSlot > machine.appliedUpTo + 1)
       return { kind: 'badSnapshot', reason: `it ends at slot ${machine.appliedUpTo}, earlier than its metadata says` };
     const reason = await execute(file, executor).catch(reasonOf);
-    if (reason !== undefined) return { kind: 'badPiece', index: pieces, reason };
-    pieces += 1;
+    if (reason !== undefined) return { kind: 'badPiece', index: segments, reason };
+    segments += 1;
   }
-  return pieces;
+  return segments;
 }
 
-async function execute({ piece, bytes }: PieceFile, { machine, apply, afterChunk }: Executor): Promise<undefined> {
-  const reader = new PieceReader(piece);
+async function execute({ piece, bytes }: SegmentFile, { machine, apply, afterChunk }: Executor): Promise<undefined> {
+  const reader = new ArchivedSegmentReader(piece);
   for await (const chunk of bytes) {
     for (const { slot, value } of reader.add(chunk)) if (slot > machine.appliedUpTo) apply(slot, value, piece);
     afterChunk();
@@ -63,22 +63,22 @@ function reasonOf(error: NodeJS.ErrnoException): string {
 
 type Parts = AsyncGenerator<Uint8Array | null, void, void>;
 
-interface PieceFile {
-  readonly piece: NamedPiece;
+interface SegmentFile {
+  readonly piece: NamedSegment;
   /** Must be read to its end before the next piece. Throws an error that says what is wrong with the piece. */
   readonly bytes: AsyncIterable<Uint8Array>;
 }
 
 /** Reads fetched pieces. They are decrypted in memory only. */
-async function* piecesOf({
+async function* readSegmentFiles({
   files,
   identity,
-}: Pick<ReplayJob, 'files' | 'identity'>): AsyncGenerator<PieceFile, void, void> {
+}: Pick<ReplayJob, 'files' | 'identity'>): AsyncGenerator<SegmentFile, void, void> {
   let decrypter: Promise<Decrypter> | undefined;
   for (const { path, names } of files) {
     const parts = partsOf(path);
     try {
-      for (const piece of names.flatMap((name) => readPieceName(name) ?? [])) {
+      for (const piece of names.flatMap((name) => readSegmentName(name) ?? [])) {
         const bytes = nextFile(parts);
         yield { piece, bytes: piece.isEncrypted ? decrypted(bytes, (decrypter ??= decrypterOf(identity))) : bytes };
       }

@@ -31,7 +31,7 @@ export async function loadHistory(
       store.sweepAll(from, null);
     }
   };
-  const pieces = await executeLog(job, {
+  const segments = await executeLog(job, {
     machine,
     apply: (slot, value) => machine.apply(slot, value),
     afterChunk() {
@@ -40,7 +40,7 @@ export async function loadHistory(
     },
     isDone: isTooLarge,
   });
-  if (typeof pieces !== 'number') return pieces;
+  if (typeof segments !== 'number') return segments;
   if (isTooLarge()) return { kind: 'tooLarge' };
   store.reopenHistory(from);
   const first = machine.revisionAt(0);

@@ -7,10 +7,10 @@ import { RecordedLog, type StoreFile } from '../../../../test/fixtures/recorded-
 import { encodeSnapshot } from '../../../../test/simulation/fleet/node/snapshot-bytes.ts';
 import { RangeRequest } from '../../../shared/contract/etcd/rpc.ts';
 import type { RestoreTarget } from '../../../shared/contract/services/replay.ts';
-import { FILE_END, partStart } from '../../../shared/formats/file-stream.ts';
+import { FILE_END_MARKER, partHeader } from '../../../shared/formats/file-stream.ts';
 import { KeyValueMachine } from '../../../kv/machine.ts';
 import { readSnapshotFile } from '../../../storage/snapshot-file.ts';
-import { replay } from './replay.ts';
+import { replayArchive } from './replay.ts';
 
 let folder: string;
 let log: RecordedLog;
@@ -28,10 +28,13 @@ const revision = (number: number) => ({ kind: 'revision', revision: number }) as
 const time = (atUnixMs: number) => ({ kind: 'time', atUnixMs }) as const;
 const grant = (ID: bigint, atUnixMs: number) => log.execute({ kind: 'leaseGrant', request: { ID, TTL: 5n } }, atUnixMs);
 
-function replayed(pieces: readonly StoreFile[], target: RestoreTarget, identity = '') {
-  writeFileSync(at('pieces'), Buffer.concat(pieces.flatMap(({ bytes }) => [partStart(bytes.length), bytes, FILE_END])));
-  const files = [{ path: at('pieces'), names: pieces.map(({ name }) => name) }];
-  return replay({ snapshot: at('snapshot'), files, identity, target, to: at('result') }, () => {});
+function replayed(segments: readonly StoreFile[], target: RestoreTarget, identity = '') {
+  writeFileSync(
+    at('pieces'),
+    Buffer.concat(segments.flatMap(({ bytes }) => [partHeader(bytes.length), bytes, FILE_END_MARKER])),
+  );
+  const files = [{ path: at('pieces'), names: segments.map(({ name }) => name) }];
+  return replayArchive({ snapshot: at('snapshot'), files, identity, target, to: at('result') }, () => {});
 }
 
 async function result() {
@@ -43,20 +46,20 @@ async function result() {
 
 test('each revision gives the bytes that the node had then, also if it was compacted later', async () => {
   const had = new Map([[2, encodeSnapshot(log.machine, null)]]);
-  const pieces: StoreFile[] = [];
+  const segments: StoreFile[] = [];
   for (let count = 1; count <= 12; count++) {
     log.put({ key: `key-${count % 3}`, value: `${count}` }, 1000 + count);
     had.set(log.machine.revision, encodeSnapshot(log.machine, null));
     if (count % 5 === 0)
       log.execute({ kind: 'compact', request: { revision: BigInt(count + 2), physical: false } }, 1000 + count);
-    if (count % 6 === 0) pieces.push(log.piece(1000 + count));
+    if (count % 6 === 0) segments.push(log.piece(1000 + count));
   }
   for (const [number, bytes] of had) {
     const outcome = { kind: 'reached', revision: number, revisionAtUnixMs: 998 + number };
-    expect(await replayed(pieces, revision(number))).toMatchObject(outcome);
+    expect(await replayed(segments, revision(number))).toMatchObject(outcome);
     expect(readFileSync(at('result')).equals(bytes)).toBe(true);
   }
-  expect(await replayed(pieces, { kind: 'latest' })).toMatchObject({ revision: 14, pieces: 2 });
+  expect(await replayed(segments, { kind: 'latest' })).toMatchObject({ revision: 14, pieces: 2 });
 });
 
 test('it stops between the leases of one expiry', async () => {
@@ -66,13 +69,13 @@ test('it stops between the leases of one expiry', async () => {
   // Lease 2 has no keys, and lease 3 is renewed in time.
   log.execute({ kind: 'leaseRenew', request: [3n] }, 3000);
   log.execute({ kind: 'leaseEnd', request: ends }, 4000);
-  const pieces = [log.piece(5000)];
+  const segments = [log.piece(5000)];
   for (const [number, keys, leases] of [
     [7, ['first', 'of-3', 'of-4', 'of-5'], [2n, 3n, 4n, 5n]],
     [8, ['first', 'of-3', 'of-5'], [3n, 5n]],
     [9, ['first', 'of-3'], [3n]],
   ] as const) {
-    expect(await replayed(pieces, revision(number))).toMatchObject({ revision: number, revisionAtUnixMs: 4000 });
+    expect(await replayed(segments, revision(number))).toMatchObject({ revision: number, revisionAtUnixMs: 4000 });
     expect(await result()).toEqual({ keys, leases });
   }
 });
@@ -85,7 +88,7 @@ test('a time gives the last revision that is not after it, and the leases of tha
   grant(3n, 3500);
   log.put({ key: 'z' }, 4000);
   log.put({ key: 'raised to 4000' }, 3900);
-  const pieces = [log.piece(5000)];
+  const segments = [log.piece(5000)];
   for (const [atUnixMs, number, leases] of [
     [1999, 2, []],
     [2000, 3, []],
@@ -94,30 +97,30 @@ test('a time gives the last revision that is not after it, and the leases of tha
     [3999, 4, [1n, 2n, 3n]],
     [4000, 6, [1n, 2n, 3n]],
   ] as const) {
-    expect(await replayed(pieces, time(atUnixMs))).toMatchObject({ revision: number });
+    expect(await replayed(segments, time(atUnixMs))).toMatchObject({ revision: number });
     expect((await result()).leases).toEqual(leases);
   }
-  expect(await replayed(pieces, time(999))).toEqual({ kind: 'snapshotTooLate' });
+  expect(await replayed(segments, time(999))).toEqual({ kind: 'snapshotTooLate' });
 });
 
 test('a time is found behind wrong times that were set back', async () => {
   log.put({ key: 'stamped in the future' }, 9e9);
-  const pieces = [log.piece(2000)];
+  const segments = [log.piece(2000)];
   log.execute({ kind: 'clock', request: { wrongUnixMs: 9e9 } }, 3000);
   log.put({ key: 'a' }, 4000);
   log.put({ key: 'b' }, 6000);
-  pieces.push(log.piece(7000));
-  expect(await replayed(pieces, time(5000))).toMatchObject({ revision: 4 });
-  expect(await replayed(pieces, time(2500))).toMatchObject({ revision: 2 });
+  segments.push(log.piece(7000));
+  expect(await replayed(segments, time(5000))).toMatchObject({ revision: 4 });
+  expect(await replayed(segments, time(2500))).toMatchObject({ revision: 2 });
 });
 
 test('a time among revisions without one is not guessed', async () => {
   log.put({ key: 'a' }, null);
   log.put({ key: 'b' }, 3000);
-  const pieces = [log.piece(5000)];
-  expect(await replayed(pieces, time(2000))).toEqual({ kind: 'notRecorded', revision: 2 });
-  expect(await replayed(pieces, time(3000))).toMatchObject({ revision: 4 });
-  expect(await replayed(pieces, revision(3))).toMatchObject({ revision: 3, revisionAtUnixMs: null });
+  const segments = [log.piece(5000)];
+  expect(await replayed(segments, time(2000))).toEqual({ kind: 'notRecorded', revision: 2 });
+  expect(await replayed(segments, time(3000))).toMatchObject({ revision: 4 });
+  expect(await replayed(segments, revision(3))).toMatchObject({ revision: 3, revisionAtUnixMs: null });
 });
 
 test('a piece of another log is refused by its checksum, also if the target is inside it', async () => {
@@ -140,12 +143,12 @@ test('encrypted pieces are read with the key, and each flaw names its piece', as
   const { name, bytes } = log.piece(3000);
   const sealed = { name: `${name}.age`, bytes: Buffer.from(await encrypter.encrypt(bytes)) };
   expect(await replayed([plain, sealed], revision(3), `# comment\n${wrong}\n${identity}\n`)).toMatchObject({ keys: 2 });
-  for (const [piece, key, reason] of [
+  for (const [segment, key, reason] of [
     [sealed, wrong, 'does not decrypt it'],
     [{ ...sealed, bytes: sealed.bytes.subarray(0, -1) }, identity, 'truncated or damaged'],
     [{ name, bytes: bytes.subarray(0, -1) }, '', 'it is truncated'],
   ] as const)
-    expect(await replayed([plain, piece], revision(3), key)).toEqual({
+    expect(await replayed([plain, segment], revision(3), key)).toEqual({
       kind: 'badPiece',
       index: 1,
       reason: expect.stringContaining(reason),

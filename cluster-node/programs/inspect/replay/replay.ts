@@ -1,25 +1,25 @@
 /** Executes pieces of the log on a snapshot up to a target, and writes the result as a seed. */
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
-import { readPieceName } from '../../../shared/contract/services/pieces.ts';
-import { CLOCK_DOUBT_MS, type ReplayJob, type ReplayOutcome } from '../../../shared/contract/services/replay.ts';
+import { readSegmentName } from '../../../shared/contract/services/pieces.ts';
+import { CLOCK_SKEW_LIMIT_MS, type ReplayJob, type ReplayOutcome } from '../../../shared/contract/services/replay.ts';
 import { writeSeedFile } from '../seed-file.ts';
 import { executeLog, loadSnapshot } from './execute-log.ts';
-import { Stop } from './stop.ts';
+import { ReplayStopCondition } from './stop.ts';
 
 const SWEPT_AT_ONCE = 1 << 16;
 
 /** Throws only if this computer fails. `onProgress` hears the last slot that was executed. */
-export async function replay(job: ReplayJob, onProgress: (slot: Slot) => void): Promise<ReplayOutcome> {
+export async function replayArchive(job: ReplayJob, onProgress: (slot: Slot) => void): Promise<ReplayOutcome> {
   const { target } = job;
   const machine = await loadSnapshot(job.snapshot);
   if ('kind' in machine) return machine;
   if (target.kind === 'time' && machine.stamps.lastUnixMs > target.atUnixMs) return { kind: 'snapshotTooLate' };
-  const stop = new Stop(machine, target);
-  const endUnixMs = readPieceName(job.files.at(-1)?.names.at(-1) ?? '')?.untilUnixMs ?? 0;
-  const mayBeSetBack = () => target.kind === 'time' && machine.stamps.lastUnixMs > endUnixMs + CLOCK_DOUBT_MS;
+  const stop = new ReplayStopCondition(machine, target);
+  const endUnixMs = readSegmentName(job.files.at(-1)?.names.at(-1) ?? '')?.untilUnixMs ?? 0;
+  const mayBeSetBack = () => target.kind === 'time' && machine.stamps.lastUnixMs > endUnixMs + CLOCK_SKEW_LIMIT_MS;
   const pieces = await executeLog(job, {
     machine,
-    apply: (slot, value, piece) => stop.apply(slot, value, piece),
+    apply: (slot, value, segment) => stop.apply(slot, value, segment),
     afterChunk() {
       while (machine.sweep(SWEPT_AT_ONCE));
       onProgress(machine.appliedUpTo);

@@ -4,28 +4,28 @@
  */
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
 import { isConfigurationValue } from '../../../shared/contract/cluster/configuration.ts';
-import type { Piece } from '../../../shared/contract/services/pieces.ts';
+import type { ArchivedSegment } from '../../../shared/contract/services/pieces.ts';
 import type { RestoreTarget } from '../../../shared/contract/services/replay.ts';
 import { type Command, decodeCommand, encodeCommand, stampTimeOf } from '../../../kv/command.ts';
-import type { LeaseEnd } from '../../../kv/lease-request.ts';
+import type { LeaseExpiry } from '../../../kv/lease-request.ts';
 import { KeyValueMachine } from '../../../kv/machine.ts';
 import type { MachineSnapshot } from '../../../kv/snapshot-view.ts';
 
-export interface State {
+export interface ReplayState {
   readonly view: MachineSnapshot;
   readonly revision: number;
   readonly keys: number;
   readonly revisionAtUnixMs: number | null;
 }
 
-export class Stop {
+export class ReplayStopCondition {
   /** No later entry can change the state that is kept, except one that sets wrong times back. */
   isFound = false;
   /** Revisions without a time follow this one, and nothing tells whether they are before the target. */
   unsureAfter: number | null = null;
   readonly #machine: KeyValueMachine;
   readonly #target: RestoreTarget;
-  #kept: State | null = null;
+  #kept: ReplayState | null = null;
   /** The first part of the entry after the kept state, if the target lies inside that entry. */
   #part: Uint8Array | null = null;
 
@@ -36,7 +36,7 @@ export class Stop {
     if (this.isFound) this.#kept = stateOf(machine);
   }
 
-  apply(slot: Slot, value: Uint8Array, { revision, untilUnixMs }: Piece): void {
+  apply(slot: Slot, value: Uint8Array, { revision, untilUnixMs }: ArchivedSegment): void {
     const target = this.#target;
     const { lastUnixMs } = this.#machine.stamps;
     const isNear = !this.isFound && value.length > 0 && !isConfigurationValue(value);
@@ -50,7 +50,7 @@ export class Stop {
   }
 
   /** Call it once, after the last entry. */
-  async state(): Promise<State> {
+  async state(): Promise<ReplayState> {
     const kept = this.#kept ?? stateOf(this.#machine);
     if (this.#part === null) return kept;
     const machine = await KeyValueMachine.restore(kept.view.chunks());
@@ -94,7 +94,7 @@ export class Stop {
   }
 }
 
-function stateOf(machine: KeyValueMachine): State {
+function stateOf(machine: KeyValueMachine): ReplayState {
   const { revision, keyCount: keys, stamps } = machine;
   return { view: machine.snapshot(), revision, keys, revisionAtUnixMs: stamps.of(revision)?.atUnixMs ?? null };
 }
@@ -104,7 +104,7 @@ function partUpTo(machine: KeyValueMachine, { operation, ...envelope }: Command,
   if (operation.kind !== 'leaseEnd' || machine.revision + operation.request.length <= revision) return null;
   const { leases } = machine;
   const ended = new Set<bigint>();
-  const request: LeaseEnd[] = [];
+  const request: LeaseExpiry[] = [];
   for (const end of operation.request) {
     request.push(end);
     if (leases.get(end.id)?.renewedAt === end.renewedAt && leases.keysOf(end.id).length > 0) ended.add(end.id);

@@ -1,5 +1,5 @@
 /** Executes salvaged values on a salvaged snapshot, and writes the result as a snapshot file. */
-import type { BuildOrder, Salvaged } from '../../../shared/contract/cluster/salvage.ts';
+import type { SalvageBuildRequest, SalvagedSnapshot } from '../../../shared/contract/cluster/salvage.ts';
 import { KeyValueMachine } from '../../../kv/machine.ts';
 import { leaveSlotZero, machineOfSeed } from '../../../server/birth/seed-content.ts';
 import { readSnapshotFile } from '../../../storage/snapshot-file.ts';
@@ -9,7 +9,7 @@ import { readEntries } from './entries.ts';
 const NOTHING = new Uint8Array(0);
 
 /** Throws if an input is damaged or a slot is missing. The file is durable when this resolves. */
-export async function buildSnapshot(order: BuildOrder): Promise<Salvaged> {
+export async function buildSnapshot(order: SalvageBuildRequest): Promise<SalvagedSnapshot> {
   const machine = await firstState(order);
   await execute(machine, order);
   leaveSlotZero(machine);
@@ -17,7 +17,7 @@ export async function buildSnapshot(order: BuildOrder): Promise<Salvaged> {
   return { revision, keys, ...(await writeSeedFile(machine.snapshot(), order.to)) };
 }
 
-async function firstState({ snapshot, revisionBump }: BuildOrder): Promise<KeyValueMachine> {
+async function firstState({ snapshot, revisionBump }: SalvageBuildRequest): Promise<KeyValueMachine> {
   if (snapshot === null) return new KeyValueMachine();
   if (revisionBump === undefined) return KeyValueMachine.restore(readSnapshotFile(snapshot));
   const machine = await machineOfSeed(snapshot, revisionBump);
@@ -25,7 +25,7 @@ async function firstState({ snapshot, revisionBump }: BuildOrder): Promise<KeyVa
   return machine;
 }
 
-async function execute(machine: KeyValueMachine, { entries, empty, upTo }: BuildOrder): Promise<void> {
+async function execute(machine: KeyValueMachine, { entries, empty, upTo }: SalvageBuildRequest): Promise<void> {
   const streams = await Promise.all(
     entries.map(readEntries).map(async (stream) => ({ stream, next: (await stream.next()).value })),
   );

@@ -10,10 +10,10 @@ import { PutRequest } from '../../../shared/contract/etcd/rpc.ts';
 import { encodeCommand } from '../../../kv/command.ts';
 import { KeyValueMachine } from '../../../kv/machine.ts';
 import type { DurableRecord } from '../../../paxos/interface.ts';
-import { plantSeed } from '../../../server/birth/seed.ts';
-import { LogNotes } from '../../../server/state/log-notes.ts';
+import { installSeedSnapshot } from '../../../server/birth/seed.ts';
+import { LogComparisonFiles } from '../../../server/state/log-notes.ts';
 import { WorkMeter } from '../../../server/telemetry/work-meter.ts';
-import { MARK_FILE } from '../../../storage/log/commands.ts';
+import { SYNC_MARK_FILE } from '../../../storage/log/commands.ts';
 import { KNOWN_DISKS_FILE } from '../../../shared/contract/host/host-layout.ts';
 import { encodeKnownDisks } from '../../../storage/notes.ts';
 import { readSnapshotFile, SnapshotEncoder } from '../../../storage/snapshot-file.ts';
@@ -100,7 +100,7 @@ test('a survey lists the barriers of the log and of the snapshot', async () => {
 });
 
 test('a log is read without its superblock and its mark, and is not called whole', async () => {
-  for (const file of ['superblock', MARK_FILE]) rmSync(join(source.dataDir, file));
+  for (const file of ['superblock', SYNC_MARK_FILE]) rmSync(join(source.dataDir, file));
   expect(await surveyDisk(source)).toMatchObject({ ...held, generationId: null, isWhole: false });
   expect(await surveyDisk({ ...source, stateDir: null })).toMatchObject({ chosenUpTo: 0, chosen: [], accepted: [] });
 });
@@ -160,7 +160,7 @@ test('a survey says which disk this is, and which ones the peers had', async () 
 
 test('a survey says what the node had noted of logs that differ', async () => {
   expect((await surveyDisk(source)).differsAt).toBeUndefined();
-  const notes = new LogNotes(source.dataDir, { warn: () => undefined });
+  const notes = new LogComparisonFiles(source.dataDir, { warn: () => undefined });
   notes.saveOddAt(3);
   notes.saveDiffering(new Map([[2, 3]]));
   await notes.close();
@@ -187,7 +187,9 @@ test('a backup of slot 0 is planted, and salvaged, as a seed of slot 1', async (
   const store = await openSnapshotStore({ dataDir: source.dataDir, clusterId: 'c-test0001' });
   const blank = { firstSlot: 1, recovered: { decidedUpTo: 0, accepted: [] } };
   const parts = { loaded: { seed, config: { members: [member] } }, storage: blank, store, onProgress: () => undefined };
-  await plantSeed({ ...parts, work: new WorkMeter() } as unknown as Parameters<typeof plantSeed>[0]);
+  await installSeedSnapshot({ ...parts, work: new WorkMeter() } as unknown as Parameters<
+    typeof installSeedSnapshot
+  >[0]);
   const planted = join(source.dataDir, (await surveyDisk(source)).snapshot?.file ?? '');
   const { appliedUpTo, revision } = await KeyValueMachine.restore(readSnapshotFile(planted));
   expect([appliedUpTo, revision]).toEqual([1, 1001]);

@@ -3,13 +3,13 @@ import { closeSync, fstatSync, openSync, readdirSync, readFileSync, readSync } f
 import { join } from 'node:path';
 import * as z from 'zod';
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
-import type { Entry } from '../../../shared/contract/cluster/peer.ts';
+import type { PaxosEntry } from '../../../shared/contract/cluster/peer.ts';
 import { FORMER_SUPERBLOCK, type SalvageSource } from '../../../shared/contract/cluster/salvage.ts';
-import { LOG_FOLDER, MARK_FILE, segmentFile, segmentOf } from '../../../storage/log/commands.ts';
-import { decodeMark } from '../../../storage/log/mark.ts';
+import { LOG_FOLDER, SYNC_MARK_FILE, segmentFile, parseSegmentNumber } from '../../../storage/log/commands.ts';
+import { decodeSyncMark } from '../../../storage/log/mark.ts';
 import { saltOf } from '../../../storage/log/record.ts';
-import { entryAt, type RecoveredLog, recoverLog } from '../../../storage/log/scan.ts';
-import { productSizes } from '../../../storage/sizes.ts';
+import { readLogEntry, type RecoveredLog, recoverLog } from '../../../storage/log/scan.ts';
+import { productionLogSizes } from '../../../storage/sizes.ts';
 import { superblockCopies } from '../../../shared/formats/superblock-format.ts';
 import { STORAGE_FORMAT } from '../../../storage/superblock.ts';
 
@@ -28,23 +28,23 @@ export interface SalvagedLog {
   readonly log: RecoveredLog | null;
   readonly troubles: string[];
   /** null: the log has no intact value for this slot. Fast for ascending slots. */
-  entry(slot: Slot): Entry | null;
+  entry(slot: Slot): PaxosEntry | null;
 }
 
 export function openSalvagedLog({ dataDir, stateDir }: SalvageSource): SalvagedLog {
   const troubles: string[] = [];
   const identity = superblockIn(dataDir);
   if (identity === null) troubles.push('its superblock is lost');
-  const segments = namesIn(join(dataDir, LOG_FOLDER)).flatMap((name) => segmentOf(name) ?? []);
+  const segments = listFileNames(join(dataDir, LOG_FOLDER)).flatMap((name) => parseSegmentNumber(name) ?? []);
   let cached: { readonly segment: number; readonly bytes: Uint8Array } | null = null;
   const read = (segment: number): Uint8Array => {
     if (cached?.segment !== segment) cached = { segment, bytes: bytesOf(join(dataDir, segmentFile(segment))) };
     return cached.bytes;
   };
-  for (const { incarnation } of identity === null ? birthsIn(stateDir) : [identity]) {
+  for (const { incarnation } of identity === null ? firstStartsIn(stateDir) : [identity]) {
     const salt = saltOf(incarnation);
-    const mark = decodeMark(bytesOf(join(dataDir, MARK_FILE)), salt);
-    const options = { salt, mark: mark ?? { upTo: 0, slot: 0 }, segmentBytes: productSizes.segmentBytes };
+    const mark = decodeSyncMark(bytesOf(join(dataDir, SYNC_MARK_FILE)), salt);
+    const options = { salt, mark: mark ?? { upTo: 0, slot: 0 }, segmentBytes: productionLogSizes.segmentBytes };
     const found = recoverLog({ segments, read }, options);
     // No record checks with the salt of another birth.
     if (identity === null && found.position.nextNumber === 1) continue;
@@ -52,7 +52,7 @@ export function openSalvagedLog({ dataDir, stateDir }: SalvageSource): SalvagedL
     if (amnesia !== null) troubles.push(amnesia);
     const entry = (slot: Slot) => {
       const place = found.index.find(slot);
-      const held = place && entryAt(read(place.segment), place.offset, salt);
+      const held = place && readLogEntry(read(place.segment), place.offset, salt);
       return held?.slot === slot ? held : null;
     };
     return { identity, log: { ...found, amnesia }, troubles, entry };
@@ -66,9 +66,9 @@ function superblockIn(dataDir: string): Identity | null {
   return copies.flatMap(identityIn)[0] ?? null;
 }
 
-function birthsIn(stateDir: string | null): Identity[] {
+function firstStartsIn(stateDir: string | null): Identity[] {
   if (stateDir === null) return [];
-  const notes = namesIn(stateDir).filter((name) => /^born.*\.json$/.test(name));
+  const notes = listFileNames(stateDir).filter((name) => /^born.*\.json$/.test(name));
   return notes.flatMap((name) => identityIn(bytesOf(join(stateDir, name)).toString('utf8')));
 }
 
@@ -99,12 +99,12 @@ function sectorBySector(path: string): Buffer {
   }
 }
 
-export function namesIn(folder: string): string[] {
+export function listFileNames(folder: string): string[] {
   return unlessLost(() => readdirSync(folder)) ?? [];
 }
 
 /** Other errors, such as a lack of rights or memory, say nothing about the data and must not look like their loss. */
-export function isLoss(error: unknown): boolean {
+export function isDataLossError(error: unknown): boolean {
   return ['ENOENT', 'EIO', 'EISDIR', 'ENOTDIR', 'EBADMSG'].includes((error as NodeJS.ErrnoException).code ?? '');
 }
 
@@ -112,7 +112,7 @@ function unlessLost<T>(read: () => T): T | null {
   try {
     return read();
   } catch (error) {
-    if (isLoss(error)) return null;
+    if (isDataLossError(error)) return null;
     throw error;
   }
 }

@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { filePath, lineOf, recorderFolder } from '../../../monitoring/recorder/format.ts';
-import { type Measurement, pack, recordedSampleSchema } from '../../../shared/contract/calls/recording.ts';
+import { trackFilePath, formatRecordLine, recorderFolder } from '../../../monitoring/recorder/format.ts';
+import { type Measurement, packSample, recordedSampleSchema } from '../../../shared/contract/calls/recording.ts';
 import { caughtUpTimes } from './survey.ts';
 
 const START = 1_700_000_000_000;
@@ -20,9 +20,11 @@ function timesOf(samples: readonly Partial<Measurement>[], { generation = 1, clo
     believedLeader: 2,
     peers: [],
   });
-  const lines = samples.map((sample, at) => lineOf(stampAt(at * 1000), pack({ ...following, ...sample })));
+  const lines = samples.map((sample, at) =>
+    formatRecordLine(stampAt(at * 1000), packSample({ ...following, ...sample })),
+  );
   mkdirSync(recorderFolder(dataDir));
-  writeFileSync(filePath(recorderFolder(dataDir), 'seconds', 1), lines.join(''));
+  writeFileSync(trackFilePath(recorderFolder(dataDir), 'seconds', 1), lines.join(''));
   return caughtUpTimes(dataDir, generation, { ...stampAt(60_000), unixMs: START + 60_000 + clockStepMs });
 }
 

@@ -1,10 +1,10 @@
 /** Says what a data folder can contribute to a recovery. Only reads, so the node may be running. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { stampNow } from '../../../monitoring/recorder/format.ts';
-import { type Line, RecordFiles, sampleIn } from '../../../monitoring/recorder/record-files.ts';
-import { shownValue } from '../../../server/admin/shown-value.ts';
-import { LogNotes } from '../../../server/state/log-notes.ts';
+import { recordTimeNow } from '../../../monitoring/recorder/format.ts';
+import { type RecordLine, RecordFiles, parseSampleLine } from '../../../monitoring/recorder/record-files.ts';
+import { toDisplayValue } from '../../../server/admin/shown-value.ts';
+import { LogComparisonFiles } from '../../../server/state/log-notes.ts';
 import { readQuarantine } from '../../../server/state/quarantine.ts';
 import type { Ballot, Slot } from '../../../shared/contract/cluster/ballot.ts';
 import { decodeBarrier } from '../../../shared/contract/cluster/barrier.ts';
@@ -17,11 +17,11 @@ import { DataDamagedError } from '../../../storage/errors.ts';
 import { LATEST_DISKS_FILE, parseKnownDisks, withLatestDisks } from '../../../storage/notes.ts';
 import { readSnapshotFile, type SnapshotInfo, verifySnapshotFile } from '../../../storage/snapshot-file.ts';
 import { snapshotSlotOf } from '../../../storage/snapshot-store.ts';
-import { isLoss, namesIn, openSalvagedLog, type SalvagedLog } from './salvaged-log.ts';
+import { isDataLossError, listFileNames, openSalvagedLog, type SalvagedLog } from './salvaged-log.ts';
 
-const SHOWN_AT_MOST = 50;
+const MAX_SHOWN = 50;
 /** The limit for each track. Older times date a log that ends early. */
-const TIMES_AT_MOST = 600;
+const MAX_TIMES = 600;
 
 export async function surveyDisk(source: SalvageSource): Promise<DiskSurvey> {
   const salvaged = openSalvagedLog(source);
@@ -57,7 +57,7 @@ async function peerMarksIn(dataDir: string): Promise<DiskSurvey['peerMarks']> {
 }
 
 async function differencesIn(dataDir: string): Promise<Pick<DiskSurvey, 'differsAt' | 'differsFrom'>> {
-  const notes = new LogNotes(dataDir, { warn: () => undefined });
+  const notes = new LogComparisonFiles(dataDir, { warn: () => undefined });
   const differsAt = await notes.readOddAt();
   return { ...(differsAt !== null && { differsAt }), differsFrom: [...(await notes.readDiffering()).keys()] };
 }
@@ -81,7 +81,7 @@ function valuesIn(salvaged: SalvagedLog, known: { snapshot: Snapshot | null; cho
     const isChosen = slot <= chosenUpTo;
     if (isChosen) addSlot(values.chosen, slot, {});
     else addSlot(values.accepted, slot, { ballot });
-    if (!isChosen && values.shown.length < SHOWN_AT_MOST) values.shown.push({ slot, ballot, value: shownValue(value) });
+    if (!isChosen && values.shown.length < MAX_SHOWN) values.shown.push({ slot, ballot, value: toDisplayValue(value) });
     const barrier = decodeBarrier(value);
     if (barrier !== null) values.barriers.push({ slot, ballot: barrier.ballot });
     if (isConfigurationValue(value))
@@ -95,10 +95,10 @@ async function newestSnapshot(
   { generationId, troubles }: { generationId: string | undefined; troubles: string[] },
 ): Promise<Snapshot | null> {
   const quarantine = await readQuarantine(dataDir).catch((error: unknown) =>
-    isLoss(error) ? null : Promise.reject(error),
+    isDataLossError(error) ? null : Promise.reject(error),
   );
   const trustedUpTo = quarantine === null || quarantine.isOver ? Number.POSITIVE_INFINITY : quarantine.trustedUpTo;
-  for (const name of namesIn(join(dataDir, 'snapshots')).sort().reverse()) {
+  for (const name of listFileNames(join(dataDir, 'snapshots')).sort().reverse()) {
     const slot = snapshotSlotOf(name);
     if (slot === null) continue;
     const file = `snapshots/${name}`;
@@ -107,7 +107,7 @@ async function newestSnapshot(
       continue;
     }
     const info = await verifySnapshotFile(join(dataDir, file)).catch((error: unknown) =>
-      error instanceof DataDamagedError || isLoss(error) ? null : Promise.reject(error),
+      error instanceof DataDamagedError || isDataLossError(error) ? null : Promise.reject(error),
     );
     if (info?.slot === slot && info.clusterId === (generationId ?? info.clusterId))
       return { ...info, file, barrier: await barrierOf(join(dataDir, file), info.clusterId) };
@@ -127,7 +127,7 @@ type Times = DiskSurvey['caughtUp'];
  * Reads from a flight record when its node had every acknowledged write (server/clients/caught-up.ts).
  * Empty for the records of earlier releases, which only say that the node followed a leader.
  */
-export async function caughtUpTimes(dataDir: string, generation: number, now = stampNow()): Promise<Times> {
+export async function caughtUpTimes(dataDir: string, generation: number, now = recordTimeNow()): Promise<Times> {
   const tracks = ['seconds', 'tens'] as const;
   const lines = await Promise.all(
     tracks.map((track) => new RecordFiles(dataDir, { now }).linesAfter(track, 0).catch(() => [])),
@@ -135,16 +135,16 @@ export async function caughtUpTimes(dataDir: string, generation: number, now = s
   return lines.flatMap((track) => newestIn(track, generation)).sort((a, b) => b.atUnixMs - a.atUnixMs);
 }
 
-function newestIn(lines: readonly Line[], generation: number): Times {
+function newestIn(lines: readonly RecordLine[], generation: number): Times {
   const found: Times = [];
   for (const line of lines.toReversed()) {
-    const sample = sampleIn(line);
+    const sample = parseSampleLine(line);
     if (sample?.generation !== generation || sample.caughtUpAtUnixMs === null) continue;
     const { caughtUpAtUnixMs, decidedUpTo } = sample;
     if (decidedUpTo === null || decidedUpTo === found.at(-1)?.decidedUpTo) continue;
     // Either the clock or the uptime may have been wrong. A time that is too early is still true.
     const aheadMs = Math.max(0, line.stamp.unixMs - line.atUnixMs);
-    if (found.push({ atUnixMs: caughtUpAtUnixMs - aheadMs, decidedUpTo }) === TIMES_AT_MOST) break;
+    if (found.push({ atUnixMs: caughtUpAtUnixMs - aheadMs, decidedUpTo }) === MAX_TIMES) break;
   }
   return found;
 }

@@ -1,24 +1,24 @@
 /** The real parts that the core's classes share, for testing one class alone. Time is `out.nowMs`. */
 import type { MemberSlot } from '../../../shared/contract/cluster/ballot.ts';
 import type { Heartbeat } from '../../../shared/contract/cluster/peer.ts';
-import { Delays } from '../../../paxos/delays.ts';
+import { AdaptiveElectionTimeout } from '../../../paxos/delays.ts';
 import type { CoreOptions } from '../../../paxos/interface.ts';
-import { Membership } from '../../../paxos/membership.ts';
-import { Outbox } from '../../../paxos/outbox.ts';
-import { type Peer, Peers } from '../../../paxos/peers.ts';
+import { CoreMembership } from '../../../paxos/membership.ts';
+import { EffectOutbox } from '../../../paxos/outbox.ts';
+import { type PeerState, Peers } from '../../../paxos/peers.ts';
 import { ReplicaLog } from '../../../paxos/replica-log.ts';
 import { PAXOS_RULES as rules } from '../../../paxos/rules.ts';
 import { heartbeat, OPTIONS } from './lone-core.ts';
 
 export function coreParts(given: Partial<CoreOptions> = {}) {
   const options = { ...OPTIONS, ...given };
-  const out = new Outbox(rules, 0);
+  const out = new EffectOutbox(rules, 0);
   out.begin(1000);
-  const membership = new Membership(options.self, options.configuration, rules);
-  const delays = new Delays(options.electionTimeoutMs);
+  const membership = new CoreMembership(options.self, options.configuration, rules);
+  const delays = new AdaptiveElectionTimeout(options.electionTimeoutMs);
   const peers = new Peers({ membership, rules, delays, heartbeatMs: options.heartbeatMs });
   /** The member's heartbeat arrives now. */
-  const hear = (member: MemberSlot, view: Partial<Heartbeat> = {}): Peer => {
+  const hear = (member: MemberSlot, view: Partial<Heartbeat> = {}): PeerState => {
     const peer = peers.meet(member, out.nowMs);
     peers.onHeartbeat(peer, heartbeat(view), out.nowMs);
     return peer;
@@ -28,7 +28,7 @@ export function coreParts(given: Partial<CoreOptions> = {}) {
     const message = { kind: 'heartbeatReply', sequence, promised: 0, decidedUpTo: 0, confirms: false } as const;
     peers.onReply(peers.meet(member, out.nowMs), message, out.nowMs);
   };
-  const connect = (member: MemberSlot, view: Partial<Heartbeat> = {}): Peer => {
+  const connect = (member: MemberSlot, view: Partial<Heartbeat> = {}): PeerState => {
     reply(member);
     return hear(member, view);
   };

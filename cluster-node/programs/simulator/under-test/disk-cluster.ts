@@ -2,8 +2,15 @@
 import type { MemberSlot, Slot } from '../../../shared/contract/cluster/ballot.ts';
 import { decodeBarrier } from '../../../shared/contract/cluster/barrier.ts';
 import type { Configuration, ConfigurationChange } from '../../../shared/contract/cluster/configuration.ts';
-import type { Entry, PeerMessage } from '../../../shared/contract/cluster/peer.ts';
-import type { CoreEvent, CoreOptions, CoreStatus, Effect, Input, RecoveredState } from '../../../paxos/interface.ts';
+import type { PaxosEntry, PeerMessage } from '../../../shared/contract/cluster/peer.ts';
+import type {
+  CoreEvent,
+  CoreOptions,
+  CoreStatus,
+  CoreEffect,
+  CoreInput,
+  RecoveredState,
+} from '../../../paxos/interface.ts';
 import { PAXOS_RULES, type PaxosRules } from '../../../paxos/rules.ts';
 import { entriesFrom, MemoryDisk } from '../memory-disk.ts';
 import { type Parcel, SteppedCluster, TICK_MS } from './stepped-cluster.ts';
@@ -12,7 +19,7 @@ const ENTRIES_PER_READ = 8;
 
 class OpenDisk extends MemoryDisk {
   override decidedUpTo: Slot = 0;
-  override readonly entries: (Entry | undefined)[] = [];
+  override readonly entries: (PaxosEntry | undefined)[] = [];
   /** Entries up to here were replaced by a snapshot. */
   snapshotSlot: Slot = 0;
   /** Configurations by the last slot before them. */
@@ -20,7 +27,7 @@ class OpenDisk extends MemoryDisk {
 }
 
 export class DiskCluster extends SteppedCluster {
-  readonly effects: { member: MemberSlot; effect: Effect }[] = [];
+  readonly effects: { member: MemberSlot; effect: CoreEffect }[] = [];
   /** Links that lose everything, as "from-to". */
   readonly cut = new Set<string>();
   /** Members whose disks take writes and never answer. */
@@ -62,7 +69,7 @@ export class DiskCluster extends SteppedCluster {
     });
   }
 
-  give(member: MemberSlot, input: Input): void {
+  give(member: MemberSlot, input: CoreInput): void {
     this.enqueue(member, input);
     this.settle();
   }
@@ -113,9 +120,9 @@ export class DiskCluster extends SteppedCluster {
   }
 
   /** Effects of one kind at one node so far. */
-  effectsOf<K extends Effect['kind']>(member: MemberSlot, kind: K): Extract<Effect, { kind: K }>[] {
+  effectsOf<K extends CoreEffect['kind']>(member: MemberSlot, kind: K): Extract<CoreEffect, { kind: K }>[] {
     const found = this.effects.filter(({ member: at, effect }) => at === member && effect.kind === kind);
-    return found.map(({ effect }) => effect as Extract<Effect, { kind: K }>);
+    return found.map(({ effect }) => effect as Extract<CoreEffect, { kind: K }>);
   }
 
   events<K extends CoreEvent['kind']>(member: MemberSlot, kind: K): Extract<CoreEvent, { kind: K }>[] {
@@ -152,7 +159,7 @@ export class DiskCluster extends SteppedCluster {
     return this.hanging.has(member);
   }
 
-  protected carryOut(member: MemberSlot, effects: readonly Effect[]): void {
+  protected carryOut(member: MemberSlot, effects: readonly CoreEffect[]): void {
     for (const effect of effects) {
       this.effects.push({ member, effect });
       if (effect.kind === 'deliver') this.enqueue(member, { kind: 'applied', upTo: effect.entry.slot });
@@ -167,7 +174,7 @@ export class DiskCluster extends SteppedCluster {
       if (!this.cut.has(`${from}-${to}`)) this.enqueue(to, { kind: 'message', from, message });
   }
 
-  #readLog(member: MemberSlot, { to, fromSlot }: Extract<Effect, { kind: 'readLog' }>): Input {
+  #readLog(member: MemberSlot, { to, fromSlot }: Extract<CoreEffect, { kind: 'readLog' }>): CoreInput {
     const disk = this.disk(member);
     const snapshotSlot = fromSlot <= disk.snapshotSlot ? disk.snapshotSlot : 0;
     const range = { fromSlot, upTo: fromSlot + ENTRIES_PER_READ - 1, maxBytes: Number.POSITIVE_INFINITY };

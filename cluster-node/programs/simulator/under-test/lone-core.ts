@@ -1,5 +1,5 @@
 /** One core, member 1, whose peers and disk are played by the test. Nothing happens unless the test causes it. */
-import { digestOf } from '../../../shared/basics/digest.ts';
+import { crc32Of } from '../../../shared/basics/digest.ts';
 import {
   type Ballot,
   ballotMemberSlot,
@@ -15,13 +15,13 @@ import {
 } from '../../../shared/contract/cluster/configuration.ts';
 import type {
   CatchUpEntries,
-  Entry,
+  PaxosEntry,
   Heartbeat,
   PeerMessage,
   PromiseMessage,
 } from '../../../shared/contract/cluster/peer.ts';
 import { PaxosCore } from '../../../paxos/core.ts';
-import type { CoreOptions, Effect, Input, RecoveredState } from '../../../paxos/interface.ts';
+import type { CoreOptions, CoreEffect, CoreInput, RecoveredState } from '../../../paxos/interface.ts';
 import { PAXOS_RULES, type PaxosRules } from '../../../paxos/rules.ts';
 import { exampleMember } from '../example-member.ts';
 import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from './stepped-cluster.ts';
@@ -48,9 +48,9 @@ export function range(from: number, upTo: number): number[] {
 }
 
 /** With a configuration as its content, it is a stop entry. */
-export function entry(slot: Slot, ballot: Ballot, content: string | Configuration = `v${slot}`): Entry {
+export function entry(slot: Slot, ballot: Ballot, content: string | Configuration = `v${slot}`): PaxosEntry {
   const value = typeof content === 'string' ? Buffer.from(content) : encodeConfiguration(content);
-  return { slot, ballot, value, digest: digestOf(value) };
+  return { slot, ballot, value, digest: crc32Of(value) };
 }
 
 export const entries = (from: Slot, upTo: Slot, ballot: Ballot) => range(from, upTo).map((slot) => entry(slot, ballot));
@@ -64,14 +64,14 @@ export function heartbeat(fields: Partial<Heartbeat> = {}): Heartbeat {
 
 /** The effects of one or more steps. */
 class Effects {
-  readonly all: readonly Effect[];
+  readonly all: readonly CoreEffect[];
 
-  constructor(all: readonly Effect[]) {
+  constructor(all: readonly CoreEffect[]) {
     this.all = all;
   }
 
-  of<Kind extends Effect['kind']>(kind: Kind) {
-    return this.all.filter((effect): effect is Extract<Effect, { kind: Kind }> => effect.kind === kind);
+  of<Kind extends CoreEffect['kind']>(kind: Kind) {
+    return this.all.filter((effect): effect is Extract<CoreEffect, { kind: Kind }> => effect.kind === kind);
   }
 
   sent<Kind extends PeerMessage['kind']>(kind: Kind, only?: MemberSlot) {
@@ -102,7 +102,7 @@ class Effects {
   }
 }
 
-export function textOf({ entry: { value } }: { readonly entry: Entry }): string {
+export function textOf({ entry: { value } }: { readonly entry: PaxosEntry }): string {
   return isBarrier(value) ? 'barrier' : Buffer.from(value).toString();
 }
 
@@ -131,7 +131,7 @@ export class LoneCore {
     return this.status.promised;
   }
 
-  give(input: Input): Effects {
+  give(input: CoreInput): Effects {
     const effects = new Effects(this.core.step(input, this.nowMs));
     this.lastRecord = effects.of('persist').at(-1)?.sequence ?? this.lastRecord;
     this.round = effects.sent('heartbeat').at(-1)?.sequence ?? this.round;
@@ -166,11 +166,11 @@ export class LoneCore {
   }
 
   /** An accept from the ballot's owner. */
-  accept(ballot: Ballot, proposed: readonly Entry[], decidedUpTo = 0): Effects {
+  accept(ballot: Ballot, proposed: readonly PaxosEntry[], decidedUpTo = 0): Effects {
     return this.hear(ballotMemberSlot(ballot), { kind: 'accept', ballot, entries: proposed, decidedUpTo });
   }
 
-  catchUp(from: MemberSlot, decided: readonly Entry[], fields: Partial<CatchUpEntries> = {}): Effects {
+  catchUp(from: MemberSlot, decided: readonly PaxosEntry[], fields: Partial<CatchUpEntries> = {}): Effects {
     const slots = { fromSlot: decided[0]?.slot ?? 1, decidedUpTo: decided.at(-1)?.slot ?? 0, snapshotSlot: 0 };
     return this.hear(from, { kind: 'catchUpEntries', entries: decided, ...slots, ...fields });
   }

@@ -3,14 +3,14 @@ import type { MemberSlot } from '../../../shared/contract/cluster/ballot.ts';
 import type { CoreStatus } from '../../../paxos/interface.ts';
 import { LeaderSite } from '../../../server/members/leader-site.ts';
 import { SimulatedNode } from '../node.ts';
-import { World } from '../world.ts';
+import { SimulatedWorld } from '../world.ts';
 
 /** The election timeout. The tests count time in it. */
 const TIMEOUT_MS = 150;
 const HEARTBEAT_MS = 50;
 
 export class SitedCluster {
-  readonly world: World;
+  readonly world: SimulatedWorld;
   /** "1>2": messages from 1 to 2 are lost. */
   readonly cut = new Set<string>();
   /** Members that hold an injected fault. */
@@ -24,7 +24,7 @@ export class SitedCluster {
   /** The nodes of the site start last, so another one leads. */
   constructor({ seed, size, inSite }: { seed: number; size: number; inSite: readonly MemberSlot[] }) {
     const timing = { heartbeatMs: HEARTBEAT_MS, electionTimeoutMs: TIMEOUT_MS, roundTripMs: 1, syncMs: 1 };
-    this.world = new World(seed, { memberCount: size, ...timing });
+    this.world = new SimulatedWorld(seed, { memberCount: size, ...timing });
     this.world.linkDelayMs = (from, to) => (this.cut.has(`${from}>${to}`) ? null : 0);
     this.#inSite = inSite;
     for (let member = 1; member <= size; member++) this.#nodes.set(member, new SimulatedNode(this.world, member));

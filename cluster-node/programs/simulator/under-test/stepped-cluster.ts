@@ -7,7 +7,7 @@ import type { MemberSlot } from '../../../shared/contract/cluster/ballot.ts';
 import { firstConfiguration } from '../../../shared/contract/cluster/configuration.ts';
 import type { PeerMessage } from '../../../shared/contract/cluster/peer.ts';
 import { PaxosCore } from '../../../paxos/core.ts';
-import type { CoreOptions, Effect, Input, RecoveredState } from '../../../paxos/interface.ts';
+import type { CoreOptions, CoreEffect, CoreInput, RecoveredState } from '../../../paxos/interface.ts';
 import type { PaxosRules } from '../../../paxos/rules.ts';
 import { exampleMember } from '../example-member.ts';
 import type { MemoryDisk } from '../memory-disk.ts';
@@ -26,7 +26,7 @@ export interface Parcel {
 interface Process {
   readonly core: PaxosCore;
   durable: number;
-  unsent: Extract<Effect, { kind: 'send' }>[];
+  unsent: Extract<CoreEffect, { kind: 'send' }>[];
 }
 
 export abstract class SteppedCluster {
@@ -35,7 +35,7 @@ export abstract class SteppedCluster {
   /** The members that run. */
   readonly processes = new Map<MemberSlot, Process>();
   readonly #rules: PaxosRules;
-  readonly #queue: { readonly member: MemberSlot; readonly input: Input }[] = [];
+  readonly #queue: { readonly member: MemberSlot; readonly input: CoreInput }[] = [];
 
   constructor(members: readonly MemberSlot[], options: Partial<CoreOptions>, rules: PaxosRules) {
     this.#rules = rules;
@@ -54,7 +54,7 @@ export abstract class SteppedCluster {
   /** Whether its disk syncs only when `sync` is called. */
   protected abstract isDiskHeld(member: MemberSlot): boolean;
   /** Sees all effects of one step, and carries out those that are neither `persist` nor `send`. */
-  protected abstract carryOut(member: MemberSlot, effects: readonly Effect[]): void;
+  protected abstract carryOut(member: MemberSlot, effects: readonly CoreEffect[]): void;
   /** What left a node in one step. */
   protected abstract send(parcels: readonly Parcel[]): void;
 
@@ -68,7 +68,7 @@ export abstract class SteppedCluster {
   }
 
   /** The member takes this input in `settle`. */
-  enqueue(member: MemberSlot, input: Input): void {
+  enqueue(member: MemberSlot, input: CoreInput): void {
     this.#queue.push({ member, input });
   }
 
@@ -89,7 +89,7 @@ export abstract class SteppedCluster {
     this.enqueue(member, { kind: 'durable', upTo: last.sequence });
   }
 
-  protected step(member: MemberSlot, input: Input): void {
+  protected step(member: MemberSlot, input: CoreInput): void {
     const process = this.processes.get(member);
     if (process === undefined) return;
     const effects = process.core.step(input, this.nowMs);

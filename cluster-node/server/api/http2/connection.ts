@@ -11,20 +11,20 @@ import type { Socket } from 'node:net';
 import { NumberMap } from '../../../shared/basics/number-map.ts';
 import { onClientGone } from '../../net/client-gone.ts';
 import { FrameInput } from './frame-input.ts';
-import { noTable } from './header-block.ts';
+import { zeroTableSizeUpdate } from './header-block.ts';
 import { HeaderDecoder, type RequestHeaders } from './header-decoder.ts';
-import { Output } from './output.ts';
-import { Pings } from './pings.ts';
+import { FrameOutput } from './output.ts';
+import { Http2Pings } from './pings.ts';
 import { encodeSettings, readSettings, SETTING_BYTES } from './settings.ts';
 import { Http2Stream, STREAM_WINDOW, type StreamHost } from './stream.ts';
 import {
-  broken,
+  protocolError,
   ConnectionError,
   DEFAULT_WINDOW,
   errorCode,
-  expectForm,
-  type Frame,
-  flag,
+  assertFrameShape,
+  type Http2Frame,
+  frameFlag,
   frameType,
   MAX_WINDOW,
   uint32,
@@ -63,7 +63,7 @@ export interface ConnectionOptions {
 }
 
 export class Http2Connection implements StreamHost {
-  readonly output: Output;
+  readonly output: FrameOutput;
   round = 0;
   sendWindow = DEFAULT_WINDOW;
   initialSendWindow = DEFAULT_WINDOW;
@@ -71,8 +71,8 @@ export class Http2Connection implements StreamHost {
   readonly #options: ConnectionOptions;
   readonly #input = new FrameInput(MAX_HEADER_BYTES, (frame) => this.#onFrame(frame));
   readonly #decoder = new HeaderDecoder(MAX_HEADER_BYTES);
-  readonly #pings: Pings;
-  readonly #resets = new ResetAllowance();
+  readonly #pings: Http2Pings;
+  readonly #resets = new StreamResetLimit();
   readonly #streams = new NumberMap<Http2Stream>();
   /** Streams with more data than flow control allows now. */
   #waiting = new Set<Http2Stream>();
@@ -91,8 +91,8 @@ export class Http2Connection implements StreamHost {
   constructor(socket: Socket, options: ConnectionOptions) {
     this.#socket = socket;
     this.#options = options;
-    this.output = new Output(socket, () => this.#onWritten());
-    this.#pings = new Pings(this.output);
+    this.output = new FrameOutput(socket, () => this.#onWritten());
+    this.#pings = new Http2Pings(this.output);
     this.#sendSettings();
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     onClientGone(socket, () => this.#end());
@@ -129,8 +129,8 @@ export class Http2Connection implements StreamHost {
   }
 
   sendHeaders(streamId: number, block: Buffer, isLast: boolean): void {
-    const flags = flag.endHeaders | (isLast ? flag.endStream : 0);
-    const payload = this.#mustSayNoTable ? Buffer.concat([noTable, block]) : block;
+    const flags = frameFlag.endHeaders | (isLast ? frameFlag.endStream : 0);
+    const payload = this.#mustSayNoTable ? Buffer.concat([zeroTableSizeUpdate, block]) : block;
     this.#mustSayNoTable = false;
     this.output.frame({ type: frameType.headers, flags, streamId }, payload);
   }
@@ -162,9 +162,9 @@ export class Http2Connection implements StreamHost {
     if (this.#mayPump) this.#pump();
   }
 
-  #onFrame(frame: Frame): void {
-    if (!this.#hasSettings && (frame.type !== frameType.settings || frame.flags & flag.ack))
-      throw broken('the first frame is not SETTINGS');
+  #onFrame(frame: Http2Frame): void {
+    if (!this.#hasSettings && (frame.type !== frameType.settings || frame.flags & frameFlag.ack))
+      throw protocolError('the first frame is not SETTINGS');
     switch (frame.type) {
       case frameType.data:
         return this.#onData(frame);
@@ -177,18 +177,18 @@ export class Http2Connection implements StreamHost {
       case frameType.settings:
         return this.#onSettings(frame);
       case frameType.pushPromise:
-        throw broken('a client cannot push');
+        throw protocolError('a client cannot push');
       case frameType.ping:
         return this.#onPing(frame);
       case frameType.goaway:
-        return expectForm(frame, { isOfStream: false, bytes: Math.max(8, frame.payload.length) });
+        return assertFrameShape(frame, { isOfStream: false, bytes: Math.max(8, frame.payload.length) });
       case frameType.windowUpdate:
         return this.#onWindowUpdate(frame);
     }
     // Other frame types are extensions and are ignored (4.1).
   }
 
-  #onData(frame: Frame): void {
+  #onData(frame: Http2Frame): void {
     const { streamId, flags } = frame;
     const bytes = frame.payload.length;
     this.#expectKnown(streamId);
@@ -201,12 +201,12 @@ export class Http2Connection implements StreamHost {
       return;
     }
     stream.receive(data, bytes);
-    if (flags & flag.endStream) stream.receiveEnd();
+    if (flags & frameFlag.endStream) stream.receiveEnd();
   }
 
-  #onHeaders({ streamId, flags, payload }: Frame): void {
-    if (streamId % 2 === 0) throw broken('a client opens streams with odd numbers');
-    const isLast = (flags & flag.endStream) !== 0;
+  #onHeaders({ streamId, flags, payload }: Http2Frame): void {
+    if (streamId % 2 === 0) throw protocolError('a client opens streams with odd numbers');
+    const isLast = (flags & frameFlag.endStream) !== 0;
     if (streamId <= this.#lastStreamId) {
       this.#decoder.fields(payload);
       return this.#onTrailers(streamId, isLast);
@@ -232,41 +232,41 @@ export class Http2Connection implements StreamHost {
     else stream.reset(errorCode.protocolError);
   }
 
-  #onPriority({ streamId, payload }: Frame): void {
-    if (streamId === 0) throw broken('a priority of no stream');
+  #onPriority({ streamId, payload }: Http2Frame): void {
+    if (streamId === 0) throw protocolError('a priority of no stream');
     if (payload.length !== 5) this.#resetStream(streamId, errorCode.frameSizeError);
   }
 
-  #onReset(frame: Frame): void {
-    expectForm(frame, { isOfStream: true, bytes: 4 });
+  #onReset(frame: Http2Frame): void {
+    assertFrameShape(frame, { isOfStream: true, bytes: 4 });
     this.#expectKnown(frame.streamId);
     this.#ended.delete(frame.streamId);
     const stream = this.#streams.get(frame.streamId);
     if (stream) this.#forget(stream);
   }
 
-  #onSettings(frame: Frame): void {
+  #onSettings(frame: Http2Frame): void {
     const { flags, payload } = frame;
-    if (flags & flag.ack) return expectForm(frame, { isOfStream: false, bytes: 0 });
-    expectForm(frame, { isOfStream: false, bytes: payload.length - (payload.length % SETTING_BYTES) });
+    if (flags & frameFlag.ack) return assertFrameShape(frame, { isOfStream: false, bytes: 0 });
+    assertFrameShape(frame, { isOfStream: false, bytes: payload.length - (payload.length % SETTING_BYTES) });
     const { streamWindow, hasTableSize } = readSettings(payload);
     this.initialSendWindow = streamWindow ?? this.initialSendWindow;
     if (hasTableSize) this.#mustSayNoTable = true;
-    this.output.frame({ type: frameType.settings, flags: flag.ack, streamId: 0 }, NOTHING);
+    this.output.frame({ type: frameType.settings, flags: frameFlag.ack, streamId: 0 }, NOTHING);
     this.#mayPump = true;
     if (this.#hasSettings) return;
     this.#hasSettings = true;
     this.#options.onReady();
   }
 
-  #onPing(frame: Frame): void {
-    expectForm(frame, { isOfStream: false, bytes: 8 });
-    if ((frame.flags & flag.ack) === 0) this.#pings.onPing(frame.payload);
+  #onPing(frame: Http2Frame): void {
+    assertFrameShape(frame, { isOfStream: false, bytes: 8 });
+    if ((frame.flags & frameFlag.ack) === 0) this.#pings.onPing(frame.payload);
   }
 
-  #onWindowUpdate(frame: Frame): void {
+  #onWindowUpdate(frame: Http2Frame): void {
     const { streamId, payload } = frame;
-    expectForm(frame, { isOfStream: streamId !== 0, bytes: 4 });
+    assertFrameShape(frame, { isOfStream: streamId !== 0, bytes: 4 });
     const bytes = payload.readUInt32BE(0) & MAX_WINDOW;
     this.#mayPump = true;
     if (streamId !== 0) {
@@ -274,7 +274,7 @@ export class Http2Connection implements StreamHost {
       this.#streams.get(streamId)?.credit(bytes);
       return;
     }
-    if (bytes === 0) throw broken('a window grows by nothing');
+    if (bytes === 0) throw protocolError('a window grows by nothing');
     this.sendWindow += bytes;
     if (this.sendWindow > MAX_WINDOW)
       throw new ConnectionError(errorCode.flowControlError, 'the window of the connection is too large');
@@ -292,7 +292,7 @@ export class Http2Connection implements StreamHost {
   }
 
   #expectKnown(streamId: number): void {
-    if (streamId % 2 === 0 || streamId > this.#lastStreamId) throw broken(`stream ${streamId} was not opened`);
+    if (streamId % 2 === 0 || streamId > this.#lastStreamId) throw protocolError(`stream ${streamId} was not opened`);
   }
 
   #refuse(streamId: number, code: number): void {
@@ -383,7 +383,7 @@ export class Http2Connection implements StreamHost {
  * How many streams a client may make us reset by breaking the protocol (CVE-2025-8671). As in nghttp2, it allows a
  * burst and then a steady rate.
  */
-class ResetAllowance {
+class StreamResetLimit {
   #left = BURST;
   #sinceMs = performance.now();
 

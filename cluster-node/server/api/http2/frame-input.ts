@@ -3,12 +3,12 @@
  * frame may come between them, so no other code needs to know. At most one frame and one block are buffered.
  */
 import {
-  broken,
+  protocolError,
   ConnectionError,
   errorCode,
   FRAME_HEAD_BYTES,
-  type Frame,
-  flag,
+  type Http2Frame,
+  frameFlag,
   frameType,
   MAX_FRAME_BYTES,
   MAX_WINDOW,
@@ -27,7 +27,7 @@ interface OpenBlock {
 
 export class FrameInput {
   readonly #maxBlockBytes: number;
-  readonly #onFrame: (frame: Frame) => void;
+  readonly #onFrame: (frame: Http2Frame) => void;
   /** Memory for the head of an unfinished frame, then for all of it. */
   #unfinished: Buffer = NOTHING;
   #filled = 0;
@@ -35,7 +35,7 @@ export class FrameInput {
   #isStopped = false;
 
   /** HEADERS come complete and without padding or priority; other frames as they are. */
-  constructor(maxBlockBytes: number, onFrame: (frame: Frame) => void) {
+  constructor(maxBlockBytes: number, onFrame: (frame: Http2Frame) => void) {
     this.#maxBlockBytes = maxBlockBytes;
     this.#onFrame = onFrame;
   }
@@ -79,36 +79,36 @@ export class FrameInput {
     return at + copied;
   }
 
-  #take(frame: Frame): void {
+  #take(frame: Http2Frame): void {
     const block = this.#block;
     if (block) {
       if (frame.type !== frameType.continuation || frame.streamId !== block.streamId)
-        throw broken('a header block is interrupted');
+        throw protocolError('a header block is interrupted');
       return this.#continue(block, frame);
     }
-    if (frame.type === frameType.continuation) throw broken('a header block is continued that was not begun');
+    if (frame.type === frameType.continuation) throw protocolError('a header block is continued that was not begun');
     if (frame.type === frameType.headers) this.#begin(frame);
     else this.#onFrame(frame);
   }
 
-  #begin(frame: Frame): void {
+  #begin(frame: Http2Frame): void {
     const { type, flags, streamId } = frame;
     let payload = withoutPadding(frame);
-    if (flags & flag.priority) {
+    if (flags & frameFlag.priority) {
       if (payload.length < PRIORITY_BYTES) throw new ConnectionError(errorCode.frameSizeError, 'a priority is cut off');
       payload = payload.subarray(PRIORITY_BYTES);
     }
-    if (flags & flag.endHeaders) this.#onFrame({ type, flags, streamId, payload });
+    if (flags & frameFlag.endHeaders) this.#onFrame({ type, flags, streamId, payload });
     else this.#block = { streamId, flags, parts: [Buffer.from(payload)], bytes: payload.length };
   }
 
-  #continue(block: OpenBlock, { flags, payload }: Frame): void {
+  #continue(block: OpenBlock, { flags, payload }: Http2Frame): void {
     // The head counts, too: an empty frame is not free.
     block.bytes += FRAME_HEAD_BYTES + payload.length;
     if (block.bytes > this.#maxBlockBytes)
       throw new ConnectionError(errorCode.enhanceYourCalm, `a header block of more than ${this.#maxBlockBytes} bytes`);
     block.parts.push(Buffer.from(payload));
-    if ((flags & flag.endHeaders) === 0) return;
+    if ((flags & frameFlag.endHeaders) === 0) return;
     this.#block = null;
     const { streamId, parts } = block;
     this.#onFrame({ type: frameType.headers, flags: block.flags, streamId, payload: Buffer.concat(parts) });
@@ -123,7 +123,7 @@ function sizeAt(bytes: Buffer, at: number): number {
   throw new ConnectionError(errorCode.frameSizeError, `a frame of ${length} bytes is too large`);
 }
 
-function frameAt(bytes: Buffer, at: number, size: number): Frame {
+function frameAt(bytes: Buffer, at: number, size: number): Http2Frame {
   return {
     type: bytes[at + 3] as number,
     flags: bytes[at + 4] as number,

@@ -7,7 +7,7 @@ const STATUS_200 = 0x88;
 const LENGTH_MASK = 0x7f;
 
 /** Sent once after a peer sets the size of our table, to say that we use none of it (RFC 7541, 4.2). */
-export const noTable = Buffer.from([0x20]);
+export const zeroTableSizeUpdate = Buffer.from([0x20]);
 
 /** Names in lower case, pseudo-headers first. Strings hold one byte a character. */
 export function headerBlock(headers: Readonly<Record<string, string>>): Buffer {

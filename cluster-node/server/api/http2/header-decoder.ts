@@ -2,7 +2,7 @@
  * Decodes header blocks (HPACK, RFC 7541) into requests (RFC 9113, 8.2 and 8.3). Blocks of one connection build on each
  * other, so each must be read, and one that cannot be read ends the connection.
  */
-import { type HeaderField, HeaderTable, sizeOf } from './header-table.ts';
+import { type HeaderField, HeaderTable, headerFieldSize } from './header-table.ts';
 import { decodeHuffman } from './huffman.ts';
 import { ConnectionError, errorCode } from './wire.ts';
 
@@ -52,7 +52,7 @@ export class HeaderDecoder {
     while (this.#at < block.length) {
       const field = this.#field(fields.length === 0);
       if (!field) continue;
-      bytes += sizeOf(field);
+      bytes += headerFieldSize(field);
       // One byte may expand to 4 kB from the table. The rest of the block would still have to be decoded.
       if (bytes > this.#maxListBytes)
         throw new ConnectionError(errorCode.enhanceYourCalm, `headers of more than ${this.#maxListBytes} bytes`);

@@ -8,7 +8,7 @@ export interface HeaderField {
 const ENTRY_OVERHEAD_BYTES = 32;
 
 /** As RFC 7541 counts (4.1): in bytes, and strings here hold one byte a character. */
-export function sizeOf({ name, value }: HeaderField): number {
+export function headerFieldSize({ name, value }: HeaderField): number {
   return name.length + value.length + ENTRY_OVERHEAD_BYTES;
 }
 
@@ -107,7 +107,7 @@ export class HeaderTable {
 
   add(field: HeaderField): void {
     this.#changes++;
-    this.#bytes += sizeOf(field);
+    this.#bytes += headerFieldSize(field);
     this.#seen.push(field);
     // A field larger than the whole table empties it (4.4).
     this.#evict();
@@ -121,7 +121,7 @@ export class HeaderTable {
 
   #evict(): void {
     let gone = 0;
-    while (this.#bytes > this.#maxBytes) this.#bytes -= sizeOf(this.#seen[gone++] as HeaderField);
+    while (this.#bytes > this.#maxBytes) this.#bytes -= headerFieldSize(this.#seen[gone++] as HeaderField);
     if (gone > 0) this.#seen.splice(0, gone);
   }
 }

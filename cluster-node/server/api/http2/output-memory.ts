@@ -1,14 +1,14 @@
 /** Output buffers, shared by all connections, so that an idle connection holds none and a busy one allocates none. */
 import { MAX_FRAME_BYTES } from './wire.ts';
 
-export const WRITE_BYTES = 64 * 1024;
+export const WRITE_BUFFER_BYTES = 64 * 1024;
 /** Each write costs a turn of the event loop and wakes the client, so long responses are written in larger parts. */
 export const BULK_WRITE_BYTES = 256 * 1024;
 /** A client that stops reading keeps its buffers. When this many are in use, connections get ordinary ones. */
 export const MAX_BULK_BUFFERS = 16;
 /** Holds the frame that passes the size of a write, and some trailers. */
 const MARGIN_BYTES = MAX_FRAME_BYTES + 1024;
-const BUFFER_BYTES = WRITE_BYTES + MARGIN_BYTES;
+const BUFFER_BYTES = WRITE_BUFFER_BYTES + MARGIN_BYTES;
 const MAX_SPARE_BUFFERS = 32;
 
 export class OutputMemory {

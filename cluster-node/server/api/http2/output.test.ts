@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { Writable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
-import { Output } from './output.ts';
-import { BULK_WRITE_BYTES, MAX_BULK_BUFFERS, WRITE_BYTES } from './output-memory.ts';
+import { FrameOutput } from './output.ts';
+import { BULK_WRITE_BYTES, MAX_BULK_BUFFERS, WRITE_BUFFER_BYTES } from './output-memory.ts';
 import { FRAME_HEAD_BYTES, frameType } from './wire.ts';
 
 const FRAME_BYTES = 1024;
@@ -11,7 +11,7 @@ const FRAME_BYTES = 1024;
 function connection(mark: number) {
   const writes: { bytes: Buffer; done: (error?: Error) => void }[] = [];
   const socket = new Writable({ write: (bytes: Buffer, _, done) => void writes.push({ bytes, done }) });
-  const output = new Output(socket, () => {});
+  const output = new FrameOutput(socket, () => {});
   const payload = Buffer.alloc(FRAME_BYTES - FRAME_HEAD_BYTES, mark);
   const fill = () => {
     while (output.hasRoom()) output.frame({ type: frameType.data, flags: 0, streamId: 1 }, payload);
@@ -36,7 +36,7 @@ function connection(mark: number) {
 
 test('long responses get larger writes, and connections never share a buffer', () => {
   const connections = [connection(1), connection(2)];
-  for (const bytes of [WRITE_BYTES, BULK_WRITE_BYTES, BULK_WRITE_BYTES, BULK_WRITE_BYTES])
+  for (const bytes of [WRITE_BUFFER_BYTES, BULK_WRITE_BYTES, BULK_WRITE_BYTES, BULK_WRITE_BYTES])
     expect(connections.map(({ read }) => read())).toEqual([bytes, bytes]);
 });
 
@@ -48,7 +48,7 @@ test('clients that stop reading hold a bounded number of large buffers, until th
       return one;
     });
     const heldBytes = stalled.reduce((sum, { output }) => sum + output.unsent, 0);
-    expect(heldBytes).toBe(MAX_BULK_BUFFERS * (BULK_WRITE_BYTES + WRITE_BYTES));
+    expect(heldBytes).toBe(MAX_BULK_BUFFERS * (BULK_WRITE_BYTES + WRITE_BUFFER_BYTES));
     await Promise.all(stalled.map(({ close }) => close()));
   }
 });

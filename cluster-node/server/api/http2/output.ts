@@ -4,13 +4,13 @@
  * next one fills.
  */
 import type { Writable } from 'node:stream';
-import { BULK_WRITE_BYTES, OutputMemory, WRITE_BYTES } from './output-memory.ts';
+import { BULK_WRITE_BYTES, OutputMemory, WRITE_BUFFER_BYTES } from './output-memory.ts';
 import { FRAME_HEAD_BYTES, type FrameHead } from './wire.ts';
 
 const NOTHING = Buffer.alloc(0);
 const memory = new OutputMemory();
 
-export class Output {
+export class FrameOutput {
   /** The payload of all frames so far. */
   totalBytes = 0;
   readonly #socket: Writable;
@@ -18,7 +18,7 @@ export class Output {
   #bytes: Buffer = NOTHING;
   #used = 0;
   /** Streams wait while the buffer holds this much and cannot be written. */
-  #writeBytes = WRITE_BYTES;
+  #writeBytes = WRITE_BUFFER_BYTES;
   #wasLastWriteFull = false;
   #isFlushDue = false;
   readonly #flushSoon = (): void => {
@@ -73,7 +73,7 @@ export class Output {
     if (this.#used === 0 || !this.#socket.writable) return;
     const used = this.#used;
     const buffer = this.#detach();
-    this.#wasLastWriteFull = used >= WRITE_BYTES;
+    this.#wasLastWriteFull = used >= WRITE_BUFFER_BYTES;
     this.#socket.write(buffer.subarray(0, used), (error) => {
       memory.release(buffer, !error);
       this.#flushIfFree();
@@ -101,6 +101,6 @@ export class Output {
       memory.release(this.#bytes, true);
     }
     this.#bytes = grown;
-    this.#writeBytes = bulk === null ? WRITE_BYTES : BULK_WRITE_BYTES;
+    this.#writeBytes = bulk === null ? WRITE_BUFFER_BYTES : BULK_WRITE_BYTES;
   }
 }

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { BANDWIDTH_PING, Pings } from './pings.ts';
+import { BANDWIDTH_PING, Http2Pings } from './pings.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -7,7 +7,7 @@ afterEach(() => void vi.useRealTimers());
 function pinged() {
   const answers: Uint8Array[] = [];
   const output = { totalBytes: 100, frame: (_: unknown, payload: Uint8Array) => void answers.push(payload) };
-  const pings = new Pings(output);
+  const pings = new Http2Pings(output);
   pings.onPing(BANDWIDTH_PING);
   pings.onWritten();
   expect(answers).toEqual([]);

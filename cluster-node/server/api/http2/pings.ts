@@ -3,17 +3,17 @@
  * unanswered. For a caller that waits for each small response, that doubles the messages. So while little is sent, the
  * answer to this one kind of ping waits. The client's windows still grow at once under large responses.
  */
-import type { Output } from './output.ts';
-import { DEFAULT_WINDOW, flag, frameType } from './wire.ts';
+import type { FrameOutput } from './output.ts';
+import { DEFAULT_WINDOW, frameFlag, frameType } from './wire.ts';
 
 export const BANDWIDTH_PING = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
 const WAIT_MS = 50;
 /** The client enlarges its windows only when two thirds of them are used during one ping. */
 const LITTLE_BYTES = DEFAULT_WINDOW / 4;
 
-type PingOutput = Pick<Output, 'frame' | 'totalBytes'>;
+type PingOutput = Pick<FrameOutput, 'frame' | 'totalBytes'>;
 
-export class Pings {
+export class Http2Pings {
   readonly #output: PingOutput;
   #answeredAtBytes = 0;
   #waiting: NodeJS.Timeout | null = null;
@@ -45,6 +45,6 @@ export class Pings {
 
   #answer(payload: Buffer): void {
     this.#answeredAtBytes = this.#output.totalBytes;
-    this.#output.frame({ type: frameType.ping, flags: flag.ack, streamId: 0 }, payload);
+    this.#output.frame({ type: frameType.ping, flags: frameFlag.ack, streamId: 0 }, payload);
   }
 }

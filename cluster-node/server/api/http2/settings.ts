@@ -1,5 +1,5 @@
 /** SETTINGS (RFC 9113, 6.5): the ones we send, and the client's that we use. */
-import { broken, ConnectionError, errorCode, MAX_FRAME_BYTES, MAX_WINDOW } from './wire.ts';
+import { protocolError, ConnectionError, errorCode, MAX_FRAME_BYTES, MAX_WINDOW } from './wire.ts';
 
 const setting = {
   headerTableSize: 1,
@@ -12,13 +12,13 @@ const setting = {
 
 export const SETTING_BYTES = 6;
 
-export interface OwnSettings {
+export interface ServerSettings {
   readonly streams: number;
   readonly streamWindow: number;
   readonly headerBytes: number;
 }
 
-export function encodeSettings({ streams, streamWindow, headerBytes }: OwnSettings): Buffer {
+export function encodeSettings({ streams, streamWindow, headerBytes }: ServerSettings): Buffer {
   const values = [
     [setting.maxConcurrentStreams, streams],
     [setting.initialWindowSize, streamWindow],
@@ -47,9 +47,9 @@ export function readSettings(payload: Buffer): ClientSettings {
     const name = payload.readUInt16BE(at);
     const value = payload.readUInt32BE(at + 2);
     if (name === setting.headerTableSize) hasTableSize = true;
-    if (name === setting.enablePush && value > 1) throw broken(`ENABLE_PUSH cannot be ${value}`);
+    if (name === setting.enablePush && value > 1) throw protocolError(`ENABLE_PUSH cannot be ${value}`);
     if (name === setting.maxFrameSize && (value < MAX_FRAME_BYTES || value >= 2 ** 24))
-      throw broken(`MAX_FRAME_SIZE cannot be ${value}`);
+      throw protocolError(`MAX_FRAME_SIZE cannot be ${value}`);
     if (name !== setting.initialWindowSize) continue;
     if (value > MAX_WINDOW) throw new ConnectionError(errorCode.flowControlError, `a window cannot be ${value}`);
     streamWindow = value;

@@ -2,7 +2,7 @@
  * One stream of a connection. The client's data goes to its listener; answers wait here for room in the client's
  * flow-control windows. Any number of messages may go either way; a unary call has one each way.
  */
-import type { Output } from './output.ts';
+import type { FrameOutput } from './output.ts';
 import { errorCode, frameType, MAX_FRAME_BYTES, MAX_WINDOW } from './wire.ts';
 
 export interface StreamListener {
@@ -27,7 +27,7 @@ export interface StreamListener {
 
 /** What a stream needs of its connection. */
 export interface StreamHost {
-  readonly output: Output;
+  readonly output: FrameOutput;
   /** Grows by one each time stalled streams are looked for. */
   readonly round: number;
   /** The connection's send window in bytes. */

@@ -14,7 +14,7 @@ export const frameType = {
 } as const;
 
 /** What a bit means depends on the frame's type. */
-export const flag = { ack: 0x1, endStream: 0x1, endHeaders: 0x4, padded: 0x8, priority: 0x20 } as const;
+export const frameFlag = { ack: 0x1, endStream: 0x1, endHeaders: 0x4, padded: 0x8, priority: 0x20 } as const;
 
 export const errorCode = {
   noError: 0,
@@ -29,7 +29,7 @@ export const errorCode = {
   enhanceYourCalm: 11,
 } as const;
 
-export const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1');
+export const HTTP2_PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1');
 export const FRAME_HEAD_BYTES = 9;
 /** Largest frame payload that is sent or accepted here; every HTTP/2 peer must accept this size. */
 export const MAX_FRAME_BYTES = 16_384;
@@ -54,15 +54,15 @@ export interface FrameHead {
   readonly streamId: number;
 }
 
-export interface Frame extends FrameHead {
+export interface Http2Frame extends FrameHead {
   readonly payload: Buffer;
 }
 
 /** The payload of a DATA or HEADERS frame without padding. Throws ConnectionError. */
-export function withoutPadding({ flags, payload }: Frame): Buffer {
-  if ((flags & flag.padded) === 0) return payload;
+export function withoutPadding({ flags, payload }: Http2Frame): Buffer {
+  if ((flags & frameFlag.padded) === 0) return payload;
   const padding = payload[0];
-  if (padding === undefined || padding >= payload.length) throw broken('a frame is all padding and more');
+  if (padding === undefined || padding >= payload.length) throw protocolError('a frame is all padding and more');
   return payload.subarray(1, payload.length - padding);
 }
 
@@ -70,16 +70,16 @@ export function withoutPadding({ flags, payload }: Frame): Buffer {
  * Throws ConnectionError if the frame addresses the connection instead of a stream, or the reverse, or has the wrong
  * length.
  */
-export function expectForm(
-  { streamId, payload }: Frame,
+export function assertFrameShape(
+  { streamId, payload }: Http2Frame,
   form: { readonly isOfStream: boolean; readonly bytes: number },
 ): void {
-  if (form.isOfStream !== (streamId !== 0)) throw broken('a frame is of the wrong stream');
+  if (form.isOfStream !== (streamId !== 0)) throw protocolError('a frame is of the wrong stream');
   if (payload.length !== form.bytes)
     throw new ConnectionError(errorCode.frameSizeError, `a frame of ${payload.length} bytes has another length`);
 }
 
-export function broken(flaw: string): ConnectionError {
+export function protocolError(flaw: string): ConnectionError {
   return new ConnectionError(errorCode.protocolError, flaw);
 }
 

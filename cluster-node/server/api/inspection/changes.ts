@@ -2,27 +2,27 @@
 import {
   type InspectionAnswer,
   type InspectionRequest,
-  SHOWN_BYTES,
+  MAX_SHOWN_BYTES,
 } from '../../../shared/contract/clients/inspection.ts';
 import {
-  type Bucket,
+  type ActivityBucket,
   type ChangeFilter,
-  commonStart,
+  commonPrefix,
   type ListedChange,
 } from '../../../shared/contract/clients/key-changes.ts';
 import { keySelector, TEST_KEY_START } from '../../../shared/contract/clients/key-selection.ts';
 import {
-  type Author,
+  type RevisionAuthor,
   type AuthorText,
-  authorIn,
+  parseAuthor,
   isAuthorNamed,
   NODE_AUTHOR,
 } from '../../../shared/contract/clients/stamp.ts';
 import type { KeyText } from '../../../kv/ordered-map.ts';
-import { STEP, type Steps } from '../../../kv/steps.ts';
-import type { VersionRef, Versions } from '../../../kv/versions.ts';
-import { type Port, ROW_BYTES } from './keys.ts';
-import { stampOf } from './stamps.ts';
+import { KEYS_PER_WORK_STEP, type WorkSteps } from '../../../kv/steps.ts';
+import type { VersionRef, VersionStore } from '../../../kv/versions.ts';
+import { type MachinePort, ROW_OVERHEAD_BYTES } from './keys.ts';
+import { revisionStampOf } from './stamps.ts';
 
 type Request = ChangeFilter & { readonly upTo: number | null };
 
@@ -37,15 +37,18 @@ interface Summary {
   common: KeyText | null;
 }
 
-export function* listChanges(port: Port, request: InspectionRequest<'Changes'>): Steps<InspectionAnswer<'Changes'>> {
+export function* listChanges(
+  port: MachinePort,
+  request: InspectionRequest<'Changes'>,
+): WorkSteps<InspectionAnswer<'Changes'>> {
   const changes: ListedChange[] = [];
   let bytes = 0;
   const walked = yield* walk(port, { ...request, withKeys: true }, ({ revision, puts, deletes, common }) => {
     if (changes.length === request.limit || bytes > ANSWER_BYTES) return false;
-    const isOneKey = puts + deletes === 1 && common !== null && common.length <= SHOWN_BYTES;
-    const prefix = (common ?? '').slice(0, SHOWN_BYTES);
-    changes.push({ revision, stamp: stampOf(port, revision), puts, deletes, prefix, isOneKey });
-    bytes += ROW_BYTES + prefix.length;
+    const isOneKey = puts + deletes === 1 && common !== null && common.length <= MAX_SHOWN_BYTES;
+    const prefix = (common ?? '').slice(0, MAX_SHOWN_BYTES);
+    changes.push({ revision, stamp: revisionStampOf(port, revision), puts, deletes, prefix, isOneKey });
+    bytes += ROW_OVERHEAD_BYTES + prefix.length;
     return true;
   });
   const { machine } = port;
@@ -57,9 +60,12 @@ export function* listChanges(port: Port, request: InspectionRequest<'Changes'>):
   return { ...walked, changes, oldest, recordedFromUnixMs, appliesPatterns: true };
 }
 
-export function* activityOf(port: Port, request: InspectionRequest<'Activity'>): Steps<InspectionAnswer<'Activity'>> {
+export function* changeActivityOf(
+  port: MachinePort,
+  request: InspectionRequest<'Activity'>,
+): WorkSteps<InspectionAnswer<'Activity'>> {
   const { bucketMs } = request;
-  const buckets: Bucket[] = [];
+  const buckets: ActivityBucket[] = [];
   let largest: InspectionAnswer<'Activity'>['largest'] = null;
   const walked = yield* walk(port, { ...request, withKeys: false }, ({ revision, puts, deletes }) => {
     const stamp = port.machine.stamps.of(revision);
@@ -67,7 +73,7 @@ export function* activityOf(port: Port, request: InspectionRequest<'Activity'>):
       const atUnixMs = stamp.atUnixMs - (stamp.atUnixMs % bucketMs);
       let bucket = buckets.at(-1);
       if (bucket?.atUnixMs !== atUnixMs) {
-        if (buckets.length * ROW_BYTES > ANSWER_BYTES) return false;
+        if (buckets.length * ROW_OVERHEAD_BYTES > ANSWER_BYTES) return false;
         buckets.push((bucket = { atUnixMs, puts: 0, deletes: 0 }));
       }
       bucket.puts += puts;
@@ -80,10 +86,10 @@ export function* activityOf(port: Port, request: InspectionRequest<'Activity'>):
 }
 
 /** The first revision whose change is known. An empty store is at revision 1. */
-const oldestOf = ({ machine }: Port): number => Math.max(machine.keys.compactedUpTo, 1) + 1;
+const oldestOf = ({ machine }: MachinePort): number => Math.max(machine.keys.compactedUpTo, 1) + 1;
 
 /** Gives `take` each revision that matches, until it returns false: that one is left to the next answer. */
-function* walk(port: Port, request: Request & { withKeys: boolean }, take: (summary: Summary) => boolean) {
+function* walk(port: MachinePort, request: Request & { withKeys: boolean }, take: (summary: Summary) => boolean) {
   const { revision } = port.machine;
   const stamps = new StampFilter(port, request);
   const isSelected = changeSelector(request);
@@ -92,14 +98,14 @@ function* walk(port: Port, request: Request & { withKeys: boolean }, take: (summ
   for (let step = 0; upTo >= oldestOf(port) && !stamps.isPast; step++) {
     if (step >= STEPS_PER_ANSWER) return answer(upTo);
     const { machine } = port;
-    let from = Math.max(oldestOf(port), upTo - STEP + 1);
-    while (from < upTo && machine.history.byRevision.count(from, upTo, STEP) > STEP)
+    let from = Math.max(oldestOf(port), upTo - KEYS_PER_WORK_STEP + 1);
+    while (from < upTo && machine.history.byRevision.count(from, upTo, KEYS_PER_WORK_STEP) > KEYS_PER_WORK_STEP)
       from = Math.ceil((from + upTo) / 2);
     const byStamp = stamps.within(from, upTo);
     const isWanted = request.onlyDeletions && byStamp && !mayHaveDeletion(port, from, upTo) ? null : byStamp;
     const summaries: Summary[] = [];
     // Only a single revision has more changes than one step takes.
-    for (let skip = 0; ; skip += STEP) {
+    for (let skip = 0; ; skip += KEYS_PER_WORK_STEP) {
       if (isWanted === null || !summarize(port, { ...request, from, upTo, skip, isWanted, isSelected }, summaries))
         break;
       step++;
@@ -127,7 +133,7 @@ function changeSelector(request: Request): Part['isSelected'] {
 }
 
 interface Part {
-  readonly isSelected: (versions: Versions, ref: VersionRef) => boolean;
+  readonly isSelected: (versions: VersionStore, ref: VersionRef) => boolean;
   readonly withKeys: boolean;
   readonly from: number;
   readonly upTo: number;
@@ -136,28 +142,28 @@ interface Part {
 }
 
 /** Adds one step's changes to the ascending `summaries`. Returns whether there are more. */
-function summarize({ machine }: Port, part: Part, summaries: Summary[]): boolean {
+function summarize({ machine }: MachinePort, part: Part, summaries: Summary[]): boolean {
   const { versions, byRevision } = machine.history;
   const { isSelected, withKeys, isWanted } = part;
-  let left = STEP;
-  const look = (ref: VersionRef, revision: number) => {
+  let left = KEYS_PER_WORK_STEP;
+  const visit = (ref: VersionRef, revision: number) => {
     if (left-- === 0) return false;
     if (!isWanted(revision) || !isSelected(versions, ref)) return true;
     let summary = summaries.at(-1);
     if (summary?.revision !== revision) summaries.push((summary = { revision, puts: 0, deletes: 0, common: null }));
     if (versions.isDeletion(ref)) summary.deletes++;
     else summary.puts++;
-    if (withKeys) summary.common = commonStart(summary.common, versions.changedKey(ref));
+    if (withKeys) summary.common = commonPrefix(summary.common, versions.changedKey(ref));
     return true;
   };
-  byRevision.forEach(part.from, part.upTo, look, part.skip);
+  byRevision.forEach(part.from, part.upTo, visit, part.skip);
   return left < 0;
 }
 
 /** False only if it is certain after one step. */
-function mayHaveDeletion({ machine }: Port, from: number, upTo: number): boolean {
+function mayHaveDeletion({ machine }: MachinePort, from: number, upTo: number): boolean {
   const { versions, byRevision } = machine.history;
-  let [left, mayHave] = [STEP, false];
+  let [left, mayHave] = [KEYS_PER_WORK_STEP, false];
   byRevision.forEach(from, upTo, (ref) => !(mayHave = left-- === 0 || versions.isDeletion(ref)));
   return mayHave;
 }
@@ -168,11 +174,11 @@ class StampFilter {
   isPast = false;
   /** A revision without a stamp was left out, and may be one of those that are meant. */
   hasUnrecorded = false;
-  readonly #port: Port;
+  readonly #port: MachinePort;
   readonly #filter: ChangeFilter;
   readonly #matches = new Map<AuthorText, boolean>();
 
-  constructor(port: Port, filter: ChangeFilter) {
+  constructor(port: MachinePort, filter: ChangeFilter) {
     this.#port = port;
     this.#filter = filter;
   }
@@ -196,13 +202,13 @@ class StampFilter {
 
   #isBy(text: AuthorText, revision: number): boolean {
     // The name of an expiry includes its lease, which differs by revision.
-    if (text === NODE_AUTHOR) return this.#isNamed(stampOf(this.#port, revision)?.author ?? null);
+    if (text === NODE_AUTHOR) return this.#isNamed(revisionStampOf(this.#port, revision)?.author ?? null);
     let isMatch = this.#matches.get(text);
-    if (isMatch === undefined) this.#matches.set(text, (isMatch = this.#isNamed(authorIn(text))));
+    if (isMatch === undefined) this.#matches.set(text, (isMatch = this.#isNamed(parseAuthor(text))));
     return isMatch;
   }
 
-  #isNamed(author: Author | null): boolean {
+  #isNamed(author: RevisionAuthor | null): boolean {
     return author !== null && isAuthorNamed(author, this.#filter.by);
   }
 }

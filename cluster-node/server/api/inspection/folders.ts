@@ -1,15 +1,18 @@
 /** Lists a folder. The keys of the folders in it are counted by blocks, so the work is about that of the listed lines. */
 import type { InspectionAnswer, InspectionRequest } from '../../../shared/contract/clients/inspection.ts';
 import type { KeyText } from '../../../kv/ordered-map.ts';
-import type { Steps } from '../../../kv/steps.ts';
+import type { WorkSteps } from '../../../kv/steps.ts';
 import { NO_VERSION } from '../../../kv/versions.ts';
-import { KEYS_PER_STEP, keysAt, type Port, ROW_BYTES } from './keys.ts';
+import { KEYS_PER_STEP, storeAtRevision, type MachinePort, ROW_OVERHEAD_BYTES } from './keys.ts';
 
 /** Keys have one character a byte. So with this appended, a prefix is above all of its keys, and below all later ones. */
 const ABOVE_BYTES = '\u0100';
-const MOST_ANSWER_BYTES = 8 << 20;
+const MAX_ANSWER_BYTES = 8 << 20;
 
-export function* listFolder(port: Port, request: InspectionRequest<'List'>): Steps<InspectionAnswer<'List'>> {
+export function* listFolder(
+  port: MachinePort,
+  request: InspectionRequest<'List'>,
+): WorkSteps<InspectionAnswer<'List'>> {
   const { prefix, delimiter, limit } = request;
   const revision = request.revision ?? port.machine.revision;
   const first = request.from !== null && request.from > prefix ? request.from : prefix;
@@ -24,8 +27,8 @@ export function* listFolder(port: Port, request: InspectionRequest<'List'>): Ste
     const { key, pair } = keyFrom(port, from, revision);
     from = `${key}\0`;
     if (pair === null) continue;
-    if (entries.length >= limit || bytes > MOST_ANSWER_BYTES) return { revision, keys, entries, next: key };
-    bytes += ROW_BYTES + key.length;
+    if (entries.length >= limit || bytes > MAX_ANSWER_BYTES) return { revision, keys, entries, next: key };
+    bytes += ROW_OVERHEAD_BYTES + key.length;
     const at = key.indexOf(delimiter, prefix.length);
     if (at < 0) {
       entries.push({ key, ...pair });
@@ -43,8 +46,8 @@ export function* listFolder(port: Port, request: InspectionRequest<'List'>): Ste
 }
 
 /** The first key that is not below `from`. `pair` is null if it does not exist at the revision. */
-function keyFrom(port: Port, from: KeyText, revision: number) {
-  const keys = keysAt(port, revision);
+function keyFrom(port: MachinePort, from: KeyText, revision: number) {
+  const keys = storeAtRevision(port, revision);
   const { versions } = keys;
   let [key, ref] = ['', NO_VERSION];
   keys.forEachFrom(from, (newest, first) => {
@@ -57,11 +60,14 @@ function keyFrom(port: Port, from: KeyText, revision: number) {
 }
 
 function* countKeys(
-  port: Port,
+  port: MachinePort,
   { prefix, first, revision }: { prefix: KeyText; first: KeyText; revision: number },
-): Steps<number> {
+): WorkSteps<number> {
   for (let [from, count] = [first, 0]; ; yield) {
-    const some = keysAt(port, revision).countSome(from, prefix + ABOVE_BYTES, { revision, atMost: KEYS_PER_STEP });
+    const some = storeAtRevision(port, revision).countSome(from, prefix + ABOVE_BYTES, {
+      revision,
+      atMost: KEYS_PER_STEP,
+    });
     count += some.count;
     if (some.next === null) return count;
     from = some.next;

@@ -1,39 +1,39 @@
 /** Finds the leases that a client has granted. */
-import { selectorsOf } from '../../../shared/contract/clients/client-calls.ts';
+import { clientSelectorsOf } from '../../../shared/contract/clients/client-calls.ts';
 import {
   type InspectionAnswer,
   type InspectionRequest,
-  SHOWN_BYTES,
+  MAX_SHOWN_BYTES,
 } from '../../../shared/contract/clients/inspection.ts';
-import { authorIn, authorName, type AuthorText } from '../../../shared/contract/clients/stamp.ts';
-import type { Steps } from '../../../kv/steps.ts';
+import { parseAuthor, authorName, type AuthorText } from '../../../shared/contract/clients/stamp.ts';
+import type { WorkSteps } from '../../../kv/steps.ts';
 import type { NodePort } from '../port.ts';
-import type { Port } from './keys.ts';
-import { lockEndsOf } from './leases.ts';
+import type { MachinePort } from './keys.ts';
+import { lockKeySuffixes } from './leases.ts';
 
 /** Leases and keys in one step: about a millisecond. */
 export const LEASES_PER_STEP = 4000;
 const EXAMPLE_KEYS = 10;
 
 /** The grantors that `name` selects, as it would for a limit, each with its whole name. */
-export function grantorsNamed({ machine }: Port, name: string): ReadonlyMap<AuthorText | null, string> {
+export function grantorsNamed({ machine }: MachinePort, name: string): ReadonlyMap<AuthorText | null, string> {
   const found = new Map<AuthorText, string>();
   for (const text of machine.leases.grantors.keys()) {
-    const author = text === null ? null : authorIn(text);
+    const author = text === null ? null : parseAuthor(text);
     if (text === null || author === null) continue;
-    const selectors = author.kind === 'client' ? selectorsOf(author) : [authorName(author)];
+    const selectors = author.kind === 'client' ? clientSelectorsOf(author) : [authorName(author)];
     if (selectors.includes(name)) found.set(text, authorName(author));
   }
   return found;
 }
 
-export const leaseCountOf = ({ machine }: Port, author: AuthorText | null): number =>
+export const leaseCountOf = ({ machine }: MachinePort, author: AuthorText | null): number =>
   machine.leases.grantors.get(author)?.count ?? 0;
 
 export function* grantedLeases(
-  port: Port & Pick<NodePort, 'generation'>,
+  port: MachinePort & Pick<NodePort, 'generation'>,
   { by }: InspectionRequest<'GrantedLeases'>,
-): Steps<InspectionAnswer<'GrantedLeases'>> {
+): WorkSteps<InspectionAnswer<'GrantedLeases'>> {
   const { appliedUpTo: grantedUpTo, revision: attachedUpTo } = port.machine;
   const { generation } = port;
   const names = grantorsNamed(port, by);
@@ -47,8 +47,8 @@ export function* grantedLeases(
     counts.set(name, (counts.get(name) ?? 0) + 1);
     if (lease.renewedAt > lease.grantedAt) sum.renewed++;
     for (const key of lease.keys) {
-      if (sum.keyCount++ < EXAMPLE_KEYS) sum.keys.push(key.slice(0, SHOWN_BYTES));
-      if (lockEndsOf(lease.id).some((end) => key.endsWith(end))) sum.lockKeys++;
+      if (sum.keyCount++ < EXAMPLE_KEYS) sum.keys.push(key.slice(0, MAX_SHOWN_BYTES));
+      if (lockKeySuffixes(lease.id).some((end) => key.endsWith(end))) sum.lockKeys++;
       if (++work % LEASES_PER_STEP === 0) yield;
     }
   }

@@ -2,49 +2,57 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type * as z from 'zod';
-import type { Steps } from '../../../kv/steps.ts';
+import type { WorkSteps } from '../../../kv/steps.ts';
 import type { VersionRef } from '../../../kv/versions.ts';
 import {
-  type Inspection,
+  type InspectionName,
   type InspectionAnswer,
   type InspectionRequest,
   inspectionPath,
-  inspections,
-  leaseText,
+  inspectionCalls,
+  formatLeaseId,
   type TailChange,
 } from '../../../shared/contract/clients/inspection.ts';
-import { decodeRequest, explain } from '../calls.ts';
+import { decodeRequest, rethrowAsGrpcError } from '../calls.ts';
 import { tooManyRequests } from '../grpc-frame.ts';
 import type { UnaryMethod } from '../grpc-server.ts';
 import { leaseClients } from '../lease-clients.ts';
 import type { NodePort } from '../port.ts';
-import { settled } from '../settled.ts';
-import { membersBefore } from '../upgrading.ts';
-import { activityOf, listChanges } from './changes.ts';
+import { waitUntilApplied } from '../settled.ts';
+import { membersBeforeRelease } from '../upgrading.ts';
+import { changeActivityOf, listChanges } from './changes.ts';
 import { listFolder } from './folders.ts';
 import { grantedLeases } from './grantors.ts';
-import { findKeys, keysAt, leaseOf, type Port, ROW_BYTES, sizesOf, versionsOf } from './keys.ts';
+import {
+  findKeys,
+  storeAtRevision,
+  versionLeaseOf,
+  type MachinePort,
+  ROW_OVERHEAD_BYTES,
+  keySizesOf,
+  keyVersionsOf,
+} from './keys.ts';
 import { listLeases, listLocks } from './leases.ts';
 import { planUndo } from './undo.ts';
 
 const ANSWER_BYTES = 256 * 1024;
 
 /** A machine that was loaded from a snapshot may have the changes of a revision in another order. */
-const orderIds = new WeakMap<Port['machine'], string>();
+const orderIds = new WeakMap<MachinePort['machine'], string>();
 
 export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
-  function method<Name extends Inspection, Request extends { serializable: boolean }>(
+  function method<Name extends InspectionName, Request extends { serializable: boolean }>(
     name: Name,
     schema: z.ZodType<Request>,
-    answerTo: (port: NodePort, request: Request) => Steps<InspectionAnswer<Name>> | InspectionAnswer<Name>,
+    answerTo: (port: NodePort, request: Request) => WorkSteps<InspectionAnswer<Name>> | InspectionAnswer<Name>,
   ): [string, UnaryMethod] {
     const decode = (bytes: Uint8Array) => schema.parse(JSON.parse(Buffer.from(bytes).toString()));
     const answer: UnaryMethod = async (bytes, call) => {
       const request = decodeRequest({ decode }, bytes);
-      if (!request.serializable) await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
+      if (!request.serializable) await port.readBarrier(call.timeoutMs, call.caller).catch(rethrowAsGrpcError);
       const work = answerTo(port, request);
       const encoded = Buffer.from(
-        JSON.stringify(Symbol.iterator in work ? await inTurns(work, port, call.timeoutMs) : work),
+        JSON.stringify(Symbol.iterator in work ? await runTimeSliced(work, port, call.timeoutMs) : work),
       );
       if (!call.keepAnswer(encoded.length)) throw tooManyRequests();
       return encoded;
@@ -52,29 +60,33 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
     return [inspectionPath(name), answer];
   }
   return [
-    method('List', inspections.List.request, listFolder),
-    method('Find', inspections.Find.request, findKeys),
-    method('Sizes', inspections.Sizes.request, sizesOf),
-    method('Versions', inspections.Versions.request, versionsOf),
-    method('RevisionAt', inspections.RevisionAt.request, ({ machine }, { unixMs }) => machine.revisionAt(unixMs)),
-    method('Changes', inspections.Changes.request, listChanges),
-    method('Activity', inspections.Activity.request, activityOf),
-    method('Undo', inspections.Undo.request, planUndo),
-    method('OlderMembers', inspections.OlderMembers.request, olderMembers),
-    method('GrantedLeases', inspections.GrantedLeases.request, grantedLeases),
-    method('Tail', inspections.Tail.request, tailOf),
-    method('Leases', inspections.Leases.request, listLeases),
-    method('Locks', inspections.Locks.request, listLocks),
-    method('LeaseClients', inspections.LeaseClients.request, leaseClients),
-    method('Access', inspections.Access.request, accessOf),
+    method('List', inspectionCalls.List.request, listFolder),
+    method('Find', inspectionCalls.Find.request, findKeys),
+    method('Sizes', inspectionCalls.Sizes.request, keySizesOf),
+    method('Versions', inspectionCalls.Versions.request, keyVersionsOf),
+    method('RevisionAt', inspectionCalls.RevisionAt.request, ({ machine }, { unixMs }) => machine.revisionAt(unixMs)),
+    method('Changes', inspectionCalls.Changes.request, listChanges),
+    method('Activity', inspectionCalls.Activity.request, changeActivityOf),
+    method('Undo', inspectionCalls.Undo.request, planUndo),
+    method('OlderMembers', inspectionCalls.OlderMembers.request, olderMembers),
+    method('GrantedLeases', inspectionCalls.GrantedLeases.request, grantedLeases),
+    method('Tail', inspectionCalls.Tail.request, tailChanges),
+    method('Leases', inspectionCalls.Leases.request, listLeases),
+    method('Locks', inspectionCalls.Locks.request, listLocks),
+    method('LeaseClients', inspectionCalls.LeaseClients.request, leaseClients),
+    method('Access', inspectionCalls.Access.request, accessOf),
   ];
 }
 
 /** The steps of one answer are bounded, so a busy node finishes them however long that takes. */
-export async function inTurns<Result>(steps: Steps<Result>, port: NodePort, timeoutMs: number): Promise<Result> {
+export async function runTimeSliced<Result>(
+  steps: WorkSteps<Result>,
+  port: NodePort,
+  timeoutMs: number,
+): Promise<Result> {
   for (;;) {
     // Leases have no history that would hide an unfinished entry.
-    await settled(port, timeoutMs);
+    await waitUntilApplied(port, timeoutMs);
     const step = steps.next();
     if (step.done) return step.value;
     await nextTurn();
@@ -83,7 +95,9 @@ export async function inTurns<Result>(steps: Steps<Result>, port: NodePort, time
 
 /** A member that has not answered is left out: should it lead with an older release, it refuses the write. */
 function olderMembers(port: NodePort): InspectionAnswer<'OlderMembers'> {
-  const older = membersBefore(port, 'checkedWrites').filter(({ memberSlot }) => port.releaseOf(memberSlot) !== null);
+  const older = membersBeforeRelease(port, 'checkedWrites').filter(
+    ({ memberSlot }) => port.releaseOf(memberSlot) !== null,
+  );
   return { names: older.map(({ name }) => name) };
 }
 
@@ -94,9 +108,9 @@ function accessOf({ machine }: NodePort): InspectionAnswer<'Access'> {
 }
 
 /** The latest changes with their values. A console appends them to the archived history, which ends a little earlier. */
-function tailOf(port: Port, request: InspectionRequest<'Tail'>): InspectionAnswer<'Tail'> {
+function tailChanges(port: MachinePort, request: InspectionRequest<'Tail'>): InspectionAnswer<'Tail'> {
   const { machine } = port;
-  const { versions } = keysAt(port, request.after);
+  const { versions } = storeAtRevision(port, request.after);
   const upTo = Math.min(request.upTo ?? Infinity, machine.revision);
   const changes: TailChange[] = [];
   let [bytes, completeUpTo] = [0, upTo];
@@ -108,13 +122,13 @@ function tailOf(port: Port, request: InspectionRequest<'Tail'>): InspectionAnswe
     const key = versions.changedKey(ref);
     const value = versions.isDeletion(ref) ? null : Buffer.from(versions.value(ref)).toString('base64');
     const stamp = changes.at(-1)?.revision === revision ? null : machine.stamps.of(revision);
-    changes.push({ revision, key, value, lease: leaseOf(versions, ref), stamp });
-    bytes += ROW_BYTES + key.length + (value?.length ?? 0) + (stamp?.author.length ?? 0);
+    changes.push({ revision, key, value, lease: versionLeaseOf(versions, ref), stamp });
+    bytes += ROW_OVERHEAD_BYTES + key.length + (value?.length ?? 0) + (stamp?.author.length ?? 0);
     return true;
   };
   machine.history.byRevision.forEach(request.after + 1, upTo, add, request.skip);
   const orderId = orderIds.get(machine) ?? randomUUID();
   orderIds.set(machine, orderId);
-  const leases = completeUpTo < upTo ? null : Array.from(machine.leases.all(), ({ id }) => leaseText(id));
+  const leases = completeUpTo < upTo ? null : Array.from(machine.leases.all(), ({ id }) => formatLeaseId(id));
   return { upTo, changes, completeUpTo, orderId, leases };
 }

@@ -3,18 +3,18 @@ import {
   type InspectionAnswer,
   type InspectionRequest,
   type KeyVersion,
-  leaseText,
+  formatLeaseId,
 } from '../../../shared/contract/clients/inspection.ts';
 import { etcdErrors } from '../../../kv/errors.ts';
 import { type KeyText, keyText } from '../../../kv/ordered-map.ts';
-import type { Steps } from '../../../kv/steps.ts';
-import { NO_VERSION, type VersionRef, type Versions } from '../../../kv/versions.ts';
-import { fail } from '../calls.ts';
+import type { WorkSteps } from '../../../kv/steps.ts';
+import { NO_VERSION, type VersionRef, type VersionStore } from '../../../kv/versions.ts';
+import { throwEtcdError } from '../calls.ts';
 import type { NodePort } from '../port.ts';
-import { matcherOf } from './matcher.ts';
-import { stampOf } from './stamps.ts';
+import { substringMatcher } from './matcher.ts';
+import { revisionStampOf } from './stamps.ts';
 
-export type Port = Pick<NodePort, 'machine'>;
+export type MachinePort = Pick<NodePort, 'machine'>;
 type Scanning = Pick<InspectionRequest<'Find'>, 'prefix' | 'from' | 'revision'>;
 type Scanned = Pick<InspectionAnswer<'Find'>, 'revision' | 'next' | 'looked'>;
 
@@ -24,26 +24,26 @@ const BYTES_AS_A_KEY = 512;
 const STEPS_PER_ANSWER = 100;
 /** An answer is larger only if its one key is. */
 const ANSWER_BYTES = 512 * 1024;
-export const ROW_BYTES = 64;
+export const ROW_OVERHEAD_BYTES = 64;
 
 /** Returns the bytes that it looked at, or `full`: the key is left to the next answer. */
-type Visit = (key: KeyText, ref: VersionRef, versions: Versions) => number | 'full';
+type Visit = (key: KeyText, ref: VersionRef, versions: VersionStore) => number | 'full';
 
 /** The store, for one step. Throws if it cannot be read at this revision. */
-export function keysAt({ machine: { keys } }: Port, revision: number | null) {
-  if (revision !== null && revision > keys.revision) fail(etcdErrors.futureRevision);
-  if (revision !== null && revision < keys.compactedUpTo) fail(etcdErrors.compacted);
+export function storeAtRevision({ machine: { keys } }: MachinePort, revision: number | null) {
+  if (revision !== null && revision > keys.revision) throwEtcdError(etcdErrors.futureRevision);
+  if (revision !== null && revision < keys.compactedUpTo) throwEtcdError(etcdErrors.compacted);
   return keys;
 }
 
 /** Visits each key's version at the revision. Refs are not kept between steps, so the store may change there. */
-export function* scan(port: Port, { prefix, from, revision }: Scanning, visit: Visit): Steps<Scanned> {
+export function* scanKeys(port: MachinePort, { prefix, from, revision }: Scanning, visit: Visit): WorkSteps<Scanned> {
   let next: KeyText | null = from !== null && from > prefix ? from : prefix;
   let looked = 0;
   const answer = { isFull: false };
   for (let step = 0; next !== null && !answer.isFull && step < STEPS_PER_ANSWER; step++) {
     if (step > 0) yield;
-    const keys = keysAt(port, revision);
+    const keys = storeAtRevision(port, revision);
     let work = 0;
     const first: KeyText = next;
     next = null;
@@ -66,12 +66,12 @@ export function* scan(port: Port, { prefix, from, revision }: Scanning, visit: V
   return { revision: revision ?? port.machine.revision, next, looked };
 }
 
-export function* findKeys(port: Port, request: InspectionRequest<'Find'>): Steps<InspectionAnswer<'Find'>> {
+export function* findKeys(port: MachinePort, request: InspectionRequest<'Find'>): WorkSteps<InspectionAnswer<'Find'>> {
   const { pageBytes = ANSWER_BYTES } = request;
-  const matches = matcherOf(request.text);
+  const matches = substringMatcher(request.text);
   const found: InspectionAnswer<'Find'>['found'] = [];
   let answerBytes = 0;
-  const scanned = yield* scan(port, request, (key, ref, versions) => {
+  const scanned = yield* scanKeys(port, request, (key, ref, versions) => {
     if (versions.isDeletion(ref) !== request.deleted) return 0;
     const modRevision = versions.revision(ref);
     const pair = request.deleted ? versions.at(ref, modRevision - 1) : ref;
@@ -80,26 +80,29 @@ export function* findKeys(port: Port, request: InspectionRequest<'Find'>): Steps
     const searched = request.inValues ? versions.valueBytes(pair) : 0;
     if (!matches(key) && !(request.inValues && matches(keyText(versions.value(pair))))) return searched;
     const sent = request.withValues ? versions.valueBytes(pair) : 0;
-    answerBytes += ROW_BYTES + key.length + sent;
+    answerBytes += ROW_OVERHEAD_BYTES + key.length + sent;
     if (found.length >= request.limit || (found.length > 0 && answerBytes > pageBytes)) return 'full';
     const value = request.withValues ? Buffer.from(versions.value(pair)).toString('base64') : '';
-    found.push({ key, modRevision, version: versions.version(ref), lease: leaseOf(versions, pair), value });
+    found.push({ key, modRevision, version: versions.version(ref), lease: versionLeaseOf(versions, pair), value });
     return searched + sent + BYTES_AS_A_KEY;
   });
   return { ...scanned, found };
 }
 
-export function* sizesOf(port: Port, request: InspectionRequest<'Sizes'>): Steps<InspectionAnswer<'Sizes'>> {
+export function* keySizesOf(
+  port: MachinePort,
+  request: InspectionRequest<'Sizes'>,
+): WorkSteps<InspectionAnswer<'Sizes'>> {
   const { prefix, delimiter } = request;
   const rows = new Map<KeyText, InspectionAnswer<'Sizes'>['rows'][number]>();
   let answerBytes = 0;
-  const scanned = yield* scan(port, request, (key, ref, versions) => {
+  const scanned = yield* scanKeys(port, request, (key, ref, versions) => {
     if (versions.isDeletion(ref)) return 0;
     const at = key.indexOf(delimiter, prefix.length);
     const folder = at < 0 ? prefix : key.slice(0, at + delimiter.length);
     let row = rows.get(folder);
     if (row === undefined) {
-      answerBytes += ROW_BYTES + folder.length;
+      answerBytes += ROW_OVERHEAD_BYTES + folder.length;
       if (rows.size > 0 && answerBytes > ANSWER_BYTES) return 'full';
       rows.set(folder, (row = { prefix: folder, keys: 0, bytes: 0 }));
     }
@@ -110,8 +113,8 @@ export function* sizesOf(port: Port, request: InspectionRequest<'Sizes'>): Steps
   return { ...scanned, rows: [...rows.values()] };
 }
 
-export function versionsOf(
-  port: Port,
+export function keyVersionsOf(
+  port: MachinePort,
   { key, upTo, limit }: InspectionRequest<'Versions'>,
 ): InspectionAnswer<'Versions'> {
   const { keys } = port.machine;
@@ -130,14 +133,14 @@ export function versionsOf(
       readAt: Math.max(revision, compactedUpTo),
       version: versions.version(ref),
       valueBytes: versions.valueBytes(ref),
-      lease: leaseOf(versions, ref),
-      stamp: stampOf(port, revision),
+      lease: versionLeaseOf(versions, ref),
+      stamp: revisionStampOf(port, revision),
     });
     ref = versions.isLastKept(ref, compactedUpTo) ? NO_VERSION : versions.at(ref, revision - 1);
   }
   return { revision: keys.revision, versions: listed.slice(0, limit), hasMore: listed.length > limit };
 }
 
-export function leaseOf(versions: Versions, ref: VersionRef): string | null {
-  return versions.hasLease(ref) ? leaseText(versions.lease(ref)) : null;
+export function versionLeaseOf(versions: VersionStore, ref: VersionRef): string | null {
+  return versions.hasLease(ref) ? formatLeaseId(versions.lease(ref)) : null;
 }

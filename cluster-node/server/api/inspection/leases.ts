@@ -7,17 +7,17 @@ import {
   type InspectionRequest,
   type ListedLease,
   type ListedLock,
-  leaseIdOf,
-  leaseText,
-  SHOWN_BYTES,
+  parseLeaseId,
+  formatLeaseId,
+  MAX_SHOWN_BYTES,
 } from '../../../shared/contract/clients/inspection.ts';
-import { authorIn } from '../../../shared/contract/clients/stamp.ts';
+import { parseAuthor } from '../../../shared/contract/clients/stamp.ts';
 import type { HeldLease } from '../../../kv/leases.ts';
 import { type KeyText, keyText } from '../../../kv/ordered-map.ts';
-import { type Steps, sortedInSteps } from '../../../kv/steps.ts';
+import { type WorkSteps, sortedInSteps } from '../../../kv/steps.ts';
 import { NO_VERSION } from '../../../kv/versions.ts';
 import type { NodePort } from '../port.ts';
-import { matcherOf } from './matcher.ts';
+import { substringMatcher } from './matcher.ts';
 
 type Port = Pick<NodePort, 'machine' | 'leaseSecondsLeft'>;
 type Contender = ListedLock['holder'];
@@ -35,15 +35,15 @@ const QUEUE_BYTES = 512 * 1024;
 export function* listLeases(
   port: Port & Pick<NodePort, 'generation'>,
   request: InspectionRequest<'Leases'>,
-): Steps<InspectionAnswer<'Leases'>> {
+): WorkSteps<InspectionAnswer<'Leases'>> {
   const { text, offset, limit } = request;
   const { leases: all } = port.machine;
-  const matches = matcherOf(text);
+  const matches = substringMatcher(text);
   const leases: ListedLease[] = [];
   let total = 0;
   let work = 0;
-  for (const lease of request.lease === null ? all.all() : [all.get(leaseIdOf(request.lease)) ?? []].flat()) {
-    let isWanted = text === '' || matches(leaseText(lease.id));
+  for (const lease of request.lease === null ? all.all() : [all.get(parseLeaseId(request.lease)) ?? []].flat()) {
+    let isWanted = text === '' || matches(formatLeaseId(lease.id));
     for (const key of isWanted ? [] : lease.keys) {
       isWanted = matches(key);
       if (isWanted) break;
@@ -55,7 +55,7 @@ export function* listLeases(
         if (keys.length === request.keysUpTo) break;
         keys.push(shown(key));
       }
-      const grantedBy = lease.grantor.author === null ? null : authorIn(lease.grantor.author);
+      const grantedBy = lease.grantor.author === null ? null : parseAuthor(lease.grantor.author);
       leases.push({ ...timesOf(port, lease), keyCount: lease.keys.size, keys: keys.sort(), grantedBy });
     }
     if (++work % PER_STEP === 0) yield;
@@ -63,7 +63,7 @@ export function* listLeases(
   return { revision: port.machine.revision, generation: port.generation, total, leases };
 }
 
-export function* listLocks(port: Port, request: InspectionRequest<'Locks'>): Steps<InspectionAnswer<'Locks'>> {
+export function* listLocks(port: Port, request: InspectionRequest<'Locks'>): WorkSteps<InspectionAnswer<'Locks'>> {
   const queues = yield* queuesOf(port, request);
   const names = yield* sortedInSteps([...queues.keys()], (a, b) => (a < b ? -1 : 1));
   const locks: ListedLock[] = [];
@@ -85,17 +85,17 @@ export function* listLocks(port: Port, request: InspectionRequest<'Locks'>): Ste
 }
 
 /** How a key of this lease ends if it queues for a lock. Go's and Java's clients write the id in hex, etcd3 for Node.js in decimal. */
-export const lockEndsOf = (lease: bigint): string[] => [`/${lease.toString(16)}`, `/${lease}`];
+export const lockKeySuffixes = (lease: bigint): string[] => [`/${lease.toString(16)}`, `/${lease}`];
 
 /** Keyed by name. A queue is not sorted yet. */
-function* queuesOf(port: Port, request: InspectionRequest<'Locks'>): Steps<Map<KeyText, Waiter[]>> {
-  const matches = matcherOf(request.text);
-  const only = request.lease === null ? null : leaseIdOf(request.lease);
+function* queuesOf(port: Port, request: InspectionRequest<'Locks'>): WorkSteps<Map<KeyText, Waiter[]>> {
+  const matches = substringMatcher(request.text);
+  const only = request.lease === null ? null : parseLeaseId(request.lease);
   const queues = new Map<KeyText, Waiter[]>();
   const wanted = new Map<KeyText, Waiter[]>();
   let work = 0;
   for (const lease of port.machine.leases.all()) {
-    const ends = lockEndsOf(lease.id);
+    const ends = lockKeySuffixes(lease.id);
     for (const key of lease.keys) {
       const end = ends.find((one) => key.endsWith(one));
       const name = end === undefined ? null : key.slice(0, -end.length);
@@ -117,15 +117,15 @@ function contenderOf(port: Port, { key, lease }: Waiter): Contender[] {
   const { keys } = port.machine;
   const ref = keys.latest(Buffer.from(key, 'latin1'));
   if (ref === NO_VERSION) return [];
-  const value = keyText(keys.versions.value(ref).subarray(0, SHOWN_BYTES));
+  const value = keyText(keys.versions.value(ref).subarray(0, MAX_SHOWN_BYTES));
   return [{ ...timesOf(port, lease), key: shown(key), value, createRevision: keys.versions.createRevision(ref) }];
 }
 
 function timesOf(port: Port, { id, ttl }: Readonly<HeldLease>) {
   // The time of a new lease begins when the node first checks it.
-  return { lease: leaseText(id), grantedSeconds: ttl, secondsLeft: port.leaseSecondsLeft(id) ?? ttl };
+  return { lease: formatLeaseId(id), grantedSeconds: ttl, secondsLeft: port.leaseSecondsLeft(id) ?? ttl };
 }
 
 function shown(key: KeyText): KeyText {
-  return key.slice(0, SHOWN_BYTES);
+  return key.slice(0, MAX_SHOWN_BYTES);
 }

@@ -1,5 +1,5 @@
 /** Tests whether a text of one character a byte contains `text`. ASCII letters match in either case. */
-export function matcherOf(text: string): (within: string) => boolean {
+export function substringMatcher(text: string): (within: string) => boolean {
   const parts = Array.from(text, (one) =>
     /[a-z]/i.test(one)
       ? `[${one.toLowerCase()}${one.toUpperCase()}]`

@@ -5,23 +5,23 @@
 import {
   type InspectionAnswer,
   type InspectionRequest,
-  SHOWN_BYTES,
+  MAX_SHOWN_BYTES,
 } from '../../../shared/contract/clients/inspection.ts';
 import {
-  commonStart,
-  type Fate,
+  commonPrefix,
+  type UndoOutcome,
   maxExamples,
-  noUndoTallies,
-  UNDO_GROUP,
+  emptyUndoCounts,
+  UNDO_GROUP_SIZE,
 } from '../../../shared/contract/clients/key-changes.ts';
 import { keySelector } from '../../../shared/contract/clients/key-selection.ts';
 import { isInSpans } from '../../../shared/contract/clients/revision-spans.ts';
-import { authorIn } from '../../../shared/contract/clients/stamp.ts';
+import { parseAuthor } from '../../../shared/contract/clients/stamp.ts';
 import type { KeyText } from '../../../kv/ordered-map.ts';
-import type { Steps } from '../../../kv/steps.ts';
-import { NO_VERSION, type VersionRef, type Versions } from '../../../kv/versions.ts';
-import { keysAt, leaseOf, type Port, scan } from './keys.ts';
-import { lockEndsOf } from './leases.ts';
+import type { WorkSteps } from '../../../kv/steps.ts';
+import { NO_VERSION, type VersionRef, type VersionStore } from '../../../kv/versions.ts';
+import { storeAtRevision, versionLeaseOf, type MachinePort, scanKeys } from './keys.ts';
+import { lockKeySuffixes } from './leases.ts';
 
 type Request = InspectionRequest<'Undo'>;
 type Answer = InspectionAnswer<'Undo'>;
@@ -44,17 +44,17 @@ interface Chain {
   readonly wanted: VersionRef;
 }
 
-export function* planUndo(port: Port, request: Request): Steps<Answer> {
+export function* planUndo(port: MachinePort, request: Request): WorkSteps<Answer> {
   const { prefix, from, spans, seen, writing } = request;
   const before = (spans[0]?.[0] ?? 1) - 1;
-  const tallies = noUndoTallies();
+  const tallies = emptyUndoCounts();
   const writes: Answer['writes'] = [];
   const undoneAt = new Map<number, number>();
   const sum = { common: null as KeyText | null, bytes: 0 };
-  keysAt(port, Math.max(seen, spans.at(-1)?.[1] ?? 0));
-  const { revision } = keysAt(port, before);
+  storeAtRevision(port, Math.max(seen, spans.at(-1)?.[1] ?? 0));
+  const { revision } = storeAtRevision(port, before);
   const isSelected = keySelector(request);
-  const scanned = yield* scan(port, { prefix, from, revision: null }, (key, newest, versions) => {
+  const scanned = yield* scanKeys(port, { prefix, from, revision: null }, (key, newest, versions) => {
     if (!isSelected(key)) return 0;
     const { chain, steps } = chainOf(versions, newest, request);
     if (chain === null) return steps * BYTES_AS_A_VERSION;
@@ -62,26 +62,30 @@ export function* planUndo(port: Port, request: Request): Steps<Answer> {
     const bytes = to === undefined ? 0 : writeBytes(versions, key, to);
     if (writing !== null && to !== undefined) {
       const room = Math.min(writing.pageBytes, request.requestBytes) - TRANSACTION_BYTES;
-      if (writes.length === UNDO_GROUP ** 2 || (writes.length > 0 && sum.bytes + bytes > room)) return 'full';
+      if (writes.length === UNDO_GROUP_SIZE ** 2 || (writes.length > 0 && sum.bytes + bytes > room)) return 'full';
       writes.push(writeOf(versions, key, { newest, to }));
     } else if (writes.length === 0) {
       const tally = tallies[writing === null && doneAt !== undefined ? 'same' : fate];
-      if (tally.count++ < maxExamples(fate)) tally.keys.push(key.slice(0, SHOWN_BYTES));
+      if (tally.count++ < maxExamples(fate)) tally.keys.push(key.slice(0, MAX_SHOWN_BYTES));
       if (writing !== null && doneAt !== undefined) undoneAt.set(doneAt, (undoneAt.get(doneAt) ?? 0) + 1);
-      sum.common = commonStart(sum.common, key.slice(0, SHOWN_BYTES));
+      sum.common = commonPrefix(sum.common, key.slice(0, MAX_SHOWN_BYTES));
     }
     sum.bytes += bytes;
     return steps * BYTES_AS_A_VERSION + (exists(versions, chain.wanted) ? versions.valueBytes(chain.wanted) : 0);
   });
   // A compaction between two steps may have dropped what was wanted.
-  keysAt(port, before);
+  storeAtRevision(port, before);
   const next = writes[0]?.key ?? scanned.next;
   if (!request.knowsLiveLease) Reflect.deleteProperty(tallies, 'liveLease');
   return { revision, next, tallies, ...sum, writes, undoneAt: byConsoles(port, undoneAt) };
 }
 
 /** `chain` null: the revisions did not touch the key. */
-function chainOf(versions: Versions, newest: VersionRef, { spans }: Request): { chain: Chain | null; steps: number } {
+function chainOf(
+  versions: VersionStore,
+  newest: VersionRef,
+  { spans }: Request,
+): { chain: Chain | null; steps: number } {
   const first = spans[0]?.[0] ?? Infinity;
   const isUndone = (ref: VersionRef) => ref !== NO_VERSION && isInSpans(spans, versions.revision(ref));
   let [following, undone, steps] = [NO_VERSION, newest, 0];
@@ -97,11 +101,11 @@ function chainOf(versions: Versions, newest: VersionRef, { spans }: Request): { 
 
 /** `to`: the version that is still to be written. `doneAt`: the revision after the preview that has written it. */
 function judge(
-  { machine: { keys, leases } }: Port,
+  { machine: { keys, leases } }: MachinePort,
   key: KeyText,
   { newest, following, undone, wanted }: Chain,
   { seen, requestBytes, writing, knowsLiveLease }: Request,
-): { fate: Fate; to?: VersionRef; doneAt?: number } {
+): { fate: UndoOutcome; to?: VersionRef; doneAt?: number } {
   const { versions } = keys;
   // Compares cannot see that a missing key was created and deleted a moment before them. That deletion stands.
   if (versions.revision(newest) === writing?.wroteAt && newest !== following && exists(versions, newest))
@@ -124,38 +128,43 @@ function judge(
     : { fate, to: wanted };
 }
 
-function exists(versions: Versions, ref: VersionRef): boolean {
+function exists(versions: VersionStore, ref: VersionRef): boolean {
   return ref !== NO_VERSION && !versions.isDeletion(ref);
 }
 
-function isEqual(versions: Versions, one: VersionRef, other: VersionRef): boolean {
+function isEqual(versions: VersionStore, one: VersionRef, other: VersionRef): boolean {
   if (!exists(versions, one) || !exists(versions, other)) return exists(versions, one) === exists(versions, other);
   return (
     versions.lease(one) === versions.lease(other) && Buffer.compare(versions.value(one), versions.value(other)) === 0
   );
 }
 
-function isLock(versions: Versions, key: KeyText, ref: VersionRef): boolean {
+function isLock(versions: VersionStore, key: KeyText, ref: VersionRef): boolean {
   if (!exists(versions, ref) || !versions.hasLease(ref)) return false;
-  return lockEndsOf(versions.lease(ref)).some((end) => key.endsWith(end));
+  return lockKeySuffixes(versions.lease(ref)).some((end) => key.endsWith(end));
 }
 
 /** The key is also in the comparison. */
-function writeBytes(versions: Versions, key: KeyText, to: VersionRef): number {
+function writeBytes(versions: VersionStore, key: KeyText, to: VersionRef): number {
   return WRITE_BYTES + 2 * key.length + (exists(versions, to) ? versions.valueBytes(to) : 0);
 }
 
-function writeOf(versions: Versions, key: KeyText, { newest, to }: Record<'newest' | 'to', VersionRef>) {
+function writeOf(versions: VersionStore, key: KeyText, { newest, to }: Record<'newest' | 'to', VersionRef>) {
   const modRevision = exists(versions, newest) ? versions.revision(newest) : 0;
   if (!exists(versions, to)) return { key, modRevision, value: null, lease: null };
-  return { key, modRevision, value: Buffer.from(versions.value(to)).toString('base64'), lease: leaseOf(versions, to) };
+  return {
+    key,
+    modRevision,
+    value: Buffer.from(versions.value(to)).toString('base64'),
+    lease: versionLeaseOf(versions, to),
+  };
 }
 
 /** A client may have made the same write by itself. Where no author is recorded, that cannot be told. */
-function byConsoles({ machine }: Port, undoneAt: ReadonlyMap<number, number>): Answer['undoneAt'] {
+function byConsoles({ machine }: MachinePort, undoneAt: ReadonlyMap<number, number>): Answer['undoneAt'] {
   return [...undoneAt].flatMap(([revision, keys]) => {
     const stamp = machine.stamps.of(revision);
-    if (stamp !== null && authorIn(stamp.author)?.kind !== 'console') return [];
+    if (stamp !== null && parseAuthor(stamp.author)?.kind !== 'console') return [];
     return { revision, keys, of: machine.history.byRevision.count(revision, revision, Infinity) };
   });
 }

@@ -5,7 +5,7 @@ import { onClientGone } from '../../net/client-gone.ts';
 import { ByteAccount } from '../byte-budget.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
 import type { Http2Stream } from '../http2/stream.ts';
-import { answerHttp1, answerHttp2, headersOf, type OpenAnswers, type PlainHandler, pathOf } from './exchange.ts';
+import { answerHttp1, answerHttp2, headersOf, type OpenResponses, type HttpHandler, urlPathOf } from './exchange.ts';
 import { answerGateway, refuseBody, type GatewayParts } from './gateway.ts';
 import { type ObservedNode, STATUS_PATHS, StatusPages } from './status-pages.ts';
 
@@ -15,7 +15,7 @@ const MAX_HEADER_BYTES = 8192;
 /** Also paths that name no call: they are answered as over HTTP/1.1, not as faulty gRPC. */
 const API_PATH = /^\/v\d(beta)?\//;
 
-export interface PlainEndpointOptions {
+export interface HttpEndpointOptions {
   readonly node: ObservedNode;
   /** An HTTP/1.1 connection has delivered a complete request. */
   readonly onRequest: (socket: Socket) => void;
@@ -23,10 +23,10 @@ export interface PlainEndpointOptions {
   readonly stalledMs: number;
 }
 
-export class PlainEndpoint {
-  readonly #options: PlainEndpointOptions;
+export class HttpEndpoint {
+  readonly #options: HttpEndpointOptions;
   readonly #pages: StatusPages;
-  readonly #sockets = new Map<Socket, { readonly gateway: GatewayParts; readonly open: OpenAnswers }>();
+  readonly #sockets = new Map<Socket, { readonly gateway: GatewayParts; readonly open: OpenResponses }>();
   readonly #http1 = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request, response) => {
     const connection = this.#sockets.get(request.socket);
     if (connection === undefined) return void response.destroy();
@@ -39,7 +39,8 @@ export class PlainEndpoint {
         room: new ByteAccount(gateway.connection.current.budget),
         stalledMs: this.#options.stalledMs,
         open,
-        onRefused: (status) => refuseBody(gateway, { path: pathOf(request.url), headers: headersOf(request) }, status),
+        onRefused: (status) =>
+          refuseBody(gateway, { path: urlPathOf(request.url), headers: headersOf(request) }, status),
         handle: (asked, answer) => {
           this.#options.onRequest(request.socket);
           handle(asked, answer);
@@ -48,7 +49,7 @@ export class PlainEndpoint {
     );
   });
 
-  constructor(options: PlainEndpointOptions) {
+  constructor(options: HttpEndpointOptions) {
     this.#options = options;
     this.#pages = new StatusPages(options.node);
     this.#http1.keepAliveTimeout = IDLE_MS;
@@ -56,7 +57,7 @@ export class PlainEndpoint {
 
   /** Whether an HTTP/2 request belongs to this endpoint. */
   static wants(headers: RequestHeaders): boolean {
-    const path = pathOf(headers.get(':path'));
+    const path = urlPathOf(headers.get(':path'));
     return STATUS_PATHS.has(path) || API_PATH.test(path);
   }
 
@@ -67,14 +68,14 @@ export class PlainEndpoint {
         maxBytes: maxBodyBytes(gateway),
         room: new ByteAccount(gateway.connection.current.budget),
         handle: this.#handlerFor(gateway),
-        onRefused: (status) => refuseBody(gateway, { path: pathOf(headers.get(':path')), headers }, status),
+        onRefused: (status) => refuseBody(gateway, { path: urlPathOf(headers.get(':path')), headers }, status),
       },
     );
   }
 
   /** Takes over a connection that does not speak HTTP/2. Anything but HTTP/1.1 closes it. */
   serveSocket(socket: Socket, gateway: GatewayParts): void {
-    const open: OpenAnswers = new Set();
+    const open: OpenResponses = new Set();
     this.#sockets.set(socket, { gateway, open });
     onClientGone(socket, () => open.forEach((answer) => answer.close()));
     socket.on('close', () => this.#sockets.delete(socket));
@@ -86,7 +87,7 @@ export class PlainEndpoint {
     this.#http1.close();
   }
 
-  #handlerFor(gateway: GatewayParts): PlainHandler {
+  #handlerFor(gateway: GatewayParts): HttpHandler {
     return (request, answer) => {
       if (this.#pages.answer(request, answer) || answerGateway(gateway, request, answer)) return;
       answer.whole(404, 'text/plain; charset=utf-8', Buffer.from('404 page not found\n'));

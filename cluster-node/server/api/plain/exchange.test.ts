@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { ByteAccount, ByteBudget } from '../byte-budget.ts';
-import { Body } from './exchange.ts';
+import { RequestBody } from './exchange.ts';
 
 it.for([
   { status: 413, maxBytes: 70, budgetBytes: 1000 },
@@ -12,7 +12,7 @@ it.for([
     const room = new ByteAccount(budget);
     room.take(10);
     const before = budget.usedRatio;
-    const body = new Body({ maxBytes, room, handle: () => {}, onRefused: () => Buffer.alloc(0) });
+    const body = new RequestBody({ maxBytes, room, handle: () => {}, onRefused: () => Buffer.alloc(0) });
     const statuses = [1, 2, 3, 4].map(() => body.add(Buffer.alloc(30))?.status);
     expect(statuses).toEqual([undefined, undefined, status, undefined]);
     expect(budget.usedRatio).toBe(before);

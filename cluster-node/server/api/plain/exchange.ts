@@ -9,7 +9,7 @@ import type { RequestHeaders } from '../http2/header-decoder.ts';
 import type { Http2Stream } from '../http2/stream.ts';
 import { errorCode } from '../http2/wire.ts';
 
-export interface PlainRequest {
+export interface HttpRequest {
   readonly method: string;
   /** Without what follows a "?". */
   readonly path: string;
@@ -19,7 +19,7 @@ export interface PlainRequest {
   readonly body: Buffer;
 }
 
-export interface PlainAnswer {
+export interface HttpResponse {
   /** The account for memory held until the answer ends. */
   readonly room: ByteAccount;
   readonly isOpen: boolean;
@@ -39,18 +39,18 @@ export interface PlainAnswer {
   onClose: () => void;
 }
 
-export type PlainHandler = (request: PlainRequest, answer: PlainAnswer) => void;
+export type HttpHandler = (request: HttpRequest, answer: HttpResponse) => void;
 
-export interface Serving {
+export interface HttpServeOptions {
   /** A longer body is refused. */
   readonly maxBytes: number;
   readonly room: ByteAccount;
-  readonly handle: PlainHandler;
+  readonly handle: HttpHandler;
   /** The request is answered with this status, and never reaches `handle`. Returns the answer's JSON. */
   readonly onRefused: (status: number) => Buffer;
 }
 
-export const TOO_LARGE = 413;
+export const HTTP_TOO_LARGE = 413;
 const TOO_MANY = 429;
 export const JSON_TYPE = 'application/json';
 
@@ -60,13 +60,13 @@ interface Refusal {
 }
 
 /** The chunks of a request's body, charged to the budget as they arrive. */
-export class Body {
+export class RequestBody {
   isRefused = false;
-  readonly #serving: Serving;
+  readonly #serving: HttpServeOptions;
   #chunks: Buffer[] = [];
   #bytes = 0;
 
-  constructor(serving: Serving) {
+  constructor(serving: HttpServeOptions) {
     this.#serving = serving;
   }
 
@@ -74,7 +74,7 @@ export class Body {
   add(chunk: Buffer): Refusal | null {
     if (this.isRefused) return null;
     this.#bytes += chunk.length;
-    if (this.#bytes > this.#serving.maxBytes) return this.#refuse(TOO_LARGE);
+    if (this.#bytes > this.#serving.maxBytes) return this.#refuse(HTTP_TOO_LARGE);
     if (!this.#serving.room.take(chunk.length)) return this.#refuse(TOO_MANY);
     // A chunk may be part of a larger block.
     this.#chunks.push(Buffer.from(chunk));
@@ -101,13 +101,13 @@ const STREAM_BYTES = 8 * 1024;
 const NOTHING = (): void => {};
 
 /** The unfinished answers of one HTTP/1.1 connection. Close them when the client has gone. */
-export type OpenAnswers = Set<{ close(): void }>;
+export type OpenResponses = Set<{ close(): void }>;
 
 export function answerHttp1(
   { request, response }: { request: IncomingMessage; response: ServerResponse },
-  serving: Serving & { readonly stalledMs: number; readonly open: OpenAnswers },
+  serving: HttpServeOptions & { readonly stalledMs: number; readonly open: OpenResponses },
 ): void {
-  const body = new Body(serving);
+  const body = new RequestBody(serving);
   const answer = new Http1Answer(response, serving);
   // The same rule as for HTTP/2 streams: the timer expires only if the client has neither sent nor read anything.
   response.setTimeout(serving.stalledMs, () => {
@@ -121,14 +121,17 @@ export function answerHttp1(
     const { status, text } = refusal;
     response.writeHead(status, { connection: 'close', 'content-type': JSON_TYPE, 'content-length': text.length });
     // Many clients read only after they have sent everything, and would see nothing but a closed connection.
-    if (status === TOO_LARGE) response.write(text);
+    if (status === HTTP_TOO_LARGE) response.write(text);
     else response.end(text);
   });
   request.on('end', () => {
     if (!answer.isOpen) return;
     if (body.isRefused) return answer.end();
     const headers = headersOf(request);
-    serving.handle({ headers, method: request.method ?? '', ...targetOf(request.url), body: body.take() }, answer);
+    serving.handle(
+      { headers, method: request.method ?? '', ...parseRequestTarget(request.url), body: body.take() },
+      answer,
+    );
   });
 }
 
@@ -136,16 +139,16 @@ export function headersOf(request: IncomingMessage): RequestHeaders {
   return new Map(Object.entries(request.headers).map(([name, value]) => [name, String(value)]));
 }
 
-class Http1Answer implements PlainAnswer {
+class Http1Answer implements HttpResponse {
   isLasting = false;
   onDrained = NOTHING;
   onClose = NOTHING;
   readonly room: ByteAccount;
   readonly #response: ServerResponse;
-  readonly #open: OpenAnswers;
+  readonly #open: OpenResponses;
   #waiting = 0;
 
-  constructor(response: ServerResponse, { room, open }: { room: ByteAccount; open: OpenAnswers }) {
+  constructor(response: ServerResponse, { room, open }: { room: ByteAccount; open: OpenResponses }) {
     this.#response = response;
     this.room = room;
     this.#open = open.add(this);
@@ -191,14 +194,14 @@ class Http1Answer implements PlainAnswer {
 
 export function answerHttp2(
   { stream, headers }: { stream: Http2Stream; headers: RequestHeaders },
-  serving: Serving,
+  serving: HttpServeOptions,
 ): void {
   if (!serving.room.take(STREAM_BYTES)) {
     serving.onRefused(TOO_MANY);
     return stream.end(headerBlock({ ':status': String(TOO_MANY) }));
   }
   const answer = new Http2Answer(stream, serving.room);
-  const body = new Body(serving);
+  const body = new RequestBody(serving);
   let late: Refusal | null = null;
   stream.listen({
     get mayWait() {
@@ -207,14 +210,14 @@ export function answerHttp2(
     onData: (chunk) => {
       const refusal = body.add(chunk);
       // curl loses an answer that interrupts its upload.
-      if (refusal?.status === TOO_LARGE) late = refusal;
+      if (refusal?.status === HTTP_TOO_LARGE) late = refusal;
       else if (refusal !== null) answer.whole(refusal.status, JSON_TYPE, refusal.text);
     },
     onEnd: () => {
       if (late !== null) answer.whole(late.status, JSON_TYPE, late.text);
       if (body.isRefused) return;
       const method = headers.get(':method') ?? '';
-      serving.handle({ headers, method, ...targetOf(headers.get(':path')), body: body.take() }, answer);
+      serving.handle({ headers, method, ...parseRequestTarget(headers.get(':path')), body: body.take() }, answer);
     },
     onDrained: () => answer.onDrained(),
     onClose: () => {
@@ -224,7 +227,7 @@ export function answerHttp2(
   });
 }
 
-class Http2Answer implements PlainAnswer {
+class Http2Answer implements HttpResponse {
   isLasting = false;
   onDrained = NOTHING;
   onClose = NOTHING;
@@ -267,12 +270,12 @@ class Http2Answer implements PlainAnswer {
   }
 }
 
-export function pathOf(url = ''): string {
+export function urlPathOf(url = ''): string {
   const queryAt = url.indexOf('?');
   return queryAt < 0 ? url : url.slice(0, queryAt);
 }
 
-export function targetOf(url = ''): Pick<PlainRequest, 'path' | 'query'> {
-  const path = pathOf(url);
+export function parseRequestTarget(url = ''): Pick<HttpRequest, 'path' | 'query'> {
+  const path = urlPathOf(url);
   return { path, query: url.slice(path.length + 1) };
 }

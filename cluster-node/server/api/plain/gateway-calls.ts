@@ -3,7 +3,7 @@ import type { BinaryWriter } from '@bufbuild/protobuf/wire';
 import * as election from '../../../shared/contract/etcd/election.ts';
 import * as lock from '../../../shared/contract/etcd/lock.ts';
 import * as pb from '../../../shared/contract/etcd/rpc.ts';
-import { fieldsIn, isObject, namedAsInProtocol } from './gateway-json.ts';
+import { requestFieldsOf, isObject, toProtoFieldNames } from './gateway-json.ts';
 
 export interface GatewayCall {
   readonly rpc: string;
@@ -25,14 +25,14 @@ interface Codec<T> {
 }
 
 function call<Request, Response>(rpc: string, request: Codec<Request>, response: Codec<Response>): GatewayCall {
-  const fields = fieldsIn(rpc);
+  const fields = requestFieldsOf(rpc);
   return {
     rpc: rpc.includes('.') ? `/${rpc}` : `/etcdserverpb.${rpc}`,
     hasOneAnswer: rpc.includes('.') && !rpc.endsWith('/Observe'),
     takesMany: rpc === 'Watch/Watch' || rpc === 'Lease/LeaseKeepAlive',
     write: (json) => {
       if (!isObject(json)) throw new TypeError('a JSON object is expected');
-      return request.encode(request.fromJSON(namedAsInProtocol(json, fields))).finish();
+      return request.encode(request.fromJSON(toProtoFieldNames(json, fields))).finish();
     },
     read: (bytes) => response.toJSON(response.decode(bytes)),
   };

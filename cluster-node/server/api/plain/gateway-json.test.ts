@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { LeaseRevokeRequest, TxnRequest } from '../../../shared/contract/etcd/rpc.ts';
 import { gatewayCalls } from './gateway-calls.ts';
-import { fieldsIn, namedAsInProtocol, parseJson, splitObjects } from './gateway-json.ts';
+import { requestFieldsOf, toProtoFieldNames, parseJson, splitObjects } from './gateway-json.ts';
 
 const message = (path: string, body: string) => gatewayCalls.get(`/v3/${path}`)?.write(parseJson(body)) ?? Buffer.of();
 
@@ -41,7 +41,7 @@ test('a body holds 1024 requests and no more', () => {
 
 test('names in camel case are read as those of the protocol, at any depth', () => {
   const given = { TTL: 5, memberID: '1', success: [{ requestRange: { rangeEnd: 'YQ==', keys_only: true } }] };
-  expect(namedAsInProtocol(given, fieldsIn('KV/Txn'))).toEqual({
+  expect(toProtoFieldNames(given, requestFieldsOf('KV/Txn'))).toEqual({
     TTL: 5,
     memberID: '1',
     success: [{ request_range: { range_end: 'YQ==', keys_only: true } }],

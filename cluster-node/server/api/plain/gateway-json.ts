@@ -1,7 +1,7 @@
 /** Reads the JSON of the gateway's requests. */
 
 /** The requests of one body are handled in one turn of the event loop. */
-export const MAX_OBJECTS = 1024;
+export const MAX_JSON_OBJECTS = 1024;
 /** Lists and objects within each other. Each of etcd's 128 nested transactions takes three. */
 const MAX_JSON_NESTING = 400;
 
@@ -31,7 +31,7 @@ export function splitObjects(text: string): string[] {
       objects.push(text.slice(start, at + 1));
       start = at + 1;
     }
-    if (objects.length > MAX_OBJECTS) throw new RangeError(`a body holds at most ${MAX_OBJECTS} requests`);
+    if (objects.length > MAX_JSON_OBJECTS) throw new RangeError(`a body holds at most ${MAX_JSON_OBJECTS} requests`);
   }
   return start < text.length ? [...objects, text.slice(start)] : objects;
 }
@@ -91,10 +91,10 @@ const fieldsOf: Readonly<Record<Kind, string>> = {
   'a list of objects': 'compare success failure',
 };
 
-export type Fields = ReadonlyMap<string, Kind>;
+export type FieldKinds = ReadonlyMap<string, Kind>;
 
 /** What each field must be in the requests of a gRPC call. */
-export function fieldsIn(rpc: string): Fields {
+export function requestFieldsOf(rpc: string): FieldKinds {
   const fields = new Map<string, Kind>();
   for (const kind of Object.keys(kinds) as Kind[])
     for (const name of fieldsOf[kind].split(/\s+/)) fields.set(name, kind);
@@ -104,10 +104,10 @@ export function fieldsIn(rpc: string): Fields {
 }
 
 /** Clients may write "rangeEnd" for "range_end". Throws an error that names the field that cannot be read. */
-export function namedAsInProtocol(json: unknown, fields: Fields, depth = 0): unknown {
+export function toProtoFieldNames(json: unknown, fields: FieldKinds, depth = 0): unknown {
   if (depth > MAX_JSON_NESTING)
     throw new RangeError(`lists and objects can be nested at most ${MAX_JSON_NESTING} levels deep`);
-  if (Array.isArray(json)) return json.map((one) => namedAsInProtocol(one, fields, depth + 1));
+  if (Array.isArray(json)) return json.map((one) => toProtoFieldNames(one, fields, depth + 1));
   if (!isObject(json)) return json;
   return Object.fromEntries(
     Object.entries(json).map(([given, value]) => {
@@ -115,7 +115,7 @@ export function namedAsInProtocol(json: unknown, fields: Fields, depth = 0): unk
       const kind = fields.get(name);
       if (kind === undefined || value == null) return [name, value];
       if (!kinds[kind](value)) throw new TypeError(`"${name}" must be ${kind}`);
-      return [name, namedAsInProtocol(value, fields, depth + 1)];
+      return [name, toProtoFieldNames(value, fields, depth + 1)];
     }),
   );
 }

@@ -6,14 +6,14 @@ import { etcdErrors, grpcCode } from '../../../kv/errors.ts';
 import type { CountedCall } from '../../../monitoring/metrics/clients/counted-call.ts';
 import { ByteAccount } from '../byte-budget.ts';
 import type { BeginCall } from '../call-counting.ts';
-import type { Caller, CallerOf } from '../caller.ts';
-import { type ConversationMethod, noRoom, type Speaker } from '../grpc-conversation.ts';
-import { GrpcError, parseGrpcTimeout, statusOf, tooManyRequests } from '../grpc-frame.ts';
-import { type Answer, type GrpcService, longestMsOf, type UnaryMethod } from '../grpc-server.ts';
-import type { AnswerSource, StreamingMethod } from '../grpc-stream.ts';
+import type { ApiCaller, CallerResolver } from '../caller.ts';
+import { type BidiMethod, budgetExhaustedError, type BidiStream } from '../grpc-conversation.ts';
+import { GrpcError, parseGrpcTimeout, grpcStatusOf, tooManyRequests } from '../grpc-frame.ts';
+import { type GrpcResponse, type GrpcService, maxCallTimeoutMs, type UnaryMethod } from '../grpc-server.ts';
+import type { ResponseSource, StreamingMethod } from '../grpc-stream.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
-import { LongAnswer } from '../long-answer.ts';
-import { JSON_TYPE, type PlainAnswer, type PlainRequest, TOO_LARGE } from './exchange.ts';
+import { ChunkedResponse } from '../long-answer.ts';
+import { JSON_TYPE, type HttpResponse, type HttpRequest, HTTP_TOO_LARGE } from './exchange.ts';
 import { type GatewayCall, gatewayCalls } from './gateway-calls.ts';
 import { parseJson, splitObjects } from './gateway-json.ts';
 
@@ -28,13 +28,13 @@ export interface GatewayParts {
     GrpcService,
     'methods' | 'streams' | 'refuse' | 'conversations' | 'openConversations' | 'limits'
   >;
-  readonly callerOf: CallerOf;
+  readonly callerOf: CallerResolver;
   readonly beginCall: BeginCall;
   readonly connection: GrpcService['connection'];
 }
 
 /** False: there is no such call. */
-export function answerGateway(parts: GatewayParts, request: PlainRequest, answer: PlainAnswer): boolean {
+export function answerGateway(parts: GatewayParts, request: HttpRequest, answer: HttpResponse): boolean {
   const call = gatewayCalls.get(request.path);
   if (call === undefined) return false;
   if (request.method !== 'POST') {
@@ -54,7 +54,7 @@ export function answerGateway(parts: GatewayParts, request: PlainRequest, answer
     const asked = { call, messages, headers, caller, counted, answer, room, parts };
     const method = service.methods.get(call.rpc);
     const streaming = service.streams.get(call.rpc);
-    const conversing = streaming ? asConversation(streaming) : service.conversations.get(call.rpc);
+    const conversing = streaming ? asBidiMethod(streaming) : service.conversations.get(call.rpc);
     if (method !== undefined) answerOnce({ ...asked, method });
     else if (conversing !== undefined) converse({ ...asked, method: conversing });
     else throw new GrpcError(grpcCode.unimplemented, `unknown method ${call.rpc}`);
@@ -67,11 +67,11 @@ export function answerGateway(parts: GatewayParts, request: PlainRequest, answer
 /** Counts a request whose body was refused with this HTTP status before the gateway saw it. Returns its answer. */
 export function refuseBody(
   parts: GatewayParts,
-  request: Pick<PlainRequest, 'path' | 'headers'>,
+  request: Pick<HttpRequest, 'path' | 'headers'>,
   status: number,
 ): Buffer {
   const call = gatewayCalls.get(request.path);
-  const error = status === TOO_LARGE ? etcdErrors.requestTooLarge : etcdErrors.tooManyRequests;
+  const error = status === HTTP_TOO_LARGE ? etcdErrors.requestTooLarge : etcdErrors.tooManyRequests;
   if (call !== undefined) beginCall(parts, call, request.headers).counted.failed(error);
   return Buffer.from(JSON.stringify(bodyOf(new GrpcError(error.code, error.message))));
 }
@@ -89,9 +89,9 @@ interface Answering<Method> {
   readonly method: Method;
   readonly messages: Messages;
   readonly headers: RequestHeaders;
-  readonly caller: Caller;
+  readonly caller: ApiCaller;
   readonly counted: CountedCall;
-  readonly answer: PlainAnswer;
+  readonly answer: HttpResponse;
   readonly room: ByteAccount;
   readonly parts: GatewayParts;
 }
@@ -99,11 +99,11 @@ interface Answering<Method> {
 function answerOnce(asked: Answering<UnaryMethod>): void {
   const { call, method, messages, headers, caller, counted, answer, room, parts } = asked;
   const askedMs = parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity;
-  const timeoutMs = Math.min(askedMs, longestMsOf(call.rpc, parts.service.limits));
+  const timeoutMs = Math.min(askedMs, maxCallTimeoutMs(call.rpc, parts.service.limits));
   counted.deadlineMs = counted.startedAtMs + timeoutMs;
   const keepAnswer = (bytes: number) => room.take(COPIES * bytes);
-  const send = (response: Answer) => {
-    if (response instanceof LongAnswer) sendInPieces({ answer, counted }, response);
+  const send = (response: GrpcResponse) => {
+    if (response instanceof ChunkedResponse) sendInChunks({ answer, counted }, response);
     else if (answer.isOpen) succeed({ call, answer, counted }, response);
   };
   // Over HTTP/1.1, each delayed request occupies a connection, so delays must not use up the node's connections.
@@ -121,7 +121,7 @@ function answerOnce(asked: Answering<UnaryMethod>): void {
   else send(response);
 }
 
-function sendInPieces({ answer, counted }: Answerable, long: LongAnswer): void {
+function sendInChunks({ answer, counted }: Answerable, long: ChunkedResponse): void {
   if (!answer.isOpen) return long.close();
   answer.onDrained = () => long.onDrained();
   answer.onClose = () => {
@@ -135,10 +135,10 @@ function sendInPieces({ answer, counted }: Answerable, long: LongAnswer): void {
     answer.end();
   };
   long.send('json', {
-    write: (piece) => answer.write(piece),
+    write: (chunk) => answer.write(chunk),
     end: () => end(() => counted.succeeded()),
     // The status has been sent. The client sees that the text is incomplete.
-    fail: (error) => end(() => counted.failed(statusOf(error))),
+    fail: (error) => end(() => counted.failed(grpcStatusOf(error))),
   });
 }
 
@@ -146,7 +146,7 @@ function sendInPieces({ answer, counted }: Answerable, long: LongAnswer): void {
  * The client sends all its messages at once and receives `{"result": …}`, one per line, until either side ends the
  * call.
  */
-function converse(asked: Answering<ConversationMethod>): void {
+function converse(asked: Answering<BidiMethod>): void {
   const { call, method, messages, headers, caller, counted, answer, room, parts } = asked;
   const lastingRoom = new ByteAccount(parts.connection.current.lasting);
   const { openConversations } = parts.service;
@@ -156,7 +156,7 @@ function converse(asked: Answering<ConversationMethod>): void {
     if (!hasBegun) answer.begin(200, JSON_TYPE);
     hasBegun = true;
   };
-  const speaker: Speaker & { unsentBytes: number } = {
+  const speaker: BidiStream & { unsentBytes: number } = {
     get isOpen() {
       return answer.isOpen && !isEnded;
     },
@@ -175,7 +175,7 @@ function converse(asked: Answering<ConversationMethod>): void {
       }
       begin();
       const text = Buffer.from(`${JSON.stringify({ result: call.read(response) })}\n`);
-      if (!room.take(text.length + UNSENT_BYTES)) return speaker.fail(noRoom());
+      if (!room.take(text.length + UNSENT_BYTES)) return speaker.fail(budgetExhaustedError());
       speaker.unsentBytes += text.length + UNSENT_BYTES;
       counted.sent(response.length);
       answer.write(text);
@@ -196,7 +196,7 @@ function converse(asked: Answering<ConversationMethod>): void {
       if (!speaker.isOpen) return;
       isEnded = true;
       if (!hasBegun) return fail(asked, error);
-      counted.failed(statusOf(error));
+      counted.failed(grpcStatusOf(error));
       answer.write(Buffer.from(`${JSON.stringify({ error: bodyOf(error) })}\n`));
       answer.end();
     },
@@ -248,14 +248,14 @@ function succeed({ call, answer, counted }: Answerable & { readonly call: Gatewa
 
 function fail({ answer, counted }: Answerable, error: unknown): void {
   if (!answer.isOpen) return;
-  counted.failed(statusOf(error));
+  counted.failed(grpcStatusOf(error));
   const body = bodyOf(error);
   answer.whole(httpStatusOf(body.code), JSON_TYPE, Buffer.from(JSON.stringify(body)));
 }
 
 /** `error` and `message` are the same: old clients read the one, new ones the other. */
 function bodyOf(error: unknown): { readonly error: string; readonly message: string; readonly code: number } {
-  const { code, message } = statusOf(error);
+  const { code, message } = grpcStatusOf(error);
   return { error: message, message, code };
 }
 
@@ -278,9 +278,9 @@ function httpStatusOf(code: number): number {
 }
 
 /** Lets the gateway serve a call with a stream of answers, such as a snapshot, as fast as the client reads. */
-function asConversation(method: StreamingMethod): ConversationMethod {
+function asBidiMethod(method: StreamingMethod): BidiMethod {
   return (speaker) => {
-    let source: AnswerSource | null = null;
+    let source: ResponseSource | null = null;
     const sendNext = (): void => {
       if (source === null || !speaker.isOpen || speaker.unsentBytes > 0) return;
       try {
@@ -292,7 +292,7 @@ function asConversation(method: StreamingMethod): ConversationMethod {
         speaker.fail(error);
       }
     };
-    const begin = (opened: AnswerSource): void => {
+    const begin = (opened: ResponseSource): void => {
       if (!speaker.isOpen) return opened.close();
       source = opened;
       sendNext();

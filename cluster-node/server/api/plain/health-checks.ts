@@ -12,7 +12,7 @@ const readiness = ['data_corruption', 'serializable_read', 'linearizable_read', 
 type Check = (typeof readiness)[number];
 
 /** The checks of each path. Every check also has a path of its own, such as /readyz/linearizable_read. */
-export const checkPaths: ReadonlyMap<string, readonly Check[]> = new Map(
+export const healthCheckPaths: ReadonlyMap<string, readonly Check[]> = new Map(
   Object.entries({ '/livez': ['serializable_read'] as const, '/readyz': readiness }).flatMap(([root, checks]) => [
     [root, checks] as [string, readonly Check[]],
     ...checks.map((check): [string, readonly Check[]] => [`${root}/${check}`, [check]]),
@@ -30,7 +30,7 @@ export class HealthChecks {
 
   /** One line for each check of the path that is not excluded. */
   async run(path: string, query: URLSearchParams): Promise<{ isOk: boolean; lines: string }> {
-    const checks = (checkPaths.get(path) ?? []).filter((check) => !query.getAll('exclude').includes(check));
+    const checks = (healthCheckPaths.get(path) ?? []).filter((check) => !query.getAll('exclude').includes(check));
     const failures = await Promise.all(checks.map(async (check) => this.#failureOf(check)));
     const lines = checks.map((check, at) =>
       failures[at] ? `[-]${check} failed: ${failures[at]}\n` : `[+]${check} ok\n`,
@@ -69,13 +69,13 @@ export class HealthChecks {
   #read(): Promise<string | null> {
     this.#reading ??= this.#node
       .readBarrier(READ_TIMEOUT_MS)
-      .then(() => null, failureInWords)
+      .then(() => null, describeFailure)
       .finally(() => (this.#reading = null));
     return this.#reading;
   }
 }
 
-function failureInWords(error: unknown): string {
+function describeFailure(error: unknown): string {
   const { tooManyRequests: busy, noSpace, noLeader, timeout, stopped: stopping } = etcdErrors;
   const reason = error instanceof NodeUnavailableError ? error.reason : 'timeout';
   if (reason === 'slowDisk') return 'the disk of this node is stalled or too slow';

@@ -3,9 +3,9 @@
  * Anybody may connect, so each connection gets one answer and a few seconds.
  */
 import { createServer } from 'node:http';
-import { explainListen, listenOn } from '../../net/listen.ts';
-import { Newcomers } from '../../net/newcomers.ts';
-import { targetOf } from './exchange.ts';
+import { explainListenError, listenOn } from '../../net/listen.ts';
+import { PendingConnections } from '../../net/newcomers.ts';
+import { parseRequestTarget } from './exchange.ts';
 import { type ObservedNode, StatusPages } from './status-pages.ts';
 
 const CONNECTIONS = { atMost: 128, deadlineMs: 10_000 };
@@ -22,12 +22,12 @@ export async function listenForMetrics(
       response
         .writeHead(status, { 'content-type': type, 'content-length': text.length, connection: 'close' })
         .end(text);
-    if (!pages.answer({ method, ...targetOf(url) }, { whole, isOpen: true }))
+    if (!pages.answer({ method, ...parseRequestTarget(url) }, { whole, isOpen: true }))
       whole(404, 'text/plain; charset=utf-8', Buffer.from('404 page not found\n'));
   });
   server.maxRequestsPerSocket = 1;
-  const connections = new Newcomers(server, CONNECTIONS);
-  await explainListen({ purpose: 'metrics', host, port }, listenOn(server, { host, port }));
+  const connections = new PendingConnections(server, CONNECTIONS);
+  await explainListenError({ purpose: 'metrics', host, port }, listenOn(server, { host, port }));
   return () => {
     server.close();
     connections.clear();

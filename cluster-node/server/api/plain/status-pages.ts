@@ -1,8 +1,8 @@
 /** What load balancers, Prometheus and etcd's clients read with a GET: /metrics, /version, /health, /livez and /readyz, as etcd answers them. */
 import { ETCD_VERSION } from '../etcd-version.ts';
 import type { NodePort } from '../port.ts';
-import type { PlainAnswer, PlainRequest } from './exchange.ts';
-import { type CheckedNode, checkPaths, HealthChecks } from './health-checks.ts';
+import type { HttpResponse, HttpRequest } from './exchange.ts';
+import { type CheckedNode, healthCheckPaths, HealthChecks } from './health-checks.ts';
 
 /**
  * Prometheus' text is rebuilt at most once in this interval, for all callers, so that scraping costs the node almost
@@ -21,7 +21,12 @@ interface Page {
 
 export type ObservedNode = CheckedNode & Pick<NodePort, 'metrics'>;
 
-export const STATUS_PATHS: ReadonlySet<string> = new Set(['/metrics', '/version', '/health', ...checkPaths.keys()]);
+export const STATUS_PATHS: ReadonlySet<string> = new Set([
+  '/metrics',
+  '/version',
+  '/health',
+  ...healthCheckPaths.keys(),
+]);
 
 export class StatusPages {
   readonly #node: ObservedNode;
@@ -36,8 +41,8 @@ export class StatusPages {
 
   /** False: there is no such page. */
   answer(
-    { method, path, query }: Pick<PlainRequest, 'method' | 'path' | 'query'>,
-    answer: Pick<PlainAnswer, 'whole' | 'isOpen'>,
+    { method, path, query }: Pick<HttpRequest, 'method' | 'path' | 'query'>,
+    answer: Pick<HttpResponse, 'whole' | 'isOpen'>,
   ): boolean {
     if (!STATUS_PATHS.has(path)) return false;
     const send = ({ status, type, text }: Page) => {

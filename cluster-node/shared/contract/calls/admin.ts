@@ -4,22 +4,22 @@
  */
 import * as z from 'zod';
 import { alarmKindSchema } from '../common/alarms.ts';
-import { alertTestSchema, SEND_WITHIN_MS } from '../services/alerts.ts';
-import { storeLackSchema } from '../services/backup-jobs.ts';
-import { backupNoteSchema } from '../services/backups.ts';
+import { alertTestSchema, SEND_TIMEOUT_MS } from '../services/alerts.ts';
+import { missingSettingSchema } from '../services/backup-jobs.ts';
+import { backupMetadataSchema } from '../services/backups.ts';
 import { changeRefusalSchema, configurationChangeSchema, configurationSchema } from '../cluster/configuration.ts';
 import { withEventFacts, withExitReason } from './earlier-releases.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
-import { activeNodeFaultSchema, nodeLeaseSchema } from '../faults/fault.ts';
-import { heldSlotsSchema, heldValueSchema, slotWindowSchema } from '../cluster/held-slots.ts';
-import { releaseTurnSchema, takeTurnSchema, turnResultSchema } from '../services/maintenance.ts';
+import { activeNodeFaultSchema, nodeFaultLeaseSchema } from '../faults/fault.ts';
+import { storedSlotsSchema, storedSlotValueSchema, slotWindowSchema } from '../cluster/held-slots.ts';
+import { releaseLockSchema, acquireLockSchema, lockResultSchema } from '../services/maintenance.ts';
 import { reportedWorkSchema } from '../common/node-work.ts';
-import { nodeGlanceSchema, nodeSampleSchema } from './sample.ts';
-import { prefixSizesSchema, trafficSchema } from '../clients/traffic.ts';
+import { briefNodeSampleSchema, nodeSampleSchema } from './sample.ts';
+import { prefixSizesSchema, clientTrafficSchema } from '../clients/traffic.ts';
 import { driveBaselineSchema } from '../host/hardware.ts';
 import { hostReportSchema } from '../host/host-report.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
-import { activeLimitSchema, limitOrderSchema } from '../clients/client-limits.ts';
+import { activeLimitSchema, limitRequestSchema } from '../clients/client-limits.ts';
 
 const nothing = z.object({});
 export const nodeEventFields = z.object({
@@ -63,12 +63,12 @@ export const adminCalls = {
   /** Percentiles cover the time since the previous `sample` call. */
   sample: { params: nothing, result: nodeSampleSchema },
   /** The sample without percentiles, so asking for it begins no new interval. */
-  glance: { params: nothing, result: nodeGlanceSchema },
+  glance: { params: nothing, result: briefNodeSampleSchema },
   /** Who called in about the last minute. */
-  traffic: { params: nothing, result: trafficSchema },
+  traffic: { params: nothing, result: clientTrafficSchema },
   /** Sets or removes a limit, which the node passes on to its peers. Returns the limits that are in effect. */
   limitClient: {
-    params: limitOrderSchema,
+    params: limitRequestSchema,
     result: z.object({
       limits: z.array(activeLimitSchema),
       isStored: z.boolean(),
@@ -125,7 +125,7 @@ export const adminCalls = {
   testAlerts: {
     params: z.object({
       receiver: z.string().nullable(),
-      timeoutMs: z.literal(SEND_WITHIN_MS),
+      timeoutMs: z.literal(SEND_TIMEOUT_MS),
       testId: z.string().max(100).optional(),
     }),
     result: z.object({ results: z.array(alertTestSchema) }),
@@ -139,7 +139,7 @@ export const adminCalls = {
       z.object({ state: z.literal('running') }),
       z.object({
         state: z.literal('taken'),
-        note: backupNoteSchema,
+        note: backupMetadataSchema,
         isOnOwnDisk: z.boolean().optional(),
         /** The node on another host that has read it from the destination. */
         verifiedBy: z.string().optional(),
@@ -149,21 +149,21 @@ export const adminCalls = {
         state: z.literal('failed'),
         reason: z.string(),
         nextStep: z.string().optional(),
-        lack: storeLackSchema.optional().catch(undefined),
+        lack: missingSettingSchema.optional().catch(undefined),
       }),
     ]),
   },
   /** The cluster's turn for maintenance. Both calls can be repeated. */
-  takeTurn: { params: takeTurnSchema, result: turnResultSchema },
-  releaseTurn: { params: releaseTurnSchema, result: turnResultSchema },
-  injectFault: { params: nodeLeaseSchema, result: activeNodeFaultSchema },
+  takeTurn: { params: acquireLockSchema, result: lockResultSchema },
+  releaseTurn: { params: releaseLockSchema, result: lockResultSchema },
+  injectFault: { params: nodeFaultLeaseSchema, result: activeNodeFaultSchema },
   /** Heals one fault; healing an unknown fault is not an error. */
   healFault: { params: z.object({ faultId: z.string() }), result: z.object({ healed: z.boolean() }) },
   listFaults: { params: nothing, result: z.object({ faults: z.array(activeNodeFaultSchema) }) },
   /** What this node's disk holds in these slots, and the node's progress. */
-  heldSlots: { params: slotWindowSchema, result: heldSlotsSchema },
+  heldSlots: { params: slotWindowSchema, result: storedSlotsSchema },
   /** The value of one slot, decoded. */
-  heldValue: { params: z.object({ slot: z.number().int().min(1) }), result: heldValueSchema },
+  heldValue: { params: z.object({ slot: z.number().int().min(1) }), result: storedSlotValueSchema },
 } as const;
 
 export type AdminCalls = typeof adminCalls;

@@ -5,17 +5,17 @@
 import * as z from 'zod';
 import { adminCalls, callErrorSchema, nodeEventSchema } from './admin.ts';
 import { activeFaultSchema, faultLeaseSchema } from '../faults/fault.ts';
-import { packetAimSchema } from '../faults/fault-traffic.ts';
+import { packetMatchSchema } from '../faults/fault-traffic.ts';
 import { logPageRequestSchema, logPageSchema } from './log-page.ts';
 import { hostAddressSchema } from '../cluster/node-config.ts';
 import {
-  neighbourSchema,
+  neighbourProcessSchema,
   recordedPeriodSchema,
   recordingPageSchema,
   recordingRequestSchema,
-  recordSurveySchema,
+  flightRecordSummarySchema,
 } from './recording.ts';
-import { sampleSchema, serviceStateSchema } from './sample.ts';
+import { agentSampleSchema, serviceStateSchema } from './sample.ts';
 
 export const AGENT_PROTOCOL_VERSION = 1;
 export const MAX_AGENT_LINE_BYTES = 1 << 20;
@@ -71,7 +71,7 @@ export const agentCalls = {
   /** The host's clock, to compare it with another. */
   clock: { params: z.object({}), result: z.object({ unixMs: z.number() }) },
   /** The programs that use most CPU, memory and disk. It measures for a second. */
-  busiest: { params: z.object({}), result: z.object({ programs: z.array(neighbourSchema) }) },
+  busiest: { params: z.object({}), result: z.object({ programs: z.array(neighbourProcessSchema) }) },
   /** The nodes that have a folder here, and the state of their service. */
   nodes: { params: z.object({}), result: z.object({ nodes: z.array(serviceStateSchema) }) },
   /** Starts the supervisor if needed and waits until the node answers its admin socket, or says why not. */
@@ -96,10 +96,10 @@ export const agentCalls = {
    */
   recording: { params: recordingRequestSchema.extend({ nodeId }), result: recordingPageSchema },
   /** Which parts of the node's flight record may hold an incident. */
-  recordSurvey: { params: recordedPeriodSchema.extend({ nodeId }), result: recordSurveySchema },
+  recordSurvey: { params: recordedPeriodSchema.extend({ nodeId }), result: flightRecordSummarySchema },
   /** Holds a fault: in the node, or on its host where the node cannot hold it. Answers once the fault is in effect. */
   injectFault: {
-    params: z.object({ nodeId, lease: faultLeaseSchema, aim: packetAimSchema.optional() }),
+    params: z.object({ nodeId, lease: faultLeaseSchema, aim: packetMatchSchema.optional() }),
     result: activeFaultSchema,
   },
   /** The addresses from which this host connects to another one. No packet is sent to it. */
@@ -139,7 +139,7 @@ export const agentMessageSchema = z.discriminatedUnion('kind', [
   ]),
   z.object({
     kind: z.literal('sample'),
-    sample: sampleSchema,
+    sample: agentSampleSchema,
     /** The agent has stretched a wait since the last sample, so its answers may be late. */
     waitsForSlowWork: z.boolean().optional(),
   }),

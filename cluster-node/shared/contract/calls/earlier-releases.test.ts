@@ -1,8 +1,8 @@
 /** The sentences are those of the releases 72da461 and d98db04c, and go through the schemas as they would on arrival. */
 import { describe, expect, it } from 'vitest';
 import { callErrorSchema, nodeEventSchema } from './admin.ts';
-import { addedAddressIn, verbIn } from './earlier-releases.ts';
-import { memberCallIn } from './member-call.ts';
+import { parseAddedAddress, parseStepVerb } from './earlier-releases.ts';
+import { parseMemberCall } from './member-call.ts';
 import { recordedEventSchema } from './recording.ts';
 import { nodeSampleSchema, serviceStateSchema } from './sample.ts';
 
@@ -114,17 +114,17 @@ it.each([
   [{ reason: 'it is not connected', refusal: 'unsafe' }, 'unsafe'],
 ])("a leader's refusal %j is %s", (said, refusal) => {
   const json = JSON.stringify({ id: 1, outcome: { kind: 'refused', ...said } });
-  expect(memberCallIn({ kind: 'memberCall', json })).toMatchObject({ outcome: { refusal } });
+  expect(parseMemberCall({ kind: 'memberCall', json })).toMatchObject({ outcome: { refusal } });
 });
 
 it('finds the verb of a stored step, and the address in the audit', () => {
-  expect(['3. restart follower', '12. failover follower', 'Heal and check'].map(verbIn)).toEqual([
+  expect(['3. restart follower', '12. failover follower', 'Heal and check'].map(parseStepVerb)).toEqual([
     'restart',
     'failover',
     undefined,
   ]);
-  expect(['Start', 'Restart node', 'Stop node'].map(verbIn)).toEqual(['start', 'start', undefined]);
-  expect(addedAddressIn('ops@db1.example.org, port 22')).toBe('db1.example.org');
+  expect(['Start', 'Restart node', 'Stop node'].map(parseStepVerb)).toEqual(['start', 'start', undefined]);
+  expect(parseAddedAddress('ops@db1.example.org, port 22')).toBe('db1.example.org');
 });
 
 it('a running node is unsupervised if an earlier agent says so', () => {

@@ -9,7 +9,7 @@ import type { AlarmKind } from '../common/alarms.ts';
 import type { ChangeRefusal } from '../cluster/configuration.ts';
 import { type ExitReason, exitReasonOf } from '../common/exit-codes.ts';
 
-export function alarmKindIn(text: string): AlarmKind {
+export function parseAlarmKind(text: string): AlarmKind {
   if (text.includes('votes for nothing')) return 'diskFull';
   if (text.includes('puts are refused')) return text.startsWith('memory is short') ? 'memoryShort' : 'activated';
   return text.startsWith('the disk damaged the log') ? 'logDamaged' : 'unknown';
@@ -24,38 +24,41 @@ interface EventFacts {
 export function withEventFacts<Event extends EventFacts & { kind: string; text: string }>(event: Event): Event {
   const { kind, text, alarm, faultId } = event;
   if (kind === 'alarm' && !alarm)
-    return { ...event, alarm: { kind: alarmKindIn(text), isOver: text.startsWith('over: ') } };
+    return { ...event, alarm: { kind: parseAlarmKind(text), isOver: text.startsWith('over: ') } };
   if (kind !== 'faultInjected' && kind !== 'faultEnded') return event;
   return { ...event, faultId: faultId ?? /^fault (\S+) /.exec(text)?.[1] };
 }
 
 /** `text` says why a node is down or did not start. Only its first line counts, since the others quote the log. */
-export function withExitReason<Told extends { exitReason?: ExitReason | undefined }>(told: Told, text: string): Told {
-  const code = told.exitReason === undefined ? /^.*the node exited with code (\d+)/.exec(text)?.[1] : undefined;
-  return code === undefined ? told : { ...told, exitReason: exitReasonOf({ code: Number(code), signal: null }) };
+export function withExitReason<State extends { exitReason?: ExitReason | undefined }>(
+  state: State,
+  text: string,
+): State {
+  const code = state.exitReason === undefined ? /^.*the node exited with code (\d+)/.exec(text)?.[1] : undefined;
+  return code === undefined ? state : { ...state, exitReason: exitReasonOf({ code: Number(code), signal: null }) };
 }
 
 /** For the state of a node's service. */
-export function withSupervision<Told extends { reason: string | null; isUnsupervised?: boolean | undefined }>(
-  told: Told,
-): Told {
-  const isSaid = told.isUnsupervised === undefined && told.reason?.startsWith('its supervisor is gone');
-  return isSaid ? { ...told, isUnsupervised: true } : told;
+export function withSupervision<State extends { reason: string | null; isUnsupervised?: boolean | undefined }>(
+  state: State,
+): State {
+  const isSaid = state.isUnsupervised === undefined && state.reason?.startsWith('its supervisor is gone');
+  return isSaid ? { ...state, isUnsupervised: true } : state;
 }
 
 /** For the leader's answer to a node that passed on a change of the members. */
-export function changeRefusalIn(reason: string): ChangeRefusal {
+export function parseChangeRefusal(reason: string): ChangeRefusal {
   return /is not connected|has not caught up/.test(reason) ? 'learnerNotReady' : 'unknown';
 }
 
 /** For a step of a stored operation. Those of a drill read "3. restart follower". */
-export function verbIn(step: string): string | undefined {
+export function parseStepVerb(step: string): string | undefined {
   if (['Start', 'Restart', 'Start node', 'Restart node'].includes(step)) return 'start';
   return /^\d+\. (\w+)/.exec(step)?.[1];
 }
 
 /** For the outcome of an audit entry that added a host. */
-export function addedAddressIn(outcome: string): string | undefined {
+export function parseAddedAddress(outcome: string): string | undefined {
   return /@([^@]+), port \d+$/.exec(outcome)?.[1];
 }
 
@@ -65,6 +68,6 @@ const CERTIFICATE_REFUSED = 'its certificate is not of this cluster: ';
 export const certificateRefusal = (code: string) => `${CERTIFICATE_REFUSED}${code}`;
 
 /** null: the peer refused something other than the certificate. */
-export function certificateErrorIn(reason: string): string | null {
+export function parseCertificateError(reason: string): string | null {
   return reason.startsWith(CERTIFICATE_REFUSED) ? reason.slice(CERTIFICATE_REFUSED.length) : null;
 }

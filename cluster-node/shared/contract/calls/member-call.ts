@@ -1,31 +1,31 @@
 /** How a node asks the leader for a change of the members, and the answer. These are not Paxos messages. */
 import * as z from 'zod';
 import { changeRefusalSchema, configurationChangeSchema, memberSchema } from '../cluster/configuration.ts';
-import { changeRefusalIn } from './earlier-releases.ts';
-import { siteCallSchema } from '../cluster/leader-site.ts';
-import { grantorCallSchema } from '../cluster/lease-grantors.ts';
-import { logReportSchema } from '../cluster/log-report.ts';
-import { turnMessageSchema } from '../services/maintenance.ts';
-import { shipperStateSchema } from '../services/shipping.ts';
+import { parseChangeRefusal } from './earlier-releases.ts';
+import { leaderSiteCallSchema } from '../cluster/leader-site.ts';
+import { leaseGrantorCallSchema } from '../cluster/lease-grantors.ts';
+import { logChecksumReportSchema } from '../cluster/log-report.ts';
+import { maintenanceLockMessageSchema } from '../services/maintenance.ts';
+import { archiverStateSchema } from '../services/shipping.ts';
 import { verifierStateSchema } from '../services/verification.ts';
-import { sharingReportSchema } from '../clients/client-limits.ts';
+import { fairSharingReportSchema } from '../clients/client-limits.ts';
 
-const changeOutcomeSchema = z.discriminatedUnion('kind', [
+const memberChangeOutcomeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('changed'), members: z.array(memberSchema) }),
   z
     .object({ kind: z.literal('refused'), refusal: changeRefusalSchema.optional(), reason: z.string() })
-    .overwrite((refused) => ({ refusal: changeRefusalIn(refused.reason), ...refused })),
+    .overwrite((refused) => ({ refusal: parseChangeRefusal(refused.reason), ...refused })),
   z.object({ kind: z.literal('notLeader') }),
   /** The change may still be decided. */
   z.object({ kind: z.literal('unknown') }),
 ]);
-export type ChangeOutcome = z.infer<typeof changeOutcomeSchema>;
+export type MemberChangeOutcome = z.infer<typeof memberChangeOutcomeSchema>;
 
-const changeCallSchema = z.union([
+const memberChangeCallSchema = z.union([
   z.object({ id: z.number(), change: configurationChangeSchema }),
-  z.object({ id: z.number(), outcome: changeOutcomeSchema }),
+  z.object({ id: z.number(), outcome: memberChangeOutcomeSchema }),
 ]);
-export type ChangeCall = z.infer<typeof changeCallSchema>;
+export type MemberChangeCall = z.infer<typeof memberChangeCallSchema>;
 
 /** Slots that renewed leases, each with the milliseconds that those leases have used at least. */
 const slotAgesSchema = z.array(z.tuple([z.number(), z.number().min(0)]));
@@ -40,9 +40,9 @@ export type LeaseCall = z.infer<typeof leaseCallSchema>;
 
 /** A node ignores calls that it does not know. */
 const memberCallSchema = z.union([
-  z.object({ log: logReportSchema }),
+  z.object({ log: logChecksumReportSchema }),
   ...leaseCallSchema.options,
-  z.object({ grantors: grantorCallSchema }),
+  z.object({ grantors: leaseGrantorCallSchema }),
   /** The sender's time of day. */
   z.object({
     unixMs: z
@@ -51,12 +51,12 @@ const memberCallSchema = z.union([
       .min(0)
       .max(2 ** 47),
   }),
-  ...changeCallSchema.options,
-  ...siteCallSchema.options,
-  z.object({ shipping: shipperStateSchema }),
+  ...memberChangeCallSchema.options,
+  ...leaderSiteCallSchema.options,
+  z.object({ shipping: archiverStateSchema }),
   z.object({ verification: verifierStateSchema }),
-  z.object({ maintenance: turnMessageSchema }),
-  z.object({ sharing: sharingReportSchema }),
+  z.object({ maintenance: maintenanceLockMessageSchema }),
+  z.object({ sharing: fairSharingReportSchema }),
   /** To the leader: this member has asked the sender for everything from this slot on. */
   z.object({ lagging: z.number().int(), fromSlot: z.number().int().min(0) }),
   /** The leader asks for a snapshot of this slot. */
@@ -66,10 +66,10 @@ const memberCallSchema = z.union([
 export type MemberCall = z.infer<typeof memberCallSchema>;
 
 /** Only the thread for alerts reads the text. Nodes of earlier releases ignore it. */
-const gossipSchema = z.object({ alerts: z.string() });
-export type Gossip = z.infer<typeof gossipSchema>;
+const memberGossipSchema = z.object({ alerts: z.string() });
+export type MemberGossip = z.infer<typeof memberGossipSchema>;
 /** A call is recognized by its field names, because a union would build an error for each schema that does not match. */
-const forms = [...memberCallSchema.options, gossipSchema].map((schema) => ({
+const forms = [...memberCallSchema.options, memberGossipSchema].map((schema) => ({
   schema,
   fields: Object.keys(schema.shape),
 }));
@@ -81,7 +81,7 @@ export interface MemberCallFrame {
 }
 
 /** null: the frame holds no call. */
-export function memberCallIn({ json }: MemberCallFrame): MemberCall | Gossip | null {
+export function parseMemberCall({ json }: MemberCallFrame): MemberCall | MemberGossip | null {
   try {
     const call: unknown = JSON.parse(json);
     if (typeof call !== 'object' || call === null) return null;

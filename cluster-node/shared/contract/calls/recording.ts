@@ -3,21 +3,21 @@
  * Files and pages hold figures by position, so add new ones at the end of their list.
  */
 import * as z from 'zod';
-import { linkFlawSchema } from '../cluster/link-flaws.ts';
+import { linkProblemSchema } from '../cluster/link-flaws.ts';
 import { nodeEventFields } from './admin.ts';
 import { type CallCounts, type HandshakeCounts, outcomeNames, refusalNames } from '../clients/client-calls.ts';
 import { withEventFacts } from './earlier-releases.ts';
-import { trafficSchema } from '../clients/traffic.ts';
+import { clientTrafficSchema } from '../clients/traffic.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
 import { formatBytes, formatPercent } from '../common/wording.ts';
 import { hostFindingSchema } from '../host/host-report.ts';
-import { stampSchema } from '../clients/stamp.ts';
+import { revisionStampSchema } from '../clients/stamp.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
 
 /** How the values of several seconds become one. */
-export type Combination = 'last' | 'max' | 'mean' | 'sum';
+export type Aggregation = 'last' | 'max' | 'mean' | 'sum';
 
-export const nodeFigures = {
+export const nodeMetricAggregations = {
   /** Member slot; 0: none. */
   believedLeader: 'last',
   leaderBallot: 'last',
@@ -65,7 +65,7 @@ export const nodeFigures = {
   deviceWriteMs: 'mean',
   deviceFlushMs: 'mean',
   deviceBusyRatio: 'mean',
-  // Figures of the client port follow (client-calls.ts). Read the first two groups with `callsIn` and `handshakesIn`.
+  // Figures of the client port follow (client-calls.ts). Read the first two groups with `callCountsIn` and `handshakeCountsIn`.
   okCalls: 'sum',
   rejectedCalls: 'sum',
   cancelledCalls: 'sum',
@@ -93,7 +93,7 @@ export const nodeFigures = {
   /** Clients that were served in a second, and those that only failed in it. Consoles are left out. */
   servedClients: 'max',
   failingClients: 'max',
-  // The node's `ServingReport` follows (serving.ts). Read it with `servingIn`.
+  // The node's `ServingReport` follows (serving.ts). Read it with `servingReportIn`.
   ownProbe: 'last',
   servedMsAgo: 'last',
   clientRefusal: 'last',
@@ -143,10 +143,10 @@ export const nodeFigures = {
   delayedCalls: 'sum',
   /** TCP segments that reached the host before an earlier one. Retransmissions show outgoing loss, and these incoming loss. */
   tcpOutOfOrder: 'sum',
-} as const satisfies Record<string, Combination>;
+} as const satisfies Record<string, Aggregation>;
 
 /** What a node measures of each other member. */
-export const peerFigures = {
+export const peerMetricAggregations = {
   /** Longest time without a heartbeat from it. The silence may have begun in an earlier interval. */
   silentMs: 'max',
   heartbeats: 'sum',
@@ -158,14 +158,14 @@ export const peerFigures = {
   isDiskFull: 'max',
   /** The path to its client port. Read it with `pathStateOf`. */
   probe: 'last',
-} as const satisfies Record<string, Combination>;
+} as const satisfies Record<string, Aggregation>;
 
 const figure = z.number().nullable().default(null);
-const namesOf = <Name extends string>(figures: Record<Name, Combination>) => Object.keys(figures) as Name[];
+const namesOf = <Name extends string>(figures: Record<Name, Aggregation>) => Object.keys(figures) as Name[];
 
 /** An object with one value for each figure. */
-export function mapFigures<Name extends string, Value>(
-  figures: Record<Name, Combination>,
+export function mapMetrics<Name extends string, Value>(
+  figures: Record<Name, Aggregation>,
   valueFor: (name: Name, position: number) => Value,
 ): Record<Name, Value> {
   return Object.fromEntries(namesOf(figures).map((name, at) => [name, valueFor(name, at)])) as Record<Name, Value>;
@@ -175,14 +175,14 @@ export function mapFigures<Name extends string, Value>(
 export const recordedSampleSchema = z.object({
   atUnixMs: z.number(),
   spanMs: z.number(),
-  ...mapFigures(nodeFigures, () => figure),
-  peers: z.array(z.object({ memberSlot: z.number(), ...mapFigures(peerFigures, () => figure) })),
+  ...mapMetrics(nodeMetricAggregations, () => figure),
+  peers: z.array(z.object({ memberSlot: z.number(), ...mapMetrics(peerMetricAggregations, () => figure) })),
 });
 export type RecordedSample = z.infer<typeof recordedSampleSchema>;
 export type Measurement = Omit<RecordedSample, 'atUnixMs'>;
 
 /** Whether the sample combines several seconds, so that times and counts derived from it are approximate. */
-export function isCoarse({ spanMs, longestPauseMs }: Pick<Measurement, 'spanMs' | 'longestPauseMs'>): boolean {
+export function isCoarseSample({ spanMs, longestPauseMs }: Pick<Measurement, 'spanMs' | 'longestPauseMs'>): boolean {
   return spanMs - (longestPauseMs ?? 0) > 5000;
 }
 
@@ -190,13 +190,13 @@ export function isCoarse({ spanMs, longestPauseMs }: Pick<Measurement, 'spanMs' 
 export const RECORDED_SLOW_COMMITS = { slowFactor: 4, slowFloorMs: 25 } as const;
 
 /** null: the node is of an earlier release. */
-export function callsIn(sample: Measurement): CallCounts | null {
+export function callCountsIn(sample: Measurement): CallCounts | null {
   if (sample.okCalls === null) return null;
   return Object.fromEntries(outcomeNames.map((name) => [name, sample[`${name}Calls`] ?? 0]));
 }
 
 /** Refused handshakes. null: the node is of an earlier release. */
-export function handshakesIn(sample: Measurement): HandshakeCounts | null {
+export function handshakeCountsIn(sample: Measurement): HandshakeCounts | null {
   if (sample.okCalls === null) return null;
   return Object.fromEntries(refusalNames.map((name) => [name, sample[`${name}Handshakes`] ?? 0]));
 }
@@ -206,12 +206,12 @@ const valuesSchema = z.custom<(number | null)[]>(
   (values) => Array.isArray(values) && values.every((value) => value === null || Number.isFinite(value)),
 );
 /** A measurement without its names: the span, the node's figures, and each peer's member slot and figures. */
-export const packedSchema = z.tuple([z.number(), valuesSchema, z.array(z.tuple([z.number(), valuesSchema]))]);
-export type Packed = z.infer<typeof packedSchema>;
+export const packedSampleSchema = z.tuple([z.number(), valuesSchema, z.array(z.tuple([z.number(), valuesSchema]))]);
+export type PackedSample = z.infer<typeof packedSampleSchema>;
 
-const [nodeNames, peerNames] = [namesOf(nodeFigures), namesOf(peerFigures)];
+const [nodeNames, peerNames] = [namesOf(nodeMetricAggregations), namesOf(peerMetricAggregations)];
 
-export function pack(measured: Measurement): Packed {
+export function packSample(measured: Measurement): PackedSample {
   const short = (value: number | null) =>
     value === null || Number.isInteger(value) ? value : Math.round(value * 1000) / 1000;
   return [
@@ -222,10 +222,10 @@ export function pack(measured: Measurement): Packed {
 }
 
 /** Copies of one object share its layout, which takes far less time and memory than adding each figure. */
-const blankSample = { atUnixMs: 0, spanMs: 0, ...mapFigures(nodeFigures, () => null), peers: [] };
-const blankPeer = { memberSlot: 0, ...mapFigures(peerFigures, () => null) };
+const blankSample = { atUnixMs: 0, spanMs: 0, ...mapMetrics(nodeMetricAggregations, () => null), peers: [] };
+const blankPeer = { memberSlot: 0, ...mapMetrics(peerMetricAggregations, () => null) };
 
-export function unpack(atUnixMs: number, [spanMs, values, peers]: Packed): RecordedSample {
+export function unpackSample(atUnixMs: number, [spanMs, values, peers]: PackedSample): RecordedSample {
   const sample: RecordedSample = { ...blankSample, atUnixMs, spanMs };
   let position = 0;
   for (const name of nodeNames) sample[name] = values[position++] ?? null;
@@ -238,7 +238,7 @@ export function unpack(atUnixMs: number, [spanMs, values, peers]: Packed): Recor
 }
 
 /** How a run of the node ended. `failed`: it exited with an error. `killed`: it ended without recording an exit. */
-export const runEndSchema = z.object({
+export const nodeRunEndSchema = z.object({
   way: z.enum(['stopped', 'failed', 'killed', 'outOfMemory', 'hostRestarted']).catch('killed'),
   /** Follows the node's name: "was killed". */
   text: z.string(),
@@ -252,15 +252,15 @@ export const runEndSchema = z.object({
   /** Time since the last line of that run. */
   agoMs: z.number(),
 });
-export type RunEnd = z.infer<typeof runEndSchema>;
+export type NodeRunEnd = z.infer<typeof nodeRunEndSchema>;
 
 /** Whether a run ended although nobody had asked the node to stop. */
-export function isCrash({ way, exitReason, isUnclean }: Omit<RunEnd, 'agoMs'>): boolean {
+export function isCrash({ way, exitReason, isUnclean }: Omit<NodeRunEnd, 'agoMs'>): boolean {
   return way === 'hostRestarted' ? isUnclean === true : way !== 'stopped' && exitReason !== 'superseded';
 }
 
 /** Another program on the host. `amount` is in CPUs, in bytes written a second, or in bytes of memory. */
-export const neighbourSchema = z.object({
+export const neighbourProcessSchema = z.object({
   resource: z.enum(['cpu', 'disk', 'memory']),
   kind: z.enum(['process', 'unit']),
   name: z.string(),
@@ -268,9 +268,9 @@ export const neighbourSchema = z.object({
   unit: z.string().optional(),
   amount: z.number(),
 });
-export type Neighbour = z.infer<typeof neighbourSchema>;
+export type NeighbourProcess = z.infer<typeof neighbourProcessSchema>;
 
-export function neighbourInWords({ resource, kind, name, unit, amount }: Neighbour): string {
+export function describeNeighbour({ resource, kind, name, unit, amount }: NeighbourProcess): string {
   const did = {
     cpu: `used ${formatPercent(amount)} of a CPU`,
     disk: `wrote ${formatBytes(amount)} per second`,
@@ -287,7 +287,7 @@ const massDeletionSchema = z.object({
   prefix: z.string(),
   fromRevision: z.number(),
   toRevision: z.number(),
-  stamp: stampSchema.nullable(),
+  stamp: revisionStampSchema.nullable(),
 });
 export type MassDeletion = z.infer<typeof massDeletionSchema>;
 
@@ -320,14 +320,14 @@ export const recordedEventFields = z.object({
   /** How long it took; for `clockStepped` the step, which is negative when the clock was set back. */
   ms: z.number().optional(),
   /** Only `runBegan` has these: how the run before ended, and the figure `oomKills`. */
-  lastRun: runEndSchema.optional(),
+  lastRun: nodeRunEndSchema.optional(),
   oomKills: z.number().nullable().optional(),
   /** Only `runEnded` has this. */
   exitCode: z.number().optional(),
   /** Only `linkFlawed` has this. `memberSlot` is the peer. */
-  flaw: linkFlawSchema.optional().catch(undefined),
+  flaw: linkProblemSchema.optional().catch(undefined),
   /** Only `busyNeighbour` has this. */
-  neighbour: neighbourSchema.optional().catch(undefined),
+  neighbour: neighbourProcessSchema.optional().catch(undefined),
   /** Only `massDeletion` has this. */
   deletion: massDeletionSchema.optional().catch(undefined),
   /** Only `hostFinding` and `hostMended` have this. */
@@ -346,7 +346,7 @@ export const MAX_SURVEY_PERIODS = 4000;
 const periodsSchema = z.array(recordedPeriodSchema);
 
 /** An overview of a record. Each list is oldest first, on the host's present clock, and may exceed the requested period. */
-export const recordSurveySchema = z.object({
+export const flightRecordSummarySchema = z.object({
   /** The record has samples, or knows that the node was down. */
   recorded: periodsSchema,
   /** Something unusual began or ended. */
@@ -356,7 +356,7 @@ export const recordSurveySchema = z.object({
   /** Where the next page begins; null: this is the last page. */
   nextUnixMs: z.number().nullable(),
 });
-export type RecordSurvey = z.infer<typeof recordSurveySchema>;
+export type FlightRecordSummary = z.infer<typeof flightRecordSummarySchema>;
 
 /** Agents of 0.4.0 and earlier know only `withTraffic`. */
 export const recordingRequestSchema = recordedPeriodSchema.extend({
@@ -373,13 +373,13 @@ export type RecordingRequest = z.infer<typeof recordingRequestSchema>;
 
 /** Oldest first, on the host's present clock. */
 export const recordingPageSchema = z.object({
-  samples: z.array(z.tuple([z.number(), packedSchema])),
+  samples: z.array(z.tuple([z.number(), packedSampleSchema])),
   events: z.array(recordedEventSchema),
   /** Only on request: one for each five seconds in which clients called. */
-  traffic: z.array(trafficSchema).optional(),
+  traffic: z.array(clientTrafficSchema).optional(),
   /** Where the next page begins; null: this is the last one. */
   nextUnixMs: z.number().nullable(),
   /** How the newest run ended; null: its process is still there, or the record does not say. */
-  lastRun: runEndSchema.nullable(),
+  lastRun: nodeRunEndSchema.nullable(),
 });
 export type RecordingPage = z.infer<typeof recordingPageSchema>;

@@ -2,25 +2,25 @@
  * What an agent reports once a second. A figure that could not be read is null (unknown), never zero.
  */
 import * as z from 'zod';
-import { pathFlawsSchema, peerRefusalSchema } from '../cluster/link-flaws.ts';
-import { alarmSchema, stops } from '../common/alarms.ts';
+import { pathProblemsSchema, peerRefusalSchema } from '../cluster/link-flaws.ts';
+import { alarmSchema, isStoppedByAlarm } from '../common/alarms.ts';
 import { alertStatusSchema } from '../services/alerts.ts';
 import { backupReportSchema } from '../services/backups.ts';
 import { clientsSampleSchema } from '../clients/client-calls.ts';
 import { devicesSchema } from '../host/devices.ts';
-import { alarmKindIn, withExitReason, withSupervision } from './earlier-releases.ts';
+import { parseAlarmKind, withExitReason, withSupervision } from './earlier-releases.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
-import { growthSchema } from '../common/growth.ts';
+import { storageGrowthSchema } from '../common/growth.ts';
 import { drivesSchema, hardwareSchema } from '../host/hardware.ts';
-import { siteReportSchema } from '../cluster/leader-site.ts';
-import { turnSchema } from '../services/maintenance.ts';
+import { leaderSiteReportSchema } from '../cluster/leader-site.ts';
+import { maintenanceLockSchema } from '../services/maintenance.ts';
 import { reportedWorkSchema } from '../common/node-work.ts';
 import { servingReportSchema } from '../clients/serving.ts';
 import { hostReportSchema } from '../host/host-report.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
 
-export const shortageSchema = z.enum(['cpu', 'memory']);
-export type Shortage = z.infer<typeof shortageSchema>;
+export const resourceShortageSchema = z.enum(['cpu', 'memory']);
+export type ResourceShortage = z.infer<typeof resourceShortageSchema>;
 
 const ratio = z.number().min(0).max(1);
 const nullableCount = z.number().min(0).nullable();
@@ -117,7 +117,7 @@ const nodeClaimsSchema = z.object({
   /** The latest long pause of the event loop during those syncs. Missing for nodes of earlier releases. */
   slowSyncPauseMs: z.number().min(0).optional(),
   /** What its control group waits for during those syncs. Missing: nothing, or unknown. */
-  slowSyncShortage: shortageSchema.optional().catch(undefined),
+  slowSyncShortage: resourceShortageSchema.optional().catch(undefined),
   /**
    * Numbers of the log's last record that is synced now, and of the last one that this process found at its start, with the
    * damaged places before that. Nodes of earlier releases do not report this.
@@ -143,7 +143,7 @@ const nodeClaimsSchema = z.object({
   /** Memory of keys, history and leases, and the size above which puts are refused. Missing for nodes of earlier releases. */
   store: z.object({ bytes: z.number().min(0), quotaBytes: nullableCount }).optional(),
   /** Missing for nodes of earlier releases, and in the first seconds after a start. */
-  growth: growthSchema.optional(),
+  growth: storageGrowthSchema.optional(),
   /** Missing for nodes of earlier releases, which load certificates only when they start. */
   certificates: loadedCertificatesSchema.optional(),
   /** Revision of the duties that it follows; 0: none. Missing for nodes of earlier releases, which have no duties. */
@@ -159,15 +159,15 @@ const nodeClaimsSchema = z.object({
   /** It knows of a write that earlier releases cannot read. Their nodes do not report this. */
   hasLargeWrites: z.boolean().optional(),
   /** Missing: the node knows of no preferred site. */
-  leaderSite: siteReportSchema.optional(),
+  leaderSite: leaderSiteReportSchema.optional(),
   /** The member in maintenance; null: none. Missing for nodes of earlier releases. */
-  maintenance: turnSchema.nullable().optional(),
+  maintenance: maintenanceLockSchema.nullable().optional(),
   /** It grants turns for stops. Missing for nodes of earlier releases. */
   guardsStops: z.boolean().optional(),
   peers: z.array(peerSampleSchema),
   /** Missing for nodes of earlier releases. */
   refusals: z.array(peerRefusalSchema).optional(),
-  pathFlaws: pathFlawsSchema,
+  pathFlaws: pathProblemsSchema,
   /** Only while the node keeps crashing. */
   crashes: repeatedCrashesSchema.optional(),
   faults: z.array(z.object({ faultId: z.string(), remainingMs: z.number().min(0) })),
@@ -176,16 +176,16 @@ const nodeClaimsSchema = z.object({
 /** A node's own claims about itself and the cluster, at one moment. */
 export const nodeSampleSchema = nodeClaimsSchema.overwrite((sample) => {
   if (sample.activeAlarms.length === sample.alarms.length) return sample;
-  const activeAlarms = sample.alarms.map((text) => ({ kind: alarmKindIn(text), text }));
-  return { ...sample, activeAlarms, votes: sample.votes && !stops(activeAlarms, 'votes') };
+  const activeAlarms = sample.alarms.map((text) => ({ kind: parseAlarmKind(text), text }));
+  return { ...sample, activeAlarms, votes: sample.votes && !isStoppedByAlarm(activeAlarms, 'votes') };
 });
 export type NodeSample = z.infer<typeof nodeSampleSchema>;
 
 const percentiles = { commitLatency: true, fsyncLatency: true, callLatency: true, eventLoopLagMs: true } as const;
 /** The figures of a sample that cover the time since the previous one. */
 export type Percentiles = Pick<NodeSample, keyof typeof percentiles>;
-export const nodeGlanceSchema = nodeClaimsSchema.omit(percentiles);
-export type NodeGlance = z.infer<typeof nodeGlanceSchema>;
+export const briefNodeSampleSchema = nodeClaimsSchema.omit(percentiles);
+export type BriefNodeSample = z.infer<typeof briefNodeSampleSchema>;
 
 export const diskSampleSchema = z.object({
   /** Mount point that holds what is named in `role`. */
@@ -253,7 +253,7 @@ export const serviceStateSchema = z
     /** Only in samples, while the process runs and gives no sample of its own. */
     work: reportedWorkSchema,
     /** What its control group is waiting for. Only in samples, while the node stalls or does not answer. */
-    shortage: shortageSchema.optional().catch(undefined),
+    shortage: resourceShortageSchema.optional().catch(undefined),
     /** What would end the node and leave it down. Only in samples. Missing: nothing, or an earlier release reports. */
     endsAt: z.enum(['logout', 'reboot']).optional().catch(undefined),
     /** It runs, but its supervisor has died, so nothing would start it after a crash. */
@@ -263,7 +263,7 @@ export const serviceStateSchema = z
 export type ServiceState = z.infer<typeof serviceStateSchema>;
 
 /** One second on one host. `capturedAtUnixMs` is the host's own clock. */
-export const sampleSchema = z.object({
+export const agentSampleSchema = z.object({
   capturedAtUnixMs: z.number(),
   host: hostSampleSchema,
   nodes: z.array(
@@ -282,4 +282,4 @@ export const sampleSchema = z.object({
   /** The clusters that have a record in this place, with its SHA-256. Missing: unknown. */
   records: z.array(z.object({ clusterId: z.string(), digest: z.string(), isLocked: z.boolean() })).optional(),
 });
-export type Sample = z.infer<typeof sampleSchema>;
+export type AgentSample = z.infer<typeof agentSampleSchema>;

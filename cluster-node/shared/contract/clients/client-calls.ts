@@ -13,7 +13,7 @@ export const PROBE_HEADER = 'synod-probe';
  * A request with this header waits out an ordinary election, but is refused after four election timeouts without a leader.
  * etcd's `hasleader` would make it fail in every election.
  */
-export const IMPATIENT_HEADER = 'synod-impatient';
+export const FAIL_FAST_HEADER = 'synod-impatient';
 
 /** How a call can end. `isFailure`: the client was not served. `text` follows a number: "3 timed out". */
 export const callOutcomes = {
@@ -79,7 +79,7 @@ export function totalOf(counts: Counts<string>): number {
   return Object.values(counts).reduce((total: number, one) => total + (one ?? 0), 0);
 }
 
-export function failuresIn(calls: CallCounts): number {
+export function countFailures(calls: CallCounts): number {
   return outcomeNames.reduce((total, name) => total + (callOutcomes[name].isFailure ? (calls[name] ?? 0) : 0), 0);
 }
 
@@ -107,10 +107,10 @@ export const clientKey = ({ address, certificate, user }: Client) => JSON.string
 export const applicationOf = ({ certificate, user }: Client) => user ?? certificate ?? '';
 
 /** The application, or the address of a client that has no name. */
-export const identityOf = (client: Client) => applicationOf(client) || client.address;
+export const clientIdentityOf = (client: Client) => applicationOf(client) || client.address;
 
 /** The texts by which an operator can select this client: a name, its address, or a name at its address. */
-export function selectorsOf(client: Client): string[] {
+export function clientSelectorsOf(client: Client): string[] {
   const { address, certificate, user } = client;
   const names = [certificate ?? [], user ?? []].flat();
   const selectors = [...names, address, ...names.map((name) => `${name} at ${address}`), clientName(client)];
@@ -118,15 +118,15 @@ export function selectorsOf(client: Client): string[] {
 }
 
 /** A console: its Data tab, a backup, or a drill's load. It needs no user. */
-export function isConsole({ certificate }: Client): boolean {
+export function isConsoleClient({ certificate }: Client): boolean {
   return certificate === CONSOLE_USER;
 }
 
 /** Bytes are those of protobuf messages, also for the gateway. */
-export const usageSchema = z.object({ calls: callCountsSchema, receivedBytes: count, sentBytes: count });
-export type Usage = z.infer<typeof usageSchema>;
+export const apiUsageSchema = z.object({ calls: callCountsSchema, receivedBytes: count, sentBytes: count });
+export type ApiUsage = z.infer<typeof apiUsageSchema>;
 
-export const clientUsageSchema = usageSchema.extend({
+export const clientUsageSchema = apiUsageSchema.extend({
   ...clientSchema.shape,
   refusedHandshakes: handshakeCountsSchema,
   /** `method` is like "KV/Range". null: no call failed. */
@@ -152,7 +152,7 @@ export const RECENT_CALLS_MS = 5000;
 /** The part of a node's sample. */
 export const clientsSampleSchema = z.object({
   /** Since the node's start. */
-  total: usageSchema.extend({ refusedHandshakes: handshakeCountsSchema }),
+  total: apiUsageSchema.extend({ refusedHandshakes: handshakeCountsSchema }),
   /** In the last `RECENT_CALLS_MS`, to within a second. */
   recent: z.object({ calls: callCountsSchema, refusedHandshakes: handshakeCountsSchema }),
   /** For all clients together, without consoles. */

@@ -1,7 +1,7 @@
 /** Rate limits that an operator sets on clients. They are not in the log: nodes pass them to each other. */
 import * as z from 'zod';
 import { printable } from '../../basics/printable.ts';
-import { formatDuration, roughly } from '../common/wording.ts';
+import { formatDuration, roundDuration } from '../common/wording.ts';
 
 export const MIN_LIMIT_TTL_MS = 1000;
 export const MAX_LIMIT_TTL_MS = 7 * 86_400_000;
@@ -11,7 +11,7 @@ export const MAX_SELECTOR_LENGTH = 200;
 /** The period for which nodes report what a limit has done. */
 export const LIMIT_EFFECT_SECONDS = 15;
 
-/** One of the texts of `selectorsOf`. */
+/** One of the texts of `clientSelectorsOf`. */
 export const clientSelectorSchema = z.string().min(1).max(MAX_SELECTOR_LENGTH);
 /** Requests per second in the whole cluster. 0 blocks the client. */
 export const limitRateSchema = z.number().int().min(0).max(MAX_LIMIT_RATE);
@@ -29,7 +29,7 @@ export const activeLimitSchema = z.object({
 });
 export type ActiveLimit = z.infer<typeof activeLimitSchema>;
 
-export const limitOrderSchema = z.object({
+export const limitRequestSchema = z.object({
   client: clientSelectorSchema,
   rate: limitRateSchema,
   /** 0 removes the limit. */
@@ -37,23 +37,23 @@ export const limitOrderSchema = z.object({
   /** If one client has two orders, the higher version wins. */
   version: z.number().int().min(0),
 });
-export type LimitOrder = z.infer<typeof limitOrderSchema>;
+export type LimitRequest = z.infer<typeof limitRequestSchema>;
 
 /** An age instead of a time, so that the hosts' clocks need not agree. */
-export const agedOrdersSchema = z.array(limitOrderSchema.extend({ ageMs: z.number().min(0) }));
-export type AgedOrders = z.infer<typeof agedOrdersSchema>;
+export const agedLimitRequestsSchema = z.array(limitRequestSchema.extend({ ageMs: z.number().min(0) }));
+export type AgedLimitRequests = z.infer<typeof agedLimitRequestsSchema>;
 
 /** What a node tells its peers about its clients. */
-export const sharingReportSchema = z.object({
+export const fairSharingReportSchema = z.object({
   /** The `clientKey` of up to two clients that have sent requests since the last report. */
   active: z.array(z.string()),
   /** Whether any of the node's clients has sent a write since then. */
   isWriting: z.boolean().default(true),
   /** The limits whose clients have sent requests since then. */
   inUse: z.array(z.string()),
-  orders: agedOrdersSchema,
+  orders: agedLimitRequestsSchema,
 });
-export type SharingReport = z.infer<typeof sharingReportSchema>;
+export type FairSharingReport = z.infer<typeof fairSharingReportSchema>;
 
 const requests = (count: number) => `${count.toLocaleString('en-US')} request${count === 1 ? '' : 's'}`;
 
@@ -72,7 +72,7 @@ export function formatLimit(rate: number): string {
 }
 
 export function describeLimit({ client, rate, remainingMs }: ActiveLimit): string {
-  return `${client} is ${formatLimit(rate)}; the limit expires in ${formatDuration(roughly(remainingMs))}.`;
+  return `${client} is ${formatLimit(rate)}; the limit expires in ${formatDuration(roundDuration(remainingMs))}.`;
 }
 
 /** Adds what the limit has recently done. */

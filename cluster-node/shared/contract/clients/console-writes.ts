@@ -8,18 +8,18 @@ const count = z.number().int().min(0);
  * Writes those of the given keys that have not changed since a revision. Only the leader accepts it. The request is the
  * revision (big-endian), followed by a TxnRequest whose `success` has the puts and deletions of single keys.
  */
-export const writeUnchangedCall = {
+export const writeIfUnchangedCall = {
   path: '/synod.Console/WriteUnchanged',
   revisionBytes: 8,
   answer: z.object({ written: count, revision: count }),
 } as const;
-export type WrittenKeys = z.infer<typeof writeUnchangedCall.answer>;
+export type WrittenKeys = z.infer<typeof writeIfUnchangedCall.answer>;
 
 /**
  * Revokes a bounded number of a client's leases, and only what a preview has covered. Only the leader accepts it.
  * Older consoles and nodes omit the optional fields, and the corresponding checks are then skipped.
  */
-export const revokeGrantedCall = {
+export const revokeClientLeasesCall = {
   path: '/synod.Console/RevokeGranted',
   request: grantorFilterSchema.extend({
     generation: count.optional(),
@@ -45,11 +45,11 @@ export const revokeGrantedCall = {
     unattributed: count,
   }),
 } as const;
-export type RevokeGranted = z.infer<typeof revokeGrantedCall.request>;
-export type RevokedLeases = z.infer<typeof revokeGrantedCall.answer>;
+export type RevokeClientLeases = z.infer<typeof revokeClientLeasesCall.request>;
+export type RevokedLeases = z.infer<typeof revokeClientLeasesCall.answer>;
 
 /** Revokes one lease, unless it has gained a key since a preview. Nodes before 0.6.0 lack this method. */
-export const revokeUnchangedCall = {
+export const revokeIfUnchangedCall = {
   path: '/synod.Console/RevokeUnchanged',
   request: z.object({
     lease: leaseIdSchema,
@@ -62,4 +62,4 @@ export const revokeUnchangedCall = {
   /** `revision` null: the lease stays, because it has gained a key or the generation differs. */
   answer: z.object({ revision: count.nullable() }),
 } as const;
-export type RevokeUnchanged = z.infer<typeof revokeUnchangedCall.request>;
+export type RevokeIfUnchanged = z.infer<typeof revokeIfUnchangedCall.request>;

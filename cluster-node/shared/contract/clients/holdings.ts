@@ -1,12 +1,12 @@
 /** What clients hold at a node: connections, watches, leases and buffered bytes. */
 import * as z from 'zod';
 import { formatBytes } from '../common/wording.ts';
-import { clientKey, clientName, clientSchema, identityOf } from './client-calls.ts';
+import { clientKey, clientName, clientSchema, clientIdentityOf } from './client-calls.ts';
 
-export const resources = ['connections', 'watches', 'leases', 'bufferedBytes'] as const;
-export type Resource = (typeof resources)[number];
+export const clientResources = ['connections', 'watches', 'leases', 'bufferedBytes'] as const;
+export type ClientResource = (typeof clientResources)[number];
 
-export const holdingSchema = clientSchema.extend({
+export const clientResourceUseSchema = clientSchema.extend({
   connections: z.number(),
   watches: z.number(),
   /** Granted through any node, so all nodes report the same number. */
@@ -14,15 +14,15 @@ export const holdingSchema = clientSchema.extend({
   /** Requests in progress, and responses and events that the client has not read. */
   bufferedBytes: z.number(),
   /** The resources of which its application holds a large part of the node's capacity. Missing: none. */
-  excessive: z.array(z.enum(resources)).optional().catch(undefined),
+  excessive: z.array(z.enum(clientResources)).optional().catch(undefined),
   /** Connections that were reused or have carried a stream. Missing: unknown. */
   connectionsInUse: z.number().optional(),
   /** It is a Kubernetes API server. Missing: it is not known to be. */
   isKubernetes: z.boolean().optional(),
 });
-export type Holding = z.infer<typeof holdingSchema>;
+export type ClientResourceUse = z.infer<typeof clientResourceUseSchema>;
 
-function combined(rows: readonly Holding[], combine: (a: number, b: number) => number): Holding[] {
+function combined(rows: readonly ClientResourceUse[], combine: (a: number, b: number) => number): ClientResourceUse[] {
   return [...Map.groupBy(rows, clientKey).values()].map((same) =>
     same.reduce((a, b) => ({
       ...a,
@@ -40,38 +40,38 @@ function combined(rows: readonly Holding[], combine: (a: number, b: number) => n
 }
 
 /** For rows of one node at different times. */
-export const peakHoldings = (rows: readonly Holding[]) => combined(rows, Math.max);
+export const peakResourceUse = (rows: readonly ClientResourceUse[]) => combined(rows, Math.max);
 
 /** For rows of different nodes. */
-export const sumHoldings = (rows: readonly Holding[]) => combined(rows, (a, b) => a + b);
+export const sumResourceUse = (rows: readonly ClientResourceUse[]) => combined(rows, (a, b) => a + b);
 
 /** The `count` largest holders of each resource. Excessive holders come first, then the largest of each resource. */
-export function topHoldings(rows: readonly Holding[], count: number): Holding[] {
-  const lists = resources.map((resource) =>
+export function topResourceUsers(rows: readonly ClientResourceUse[], count: number): ClientResourceUse[] {
+  const lists = clientResources.map((resource) =>
     rows.filter((row) => row[resource] > 0).sort((a, b) => b[resource] - a[resource]),
   );
-  const inTurn = Array.from({ length: count }, (_, rank) => lists.flatMap((list) => list[rank] ?? []));
-  return [...new Set([...rows.filter(({ excessive }) => excessive).slice(0, count), ...inTurn.flat()])];
+  const serially = Array.from({ length: count }, (_, rank) => lists.flatMap((list) => list[rank] ?? []));
+  return [...new Set([...rows.filter(({ excessive }) => excessive).slice(0, count), ...serially.flat()])];
 }
 
 /** An application that holds a large part of a resource. */
-export interface Excess {
+export interface ExcessiveUse {
   /** With the address, unless the application has several. */
   readonly client: string;
-  readonly resource: Resource;
+  readonly resource: ClientResource;
   readonly amount: number;
   /** Most of its connections are known to be unused. */
   readonly isLeak?: boolean;
 }
 
-const hasMostlyUnused = ({ connections, connectionsInUse = connections }: Holding) =>
+const hasMostlyUnused = ({ connections, connectionsInUse = connections }: ClientResourceUse) =>
   connectionsInUse < connections / 4;
 
 /** `rows` has one row for each client. */
-export function excessesIn(rows: readonly Holding[]): Excess[] {
-  return resources.flatMap((resource) => {
+export function findExcessiveUse(rows: readonly ClientResourceUse[]): ExcessiveUse[] {
+  return clientResources.flatMap((resource) => {
     const holders = rows.filter(({ excessive }) => excessive?.includes(resource));
-    return [...Map.groupBy(holders, identityOf)].map(([application, same]) => ({
+    return [...Map.groupBy(holders, clientIdentityOf)].map(([application, same]) => ({
       client: same[0] && same.length === 1 ? clientName(same[0]) : application,
       resource,
       amount: same.reduce((sum, row) => sum + row[resource], 0),
@@ -81,7 +81,7 @@ export function excessesIn(rows: readonly Holding[]): Excess[] {
 }
 
 /** "114,000 watches" */
-export function formatHeld({ resource, amount }: Omit<Excess, 'client'>): string {
+export function formatResourceUse({ resource, amount }: Omit<ExcessiveUse, 'client'>): string {
   return resource === 'bufferedBytes'
     ? `${formatBytes(amount)} of pending requests and unread responses`
     : `${amount.toLocaleString('en-US')} ${resource}`;

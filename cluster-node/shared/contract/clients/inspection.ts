@@ -5,21 +5,21 @@
  */
 import * as z from 'zod';
 import { clientSchema } from './client-calls.ts';
-import { bucketSchema, changeFilterSchema, listedChangeSchema, undoTalliesSchema } from './key-changes.ts';
+import { activityBucketSchema, changeFilterSchema, listedChangeSchema, undoCountsSchema } from './key-changes.ts';
 import { keySelectionSchema } from './key-selection.ts';
-import { spansSchema } from './revision-spans.ts';
-import { authorSchema, stampSchema } from './stamp.ts';
+import { revisionSpansSchema } from './revision-spans.ts';
+import { revisionAuthorSchema, revisionStampSchema } from './stamp.ts';
 
 export const leaseIdSchema = z.string().regex(/^[0-9a-f]{16}$/, 'specify a lease ID of 16 hex digits');
-export const leaseText = (id: bigint): string => BigInt.asUintN(64, id).toString(16).padStart(16, '0');
-export const leaseIdOf = (text: string): bigint => BigInt.asIntN(64, BigInt(`0x${text}`));
+export const formatLeaseId = (id: bigint): string => BigInt.asUintN(64, id).toString(16).padStart(16, '0');
+export const parseLeaseId = (text: string): bigint => BigInt.asIntN(64, BigInt(`0x${text}`));
 
 /** Lists of leases and locks cut keys and values off here. */
-export const SHOWN_BYTES = 2048;
+export const MAX_SHOWN_BYTES = 2048;
 /** The places of a lock's queue that are listed. */
-export const SHOWN_PLACES = 50;
+export const MAX_SHOWN_WAITERS = 50;
 
-export const MOST_PAGE_BYTES = 1 << 20;
+export const MAX_PAGE_BYTES = 1 << 20;
 
 const count = z.number().int().min(0);
 /** `serializable`: from what this node has applied, without asking a majority. */
@@ -32,7 +32,7 @@ const scanned = z.object({ revision: count, next: z.string().nullable(), looked:
 const walking = reading.extend({ ...changeFilterSchema.shape, upTo: count.nullable() });
 /** `next` null: no older change matches. `hasUnrecorded`: revisions without a stamp were left out, and might match. */
 const walked = z.object({ revision: count, next: count.nullable(), hasUnrecorded: z.boolean() });
-const searchText = z.string().max(SHOWN_BYTES);
+const searchText = z.string().max(MAX_SHOWN_BYTES);
 const window = reading.extend({ text: searchText, offset: count, limit: count.max(200) });
 
 export const keyVersionSchema = z.object({
@@ -44,7 +44,7 @@ export const keyVersionSchema = z.object({
   valueBytes: count,
   lease: leaseIdSchema.nullable(),
   /** null: not recorded. */
-  stamp: stampSchema.nullable().default(null),
+  stamp: revisionStampSchema.nullable().default(null),
 });
 export type KeyVersion = z.infer<typeof keyVersionSchema>;
 
@@ -57,7 +57,7 @@ export const leaseSchema = z.object({
   /** Some of them, sorted. */
   keys: z.array(z.string()),
   /** null: the node does not know. */
-  grantedBy: authorSchema.nullable().default(null),
+  grantedBy: revisionAuthorSchema.nullable().default(null),
 });
 export type ListedLease = z.infer<typeof leaseSchema>;
 
@@ -96,7 +96,7 @@ export const tailChangeSchema = z.object({
 });
 export type TailChange = z.infer<typeof tailChangeSchema>;
 
-export const inspections = {
+export const inspectionCalls = {
   /** The keys and folders directly below a prefix. */
   List: {
     request: scanning.extend({ delimiter: z.string().min(1), limit: count.min(1) }),
@@ -122,7 +122,7 @@ export const inspections = {
       withValues: z.boolean(),
       limit: count.min(1).max(10_000),
       /** The wanted size of the answer. Nodes before 0.4.0 ignore it. */
-      pageBytes: count.max(MOST_PAGE_BYTES).optional(),
+      pageBytes: count.max(MAX_PAGE_BYTES).optional(),
     }),
     answer: scanned.extend({
       found: z.array(
@@ -175,7 +175,7 @@ export const inspections = {
   Activity: {
     request: walking.extend({ bucketMs: count.min(1) }),
     answer: walked.extend({
-      buckets: z.array(bucketSchema),
+      buckets: z.array(activityBucketSchema),
       largest: z.object({ revision: count, deletes: count }).nullable(),
     }),
   },
@@ -183,7 +183,7 @@ export const inspections = {
   Undo: {
     request: scanning.omit({ revision: true }).extend({
       ...keySelectionSchema.shape,
-      spans: spansSchema.refine((spans) => spans.length > 0),
+      spans: revisionSpansSchema.refine((spans) => spans.length > 0),
       /** The revision of the preview. */
       seen: count,
       /** The largest request that the cluster accepts. */
@@ -191,14 +191,14 @@ export const inspections = {
       /** Consoles of 0.4.0 refuse the fate `liveLease`, so they get those keys under `lock`. */
       knowsLiveLease: z.boolean().optional(),
       /** null: a preview. `wroteAt`: the revision that the undo has made last, if it was guarded only by compares. */
-      writing: z.object({ pageBytes: count.max(MOST_PAGE_BYTES), wroteAt: count.nullable() }).nullable(),
+      writing: z.object({ pageBytes: count.max(MAX_PAGE_BYTES), wroteAt: count.nullable() }).nullable(),
     }),
     /** If there are `writes`, `next` is the first of them, so that the next answer reads them back. */
     answer: scanned.pick({ next: true }).extend({
       /** `writes` are right for keys that have not changed since this revision. Missing: the node runs 0.4.0. */
       revision: count.optional(),
       /** The keys before `next`. While writing, a key that was put back since the preview keeps the fate that it had there. */
-      tallies: undoTalliesSchema,
+      tallies: undoCountsSchema,
       /** What these keys start with. null: there are none. */
       common: z.string().nullable(),
       /** The size of what is still to be written. */
@@ -256,7 +256,7 @@ export const inspections = {
   /** In the order in which they were granted. `text` is in the id or in a key. `lease`: only this one. */
   Leases: {
     request: window.extend({ lease: leaseIdSchema.nullable(), keysUpTo: count.max(500) }),
-    /** Nodes that lack `RevokeUnchanged` omit the generation. */
+    /** Nodes that lack `RevokeIfUnchanged` omit the generation. */
     answer: z.object({ revision: count, generation: count.optional(), total: count, leases: z.array(leaseSchema) }),
   },
   /** Sorted by name. `text` is in the name, or with `isWholeName` is the name. `lease`: only those that this lease holds or waits for. */
@@ -264,13 +264,13 @@ export const inspections = {
     request: window.extend({
       lease: leaseIdSchema.nullable(),
       isWholeName: z.boolean(),
-      placesUpTo: count.max(SHOWN_PLACES),
+      placesUpTo: count.max(MAX_SHOWN_WAITERS),
     }),
     answer: z.object({ revision: count, total: count, locks: z.array(lockSchema) }),
   },
   /** A node knows a lease's client only if the lease was granted or renewed through it. */
   LeaseClients: {
-    request: reading.extend({ leases: z.array(leaseIdSchema).max(200 * (1 + SHOWN_PLACES)) }),
+    request: reading.extend({ leases: z.array(leaseIdSchema).max(200 * (1 + MAX_SHOWN_WAITERS)) }),
     answer: z.object({ known: z.array(z.object({ lease: leaseIdSchema, client: clientSchema })) }),
   },
   /** Users and roles, without the hashes of passwords. */
@@ -284,8 +284,8 @@ export const inspections = {
   },
 } as const;
 
-export type Inspection = keyof typeof inspections;
-export type InspectionRequest<Name extends Inspection> = z.infer<(typeof inspections)[Name]['request']>;
-export type InspectionAnswer<Name extends Inspection> = z.infer<(typeof inspections)[Name]['answer']>;
+export type InspectionName = keyof typeof inspectionCalls;
+export type InspectionRequest<Name extends InspectionName> = z.infer<(typeof inspectionCalls)[Name]['request']>;
+export type InspectionAnswer<Name extends InspectionName> = z.infer<(typeof inspectionCalls)[Name]['answer']>;
 
-export const inspectionPath = (name: Inspection): string => `/synod.Inspection/${name}`;
+export const inspectionPath = (name: InspectionName): string => `/synod.Inspection/${name}`;

@@ -1,7 +1,7 @@
 /** What the inspections `Changes`, `Activity` and `Undo` share with the engine and its shells. */
 import * as z from 'zod';
 import { keySelectionSchema } from './key-selection.ts';
-import { stampSchema } from './stamp.ts';
+import { revisionStampSchema } from './stamp.ts';
 
 const count = z.number().int().min(0);
 
@@ -20,7 +20,7 @@ export type ChangeFilter = z.infer<typeof changeFilterSchema>;
 export const listedChangeSchema = z.object({
   revision: count,
   /** null: not recorded. */
-  stamp: stampSchema.nullable(),
+  stamp: revisionStampSchema.nullable(),
   puts: count,
   deletes: count,
   /** What all these keys start with. With `isOneKey` it is the whole key. */
@@ -30,41 +30,41 @@ export const listedChangeSchema = z.object({
 export type ListedChange = z.infer<typeof listedChangeSchema>;
 
 /** The keys that were put and deleted in the period that begins at `atUnixMs`. */
-export const bucketSchema = z.object({ atUnixMs: z.number(), puts: count, deletes: count });
-export type Bucket = z.infer<typeof bucketSchema>;
+export const activityBucketSchema = z.object({ atUnixMs: z.number(), puts: count, deletes: count });
+export type ActivityBucket = z.infer<typeof activityBucketSchema>;
 
 /** What an undo does to a key. */
-export const writtenFates = ['returns', 'changes', 'goes'] as const;
+export const writtenUndoOutcomes = ['returns', 'changes', 'goes'] as const;
 /** Why it leaves a key alone although that differs from what it was. */
-export const leftFates = ['writtenSince', 'lock', 'liveLease', 'deadLease', 'tooLarge'] as const;
-export const fates = [...writtenFates, 'same', ...leftFates] as const;
-export type Fate = (typeof fates)[number];
+export const skippedUndoOutcomes = ['writtenSince', 'lock', 'liveLease', 'deadLease', 'tooLarge'] as const;
+export const undoOutcomes = [...writtenUndoOutcomes, 'same', ...skippedUndoOutcomes] as const;
+export type UndoOutcome = (typeof undoOutcomes)[number];
 
 /** How many keys of this fate are named. */
-export const maxExamples = (fate: Fate): number => (fate === 'liveLease' ? 50 : 5);
+export const maxExamples = (fate: UndoOutcome): number => (fate === 'liveLease' ? 50 : 5);
 /** For each fate, the number of keys and the first of them. Release 0.4.0 has no `liveLease`. */
-export const undoTalliesSchema = z.record(
-  z.enum(fates),
+export const undoCountsSchema = z.record(
+  z.enum(undoOutcomes),
   z.object({ count, keys: z.array(z.string()) }).default(() => ({ count: 0, keys: [] })),
 );
-export type UndoTallies = z.infer<typeof undoTalliesSchema>;
+export type UndoCounts = z.infer<typeof undoCountsSchema>;
 
-export function talliesBy(tallyOf: (fate: Fate) => UndoTallies[Fate]): UndoTallies {
-  return Object.fromEntries(fates.map((fate) => [fate, tallyOf(fate)])) as UndoTallies;
+export function buildUndoCounts(tallyOf: (fate: UndoOutcome) => UndoCounts[UndoOutcome]): UndoCounts {
+  return Object.fromEntries(undoOutcomes.map((fate) => [fate, tallyOf(fate)])) as UndoCounts;
 }
 
-export const noUndoTallies = (): UndoTallies => talliesBy(() => ({ count: 0, keys: [] }));
+export const emptyUndoCounts = (): UndoCounts => buildUndoCounts(() => ({ count: 0, keys: [] }));
 
 /** An undo's transaction has this many groups of this many keys. Together that is etcd's limit of 128 operations. */
-export const UNDO_GROUP = 64;
+export const UNDO_GROUP_SIZE = 64;
 
 export function undoGroups<Write>(writes: readonly Write[]): Write[][] {
-  const length = Math.ceil(writes.length / UNDO_GROUP);
-  return Array.from({ length }, (_, at) => writes.slice(at * UNDO_GROUP, (at + 1) * UNDO_GROUP));
+  const length = Math.ceil(writes.length / UNDO_GROUP_SIZE);
+  return Array.from({ length }, (_, at) => writes.slice(at * UNDO_GROUP_SIZE, (at + 1) * UNDO_GROUP_SIZE));
 }
 
 /** The longest text with which both begin. `one` null: there is only the other. */
-export function commonStart(one: string | null, other: string): string {
+export function commonPrefix(one: string | null, other: string): string {
   if (one === null) return other;
   if (other.startsWith(one)) return one;
   let length = 0;

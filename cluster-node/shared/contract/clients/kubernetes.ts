@@ -1,5 +1,5 @@
 /** Recognises a Kubernetes API server, whose one identity stands for all users and controllers of its cluster. */
-import { type Client, selectorsOf } from './client-calls.ts';
+import { type Client, clientSelectorsOf } from './client-calls.ts';
 
 /** Every API server watches these resources, below whatever `--etcd-prefix` it has. */
 const WATCHED =
@@ -17,8 +17,8 @@ export const hasApiServerName = ({ certificate }: Client) => certificate?.starts
 
 /** Whether a limit under this name would apply to one of these API servers. */
 export function selectsApiServer(selector: string, apiServers: readonly Client[]): boolean {
-  return selector.startsWith(NAME) || apiServers.some((one) => selectorsOf(one).includes(selector));
+  return selector.startsWith(NAME) || apiServers.some((one) => clientSelectorsOf(one).includes(selector));
 }
 
-export const USE_API_PRIORITY =
+export const API_PRIORITY_ADVICE =
   "Slow down the responsible user or controller with Kubernetes' API Priority and Fairness instead: give it a FlowSchema with a low priority level.";

@@ -28,7 +28,7 @@ function scene(watched: readonly string[] = []) {
   });
   const after = async (ms: number, stepMs = STEP_MS) => {
     for (const endMs = world.nowMs + ms; world.nowMs < endMs; world.nowMs += stepMs) {
-      prober.look([world.target], () => world.nowMs % 3000 === 0);
+      prober.poll([world.target], () => world.nowMs % 3000 === 0);
       for (const { endsAtMs, end } of running) if (endsAtMs <= world.nowMs) end();
       running = running.filter(({ endsAtMs }) => endsAtMs > world.nowMs);
       await Promise.resolve();

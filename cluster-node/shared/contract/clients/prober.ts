@@ -1,5 +1,11 @@
 /** Decides when each path is probed, and keeps the states of the paths. Nodes and consoles use the same rules. */
-import { BROKEN_AFTER_MS, isBroken, type PathState, type ProbedPath, type ProbeFailure } from './probes.ts';
+import {
+  PATH_BROKEN_AFTER_MS,
+  isProbeFailure,
+  type ProbePathState,
+  type ProbedPath,
+  type ProbeFailure,
+} from './probes.ts';
 
 const RETRY_MS = 1500;
 const NOT_WATCHED_RETRY_MS = 60_000;
@@ -25,12 +31,12 @@ export interface ProberParts {
   readonly onWatched: (watched: readonly string[]) => void;
   /** The least time between probes of a path that does not work. Default: 1.5 s. */
   readonly retryMs?: number;
-  readonly onChange?: (target: ProbeTarget, state: PathState, before: PathState) => void;
+  readonly onChange?: (target: ProbeTarget, state: ProbePathState, before: ProbePathState) => void;
 }
 
 interface Path {
   target: ProbeTarget;
-  state: PathState;
+  state: ProbePathState;
   startedAtMs: number;
   /** Start of the first of the failed probes in a row. */
   failingSinceMs: number | null;
@@ -60,7 +66,7 @@ export class Prober {
   /** A probe is under way that is a path's first, or a watched path has begun to fail and is not called broken yet. */
   get isInDoubt(): boolean {
     return [...this.#paths].some(([name, { target, state, running, failingSinceMs }]) => {
-      if (!this.#watched.has(name) || target.counts !== 'always' || isBroken(state)) return false;
+      if (!this.#watched.has(name) || target.counts !== 'always' || isProbeFailure(state)) return false;
       return failingSinceMs !== null || (running !== null && state === 'untried');
     });
   }
@@ -69,8 +75,8 @@ export class Prober {
     return this.#watched.has(nameOf(target));
   }
 
-  /** Call it a few times a second. `isTurnOf` says whether a working path is due; other paths have their own pace. */
-  look(targets: readonly ProbeTarget[], isTurnOf: (target: ProbeTarget) => boolean): void {
+  /** Call it a few times a second. `isDueFor` says whether a working path is due; other paths have their own pace. */
+  poll(targets: readonly ProbeTarget[], isDueFor: (target: ProbeTarget) => boolean): void {
     const before = this.#paths;
     this.#paths = new Map();
     for (const target of targets) {
@@ -78,21 +84,21 @@ export class Prober {
       if (path.target.counts !== target.counts) Object.assign(path, untried);
       path.target = target;
       this.#paths.set(nameOf(target), path);
-      if (target.counts !== 'skip' && path.running === null && this.#isDue(path, isTurnOf(target)))
+      if (target.counts !== 'skip' && path.running === null && this.#isDue(path, isDueFor(target)))
         void this.#probe(path);
     }
   }
 
   /** For paths that an operator has closed on purpose. Each is watched again once it works. Returns their targets. */
   unwatchBroken(): number[] {
-    const broken = [...this.#paths].filter(([, { state }]) => isBroken(state) && state !== 'expired');
+    const broken = [...this.#paths].filter(([, { state }]) => isProbeFailure(state) && state !== 'expired');
     for (const [, path] of broken) Object.assign(path, { state: 'notWatched', failingSinceMs: path.startedAtMs });
     if (broken.length > 0) this.#watch([...this.#watched].filter((name) => !broken.some(([one]) => one === name)));
     return broken.map(([, { target }]) => target.memberSlot);
   }
 
-  #isDue({ state, startedAtMs, failingSinceMs }: Path, isItsTurn: boolean): boolean {
-    if (state === 'ok' && failingSinceMs === null) return isItsTurn;
+  #isDue({ state, startedAtMs, failingSinceMs }: Path, isDue: boolean): boolean {
+    if (state === 'ok' && failingSinceMs === null) return isDue;
     // A port that opens a little late is watched soon. One that stays closed is rarely disturbed.
     const backOffMs = state === 'notWatched' ? startedAtMs - (failingSinceMs ?? startedAtMs) : 0;
     const { nowMs, retryMs = RETRY_MS } = this.#parts;
@@ -118,7 +124,7 @@ export class Prober {
         this.#watch([...this.#watched, name].filter((one) => this.#paths.has(one)));
       return;
     }
-    const isLasting = path.failingSinceMs !== null && this.#parts.nowMs() - path.failingSinceMs >= BROKEN_AFTER_MS;
+    const isLasting = path.failingSinceMs !== null && this.#parts.nowMs() - path.failingSinceMs >= PATH_BROKEN_AFTER_MS;
     path.failingSinceMs ??= path.startedAtMs;
     // Nobody lets a certificate expire on purpose.
     if (isLasting) path.state = this.#watched.has(name) || result === 'expired' ? result : 'notWatched';

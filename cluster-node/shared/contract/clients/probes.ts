@@ -28,14 +28,17 @@ export type ProbeFailure = (typeof probeFailures)[number];
  * the path has never worked; operators may close it on purpose. A failure: it has worked, and is broken now.
  * Flight records hold a state by its position, so add new ones at the end.
  */
-export const pathStates = ['untried', 'notWatched', 'ok', ...probeFailures] as const;
-export type PathState = (typeof pathStates)[number];
+export const probePathStates = ['untried', 'notWatched', 'ok', ...probeFailures] as const;
+export type ProbePathState = (typeof probePathStates)[number];
 
 /** `memberSlot` is the node that is called. */
-export const probedPathSchema = z.object({ memberSlot: z.number().int(), state: z.enum(pathStates).catch('untried') });
+export const probedPathSchema = z.object({
+  memberSlot: z.number().int(),
+  state: z.enum(probePathStates).catch('untried'),
+});
 export type ProbedPath = z.infer<typeof probedPathSchema>;
 
-export function isBroken(state: PathState): state is ProbeFailure {
+export function isProbeFailure(state: ProbePathState): state is ProbeFailure {
   return probeFailures.some((failure) => failure === state);
 }
 
@@ -43,7 +46,7 @@ export function isBroken(state: PathState): state is ProbeFailure {
 export const PROBE_INTERVAL_MS = 3000;
 
 /** A path is broken when at least two probes in a row have failed, over this long. */
-export const BROKEN_AFTER_MS = 3000;
+export const PATH_BROKEN_AFTER_MS = 3000;
 
 /** Probes name this as the TLS server, so that a failed handshake is not taken for a client's. */
 export const PROBE_SERVER_NAME = 'probe.synod.invalid';

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import { isInSpans, spansIn, spansText } from './revision-spans.ts';
+import { isInSpans, parseRevisionSpans, formatRevisionSpans } from './revision-spans.ts';
 
 it('reads a list in any order, and writes it in the shortest form', () => {
-  const spans = spansIn('20+3-5+6+4+9-10') ?? [];
-  expect(spansText(spans)).toBe('3-6+9-10+20');
+  const spans = parseRevisionSpans('20+3-5+6+4+9-10') ?? [];
+  expect(formatRevisionSpans(spans)).toBe('3-6+9-10+20');
   expect([2, 3, 6, 7, 9, 11, 20, 21].filter((one) => isInSpans(spans, one))).toEqual([3, 6, 9, 20]);
 });
 
 it.each(['', '0', '5-3', '1,234', '3-', '3++4', '1e3'])('refuses %j', (text) => {
-  expect(spansIn(text)).toBeNull();
+  expect(parseRevisionSpans(text)).toBeNull();
 });

@@ -7,14 +7,14 @@ import * as z from 'zod';
 const revision = z.number().int().min(1);
 
 /** Both ends of a span are inclusive. */
-export const spansSchema = z
+export const revisionSpansSchema = z
   .array(z.tuple([revision, revision]))
   .refine((spans) => spans.every(([first, last], at) => first <= last && first > (spans[at - 1]?.[1] ?? 0)));
-export type Spans = z.infer<typeof spansSchema>;
+export type RevisionSpans = z.infer<typeof revisionSpansSchema>;
 
 /** Sorts them, and joins those that touch. */
-export function joinedSpans(spans: Readonly<Spans>): Spans {
-  const joined: Spans = [];
+export function mergeSpans(spans: Readonly<RevisionSpans>): RevisionSpans {
+  const joined: RevisionSpans = [];
   for (const [first, last] of spans.toSorted((a, b) => a[0] - b[0])) {
     const before = joined.at(-1);
     if (before !== undefined && first <= before[1] + 1) before[1] = Math.max(before[1], last);
@@ -23,10 +23,10 @@ export function joinedSpans(spans: Readonly<Spans>): Spans {
   return joined;
 }
 
-export function isInSpans(spans: Spans, wanted: number): boolean {
+export function isInSpans(spans: RevisionSpans, wanted: number): boolean {
   for (let [low, high] = [0, spans.length]; low < high; ) {
     const middle = (low + high) >>> 1;
-    const [first, last] = spans[middle] as Spans[number];
+    const [first, last] = spans[middle] as RevisionSpans[number];
     if (wanted < first) high = middle;
     else if (wanted > last) low = middle + 1;
     else return true;
@@ -35,22 +35,22 @@ export function isInSpans(spans: Spans, wanted: number): boolean {
 }
 
 /** null: there are none, or several. */
-export function onlyRevision(spans: Spans): number | null {
+export function onlyRevision(spans: RevisionSpans): number | null {
   const [first = null, last] = spans[0] ?? [];
   return spans.length === 1 && first === last ? first : null;
 }
 
-export function spansText(spans: Spans): string {
+export function formatRevisionSpans(spans: RevisionSpans): string {
   return spans.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join('+');
 }
 
 /** null: the text is no such list. */
-export function spansIn(text: string): Spans | null {
-  const spans: Spans = [];
+export function parseRevisionSpans(text: string): RevisionSpans | null {
+  const spans: RevisionSpans = [];
   for (const part of text.split('+')) {
     const [, first, last = first] = /^([1-9]\d{0,14})(?:-([1-9]\d{0,14}))?$/.exec(part) ?? [];
     if (first === undefined || Number(first) > Number(last)) return null;
     spans.push([Number(first), Number(last)]);
   }
-  return joinedSpans(spans);
+  return mergeSpans(spans);
 }

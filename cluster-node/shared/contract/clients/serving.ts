@@ -3,13 +3,13 @@
  * one judgement (judgement/client-service.ts) serves for both.
  */
 import * as z from 'zod';
-import { type PathState, pathStates, probedPathSchema } from './probes.ts';
+import { type ProbePathState, probePathStates, probedPathSchema } from './probes.ts';
 import { type Client, clientSchema } from './client-calls.ts';
 import { type ActiveLimit, activeLimitSchema } from './client-limits.ts';
-import { holdingSchema } from './holdings.ts';
+import { clientResourceUseSchema } from './holdings.ts';
 
 /** Why a client keeps failing. Flight records hold a reason by its position, so add new ones at the end. */
-export const refusalReasons = [
+export const clientRefusalReasons = [
   /** Its certificate is missing, expired or of another authority, or it does not accept the node's. */
   'handshake',
   'connectionLimit',
@@ -20,16 +20,16 @@ export const refusalReasons = [
   'timedOut',
   'internal',
 ] as const;
-export type RefusalReason = (typeof refusalReasons)[number];
+export type ClientRefusalReason = (typeof clientRefusalReasons)[number];
 
-const refusalSchema = z.object({
-  reason: z.enum(refusalReasons).catch('internal'),
+const clientRefusalSchema = z.object({
+  reason: z.enum(clientRefusalReasons).catch('internal'),
   /** Time since its first failure. */
   forMs: z.number().min(0),
   /** The same client was served before, so it is not just set up wrongly. */
   wasServed: z.boolean(),
 });
-export type Refusal = z.infer<typeof refusalSchema>;
+export type ClientRefusal = z.infer<typeof clientRefusalSchema>;
 
 /** What can lock one client out while others are served. Flight records hold it by its position. */
 export const lockoutFailures = [
@@ -45,8 +45,8 @@ export const lockoutFailures = [
 ] as const;
 
 /** `client` is its name, which it has chosen itself: print it as text. */
-const lockoutSchema = z.object({ client: z.string(), failure: z.enum(lockoutFailures).catch('untrusted') });
-export type Lockout = z.infer<typeof lockoutSchema>;
+const clientLockoutSchema = z.object({ client: z.string(), failure: z.enum(lockoutFailures).catch('untrusted') });
+export type ClientLockout = z.infer<typeof clientLockoutSchema>;
 
 /** A node reports this many clients with expiring certificates, the most urgent first. */
 const MAX_EXPIRING_CLIENTS = 5;
@@ -66,7 +66,7 @@ const expiringCertificateSchema = z.object({
 export type ExpiringCertificate = z.infer<typeof expiringCertificateSchema>;
 
 /** The most urgent certificate of each client. */
-export function mostUrgent(certificates: readonly ExpiringCertificate[]): ExpiringCertificate[] {
+export function mostUrgentCertificates(certificates: readonly ExpiringCertificate[]): ExpiringCertificate[] {
   const sorted = certificates.toSorted(
     (a, b) =>
       Number(b.isDue) - Number(a.isDue) ||
@@ -84,13 +84,13 @@ export const servingReportSchema = z.object({
   /** Time since a client was last served. Probes and consoles are no clients. null: never. */
   servedMsAgo: z.number().min(0).nullable(),
   /** One of the clients that have been failing for some seconds, or all together. null: there is none. */
-  refusal: refusalSchema.nullable(),
+  refusal: clientRefusalSchema.nullable(),
   /** An alarm or the quota refuses puts. */
   refusesPuts: z.boolean(),
   /** How long this node has led with proposed slots and decided none. */
   stalledMs: z.number().min(0),
   /** Clients that were served before and keep being refused, and revoked ones that keep trying. Missing: none. */
-  lockedOut: z.array(lockoutSchema).optional(),
+  lockedOut: z.array(clientLockoutSchema).optional(),
   /** Certificates that clients present and that expire within 30 days. Missing: none, or a release before 0.5.0. */
   expiringCertificates: z.array(expiringCertificateSchema).optional(),
   /** How long all writes at this node have timed out. 0: they do not. Missing: its writes are unknown. */
@@ -98,7 +98,7 @@ export const servingReportSchema = z.object({
   /** Time since this node last acknowledged a write. Missing: never, or unknown. */
   wroteMsAgo: z.number().min(0).optional(),
   /** Clients that hold a large part of a resource. Missing: none. */
-  largeHolders: z.array(holdingSchema).optional(),
+  largeHolders: z.array(clientResourceUseSchema).optional(),
   /** The operator's limits on clients. Missing: the node is of an earlier release, and enforces none. */
   limits: z.array(activeLimitSchema).optional(),
   /** Connected Kubernetes API servers. Missing: the node's release neither recognises them nor delays limited requests. */
@@ -109,7 +109,7 @@ export type ServingReport = z.infer<typeof servingReportSchema>;
 type Reports = readonly (ServingReport | null | undefined)[];
 
 /** The limits that any of the nodes enforces, with their effects on all nodes. */
-export function limitsIn(reports: Reports): ActiveLimit[] {
+export function activeLimitsIn(reports: Reports): ActiveLimit[] {
   const all = reports.flatMap((report) => report?.limits ?? []);
   // The newest limit on a client wins, as it does on the nodes.
   all.sort((a, b) => (a.version ?? 0) - (b.version ?? 0));
@@ -129,12 +129,12 @@ export function limitsIn(reports: Reports): ActiveLimit[] {
 export const apiServersIn = (reports: Reports): Client[] => reports.flatMap((report) => report?.apiServers ?? []);
 
 /** The report as figures of the flight record, without the paths to peers. */
-export function servingFigures(report: ServingReport, self: number) {
+export function servingMetrics(report: ServingReport, self: number) {
   const { probes, servedMsAgo, refusal, refusesPuts, stalledMs, lockedOut: [lockout] = [] } = report;
   return {
-    ownProbe: probeFigure(probes, self),
+    ownProbe: probeMetricValue(probes, self),
     servedMsAgo: servedMsAgo === null ? null : Math.round(servedMsAgo),
-    clientRefusal: refusal === null ? 0 : refusalReasons.indexOf(refusal.reason) + 1,
+    clientRefusal: refusal === null ? 0 : clientRefusalReasons.indexOf(refusal.reason) + 1,
     clientRefusedForMs: Math.round(refusal?.forMs ?? 0),
     wasRefusedClientServed: Number(refusal?.wasServed ?? false),
     refusesPuts: Number(refusesPuts),
@@ -145,24 +145,24 @@ export function servingFigures(report: ServingReport, self: number) {
   };
 }
 
-export function probeFigure(probes: ServingReport['probes'], to: number): number {
-  return pathStates.indexOf(probes.find(({ memberSlot }) => memberSlot === to)?.state ?? 'untried');
+export function probeMetricValue(probes: ServingReport['probes'], to: number): number {
+  return probePathStates.indexOf(probes.find(({ memberSlot }) => memberSlot === to)?.state ?? 'untried');
 }
 
 /** The state that a figure `probe` or `ownProbe` stands for. */
-export function pathStateOf(figure: number | null): PathState {
-  return pathStates[figure ?? 0] ?? 'untried';
+export function pathStateOf(figure: number | null): ProbePathState {
+  return probePathStates[figure ?? 0] ?? 'untried';
 }
 
 /** The part of a recorded sample that holds the report. */
-type RecordedReport = Readonly<Record<keyof ReturnType<typeof servingFigures>, number | null>> & {
+type RecordedReport = Readonly<Record<keyof ReturnType<typeof servingMetrics>, number | null>> & {
   readonly peers: readonly { readonly memberSlot: number; readonly probe: number | null }[];
 };
 
 /** The report at the end of a recorded sample of the node `self`. null: the node is of an earlier release. */
-export function servingIn(sample: RecordedReport, self: number): ServingReport | null {
+export function servingReportIn(sample: RecordedReport, self: number): ServingReport | null {
   if (sample.stalledMs === null) return null;
-  const reason = refusalReasons[(sample.clientRefusal ?? 0) - 1];
+  const reason = clientRefusalReasons[(sample.clientRefusal ?? 0) - 1];
   const failure = lockoutFailures[(sample.lockout ?? 0) - 1];
   const paths = sample.ownProbe ? [{ memberSlot: self, probe: sample.ownProbe }] : sample.peers;
   return {

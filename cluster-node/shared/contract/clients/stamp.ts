@@ -1,15 +1,15 @@
 /** When a revision was made, and by whom. */
 import * as z from 'zod';
-import { clientName, clientSchema, isConsole } from './client-calls.ts';
+import { clientName, clientSchema, isConsoleClient } from './client-calls.ts';
 
 /** A console names its operator and the reason of a change in these headers, percent-encoded. Other clients cannot. */
 export const OPERATOR_HEADER = 'synod-operator';
-export const WHY_HEADER = 'synod-why';
-export const MOST_OPERATOR_LENGTH = 128;
-export const MOST_WHY_LENGTH = 500;
+export const REASON_HEADER = 'synod-why';
+export const MAX_OPERATOR_LENGTH = 128;
+export const MAX_REASON_LENGTH = 500;
 
 /** The texts are the client's: print them as text. */
-export const authorSchema = z.discriminatedUnion('kind', [
+export const revisionAuthorSchema = z.discriminatedUnion('kind', [
   clientSchema.extend({ kind: z.literal('client') }),
   /** `operator` null: the console has not named one. `address` empty: it came through SSH. */
   z.object({
@@ -21,10 +21,10 @@ export const authorSchema = z.discriminatedUnion('kind', [
   /** A lease has expired. `lease` is written as etcdctl writes it; null: the keys that had it are compacted. */
   z.object({ kind: z.literal('expiry'), lease: z.string().nullable() }),
 ]);
-export type Author = z.infer<typeof authorSchema>;
+export type RevisionAuthor = z.infer<typeof revisionAuthorSchema>;
 
-export const stampSchema = z.object({ atUnixMs: z.number(), author: authorSchema });
-export type Stamp = z.infer<typeof stampSchema>;
+export const revisionStampSchema = z.object({ atUnixMs: z.number(), author: revisionAuthorSchema });
+export type RevisionStamp = z.infer<typeof revisionStampSchema>;
 
 /** Who has called a node. */
 type Sender = z.infer<typeof clientSchema> & { operator?: string | undefined; why?: string | undefined };
@@ -44,19 +44,19 @@ export function authorText({ address, certificate, user, operator, why }: Sender
 }
 
 /** null: the text names no author. The caller adds the lease of an expiry. */
-export function authorIn(text: AuthorText): Author | null {
+export function parseAuthor(text: AuthorText): RevisionAuthor | null {
   if (text === NODE_AUTHOR) return { kind: 'expiry', lease: null };
   try {
     const [address, certificate, user, operator = null, why = null] = senderTextSchema.parse(JSON.parse(text));
     const client = { address, certificate, user };
-    return isConsole(client) ? { kind: 'console', address, operator, why } : { kind: 'client', ...client };
+    return isConsoleClient(client) ? { kind: 'console', address, operator, why } : { kind: 'client', ...client };
   } catch {
     return null;
   }
 }
 
 /** "api as ann at 10.0.0.7", "ann@laptop in a console at 10.0.0.9", "expiry of lease 694d9a1f3c5e7b00" */
-export function authorName(author: Author): string {
+export function authorName(author: RevisionAuthor): string {
   switch (author.kind) {
     case 'client':
       return clientName(author);
@@ -70,7 +70,7 @@ export function authorName(author: Author): string {
 }
 
 /** Whether `name` is exactly the author's user, certificate, address or operator, or its name as a list shows it. */
-export function isAuthorNamed(author: Author, name: string): boolean {
+export function isAuthorNamed(author: RevisionAuthor, name: string): boolean {
   if (name === authorName(author)) return true;
   switch (author.kind) {
     case 'client':

@@ -7,14 +7,14 @@ import {
   clientKey,
   clientSchema,
   clientUsageSchema,
-  failuresIn,
+  countFailures,
   outcomeNames,
   totalOf,
-  type Usage,
-  usageSchema,
+  type ApiUsage,
+  apiUsageSchema,
 } from './client-calls.ts';
 import { type ClientEvent, clientEventKey, clientEventSchema } from './client-events.ts';
-import { holdingSchema, peakHoldings, sumHoldings, topHoldings } from './holdings.ts';
+import { clientResourceUseSchema, peakResourceUse, sumResourceUse, topResourceUsers } from './holdings.ts';
 
 /**
  * A key's first two folders, such as "/registry/pods/". Empty: the key has no folder. null: the call names no key, or
@@ -23,8 +23,8 @@ import { holdingSchema, peakHoldings, sumHoldings, topHoldings } from './holding
 const prefixSchema = z.string().nullable();
 
 /** Rows of each ranking that a node lists, and that it records. */
-export const LISTED_ROWS = 20;
-export const RECORDED_ROWS = 3;
+export const LISTED_TRAFFIC_ROWS = 20;
+export const RECORDED_TRAFFIC_ROWS = 3;
 /** The address of a row that sums the unlisted clients of an application. */
 export const OTHER_ADDRESSES = '*';
 
@@ -39,26 +39,26 @@ const requestSchema = z.object({
   receivedBytes: z.number(),
   sentBytes: z.number(),
 });
-export type NotedRequest = z.infer<typeof requestSchema>;
+export type NotableRequest = z.infer<typeof requestSchema>;
 
 export const trafficListsSchema = z.object({
   /** These three hold the first by calls, by bytes and by errors, in the order of their calls. */
   clients: z.array(clientUsageSchema),
-  methods: z.array(usageSchema.extend({ method: z.string() })),
-  prefixes: z.array(usageSchema.extend({ prefix: prefixSchema })),
+  methods: z.array(apiUsageSchema.extend({ method: z.string() })),
+  prefixes: z.array(apiUsageSchema.extend({ prefix: prefixSchema })),
   /** Calls with one answer. Of those with the same client, method and prefix, only the worst. */
   slowest: z.array(requestSchema),
   largest: z.array(requestSchema),
   /** The largest holders of each resource; for a period, their peaks. Missing for nodes of earlier releases. */
-  holdings: z.array(holdingSchema).optional(),
+  holdings: z.array(clientResourceUseSchema).optional(),
 });
 
 /** How often a client compacted the history, and the highest revision at which it did so. */
-const compactionsSchema = clientSchema.extend({ count: z.number(), revision: z.number() });
-export type Compactions = z.infer<typeof compactionsSchema>;
+const clientCompactionsSchema = clientSchema.extend({ count: z.number(), revision: z.number() });
+export type ClientCompactions = z.infer<typeof clientCompactionsSchema>;
 
 /** How often a client was involved in a conflict over a lease or a lock. */
-const conflictSchema = clientSchema.extend({
+const clientConflictSchema = clientSchema.extend({
   /**
    * `revokedLease`: it revoked a lease of another application. `lostLease`: it tried to renew a lease that had ended.
    * `heldLock`: it held a lock that another client tried to take, waited for, or gave up on.
@@ -70,11 +70,11 @@ const conflictSchema = clientSchema.extend({
   /** For `heldLock`, the prefix of the lock. */
   prefix: prefixSchema.optional(),
 });
-export type Conflict = z.infer<typeof conflictSchema>;
-export const conflictKey = (row: Conflict) => `${row.kind} ${row.revision} ${clientKey(row)}`;
+export type ClientConflict = z.infer<typeof clientConflictSchema>;
+export const conflictKey = (row: ClientConflict) => `${row.kind} ${row.revision} ${clientKey(row)}`;
 
 /** Covers the `spanMs` that end at `atUnixMs`. */
-export const trafficSchema = trafficListsSchema.extend({
+export const clientTrafficSchema = trafficListsSchema.extend({
   atUnixMs: z.number(),
   spanMs: z.number(),
   /**
@@ -83,41 +83,45 @@ export const trafficSchema = trafficListsSchema.extend({
    */
   unlisted: z.array(clientUsageSchema).optional(),
   /** Missing if there were none, and for nodes of earlier releases. */
-  compactions: z.array(compactionsSchema).optional(),
+  compactions: z.array(clientCompactionsSchema).optional(),
   /** Watches and reads that failed because their revision was compacted. Missing in the same cases. */
   compactedCalls: z.number().optional(),
   /** Missing in the same cases. */
-  conflicts: z.array(conflictSchema).optional(),
+  conflicts: z.array(clientConflictSchema).optional(),
   /** Missing in the same cases. */
   events: z.array(clientEventSchema).optional(),
 });
-export type Traffic = z.infer<typeof trafficSchema>;
+export type ClientTraffic = z.infer<typeof clientTrafficSchema>;
 
 /** The current keys with their values, without history. Largest first. */
 export const prefixSizesSchema = z.array(z.object({ prefix: prefixSchema, keys: z.number(), bytes: z.number() }));
 export type PrefixSizes = z.infer<typeof prefixSizesSchema>;
 
-type Bytes = Pick<Usage, 'receivedBytes' | 'sentBytes'>;
-export const bytesOf = ({ receivedBytes, sentBytes }: Bytes) => receivedBytes + sentBytes;
+type Bytes = Pick<ApiUsage, 'receivedBytes' | 'sentBytes'>;
+export const totalBytes = ({ receivedBytes, sentBytes }: Bytes) => receivedBytes + sentBytes;
 
 /** Failed and rejected calls, and refused handshakes. */
-export function errorsOf({
+export function countErrors({
   calls,
   refusedHandshakes,
-}: Usage & Partial<Pick<ClientUsage, 'refusedHandshakes'>>): number {
-  return failuresIn(calls) + (calls.rejected ?? 0) + (calls.limited ?? 0) + totalOf(refusedHandshakes ?? {});
+}: ApiUsage & Partial<Pick<ClientUsage, 'refusedHandshakes'>>): number {
+  return countFailures(calls) + (calls.rejected ?? 0) + (calls.limited ?? 0) + totalOf(refusedHandshakes ?? {});
 }
 
-export const rankings = { calls: ({ calls }: Usage) => totalOf(calls), bytes: bytesOf, errors: errorsOf };
+export const trafficRankings = {
+  calls: ({ calls }: ApiUsage) => totalOf(calls),
+  bytes: totalBytes,
+  errors: countErrors,
+};
 
-export function ranked<Row>(rows: readonly Row[], by: (row: Row) => number): Row[] {
+export function rankRows<Row>(rows: readonly Row[], by: (row: Row) => number): Row[] {
   return rows.toSorted((a, b) => by(b) - by(a));
 }
 
 /** The first `most` rows of each ranking. */
-export function topOf<Row extends Usage>(rows: readonly Row[], most: number): Row[] {
-  const first = (by: (row: Row) => number) => ranked(rows, by).slice(0, most).filter(by);
-  return ranked([...new Set(Object.values(rankings).flatMap(first))], rankings.calls);
+export function topRows<Row extends ApiUsage>(rows: readonly Row[], most: number): Row[] {
+  const first = (by: (row: Row) => number) => rankRows(rows, by).slice(0, most).filter(by);
+  return rankRows([...new Set(Object.values(trafficRankings).flatMap(first))], trafficRankings.calls);
 }
 
 export function addCounts<Name extends string>(a: Counts<Name>, b: Counts<Name>): Counts<Name> {
@@ -126,7 +130,7 @@ export function addCounts<Name extends string>(a: Counts<Name>, b: Counts<Name>)
   return sum;
 }
 
-export function addUsage<Row extends Usage>(a: Row, b: Usage): Row {
+export function addUsage<Row extends ApiUsage>(a: Row, b: ApiUsage): Row {
   return {
     ...a,
     calls: addCounts(a.calls, b.calls),
@@ -153,46 +157,46 @@ export function mergeClients(rows: readonly ClientUsage[]): ClientUsage[] {
 }
 
 /** One row for each client, the most frequent first. */
-export function mergeCompactions(rows: readonly Compactions[]): Compactions[] {
-  const add = (a: Compactions, b: Compactions) => ({
+export function mergeCompactions(rows: readonly ClientCompactions[]): ClientCompactions[] {
+  const add = (a: ClientCompactions, b: ClientCompactions) => ({
     ...a,
     count: a.count + b.count,
     revision: Math.max(a.revision, b.revision),
   });
-  return ranked(merged(rows, clientKey, add), ({ count }) => count);
+  return rankRows(merged(rows, clientKey, add), ({ count }) => count);
 }
 
-export const mergeConflicts = (rows: readonly Conflict[], most = Infinity) => mergeKinds(rows, conflictKey, most);
+export const mergeConflicts = (rows: readonly ClientConflict[], most = Infinity) => mergeKinds(rows, conflictKey, most);
 
 /** Keeps the `most` most frequent rows of each kind. */
-function mergeKinds<Row extends Conflict | ClientEvent>(
+function mergeKinds<Row extends ClientConflict | ClientEvent>(
   rows: readonly Row[],
   keyOf: (row: Row) => string,
   most: number,
 ): Row[] {
   const sums = merged(rows, keyOf, (a, b) => ({ ...a, count: a.count + b.count }));
   const byKind = Map.groupBy(sums, ({ kind }) => kind);
-  return [...byKind.values()].flatMap((same) => ranked(same, ({ count }) => count).slice(0, most));
+  return [...byKind.values()].flatMap((same) => rankRows(same, ({ count }) => count).slice(0, most));
 }
 
-function worstOf(requests: readonly NotedRequest[], by: (request: NotedRequest) => number): NotedRequest[] {
-  const kindOf = ({ client, method, prefix }: NotedRequest) => JSON.stringify([clientKey(client), method, prefix]);
-  return merged(ranked(requests, by), kindOf, (worst) => worst);
+function worstOf(requests: readonly NotableRequest[], by: (request: NotableRequest) => number): NotableRequest[] {
+  const kindOf = ({ client, method, prefix }: NotableRequest) => JSON.stringify([clientKey(client), method, prefix]);
+  return merged(rankRows(requests, by), kindOf, (worst) => worst);
 }
 
 /** An application with many addresses can cause most of the load although few of its clients are listed. */
-function topClients(parts: readonly Traffic[], most: number): Pick<Traffic, 'clients' | 'unlisted'> {
+function topClients(parts: readonly ClientTraffic[], most: number): Pick<ClientTraffic, 'clients' | 'unlisted'> {
   const all = mergeClients(parts.flatMap(({ clients }) => clients));
-  const listed = new Set(topOf(all, most));
+  const listed = new Set(topRows(all, most));
   const rest = all.flatMap((row) =>
     listed.has(row) || !applicationOf(row) ? [] : { ...row, address: OTHER_ADDRESSES },
   );
-  const unlisted = topOf(mergeClients([...parts.flatMap((part) => part.unlisted ?? []), ...rest]), most);
+  const unlisted = topRows(mergeClients([...parts.flatMap((part) => part.unlisted ?? []), ...rest]), most);
   return { clients: [...listed], ...(unlisted.length > 0 && { unlisted }) };
 }
 
 /** Adds up periods of one node. Each ranking keeps `most` rows. */
-export function mergeTraffic(parts: readonly Traffic[], most: number): Traffic {
+export function mergeTraffic(parts: readonly ClientTraffic[], most: number): ClientTraffic {
   const inOrder = parts.toSorted((a, b) => a.atUnixMs - b.atUnixMs);
   const atUnixMs = inOrder.at(-1)?.atUnixMs ?? 0;
   const fromUnixMs = parts.reduce((first, part) => Math.min(first, part.atUnixMs - part.spanMs), atUnixMs);
@@ -208,29 +212,31 @@ export function mergeTraffic(parts: readonly Traffic[], most: number): Traffic {
     atUnixMs,
     spanMs: atUnixMs - fromUnixMs,
     ...topClients(inOrder, most),
-    methods: topOf(
+    methods: topRows(
       merged(methods, ({ method }) => method, addUsage),
       most,
     ),
-    prefixes: topOf(
+    prefixes: topRows(
       merged(prefixes, ({ prefix }) => prefix, addUsage),
       most,
     ),
     slowest: worstOf(requests('slowest'), ({ tookMs }) => tookMs).slice(0, most),
-    largest: worstOf(requests('largest'), bytesOf).slice(0, most),
+    largest: worstOf(requests('largest'), totalBytes).slice(0, most),
     ...(compactions.length > 0 && { compactions }),
     ...(conflicts.length > 0 && { conflicts: mergeConflicts(conflicts, most) }),
     ...(events.length > 0 && { events: mergeKinds(events, clientEventKey, most) }),
     ...(compactedCalls > 0 && { compactedCalls }),
-    ...(parts.some(({ holdings }) => holdings) && { holdings: topHoldings(peakHoldings(holdingsIn(parts)), most) }),
+    ...(parts.some(({ holdings }) => holdings) && {
+      holdings: topResourceUsers(peakResourceUse(holdingsIn(parts)), most),
+    }),
   };
 }
 
-const holdingsIn = (parts: readonly Traffic[]) => parts.flatMap(({ holdings = [] }) => holdings);
+const holdingsIn = (parts: readonly ClientTraffic[]) => parts.flatMap(({ holdings = [] }) => holdings);
 
 /** Adds up several nodes, each with its periods. */
-export function mergeNodesTraffic(nodes: readonly (readonly Traffic[])[], most: number): Traffic {
+export function mergeNodesTraffic(nodes: readonly (readonly ClientTraffic[])[], most: number): ClientTraffic {
   const all = mergeTraffic(nodes.flat(), most);
-  const peaks = nodes.flatMap((parts) => peakHoldings(holdingsIn(parts)));
-  return all.holdings ? { ...all, holdings: topHoldings(sumHoldings(peaks), most) } : all;
+  const peaks = nodes.flatMap((parts) => peakResourceUse(holdingsIn(parts)));
+  return all.holdings ? { ...all, holdings: topResourceUsers(sumResourceUse(peaks), most) } : all;
 }

@@ -5,7 +5,7 @@
  * A barrier is encoded as a command (kv/command.ts) from origin 0, which is no member. Its request number is below its own
  * `acknowledgedBelow`, so every release skips it as a duplicate, but keeps that number in its sessions and snapshots.
  */
-import { digestOf } from '../../basics/digest.ts';
+import { crc32Of } from '../../basics/digest.ts';
 import type { Ballot } from './ballot.ts';
 
 export interface Barrier {
@@ -27,7 +27,7 @@ const MAX_NUMBER = 256 ** NUMBER_BYTES - 1;
 
 /** Ballots start again in each generation, so the barriers in its seed must be told apart from its own. */
 export function generationKeyOf(generationId: string): number {
-  return digestOf(Uint8Array.from(generationId, (character) => character.charCodeAt(0)));
+  return crc32Of(Uint8Array.from(generationId, (character) => character.charCodeAt(0)));
 }
 
 export function encodeBarrier({ generationKey, ballot }: Barrier): Uint8Array {

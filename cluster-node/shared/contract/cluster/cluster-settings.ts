@@ -10,8 +10,8 @@ const HOUR_MS = 3_600_000;
 export const DEFAULT_TXN_OPS = 128;
 export const DEFAULT_REQUEST_BYTES = 1.5 * 2 ** 20;
 /** An entry must fit into one frame between nodes and one segment of the log, which have 16 MiB. */
-export const MOST_REQUEST_BYTES = 10 * 2 ** 20;
-export const DEFAULT_CONNECTIONS = 2048;
+export const MAX_REQUEST_BYTES = 10 * 2 ** 20;
+export const DEFAULT_MAX_CONNECTIONS = 2048;
 
 /** Addresses that every host has: loopback, and all interfaces. */
 const listenAddresses = ['127.0.0.1', '::1', '0.0.0.0', '::'] as const;
@@ -21,7 +21,7 @@ export const labelValueSchema = z
   .string()
   .regex(/^[a-z0-9][a-z0-9._-]{0,31}$/, 'a value must have 1 to 32 lower-case letters, digits, ".", "_" or "-"');
 
-export const MOST_TLS_SANS = 32;
+export const MAX_TLS_SANS = 32;
 /** Lower case. A last label of digits alone is a mistyped IP address, and clients refuse a wildcard such as `*.com`. */
 const DNS_NAME = /^(\*\.(?=.*\.))?((?!-)[a-z0-9_-]{1,63}(?<!-)\.)*(?!\d+$|-)[a-z0-9-]{1,63}(?<!-)$/;
 
@@ -65,8 +65,8 @@ export const clusterSettingsSchema = z.object({
   /** Comparisons or operations in each list of a transaction. Absent: `DEFAULT_TXN_OPS`, which the console needs. */
   maxTxnOps: z.number().int().min(DEFAULT_TXN_OPS).max(65_536).optional(),
   /** Size of a request that changes keys. Absent: `DEFAULT_REQUEST_BYTES`. */
-  maxRequestBytes: z.number().int().min(65_536).max(MOST_REQUEST_BYTES).optional(),
-  /** Connections of clients to one node. Absent: `DEFAULT_CONNECTIONS`. A node's unit allows 65,536 open files. */
+  maxRequestBytes: z.number().int().min(65_536).max(MAX_REQUEST_BYTES).optional(),
+  /** Connections of clients to one node. Absent: `DEFAULT_MAX_CONNECTIONS`. A node's unit allows 65,536 open files. */
   maxConnections: z.number().int().min(64).max(60_000).optional(),
   /** How often the nodes take a backup (backups.ts). Absent: never. */
   backupEveryMs: z
@@ -83,7 +83,7 @@ export const clusterSettingsSchema = z.object({
   tlsSans: z
     .array(z.union([z.ipv4(), z.ipv6(), z.string().max(253).regex(DNS_NAME)]))
     .min(1)
-    .max(MOST_TLS_SANS)
+    .max(MAX_TLS_SANS)
     .optional(),
 });
 export type ClusterSettings = z.infer<typeof clusterSettingsSchema>;
@@ -108,23 +108,23 @@ export function metricsListenerOf(
 }
 
 /** The settings that clients can outgrow. */
-export const capacitiesSchema = clusterSettingsSchema.pick({
+export const capacitySettingsSchema = clusterSettingsSchema.pick({
   quotaBytes: true,
   maxConnections: true,
   maxRequestBytes: true,
   maxTxnOps: true,
 });
-export type Capacities = z.infer<typeof capacitiesSchema>;
+export type CapacitySettings = z.infer<typeof capacitySettingsSchema>;
 
 /** A value with room to grow. The size of a refused request is unknown, so those limits rise further. null: it cannot rise. */
-export function raisedValue(setting: keyof Capacities, settings: Capacities): number | null {
-  const { quotaBytes = Infinity, maxConnections = DEFAULT_CONNECTIONS, maxTxnOps = DEFAULT_TXN_OPS } = settings;
+export function suggestedCapacity(setting: keyof CapacitySettings, settings: CapacitySettings): number | null {
+  const { quotaBytes = Infinity, maxConnections = DEFAULT_MAX_CONNECTIONS, maxTxnOps = DEFAULT_TXN_OPS } = settings;
   const wanted = {
     quotaBytes: 2 * quotaBytes,
-    maxConnections: Math.max(DEFAULT_CONNECTIONS, 2 * maxConnections),
-    maxRequestBytes: MOST_REQUEST_BYTES,
+    maxConnections: Math.max(DEFAULT_MAX_CONNECTIONS, 2 * maxConnections),
+    maxRequestBytes: MAX_REQUEST_BYTES,
     maxTxnOps: 8 * maxTxnOps,
   }[setting];
-  const value = Math.min(wanted, capacitiesSchema.shape[setting].unwrap().maxValue ?? Infinity);
+  const value = Math.min(wanted, capacitySettingsSchema.shape[setting].unwrap().maxValue ?? Infinity);
   return wanted === Infinity || value === settings[setting] ? null : value;
 }

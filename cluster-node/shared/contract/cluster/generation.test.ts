@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { generationIdOf, nextGeneration, supersedes } from './generation.ts';
+import { generationIdOf, nextGeneration, isLaterGeneration } from './generation.ts';
 
 const clusterId = 'c-aaaaaaaa';
 const second = nextGeneration({}, [{ memberSlot: 1 }, { memberSlot: 4 }], 5000);
@@ -20,9 +20,9 @@ test('generations are ordered by number, and by time only if two consoles chose 
   const rival = { ...second, startedAtUnixMs: 5001 };
   const ids = [undefined, second, rival, third].map((generation) => generationIdOf({ clusterId, generation }));
   for (const [index, own] of ids.entries())
-    expect(ids.filter((other) => supersedes(other, own))).toEqual(ids.slice(index + 1));
+    expect(ids.filter((other) => isLaterGeneration(other, own))).toEqual(ids.slice(index + 1));
 });
 
 test('no generation of another cluster supersedes this one', () => {
-  expect(supersedes(generationIdOf({ clusterId: 'c-bbbbbbbb', generation: third }), clusterId)).toBe(false);
+  expect(isLaterGeneration(generationIdOf({ clusterId: 'c-bbbbbbbb', generation: third }), clusterId)).toBe(false);
 });

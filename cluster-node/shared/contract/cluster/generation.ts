@@ -70,7 +70,7 @@ export function parseGenerationId(id: string): GenerationId {
 }
 
 /** Whether `other` is a later generation of the same cluster than `own`. Both are results of `generationIdOf`. */
-export function supersedes(other: string, own: string): boolean {
+export function isLaterGeneration(other: string, own: string): boolean {
   const [theirs, ours] = [parseGenerationId(other), parseGenerationId(own)];
   if (theirs.clusterId !== ours.clusterId) return false;
   return theirs.number === ours.number ? theirs.startedAtUnixMs > ours.startedAtUnixMs : theirs.number > ours.number;
@@ -80,6 +80,6 @@ export function supersedes(other: string, own: string): boolean {
  * Whether a generation has served, as far as this node knows. Only then does it supersede earlier ones. The log is the
  * record of that: a write is acknowledged only after it was decided, and only a client's request causes an entry after the seed's slot.
  */
-export function hasServed(decidedUpTo: number, seed: { readonly slot: number } | null | undefined): boolean {
+export function generationHasServed(decidedUpTo: number, seed: { readonly slot: number } | null | undefined): boolean {
   return decidedUpTo > (seed?.slot ?? 0);
 }

@@ -22,7 +22,7 @@ export function kindOfValue(value: Uint8Array): ValueKind {
   return isConfigurationValue(value) ? 'stopEntry' : 'command';
 }
 
-export const heldSlotSchema = z.discriminatedUnion('state', [
+export const storedSlotSchema = z.discriminatedUnion('state', [
   z.object({
     slot,
     state: z.literal('value'),
@@ -36,7 +36,7 @@ export const heldSlotSchema = z.discriminatedUnion('state', [
   /** Something was accepted here, under this ballot at most (null: unknown), and the disk has lost or changed it. */
   z.object({ slot, state: z.literal('faulty'), ballot: ballot.nullable() }),
 ]);
-export type HeldSlot = z.infer<typeof heldSlotSchema>;
+export type StoredSlot = z.infer<typeof storedSlotSchema>;
 
 /** An acceptor's progress at one moment. A slot of 0 is "none yet". */
 export const acceptorFrontiersSchema = z.object({
@@ -68,39 +68,39 @@ export const slotWindowSchema = z.object({
 });
 export type SlotWindow = z.infer<typeof slotWindowSchema>;
 
-export const heldSlotsSchema = z.object({
+export const storedSlotsSchema = z.object({
   frontiers: acceptorFrontiersSchema,
   /** Ascending. A slot of the window that is not among them holds nothing on this disk, or has left the log. */
-  slots: z.array(heldSlotSchema),
+  slots: z.array(storedSlotSchema),
 });
 
 /** Bytes that a client chose, safe to show: no control characters but line feeds and tabs. */
-export const shownBytesSchema = z.object({
+export const displayBytesSchema = z.object({
   /** The first bytes, as text or as two hexadecimal digits per byte. */
   text: z.string(),
   form: z.enum(['text', 'hex']),
   /** Number of all bytes, shown or not. */
   byteCount: z.number().int().min(0),
 });
-export type ShownBytes = z.infer<typeof shownBytesSchema>;
+export type DisplayBytes = z.infer<typeof displayBytesSchema>;
 
-export const shownOperationSchema = z.discriminatedUnion('kind', [
+export const displayOperationSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('put'),
-    key: shownBytesSchema,
-    value: shownBytesSchema,
+    key: displayBytesSchema,
+    value: displayBytesSchema,
     /** The lease that the key is attached to; absent: none. */
     lease: z.string().optional(),
   }),
   /** `rangeEnd` null: this one key. */
-  z.object({ kind: z.enum(['delete', 'range']), key: shownBytesSchema, rangeEnd: shownBytesSchema.nullable() }),
+  z.object({ kind: z.enum(['delete', 'range']), key: displayBytesSchema, rangeEnd: displayBytesSchema.nullable() }),
   z.object({ kind: z.literal('compact'), revision: z.string() }),
   /** Anything else, named as the protocol does. */
   z.object({ kind: z.literal('other'), name: z.string() }),
 ]);
-export type ShownOperation = z.infer<typeof shownOperationSchema>;
+export type DisplayOperation = z.infer<typeof displayOperationSchema>;
 
-export const shownValueSchema = z.discriminatedUnion('kind', [
+export const displayValueSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('noOp') }),
   z.object({
     kind: z.literal('stopEntry'),
@@ -113,17 +113,17 @@ export const shownValueSchema = z.discriminatedUnion('kind', [
     request: z.object({ origin: z.number().int(), boot: z.number().int(), sequence: z.number().int() }),
     /** A transaction's condition in words; null when it has none. */
     condition: z.string().nullable(),
-    operations: z.array(z.object({ branch: z.enum(['always', 'then', 'else']), operation: shownOperationSchema })),
+    operations: z.array(z.object({ branch: z.enum(['always', 'then', 'else']), operation: displayOperationSchema })),
     /** The total number of operations; only the first few are listed. */
     operationCount: z.number().int(),
   }),
-  z.object({ kind: z.literal('unreadable'), reason: z.string(), bytes: shownBytesSchema }),
+  z.object({ kind: z.literal('unreadable'), reason: z.string(), bytes: displayBytesSchema }),
 ]);
-export type ShownValue = z.infer<typeof shownValueSchema>;
+export type DisplayValue = z.infer<typeof displayValueSchema>;
 
 /** One slot, its value read whole and checked. null: nothing is held there, or it has left the log. */
-export const heldValueSchema = z.object({
-  held: heldSlotSchema.nullable(),
-  value: shownValueSchema.nullable(),
+export const storedSlotValueSchema = z.object({
+  held: storedSlotSchema.nullable(),
+  value: displayValueSchema.nullable(),
 });
-export type HeldValue = z.infer<typeof heldValueSchema>;
+export type StoredSlotValue = z.infer<typeof storedSlotValueSchema>;

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 
 /** Sent to all members once in each election timeout. */
-export const siteNoteSchema = z.object({
+export const siteAnnouncementSchema = z.object({
   site: z.string(),
   isInSite: z.boolean(),
   /** It could lead: it keeps up, has memory to spare and is not stopping. */
@@ -17,26 +17,26 @@ export const siteNoteSchema = z.object({
   hears: z.array(z.number().int()),
   health: z.object({ syncMs: z.number(), loopLagMs: z.number(), isDiskFull: z.boolean() }),
 });
-export type SiteNote = z.infer<typeof siteNoteSchema>;
+export type SiteAnnouncement = z.infer<typeof siteAnnouncementSchema>;
 
-export const siteCallSchema = z.union([
-  z.object({ siteNote: siteNoteSchema }),
+export const leaderSiteCallSchema = z.union([
+  z.object({ siteNote: siteAnnouncementSchema }),
   /** An operator has asked the sender to hand over to this member. */
   z.object({ chosenLeader: z.number().int() }),
 ]);
-export type SiteCall = z.infer<typeof siteCallSchema>;
+export type LeaderSiteCall = z.infer<typeof leaderSiteCallSchema>;
 
 /** Why a leader outside the site does not hand over now. */
-const siteObstacleSchema = z.discriminatedUnion('kind', [
+const leaderSiteObstacleSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['chosen', 'held', 'noCandidate']) }),
   z.object({ kind: z.literal('unsteady'), needsCalmMs: z.number() }),
 ]);
-export type SiteObstacle = z.infer<typeof siteObstacleSchema>;
+export type LeaderSiteObstacle = z.infer<typeof leaderSiteObstacleSchema>;
 
-export const siteReportSchema = z.object({
+export const leaderSiteReportSchema = z.object({
   site: z.string(),
   isInSite: z.boolean(),
   /** Only a leader outside the site has this. */
-  obstacle: siteObstacleSchema.optional().catch(undefined),
+  obstacle: leaderSiteObstacleSchema.optional().catch(undefined),
 });
-export type SiteReport = z.infer<typeof siteReportSchema>;
+export type LeaderSiteReport = z.infer<typeof leaderSiteReportSchema>;

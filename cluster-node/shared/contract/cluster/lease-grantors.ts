@@ -6,14 +6,14 @@ export const MAX_GRANTOR_PAGE = 2000;
 const slot = z.number().int().min(0);
 const decimalId = z.string().regex(/^-?\d{1,19}$/);
 
-export const grantorPageSchema = z.object({
+export const leaseGrantorPageSchema = z.object({
   /** All these leases existed at this slot. */
   existedAt: slot,
   /** Each lease has its id and the slot of its grant. */
   grantors: z.array(z.object({ author: z.string(), leases: z.array(z.tuple([decimalId, slot])) })),
 });
-export type GrantorPage = z.infer<typeof grantorPageSchema>;
+export type LeaseGrantorPage = z.infer<typeof leaseGrantorPageSchema>;
 
 /** A question with the ids of leases, or its answer. */
-export const grantorCallSchema = z.union([z.array(decimalId).max(MAX_GRANTOR_PAGE), grantorPageSchema]);
-export type GrantorCall = z.infer<typeof grantorCallSchema>;
+export const leaseGrantorCallSchema = z.union([z.array(decimalId).max(MAX_GRANTOR_PAGE), leaseGrantorPageSchema]);
+export type LeaseGrantorCall = z.infer<typeof leaseGrantorCallSchema>;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { RecentPathFlaws } from './link-flaws.ts';
+import { RecentPathProblems } from './link-flaws.ts';
 
 test('a link that recovers from a stalled handshake does not lose large packets', () => {
-  const flaws = new RecentPathFlaws();
+  const flaws = new RecentPathProblems();
   flaws.record(2, 'largePackets', 0);
   flaws.record(2, 'corrupted', 0);
   flaws.record(3, 'largePackets', 9000);

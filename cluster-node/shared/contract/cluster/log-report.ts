@@ -3,7 +3,7 @@ import * as z from 'zod';
 
 const whole = z.number().int().min(0);
 
-export const logReportSchema = z.object({
+export const logChecksumReportSchema = z.object({
   /** The sender's last applied slot, and its running checksum there. */
   slot: whole,
   checksum: whole,
@@ -18,4 +18,4 @@ export const logReportSchema = z.object({
   /** The receiver differs from the sender, and a majority agrees with the sender. */
   outvotes: z.boolean(),
 });
-export type LogReport = z.infer<typeof logReportSchema>;
+export type LogChecksumReport = z.infer<typeof logChecksumReportSchema>;

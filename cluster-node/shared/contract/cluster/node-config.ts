@@ -7,7 +7,7 @@ import { generationSchema } from './generation.ts';
 import { nodeLayout } from '../host/host-layout.ts';
 
 export const timeoutBounds = { heartbeatMs: { min: 5, max: 10_000 }, electionTimeoutMs: { min: 20, max: 60_000 } };
-export const within = ({ min, max }: { min: number; max: number }) => z.number().int().min(min).max(max);
+export const boundedIntSchema = ({ min, max }: { min: number; max: number }) => z.number().int().min(min).max(max);
 
 const port = z.number().int().min(1).max(65535);
 /** A path to one of the node's files: absolute, or relative to the folder of the configuration file. */
@@ -32,7 +32,7 @@ export const memberAddressSchema = z.object({
 export type MemberAddress = z.infer<typeof memberAddressSchema>;
 
 /** What a node binds its ports to, if not to the addresses at which others reach it. See `listenAddressesOf`. */
-export const listeningSchema = z.object({
+export const listenAddressesSchema = z.object({
   listenPeer: hostAddressSchema.optional(),
   listenClient: hostAddressSchema.optional(),
 });
@@ -56,7 +56,7 @@ export const nodeConfigSchema = z
      * log.
      */
     contacts: z.array(memberAddressSchema).max(63).default([]),
-    ...listeningSchema.shape,
+    ...listenAddressesSchema.shape,
     /** The log and everything that must survive. */
     dataDir: filePath,
     /** Written by the node at its first start, outside of `dataDir`: an empty data folder is lost data from then on. */
@@ -84,8 +84,8 @@ export const nodeConfigSchema = z
       /** null: clients speak plain HTTP/2. Otherwise clients must show a certificate of `ca`. */
       client: z.object({ ca: filePath, cert: filePath, key: filePath }).nullable(),
     }),
-    heartbeatMs: within(timeoutBounds.heartbeatMs),
-    electionTimeoutMs: within(timeoutBounds.electionTimeoutMs),
+    heartbeatMs: boundedIntSchema(timeoutBounds.heartbeatMs),
+    electionTimeoutMs: boundedIntSchema(timeoutBounds.electionTimeoutMs),
     /** When a snapshot is due, as kv/snapshot-schedule.ts counts it; null: by its defaults. The same on all members. */
     snapshotRule: z
       .object({
@@ -117,7 +117,7 @@ export const nodeConfigSchema = z
 export type NodeConfig = z.infer<typeof nodeConfigSchema>;
 
 /** All members that the file names, some twice. A node's first entry has its current address. */
-export function namedIn({ contacts, members, joining }: NodeConfig): MemberAddress[] {
+export function membersInConfig({ contacts, members, joining }: NodeConfig): MemberAddress[] {
   return [...contacts, ...members, ...(joining ? [joining] : [])];
 }
 

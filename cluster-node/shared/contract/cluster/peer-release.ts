@@ -17,6 +17,6 @@ export type PeerRelease = (typeof peerReleases)[number];
 export const OWN_RELEASE: PeerRelease = 'requestedSnapshots';
 
 /** A member whose release is not known yet (null) supports nothing. */
-export function isAtLeast(release: PeerRelease | null, feature: PeerRelease): boolean {
+export function supportsFeature(release: PeerRelease | null, feature: PeerRelease): boolean {
   return release !== null && peerReleases.indexOf(release) >= peerReleases.indexOf(feature);
 }

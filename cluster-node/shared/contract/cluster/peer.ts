@@ -6,7 +6,7 @@
 import type { Ballot, MemberSlot, Slot } from './ballot.ts';
 
 /** One accepted or proposed value. An empty `value` (0 bytes) is a no-op that fills a gap. */
-export interface Entry {
+export interface PaxosEntry {
   readonly slot: Slot;
   /** The ballot under which this value was accepted or is proposed. */
   readonly ballot: Ballot;
@@ -28,23 +28,23 @@ export interface RequestId {
 }
 
 export type PeerMessage =
-  | Prepare
+  | PrepareMessage
   | PromiseMessage
-  | Accept
-  | Accepted
+  | AcceptMessage
+  | AcceptedMessage
   | Nack
   | Heartbeat
   | HeartbeatReply
   | CatchUpRequest
   | CatchUpEntries
-  | Forward
+  | ForwardMessage
   | ForwardRefused
   | ReadIndexRequest
   | ReadIndexReply
   | TransferLeadership;
 
 /** Phase 1a over the whole log suffix from `fromSlot` (inclusive). */
-export interface Prepare {
+export interface PrepareMessage {
   readonly kind: 'prepare';
   readonly ballot: Ballot;
   /** The configuration that the candidate knows of at `fromSlot`; an acceptor that knows a later one refuses. */
@@ -60,7 +60,7 @@ export interface FaultySlot {
 }
 
 /** Value of `page` in a promise with more to follow: the candidate must request the next page. */
-export const MORE_ON_REQUEST = 2 ** 32 - 1;
+export const MORE_PAGES_MARKER = 2 ** 32 - 1;
 
 /**
  * Phase 1b, durable before it is sent. Reports everything this acceptor has accepted from the prepare's `fromSlot` on,
@@ -72,10 +72,10 @@ export interface PromiseMessage {
   readonly ballot: Ballot;
   /** The first slot that this page covers; it covers up to its last entry, or everything when it is the last page. */
   readonly fromSlot: Slot;
-  /** Counts from 0 the pages that are sent together, or MORE_ON_REQUEST when the next page must be requested. `fromSlot` shows whether a page is missing. */
+  /** Counts from 0 the pages that are sent together, or MORE_PAGES_MARKER when the next page must be requested. `fromSlot` shows whether a page is missing. */
   readonly page: number;
   readonly last: boolean;
-  readonly entries: readonly Entry[];
+  readonly entries: readonly PaxosEntry[];
   /**
    * On earlier pages: the lost slots that the page covers (none before 0.5.0).
    * On the last page: every undecided slot whose value the disk lost, including those below this prepare's `fromSlot`.
@@ -85,10 +85,10 @@ export interface PromiseMessage {
 }
 
 /** Phase 2a: consecutive slots under one ballot, with the leader's decided slot piggybacked. */
-export interface Accept {
+export interface AcceptMessage {
   readonly kind: 'accept';
   readonly ballot: Ballot;
-  readonly entries: readonly Entry[];
+  readonly entries: readonly PaxosEntry[];
   readonly decidedUpTo: Slot;
 }
 
@@ -96,7 +96,7 @@ export interface Accept {
  * Phase 2b, cumulative: under `ballot` this acceptor durably accepted every slot the leader proposed from the first slot of
  * that ballot up to and including `durableUpTo`.
  */
-export interface Accepted {
+export interface AcceptedMessage {
   readonly kind: 'accepted';
   readonly ballot: Ballot;
   readonly durableUpTo: Slot;
@@ -164,14 +164,14 @@ export interface CatchUpRequest {
 export interface CatchUpEntries {
   readonly kind: 'catchUpEntries';
   readonly fromSlot: Slot;
-  readonly entries: readonly Entry[];
+  readonly entries: readonly PaxosEntry[];
   readonly decidedUpTo: Slot;
   /** Above 0: the peer's log begins after `fromSlot`; it has a snapshot of everything up to this slot instead. */
   readonly snapshotSlot: Slot;
 }
 
 /** A client request on its way to the believed leader; `hops` (from 0) is bounded so that it cannot travel in a circle. */
-export interface Forward {
+export interface ForwardMessage {
   readonly kind: 'forward';
   readonly request: RequestId;
   readonly value: Uint8Array;

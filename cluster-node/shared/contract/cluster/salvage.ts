@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { configurationSchema } from './configuration.ts';
-import { shownValueSchema } from './held-slots.ts';
+import { displayValueSchema } from './held-slots.ts';
 
 /** Stands in for the superblock of a former member, so that no release starts with the folder. */
 export const FORMER_SUPERBLOCK = 'superblock.former';
@@ -48,7 +48,7 @@ export const diskSurveySchema = z.object({
   /** The barriers in the log, and the snapshot's latest barrier at the snapshot's slot. */
   barriers: z.array(z.object({ slot, ballot: z.number().int() })).optional(),
   /** The first of `accepted`, decoded. */
-  shown: z.array(z.object({ slot, ballot: z.number().int(), value: shownValueSchema })),
+  shown: z.array(z.object({ slot, ballot: z.number().int(), value: displayValueSchema })),
   /** Newest first. Every write that was acknowledged before such a time is in a slot up to its `decidedUpTo`. */
   caughtUp: z.array(z.object({ atUnixMs: z.number(), decidedUpTo: slot })),
   /** The clock of those times, when the survey ended. */
@@ -59,7 +59,7 @@ export const diskSurveySchema = z.object({
 export type DiskSurvey = z.infer<typeof diskSurveySchema>;
 
 /** The snapshot file that `salvage build` wrote. */
-export const salvagedSchema = z.object({
+export const salvagedSnapshotSchema = z.object({
   slot,
   revision: z.number().int(),
   keys: z.number().int(),
@@ -67,7 +67,7 @@ export const salvagedSchema = z.object({
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
   bytes: z.number().int(),
 });
-export type Salvaged = z.infer<typeof salvagedSchema>;
+export type SalvagedSnapshot = z.infer<typeof salvagedSnapshotSchema>;
 
 export interface SalvageSource {
   readonly dataDir: string;
@@ -75,7 +75,7 @@ export interface SalvageSource {
   readonly stateDir: string | null;
 }
 
-export interface BuildOrder {
+export interface SalvageBuildRequest {
   /** null: the state begins empty. */
   readonly snapshot: string | null;
   /** Set if `snapshot` is a seed. It is then read as a node reads it at its first start. */
@@ -96,7 +96,7 @@ export const salvageArguments = {
     ...sourceArguments(source),
     `--slots=${formatRanges(slots)}`,
   ],
-  build: ({ snapshot, revisionBump, entries, empty, upTo, to }: BuildOrder) => [
+  build: ({ snapshot, revisionBump, entries, empty, upTo, to }: SalvageBuildRequest) => [
     'salvage',
     'build',
     ...(snapshot === null ? [] : [`--snapshot=${snapshot}`]),

@@ -5,10 +5,10 @@
 import type { Slot } from './ballot.ts';
 
 /** Methods of the client API. The first sends etcd's database, the second Synod's snapshot. */
-export const ETCD_SNAPSHOT = '/etcdserverpb.Maintenance/Snapshot';
-export const OWN_SNAPSHOT = '/synod.Maintenance/Snapshot';
+export const ETCD_SNAPSHOT_METHOD = '/etcdserverpb.Maintenance/Snapshot';
+export const SYNOD_SNAPSHOT_METHOD = '/synod.Maintenance/Snapshot';
 /** Sends Synod's snapshot of what the node knows without asking a majority. */
-export const KNOWN_SNAPSHOT = '/synod.Maintenance/KnownSnapshot';
+export const LOCAL_SNAPSHOT_METHOD = '/synod.Maintenance/KnownSnapshot';
 
 export const SNAPSHOT_MAGIC = 'SYNODSNP';
 export const SNAPSHOT_FILE_FORMAT = 1;

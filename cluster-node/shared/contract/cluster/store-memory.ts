@@ -1,11 +1,11 @@
 /** Memory that a node under load needs besides its store. */
 const OWN_BYTES = 256 * 2 ** 20;
 /** Share of the remaining heap or memory that the store may fill. */
-export const STORE_RATIO = 0.7;
+export const STORE_MEMORY_RATIO = 0.7;
 /** The store may always have this share of the machine: refusing puts to a smaller one would not help the host. */
 const LEAST_RATIO = 1 / 16;
 
 /** The largest store for which a host has memory. `takenBytes`: what other processes use. */
-export function storeBytesOn(machineBytes: number, takenBytes = 0): number {
-  return Math.max(STORE_RATIO * (machineBytes - takenBytes - OWN_BYTES), LEAST_RATIO * machineBytes);
+export function maxStoreBytes(machineBytes: number, takenBytes = 0): number {
+  return Math.max(STORE_MEMORY_RATIO * (machineBytes - takenBytes - OWN_BYTES), LEAST_RATIO * machineBytes);
 }

@@ -6,30 +6,30 @@ import * as z from 'zod';
 
 export const TRUST_FILE = 'trust.json';
 /** The whole list travels in one frame, and is part of the cluster's record. */
-export const REVOKED_AT_MOST = 1000;
+export const MAX_REVOKED_CERTIFICATES = 1000;
 
 /** A certificate is named by its number. Its fingerprint would not do: anybody can vary an ECDSA signature. */
-export const revokedSchema = z.object({
-  /** As `plainSerial` writes it. */
+export const revokedCertificateSchema = z.object({
+  /** As `normalizeSerial` writes it. */
   serial: z.string().regex(/^[0-9A-F]{1,64}$/),
   /** Tells apart the short numbers of authorities that count from 1. null: of any authority. */
   issuer: z.string().max(2000).nullable(),
 });
-export type Revoked = z.infer<typeof revokedSchema>;
+export type RevokedCertificate = z.infer<typeof revokedCertificateSchema>;
 
 export const nodeTrustSchema = z.object({
   /** Certificates as PEM, with which clients verify the nodes. The node's probes of its peers use them. */
   roots: z.array(z.string()),
   /** Further authorities as PEM, whose clients are admitted. They need not be roots. */
   clientCas: z.array(z.string()),
-  revoked: z.array(revokedSchema),
+  revoked: z.array(revokedCertificateSchema),
 });
 export type NodeTrust = z.infer<typeof nodeTrustSchema>;
 
 export const NO_TRUST: NodeTrust = { roots: [], clientCas: [], revoked: [] };
 
 /** Upper-case hex digits, without separators and leading zeros. */
-export function plainSerial(serial: string): string {
+export function normalizeSerial(serial: string): string {
   return serial
     .replace(/[\s:-]/g, '')
     .toUpperCase()
@@ -51,9 +51,9 @@ export function lastCommonName(subject = ''): string | undefined {
 }
 
 export function isRevoked(
-  revoked: readonly Revoked[],
+  revoked: readonly RevokedCertificate[],
   shown: { serialNumber: string; issuer: string | null },
 ): boolean {
-  const serial = plainSerial(shown.serialNumber);
+  const serial = normalizeSerial(shown.serialNumber);
   return revoked.some((one) => one.serial === serial && (one.issuer === null || one.issuer === shown.issuer));
 }

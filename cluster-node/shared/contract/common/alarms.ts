@@ -62,6 +62,6 @@ export const alarmSchema = z.object({
 });
 export type Alarm = z.infer<typeof alarmSchema>;
 
-export function stops(alarms: readonly Alarm[], what: 'votes' | 'puts'): boolean {
+export function isStoppedByAlarm(alarms: readonly Alarm[], what: 'votes' | 'puts'): boolean {
   return alarms.some(({ kind }) => stoppedByAlarm[kind] === what);
 }

@@ -58,7 +58,7 @@ export const LONG_SYNC_MS = 250;
 export const LONG_PAUSE_MS = 250;
 
 /** Clients hardly notice commits that are faster, however unusual they are. */
-export const NOTICED_COMMIT_MS = 500;
+export const NOTICEABLE_COMMIT_MS = 500;
 
 /** A host gets a warning when it uses these shares of its CPUs, its memory and a disk. */
 export const BUSY_CPU_RATIO = 0.95;

@@ -1,20 +1,21 @@
 /** Classifies the system's errors that an operator repairs on the host. */
 import type { ExitReason } from './exit-codes.ts';
-import { isDenied, isUnresolved, type SystemError } from './system-error.ts';
+import { isPermissionDenied, isDnsFailure, type SystemError } from './system-error.ts';
 
 /** A service's state, the end of a run, or an alarm. */
-export interface Erred {
+export interface ErrorDetails {
   readonly exitReason?: ExitReason | undefined;
   readonly systemError?: SystemError | undefined;
 }
 
 /** null: it is none of these errors. */
-export function errorKindOf({ exitReason, systemError }: Erred) {
+export function errorKindOf({ exitReason, systemError }: ErrorDetails) {
   // The plan mends keys and configurations that may not be read.
-  if (exitReason === 'accessDenied' || (exitReason === undefined && isDenied(systemError))) return 'accessDenied';
+  if (exitReason === 'accessDenied' || (exitReason === undefined && isPermissionDenied(systemError)))
+    return 'accessDenied';
   if (exitReason === 'diskReadOnly') return 'readOnly';
   if (systemError?.code === 'EFBIG') return 'fileTooLarge';
-  if (isUnresolved(systemError)) return 'nameUnresolved';
+  if (isDnsFailure(systemError)) return 'nameUnresolved';
   if (exitReason !== 'portUnavailable') return null;
   if (systemError?.code === 'EADDRINUSE') return 'portTaken';
   return systemError?.code === 'EADDRNOTAVAIL' ? 'addressMissing' : null;

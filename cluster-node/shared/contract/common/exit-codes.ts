@@ -55,7 +55,7 @@ export function exitReasonOf({ code, signal }: { code: number | null; signal: st
 }
 
 /** Exit codes after which an automatic restart is useless or unsafe, so the supervisor or systemd leaves the node down. */
-export const restartIsFutile: ReadonlySet<number> = new Set([
+export const noRestartExitCodes: ReadonlySet<number> = new Set([
   nodeExitCodes.badConfig,
   nodeExitCodes.dataRefused,
   nodeExitCodes.diskStoodDown,

@@ -1,7 +1,7 @@
 /** Long work that keeps a node from serving, and how far it is. */
 import * as z from 'zod';
 
-const nodeWorkSchema = z.object({
+const nodeWorkProgressSchema = z.object({
   /**
    * `compute`: the node does not answer, and the agent counts its CPU time in seconds. `replay` counts slots. The others
    * count the bytes of a snapshot.
@@ -13,7 +13,7 @@ const nodeWorkSchema = z.object({
   /** The slot of a peer's snapshot. */
   slot: z.number().optional(),
 });
-export type NodeWork = z.infer<typeof nodeWorkSchema>;
+export type NodeWorkProgress = z.infer<typeof nodeWorkProgressSchema>;
 
 /** null: there is none. Missing: the node or its agent is of a release that does not report it. */
-export const reportedWorkSchema = nodeWorkSchema.nullable().optional().catch(undefined);
+export const reportedWorkSchema = nodeWorkProgressSchema.nullable().optional().catch(undefined);

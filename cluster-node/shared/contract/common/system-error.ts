@@ -29,17 +29,17 @@ export function systemErrorOf(error: unknown): SystemError | undefined {
 }
 
 /** The owner, the mode or an attribute of a file keeps the node out. */
-export const isDenied = (error: SystemError | undefined) =>
+export const isPermissionDenied = (error: SystemError | undefined) =>
   (error?.code === 'EACCES' || error?.code === 'EPERM') && error.address === undefined;
 
 /** The resolver's code for a question without an answer. */
 export const LOOKUP_TIMEOUT = 'ETIMEOUT';
 
-export const isUnresolved = (error: SystemError | undefined) =>
+export const isDnsFailure = (error: SystemError | undefined) =>
   ['ENOTFOUND', 'EAI_AGAIN', 'EAI_FAIL', LOOKUP_TIMEOUT].includes(error?.code ?? '');
 
 /** "EACCES: /srv/data" */
-export function systemErrorInWords({ code, path, address }: SystemError): string {
+export function describeSystemError({ code, path, address }: SystemError): string {
   const where = path ?? address;
   return where === undefined ? code : `${code}: ${where}`;
 }

@@ -1,6 +1,6 @@
 /** Describes the rule that an input breaks. No text repeats the value, which may be a secret. */
 import { type $ZodRawIssue, config } from 'zod/v4/core';
-import { listed } from './wording.ts';
+import { formatList } from './wording.ts';
 
 const TYPES: Readonly<Record<string, string>> = {
   string: 'text',
@@ -38,17 +38,17 @@ function describeRule(issue: $ZodRawIssue): string {
         ? 'it is missing'
         : `it must be ${TYPES[issue.expected] ?? `of type ${issue.expected}`}`;
     case 'invalid_value':
-      return `it must be ${listed(issue.values.map(String), 'or')}`;
+      return `it must be ${formatList(issue.values.map(String), 'or')}`;
     case 'invalid_union':
       return Array.isArray(issue['options'])
-        ? `it must be ${listed(issue['options'].map(String), 'or')}`
+        ? `it must be ${formatList(issue['options'].map(String), 'or')}`
         : 'it has none of the accepted forms';
     case 'invalid_format':
       return issue.format === 'regex' ? 'it has the wrong format' : `it does not have the format "${issue.format}"`;
     case 'not_multiple_of':
       return `it must be a multiple of ${issue.divisor}`;
     case 'unrecognized_keys':
-      return `it cannot contain ${listed(
+      return `it cannot contain ${formatList(
         issue.keys.map((key) => `"${key}"`),
         'or',
       )}`;

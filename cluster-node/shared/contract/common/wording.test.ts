@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import { formatBytes, formatDuration, listed, roughly, formatBytesApart } from './wording.ts';
+import { formatBytes, formatDuration, formatList, roundDuration, formatBytesApart } from './wording.ts';
 
 it('lists items', () => {
-  expect([[], ['a'], ['a', 'b'], ['a', 'b', 3]].map((items) => listed(items))).toEqual([
+  expect([[], ['a'], ['a', 'b'], ['a', 'b', 3]].map((items) => formatList(items))).toEqual([
     '',
     'a',
     'a and b',
     'a, b and 3',
   ]);
-  expect(listed(['a', 'b', 'c'], 'or')).toBe('a, b or c');
+  expect(formatList(['a', 'b', 'c'], 'or')).toBe('a, b or c');
 });
 
 it.each([
@@ -39,7 +39,7 @@ it.each([
 ])('writes %d ms as %s', (ms, text) => expect(formatDuration(ms)).toBe(text));
 
 it('rounds to the largest unit', () => {
-  const texts = [12_400, 89_000, 200_000, 7_500_000, 273_600_000].map((ms) => formatDuration(roughly(ms)));
+  const texts = [12_400, 89_000, 200_000, 7_500_000, 273_600_000].map((ms) => formatDuration(roundDuration(ms)));
   expect(texts).toEqual(['12 s', '89 s', '3 min', '2 h', '3 d']);
 });
 

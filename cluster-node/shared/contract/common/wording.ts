@@ -1,7 +1,7 @@
 /** How the node, the engine, the command line and the console write lists, counts, sizes, percentages and times. */
 
 /** "a", "a and b", "a, b and c". With `word` "or": "a, b or c". */
-export function listed(items: readonly (string | number)[], word: 'and' | 'or' = 'and'): string {
+export function formatList(items: readonly (string | number)[], word: 'and' | 'or' = 'and'): string {
   return items.length <= 1 ? items.join('') : `${items.slice(0, -1).join(', ')} ${word} ${items.at(-1)}`;
 }
 
@@ -36,7 +36,7 @@ export function formatDuration(ms: number): string {
 }
 
 /** Rounds an age or an estimate to its largest unit, so that it claims no more than is known. */
-export function roughly(ms: number): number {
+export function roundDuration(ms: number): number {
   const unitMs = ms < 90_000 ? 1000 : ms < 3_600_000 ? 60_000 : ms < 172_800_000 ? 3_600_000 : 86_400_000;
   return Math.round(ms / unitMs) * unitMs;
 }
@@ -46,11 +46,11 @@ export function formatTimeLeft(seconds: number): string {
 }
 
 /** "1 node", "2 nodes". */
-export function counted(count: number, noun: string): string {
+export function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-/** Like `counted`, with thousands separators: "1 key", "5,000 keys". */
+/** Like `pluralize`, with thousands separators: "1 key", "5,000 keys". */
 export function plural(count: number, noun: string): string {
   return `${count.toLocaleString('en-US', { maximumFractionDigits: 0 })} ${noun}${count === 1 ? '' : 's'}`;
 }

@@ -16,7 +16,10 @@ export interface FaultSetting {
 /** Where a fault of the network acts: on packets, with nftables and root, or inside the node's process. */
 export const faultLayers = ['kernel', 'node'] as const;
 export type FaultLayer = (typeof faultLayers)[number];
-export const layerWords: Readonly<Record<FaultLayer, string>> = { kernel: 'in the kernel', node: 'inside the node' };
+export const faultLayerLabels: Readonly<Record<FaultLayer, string>> = {
+  kernel: 'in the kernel',
+  node: 'inside the node',
+};
 
 export interface FaultDescription {
   /** What a person aims it at. `node`: each action takes one node. `clients`: those of some nodes. */
@@ -32,7 +35,7 @@ export interface FaultDescription {
 }
 
 /** How the engine reports whether a fault has had an effect. */
-export interface Proof {
+export interface FaultEffectCheck {
   readonly withinMs: number;
   /** Text if the fault had an effect: "messages are delayed". */
   readonly seen: string;
@@ -46,7 +49,7 @@ interface ActionDescription extends FaultDescription {
   readonly verb: string;
   /** What a node does after it has set the deadline: "delays each write of its log". */
   readonly does: string;
-  readonly proof: Proof;
+  readonly proof: FaultEffectCheck;
 }
 
 /** A fault that impairs links without cutting them. The sender of each link holds it. */

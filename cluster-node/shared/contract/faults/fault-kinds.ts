@@ -8,7 +8,7 @@ import type {
   FaultSetting,
   LinkFaultDescription,
   NodeFaultDescription,
-  Proof,
+  FaultEffectCheck,
   TrafficFaultDescription,
 } from './fault-description.ts';
 import { formatBytes } from '../common/wording.ts';
@@ -30,8 +30,8 @@ export const faultSettings = {
   },
   size: { field: 'packetBytes', label: 'Largest packet', unit: 'bytes', min: 100, max: 9000, usual: 1000 },
 } as const satisfies Record<string, FaultSetting>;
-export type SettingName = keyof typeof faultSettings;
-export type FieldOf<S extends SettingName> = (typeof faultSettings)[S]['field'];
+export type FaultSettingName = keyof typeof faultSettings;
+export type FaultSettingField<S extends FaultSettingName> = (typeof faultSettings)[S]['field'];
 
 /** How long a fault of any kind lasts. */
 export const faultTtl: FaultSetting = {
@@ -44,7 +44,11 @@ export const faultTtl: FaultSetting = {
 };
 
 /** An idle cluster writes nothing, so waiting for long would not help. */
-const WRITE_MET: Proof = { withinMs: 300, seen: 'writes to the log are affected', unseen: 'nothing was written yet' };
+const WRITE_MET: FaultEffectCheck = {
+  withinMs: 300,
+  seen: 'writes to the log are affected',
+  unseen: 'nothing was written yet',
+};
 
 const ALL_LOST = { loses: () => 'all' as const };
 const SOME_LOST = {
@@ -213,55 +217,57 @@ export type FaultKindName = keyof typeof faultDescriptions;
 export const faultKinds = Object.keys(faultDescriptions) as FaultKindName[];
 
 /** What all kinds have in common. */
-export function describeFault(kind: FaultKindName): FaultDescription & { readonly settings: readonly SettingName[] } {
+export function describeFault(
+  kind: FaultKindName,
+): FaultDescription & { readonly settings: readonly FaultSettingName[] } {
   return faultDescriptions[kind];
 }
 
-export function layersOf(kind: FaultKindName): readonly FaultLayer[] {
+export function faultLayersOf(kind: FaultKindName): readonly FaultLayer[] {
   return describeFault(kind).layers ?? ['node'];
 }
 
 /** The kinds that can act in this layer. */
-export type KindIn<L extends FaultLayer> = {
+export type FaultKindInLayer<L extends FaultLayer> = {
   [K in FaultKindName]: L extends LayerOf<(typeof faultDescriptions)[K]> ? K : never;
 }[FaultKindName];
 type LayerOf<Description> = Description extends { layers: readonly (infer L)[] } ? L : 'node';
 
-export function canActIn<L extends FaultLayer>(layer: L, kind: FaultKindName): kind is KindIn<L> {
-  return layersOf(kind).includes(layer);
+export function canActInLayer<L extends FaultLayer>(layer: L, kind: FaultKindName): kind is FaultKindInLayer<L> {
+  return faultLayersOf(kind).includes(layer);
 }
 
 /** For the help and the forms. */
-export function aboutFault(kind: FaultKindName): string {
-  return `${describeFault(kind).about}${layersOf(kind).includes('node') ? '' : '; needs root'}`;
+export function faultHelpText(kind: FaultKindName): string {
+  return `${describeFault(kind).about}${faultLayersOf(kind).includes('node') ? '' : '; needs root'}`;
 }
 
-type Numbers<S extends SettingName> = Record<FieldOf<S>, number>;
+type Numbers<S extends FaultSettingName> = Record<FaultSettingField<S>, number>;
 
 /** The engine has a file of its own for the action of such a fault. */
 function withOwnAction<On extends FaultDescription['on']>(on: On, about: string) {
   return { on, about, settings: [] };
 }
 
-function onLinks<S extends SettingName>(settings: S[], rest: Omit<LinkFaultDescription<Numbers<S>>, 'on'>) {
+function onLinks<S extends FaultSettingName>(settings: S[], rest: Omit<LinkFaultDescription<Numbers<S>>, 'on'>) {
   return { on: 'links' as const, settings, ...rest };
 }
 
-type OfTraffic<S extends SettingName> = Omit<TrafficFaultDescription<Numbers<S>>, 'on' | 'layers'>;
+type OfTraffic<S extends FaultSettingName> = Omit<TrafficFaultDescription<Numbers<S>>, 'on' | 'layers'>;
 
-function onPackets<S extends SettingName>(settings: S[], rest: OfTraffic<S>) {
+function onPackets<S extends FaultSettingName>(settings: S[], rest: OfTraffic<S>) {
   return { on: 'links' as const, settings, layers: ['kernel'] as const, ...rest };
 }
 
-function onClients<S extends SettingName, L extends FaultLayer>(settings: S[], layers: L[], rest: OfTraffic<S>) {
+function onClients<S extends FaultSettingName, L extends FaultLayer>(settings: S[], layers: L[], rest: OfTraffic<S>) {
   return { on: 'clients' as const, settings, layers, ...rest };
 }
 
-function onNodes<S extends SettingName>(settings: S[], rest: Omit<NodeFaultDescription<Numbers<S>>, 'on'>) {
+function onNodes<S extends FaultSettingName>(settings: S[], rest: Omit<NodeFaultDescription<Numbers<S>>, 'on'>) {
   return { on: 'nodes' as const, settings, ...rest };
 }
 
-function onCluster<S extends SettingName>(settings: S[], rest: Omit<NodeFaultDescription<Numbers<S>>, 'on'>) {
+function onCluster<S extends FaultSettingName>(settings: S[], rest: Omit<NodeFaultDescription<Numbers<S>>, 'on'>) {
   return { on: 'cluster' as const, settings, ...rest };
 }
 

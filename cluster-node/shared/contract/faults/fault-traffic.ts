@@ -12,27 +12,27 @@ export function isNetwork(text: string): boolean {
 
 /** Networks and names of hosts, as a person wrote them. Empty: all clients. */
 export const clientsSchema = z.array(z.union([networkSchema, z.string().regex(/^[A-Za-z0-9][\w.-]{0,62}$/)])).max(64);
-export const layerSchema = z.enum(faultLayers);
+export const faultLayerSchema = z.enum(faultLayers);
 
 /** The fields of a fault of clients. */
-export const heldOnClients = {
+export const clientFaultFields = {
   clients: clientsSchema,
   /** Where those clients connect from. The agent resolves the names among these. */
   networks: z
     .array(z.union([networkSchema, hostAddressSchema]))
     .min(1)
     .max(1000),
-  actsIn: layerSchema,
+  actsIn: faultLayerSchema,
 };
 
-export const EVERYWHERE = ['0.0.0.0/0', '::/0'];
+export const ALL_NETWORKS = ['0.0.0.0/0', '::/0'];
 
 const port = z.number().int().min(1).max(65535);
 
 /** What a host must know to match a fault's packets, besides its node's configuration. */
-export const packetAimSchema = z.object({
+export const packetMatchSchema = z.object({
   sshPort: port,
   /** The senders of the links that end at this node. `sources`: the addresses from which they connect. */
   senders: z.array(z.object({ address: hostAddressSchema, peerPort: port, sources: z.array(hostAddressSchema) })),
 });
-export type PacketAim = z.infer<typeof packetAimSchema>;
+export type PacketMatch = z.infer<typeof packetMatchSchema>;

@@ -6,18 +6,18 @@
 import * as z from 'zod';
 import type { FaultDescription, FaultSetting } from './fault-description.ts';
 import {
-  canActIn,
+  canActInLayer,
   describeFault,
   type faultDescriptions,
   type FaultKindName,
-  type FieldOf,
+  type FaultSettingField,
   faultKinds,
   faultSettings,
   faultTtl,
-  type KindIn,
+  type FaultKindInLayer,
 } from './fault-kinds.ts';
-import { heldOnClients } from './fault-traffic.ts';
-import { type PlaceName, WATCHDOG_SECONDS } from '../host/host-layout.ts';
+import { clientFaultFields } from './fault-traffic.ts';
+import { type InstallMode, WATCHDOG_SECONDS } from '../host/host-layout.ts';
 
 /** An ordered pair of member slots, `from` → `to`. */
 export const linkSchema = z.object({
@@ -30,13 +30,13 @@ export type Link = z.infer<typeof linkSchema>;
  * In `system`, systemd's watchdog restarts a node that is stopped for too long. The last keep-alive may be a third of
  * the watchdog interval old when the pause begins, so half the interval is safe.
  */
-export const LONGEST_PAUSE_MS: Readonly<Record<PlaceName, number>> = {
+export const MAX_PAUSE_MS: Readonly<Record<InstallMode, number>> = {
   home: faultTtl.max,
   system: (WATCHDOG_SECONDS * 1000) / 2,
 };
 
 /** The default, which is short enough wherever a node is installed. */
-export const USUAL_PAUSE_MS = 10_000;
+export const DEFAULT_PAUSE_MS = 10_000;
 
 export const linksSchema = z.array(linkSchema).min(1).max(1000);
 
@@ -49,7 +49,7 @@ type Described = typeof faultDescriptions;
 type MoreFields = Record<FaultDescription['on'], z.ZodRawShape>;
 type SchemaOf<K, More extends MoreFields> = K extends FaultKindName
   ? z.ZodObject<
-      { kind: z.ZodLiteral<K> } & Record<FieldOf<Described[K]['settings'][number]>, z.ZodNumber> &
+      { kind: z.ZodLiteral<K> } & Record<FaultSettingField<Described[K]['settings'][number]>, z.ZodNumber> &
         More[Described[K]['on']]
     >
   : never;
@@ -65,24 +65,24 @@ export function faultSchemas<K extends FaultKindName, More extends MoreFields>(k
 }
 
 /** A fault names no nodes: it hits the one that is given it. */
-const held = { links: { links: linksSchema }, node: {}, nodes: {}, cluster: {}, clients: heldOnClients };
+const held = { links: { links: linksSchema }, node: {}, nodes: {}, cluster: {}, clients: clientFaultFields };
 
 export const faultSchema = z.discriminatedUnion('kind', faultSchemas(faultKinds, held));
 export type Fault = z.infer<typeof faultSchema>;
 export type FaultOf<K extends FaultKindName> = Extract<Fault, { kind: K }>;
 export const faultKindSchema = z.enum(faultKinds);
 
-const nodeKinds = faultKinds.filter((kind) => canActIn('node', kind)).filter((kind) => kind !== 'pause');
+const nodeKinds = faultKinds.filter((kind) => canActInLayer('node', kind)).filter((kind) => kind !== 'pause');
 /** The faults that a node can hold itself. */
 export const nodeFaultSchema = z.discriminatedUnion('kind', faultSchemas(nodeKinds, held));
 export type NodeFault = z.infer<typeof nodeFaultSchema>;
 
-export type KernelFault = FaultOf<KindIn<'kernel'>>;
+export type KernelFault = FaultOf<FaultKindInLayer<'kernel'>>;
 
 /** The fault, if the kernel of the node's host is to hold it. */
 export function asKernelFault(fault: Fault): KernelFault | null {
   const isForNode = 'actsIn' in fault && fault.actsIn === 'node';
-  return !isForNode && canActIn('kernel', fault.kind) ? (fault as KernelFault) : null;
+  return !isForNode && canActInLayer('kernel', fault.kind) ? (fault as KernelFault) : null;
 }
 
 /** "slow disk". */
@@ -131,7 +131,7 @@ export type FaultLease = z.infer<typeof faultLeaseSchema>;
 export const activeFaultSchema = activeOf(faultSchema);
 export type ActiveFault = z.infer<typeof activeFaultSchema>;
 
-export const nodeLeaseSchema = leaseOf(nodeFaultSchema);
-export type NodeLease = z.infer<typeof nodeLeaseSchema>;
+export const nodeFaultLeaseSchema = leaseOf(nodeFaultSchema);
+export type NodeFaultLease = z.infer<typeof nodeFaultLeaseSchema>;
 export const activeNodeFaultSchema = activeOf(nodeFaultSchema);
 export type ActiveNodeFault = z.infer<typeof activeNodeFaultSchema>;

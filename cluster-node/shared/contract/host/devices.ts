@@ -2,9 +2,9 @@
 import * as z from 'zod';
 import { formatPercent } from '../common/wording.ts';
 
-export const DEVICES_EVERY_MS = 15_000;
+export const DEVICES_INTERVAL_MS = 15_000;
 
-export const layerKinds = {
+export const storageLayerKinds = {
   fileSystem: 'file system',
   btrfs: 'btrfs',
   pool: 'ZFS pool',
@@ -18,7 +18,7 @@ export const layerKinds = {
   other: 'device',
 } as const;
 
-export const layerStates = {
+export const storageLayerStates = {
   online: { level: 'ok', text: 'online' },
   unknown: { level: 'unknown', text: 'unknown' },
   /** All its members are there, as in a new array or after a power cut. */
@@ -35,13 +35,13 @@ export const layerStates = {
 
 const keyOf = <Key extends string>(table: Record<Key, unknown>) => z.enum(Object.keys(table) as Key[]);
 
-const layerSchema = z.object({
+const storageLayerSchema = z.object({
   /** The file system has 0. A layer is followed by those that it lies on, which are deeper. */
   depth: z.number().int().min(0),
-  kind: keyOf(layerKinds).catch('other'),
+  kind: keyOf(storageLayerKinds).catch('other'),
   name: z.string(),
   /** As the kernel sees it. SMART is judged separately. */
-  state: keyOf(layerStates).catch('unknown'),
+  state: keyOf(storageLayerStates).catch('unknown'),
   /** A RAID level, a drive's model, or a pool's number of data errors. */
   detail: z.string().optional(),
   serial: z.string().optional(),
@@ -49,9 +49,9 @@ const layerSchema = z.object({
   /** Why its state is unknown. */
   why: z.string().optional(),
 });
-export type Layer = z.infer<typeof layerSchema>;
+export type StorageLayer = z.infer<typeof storageLayerSchema>;
 
-const cardSchema = z.object({
+const networkCardSchema = z.object({
   name: z.string(),
   /** `missing`: its bond had it before. `unused`: it is down, and an operator has accepted that. */
   link: z.enum(['up', 'down', 'missing', 'unused']),
@@ -66,34 +66,34 @@ const cardSchema = z.object({
   /** The errors since the last ten minutes without any. */
   burst: z.object({ errors: z.number(), lastAtUnixMs: z.number() }).optional(),
 });
-export type Card = z.infer<typeof cardSchema>;
+export type NetworkCard = z.infer<typeof networkCardSchema>;
 
 export const devicesSchema = z.object({
   dataDir: z.string(),
-  layers: z.array(layerSchema),
-  cards: z.array(cardSchema),
+  layers: z.array(storageLayerSchema),
+  cards: z.array(networkCardSchema),
   /** When an agent began to read it, on the host's clock. */
   readAtUnixMs: z.number().optional(),
 });
 export type Devices = z.infer<typeof devicesSchema>;
 
 /** All that `layer` lies on. */
-export function layersBelow(layers: readonly Layer[], layer: Layer): Layer[] {
+export function layersBelow(layers: readonly StorageLayer[], layer: StorageLayer): StorageLayer[] {
   const after = layers.slice(layers.indexOf(layer) + 1);
   const end = after.findIndex(({ depth }) => depth <= layer.depth);
   return end < 0 ? after : after.slice(0, end);
 }
 
-export function layerName({ kind, name }: Layer): string {
-  return `${layerKinds[kind]} ${name}`;
+export function layerName({ kind, name }: StorageLayer): string {
+  return `${storageLayerKinds[kind]} ${name}`;
 }
 
-export function layerDetails({ detail, serial }: Layer): string {
+export function layerDetails({ detail, serial }: StorageLayer): string {
   return [detail, serial && `serial number ${serial}`].filter(Boolean).join(', ');
 }
 
-export function layerStateInWords({ state, progressRatio }: Layer): string {
-  return `${layerStates[state].text}${progressRatio === undefined ? '' : `, ${formatPercent(progressRatio)} done`}`;
+export function describeLayerState({ state, progressRatio }: StorageLayer): string {
+  return `${storageLayerStates[state].text}${progressRatio === undefined ? '' : `, ${formatPercent(progressRatio)} done`}`;
 }
 
 export function formatSpeed(mbitPerSecond: number): string {

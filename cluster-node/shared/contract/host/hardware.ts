@@ -44,7 +44,7 @@ export const raidSchema = z.object({
 export type Raid = z.infer<typeof raidSchema>;
 
 /** Only a recovery restores redundancy. An array that is checked or resynchronised stays degraded. */
-export function raidLevel({ isActive, disks, working, action }: Raid): 'ok' | 'warn' | 'bad' {
+export function raidSeverity({ isActive, disks, working, action }: Raid): 'ok' | 'warn' | 'bad' {
   if (!isActive) return 'bad';
   if (disks === null || working === null || working >= disks) return 'ok';
   return action === 'recovery' ? 'warn' : 'bad';

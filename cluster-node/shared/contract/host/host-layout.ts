@@ -84,13 +84,13 @@ export const nodeLayout = {
 /** Lines in `nodeLayout.exits`. */
 export const MAX_LOGGED_EXITS = 1000;
 
-export type PlaceName = 'home' | 'system';
+export type InstallMode = 'home' | 'system';
 
 /** The user and group of nodes in `system`. */
 export const SYSTEM_USER = 'synod';
 
 /** One node's paths, absolute. */
-export interface NodePlace {
+export interface NodePaths {
   /** Holds `config` and `tlsDir`. */
   readonly configDir: string;
   readonly config: string;
@@ -126,23 +126,23 @@ export interface NodeUnit {
 }
 
 /** One place, with absolute paths. */
-export interface HostPlace {
-  readonly name: PlaceName;
+export interface HostPaths {
+  readonly name: InstallMode;
   /** Folders that belong to Synod alone. They are removed when nothing of Synod is left. */
   readonly roots: readonly string[];
   runtime(version: string): string;
   release(version: string): string;
   /** A folder for each node of this place, by its id; each is the node's `configDir`. */
   readonly nodesDir: string;
-  node(nodeId: string): NodePlace;
+  node(nodeId: string): NodePaths;
   clusterRecord(clusterId: string): string;
   operationLock(clusterId: string): string;
 }
 
 /** `home` is the absolute path of the login's home folder. */
-export function hostPlace(name: 'system'): HostPlace;
-export function hostPlace(name: PlaceName, home: string): HostPlace;
-export function hostPlace(name: PlaceName, home = '/'): HostPlace {
+export function hostPaths(name: 'system'): HostPaths;
+export function hostPaths(name: InstallMode, home: string): HostPaths;
+export function hostPaths(name: InstallMode, home = '/'): HostPaths {
   return name === 'system' ? systemPlace : homePlace(home);
 }
 
@@ -155,17 +155,20 @@ export function dataDirOn(folder: string, nodeId: string): string {
 export const KNOWN_DISKS_FILE = 'peers.json';
 
 /** The node's note of birth in a generation of its cluster. */
-export function birthOf({ birth, stateDir }: Pick<NodePlace, 'birth' | 'stateDir'>, generation: number): string {
+export function firstStartPathOf(
+  { birth, stateDir }: Pick<NodePaths, 'birth' | 'stateDir'>,
+  generation: number,
+): string {
   return generation === 1 ? birth : `${stateDir}/born-${generation}.json`;
 }
 
 /** The copy of the cluster's audit log that consoles keep with this node. */
-export function auditLogOf({ configDir }: Pick<NodePlace, 'configDir'>): string {
+export function auditLogPathOf({ configDir }: Pick<NodePaths, 'configDir'>): string {
   return `${configDir}/audit.jsonl`;
 }
 
 /** Path of the link that `systemctl enable` creates. */
-export function wantsOf({ scope, path, name }: NodeUnit): string {
+export function unitWantsLinkOf({ scope, path, name }: NodeUnit): string {
   return `${path.slice(0, path.lastIndexOf('/'))}/${scope === 'system' ? 'multi-user' : 'default'}.target.wants/${name}`;
 }
 
@@ -187,10 +190,10 @@ export interface SocketUnits {
 }
 
 /** The units that send the backups of a node in `system` to a folder. */
-export const backupSenderOf = (nodeId: string) => socketUnits(`synod_send-${nodeId}`);
+export const backupSenderUnits = (nodeId: string) => socketUnits(`synod_send-${nodeId}`);
 
 /** The units that run contract/host/storage-tools.ts as root for a node in `system`. */
-export const storageReaderOf = (nodeId: string) => socketUnits(`synod_storage-${nodeId}`);
+export const storageReaderUnits = (nodeId: string) => socketUnits(`synod_storage-${nodeId}`);
 
 function socketUnits(name: string): SocketUnits {
   return {
@@ -223,18 +226,18 @@ export function lingerFileOf(user: string): string {
 }
 
 /** Exists if Synod has turned lingering on. Earlier releases refuse unknown files directly in ~/.synod. */
-export function lingerNoteIn(place: HostPlace): string {
+export function lingerMarkerPath(place: HostPaths): string {
   return `${place.nodesDir}/lingering`;
 }
 
 export const SET_ASIDE_PREFIX = 'generation-';
 
 /** The data of an earlier generation, laid out like a data folder. It is inside the data folder, so it moves with it. */
-export function setAsideIn(dataDir: string, generation: number): string {
+export function setAsideFolder(dataDir: string, generation: number): string {
   return `${dataDir}/${SET_ASIDE_PREFIX}${generation}`;
 }
 
-function homePlace(home: string): HostPlace {
+function homePlace(home: string): HostPaths {
   const root = `${home}/${HOST_ROOT}`;
   return {
     name: 'home',
@@ -264,7 +267,7 @@ function homePlace(home: string): HostPlace {
   };
 }
 
-const systemPlace: HostPlace = {
+const systemPlace: HostPaths = {
   name: 'system',
   roots: ['/opt/synod', '/etc/synod', '/var/lib/synod', '/run/synod'],
   runtime: (version) => `/opt/synod/runtime/${version}/node`,
@@ -293,7 +296,7 @@ const systemPlace: HostPlace = {
   operationLock: (clusterId) => `/var/lib/synod/locks/${clusterId}.json`,
 };
 
-function versionLinks(dir: string): NodePlace['versionLinks'] {
+function versionLinks(dir: string): NodePaths['versionLinks'] {
   return { dir, runtime: `${dir}/runtime`, release: `${dir}/release` };
 }
 

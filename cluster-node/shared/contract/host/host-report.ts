@@ -2,11 +2,11 @@
 import * as z from 'zod';
 import { drivesSchema } from './hardware.ts';
 
-export const DRIVES_EVERY_MS = 600_000;
+export const DRIVES_INTERVAL_MS = 600_000;
 /** Allows for three missed readings. */
 export const DRIVES_FRESH_MS = 35 * 60_000;
 /** A finding that lasts is recorded this often. A warning may last for years. */
-export const FINDING_AGAIN_MS = { bad: 60_000, warn: 3_600_000 } as const;
+export const FINDING_REPEAT_MS = { bad: 60_000, warn: 3_600_000 } as const;
 
 /** In a node's environment: the file in which root's timer leaves a `DriveReading`. */
 export const DRIVES_FILE_VARIABLE = 'SYNOD_DRIVES_FILE';
@@ -14,10 +14,10 @@ export const DRIVES_FILE_VARIABLE = 'SYNOD_DRIVES_FILE';
 export const driveReadingSchema = drivesSchema.extend({ atUnixMs: z.number() });
 export type DriveReading = z.infer<typeof driveReadingSchema>;
 
-export const hostParts = ['drive', 'array', 'memory', 'temperature', 'space', 'network'] as const;
+export const hostComponents = ['drive', 'array', 'memory', 'temperature', 'space', 'network'] as const;
 
 export const hostFindingSchema = z.object({
-  part: z.enum([...hostParts, 'unknown']).catch('unknown'),
+  part: z.enum([...hostComponents, 'unknown']).catch('unknown'),
   level: z.enum(['warn', 'bad']),
   /** Such as "array md0". */
   subject: z.string(),

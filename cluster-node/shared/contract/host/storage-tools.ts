@@ -1,6 +1,6 @@
 /** The kernel tells the state of LVM mirrors, multipath and ZFS only to their own programs, and mostly only to root. */
 
-/** In a node's environment: the socket at which root's systemd runs `STORAGE_SHELL`. */
+/** In a node's environment: the socket at which root's systemd runs `STORAGE_TOOLS_SCRIPT`. */
 export const STORAGE_SOCKET_VARIABLE = 'SYNOD_STORAGE';
 export const END_OF_ANSWER = 'synod-end';
 
@@ -18,7 +18,7 @@ const cases = Object.entries(commands).map(([tool, command]) => `${tool}) ${comm
  * Answers each line that names a tool. It changes nothing, and no word of a line reaches a command. The tools write to a
  * pipe, because SELinux may keep them from systemd's socket.
  */
-export const STORAGE_SHELL = [
+export const STORAGE_TOOLS_SCRIPT = [
   'export LC_ALL=C PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"',
   `while read -r tool; do case $tool in ${cases.join(' ')} esac </dev/null 2>/dev/null | cat; echo ${END_OF_ANSWER}; done`,
 ].join('; ');

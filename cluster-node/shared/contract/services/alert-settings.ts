@@ -1,10 +1,10 @@
 /** Where a cluster's nodes send alerts, and when they keep quiet. */
 import * as z from 'zod';
-import { alertAfterBounds } from './alerts.ts';
+import { alertDelayBounds } from './alerts.ts';
 import { authoritiesSchema } from '../cluster/authorities.ts';
-import { hostAddressSchema, within } from '../cluster/node-config.ts';
+import { hostAddressSchema, boundedIntSchema } from '../cluster/node-config.ts';
 
-export const MOST_RECEIVERS = 16;
+export const MAX_RECEIVERS = 16;
 
 export const receiverNameSchema = z
   .string()
@@ -17,7 +17,7 @@ export const mailAddressSchema = z
 export const webhookFormats = ['alertmanager', 'teams', 'discord', 'google-chat'] as const;
 export type WebhookFormat = (typeof webhookFormats)[number];
 
-export function formatByAddress({ hostname, pathname }: { hostname: string; pathname: string }): WebhookFormat {
+export function detectWebhookFormat({ hostname, pathname }: { hostname: string; pathname: string }): WebhookFormat {
   if (hostname === 'chat.googleapis.com') return 'google-chat';
   // With "/slack" at the end, Discord reads the field `text`.
   if (/(^|\.)discord(app)?\.com$/.test(hostname) && !/\/slack\/?$/.test(pathname)) return 'discord';
@@ -63,18 +63,18 @@ export type MailReceiver = z.infer<typeof mailReceiverSchema>;
 export const receiverSchema = z.discriminatedUnion('kind', [httpReceiverSchema, mailReceiverSchema]);
 export type Receiver = z.infer<typeof receiverSchema>;
 
-export const silenceSchema = z.object({
+export const alertSilenceSchema = z.object({
   untilUnixMs: z.number(),
   /** Covers only the alerts about this node and its host. Absent: all of the cluster. */
   nodeId: z.string().optional(),
 });
-export type Silence = z.infer<typeof silenceSchema>;
+export type AlertSilence = z.infer<typeof alertSilenceSchema>;
 
 export const alertSettingsSchema = z.object({
-  receivers: z.array(receiverSchema).max(MOST_RECEIVERS),
-  silences: z.array(silenceSchema),
+  receivers: z.array(receiverSchema).max(MAX_RECEIVERS),
+  silences: z.array(alertSilenceSchema),
   /** How long a problem lasts before it is reported. Absent: `DEFAULT_ALERT_AFTER_MS`. */
-  afterMs: within(alertAfterBounds).optional(),
+  afterMs: boundedIntSchema(alertDelayBounds).optional(),
   /** Where a served console is reached. Absent: messages link to the desktop application. */
   consoleUrl: z.string().optional(),
 });

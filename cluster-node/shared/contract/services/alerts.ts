@@ -1,18 +1,18 @@
 /** What a node says about its alerts. */
 import * as z from 'zod';
-import { outboundCauses } from './outbound.ts';
+import { outboundFailureCauses } from './outbound.ts';
 
 /** A problem is reported once it has lasted this long, unless the operator chooses otherwise. */
 export const DEFAULT_ALERT_AFTER_MS = 10_000;
-export const alertAfterBounds = { min: 1000, max: 600_000 };
+export const alertDelayBounds = { min: 1000, max: 600_000 };
 /** Time to connect to a receiver, and for one call that waits for a test. */
-export const SEND_WITHIN_MS = 8000;
+export const SEND_TIMEOUT_MS = 8000;
 
 /** `waiting`: the attempt goes on. `token`: the receiver wants one, or another. */
-export const deliveryCauseSchema = z
-  .enum([...outboundCauses, 'waiting', 'token', 'wrongUrl', 'wrongFormat', 'mailLogin', 'mailAddresses'])
+export const deliveryFailureCauseSchema = z
+  .enum([...outboundFailureCauses, 'waiting', 'token', 'wrongUrl', 'wrongFormat', 'mailLogin', 'mailAddresses'])
   .catch('unknown');
-export type DeliveryCause = z.infer<typeof deliveryCauseSchema>;
+export type DeliveryFailureCause = z.infer<typeof deliveryFailureCauseSchema>;
 
 export const firingAlertSchema = z.object({
   key: z.string(),
@@ -32,7 +32,7 @@ export const alertStatusSchema = z.object({
       receiver: z.string(),
       sinceUnixMs: z.number(),
       reason: z.string(),
-      cause: deliveryCauseSchema.optional(),
+      cause: deliveryFailureCauseSchema.optional(),
     }),
   ),
 });
@@ -42,6 +42,6 @@ export type AlertStatus = z.infer<typeof alertStatusSchema>;
 export const alertTestSchema = z.object({
   receiver: z.string(),
   failure: z.string().nullable(),
-  cause: deliveryCauseSchema.optional(),
+  cause: deliveryFailureCauseSchema.optional(),
 });
 export type AlertTest = z.infer<typeof alertTestSchema>;

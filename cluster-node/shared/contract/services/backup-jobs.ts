@@ -5,78 +5,78 @@
 import * as z from 'zod';
 import { generationIdSchema } from '../cluster/generation.ts';
 import {
-  type BackupStore,
-  backupNoteSchema,
-  keepSchema,
+  type BackupDestination,
+  backupMetadataSchema,
+  retentionSchema,
   S3_SECRET,
   S3_TOKEN_SECRET,
   s3StoreSchema,
 } from './backups.ts';
 import type { DutiesFile } from './duties.ts';
-import { forkSchema } from './histories.ts';
-import { proxyOf, reachedProxySchema } from './outbound.ts';
-import { linkSchema, pieceNameSchema, pieceSchema } from './pieces.ts';
-import { pointSchema, storeEndsSchema } from './shipping.ts';
-import { chainSchema, keyIdSchema } from './verification.ts';
+import { historyForkSchema } from './histories.ts';
+import { proxyOf, proxyWithLoginSchema } from './outbound.ts';
+import { segmentChecksumsSchema, segmentNameSchema, archivedSegmentSchema } from './pieces.ts';
+import { logPointSchema, archiveEndsSchema } from './shipping.ts';
+import { backupChainSchema, keyIdSchema } from './verification.ts';
 
-const reachedStoreSchema = z.discriminatedUnion('kind', [
+const destinationWithLoginSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('folder'), path: z.string() }),
   s3StoreSchema.extend({
     secretKey: z.string().min(1),
     sessionToken: z.string().optional(),
-    proxy: reachedProxySchema.optional(),
+    proxy: proxyWithLoginSchema.optional(),
   }),
 ]);
 /** A store with what is needed to log in. */
-export type ReachedStore = z.infer<typeof reachedStoreSchema>;
+export type DestinationWithLogin = z.infer<typeof destinationWithLoginSchema>;
 
 /** A missing secret key is empty. */
-export function reachedStoreOf(store: BackupStore, file: DutiesFile | null): ReachedStore {
+export function destinationWithLogin(store: BackupDestination, file: DutiesFile | null): DestinationWithLogin {
   if (store.kind !== 's3') return store;
   const { [S3_SECRET]: secretKey = '', [S3_TOKEN_SECRET]: sessionToken } = file?.secrets ?? {};
   return { ...store, secretKey, sessionToken, proxy: proxyOf(file) };
 }
 
 /** The setting that would mend a failure of the store. A job tells it by its exit code. */
-export const storeLackSchema = z.enum(['ca', 'login', 'route', 'proxy']);
-export type StoreLack = z.infer<typeof storeLackSchema>;
-const LACK_EXIT_CODES: Readonly<Record<StoreLack, number>> = { ca: 80, login: 81, route: 82, proxy: 83 };
+export const missingSettingSchema = z.enum(['ca', 'login', 'route', 'proxy']);
+export type MissingSetting = z.infer<typeof missingSettingSchema>;
+const LACK_EXIT_CODES: Readonly<Record<MissingSetting, number>> = { ca: 80, login: 81, route: 82, proxy: 83 };
 
 export class StoreError extends Error {
-  readonly lack: StoreLack | undefined;
+  readonly lack: MissingSetting | undefined;
 
-  constructor(message: string, lack: StoreLack | undefined) {
+  constructor(message: string, lack: MissingSetting | undefined) {
     super(message);
     this.lack = lack;
   }
 }
 
 /** Also looks into the error's causes. */
-export function lackOf(error: unknown): StoreLack | undefined {
+export function missingSettingOf(error: unknown): MissingSetting | undefined {
   if (error instanceof StoreError) return error.lack;
-  return error instanceof Error ? lackOf(error.cause) : undefined;
+  return error instanceof Error ? missingSettingOf(error.cause) : undefined;
 }
 
 export function jobExitCodeOf(error: unknown): number {
-  const lack = lackOf(error);
+  const lack = missingSettingOf(error);
   return lack === undefined ? 1 : LACK_EXIT_CODES[lack];
 }
 
 export function jobErrorOf(said: string, exitCode: number | null): StoreError {
   return new StoreError(
     said,
-    storeLackSchema.options.find((lack) => LACK_EXIT_CODES[lack] === exitCode),
+    missingSettingSchema.options.find((lack) => LACK_EXIT_CODES[lack] === exitCode),
   );
 }
 
-const unreadNoteSchema = z.object({ unread: backupNoteSchema.shape.name, reason: z.string() });
+const unreadableBackupSchema = z.object({ unread: backupMetadataSchema.shape.name, reason: z.string() });
 /** A backup whose note could not be read. */
-export type UnreadNote = z.infer<typeof unreadNoteSchema>;
+export type UnreadableBackup = z.infer<typeof unreadableBackupSchema>;
 
-export function unreadNotesIn(printed: string): UnreadNote[] {
+export function parseUnreadableBackups(printed: string): UnreadableBackup[] {
   return printed.split('\n').flatMap((line) => {
     try {
-      return unreadNoteSchema.parse(JSON.parse(line));
+      return unreadableBackupSchema.parse(JSON.parse(line));
     } catch {
       return [];
     }
@@ -84,16 +84,16 @@ export function unreadNotesIn(printed: string): UnreadNote[] {
 }
 
 /** The ends of a generation's current history at the destination. */
-export const archivedSchema = storeEndsSchema.extend({
-  fork: forkSchema.optional(),
+export const archiveExtentSchema = archiveEndsSchema.extend({
+  fork: historyForkSchema.optional(),
   /** The ends of its last files, in the order of their slots. */
-  points: z.array(pointSchema).default([]),
+  points: z.array(logPointSchema).default([]),
   /** The end of a file that a later segment follows by its slots, but not by its checksum. */
-  abandoned: pointSchema.optional(),
+  abandoned: logPointSchema.optional(),
   /** A file was skipped because of this error, which may not recur. */
   readError: z.string().optional(),
 });
-export type Archived = z.infer<typeof archivedSchema>;
+export type ArchiveExtent = z.infer<typeof archiveExtentSchema>;
 
 /** The node's own backups, on the disk of its log. */
 const own = { folder: z.string(), keepFreeBytes: z.number() };
@@ -103,7 +103,7 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('take'),
     ...own,
-    about: backupNoteSchema.omit({ snapshotBytes: true, fileBytes: true, fileSha256: true }),
+    about: backupMetadataSchema.omit({ snapshotBytes: true, fileBytes: true, fileSha256: true }),
     nodeVersion: z.string(),
     slot: z.number(),
     recipients: z.array(z.string()),
@@ -112,7 +112,7 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('copy'),
     ...own,
-    note: backupNoteSchema,
+    note: backupMetadataSchema,
     peer: z.object({ nodeId: z.string(), address: z.string(), peerPort: z.number() }),
     tls: z.object({ ca: z.string(), cert: z.string(), key: z.string() }),
   }),
@@ -121,27 +121,27 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     kind: z.literal('send'),
     ...own,
     clusterId: z.string(),
-    notes: z.array(backupNoteSchema),
-    store: reachedStoreSchema,
-    keep: keepSchema,
+    notes: z.array(backupMetadataSchema),
+    store: destinationWithLoginSchema,
+    keep: retentionSchema,
   }),
   /** The piece's bytes follow the job, as one file of formats/file-stream.ts. */
   z.object({
     kind: z.literal('sendPiece'),
     ...own,
-    piece: pieceSchema,
+    piece: archivedSegmentSchema,
     /** It follows a backup, and not another piece. */
     isFirst: z.boolean(),
     /** The sender's member slot, for the receipt. During an upgrade, a node of 0.4.0 may start this program without it. */
     sentBy: z.number().int().optional(),
-    link: linkSchema.optional(),
+    link: segmentChecksumsSchema.optional(),
     recipients: z.array(z.string()),
-    store: reachedStoreSchema,
+    store: destinationWithLoginSchema,
   }),
-  /** Prints `Archived`. It need not look at pieces before that time. */
+  /** Prints `ArchiveExtent`. It need not look at pieces before that time. */
   z.object({
     kind: z.literal('findEnds'),
-    store: reachedStoreSchema,
+    store: destinationWithLoginSchema,
     generationId: generationIdSchema,
     sinceUnixMs: z.number(),
     /** If the newest backup's note cannot be read, an older one counts. */
@@ -149,37 +149,37 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     /** Prints the points of all histories up to this slot instead, to find where a new history has left them. */
     sharedUpTo: z.number().optional(),
   }),
-  /** Prints `ChainCheck`. Of the files in the chain `known`, it checks only that they are there with their size. */
+  /** Prints `BackupChainCheck`. Of the files in the chain `known`, it checks only that they are there with their size. */
   z.object({
     kind: z.literal('checkChain'),
     folder: own.folder,
-    store: reachedStoreSchema,
+    store: destinationWithLoginSchema,
     generationId: generationIdSchema,
     keyId: keyIdSchema,
-    known: chainSchema.nullable(),
+    known: backupChainSchema.nullable(),
     /** Also finds out what is mounted at the destination. */
     checksMount: z.boolean(),
   }),
-  /** Prints a note or an `UnreadNote` on each line. `clusterId` null: of all clusters. */
-  z.object({ kind: z.literal('list'), store: reachedStoreSchema, clusterId: z.string().nullable() }),
+  /** Prints a note or an `UnreadableBackup` on each line. `clusterId` null: of all clusters. */
+  z.object({ kind: z.literal('list'), store: destinationWithLoginSchema, clusterId: z.string().nullable() }),
   /** Prints a backup. */
-  z.object({ kind: z.literal('read'), store: reachedStoreSchema, name: backupNoteSchema.shape.name }),
+  z.object({ kind: z.literal('read'), store: destinationWithLoginSchema, name: backupMetadataSchema.shape.name }),
   /** Prints the cluster's pieces as formats/piece-listing.ts says. Earlier releases neither print nor read sizes. */
   z.object({
     kind: z.literal('listPieces'),
-    store: reachedStoreSchema,
-    clusterId: backupNoteSchema.shape.clusterId,
+    store: destinationWithLoginSchema,
+    clusterId: backupMetadataSchema.shape.clusterId,
     withSizes: z.boolean().optional(),
   }),
   /** Prints the pieces as formats/file-stream.ts says. It fails at the first that it cannot read, after all before it. */
-  z.object({ kind: z.literal('readPieces'), store: reachedStoreSchema, names: z.array(pieceNameSchema) }),
+  z.object({ kind: z.literal('readPieces'), store: destinationWithLoginSchema, names: z.array(segmentNameSchema) }),
 ]);
 export type BackupJob = z.infer<typeof backupJobSchema>;
-export type JobOf<Kind extends BackupJob['kind']> = Extract<BackupJob, { kind: Kind }>;
+export type BackupJobOf<Kind extends BackupJob['kind']> = Extract<BackupJob, { kind: Kind }>;
 
-export function jobLine(job: BackupJob): string {
+export function encodeJob(job: BackupJob): string {
   return `${JSON.stringify(job)}\n`;
 }
 
 /** Names the socket through which a node sends to a folder. Unset: it starts that job itself. */
-export const SENDER_VARIABLE = 'SYNOD_SENDER';
+export const SENDER_SOCKET_VARIABLE = 'SYNOD_SENDER';

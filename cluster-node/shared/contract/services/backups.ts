@@ -6,8 +6,8 @@ import * as z from 'zod';
 import { tryParseJson } from '../common/parse-json.ts';
 import { authoritiesSchema } from '../cluster/authorities.ts';
 import { generationIdSchema } from '../cluster/generation.ts';
-import { forkSchema } from './histories.ts';
-import { pointSchema } from './shipping.ts';
+import { historyForkSchema } from './histories.ts';
+import { logPointSchema } from './shipping.ts';
 import { keyIdSchema, verificationReportSchema } from './verification.ts';
 
 /** In a node's data folder. */
@@ -16,13 +16,13 @@ export const BACKUP_FOLDER = 'backups';
 export const S3_SECRET = 'backups/s3';
 /** The same for the session token of a temporary login. */
 export const S3_TOKEN_SECRET = 'backups/s3-token';
-export const USUAL_REGION = 'us-east-1';
+export const DEFAULT_REGION = 'us-east-1';
 
 const kept = z.number().int().min(0).max(1000);
 /** For how many hours, days and weeks one backup each is kept. */
-export const keepSchema = z.object({ hours: kept, days: kept, weeks: kept });
-export type Keep = z.infer<typeof keepSchema>;
-export const DEFAULT_KEEP: Keep = { hours: 24, days: 7, weeks: 4 };
+export const retentionSchema = z.object({ hours: kept, days: kept, weeks: kept });
+export type Retention = z.infer<typeof retentionSchema>;
+export const DEFAULT_RETENTION: Retention = { hours: 24, days: 7, weeks: 4 };
 
 export const recipientsSchema = z
   .array(z.string().regex(/^age1[a-z0-9]{58,2000}$/, 'specify an age public key, which starts with "age1"'))
@@ -57,7 +57,7 @@ export const s3StoreSchema = z.object({
   region: z
     .string()
     .regex(/^[A-Za-z0-9_-]{1,64}$/, 'specify a region such as eu-central-1')
-    .default(USUAL_REGION),
+    .default(DEFAULT_REGION),
   accessKey: z.string().regex(/^[!-~]{1,256}$/, 'specify an access key ID'),
   /** PEM. Missing: the public authorities. */
   ca: authoritiesSchema.trim().includes('-----BEGIN', 'specify certificates in PEM format').optional(),
@@ -70,34 +70,38 @@ export const s3StoreSchema = z.object({
 });
 
 /** A place off the hosts. */
-export const backupStoreSchema = z.discriminatedUnion('kind', [folderStoreSchema, s3StoreSchema]);
-export type BackupStore = z.infer<typeof backupStoreSchema>;
+export const backupDestinationSchema = z.discriminatedUnion('kind', [folderStoreSchema, s3StoreSchema]);
+export type BackupDestination = z.infer<typeof backupDestinationSchema>;
 
 export const backupSettingsSchema = z.object({
-  /** Missing: `DEFAULT_KEEP`. */
-  keep: keepSchema.optional(),
+  /** Missing: `DEFAULT_RETENTION`. */
+  keep: retentionSchema.optional(),
   /** Public keys of age. Missing: backups are not encrypted. */
   recipients: recipientsSchema.min(1).optional(),
-  store: backupStoreSchema.optional(),
+  store: backupDestinationSchema.optional(),
 });
 export type BackupSettings = z.infer<typeof backupSettingsSchema>;
 
-export function locationOf(store: BackupStore): string {
+export function locationOf(store: BackupDestination): string {
   return store.kind === 'folder' ? store.path : store.url;
 }
 
 /** The settings without keys and certificates, small enough for each sample. */
-export const handlingSchema = z.object({ keep: keepSchema, isEncrypted: z.boolean(), location: z.string().nullable() });
-export type Handling = z.infer<typeof handlingSchema>;
+export const backupHandlingSchema = z.object({
+  keep: retentionSchema,
+  isEncrypted: z.boolean(),
+  location: z.string().nullable(),
+});
+export type BackupHandling = z.infer<typeof backupHandlingSchema>;
 
-export function handlingOf({ keep = DEFAULT_KEEP, recipients, store }: BackupSettings = {}): Handling {
+export function backupHandlingOf({ keep = DEFAULT_RETENTION, recipients, store }: BackupSettings = {}): BackupHandling {
   return { keep, isEncrypted: recipients !== undefined, location: store ? locationOf(store) : null };
 }
 
 const NAME = /^([a-z0-9-]{1,32})\.(c-[a-z0-9]{8})\.(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(\.\d{3})Z\.backup(\.age)?$/;
 
 /** What the name of a scheduled backup says, such as `orders.c-k3x9q2ab.20261126T120000.000Z.backup.age`. */
-export interface NamedBackup {
+export interface ParsedBackupName {
   readonly name: string;
   readonly clusterName: string;
   readonly clusterId: string;
@@ -110,13 +114,13 @@ export function backupName({
   clusterId,
   createdAtUnixMs,
   isEncrypted,
-}: Omit<NamedBackup, 'name'>): string {
+}: Omit<ParsedBackupName, 'name'>): string {
   const time = new Date(createdAtUnixMs).toISOString().replaceAll(/[-:]/g, '');
   return `${clusterName}.${clusterId}.${time}.backup${isEncrypted ? '.age' : ''}`;
 }
 
 /** null: no node gives a backup this name. */
-export function readBackupName(name: string): NamedBackup | null {
+export function readBackupName(name: string): ParsedBackupName | null {
   const [, clusterName = '', clusterId = '', year, month, day, hour, minute, second, ms, age] = NAME.exec(name) ?? [];
   const createdAtUnixMs = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}${ms}Z`);
   if (Number.isNaN(createdAtUnixMs)) return null;
@@ -124,10 +128,10 @@ export function readBackupName(name: string): NamedBackup | null {
 }
 
 /** Added to a backup's name for the file of its note. */
-export const NOTE_ENDING = '.json';
+export const METADATA_SUFFIX = '.json';
 
 /** Describes a backup, also an encrypted one. It is written after the backup was read back, so it marks a good one. */
-export const backupNoteSchema = z.object({
+export const backupMetadataSchema = z.object({
   name: z.string().regex(NAME),
   clusterName: z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
   clusterId: z.string().regex(/^c-[a-z0-9]{8}$/),
@@ -141,7 +145,7 @@ export const backupNoteSchema = z.object({
   /** The running checksum after its slot. Missing before 0.6.0. */
   checksum: z.number().optional(),
   /** Only at the destination, in a history that began with a fork. `generationId` is then the ID of that history. */
-  fork: forkSchema.optional(),
+  fork: historyForkSchema.optional(),
   /** The keys that it is encrypted to. Missing before 0.5.0. */
   keyId: keyIdSchema.optional(),
   /** Only at the destination: the member slot of the node that has sent it there. Missing before 0.5.0. */
@@ -150,17 +154,20 @@ export const backupNoteSchema = z.object({
   fileBytes: z.number().int().min(1),
   fileSha256: z.string().regex(/^[0-9a-f]{64}$/),
 });
-export type BackupNote = z.infer<typeof backupNoteSchema>;
+export type BackupMetadata = z.infer<typeof backupMetadataSchema>;
 
 /** How a copy differs from its note. null: it does not. */
-export function flawOf(copy: Pick<BackupNote, 'fileBytes' | 'fileSha256'>, note: typeof copy): string | null {
+export function backupCopyMismatch(
+  copy: Pick<BackupMetadata, 'fileBytes' | 'fileSha256'>,
+  note: typeof copy,
+): string | null {
   if (copy.fileBytes < note.fileBytes) return `it is truncated after ${copy.fileBytes} of ${note.fileBytes} bytes`;
   return copy.fileSha256 === note.fileSha256 ? null : 'it is damaged: its SHA-256 does not match';
 }
 
 /** null: the text is no note. */
-export function noteIn(text: string): BackupNote | null {
-  return tryParseJson(backupNoteSchema, text);
+export function parseBackupMetadata(text: string): BackupMetadata | null {
+  return tryParseJson(backupMetadataSchema, text);
 }
 
 const troubleSchema = z.object({
@@ -168,16 +175,16 @@ const troubleSchema = z.object({
   text: z.string(),
   nextStep: z.string(),
 });
-export type BackupTrouble = z.infer<typeof troubleSchema>;
+export type BackupProblem = z.infer<typeof troubleSchema>;
 
-const logReportSchema = z.object({
+const archivingReportSchema = z.object({
   /** The report with the highest one is the newest. */
   version: z.number(),
   /** The latest point that the store can restore. null: there is none in this generation. Missing: unknown. */
-  restorable: pointSchema.nullish(),
+  restorable: logPointSchema.nullish(),
   trouble: troubleSchema.nullable(),
 });
-export type LogReport = z.infer<typeof logReportSchema>;
+export type ArchivingReport = z.infer<typeof archivingReportSchema>;
 
 /** What one node knows of the whole cluster's scheduled backups. */
 export const backupReportSchema = z.object({
@@ -189,7 +196,7 @@ export const backupReportSchema = z.object({
   isSettled: z.boolean(),
   /** What this node follows. Nodes of earlier releases do not report it. */
   everyMs: z.number().optional(),
-  handling: handlingSchema.optional(),
+  handling: backupHandlingSchema.optional(),
   /** The member that has last sent to the folder, if that was on its host's own disk. */
   ownDiskOf: z.number().int().optional(),
   /** When it last pruned the store, and why expired backups are still there. */
@@ -197,21 +204,21 @@ export const backupReportSchema = z.object({
   /** The newest backup that it knows to be in the store. It has a `revision` only if it is of this generation. */
   sent: z.object({ atUnixMs: z.number(), revision: z.number().optional() }).optional(),
   /** Only while the log follows the backups to their store. */
-  log: logReportSchema.optional(),
+  log: archivingReportSchema.optional(),
   /** Only with a destination. Missing before 0.5.0. */
   verification: verificationReportSchema.optional(),
 });
 export type BackupReport = z.infer<typeof backupReportSchema>;
 
 /** What opens an incident and sends an alert: a failure, or else a recent fork. */
-export function backupAlertIn(reports: readonly BackupReport[]): BackupTrouble | null {
+export function backupAlertIn(reports: readonly BackupReport[]): BackupProblem | null {
   const notice = reports.map(({ verification }) => verification?.forkNotice).find((one) => one?.isAlert);
   const ofFork = notice && ({ condition: 'backupFailed', text: notice.text, nextStep: notice.nextStep } as const);
-  return backupTroubleIn(reports) ?? ofFork ?? null;
+  return backupProblemIn(reports) ?? ofFork ?? null;
 }
 
 /** A node may be behind: the others may know of a later backup, or have seen since that all is well. */
-export function backupTroubleIn(reports: readonly BackupReport[]): BackupTrouble | null {
+export function backupProblemIn(reports: readonly BackupReport[]): BackupProblem | null {
   const isOutdated = ({ trouble, lastAtUnixMs, lookedAtUnixMs }: BackupReport) =>
     reports.some((other) =>
       trouble?.condition === 'backupOverdue'
@@ -221,8 +228,9 @@ export function backupTroubleIn(reports: readonly BackupReport[]): BackupTrouble
   const ofBackups = reports.find((report) => report.trouble !== null && !isOutdated(report))?.trouble;
   // A node that has just started, or has had no quorum, does not know yet that the log is late.
   const logs = reports.flatMap(({ log }) => log ?? []);
-  const timeOf = ({ restorable }: LogReport) => restorable?.untilUnixMs ?? 0;
-  const isPassed = (late: LogReport) => logs.some((other) => other.trouble === null && timeOf(other) > timeOf(late));
+  const timeOf = ({ restorable }: ArchivingReport) => restorable?.untilUnixMs ?? 0;
+  const isPassed = (late: ArchivingReport) =>
+    logs.some((other) => other.trouble === null && timeOf(other) > timeOf(late));
   const ofLog = logs.find((log) => log.trouble !== null && !isPassed(log))?.trouble;
   const problem = reports.map(({ verification }) => verification?.problem).find((one) => one?.isLasting);
   return (

@@ -9,28 +9,28 @@ import { backupSettingsSchema } from './backups.ts';
 import { proxySchema } from './outbound.ts';
 
 /** Holds no secret, so it may be shown. */
-export const dutiesSchema = z.object({
+export const nodeDutiesSchema = z.object({
   /** Grows with each change. */
   revision: z.number().int().min(1),
   alerts: alertSettingsSchema.optional(),
   backups: backupSettingsSchema.optional(),
   proxy: proxySchema.optional(),
 });
-export type Duties = z.infer<typeof dutiesSchema>;
+export type NodeDuties = z.infer<typeof nodeDutiesSchema>;
 
 /** Passwords and tokens, by a name that begins with their duty, such as `alerts/ops`. */
 export const secretsSchema = z.record(z.string(), z.string());
 export type Secrets = z.infer<typeof secretsSchema>;
 
-const dutiesFileSchema = z.object({ formatVersion: z.literal(1), duties: dutiesSchema, secrets: secretsSchema });
+const dutiesFileSchema = z.object({ formatVersion: z.literal(1), duties: nodeDutiesSchema, secrets: secretsSchema });
 export type DutiesFile = Omit<z.infer<typeof dutiesFileSchema>, 'formatVersion'>;
 
-export function dutiesText({ duties, secrets }: DutiesFile): string {
+export function serializeDuties({ duties, secrets }: DutiesFile): string {
   return `${JSON.stringify(dutiesFileSchema.parse({ formatVersion: 1, duties, secrets }), splitAuthorities, 2)}\n`;
 }
 
 /** null: this release cannot use the text. No reason is given, because a parser's message may quote a secret. */
-export function dutiesIn(text: string): DutiesFile | null {
+export function parseDuties(text: string): DutiesFile | null {
   try {
     const { duties, secrets } = dutiesFileSchema.parse(JSON.parse(text, joinAuthorities));
     return { duties, secrets };

@@ -6,24 +6,24 @@
  */
 import * as z from 'zod';
 import { generationIdSchema, parseGenerationId } from '../cluster/generation.ts';
-import type { LinkedPiece, Piece } from './pieces.ts';
-import { type LogPoint, pointSchema } from './shipping.ts';
+import type { LinkedSegment, ArchivedSegment } from './pieces.ts';
+import { type LogPoint, logPointSchema } from './shipping.ts';
 
 /** Every backup of a later history has this in its note at the destination. */
-export const forkSchema = z.object({
+export const historyForkSchema = z.object({
   generationId: generationIdSchema,
   /** The last archived point that is known to be part of this history too. null: none was found. */
-  shared: pointSchema.nullable(),
+  shared: logPointSchema.nullable(),
   /** The end of the history that this one has replaced. */
-  discarded: pointSchema,
+  discarded: logPointSchema,
 });
-export type Fork = z.infer<typeof forkSchema>;
+export type HistoryFork = z.infer<typeof historyForkSchema>;
 
 export interface HistoryBackup {
   readonly createdAtUnixMs: number;
   readonly slot?: number | undefined;
   readonly generationId?: string | undefined;
-  readonly fork?: Fork | undefined;
+  readonly fork?: HistoryFork | undefined;
 }
 
 /** A later history is named after the time of its first backup. */
@@ -45,20 +45,20 @@ export function generationOfHistory(historyId: string, backups: readonly History
   return forksIn(backups).get(historyId)?.generationId ?? historyId;
 }
 
-export interface OwnLog {
+export interface LocalLogChecksums {
   readonly appliedUpTo: number;
   /** null: the slot is not applied, or was applied too long ago. */
   checksumAt(slot: number): number | null;
 }
 
-export type Comparison = 'same' | 'differs' | 'unknown';
+export type ChecksumComparison = 'same' | 'differs' | 'unknown';
 
 /**
  * Whether archived points lie on a node's log. The checksum covers all earlier slots, so the furthest point proves the others.
  * A node that is merely behind also gets `differs`.
  */
-export function compareWithLog(points: readonly LogPoint[], log: OwnLog): Comparison {
-  const compare = ({ slot, checksum }: LogPoint): Comparison => {
+export function compareWithLog(points: readonly LogPoint[], log: LocalLogChecksums): ChecksumComparison {
+  const compare = ({ slot, checksum }: LogPoint): ChecksumComparison => {
     if (slot > log.appliedUpTo) return 'differs';
     const own = log.checksumAt(slot);
     if (own === null || checksum === undefined) return 'unknown';
@@ -76,7 +76,7 @@ export function comparePoints(a: LogPoint, b: LogPoint): number {
 }
 
 /** The keys are history IDs, oldest first. */
-export function forksIn(backups: readonly HistoryBackup[]): Map<string, Fork> {
+export function forksIn(backups: readonly HistoryBackup[]): Map<string, HistoryFork> {
   const forks = backups.flatMap(({ generationId, fork }) =>
     generationId && fork ? [[generationId, fork] as const] : [],
   );
@@ -94,7 +94,7 @@ interface Files<B, P> {
 }
 
 /** After a downgrade, nodes write the generation's ID again. Their files belong to the history that was current at the time. */
-export function inTheirHistories<B extends HistoryBackup, P extends Piece>(files: Files<B, P>): Files<B, P> {
+export function withHistoryIds<B extends HistoryBackup, P extends ArchivedSegment>(files: Files<B, P>): Files<B, P> {
   const forks = [...forksIn(files.backups)];
   const forkBefore = (writtenId: string | undefined, unixMs: number) =>
     forks.findLast(
@@ -114,8 +114,8 @@ export function inTheirHistories<B extends HistoryBackup, P extends Piece>(files
 }
 
 /** Whether the segment has another checksum at that point's slot. The two are then not of one history. */
-export function contradicts(
-  { firstSlot, lastSlot, link }: LinkedPiece,
+export function segmentContradicts(
+  { firstSlot, lastSlot, link }: LinkedSegment,
   { slot, checksum }: { readonly slot?: number | undefined; readonly checksum?: number | undefined },
 ): boolean {
   const own = slot === firstSlot - 1 ? link?.before : slot === lastSlot ? link?.after : undefined;
@@ -123,19 +123,19 @@ export function contradicts(
 }
 
 /** Pairs each segment that contradicts the end of another with that other. */
-export function contradictionsIn<P extends LinkedPiece>(pieces: readonly P[]): { ended: P; next: P }[] {
-  const linked = pieces.filter(({ link }) => link !== undefined);
+export function conflictingSegments<P extends LinkedSegment>(segments: readonly P[]): { ended: P; next: P }[] {
+  const linked = segments.filter(({ link }) => link !== undefined);
   const byEnd = Map.groupBy(linked, ({ generationId, lastSlot }) => `${generationId} ${lastSlot}`);
   return linked.flatMap((next) => {
     const ended = byEnd
       .get(`${next.generationId} ${next.firstSlot - 1}`)
-      ?.find(({ lastSlot, link }) => contradicts(next, { slot: lastSlot, checksum: link?.after }));
+      ?.find(({ lastSlot, link }) => segmentContradicts(next, { slot: lastSlot, checksum: link?.after }));
     return ended ? { ended, next } : [];
   });
 }
 
 /** The IDs of the discarded histories, each with the last point that the current history is known to share with it. */
-export function discardedIn(backups: readonly HistoryBackup[]): Map<string, LogPoint | null> {
+export function discardedHistories(backups: readonly HistoryBackup[]): Map<string, LogPoint | null> {
   const forks = forksIn(backups);
   const discarded = new Map<string, LogPoint | null>();
   for (const [historyId, { generationId }] of forks) discarded.set(generationId, null).set(historyId, null);
@@ -152,7 +152,7 @@ export function discardedIn(backups: readonly HistoryBackup[]): Map<string, LogP
   return discarded;
 }
 
-/** Whether the cluster has discarded this slot of a history. `discarded` is the result of `discardedIn`. */
+/** Whether the cluster has discarded this slot of a history. `discarded` is the result of `discardedHistories`. */
 export function isDiscardedAt(
   { generationId = '', slot = 0 }: Pick<HistoryBackup, 'generationId' | 'slot'>,
   discarded: ReadonlyMap<string, LogPoint | null>,
@@ -161,8 +161,8 @@ export function isDiscardedAt(
 }
 
 /** Lists the files from before a fork once more, as files of the later history. Each history is then complete by itself. */
-export function withSharedFiles<B extends HistoryBackup, P extends Piece>(files: Files<B, P>): Files<B, P> {
-  let { backups, pieces } = inTheirHistories(files);
+export function withSharedFiles<B extends HistoryBackup, P extends ArchivedSegment>(files: Files<B, P>): Files<B, P> {
+  let { backups, pieces } = withHistoryIds(files);
   for (const [generationId, fork] of forksIn(backups)) {
     const { shared } = fork;
     if (shared === null) continue;

@@ -1,25 +1,25 @@
 /** A cluster has one turn for maintenance. The host that holds it may go down: docs/operating/members.md. */
 import * as z from 'zod';
 
-export const DEFAULT_TURN_MS = 3_600_000;
-export const turnBounds = { min: 10_000, max: 7 * 86_400_000 };
-export const turnWaitBounds = { min: 0, max: 86_400_000 };
+export const DEFAULT_MAINTENANCE_MS = 3_600_000;
+export const maintenanceBounds = { min: 10_000, max: 7 * 86_400_000 };
+export const lockWaitBounds = { min: 0, max: 86_400_000 };
 /** The turn of a stop only has to last until the node is down: from then on the others see that it is missing. */
-export const STOP_TURN_MS = 15_000;
+export const STOP_LOCK_TTL_MS = 15_000;
 /** A node answers a call about the turn within this time. */
-export const TURN_CALL_MS = 20_000;
+export const LOCK_CALL_TIMEOUT_MS = 20_000;
 
 /** The time is relative, because the clocks of hosts differ. */
-export const turnSchema = z.object({
+export const maintenanceLockSchema = z.object({
   turnId: z.string(),
   nodeId: z.string(),
-  remainingMs: z.number().min(0).max(turnBounds.max),
+  remainingMs: z.number().min(0).max(maintenanceBounds.max),
   /** For one planned stop of the node, not for maintenance: it silences nothing and moves no leader. */
   isStop: z.boolean().optional(),
 });
-export type Turn = z.infer<typeof turnSchema>;
+export type MaintenanceLock = z.infer<typeof maintenanceLockSchema>;
 
-const turnRefusalSchema = z.object({
+const lockRefusalSchema = z.object({
   kind: z.enum(['held', 'wouldLoseQuorum', 'degraded', 'tooFewVoters', 'stillLeads', 'notLevel', 'noAnswer', 'tooOld']),
   /** One sentence that names the cluster. */
   reason: z.string(),
@@ -28,25 +28,28 @@ const turnRefusalSchema = z.object({
   /** For a stop: the node does not serve. */
   isIdle: z.boolean().optional(),
 });
-export type TurnRefusal = z.infer<typeof turnRefusalSchema>;
+export type LockRefusal = z.infer<typeof lockRefusalSchema>;
 
 /** `isChanged` false: the turn was already held, or already free. `turnId`: what the call has taken. */
-export const turnResultSchema = z.union([
+export const lockResultSchema = z.union([
   z.object({ kind: z.literal('done'), isChanged: z.boolean(), turnId: z.string().optional() }),
-  turnRefusalSchema,
+  lockRefusalSchema,
 ]);
-export type TurnResult = z.infer<typeof turnResultSchema>;
+export type LockResult = z.infer<typeof lockResultSchema>;
 
 /** Any member can ask for `forNodeId`, whose host may be dead. */
-const turnRequestSchema = z.object({ forNodeId: z.string(), timeoutMs: z.literal(TURN_CALL_MS).default(TURN_CALL_MS) });
-export const takeTurnSchema = turnRequestSchema.extend({
-  forMs: z.number().min(turnBounds.min).max(turnBounds.max),
+const lockRequestSchema = z.object({
+  forNodeId: z.string(),
+  timeoutMs: z.literal(LOCK_CALL_TIMEOUT_MS).default(LOCK_CALL_TIMEOUT_MS),
+});
+export const acquireLockSchema = lockRequestSchema.extend({
+  forMs: z.number().min(maintenanceBounds.min).max(maintenanceBounds.max),
   /** A quorum of the other voters is enough. Otherwise all of them must work. */
   allowsDegraded: z.boolean(),
-  isStop: turnSchema.shape.isStop,
+  isStop: maintenanceLockSchema.shape.isStop,
 });
-export type TurnWish = Pick<z.infer<typeof takeTurnSchema>, 'forMs' | 'allowsDegraded' | 'isStop'>;
-export const releaseTurnSchema = turnRequestSchema.extend({
+export type LockRequest = Pick<z.infer<typeof acquireLockSchema>, 'forMs' | 'allowsDegraded' | 'isStop'>;
+export const releaseLockSchema = lockRequestSchema.extend({
   /** Also if the node has not caught up. */
   isForced: z.boolean(),
   /** Ends only this turn, and none that has extended it since. */
@@ -54,19 +57,24 @@ export const releaseTurnSchema = turnRequestSchema.extend({
 });
 
 /** Between nodes. Those of earlier releases ignore it. */
-export const turnMessageSchema = z.discriminatedUnion('kind', [
+export const maintenanceLockMessageSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('ask'),
     askId: z.string(),
-    grant: turnSchema.optional(),
+    grant: maintenanceLockSchema.optional(),
     /** Ids of turns of the same node that `grant` takes the place of. */
     replaces: z.array(z.string()).optional(),
     end: z.string().optional(),
     /** For a stop, a node that serves in spite of an injected fault counts as one that works. */
     isStop: z.boolean().optional(),
   }),
-  z.object({ kind: z.literal('answer'), askId: z.string(), works: z.boolean(), turn: turnSchema.nullable() }),
-  z.object({ kind: z.literal('holds'), turn: turnSchema }),
+  z.object({
+    kind: z.literal('answer'),
+    askId: z.string(),
+    works: z.boolean(),
+    turn: maintenanceLockSchema.nullable(),
+  }),
+  z.object({ kind: z.literal('holds'), turn: maintenanceLockSchema }),
   z.object({ kind: z.literal('ended'), turnId: z.string() }),
 ]);
-export type TurnMessage = z.infer<typeof turnMessageSchema>;
+export type MaintenanceLockMessage = z.infer<typeof maintenanceLockMessageSchema>;

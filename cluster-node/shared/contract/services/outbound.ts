@@ -12,18 +12,18 @@ export const proxySchema = z.object({
 });
 export type ProxySettings = z.infer<typeof proxySchema>;
 
-export const reachedProxySchema = proxySchema.extend({ password: z.string().optional() });
+export const proxyWithLoginSchema = proxySchema.extend({ password: z.string().optional() });
 /** A proxy with what is needed to log in. */
-export type ReachedProxy = z.infer<typeof reachedProxySchema>;
+export type ProxyWithLogin = z.infer<typeof proxyWithLoginSchema>;
 
 /** The proxy of a file of duties, if it has one. */
 export function proxyOf(
   file: { duties: { proxy?: ProxySettings | undefined }; secrets: Readonly<Record<string, string>> } | null,
-): ReachedProxy | undefined {
+): ProxyWithLogin | undefined {
   return file?.duties.proxy && { ...file.duties.proxy, password: file.secrets[PROXY_SECRET] };
 }
 
-export const outboundCauses = [
+export const outboundFailureCauses = [
   'unknownName',
   'unreachable',
   'refused',
@@ -38,4 +38,4 @@ export const outboundCauses = [
   'proxyRefused',
   'unknown',
 ] as const;
-export type OutboundCause = (typeof outboundCauses)[number];
+export type OutboundFailureCause = (typeof outboundFailureCauses)[number];

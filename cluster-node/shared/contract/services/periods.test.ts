@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { piecesAfter, restorableOf } from './periods.ts';
+import { segmentsAfter, restorableRangesOf } from './periods.ts';
 
 const [FIRST, SECOND] = ['c-test0001', 'c-test0001/2/17'];
 const backup = (slot: number, generationId = FIRST) => ({ generationId, slot, revision: slot, createdAtUnixMs: slot });
-const piece = (firstSlot: number, lastSlot: number, more = {}) => ({
+const segment = (firstSlot: number, lastSlot: number, more = {}) => ({
   generationId: FIRST,
   firstSlot,
   lastSlot,
@@ -12,8 +12,8 @@ const piece = (firstSlot: number, lastSlot: number, more = {}) => ({
   ...more,
 });
 
-function shown(...given: Parameters<typeof restorableOf>) {
-  const { periods, gaps } = restorableOf(...given);
+function shown(...given: Parameters<typeof restorableRangesOf>) {
+  const { periods, gaps } = restorableRangesOf(...given);
   return [
     ...periods.map(({ from, to }) => `${from.atUnixMs}..${to.atUnixMs}`),
     ...gaps.map(({ cause, from, to }) => `${cause} ${from.atUnixMs}..${to?.atUnixMs ?? ''}`),
@@ -21,27 +21,31 @@ function shown(...given: Parameters<typeof restorableOf>) {
 }
 
 it('continues a backup with pieces that overlap it and each other, up to the first hole', () => {
-  const row = [piece(5, 20), piece(15, 30), piece(31, 30, { untilUnixMs: 35 })];
-  const others = [piece(1, 4), piece(16, 20), piece(32, 40), piece(31, 50, { generationId: SECOND })];
-  expect(piecesAfter(backup(10), [...row.toReversed(), ...others])).toEqual(row);
-  expect(piecesAfter({ revision: 10, createdAtUnixMs: 10 }, row)).toEqual([]);
+  const row = [segment(5, 20), segment(15, 30), segment(31, 30, { untilUnixMs: 35 })];
+  const others = [segment(1, 4), segment(16, 20), segment(32, 40), segment(31, 50, { generationId: SECOND })];
+  expect(segmentsAfter(backup(10), [...row.toReversed(), ...others])).toEqual(row);
+  expect(segmentsAfter({ revision: 10, createdAtUnixMs: 10 }, row)).toEqual([]);
 });
 
 it('makes one period of all backups that the log connects', () => {
-  expect(shown([backup(25), backup(10), backup(2)], [piece(11, 20), piece(21, 30)])).toEqual(['10..30']);
-  expect(shown([backup(10), { ...backup(20), createdAtUnixMs: 99 }], [piece(11, 20)])).toEqual(['10..99']);
+  expect(shown([backup(25), backup(10), backup(2)], [segment(11, 20), segment(21, 30)])).toEqual(['10..30']);
+  expect(shown([backup(10), { ...backup(20), createdAtUnixMs: 99 }], [segment(11, 20)])).toEqual(['10..99']);
   expect(shown([backup(10), backup(20)], [])).toEqual([]);
-  expect(shown([], [piece(1, 20)])).toEqual([]);
+  expect(shown([], [segment(1, 20)])).toEqual([]);
 });
 
 it('names a gap, which the next backup closes', () => {
-  const pieces = [piece(11, 20), piece(31, 40), piece(41, 50)];
-  expect(shown([backup(10)], pieces)).toEqual(['10..20', 'logMissing 20..']);
-  expect(shown([backup(10), backup(35)], pieces)).toEqual(['10..20', '35..50', 'logMissing 20..35']);
+  const segments = [segment(11, 20), segment(31, 40), segment(41, 50)];
+  expect(shown([backup(10)], segments)).toEqual(['10..20', 'logMissing 20..']);
+  expect(shown([backup(10), backup(35)], segments)).toEqual(['10..20', '35..50', 'logMissing 20..35']);
 });
 
 it('keeps generations and clusters apart', () => {
-  const pieces = [piece(11, 20), piece(21, 30, { generationId: SECOND }), piece(2, 3, { generationId: 'c-other001' })];
+  const segments = [
+    segment(11, 20),
+    segment(21, 30, { generationId: SECOND }),
+    segment(2, 3, { generationId: 'c-other001' }),
+  ];
   const backups = [backup(20, SECOND), backup(10), backup(1, 'c-other001')];
-  expect(shown(backups, pieces)).toEqual(['1..3', '10..20', '20..30', 'newGeneration 20..20']);
+  expect(shown(backups, segments)).toEqual(['1..3', '10..20', '20..30', 'newGeneration 20..20']);
 });

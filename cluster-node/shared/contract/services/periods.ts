@@ -1,85 +1,96 @@
 /** What a store can restore: a backup, and every moment after it that an unbroken row of pieces reaches. */
 import * as z from 'zod';
 import { parseGenerationId } from '../cluster/generation.ts';
-import type { BackupNote } from './backups.ts';
-import { contradicts, discardedIn, type Fork, forksIn, generationOfHistory, withSharedFiles } from './histories.ts';
-import { isUnverified, type LinkedPiece } from './pieces.ts';
+import type { BackupMetadata } from './backups.ts';
+import {
+  segmentContradicts,
+  discardedHistories,
+  type HistoryFork,
+  forksIn,
+  generationOfHistory,
+  withSharedFiles,
+} from './histories.ts';
+import { isUnverifiedSegment, type LinkedSegment } from './pieces.ts';
 import type { LogPoint } from './shipping.ts';
 
-const momentSchema = z.object({ atUnixMs: z.number(), revision: z.number() });
-export type Moment = z.infer<typeof momentSchema>;
+const restorePointSchema = z.object({ atUnixMs: z.number(), revision: z.number() });
+export type RestorePoint = z.infer<typeof restorePointSchema>;
 
 /** The first whole second of a period that begins at this moment. An earlier one cannot be restored. */
-export const firstSecondOf = ({ atUnixMs }: Moment) => Math.ceil(atUnixMs / 1000) * 1000;
+export const firstSecondOf = ({ atUnixMs }: RestorePoint) => Math.ceil(atUnixMs / 1000) * 1000;
 
-const periodSchema = z.object({
+const restorablePeriodSchema = z.object({
   clusterId: z.string(),
   generation: z.number(),
   generationId: z.string(),
-  from: momentSchema,
-  to: momentSchema,
+  from: restorePointSchema,
+  to: restorePointSchema,
   /** The cluster has discarded these revisions in a fork. Their times lead to them, but their numbers may not. */
   isDiscarded: z.literal(true).optional(),
   /** No checksum shows that its log continues the period before it. A restore checks that, and fails if it does not. */
   isUnverified: z.literal(true).optional(),
 });
-export type Period = z.infer<typeof periodSchema>;
+export type RestorablePeriod = z.infer<typeof restorablePeriodSchema>;
 
-const gapSchema = z.object({
+const restoreGapSchema = z.object({
   clusterId: z.string(),
   /** `newGeneration`: a restore in place or a recovery lies in it. */
   cause: z.enum(['logMissing', 'newGeneration']),
   /** The last good moment before it. */
-  from: momentSchema,
+  from: restorePointSchema,
   /** null: no period follows. */
-  to: momentSchema.nullable(),
+  to: restorePointSchema.nullable(),
 });
-export type Gap = z.infer<typeof gapSchema>;
+export type RestoreGap = z.infer<typeof restoreGapSchema>;
 
 /** Both are oldest first. A backup that no piece follows is in no period, but can still be restored. */
-export const restorableSchema = z.object({ periods: z.array(periodSchema), gaps: z.array(gapSchema) });
-export type Restorable = z.infer<typeof restorableSchema>;
+export const restorableRangesSchema = z.object({
+  periods: z.array(restorablePeriodSchema),
+  gaps: z.array(restoreGapSchema),
+});
+export type RestorableRanges = z.infer<typeof restorableRangesSchema>;
 
-type Base = Pick<BackupNote, 'createdAtUnixMs' | 'revision' | 'slot' | 'checksum' | 'generationId' | 'fork'>;
+type Base = Pick<BackupMetadata, 'createdAtUnixMs' | 'revision' | 'slot' | 'checksum' | 'generationId' | 'fork'>;
 
 /**
  * The unbroken row of pieces that continues a backup, in the order of a replay. A piece may begin with slots that are
  * applied already. Files join by checksum wherever both have one. Empty for the backup of an earlier release, whose note has
  * no slot.
  */
-export function piecesAfter<T extends LinkedPiece>(backup: Base, pieces: readonly T[]): T[] {
-  return rowAfter(backup, inOrder(pieces.filter(({ generationId }) => generationId === backup.generationId)));
+export function segmentsAfter<T extends LinkedSegment>(backup: Base, segments: readonly T[]): T[] {
+  return rowAfter(backup, inOrder(segments.filter(({ generationId }) => generationId === backup.generationId)));
 }
 
-function inOrder<T extends LinkedPiece>(pieces: readonly T[]): T[] {
-  return pieces.toSorted((a, b) => a.lastSlot - b.lastSlot || a.untilUnixMs - b.untilUnixMs);
+function inOrder<T extends LinkedSegment>(segments: readonly T[]): T[] {
+  return segments.toSorted((a, b) => a.lastSlot - b.lastSlot || a.untilUnixMs - b.untilUnixMs);
 }
 
 function isFurther(
-  { lastSlot, untilUnixMs }: LinkedPiece,
+  { lastSlot, untilUnixMs }: LinkedSegment,
   { slot, unixMs }: { slot: number; unixMs: number },
 ): boolean {
   return (lastSlot - slot || untilUnixMs - unixMs) > 0;
 }
 
-function rowAfter<T extends LinkedPiece>({ slot, createdAtUnixMs, checksum }: Base, ordered: readonly T[]): T[] {
+function rowAfter<T extends LinkedSegment>({ slot, createdAtUnixMs, checksum }: Base, ordered: readonly T[]): T[] {
   if (slot === undefined) return [];
   const row: T[] = [];
   let reached = { slot, unixMs: createdAtUnixMs, checksum };
-  for (const piece of ordered) {
-    if (!isFurther(piece, reached) || piece.firstSlot > reached.slot + 1 || contradicts(piece, reached)) continue;
-    row.push(piece);
-    reached = { slot: piece.lastSlot, unixMs: piece.untilUnixMs, checksum: piece.link?.after };
+  for (const segment of ordered) {
+    if (!isFurther(segment, reached) || segment.firstSlot > reached.slot + 1 || segmentContradicts(segment, reached))
+      continue;
+    row.push(segment);
+    reached = { slot: segment.lastSlot, unixMs: segment.untilUnixMs, checksum: segment.link?.after };
   }
   return row;
 }
 
 /** A piece with a flaw continues no period, but shows that the log went on. */
-type FoundPiece = LinkedPiece & { readonly flaw?: string };
+type FoundSegment = LinkedSegment & { readonly flaw?: string };
 
-type Span = Pick<Period, 'from' | 'to'>;
+type Span = Pick<RestorablePeriod, 'from' | 'to'>;
 
-interface FoundPeriod extends Period {
+interface FoundPeriod extends RestorablePeriod {
   /** The store has pieces of later slots, which the period does not reach. */
   readonly isOpen: boolean;
   readonly lastSlot: number;
@@ -87,12 +98,12 @@ interface FoundPeriod extends Period {
 }
 
 /** The backups and pieces may be of several clusters, and may be given twice. */
-export function restorableOf(notes: readonly Base[], found: readonly FoundPiece[]): Restorable {
+export function restorableRangesOf(notes: readonly Base[], found: readonly FoundSegment[]): RestorableRanges {
   const { backups, pieces } = withSharedFiles({ backups: notes, pieces: found });
-  const discarded = discardedIn(backups);
-  const piecesOf = Map.groupBy(pieces, ({ generationId }) => generationId);
+  const discarded = discardedHistories(backups);
+  const segmentsOf = Map.groupBy(pieces, ({ generationId }) => generationId);
   const ofAllHistories = [...Map.groupBy(backups, ({ generationId }) => generationId)]
-    .flatMap(([id, own]) => (id === undefined ? [] : periodsOf(id, own, inOrder(piecesOf.get(id) ?? []))))
+    .flatMap(([id, own]) => (id === undefined ? [] : periodsOf(id, own, inOrder(segmentsOf.get(id) ?? []))))
     .sort(oldestFirst);
   const all = ofAllHistories.filter(({ generationId }) => !discarded.has(generationId));
   const forks = forksIn(backups);
@@ -100,7 +111,7 @@ export function restorableOf(notes: readonly Base[], found: readonly FoundPiece[
     .filter(({ generationId }) => discarded.has(generationId))
     .flatMap((period) => discardedPartOf(period, discarded.get(period.generationId), forks.get(period.generationId)));
   const gaps = [...Map.groupBy(all, ({ clusterId }) => clusterId).values()].flatMap((periods) =>
-    periods.flatMap(({ clusterId, generationId, to: from, isOpen }, at): Gap[] => {
+    periods.flatMap(({ clusterId, generationId, to: from, isOpen }, at): RestoreGap[] => {
       const next = periods[at + 1];
       if (next === undefined) return isOpen ? [{ clusterId, cause: 'logMissing', from, to: null }] : [];
       const cause = next.generationId === generationId ? 'logMissing' : 'newGeneration';
@@ -111,20 +122,20 @@ export function restorableOf(notes: readonly Base[], found: readonly FoundPiece[
     .flatMap(splitAtUnverified)
     .sort(oldestFirst)
     .map((period) => ({
-      ...periodSchema.parse(period),
+      ...restorablePeriodSchema.parse(period),
       generationId: generationOfHistory(period.generationId, notes),
     }));
   return { periods, gaps };
 }
 
-const oldestFirst = (a: Period, b: Period) =>
+const oldestFirst = (a: RestorablePeriod, b: RestorablePeriod) =>
   a.generation - b.generation || a.from.revision - b.from.revision || a.from.atUnixMs - b.from.atUnixMs;
 
 /** Leaves out what the period shares with the current history, or with the history that its own `fork` has left. */
 function discardedPartOf(
   period: FoundPeriod,
   sharedWithCurrent: LogPoint | null | undefined,
-  fork: Fork | undefined,
+  fork: HistoryFork | undefined,
 ): FoundPeriod[] {
   const shared = sharedWithCurrent ?? fork?.shared;
   if (shared && period.lastSlot <= shared.slot) return [];
@@ -136,23 +147,25 @@ function discardedPartOf(
 
 /** A restore of these moments has to cross the start of an unverified piece, because no backup lies in between. */
 function unverifiedIn(
-  row: readonly FoundPiece[],
+  row: readonly FoundSegment[],
   { backups, whole }: { backups: readonly Base[]; whole: Span },
 ): Span[] {
-  return row.flatMap((piece, at) => {
-    if (!isUnverified(piece)) return [];
+  return row.flatMap((segment, at) => {
+    if (!isUnverifiedSegment(segment)) return [];
     const previous = row[at - 1];
     const from = previous ? { atUnixMs: previous.untilUnixMs, revision: previous.revision } : whole.from;
-    const next = backups.find(({ slot = 0, createdAtUnixMs }) => !isFurther(piece, { slot, unixMs: createdAtUnixMs }));
+    const next = backups.find(
+      ({ slot = 0, createdAtUnixMs }) => !isFurther(segment, { slot, unixMs: createdAtUnixMs }),
+    );
     const isInside = next !== undefined && next.createdAtUnixMs < whole.to.atUnixMs;
     return { from, to: isInside ? { atUnixMs: next.createdAtUnixMs, revision: next.revision } : whole.to };
   });
 }
 
-function splitAtUnverified(period: FoundPeriod): Period[] {
-  const parts: Period[] = [];
+function splitAtUnverified(period: FoundPeriod): RestorablePeriod[] {
+  const parts: RestorablePeriod[] = [];
   let reached = period.from;
-  const extend = (to: Moment, label: Pick<Period, 'isUnverified'>) => {
+  const extend = (to: RestorePoint, label: Pick<RestorablePeriod, 'isUnverified'>) => {
     if (to.atUnixMs <= reached.atUnixMs) return;
     parts.push({ ...period, ...label, from: reached, to });
     reached = to;
@@ -165,7 +178,7 @@ function splitAtUnverified(period: FoundPeriod): Period[] {
   return parts.length === 0 ? [period] : parts;
 }
 
-function periodsOf(generationId: string, backups: readonly Base[], ordered: readonly FoundPiece[]) {
+function periodsOf(generationId: string, backups: readonly Base[], ordered: readonly FoundSegment[]) {
   const { clusterId, number: generation } = parseGenerationId(generationId);
   const periods: FoundPeriod[] = [];
   const intact = ordered.filter(({ flaw }) => flaw === undefined);

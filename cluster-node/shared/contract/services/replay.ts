@@ -3,8 +3,8 @@
  * standard input, because it may hold a secret key. It prints one line of JSON for each event, and the outcome last.
  */
 import * as z from 'zod';
-import { pieceNameSchema } from './pieces.ts';
-import { salvagedSchema } from '../cluster/salvage.ts';
+import { segmentNameSchema } from './pieces.ts';
+import { salvagedSnapshotSchema } from '../cluster/salvage.ts';
 
 /** The moment to restore. */
 export const restoreTargetSchema = z.discriminatedUnion('kind', [
@@ -20,7 +20,7 @@ export type RestoreTarget = z.infer<typeof restoreTargetSchema>;
 export const replayJobSchema = z.object({
   snapshot: z.string(),
   /** Each file has the named pieces, as formats/file-stream.ts says. */
-  files: z.array(z.object({ path: z.string(), names: z.array(pieceNameSchema) })),
+  files: z.array(z.object({ path: z.string(), names: z.array(segmentNameSchema) })),
   /** The text of age's file of secret keys. */
   identity: z.string(),
   target: restoreTargetSchema,
@@ -41,7 +41,11 @@ export type UnusableFile = z.infer<typeof unusableFileSchema>;
 
 export const replayOutcomeSchema = z.discriminatedUnion('kind', [
   /** `pieces`: how many it has checked. `revisionAtUnixMs` null: the revision's time is not recorded. */
-  salvagedSchema.extend({ kind: z.literal('reached'), pieces: z.number(), revisionAtUnixMs: z.number().nullable() }),
+  salvagedSnapshotSchema.extend({
+    kind: z.literal('reached'),
+    pieces: z.number(),
+    revisionAtUnixMs: z.number().nullable(),
+  }),
   ...unusableFileSchema.options,
   /** The revisions after this one have no time, and may be before or after the target. */
   z.object({ kind: z.literal('notRecorded'), revision: z.number() }),
@@ -51,4 +55,4 @@ export type ReplayOutcome = z.infer<typeof replayOutcomeSchema>;
 export const replayProgressSchema = z.object({ kind: z.literal('progress'), slot: z.number() });
 
 /** A time that is this far ahead of a later one in the log is from a wrong clock. */
-export const CLOCK_DOUBT_MS = 60_000;
+export const CLOCK_SKEW_LIMIT_MS = 60_000;

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 
 /** A place in the log. Every write that was acknowledged before its time is at or below its slot. */
-export const pointSchema = z.object({
+export const logPointSchema = z.object({
   slot: z.number().int(),
   revision: z.number().int(),
   untilUnixMs: z.number(),
@@ -11,13 +11,13 @@ export const pointSchema = z.object({
   /** See histories.ts. Missing before 0.6.0. */
   historyId: z.string().optional(),
 });
-export type LogPoint = z.infer<typeof pointSchema>;
+export type LogPoint = z.infer<typeof logPointSchema>;
 
 /** What a store has of one history: its newest backup, and the end of the pieces that lead to it or continue it. */
-export const storeEndsSchema = z.object({ backup: pointSchema.nullable(), log: pointSchema.nullable() });
-export type StoreEnds = z.infer<typeof storeEndsSchema>;
+export const archiveEndsSchema = z.object({ backup: logPointSchema.nullable(), log: logPointSchema.nullable() });
+export type ArchiveEnds = z.infer<typeof archiveEndsSchema>;
 
-const progressSchema = storeEndsSchema.extend({
+const archivingProgressSchema = archiveEndsSchema.extend({
   location: z.string(),
   /** The higher one is newer. The ends cannot tell, because a store may lose files. */
   version: z.number(),
@@ -26,12 +26,12 @@ const progressSchema = storeEndsSchema.extend({
   /** 1 once it has no backup that the nodes' logs can continue, and one more for each backup until the log has caught up. */
   misses: z.number().int(),
 });
-export type Progress = z.infer<typeof progressSchema>;
+export type ArchivingProgress = z.infer<typeof archivingProgressSchema>;
 
-export const shipperStateSchema = z.object({
+export const archiverStateSchema = z.object({
   /** The revision of the duties that it follows. */
   revision: z.number(),
-  progress: progressSchema.nullable(),
+  progress: archivingProgressSchema.nullable(),
   /** The time of the newest backup that it knows to be in the store. */
   sentUnixMs: z.number(),
   /** It can read its log from this slot on. */
@@ -43,4 +43,4 @@ export const shipperStateSchema = z.object({
   /** `version`: that of the progress at that time. */
   failure: z.object({ text: z.string(), atUnixMs: z.number(), version: z.number() }).nullable(),
 });
-export type ShipperState = z.infer<typeof shipperStateSchema>;
+export type ArchiverState = z.infer<typeof archiverStateSchema>;

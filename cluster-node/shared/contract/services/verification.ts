@@ -1,29 +1,29 @@
 /** How the nodes verify the recovery point: the latest point that the backup destination alone can restore. */
 import * as z from 'zod';
-import { forkSchema } from './histories.ts';
-import { pointSchema } from './shipping.ts';
+import { historyForkSchema } from './histories.ts';
+import { logPointSchema } from './shipping.ts';
 
 /** Identifies a set of encryption keys. */
 export const keyIdSchema = z.string().regex(/^(none|[0-9a-f]{12})$/);
 
 /** A backup, and the unbroken run of archived segments after it. */
-export const chainSchema = z.object({
+export const backupChainSchema = z.object({
   backup: z.string(),
-  end: pointSchema,
+  end: logPointSchema,
   /** The member slot of the node that wrote the last file. */
   lastWriter: z.number().int(),
   /** How its history began, unless that is the generation's first. */
-  fork: forkSchema.optional(),
+  fork: historyForkSchema.optional(),
 });
-export type Chain = z.infer<typeof chainSchema>;
+export type BackupChain = z.infer<typeof backupChainSchema>;
 
 /** What one host finds at the destination. */
-export const chainCheckSchema = z.discriminatedUnion('kind', [
+export const backupChainCheckSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('intact'),
-    chain: chainSchema,
+    chain: backupChainSchema,
     /** The ends of its last files. */
-    points: z.array(pointSchema).default([]),
+    points: z.array(logPointSchema).default([]),
     /** The running checksums show that each segment continues the file before it. */
     isJoined: z.boolean().default(false),
   }),
@@ -31,13 +31,13 @@ export const chainCheckSchema = z.discriminatedUnion('kind', [
   /** `outdated`: a file is from an earlier release, key or generation. A backup after `backupAtUnixMs` repairs both. */
   z.object({ kind: z.enum(['broken', 'outdated']), reason: z.string(), backupAtUnixMs: z.number() }),
 ]);
-export type ChainCheck = z.infer<typeof chainCheckSchema>;
+export type BackupChainCheck = z.infer<typeof backupChainCheckSchema>;
 
 /** A time of day that is raised above every version that the node has heard, so it orders events despite clock skew. */
 const version = z.number();
 
-const readingSchema = z.object({
-  chain: chainSchema,
+const verifiedReadSchema = z.object({
+  chain: backupChainSchema,
   /** The name of the node that has read the chain. */
   by: z.string(),
   /** Another node wrote the last file, so the destination is shared. */
@@ -45,7 +45,7 @@ const readingSchema = z.object({
   atUnixMs: z.number(),
   version,
 });
-export type Reading = z.infer<typeof readingSchema>;
+export type VerifiedRead = z.infer<typeof verifiedReadSchema>;
 
 const problemSchema = z.object({
   kind: z.enum(['unreadable', 'notShared', 'ownDisk', 'broken', 'outdated', 'forked']).catch('broken'),
@@ -57,8 +57,8 @@ export type VerificationProblem = z.infer<typeof problemSchema>;
 /** The knowledge that all nodes share. Each field merges by keeping the later value. */
 const factsSchema = z.object({
   /** The furthest point that a node has sent to the destination. */
-  written: z.object({ point: pointSchema, by: z.string(), version }).nullable(),
-  reading: readingSchema.nullable(),
+  written: z.object({ point: logPointSchema, by: z.string(), version }).nullable(),
+  reading: verifiedReadSchema.nullable(),
   /** The member whose host has the destination on a local disk. The others remember that while its node is down. */
   ownDisk: z.object({ of: z.number().int().optional(), version }),
   /** A node has found a new problem, so earlier readings no longer count. */
@@ -84,7 +84,7 @@ export const verifierStateSchema = z.object({
 export type VerifierState = z.infer<typeof verifierStateSchema>;
 
 export const verificationReportSchema = z.object({
-  reading: readingSchema.nullable(),
+  reading: verifiedReadSchema.nullable(),
   doubtedVersion: version,
   ownDiskOf: z.number().int().optional(),
   /** What this node has found. Once it `isLasting`, it opens an incident and sends an alert. */
@@ -95,16 +95,18 @@ export const verificationReportSchema = z.object({
 export type VerificationReport = z.infer<typeof verificationReportSchema>;
 
 /** The best reading that no later problem has put in doubt: that of a second host if there is one, and then the newest. */
-export function bestReading(known: readonly Pick<VerificationReport, 'reading' | 'doubtedVersion'>[]): Reading | null {
+export function bestVerifiedRead(
+  known: readonly Pick<VerificationReport, 'reading' | 'doubtedVersion'>[],
+): VerifiedRead | null {
   const doubted = Math.max(...known.map(({ doubtedVersion }) => doubtedVersion));
   const readings = known.flatMap(({ reading }) => (reading !== null && reading.version > doubted ? reading : []));
   return readings.sort((a, b) => Number(b.isSecondHost) - Number(a.isSecondHost) || b.version - a.version)[0] ?? null;
 }
 
-export const MOUNT_SHARE =
+export const MOUNT_SHARE_ADVICE =
   'Mount the same network share at that path on every host, or choose S3. Then test the backups.';
 
 /** It names no host, so that every node that finds the problem reports it in the same words. */
-export function sayOwnDisk(directory: string): string {
+export function describeLocalDiskRisk(directory: string): string {
   return `${directory} is on a host's own disk, so the backups would be lost with that host.`;
 }

@@ -1,6 +1,6 @@
 /** Every cause that a status, an alert or a post-mortem can name. */
 import type { Alarm } from '../../contract/common/alarms.ts';
-import { type Erred, errorKindOf } from '../../contract/common/error-kinds.ts';
+import { type ErrorDetails, errorKindOf } from '../../contract/common/error-kinds.ts';
 import { clientCauses } from './client-causes.ts';
 import type { CauseDescription } from './description.ts';
 import { networkCauses } from './network-causes.ts';
@@ -9,19 +9,19 @@ import { nodeCauses } from './node-causes.ts';
 const table = { ...nodeCauses, ...networkCauses, ...clientCauses };
 /** Post-mortems store these names, and `--json` prints them. */
 export type CauseName = keyof typeof table;
-export const catalog: Readonly<Record<CauseName, CauseDescription<CauseName>>> = table;
+export const causeCatalog: Readonly<Record<CauseName, CauseDescription<CauseName>>> = table;
 const names = Object.keys(table) as CauseName[];
 
 /** The system's error says more than the exit or alarm that it led to. */
-function causeOfError(erred: Erred): CauseName | null {
+function causeOfError(erred: ErrorDetails): CauseName | null {
   const kind = errorKindOf(erred);
   if (kind === 'fileTooLarge') return 'failed';
   if (kind === 'addressMissing') return 'addressChanged';
   return kind === 'accessDenied' || kind === 'nameUnresolved' ? kind : null;
 }
 
-export const causeOfExit = (exit: Erred): CauseName =>
-  causeOfError(exit) ?? names.find((name) => catalog[name].exits?.[exit.exitReason ?? 'unknown']) ?? 'failed';
+export const causeOfExit = (exit: ErrorDetails): CauseName =>
+  causeOfError(exit) ?? names.find((name) => causeCatalog[name].exits?.[exit.exitReason ?? 'unknown']) ?? 'failed';
 
 export const causeOfAlarm = (alarm: Alarm): CauseName =>
-  causeOfError(alarm) ?? names.find((name) => catalog[name].alarms?.[alarm.kind]) ?? 'alarmRaised';
+  causeOfError(alarm) ?? names.find((name) => causeCatalog[name].alarms?.[alarm.kind]) ?? 'alarmRaised';

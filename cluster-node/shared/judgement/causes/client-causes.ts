@@ -1,8 +1,8 @@
 /** The causes that lie in the behaviour of clients. */
 import { adviceOnDemand, adviceOnLimit } from './client-advice.ts';
-import type { CauseDescription, Details } from './description.ts';
+import type { CauseDescription, CauseDetails } from './description.ts';
 
-const onClient = ({ step, demand, limit }: Details) =>
+const onClient = ({ step, demand, limit }: CauseDetails) =>
   step ?? (limit === undefined ? adviceOnDemand(demand) : adviceOnLimit(limit));
 
 export const clientCauses = {

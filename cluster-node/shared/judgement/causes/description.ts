@@ -1,15 +1,15 @@
 /** What the catalog says about a cause, whoever has found it. */
 import type { Client } from '../../contract/clients/client-calls.ts';
-import type { Resource } from '../../contract/clients/holdings.ts';
-import type { PathState } from '../../contract/clients/probes.ts';
-import type { Capacities } from '../../contract/cluster/cluster-settings.ts';
-import type { RefusalReason } from '../../contract/cluster/link-flaws.ts';
+import type { ClientResource } from '../../contract/clients/holdings.ts';
+import type { ProbePathState } from '../../contract/clients/probes.ts';
+import type { CapacitySettings } from '../../contract/cluster/cluster-settings.ts';
+import type { PeerRefusalReason } from '../../contract/cluster/link-flaws.ts';
 import type { AlarmKind } from '../../contract/common/alarms.ts';
 import type { ExitReason } from '../../contract/common/exit-codes.ts';
 import type { Runbook } from '../../contract/common/runbooks.ts';
 
 /** Lists in words, such as "db1 and db2". */
-export type Places = Readonly<Record<'nodes' | 'hosts' | 'ports', string>>;
+export type AdviceTargets = Readonly<Record<'nodes' | 'hosts' | 'ports', string>>;
 
 export const nodeRemedies = ['startNode', 'restartNode', 'replaceNode', 'moveNode', 'showLog', 'showHost'] as const;
 type View = 'showStatus' | 'showPlan' | 'showClients' | 'showAccess' | 'checkHosts';
@@ -18,11 +18,11 @@ type ClusterChange = 'applyPlan' | 'healFaults' | 'unwatchPorts' | 'disarmAlarms
 export type RemedyKind = (typeof nodeRemedies)[number] | View | ClusterChange;
 export type ClientRemedy =
   | { readonly kind: 'limitClient' | 'unlimitClient' | 'revokeLeases'; readonly client: string; readonly rate?: number }
-  | { readonly kind: 'raiseQuota' | 'raiseSetting'; readonly setting: keyof Capacities; readonly value?: number };
+  | { readonly kind: 'raiseQuota' | 'raiseSetting'; readonly setting: keyof CapacitySettings; readonly value?: number };
 
 /** What clients ask too much of. A missing field is unknown. */
-export interface Demand {
-  readonly resource: Resource | 'keys' | 'history' | 'requests' | 'requestSize' | 'transactionSize';
+export interface ClientDemand {
+  readonly resource: ClientResource | 'keys' | 'history' | 'requests' | 'requestSize' | 'transactionSize';
   /** The name that selects the responsible client in a limit. */
   readonly client?: string | undefined;
   readonly isLeak?: boolean;
@@ -34,19 +34,19 @@ export interface Demand {
   readonly fix?: string | undefined;
   /** The hosts whose lack of memory has lowered the quota. */
   readonly crowdedHosts?: string;
-  readonly settings?: Capacities | undefined;
+  readonly settings?: CapacitySettings | undefined;
   readonly apiServers?: readonly Client[];
 }
 
 /** The first remedy does what the first sentence says. */
-export type Step = readonly [
+export type AdviceStep = readonly [
   text: string,
   remedies?: readonly (RemedyKind | ClientRemedy)[],
   runbook?: Runbook | undefined,
 ];
 
 /** Evidence that makes the advice more specific. A missing field is unknown to the observer. */
-export interface Details {
+export interface CauseDetails {
   /** The node is not running now, or is still frozen. */
   readonly isDown?: boolean;
   /** The node reports the problem in an alarm, and keeps running. */
@@ -68,11 +68,11 @@ export interface Details {
   /** The title of an injected fault that began at the same time. */
   readonly fault?: string | undefined;
   /** How probes of the client port fail. */
-  readonly probe?: PathState | undefined;
+  readonly probe?: ProbePathState | undefined;
   /** The step for the error that clients get; see refusals.ts. */
-  readonly step?: Step | undefined;
-  readonly refusal?: RefusalReason | undefined;
-  readonly demand?: Demand | undefined;
+  readonly step?: AdviceStep | undefined;
+  readonly refusal?: PeerRefusalReason | undefined;
+  readonly demand?: ClientDemand | undefined;
   /** The name of the limit that refuses or delays requests. null: its name is unknown. */
   readonly limit?: string | null;
   /** The operator or client who did it. */
@@ -88,7 +88,7 @@ export interface CauseDescription<Name = string> {
   readonly alarms?: Readonly<Partial<Record<AlarmKind, string>>>;
   /** If one of these causes is found at the same place and time, it is named instead. */
   readonly symptomOf?: readonly Name[];
-  readonly advice: (known: Places & Details) => Step;
+  readonly advice: (known: AdviceTargets & CauseDetails) => AdviceStep;
   /** Replaces `advice` if several hosts have the cause at the same time. */
-  readonly sharedAdvice?: (places: Places) => Step;
+  readonly sharedAdvice?: (places: AdviceTargets) => AdviceStep;
 }

@@ -3,7 +3,7 @@ import { adviceOnDemand } from './client-advice.ts';
 import type { CauseDescription } from './description.ts';
 
 /** These make connections fail just as a firewall does. */
-export const pathCauses = [
+export const networkPathCauses = [
   'largePacketsLost',
   'packetsCorrupted',
   'linkLossy',
@@ -103,7 +103,7 @@ export const networkCauses = {
   clientPortBlocked: {
     title: 'Client port blocked',
     brief: (nodes) => `client port of ${nodes} blocked`,
-    symptomOf: ['certificatesExpired', 'peerRefused', 'outOfDescriptors', 'cpuStarved', ...pathCauses],
+    symptomOf: ['certificatesExpired', 'peerRefused', 'outOfDescriptors', 'cpuStarved', ...networkPathCauses],
     advice: ({ hosts, ports, probe, demand, fault }) => {
       const runbook = 'clients-not-served';
       const ifLasting = 'If clients are still cut off after the fault ends, follow the runbook.';

@@ -1,14 +1,17 @@
 /** The causes that lie in a node or on its host. */
-import type { CauseDescription, Details, Places, Step } from './description.ts';
+import type { CauseDescription, CauseDetails, AdviceTargets, AdviceStep } from './description.ts';
 
 const OF_UNIT = 'of its unit or slice, or the limit of its container';
 const LOG_UNREADABLE = 'could not read back its log from its disk';
 const FILES_LOST = 'had lost files from its data directory';
 
-const readLog = ({ nodes }: Places): Step => [`See the log of ${nodes} for the error and how to fix it.`, ['showLog']];
+const readLog = ({ nodes }: AdviceTargets): AdviceStep => [
+  `See the log of ${nodes} for the error and how to fix it.`,
+  ['showLog'],
+];
 
 /** For a cause that need not be removed before the node can run again. */
-function afterStart(advise: (known: Places & Details) => Step): typeof advise {
+function afterStart(advise: (known: AdviceTargets & CauseDetails) => AdviceStep): typeof advise {
   return (known) => {
     const [text, remedies = []] = advise(known);
     return known.isDown ? [`Start ${known.nodes}. ${text}`, ['startNode', ...remedies]] : [text, remedies];

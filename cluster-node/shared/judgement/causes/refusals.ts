@@ -1,30 +1,34 @@
 /** The errors with which nodes turn clients away, each with its cause and the step that ends it. */
 import type { CallOutcome, HandshakeRefusal } from '../../contract/clients/client-calls.ts';
 import type { CauseName } from './catalog.ts';
-import type { Demand, RemedyKind, Step } from './description.ts';
+import type { ClientDemand, RemedyKind, AdviceStep } from './description.ts';
 
 export type RefusalKind = CallOutcome | HandshakeRefusal | 'oversizedTransaction';
 
-export interface Refusal {
+export interface RefusalDescription {
   readonly cause: CauseName;
   /** Follows "… was refused 70 times". */
   readonly why: string;
   /** What the client asks too much of. Missing: `step` applies. */
-  readonly demand?: Demand;
-  readonly step?: Step;
+  readonly demand?: ClientDemand;
+  readonly step?: AdviceStep;
   /** Applies instead if the refused client floods the nodes. */
-  readonly flood?: Demand;
+  readonly flood?: ClientDemand;
   /** It also happens on a good day, so it counts only if one client meets it for some time. */
   readonly isCommon?: true;
   readonly symptomOf?: readonly CauseName[];
 }
 
-const step = (text: string, ...first: RemedyKind[]): Step => [text, [...first, 'showClients'], 'clients-not-served'];
+const step = (text: string, ...first: RemedyKind[]): AdviceStep => [
+  text,
+  [...first, 'showClients'],
+  'clients-not-served',
+];
 const CONFIGURE = "Configure the client with the cluster's current certificates and addresses.";
 const misconfigured = { cause: 'clientsUnauthorized', step: step(CONFIGURE, 'showAccess') } as const;
 
 /** For aborted handshakes from an address whose other connections work. */
-export const spareHandshakes = {
+export const harmlessHandshakeNote = {
   remark: 'this address was also served, and etcdctl drops its spare connections when it exits',
   briefs: ['handshakes aborted'],
   details: {
@@ -32,7 +36,7 @@ export const spareHandshakes = {
   },
 };
 
-export const refusals: Readonly<Partial<Record<RefusalKind, Refusal>>> = {
+export const refusalDescriptions: Readonly<Partial<Record<RefusalKind, RefusalDescription>>> = {
   unauthenticated: {
     cause: 'clientsUnauthorized',
     why: 'authentication is enabled, and the requests had no valid user',

@@ -1,18 +1,23 @@
 /** Reads and changes a cluster's users, roles and authentication. Changes are previewed, and recorded in the audit. */
-import { LISTED_ROWS } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
-import type { AccessOrder, AccessPreview, AccessQuestion, AccessState } from '../../../contract/access.ts';
-import type { TrafficQuestion, TrafficReport } from '../../../contract/clients.ts';
+import { LISTED_TRAFFIC_ROWS } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import type {
+  AccessChangeRequest,
+  AccessPreview,
+  AccessPreviewRequest,
+  AccessState,
+} from '../../../contract/access.ts';
+import type { TrafficQuery, TrafficReport } from '../../../contract/clients.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes, type NodesToAsk } from '../kv/ask-nodes.ts';
 import type { DataParts } from '../kv/nodes-to-ask.ts';
-import { judgeCallers } from './callers.ts';
-import { type AccessPlan, planOf } from './plan.ts';
-import { type Rules, readAccess } from './read-access.ts';
-import type { Step } from './steps.ts';
+import { findAffectedCallers } from './callers.ts';
+import { type AccessPlan, planAccessChange } from './plan.ts';
+import { type AccessRules, readAccess } from './read-access.ts';
+import type { AccessStep } from './steps.ts';
 
 export interface AccessParts extends DataParts {
-  readonly trafficOf: (question: TrafficQuestion) => Promise<TrafficReport>;
+  readonly trafficOf: (question: TrafficQuery) => Promise<TrafficReport>;
   /** Whether this console has root's rights on every node once authentication is on. */
   readonly staysRoot: (clusterId: string) => Promise<boolean>;
   readonly clock: () => number;
@@ -28,19 +33,19 @@ export async function getAccess(
   return stateOf(await parts.nodesFor(asked), asked.asKnownBy !== null);
 }
 
-export async function previewAccess(parts: AccessParts, question: AccessQuestion): Promise<AccessPreview> {
+export async function previewAccess(parts: AccessParts, question: AccessPreviewRequest): Promise<AccessPreview> {
   const { plan, before, remedies } = await planAccess(parts, question);
   const { title, steps, refusals, warnings } = plan;
   const shown = { title, runs: steps.map(({ text }) => text), refusals: [...refusals], remedies };
-  const after = steps.reduce((rules: Rules, step) => step.after(rules), before);
+  const after = steps.reduce((rules: AccessRules, step) => step.after(rules), before);
   const concernsNobody =
     refusals.length > 0 || steps.length === 0 || !after.isEnabled || question.change.kind === 'roleAdd';
   if (concernsNobody) return { ...shown, warnings: [...warnings], callers: [] };
   const { reports, doubts } = await latestCallers(parts, question.clusterId);
-  return { ...shown, warnings: [...warnings, ...doubts], callers: judgeCallers(reports, { before, after }) };
+  return { ...shown, warnings: [...warnings, ...doubts], callers: findAffectedCallers(reports, { before, after }) };
 }
 
-export async function changeAccess(parts: AccessParts, order: AccessOrder): Promise<{ outcome: string }> {
+export async function changeAccess(parts: AccessParts, order: AccessChangeRequest): Promise<{ outcome: string }> {
   const { plan, nodes, remedies } = await planAccess(parts, order);
   const { title, steps, refusals } = plan;
   if (refusals.length > 0) {
@@ -59,10 +64,10 @@ export async function changeAccess(parts: AccessParts, order: AccessOrder): Prom
   return { outcome };
 }
 
-async function planAccess(parts: AccessParts, { clusterId, change }: AccessQuestion) {
+async function planAccess(parts: AccessParts, { clusterId, change }: AccessPreviewRequest) {
   const nodes = await parts.nodesFor({ clusterId });
   const before = await stateOf(nodes, false);
-  const plan: AccessPlan = planOf(before, change);
+  const plan: AccessPlan = planAccessChange(before, change);
   if (change.kind !== 'authEnable' || before.isEnabled || (await parts.staysRoot(clusterId)))
     return { nodes, before, plan, remedies: undefined };
   const lockedOut =
@@ -76,7 +81,7 @@ async function latestCallers({ trafficOf, clock }: AccessParts, clusterId: strin
   const period = { fromUnixMs: clock() - LATELY_MS, toUnixMs: clock() };
   const reports = await Promise.all([trafficOf({ clusterId }), trafficOf({ clusterId, period })]);
   const isCut = reports.some(
-    (report) => report.clients.length >= LISTED_ROWS || report.clients.some(({ address }) => address === ''),
+    (report) => report.clients.length >= LISTED_TRAFFIC_ROWS || report.clients.some(({ address }) => address === ''),
   );
   const doubts = [
     ...reports[0].notKnown.map((text) => `The list of clients may be incomplete: ${text}`),
@@ -91,7 +96,7 @@ async function stateOf(nodes: NodesToAsk, serializable: boolean): Promise<Access
 }
 
 /** A step that got no answer is read back. Sent again, it could undo what somebody else did in between. */
-async function make(nodes: NodesToAsk, step: Step, password: string): Promise<void> {
+async function make(nodes: NodesToAsk, step: AccessStep, password: string): Promise<void> {
   try {
     await askNodes({ ...nodes, mayChange: true, isUnguarded: true, check: CHECK }, (client) =>
       step.send(client, password),
@@ -103,13 +108,13 @@ async function make(nodes: NodesToAsk, step: Step, password: string): Promise<vo
   }
 }
 
-function stoppedAt(at: number, steps: readonly Step[], error: unknown): FailureError {
+function stoppedAt(at: number, steps: readonly AccessStep[], error: unknown): FailureError {
   const { kind, message, remedies } = failureOf(error);
   const cause = kind === 'noAnswer' ? 'No majority of the nodes responded.' : message;
   const said = `Done: ${textOf(steps.slice(0, at))} Not confirmed: ${textOf(steps.slice(at))} ${cause}`;
   return new FailureError({ kind, message: said, nextStep: CHECK, remedies }, { cause: error });
 }
 
-function textOf(steps: readonly Step[]): string {
+function textOf(steps: readonly AccessStep[]): string {
   return steps.map(({ text }) => text).join(' ');
 }

@@ -1,10 +1,10 @@
 import { implement } from '@orpc/server';
 import { type ClusterTrust, caCalls } from '../../../contract/cas.ts';
-import { subjectOf } from '../../state/certificates/ca-files.ts';
+import { certificateSubjectOf } from '../../state/certificates/ca-files.ts';
 import { issuedClients } from '../../state/certificates/client-files.ts';
 import { EMPTY_TRUST } from '../../state/certificates/client-trust.ts';
-import { certificateOf, viewOf } from '../../state/certificates/issuer.ts';
-import { endOf, fingerprintOf } from '../../state/certificates/validity.ts';
+import { certificateOf, issuerViewOf } from '../../state/certificates/issuer.ts';
+import { certificateExpiry, certificateFingerprint } from '../../state/certificates/validity.ts';
 import { previewTrust, trustChange } from '../certificates/trust-change.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { beginChange } from '../runner/runner.ts';
@@ -41,11 +41,11 @@ async function trustOf({ cas, store, keysOf, clock }: ProvisioningParts, cluster
   const issuer = await keys.issuers.last();
   const { certificates: authorities } = await keys.authorityHere();
   return {
-    ca: issuer && { ...viewOf(issuer), name: cas.nameOf(certificateOf(issuer)), hasKey: issuer.key !== null },
+    ca: issuer && { ...issuerViewOf(issuer), name: cas.nameOf(certificateOf(issuer)), hasKey: issuer.key !== null },
     clientCas: clientCas.map((certificate) => ({
-      subject: subjectOf(certificate),
-      fingerprint: fingerprintOf(certificate),
-      untilUnixMs: endOf(certificate),
+      subject: certificateSubjectOf(certificate),
+      fingerprint: certificateFingerprint(certificate),
+      untilUnixMs: certificateExpiry(certificate),
       certificate,
     })),
     issued: await issuedClients(keys.dir, { authorities, revoked, nowUnixMs: clock() }),

@@ -4,24 +4,24 @@
  */
 import {
   type Client,
-  isConsole,
+  isConsoleClient,
   totalOf,
   clientKey,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { type NotedRequest } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type JudgedCaller, type Permission, ROOT } from '../../../contract/access.ts';
+import { type NotableRequest } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { type AffectedCaller, type Permission, ROOT_NAME } from '../../../contract/access.ts';
 import { permissionName } from '../../../contract/access-words.ts';
 import type { TrafficReport } from '../../../contract/clients.ts';
 import { keyText } from '../../../contract/key-text.ts';
-import { overlap } from './permissions.ts';
-import type { Rules } from './read-access.ts';
-import { roleIn, userIn } from './steps.ts';
+import { scopesOverlap } from './permissions.ts';
+import type { AccessRules } from './read-access.ts';
+import { findRole, findUser } from './steps.ts';
 
 type Lists = Pick<TrafficReport, 'clients' | 'slowest' | 'largest'>;
-type Judgement = Pick<JudgedCaller, 'verdict' | 'reason'>;
+type Judgement = Pick<AffectedCaller, 'verdict' | 'reason'>;
 
-const order: readonly JudgedCaller['verdict'][] = ['refused', 'partlyRefused', 'limited', 'admitted'];
+const order: readonly AffectedCaller['verdict'][] = ['refused', 'partlyRefused', 'limited', 'admitted'];
 const needs: Readonly<Record<string, 'read' | 'write'>> = {
   'KV/Range': 'read',
   'KV/Put': 'write',
@@ -30,10 +30,10 @@ const needs: Readonly<Record<string, 'read' | 'write'>> = {
 const NAMED_PERMISSIONS = 3;
 
 /** Only those for whom something changes. The reports may overlap. */
-export function judgeCallers(
+export function findAffectedCallers(
   reports: readonly Lists[],
-  { before, after }: Record<'before' | 'after', Rules>,
-): JudgedCaller[] {
+  { before, after }: Record<'before' | 'after', AccessRules>,
+): AffectedCaller[] {
   const requests = reports.flatMap(({ slowest, largest }) => [...slowest, ...largest]);
   const rows = Map.groupBy(
     reports.flatMap(({ clients }) => clients),
@@ -43,7 +43,7 @@ export function judgeCallers(
     const [{ address, certificate, user } = { address: '', certificate: null, user: null }] = same;
     const client = { address, certificate, user };
     const calls = Math.max(...same.map((row) => totalOf(row.calls)));
-    if (calls === 0 || address === '' || isConsole(client)) return [];
+    if (calls === 0 || address === '' || isConsoleClient(client)) return [];
     const own = requests.filter((request) => clientKey(request.client) === key);
     const [was, now] = [judge(before, client, own), judge(after, client, own)];
     return was.reason === now.reason ? [] : [{ client, calls, ...now }];
@@ -51,10 +51,10 @@ export function judgeCallers(
   return judged.sort((a, b) => order.indexOf(a.verdict) - order.indexOf(b.verdict) || b.calls - a.calls);
 }
 
-function judge(rules: Rules, client: Client, requests: readonly NotedRequest[]): Judgement {
+function judge(rules: AccessRules, client: Client, requests: readonly NotableRequest[]): Judgement {
   if (!rules.isEnabled) return { verdict: 'admitted', reason: 'It needs no user.' };
   const name = client.user ?? client.certificate;
-  const user = name === null ? undefined : userIn(rules, name);
+  const user = name === null ? undefined : findUser(rules, name);
   if (user === undefined) {
     const unless = rules.users.some(({ hasPassword }) => hasPassword !== false)
       ? ', unless it logs in with a password'
@@ -63,26 +63,26 @@ function judge(rules: Rules, client: Client, requests: readonly NotedRequest[]):
       client.user === null ? `Its certificate names no user. It is refused${unless}.` : `There is no user ${name}.`;
     return { verdict: 'refused', reason: why };
   }
-  if (user.roles.includes(ROOT)) return { verdict: 'admitted', reason: `As ${name}, it has full access.` };
-  const permissions = user.roles.flatMap((role) => roleIn(rules, role)?.permissions ?? []);
+  if (user.roles.includes(ROOT_NAME)) return { verdict: 'admitted', reason: `As ${name}, it has full access.` };
+  const permissions = user.roles.flatMap((role) => findRole(rules, role)?.permissions ?? []);
   if (permissions.length === 0) return { verdict: 'refused', reason: `The user ${name} has no permissions.` };
   const denied = [...new Set(requests.flatMap((request) => deniedIn(request, permissions)))];
   if (denied.length > 0)
     return {
       verdict: 'partlyRefused',
-      reason: `As ${name}, it may not ${listed(denied, 'or')}, which it has been doing.`,
+      reason: `As ${name}, it may not ${formatList(denied, 'or')}, which it has been doing.`,
     };
   const more = permissions.length - NAMED_PERMISSIONS;
   const may = permissions.slice(0, NAMED_PERMISSIONS).map(permissionName).join('; ');
   return { verdict: 'limited', reason: `As ${name}, it may only ${may}${more > 0 ? `; and ${more} more` : ''}.` };
 }
 
-function deniedIn({ method, prefix }: NotedRequest, permissions: readonly Permission[]): string[] {
+function deniedIn({ method, prefix }: NotableRequest, permissions: readonly Permission[]): string[] {
   // The nodes note a prefix as text, which loses bytes that are not.
   if (prefix === null || prefix.includes('\ufffd')) return [];
   const need = needs[method];
   const used = { kind: 'prefix', key: keyText(Buffer.from(prefix)) } as const;
   const fits = ({ right, scope }: Permission) =>
-    (need === undefined || right === need || right === 'readwrite') && overlap(scope, used);
+    (need === undefined || right === need || right === 'readwrite') && scopesOverlap(scope, used);
   return permissions.some(fits) ? [] : [`${need ?? 'use'} keys${prefix === '' ? '' : ` under ${used.key}`}`];
 }

@@ -2,11 +2,11 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import type { ListedCertificate } from '../../../contract/access.ts';
-import { OPERATOR, USERS } from '../../state/certificates/client-files.ts';
+import { OPERATOR_PAIR_NAME, USERS_FOLDER } from '../../state/certificates/client-files.ts';
 import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
 import { hasChain } from '../../state/certificates/issuer.ts';
-import { AUTHORITY, loadCertificate, pairNamesIn } from '../../state/certificates/key-files.ts';
-import { fingerprintOf, isDue, isSignedBy } from '../../state/certificates/validity.ts';
+import { CA_PAIR_NAME, loadCertificate, pairNamesIn } from '../../state/certificates/key-files.ts';
+import { certificateFingerprint, isDueForRenewal, isSignedBy } from '../../state/certificates/validity.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 
 /** "SHA256:" and eight digits. */
@@ -24,20 +24,20 @@ export async function listCertificates(
     const pem = await loadCertificate([folder], file);
     return pem === null ? [] : [{ ...named, path: join(folder, `${file}.pem`), ...judged(pem) }];
   };
-  const users = join(keys.dir, USERS);
+  const users = join(keys.dir, USERS_FOLDER);
   const leaves = await Promise.all([
     ...members.flatMap(({ name, nodeId }) => [
       inFile({ kind: 'server', name }, keys.dir, `${nodeId}-client`),
       inFile({ kind: 'peer', name }, keys.dir, `${nodeId}-peer`),
     ]),
-    inFile({ kind: 'operator', name: OPERATOR }, keys.dir, OPERATOR),
+    inFile({ kind: 'operator', name: OPERATOR_PAIR_NAME }, keys.dir, OPERATOR_PAIR_NAME),
     ...(await pairNamesIn(users)).sort().map((name) => inFile({ kind: 'user', name }, users, name)),
   ]);
-  const path = join(keys.dir, `${AUTHORITY}.pem`);
+  const path = join(keys.dir, `${CA_PAIR_NAME}.pem`);
   return [
     ...authorities.map((pem) => ({
       kind: 'authority' as const,
-      name: fingerprintOf(pem).slice(0, SHOWN_FINGERPRINT),
+      name: certificateFingerprint(pem).slice(0, SHOWN_FINGERPRINT),
       path,
       ...judged(pem),
     })),
@@ -56,7 +56,7 @@ function datesOf(
     if (validity.fromUnixMs > nowUnixMs) return { validity, state: 'notYetValid' };
     if (!hasChain(pem) && !authorities.some((authority) => isSignedBy(pem, authority)))
       return { validity, state: 'untrusted' };
-    return { validity, state: isDue(pem, nowUnixMs) ? 'endsSoon' : 'valid' };
+    return { validity, state: isDueForRenewal(pem, nowUnixMs) ? 'endsSoon' : 'valid' };
   } catch {
     return { validity: null, state: 'damaged' };
   }

@@ -1,9 +1,9 @@
 /** Converts permissions between etcd's form and the contract's, and compares them. */
 import { Permission_Type as Type } from '../../../../cluster-node/shared/contract/etcd/auth.ts';
-import type { Permission, Scope } from '../../../contract/access.ts';
+import type { Permission, KeyScope } from '../../../contract/access.ts';
 import { keyText } from '../../../contract/key-text.ts';
 import { keyAfter, rangeOfPrefix } from '../../hosts/etcd/client.ts';
-import { bytesOf } from '../kv/key-forms.ts';
+import { keyTextToBytes } from '../kv/key-forms.ts';
 
 interface Range {
   readonly key: Uint8Array;
@@ -13,11 +13,11 @@ interface Range {
 const NO_END = Uint8Array.of(0);
 export const permissionTypes = { read: Type.READ, write: Type.WRITE, readwrite: Type.READWRITE } as const;
 
-export function rangeOf(scope: Scope): Range {
-  const key = bytesOf(scope.key);
+export function keyRangeOf(scope: KeyScope): Range {
+  const key = keyTextToBytes(scope.key);
   if (scope.kind === 'prefix') return rangeOfPrefix(key);
   if (scope.kind === 'key') return { key, rangeEnd: new Uint8Array(0) };
-  return { key, rangeEnd: scope.end === null ? NO_END : bytesOf(scope.end) };
+  return { key, rangeEnd: scope.end === null ? NO_END : keyTextToBytes(scope.end) };
 }
 
 export function permissionOf(type: Type, range: Range): Permission {
@@ -30,21 +30,21 @@ export function permissionOf(type: Type, range: Range): Permission {
   return { right, scope: { kind: 'range', key, end: hasEnd ? keyText(range.rangeEnd) : null } };
 }
 
-export function isSameScope(a: Scope, b: Scope): boolean {
-  const [left, right] = [rangeOf(a), rangeOf(b)];
+export function isSameScope(a: KeyScope, b: KeyScope): boolean {
+  const [left, right] = [keyRangeOf(a), keyRangeOf(b)];
   return isEqual(left.key, right.key) && isEqual(left.rangeEnd, right.rangeEnd);
 }
 
 /** False for a range that does not end after it begins. */
-export function hasKeys(scope: Scope): boolean {
-  return overlap(scope, scope);
+export function hasKeys(scope: KeyScope): boolean {
+  return scopesOverlap(scope, scope);
 }
 
-export function overlap(a: Scope, b: Scope): boolean {
+export function scopesOverlap(a: KeyScope, b: KeyScope): boolean {
   const beginsBeforeEnd = ({ key }: Range, other: Range) =>
     isEqual(other.rangeEnd, NO_END) ||
     Buffer.compare(key, other.rangeEnd.length === 0 ? keyAfter(other.key) : other.rangeEnd) < 0;
-  const [left, right] = [rangeOf(a), rangeOf(b)];
+  const [left, right] = [keyRangeOf(a), keyRangeOf(b)];
   return beginsBeforeEnd(left, right) && beginsBeforeEnd(right, left);
 }
 

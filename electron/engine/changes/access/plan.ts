@@ -1,17 +1,17 @@
 /** Turns a wanted change of users, roles or authentication into steps, or into the reasons against it. Pure. */
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type AccessChange, type Permission, ROOT } from '../../../contract/access.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { type AccessChange, type Permission, ROOT_NAME } from '../../../contract/access.ts';
 import { permissionName, scopeName } from '../../../contract/access-words.ts';
 import { certificateUserSchema } from '../../../contract/clusters.ts';
 import { hasKeys } from './permissions.ts';
-import type { Rules } from './read-access.ts';
+import type { AccessRules } from './read-access.ts';
 import * as step from './steps.ts';
-import { permissionIn, roleIn, type Step, userIn } from './steps.ts';
+import { findPermission, findRole, type AccessStep, findUser } from './steps.ts';
 
 export interface AccessPlan {
   readonly title: string;
-  readonly steps: readonly Step[];
+  readonly steps: readonly AccessStep[];
   readonly refusals: readonly string[];
   readonly warnings: readonly string[];
 }
@@ -22,20 +22,20 @@ type Of<Kind extends AccessChange['kind']> = Extract<AccessChange, { kind: Kind 
 
 const KEEPS_ROOT = 'While authentication is on, the user root must keep the role root.';
 
-export function planOf(rules: Rules, change: AccessChange): AccessPlan {
+export function planAccessChange(rules: AccessRules, change: AccessChange): AccessPlan {
   const { title, steps, refusals = [], warnings = [] } = draftOf(rules, change);
   const said = (sentences: (string | false)[]) => sentences.filter((one) => one !== false);
   return { title, steps, refusals: said(refusals), warnings: said(warnings) };
 }
 
-function draftOf(rules: Rules, change: AccessChange): Draft {
+function draftOf(rules: AccessRules, change: AccessChange): Draft {
   switch (change.kind) {
     case 'authEnable':
       return enabling(rules, change);
     case 'authDisable':
       return {
         title: 'Turn authentication off',
-        steps: rules.isEnabled ? [step.setEnabled(false)] : [],
+        steps: rules.isEnabled ? [step.setAuthEnabled(false)] : [],
         warnings: [
           rules.isEnabled &&
             'Every client with a certificate for the cluster will then have full access. Users and roles are kept.',
@@ -47,10 +47,10 @@ function draftOf(rules: Rules, change: AccessChange): Draft {
       return {
         title: `Delete the user ${change.user}`,
         steps: [step.deleteUser(change.user)],
-        refusals: [noUser(rules, change.user), rules.isEnabled && change.user === ROOT && KEEPS_ROOT],
+        refusals: [noUser(rules, change.user), rules.isEnabled && change.user === ROOT_NAME && KEEPS_ROOT],
       };
     case 'userPassword': {
-      const hasNone = userIn(rules, change.user)?.hasPassword === false;
+      const hasNone = findUser(rules, change.user)?.hasPassword === false;
       const never = `${change.user} logs in by certificate only, and can never have a password. Delete the user and add it again.`;
       return {
         title: `Change the password of ${change.user}`,
@@ -65,11 +65,11 @@ function draftOf(rules: Rules, change: AccessChange): Draft {
         title: `Add the role ${change.role}`,
         steps: [step.addRole(change.role), ...change.permissions.map((one) => step.grantPermission(change.role, one))],
         refusals: [
-          roleIn(rules, change.role) !== undefined && `The role ${change.role} already exists.`,
+          findRole(rules, change.role) !== undefined && `The role ${change.role} already exists.`,
           ...change.permissions.map(noKeys),
         ],
         warnings: [
-          change.role === ROOT && 'The role root has full access, regardless of its permissions.',
+          change.role === ROOT_NAME && 'The role root has full access, regardless of its permissions.',
           spaced(change.role),
           ...change.permissions.map(noPattern),
         ],
@@ -79,13 +79,13 @@ function draftOf(rules: Rules, change: AccessChange): Draft {
       return {
         title: `Delete the role ${change.role}`,
         steps: [step.deleteRole(change.role)],
-        refusals: [noRole(rules, change.role), rules.isEnabled && change.role === ROOT && KEEPS_ROOT],
-        warnings: [users.length > 0 && `${listed(users)} will lose this role.`],
+        refusals: [noRole(rules, change.role), rules.isEnabled && change.role === ROOT_NAME && KEEPS_ROOT],
+        warnings: [users.length > 0 && `${formatList(users)} will lose this role.`],
       };
     }
     case 'roleGrant': {
       const { role, permission } = change;
-      const before = permissionIn(rules, role, permission.scope);
+      const before = findPermission(rules, role, permission.scope);
       const isThere = before?.right === permission.right;
       return {
         title: `Grant a permission to the role ${role}`,
@@ -99,7 +99,7 @@ function draftOf(rules: Rules, change: AccessChange): Draft {
     }
     case 'roleRevoke': {
       const { role, scope } = change;
-      const isMissing = permissionIn(rules, role, scope) === undefined;
+      const isMissing = findPermission(rules, role, scope) === undefined;
       return {
         title: `Revoke a permission from the role ${role}`,
         steps: [step.revokePermission(role, scope)],
@@ -111,14 +111,14 @@ function draftOf(rules: Rules, change: AccessChange): Draft {
   }
 }
 
-function enabling(rules: Rules, { hasPassword }: Of<'authEnable'>): Draft {
-  const root = userIn(rules, ROOT);
+function enabling(rules: AccessRules, { hasPassword }: Of<'authEnable'>): Draft {
+  const root = findUser(rules, ROOT_NAME);
   return {
     title: 'Turn authentication on',
     steps: [
-      ...(root === undefined ? [step.addUser(ROOT, hasPassword)] : []),
-      ...(root?.roles.includes(ROOT) ? [] : [step.grantRole(ROOT, ROOT)]),
-      ...(rules.isEnabled ? [] : [step.setEnabled(true)]),
+      ...(root === undefined ? [step.addUser(ROOT_NAME, hasPassword)] : []),
+      ...(root?.roles.includes(ROOT_NAME) ? [] : [step.grantRole(ROOT_NAME, ROOT_NAME)]),
+      ...(rules.isEnabled ? [] : [step.setAuthEnabled(true)]),
     ],
     refusals: [
       root !== undefined &&
@@ -128,14 +128,14 @@ function enabling(rules: Rules, { hasPassword }: Of<'authEnable'>): Draft {
   };
 }
 
-function addingUser(rules: Rules, { user, hasPassword, roles }: Of<'userAdd'>): Draft {
+function addingUser(rules: AccessRules, { user, hasPassword, roles }: Of<'userAdd'>): Draft {
   return {
     title: `Add the user ${user}`,
     steps: [step.addUser(user, hasPassword), ...[...new Set(roles)].map((role) => step.grantRole(user, role))],
     refusals: [
-      userIn(rules, user) !== undefined && `The user ${user} already exists.`,
+      findUser(rules, user) !== undefined && `The user ${user} already exists.`,
       user === CONSOLE_USER && `The name ${user} is reserved for the console.`,
-      ...roles.map((role) => role !== ROOT && noRole(rules, role)),
+      ...roles.map((role) => role !== ROOT_NAME && noRole(rules, role)),
     ],
     warnings: [
       roles.length === 0 && 'Without a role, the user cannot read or write any keys.',
@@ -148,8 +148,8 @@ function addingUser(rules: Rules, { user, hasPassword, roles }: Of<'userAdd'>): 
   };
 }
 
-function changingRoles(rules: Rules, { user, grant, revoke }: Of<'userRoles'>): Draft {
-  const held = userIn(rules, user)?.roles ?? [];
+function changingRoles(rules: AccessRules, { user, grant, revoke }: Of<'userRoles'>): Draft {
+  const held = findUser(rules, user)?.roles ?? [];
   return {
     title: `Change the roles of ${user}`,
     // Granting comes first, so that the user is never without both.
@@ -159,15 +159,15 @@ function changingRoles(rules: Rules, { user, grant, revoke }: Of<'userRoles'>): 
     ],
     refusals: [
       noUser(rules, user),
-      ...grant.map((role) => role !== ROOT && noRole(rules, role)),
+      ...grant.map((role) => role !== ROOT_NAME && noRole(rules, role)),
       ...revoke.map((role) => !held.includes(role) && `${user} does not have the role ${role}.`),
-      rules.isEnabled && user === ROOT && revoke.includes(ROOT) && KEEPS_ROOT,
+      rules.isEnabled && user === ROOT_NAME && revoke.includes(ROOT_NAME) && KEEPS_ROOT,
     ],
   };
 }
 
-const noUser = (rules: Rules, name: string) => userIn(rules, name) === undefined && `There is no user ${name}.`;
-const noRole = (rules: Rules, name: string) => roleIn(rules, name) === undefined && `There is no role ${name}.`;
+const noUser = (rules: AccessRules, name: string) => findUser(rules, name) === undefined && `There is no user ${name}.`;
+const noRole = (rules: AccessRules, name: string) => findRole(rules, name) === undefined && `There is no role ${name}.`;
 const spaced = (name: string) =>
   name !== name.trim() && 'The name begins or ends with a space, which counts as part of the name.';
 

@@ -5,10 +5,13 @@ import { isUnknownMethod } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { permissionOf } from './permissions.ts';
 
-export type Rules = Omit<AccessState, 'node'>;
+export type AccessRules = Omit<AccessState, 'node'>;
 
 /** Rejects with EtcdCallError. */
-export async function readAccess(client: EtcdClient, { serializable }: { serializable: boolean }): Promise<Rules> {
+export async function readAccess(
+  client: EtcdClient,
+  { serializable }: { serializable: boolean },
+): Promise<AccessRules> {
   try {
     const { isEnabled, users, roles } = await client.inspect('Access', { serializable });
     const bytes = (raw: string) => Buffer.from(raw, 'latin1');
@@ -29,9 +32,9 @@ export async function readAccess(client: EtcdClient, { serializable }: { seriali
 }
 
 /** With etcd's own calls, for nodes of earlier releases. */
-async function readOneByOne(client: EtcdClient): Promise<Rules> {
+async function readOneByOne(client: EtcdClient): Promise<AccessRules> {
   const status = pb.AuthStatusResponse.decode(await client.auth('AuthStatus', pb.AuthStatusRequest.encode({})));
-  const rules: Rules = { isEnabled: status.enabled, users: [], roles: [] };
+  const rules: AccessRules = { isEnabled: status.enabled, users: [], roles: [] };
   const { users } = pb.AuthUserListResponse.decode(await client.auth('UserList', pb.AuthUserListRequest.encode({})));
   for (const name of users) {
     const { roles } = pb.AuthUserGetResponse.decode(

@@ -1,23 +1,23 @@
 /** The single changes of users and roles: each with its words, its request, and its effect on the rules. */
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import type { Permission, Scope } from '../../../contract/access.ts';
+import type { Permission, KeyScope } from '../../../contract/access.ts';
 import { permissionName, scopeName } from '../../../contract/access-words.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
-import { isSameScope, permissionTypes, rangeOf } from './permissions.ts';
-import type { Rules } from './read-access.ts';
+import { isSameScope, permissionTypes, keyRangeOf } from './permissions.ts';
+import type { AccessRules } from './read-access.ts';
 
-export interface Step {
+export interface AccessStep {
   readonly text: string;
   readonly send: (client: EtcdClient, password: string) => Promise<unknown>;
-  readonly after: (rules: Rules) => Rules;
+  readonly after: (rules: AccessRules) => AccessRules;
   /** Reads the result back. Always false for a password, which cannot be read. */
-  readonly isDone: (rules: Rules) => boolean;
+  readonly isDone: (rules: AccessRules) => boolean;
 }
 
-export const userIn = ({ users }: Rules, name: string) => users.find((user) => user.name === name);
-export const roleIn = ({ roles }: Rules, name: string) => roles.find((role) => role.name === name);
+export const findUser = ({ users }: AccessRules, name: string) => users.find((user) => user.name === name);
+export const findRole = ({ roles }: AccessRules, name: string) => roles.find((role) => role.name === name);
 
-export function setEnabled(isEnabled: boolean): Step {
+export function setAuthEnabled(isEnabled: boolean): AccessStep {
   return {
     text: `Turn authentication ${isEnabled ? 'on' : 'off'}.`,
     send: (client) => client.auth(isEnabled ? 'AuthEnable' : 'AuthDisable', pb.AuthEnableRequest.encode({})),
@@ -26,26 +26,26 @@ export function setEnabled(isEnabled: boolean): Step {
   };
 }
 
-export function addUser(name: string, hasPassword: boolean): Step {
+export function addUser(name: string, hasPassword: boolean): AccessStep {
   const request = { name, hashedPassword: '', options: { noPassword: !hasPassword } };
   return {
     text: `Add the user ${name}, ${hasPassword ? 'with a password' : 'who logs in by certificate only'}.`,
     send: (client, password) => client.auth('UserAdd', pb.AuthUserAddRequest.encode({ ...request, password })),
     after: (rules) => ({ ...rules, users: [...rules.users, { name, hasPassword, roles: [] }] }),
-    isDone: (rules) => userIn(rules, name) !== undefined,
+    isDone: (rules) => findUser(rules, name) !== undefined,
   };
 }
 
-export function deleteUser(name: string): Step {
+export function deleteUser(name: string): AccessStep {
   return {
     text: `Delete the user ${name}. Its sessions end immediately, and its certificates no longer grant access.`,
     send: (client) => client.auth('UserDelete', pb.AuthUserDeleteRequest.encode({ name })),
     after: (rules) => ({ ...rules, users: rules.users.filter((user) => user.name !== name) }),
-    isDone: (rules) => userIn(rules, name) === undefined,
+    isDone: (rules) => findUser(rules, name) === undefined,
   };
 }
 
-export function setPassword(name: string): Step {
+export function setPassword(name: string): AccessStep {
   return {
     text: `Set a new password for the user ${name}. Sessions that used the old password end immediately.`,
     send: (client, password) =>
@@ -58,34 +58,34 @@ export function setPassword(name: string): Step {
   };
 }
 
-export function grantRole(user: string, role: string): Step {
+export function grantRole(user: string, role: string): AccessStep {
   return {
     text: `Grant the user ${user} the role ${role}.`,
     send: (client) => client.auth('UserGrantRole', pb.AuthUserGrantRoleRequest.encode({ user, role })),
     after: (rules) => withRoles(rules, user, (roles) => [...roles, role]),
-    isDone: (rules) => userIn(rules, user)?.roles.includes(role) === true,
+    isDone: (rules) => findUser(rules, user)?.roles.includes(role) === true,
   };
 }
 
-export function revokeRole(name: string, role: string): Step {
+export function revokeRole(name: string, role: string): AccessStep {
   return {
     text: `Revoke the role ${role} from the user ${name}.`,
     send: (client) => client.auth('UserRevokeRole', pb.AuthUserRevokeRoleRequest.encode({ name, role })),
     after: (rules) => withRoles(rules, name, (roles) => roles.filter((one) => one !== role)),
-    isDone: (rules) => userIn(rules, name)?.roles.includes(role) !== true,
+    isDone: (rules) => findUser(rules, name)?.roles.includes(role) !== true,
   };
 }
 
-export function addRole(name: string): Step {
+export function addRole(name: string): AccessStep {
   return {
     text: `Add the role ${name}.`,
     send: (client) => client.auth('RoleAdd', pb.AuthRoleAddRequest.encode({ name })),
     after: (rules) => ({ ...rules, roles: [...rules.roles, { name, permissions: [] }] }),
-    isDone: (rules) => roleIn(rules, name) !== undefined,
+    isDone: (rules) => findRole(rules, name) !== undefined,
   };
 }
 
-export function deleteRole(role: string): Step {
+export function deleteRole(role: string): AccessStep {
   return {
     text: `Delete the role ${role}.`,
     send: (client) => client.auth('RoleDelete', pb.AuthRoleDeleteRequest.encode({ role })),
@@ -94,41 +94,45 @@ export function deleteRole(role: string): Step {
       users: rules.users.map((user) => ({ ...user, roles: user.roles.filter((one) => one !== role) })),
       roles: rules.roles.filter(({ name }) => name !== role),
     }),
-    isDone: (rules) => roleIn(rules, role) === undefined,
+    isDone: (rules) => findRole(rules, role) === undefined,
   };
 }
 
-export function grantPermission(name: string, permission: Permission): Step {
+export function grantPermission(name: string, permission: Permission): AccessStep {
   const { right, scope } = permission;
-  const perm = { permType: permissionTypes[right], ...rangeOf(scope) };
+  const perm = { permType: permissionTypes[right], ...keyRangeOf(scope) };
   return {
     text: `Let the role ${name} ${permissionName(permission)}.`,
     send: (client) => client.auth('RoleGrantPermission', pb.AuthRoleGrantPermissionRequest.encode({ name, perm })),
     after: (rules) => withPermission(rules, name, { scope, now: [permission] }),
-    isDone: (rules) => permissionIn(rules, name, scope)?.right === right,
+    isDone: (rules) => findPermission(rules, name, scope)?.right === right,
   };
 }
 
-export function revokePermission(role: string, scope: Scope): Step {
-  const request = { role, ...rangeOf(scope) };
+export function revokePermission(role: string, scope: KeyScope): AccessStep {
+  const request = { role, ...keyRangeOf(scope) };
   return {
     text: `Revoke the permission for ${scopeName(scope)} from the role ${role}.`,
     send: (client) => client.auth('RoleRevokePermission', pb.AuthRoleRevokePermissionRequest.encode(request)),
     after: (rules) => withPermission(rules, role, { scope, now: [] }),
-    isDone: (rules) => permissionIn(rules, role, scope) === undefined,
+    isDone: (rules) => findPermission(rules, role, scope) === undefined,
   };
 }
 
-export function permissionIn(rules: Rules, role: string, scope: Scope): Permission | undefined {
-  return roleIn(rules, role)?.permissions.find((one) => isSameScope(one.scope, scope));
+export function findPermission(rules: AccessRules, role: string, scope: KeyScope): Permission | undefined {
+  return findRole(rules, role)?.permissions.find((one) => isSameScope(one.scope, scope));
 }
 
-function withRoles(rules: Rules, name: string, changed: (roles: string[]) => string[]): Rules {
+function withRoles(rules: AccessRules, name: string, changed: (roles: string[]) => string[]): AccessRules {
   const users = rules.users.map((user) => (user.name === name ? { ...user, roles: changed(user.roles) } : user));
   return { ...rules, users };
 }
 
-function withPermission(rules: Rules, name: string, { scope, now }: { scope: Scope; now: Permission[] }): Rules {
+function withPermission(
+  rules: AccessRules,
+  name: string,
+  { scope, now }: { scope: KeyScope; now: Permission[] },
+): AccessRules {
   const others = (all: Permission[]) => all.filter((one) => !isSameScope(one.scope, scope));
   const roles = rules.roles.map((role) =>
     role.name === name ? { name, permissions: [...others(role.permissions), ...now] } : role,

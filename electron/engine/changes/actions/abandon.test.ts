@@ -1,20 +1,23 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
-import { unfinishedOf } from '../../monitoring/status/unfinished.ts';
+import { unfinishedWorkOf } from '../../monitoring/status/unfinished.ts';
 import type { KeysState } from '../../state/certificates/pure/keys-state.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
-import { refuseOutdated } from '../runner/consent.ts';
-import { abandon } from './abandon.ts';
+import { refuseOutdatedConsent } from '../runner/consent.ts';
+import { abandonAction } from './abandon.ts';
 import { consentToCheck, consequenceOf } from './consequence.ts';
 
 function judged(given: Pick<KeysState, 'replacement' | 'ifAbandoned'>, lifecycle: 'provisioned' | 'incomplete') {
   const example = observedExample({ voters: 3 });
   const keys: KeysState = { authorityKey: 'copied', leftOut: [], ...given };
   const status = clusterStatusOf({ ...example, cluster: { ...example.cluster, lifecycle }, keys });
-  const { refusals, warnings } = abandon.consequence(status, { kind: 'abandon', clusterId: example.cluster.clusterId });
+  const { refusals, warnings } = abandonAction.consequence(status, {
+    kind: 'abandon',
+    clusterId: example.cluster.clusterId,
+  });
   const { remedies = [] } = remediesOf(refusals);
-  return { offers: abandon.offers(status).length, instead: remedies.map(({ kind }) => kind), warnings };
+  return { offers: abandonAction.offers(status).length, instead: remedies.map(({ kind }) => kind), warnings };
 }
 
 const paused = { replacement: 'paused', ifAbandoned: 'oldAuthority' } as const;
@@ -51,7 +54,10 @@ it('shows the quorum that comes back with the nodes that an interrupted restore 
     fenced: example.members.map(({ nodeId, memberSlot }) => ({ nodeId, didRun: memberSlot < 3 })),
   } as const;
   const status = clusterStatusOf({ ...example, cluster: { ...example.cluster, lifecycle: 'incomplete', order } });
-  const { refusals, after } = abandon.consequence(status, { kind: 'abandon', clusterId: example.cluster.clusterId });
+  const { refusals, after } = abandonAction.consequence(status, {
+    kind: 'abandon',
+    clusterId: example.cluster.clusterId,
+  });
   expect([refusals, after.alive]).toEqual([[], [1, 2]]);
 });
 
@@ -62,7 +68,7 @@ it('does not give up the authority by a consent to give up another change', () =
   const shownIn = (lifecycle: 'provisioned' | 'incomplete') =>
     consequenceOf({ ...example, cluster: { ...example.cluster, lifecycle }, keys }, action);
   const run = (lifecycle: 'provisioned' | 'incomplete') => () =>
-    refuseOutdated(shownIn('incomplete').consent, clusterStatusOf(example), consentToCheck(shownIn(lifecycle)));
+    refuseOutdatedConsent(shownIn('incomplete').consent, clusterStatusOf(example), consentToCheck(shownIn(lifecycle)));
   expect(run('incomplete')).not.toThrow();
   expect(run('provisioned')).toThrow('Another change would be abandoned.');
 });
@@ -82,7 +88,7 @@ it('advises to give up a new CA only if abandoning would do that', () => {
   const keys: KeysState = { authorityKey: 'copied', leftOut: [], ...paused };
   const advised = (cluster: object) => {
     const status = clusterStatusOf({ ...example, cluster: { ...example.cluster, ...cluster }, keys });
-    return remediesOf([unfinishedOf(status).find(({ kind }) => kind === 'certificates')?.advice]).remedies?.map(
+    return remediesOf([unfinishedWorkOf(status).find(({ kind }) => kind === 'certificates')?.advice]).remedies?.map(
       ({ kind }) => kind,
     );
   };

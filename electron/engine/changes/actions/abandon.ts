@@ -7,14 +7,14 @@ import { createHash } from 'node:crypto';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { toAbandon, unfinishedOf } from '../../monitoring/status/unfinished.ts';
+import { workToAbandon, unfinishedWorkOf } from '../../monitoring/status/unfinished.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
-import type { Draft } from './draft.ts';
-import { backMs } from './on-node.ts';
+import type { ConsequenceDraft } from './draft.ts';
+import { estimatedRestartMs } from './on-node.ts';
 
-export const abandon: ActionKind<ActionOf<'abandon'>> = {
+export const abandonAction: ActionKind<ActionOf<'abandon'>> = {
   recordedAs: 'membersChange',
   title: ({ cluster }) => `Abandon the unfinished change to ${cluster.name}`,
   words: () => ({ run: 'Abandon' }),
@@ -25,7 +25,7 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
     return isOffered ? [{ kind: 'abandon', clusterId: status.cluster.clusterId }] : [];
   },
   already: (status) =>
-    status.configId > 0 && unfinishedOf(status).length === 0
+    status.configId > 0 && unfinishedWorkOf(status).length === 0
       ? `Every change to ${status.cluster.name} has already finished`
       : null,
   consequence(status) {
@@ -73,8 +73,8 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
 
 /** `given`: what is given up. `kind`: of the first of them. `staying`: what is unfinished about certificates afterwards. */
 function abandonmentOf(status: ClusterStatus) {
-  const unfinished = unfinishedOf(status);
-  const given = toAbandon(unfinished);
+  const unfinished = unfinishedWorkOf(status);
+  const given = workToAbandon(unfinished);
   const staying = unfinished.filter((one) => one.kind === 'certificates' && !given.includes(one));
   const effects = [
     ...given.flatMap(({ ifAbandoned }) => ifAbandoned ?? []),
@@ -87,7 +87,7 @@ function abandonmentOf(status: ClusterStatus) {
 }
 
 /** What abandoning a restore or recovery means for the nodes and their clients. */
-function takingBack(status: ClusterStatus, draft: Draft): Draft {
+function takingBack(status: ClusterStatus, draft: ConsequenceDraft): ConsequenceDraft {
   const { cluster, members } = status;
   const isBegun = unfinishedReseed(cluster)?.stage === 'begun';
   const hasRun = isBegun && members.some(({ sample }) => sample?.generation === cluster.generation?.number);
@@ -107,7 +107,7 @@ function takingBack(status: ClusterStatus, draft: Draft): Draft {
   const alive = [...new Set([...draft.after.alive, ...members.filter(starts).map(({ memberSlot }) => memberSlot)])];
   return {
     ...draft,
-    ...(isBegun && { stopsAll: true, interruptionMs: backMs(status) }),
+    ...(isBegun && { stopsAll: true, interruptionMs: estimatedRestartMs(status) }),
     after: { ...draft.after, alive },
     warnings,
     undo: 'Run the restore or recovery again.',

@@ -4,37 +4,41 @@
  */
 
 import type { Fault } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { Action, Consequence } from '../../../contract/actions.ts';
+import type { Action, ActionConsequence } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
-import type { FoundAt } from '../../monitoring/faults/ledger.ts';
-import type { FaultNature } from '../../monitoring/faults/pure/fault-state.ts';
+import type { FaultLocation } from '../../monitoring/faults/ledger.ts';
+import type { FaultTraits } from '../../monitoring/faults/pure/fault-state.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import type { Unfinished } from '../../monitoring/status/unfinished.ts';
+import type { UnfinishedWork } from '../../monitoring/status/unfinished.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import type { Outcome, Step } from '../runner/change.ts';
-import type { Touches } from '../runner/conflicts.ts';
-import type { Draft } from './draft.ts';
+import type { ChangeOutcome, ChangeStep } from '../runner/change.ts';
+import type { ConflictScope } from '../runner/conflicts.ts';
+import type { ConsequenceDraft } from './draft.ts';
 import type { FaultPort } from './fault-port.ts';
 
 export interface ActionPort {
   readonly nodes: NodePort;
   readonly faults: FaultPort;
   /** Gives these changes up. Returns the outcome if it has changed hosts for that. `clusters/` implements this. */
-  readonly abandon: (clusterId: string, given: readonly Unfinished[], run: OperationRun) => Promise<Outcome | null>;
+  readonly abandon: (
+    clusterId: string,
+    given: readonly UnfinishedWork[],
+    run: OperationRun,
+  ) => Promise<ChangeOutcome | null>;
   /** Ends the activated alarms, and returns their names. `kv` implements this. */
   readonly disarm: (clusterId: string) => Promise<readonly string[]>;
 }
 
 /** `clusters/` implements this. */
-export interface OtherChanges {
-  readonly previewDestruction: (clusterId: string) => Promise<Consequence['runs']>;
+export interface ActionDelegates {
+  readonly previewDestruction: (clusterId: string) => Promise<ActionConsequence['runs']>;
   readonly previewAbandonment: (clusterId: string) => readonly string[];
   readonly destroyCluster: (action: ActionOf<'clusterDestroy'>) => Promise<Operation>;
 }
 
 export type ActionOf<K extends Action['kind']> = Extract<Action, { kind: K }>;
-type Words = Consequence['words'];
+type Words = ActionConsequence['words'];
 
 export type ActionKind<A extends Action = Action> = Description<A> & (InSteps<A> | InOneStep<A> | BeginsItself<A>);
 
@@ -54,11 +58,11 @@ interface Description<A extends Action> {
    */
   already?(status: ClusterStatus, action: A): string | null;
   /** Predicts the effect, including any reasons to refuse the action. Pure. */
-  consequence(status: ClusterStatus, action: A): Draft;
+  consequence(status: ClusterStatus, action: A): ConsequenceDraft;
   /** If another change does the work: what the steps of its plan say. */
-  runs?(port: OtherChanges, status: ClusterStatus): Consequence['runs'] | Promise<Consequence['runs']>;
+  runs?(port: ActionDelegates, status: ClusterStatus): ActionConsequence['runs'] | Promise<ActionConsequence['runs']>;
   /** What it touches besides the nodes that its steps stop. Several steps touch all nodes and the leader. */
-  touches?(action: A, status: ClusterStatus): Pick<Touches, 'changes' | 'needs'> | 'all';
+  touches?(action: A, status: ClusterStatus): Pick<ConflictScope, 'changes' | 'needs'> | 'all';
   /** The action may run even while another operation or another console is changing the cluster. */
   readonly waitsForNobody?: true;
   /** It is a way out of an unfinished restore, recovery or destruction, beside which other actions are refused. */
@@ -71,24 +75,24 @@ interface InSteps<A extends Action> {
   steps(status: ClusterStatus, action: A): readonly ActionStep[];
 }
 
-export interface ActionStep extends Pick<Step<never>, 'title' | 'stops'> {
+export interface ActionStep extends Pick<ChangeStep<never>, 'title' | 'stops'> {
   /** Its lines in the preview. */
-  readonly says: Consequence['runs'];
-  readonly run: (port: ActionPort, run: OperationRun) => Promise<Outcome>;
+  readonly says: ActionConsequence['runs'];
+  readonly run: (port: ActionPort, run: OperationRun) => Promise<ChangeOutcome>;
 }
 
 /** The step stops no node. The action's consequence describes it. */
 interface InOneStep<A extends Action> {
-  readonly run: (port: ActionPort, run: OperationRun, action: A) => Promise<Outcome>;
+  readonly run: (port: ActionPort, run: OperationRun, action: A) => Promise<ChangeOutcome>;
 }
 
 /** Another change does the work. */
 interface BeginsItself<A extends Action> {
-  readonly begin: (port: OtherChanges, action: A) => Operation | Promise<Operation>;
+  readonly begin: (port: ActionDelegates, action: A) => Operation | Promise<Operation>;
 }
 
 /** Implemented by actions that inject the fault of the same name. */
 export interface FaultKind<K extends Fault['kind']> {
   /** Describes the fault and its effects. Also called for faults that another console injected. */
-  nature(fault: Extract<Fault, { kind: K }>, at: FoundAt): FaultNature;
+  nature(fault: Extract<Fault, { kind: K }>, at: FaultLocation): FaultTraits;
 }

@@ -4,17 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type Action, offerSchema } from '../../../contract/actions.ts';
+import { type Action, availableActionSchema } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
-import { between } from '../../../shared/partitions.ts';
+import { linksBetween } from '../../../shared/partitions.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Example, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
-import { type OperationSpec, Operations } from '../../state/operations/operations.ts';
+import { type OperationSpec, OperationManager } from '../../state/operations/operations.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import { restart } from '../install/cluster/restart.ts';
+import { rollingRestartChange } from '../install/cluster/restart.ts';
 import { nodePart } from '../runner/conflicts.ts';
 import { storedExample } from '../runner/fleet-under-test.ts';
-import { type ActionContext, offersOf, previewAction } from './actions.ts';
+import { type ActionContext, availableActionsOf, previewAction } from './actions.ts';
 
 const clusterId = 'c-00000001';
 const nodeId = nodeIdOf(2);
@@ -27,19 +27,19 @@ const others: Action[] = [
   { kind: 'nodeRestart', clusterId, nodeId },
   { kind: 'nodeKill', clusterId, nodeId },
   { kind: 'failover', clusterId, target: nodeId },
-  { kind: 'partition', clusterId, links: between([[1, 2], [3]]), ttlMs: 30_000 },
+  { kind: 'partition', clusterId, links: linksBetween([[1, 2], [3]]), ttlMs: 30_000 },
   { kind: 'clusterDestroy', clusterId, confirmName: 'orders' },
 ];
 
 describe('while an operation is under way', () => {
   let dir: string;
   let store: FleetStore;
-  let operations: Operations;
+  let operations: OperationManager;
   let origin: 'operator' | 'lab';
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), 'synod-actions-'));
     store = new FleetStore({ path: join(dir, 'fleet.db'), clock: () => NOW });
-    operations = new Operations({ store, log: pino({ level: 'silent' }), clock: () => NOW });
+    operations = new OperationManager({ store, log: pino({ level: 'silent' }), clock: () => NOW });
     origin = 'operator';
   });
   afterEach(async () => {
@@ -108,7 +108,10 @@ describe('while an operation is under way', () => {
   });
 
   it('a rolling restart would undo the stop of a node, and a failover', async () => {
-    const { touches } = restart.plan({ clusterId }, { cluster: storedExample, nodes: [], skipped: [], pending: [] });
+    const { touches } = rollingRestartChange.plan(
+      { clusterId },
+      { cluster: storedExample, nodes: [], skipped: [], pending: [] },
+    );
     begin('clusterRestart', { clusterId, ...touches });
     expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, true, false]);
   });
@@ -119,10 +122,12 @@ describe('while an operation is under way', () => {
   });
 });
 
-describe('offersOf', () => {
+describe('availableActionsOf', () => {
   const stopped = { service: { state: 'stopped', pid: null }, sample: false } as const;
   const titles = (example: Example) =>
-    offersOf(clusterStatusOf(observedExample(example))).map((offer) => offerSchema.parse(offer).title);
+    availableActionsOf(clusterStatusOf(observedExample(example))).map(
+      (offer) => availableActionSchema.parse(offer).title,
+    );
 
   it('offers what is of use for each node as it is', () => {
     expect(titles({ voters: 3, change: { 2: stopped } })).toEqual([

@@ -2,27 +2,27 @@
 
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { awaitCatchUp } from '../runner/catch-up.ts';
-import type { Outcome } from '../runner/change.ts';
-import { headNow } from '../runner/follow.ts';
-import { newLeader } from './next-leader.ts';
-import { type Began, onHost } from './node-service.ts';
+import type { ChangeOutcome } from '../runner/change.ts';
+import { catchUpTargetSlot } from '../runner/follow.ts';
+import { describeNewLeader } from './next-leader.ts';
+import { type NodeActionContext, hostStepName } from './node-service.ts';
 
 /**
  * Waits until the node has reached the slot that the others had decided. Reports how long that took, or how far it got.
  */
-export async function catchUp(
+export async function waitForNodeCatchUp(
   port: NodePort,
   run: OperationRun,
-  at: { began: Began; exceptPid: number | null; what: string },
-): Promise<Outcome> {
+  at: { began: NodeActionContext; exceptPid: number | null; what: string },
+): Promise<ChangeOutcome> {
   const { began } = at;
   const { name } = began.member;
-  let outcome: Outcome = '';
-  await run.step(onHost(began, 'Catch up'), async (report) => {
-    const head = Math.max(began.head, headNow(port.status(began.clusterId)));
+  let outcome: ChangeOutcome = '';
+  await run.step(hostStepName(began, 'Catch up'), async (report) => {
+    const head = Math.max(began.head, catchUpTargetSlot(port.status(began.clusterId)));
     const since = port.clock();
     const isPointless = (status: ClusterStatus) => lacksQuorum(status, port.clock() - since);
     const level = await awaitCatchUp(port, {
@@ -46,7 +46,7 @@ export async function catchUp(
       return { state: 'unknown', detail: sentence };
     }
     const seconds = ((port.clock() - began.atUnixMs) / 1000).toFixed(1);
-    outcome = `${name} ${at.what}; it caught up with the others after ${seconds} s.${await newLeader(port, run, began)}`;
+    outcome = `${name} ${at.what}; it caught up with the others after ${seconds} s.${await describeNewLeader(port, run, began)}`;
     return { state: 'succeeded', detail: `applied up to slot ${level.appliedUpTo}` };
   });
   return outcome;
@@ -56,5 +56,5 @@ export async function catchUp(
 function lacksQuorum(status: ClusterStatus, waitedMs: number): boolean {
   if (status.possiblyAlive.length < status.quorumSize) return true;
   const running = status.members.filter((member) => member.alive).length;
-  return running < status.quorumSize && waitedMs > limitMs.reports;
+  return running < status.quorumSize && waitedMs > timeoutsMs.reports;
 }

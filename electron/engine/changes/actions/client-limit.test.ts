@@ -2,12 +2,12 @@ import { expect, test, vi } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import { refuseOutdated } from '../runner/consent.ts';
+import { refuseOutdatedConsent } from '../runner/consent.ts';
 import type { ActionPort } from './action-kind.ts';
-import { clientUnlimit } from './client-limit.ts';
+import { clientUnlimitAction } from './client-limit.ts';
 import { ScriptedCluster } from './cluster-under-test.ts';
 import { consentToCheck, consequenceOf } from './consequence.ts';
-import { stepsOf } from './steps.ts';
+import { actionStepsOf } from './steps.ts';
 
 const action = { kind: 'clientUnlimit', clusterId: 'c-00000001', client: 'shop' } as const;
 
@@ -34,8 +34,8 @@ test.each([
   const nodes = new ScriptedCluster(blocking(limited));
   nodes.next = blocking(limited.filter((client) => client !== action.client));
   const call = vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true });
-  expect(clientUnlimit.title(nodes.status(), action)).toBe(title);
-  const [step] = stepsOf(nodes.status(), action);
+  expect(clientUnlimitAction.title(nodes.status(), action)).toBe(title);
+  const [step] = actionStepsOf(nodes.status(), action);
   const run = { signal: new AbortController().signal } as OperationRun;
   expect(await step?.run({ nodes } as unknown as ActionPort, run)).toBe(outcome);
   expect(call.mock.calls).toMatchObject([[expect.any(String), 'limitClient', { client: 'shop', ttlMs: 0 }]]);
@@ -55,7 +55,7 @@ test.each([
   const nodes = new ScriptedCluster(blocking([blocked]));
   vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true });
   const { warnings } = consequenceOf(observedExample(blocking([blocked])), order);
-  const [step] = stepsOf(nodes.status(), order);
+  const [step] = actionStepsOf(nodes.status(), order);
   const run = { signal: new AbortController().signal } as OperationRun;
   for (const text of [warnings, await step?.run({ nodes } as unknown as ActionPort, run)])
     expect(JSON.stringify(text).includes(`match both names: ${blocked} is blocked`)).toBe(warns);
@@ -83,7 +83,7 @@ test.each([action, limiting])('$kind does not end a limit that was set after its
   const admit = (shown: ReturnType<typeof blocking>, current: typeof shown) => () => {
     const now = observedExample(current);
     const { consent } = consequenceOf(observedExample(shown), order);
-    refuseOutdated(consent, clusterStatusOf(now), consentToCheck(consequenceOf(now, order)));
+    refuseOutdatedConsent(consent, clusterStatusOf(now), consentToCheck(consequenceOf(now, order)));
   };
   for (const shown of [[], ['shop']])
     expect(admit(blocking(shown), blocking(['shop'], 2))).toThrow('Another limit was set: shop is blocked');
@@ -98,7 +98,7 @@ test.each([
   const nodes = new ScriptedCluster(blocking(['shop']));
   const replaced = { client: 'shop', rate: 0, remainingMs: 1000, version };
   vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true, replaced });
-  const [step] = stepsOf(nodes.status(), limiting);
+  const [step] = actionStepsOf(nodes.status(), limiting);
   const run = { signal: new AbortController().signal } as OperationRun;
   const outcome = await step?.run({ nodes } as unknown as ActionPort, run);
   expect(JSON.stringify(outcome).includes('the preview did not show: shop was blocked')).toBe(isNamed);
@@ -108,7 +108,7 @@ test('removing a limit that no sample had shown does not say that none was found
   const nodes = new ScriptedCluster(blocking([]));
   const replaced = { client: 'shop', rate: 0, remainingMs: 1000, version: 1 };
   vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true, replaced });
-  const [step] = stepsOf(nodes.status(), action);
+  const [step] = actionStepsOf(nodes.status(), action);
   const run = { signal: new AbortController().signal } as OperationRun;
   expect(await step?.run({ nodes } as unknown as ActionPort, run)).toMatch(/^Removed the limit on "shop".*was blocked/);
 });

@@ -1,21 +1,25 @@
 /** Limits the request rate of a client for some time, or removes the limit. The nodes pass it on to each other. */
-import { clientName, isConsole, selectorsOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import {
+  clientName,
+  isConsoleClient,
+  clientSelectorsOf,
+} from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
   type ActiveLimit,
   describeLimit,
   formatLimit,
-  type LimitOrder,
+  type LimitRequest,
   MAX_CLIENT_LIMITS,
 } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
-import { USE_API_PRIORITY, selectsApiServer } from '../../../../cluster-node/shared/contract/clients/kubernetes.ts';
-import { apiServersIn, limitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
-import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type ClusterStatus, hostOf } from '../../monitoring/status/cluster-status.ts';
+import { API_PRIORITY_ADVICE, selectsApiServer } from '../../../../cluster-node/shared/contract/clients/kubernetes.ts';
+import { apiServersIn, activeLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { type ClusterStatus, hostNameOf } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
-import type { Outcome } from '../runner/change.ts';
+import type { ChangeOutcome } from '../runner/change.ts';
 import { awaitReports } from '../runner/follow.ts';
 import type { ActionKind, ActionOf, ActionPort } from './action-kind.ts';
 
@@ -34,7 +38,7 @@ const EFFECTS_OF_BLOCK = [
   'A leader that must read or write in time, such as a Patroni primary, may lose its leadership.',
 ];
 
-export const clientLimit: ActionKind<ActionOf<'clientLimit'>> = {
+export const clientLimitAction: ActionKind<ActionOf<'clientLimit'>> = {
   recordedAs: 'clientLimit',
   title: (_, { client, rate, durationMs }) =>
     `${rate === 0 ? `Block ${client}` : `Limit ${client} to ${rate}/s`} for ${formatDuration(durationMs)}`,
@@ -68,7 +72,7 @@ export const clientLimit: ActionKind<ActionOf<'clientLimit'>> = {
     ),
 };
 
-export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
+export const clientUnlimitAction: ActionKind<ActionOf<'clientUnlimit'>> = {
   recordedAs: 'clientLimit',
   title: (status, { client }) => `Remove the limit on ${client}${limitOn(status, client) ? '' : ' (none found)'}`,
   words: () => ({ run: 'Remove the limit' }),
@@ -115,17 +119,17 @@ export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
 };
 
 const stayInEffect = (clients: readonly string[]) =>
-  `Other limits stay in effect: ${listed(clients.map((one) => `"${one}"`))}.`;
+  `Other limits stay in effect: ${formatList(clients.map((one) => `"${one}"`))}.`;
 const isPartOf = (part: string, selector: string) =>
   part.split(' ').every((word) => selector.split(' ').includes(word));
 const areNested = (a: string, b: string) => isPartOf(a, b) || isPartOf(b, a);
-const limitsOf = ({ members }: ClusterStatus) => limitsIn(members.map(({ sample }) => sample?.serving));
+const limitsOf = ({ members }: ClusterStatus) => activeLimitsIn(members.map(({ sample }) => sample?.serving));
 const limitOn = (status: ClusterStatus, client: string) =>
   limitsOf(status).find((limit) => limit.client === client) ?? null;
 const enforcing = ({ members }: ClusterStatus) => members.filter(({ sample }) => sample?.serving?.limits);
 
 function onEachNode(status: ClusterStatus, what: string) {
-  return enforcing(status).map((member) => ({ host: hostOf(status, member), what: `${member.name}: ${what}` }));
+  return enforcing(status).map((member) => ({ host: hostNameOf(status, member), what: `${member.name}: ${what}` }));
 }
 
 function unreachable(status: ClusterStatus): Advice[] {
@@ -134,7 +138,7 @@ function unreachable(status: ClusterStatus): Advice[] {
   return [advice(text, { kind: 'showStatus', cluster: status.cluster.name })];
 }
 
-function effectOnKubernetes(status: ClusterStatus, { client, rate }: Pick<LimitOrder, 'client' | 'rate'>): string[] {
+function effectOnKubernetes(status: ClusterStatus, { client, rate }: Pick<LimitRequest, 'client' | 'rate'>): string[] {
   if (!selectsApiServer(client, apiServersIn(status.members.map(({ sample }) => sample?.serving)))) return [];
   const effect =
     rate === 0
@@ -142,7 +146,7 @@ function effectOnKubernetes(status: ClusterStatus, { client, rate }: Pick<LimitO
       : 'A limit slows all of them down, and can take the control plane down: its health checks may fail, and controllers may lose their leadership and exit.';
   return [
     `This applies to a Kubernetes API server, which sends the requests of all Kubernetes users and controllers. ${effect}`,
-    USE_API_PRIORITY,
+    API_PRIORITY_ADVICE,
   ];
 }
 
@@ -150,7 +154,7 @@ function effectAtOlderNodes(status: ClusterStatus): string[] {
   const older = enforcing(status).flatMap(({ name, sample }) => (sample?.serving?.apiServers ? [] : name));
   if (older.length === 0) return [];
   return [
-    `The release on ${listed(older)} refuses all requests over the rate, including unlocks and resumed watches. It does not recognise a Kubernetes API server, which a limit can take down. Upgrade the cluster first if you can.`,
+    `The release on ${formatList(older)} refuses all requests over the rate, including unlocks and resumed watches. It does not recognise a Kubernetes API server, which a limit can take down. Upgrade the cluster first if you can.`,
   ];
 }
 
@@ -162,7 +166,7 @@ function refusalsOfLimit(status: ClusterStatus, client: string): Advice[] {
     return [`A cluster can have at most ${MAX_CLIENT_LIMITS} limits. Remove a limit first.`];
   const older = status.members.filter(({ sample }) => sample && !sample.serving?.limits).map(({ name }) => name);
   if (older.length === 0) return [];
-  const text = `The release on ${listed(older)} cannot enforce a limit. Apply the plan to upgrade the cluster.`;
+  const text = `The release on ${formatList(older)} cannot enforce a limit. Apply the plan to upgrade the cluster.`;
   return [advice(text, { kind: 'applyPlan', cluster: status.cluster.name })];
 }
 
@@ -173,12 +177,12 @@ function knownMatches({ members }: ClusterStatus, selector: string) {
     ...(sample?.serving?.largeHolders ?? []),
     ...(sample?.serving?.apiServers ?? []),
   ]);
-  return seen.filter((one) => !isConsole(one) && selectorsOf(one).includes(selector));
+  return seen.filter((one) => !isConsoleClient(one) && clientSelectorsOf(one).includes(selector));
 }
 
 /** A request must pass every limit that matches its client, so a limit under another name cannot relax one. */
-function stricterLimits(status: ClusterStatus, { client, rate }: Pick<LimitOrder, 'client' | 'rate'>): string[] {
-  const aliases = new Set(knownMatches(status, client).flatMap(selectorsOf));
+function stricterLimits(status: ClusterStatus, { client, rate }: Pick<LimitRequest, 'client' | 'rate'>): string[] {
+  const aliases = new Set(knownMatches(status, client).flatMap(clientSelectorsOf));
   return limitsOf(status)
     .filter((limit) => limit.client !== client && limit.rate < rate)
     .filter((limit) => areNested(limit.client, client) || aliases.has(limit.client))
@@ -189,16 +193,16 @@ function describeMatches(status: ClusterStatus, selector: string): string {
   const names = new Set(knownMatches(status, selector).map(clientName));
   return names.size === 0
     ? `None of the busiest clients of the last minute matches "${selector}". Check the name in the list of clients.`
-    : `Among the busiest clients, it applies to ${listed([...names].slice(0, MAX_NAMED_CLIENTS))}.`;
+    : `Among the busiest clients, it applies to ${formatList([...names].slice(0, MAX_NAMED_CLIENTS))}.`;
 }
 
-type Order = Omit<LimitOrder, 'version'> & { readonly clusterId: string; readonly signal: AbortSignal };
+type Order = Omit<LimitRequest, 'version'> & { readonly clusterId: string; readonly signal: AbortSignal };
 
 async function send(
   { nodes }: ActionPort,
   { clusterId, signal, client, rate, ttlMs }: Order,
   done: (hadLimit: boolean) => string,
-): Promise<Outcome> {
+): Promise<ChangeOutcome> {
   const before = nodes.status(clusterId);
   const order = { client, rate, ttlMs, version: Math.round(before.nowUnixMs) };
   const asked = enforcing(before);

@@ -1,17 +1,17 @@
 /** A cluster for tests of planned stops. It reports what the test says, and time passes only in waits. */
-import type { TurnResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
+import type { LockResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Change, type Example, NOW, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { LeaderChanges } from '../../monitoring/telemetry/leader-changes.ts';
-import { Observations } from '../../monitoring/telemetry/observations.ts';
+import { ObservationStore } from '../../monitoring/telemetry/observations.ts';
 
 export const down = (state: 'stopped' | 'restarting'): Change => ({ service: { state, pid: null }, sample: false });
 
 export class ScriptedCluster implements NodePort {
   /** Calls to agents, waits, and what the test adds. */
   readonly happened: string[] = [];
-  readonly observations = new Observations();
+  readonly observations = new ObservationStore();
   readonly clock = () => this.nowUnixMs;
   readonly leaders = new LeaderChanges(this.clock);
   nowUnixMs = NOW;
@@ -20,7 +20,7 @@ export class ScriptedCluster implements NodePort {
   next: Example | undefined;
   isOfEarlierRelease = false;
   /** What the nodes say when they are asked for the turn. */
-  answer = (): TurnResult => ({ kind: 'done', isChanged: true, turnId: 't' });
+  answer = (): LockResult => ({ kind: 'done', isChanged: true, turnId: 't' });
 
   readonly agents = {
     call: async (_hostId: string, name: string) => {

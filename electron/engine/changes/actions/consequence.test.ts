@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type Action, consequenceSchema } from '../../../contract/actions.ts';
-import { between, bridge, isolate } from '../../../shared/partitions.ts';
+import { type Action, actionConsequenceSchema } from '../../../contract/actions.ts';
+import { linksBetween, bridgePartition, isolateMember } from '../../../shared/partitions.ts';
 import { type Change, type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { consequenceOf } from './consequence.ts';
 
@@ -20,7 +20,7 @@ const cut = (links: Extract<Action, { kind: 'partition' }>['links']): Action => 
   ttlMs: 30_000,
 });
 const consequence = (example: Example, action: Action) =>
-  consequenceSchema.parse(consequenceOf(observedExample(example), action));
+  actionConsequenceSchema.parse(consequenceOf(observedExample(example), action));
 
 it('does not count a node whose disk hangs, and says so', () => {
   expect(consequence({ voters: 3, change: { 3: { isDiskHanging: true } } }, onNode('nodeStop', 2))).toMatchObject({
@@ -91,8 +91,8 @@ it.for([
 
 describe('refusals', () => {
   it('recommends starting a stopped node that should lead', () => {
-    const told = consequence({ voters: 3, change: { 2: stopped } }, failover(2));
-    expect(told.remedies).toMatchObject([{ kind: 'startNode', node: 'node-2' }]);
+    const reported = consequence({ voters: 3, change: { 2: stopped } }, failover(2));
+    expect(reported.remedies).toMatchObject([{ kind: 'startNode', node: 'node-2' }]);
   });
 
   it.each<[string, Example, Action, string]>([
@@ -149,10 +149,10 @@ describe('what is there already', () => {
     ['running', { voters: 3 }, { kind: 'nodesStart', clusterId, nodeIds: [nodeIdOf(2)] }, 'node-2 is already running'],
     ['leading', { voters: 3 }, failover(1), 'node-1 is already the leader'],
   ])('%s: nothing is run, and that is said', (_, example, action, what) => {
-    const told = consequence(example, action);
-    expect(told).toMatchObject({ refusals: [], runs: [], expectedUnavailabilityMs: 0, undo: null });
-    expect(told.warnings).toEqual([`${what}; nothing to do.`]);
-    expect(told.after).toEqual(told.before);
+    const reported = consequence(example, action);
+    expect(reported).toMatchObject({ refusals: [], runs: [], expectedUnavailabilityMs: 0, undo: null });
+    expect(reported.warnings).toEqual([`${what}; nothing to do.`]);
+    expect(reported.after).toEqual(reported.before);
   });
 
   it('is not a node that runs, but not as it should', () => {
@@ -176,24 +176,24 @@ describe('what would happen', () => {
   });
 
   it('the leader is killed: an election, by whoever is left', () => {
-    const told = consequence({ voters: 3 }, onNode('nodeKill', 1));
-    expect(told).toMatchObject({ predictedLeader: null, expectedUnavailabilityMs: 350, refusals: [] });
-    expect(told.warnings).toEqual([
+    const reported = consequence({ voters: 3 }, onNode('nodeKill', 1));
+    expect(reported).toMatchObject({ predictedLeader: null, expectedUnavailabilityMs: 350, refusals: [] });
+    expect(reported.warnings).toEqual([
       'node-1 is the leader. Writes stop for about 350 ms, until node-2 or node-3 becomes the leader.',
       'The supervisor of node-1 restarts it automatically. The node will be back in about 2 s; until then the cluster tolerates fewer failures.',
       'Until then no further failure is tolerated.',
     ]);
-    expect(told.undo).toBeNull();
+    expect(reported.undo).toBeNull();
   });
 
   it('the last spare stops: loud, but not refused; nothing brings writes back by itself', () => {
-    const told = consequence({ voters: 3, change: { 3: stopped } }, onNode('nodeStop', 2));
-    expect(told).toMatchObject({
+    const reported = consequence({ voters: 3, change: { 3: stopped } }, onNode('nodeStop', 2));
+    expect(reported).toMatchObject({
       refusals: [],
       expectedUnavailabilityMs: null,
       after: { tolerates: -1, writable: false },
     });
-    expect(told.warnings[0]).toBe('Writes stop: 1 of 3 voters would work together, 2 are needed.');
+    expect(reported.warnings[0]).toBe('Writes stop: 1 of 3 voters would work together, 2 are needed.');
   });
 
   it('a quorum that needs several nodes is back when they are started together', () => {
@@ -210,8 +210,8 @@ describe('what would happen', () => {
   });
 
   it('a kill without a spare comes back with the restart', () => {
-    const told = consequence({ voters: 3, change: { 3: stopped } }, onNode('nodeKill', 2));
-    expect(told.expectedUnavailabilityMs).toBe(1800);
+    const reported = consequence({ voters: 3, change: { 3: stopped } }, onNode('nodeKill', 2));
+    expect(reported.expectedUnavailabilityMs).toBe(1800);
   });
 
   it('leadership moves within two round trips', () => {
@@ -225,43 +225,50 @@ describe('what would happen', () => {
   });
 
   it('the leader is isolated: the others elect, it falls behind', () => {
-    const links = isolate(1, [1, 2, 3]);
-    const told = consequence({ voters: 3 }, cut(links));
-    expect(told).toMatchObject({
+    const links = isolateMember(1, [1, 2, 3]);
+    const reported = consequence({ voters: 3 }, cut(links));
+    expect(reported).toMatchObject({
       refusals: [],
       after: { working: 2, tolerates: 0, writable: true },
       expectedUnavailabilityMs: 350,
       predictedLeader: null,
       cutLinks: links,
     });
-    expect(told.warnings).toContain(
+    expect(reported.warnings).toContain(
       'node-1 loses its quorum. Writes stop for about 350 ms, until node-2 or node-3 becomes the leader.',
     );
-    expect(told.runs[0]).toEqual({
+    expect(reported.runs[0]).toEqual({
       host: 'host-1',
       what: 'node-1 sets the fault to expire in 30 s, then drops messages to node-2 and node-3 and messages from node-2 and node-3',
     });
   });
 
   it('a bridge leaves the leader its quorum', () => {
-    const told = consequence({ voters: 5 }, cut(bridge(3, [1, 2, 3, 4, 5])));
-    expect(told).toMatchObject({ predictedLeader: nodeIdOf(1), expectedUnavailabilityMs: 0, after: { working: 3 } });
-    expect(told.warnings).toContain(
+    const reported = consequence({ voters: 5 }, cut(bridgePartition(3, [1, 2, 3, 4, 5])));
+    expect(reported).toMatchObject({
+      predictedLeader: nodeIdOf(1),
+      expectedUnavailabilityMs: 0,
+      after: { working: 3 },
+    });
+    expect(reported.warnings).toContain(
       'node-4 and node-5 are cut off from the leader until the partition heals, but keep up through other nodes.',
     );
   });
 
   it('only nodes without any way to the leader fall behind', () => {
-    const told = consequence({ voters: 5 }, cut([...isolate(5, [1, 2, 3, 4, 5]), ...between([[1], [4]])]));
-    expect(told.warnings).toContain('node-5 falls behind until the partition heals.');
-    expect(told.warnings).toContain(
+    const reported = consequence(
+      { voters: 5 },
+      cut([...isolateMember(5, [1, 2, 3, 4, 5]), ...linksBetween([[1], [4]])]),
+    );
+    expect(reported.warnings).toContain('node-5 falls behind until the partition heals.');
+    expect(reported.warnings).toContain(
       'node-4 is cut off from the leader until the partition heals, but keeps up through other nodes.',
     );
   });
 
   it('all apart: nobody writes until it heals', () => {
-    const told = consequence({ voters: 3 }, cut(between([[1], [2], [3]])));
-    expect(told).toMatchObject({
+    const reported = consequence({ voters: 3 }, cut(linksBetween([[1], [2], [3]])));
+    expect(reported).toMatchObject({
       expectedUnavailabilityMs: null,
       after: { working: 1, writable: false, tolerates: -1 },
     });
@@ -275,25 +282,25 @@ describe('what would happen', () => {
       partition: [[1, 2], [3]],
       change: { 3: { sample: { quorumConnected: false, peers: silent([1, 2]) } } },
     };
-    const told = consequence(example, { kind: 'heal', clusterId, faultId: 'f-00000001' });
-    expect(told).toMatchObject({ before: { working: 2 }, after: { working: 3, tolerates: 1 }, refusals: [] });
+    const reported = consequence(example, { kind: 'heal', clusterId, faultId: 'f-00000001' });
+    expect(reported).toMatchObject({ before: { working: 2 }, after: { working: 3, tolerates: 1 }, refusals: [] });
     expect(consequence(example, { kind: 'healAll', clusterId })).toMatchObject({ after: { working: 3 } });
   });
 
   it('says what it does not know', () => {
     const example: Example = { voters: 3, change: { 3: { ageMs: 9000 } }, unaskable: [3] };
-    const told = consequence(example, onNode('nodeStop', 2));
-    expect(told).toMatchObject({ before: { writable: true, working: 2 }, after: { writable: null }, refusals: [] });
-    expect(told.warnings).toEqual([
+    const reported = consequence(example, onNode('nodeStop', 2));
+    expect(reported).toMatchObject({ before: { writable: true, working: 2 }, after: { writable: null }, refusals: [] });
+    expect(reported.warnings).toEqual([
       'Writes may stop: 1 of 3 voters would work together, 2 are needed.',
       'node-3 is not reporting; these numbers include only the other nodes.',
     ]);
   });
 
   it('destroying says whose data goes', () => {
-    const told = consequence({ voters: 3 }, { kind: 'clusterDestroy', clusterId, confirmName: 'orders' });
-    expect(told).toMatchObject({ refusals: [], undo: null, after: { working: 0, writable: false } });
-    expect(told.warnings).toContain('The data of orders is deleted on every node (12 keys).');
-    expect(told.warnings).toContainEqual(expect.stringContaining('any earlier backups on the hosts are deleted'));
+    const reported = consequence({ voters: 3 }, { kind: 'clusterDestroy', clusterId, confirmName: 'orders' });
+    expect(reported).toMatchObject({ refusals: [], undo: null, after: { working: 0, writable: false } });
+    expect(reported.warnings).toContain('The data of orders is deleted on every node (12 keys).');
+    expect(reported.warnings).toContainEqual(expect.stringContaining('any earlier backups on the hosts are deleted'));
   });
 });

@@ -3,62 +3,62 @@
  * long writes would stop. Pure. Impossible actions are refused. Dangerous ones only get a warning, because Synod is
  * also for breaking a cluster on purpose. An action whose goal is already reached is not refused; it does nothing.
  */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Action, Consequence } from '../../../contract/actions.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { Action, ActionConsequence } from '../../../contract/actions.ts';
 import type { Consent } from '../../../contract/consent.ts';
-import type { Survival } from '../../../contract/survival.ts';
+import type { DomainTolerance } from '../../../contract/survival.ts';
 import { type ClusterStatus, clusterStatusOf, memberBySlot } from '../../monitoring/status/cluster-status.ts';
-import { availabilityAt, connectivityNow, quorumFigures } from '../../monitoring/status/connectivity.ts';
+import { availabilityAt, connectivityNow, quorumSummary } from '../../monitoring/status/connectivity.ts';
 import { CutLinks } from '../../monitoring/status/links.ts';
 import { maintenanceCautions, maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import { hangingDisks } from '../../monitoring/status/node-words.ts';
 import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
-import { risksIn, survivalNow } from '../../monitoring/status/survival.ts';
-import { objections } from '../../state/failures/pure/advice.ts';
+import { domainLossWarnings, currentDomainTolerance } from '../../monitoring/status/survival.ts';
+import { objectionFields } from '../../state/failures/pure/advice.ts';
 import { consentOf } from '../runner/consent.ts';
-import type { Draft } from './draft.ts';
+import type { ConsequenceDraft } from './draft.ts';
 import { NO_CLIENT_SERVED, servesNoClient } from './faults/traffic.ts';
-import { kindOf } from './registry.ts';
-import { stepsOf } from './steps.ts';
+import { actionKindOf } from './registry.ts';
+import { actionStepsOf } from './steps.ts';
 
-type Foreseen = Consequence & { readonly consent: Consent };
+type Foreseen = ActionConsequence & { readonly consent: Consent };
 
 export function consequenceOf(observed: ObservedCluster, action: Action): Foreseen {
   const status = clusterStatusOf(observed);
-  const already = alreadyThere(status, action);
-  const draft = already === null ? kindOf(action).consequence(status, action) : nothingToDo(status, already);
-  const runs = draft.runs ?? stepsOf(status, action).flatMap(({ says }) => says);
-  return { ...completed(status, draft), runs, words: wordsOf(status, action) };
+  const already = noOpMessage(status, action);
+  const draft = already === null ? actionKindOf(action).consequence(status, action) : nothingToDo(status, already);
+  const runs = draft.runs ?? actionStepsOf(status, action).flatMap(({ says }) => says);
+  return { ...completed(status, draft), runs, words: actionLabelsOf(status, action) };
 }
 
 /** The consent to compare with the given one. undefined: the action cannot do worse than was shown. */
-export function consentToCheck({ before, after, consent }: Consequence): Consent | undefined {
+export function consentToCheck({ before, after, consent }: ActionConsequence): Consent | undefined {
   const discards = consent?.abandons !== undefined || consent?.replacesLimit;
   return consent?.outage || discards || after.working < before.working ? consent : undefined;
 }
 
 /** "node-2 is already the leader; nothing to do." null: there is something to do, or that is unknown. */
-export function alreadyThere(status: ClusterStatus, action: Action): string | null {
-  const what = kindOf(action).already?.(status, action) ?? null;
+export function noOpMessage(status: ClusterStatus, action: Action): string | null {
+  const what = actionKindOf(action).already?.(status, action) ?? null;
   return what === null ? null : `${what}; nothing to do.`;
 }
 
-export function wordsOf(status: ClusterStatus, action: Action): Consequence['words'] {
-  const kind = kindOf(action);
+export function actionLabelsOf(status: ClusterStatus, action: Action): ActionConsequence['words'] {
+  const kind = actionKindOf(action);
   const own = kind.words?.(status, action);
   const title = kind.title(status, action);
   const targetId = 'nodeId' in action ? action.nodeId : action.clusterId;
   return { title, run: title, targetId, tone: 'plain', ...own };
 }
 
-function nothingToDo(status: ClusterStatus, already: string): Draft {
+function nothingToDo(status: ClusterStatus, already: string): ConsequenceDraft {
   return { refusals: [], warnings: [already], runs: [], after: connectivityNow(status) };
 }
 
-function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' | 'runs'> {
+function completed(status: ClusterStatus, draft: ConsequenceDraft): Omit<Foreseen, 'words' | 'runs'> {
   const { interruptionMs = 0, quorumBackMs = null, undo = null } = draft;
-  const before = quorumFigures(connectivityNow(status), status);
-  const after = quorumFigures(draft.after, status);
+  const before = quorumSummary(connectivityNow(status), status);
+  const after = quorumSummary(draft.after, status);
   const availability = availabilityAt(draft.after, status.quorumSize);
   const predicted = memberBySlot(status, availability.leader);
   const unheard = status.members.filter((member) => member.alive === null).map((member) => member.name);
@@ -79,10 +79,10 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' 
   warnings.push(...hangingDisks(status));
   if (unheard.length > 0)
     warnings.push(
-      `${listed(unheard)} ${unheard.length === 1 ? 'is' : 'are'} not reporting; these numbers include only the other nodes.`,
+      `${formatList(unheard)} ${unheard.length === 1 ? 'is' : 'are'} not reporting; these numbers include only the other nodes.`,
     );
   return {
-    ...objections(draft.refusals, warnings),
+    ...objectionFields(draft.refusals, warnings),
     ...(draft.result !== undefined && { result: draft.result }),
     before,
     after,
@@ -103,15 +103,15 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' 
 }
 
 /** The racks and sites that the cluster can lose now, but not after the action. */
-function newRisks(status: ClusterStatus, { after, quorumBackMs = null }: Draft): string[] {
-  const before = survivalNow(status);
-  const isNew = ({ key, stopsWrites }: Survival) =>
+function newRisks(status: ClusterStatus, { after, quorumBackMs = null }: ConsequenceDraft): string[] {
+  const before = currentDomainTolerance(status);
+  const isNew = ({ key, stopsWrites }: DomainTolerance) =>
     stopsWrites.some((value) => before.some((one) => one.key === key && !one.stopsWrites.includes(value)));
-  const survival = survivalNow(status, { working: after.alive, cut: new CutLinks(after.cut) });
-  return risksIn(survival.filter(isNew), quorumBackMs === null ? 'Afterwards' : 'Until then');
+  const survival = currentDomainTolerance(status, { working: after.alive, cut: new CutLinks(after.cut) });
+  return domainLossWarnings(survival.filter(isNew), quorumBackMs === null ? 'Afterwards' : 'Until then');
 }
 
-function quorumLoss(after: Consequence['after']): string {
+function quorumLoss(after: ActionConsequence['after']): string {
   const working = `${after.working} of ${after.voters} voters would work together, ${after.size} ${after.size === 1 ? 'is' : 'are'} needed.`;
   return after.writable === null ? `Writes may stop: ${working}` : `Writes stop: ${working}`;
 }

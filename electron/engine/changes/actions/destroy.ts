@@ -1,11 +1,11 @@
 /** Removing a cluster from its hosts, with its data. */
-import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { sayFateOfBackups } from '../../monitoring/status/backups-view.ts';
+import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { describeEffectOnBackups } from '../../monitoring/status/backups-view.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
-import type { Draft } from './draft.ts';
+import type { ConsequenceDraft } from './draft.ts';
 
-export const clusterDestroy: ActionKind<ActionOf<'clusterDestroy'>> = {
+export const clusterDestroyAction: ActionKind<ActionOf<'clusterDestroy'>> = {
   recordedAs: 'clusterDestroy',
   title: ({ cluster }) => `Destroy ${cluster.name} and its data`,
   words: () => ({ run: 'Destroy', tone: 'danger' }),
@@ -17,7 +17,7 @@ export const clusterDestroy: ActionKind<ActionOf<'clusterDestroy'>> = {
   begin: (port, action) => port.destroyCluster(action),
 };
 
-function destruction(status: ClusterStatus, confirmName: string): Draft {
+function destruction(status: ClusterStatus, confirmName: string): ConsequenceDraft {
   const { cluster, hosts } = status;
   const unreachable = status.members.filter((member) => !hosts.get(member.hostId)?.agentConnected);
   const keys = Math.max(0, ...status.members.map((member) => member.observation?.sample?.keys ?? 0));
@@ -27,8 +27,8 @@ function destruction(status: ClusterStatus, confirmName: string): Draft {
         ? []
         : [`Type the cluster's name, ${cluster.name}, to confirm: its data is deleted.`],
     warnings: [
-      `The data of ${cluster.name} is deleted on every node${keys > 0 ? ` (${counted(keys, 'key')})` : ''}.`,
-      ...sayFateOfBackups(status),
+      `The data of ${cluster.name} is deleted on every node${keys > 0 ? ` (${pluralize(keys, 'key')})` : ''}.`,
+      ...describeEffectOnBackups(status),
       ...unreachable.map((member) => `${member.name} cannot be reached now: its files stay on its host.`),
     ],
     after: { alive: [], unheard: [], cut: [], impairments: [], leader: null },

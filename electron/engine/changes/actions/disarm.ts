@@ -1,12 +1,12 @@
 /** Ends the alarms that clients have activated. An alarm that a node raises itself ends only with its cause. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
 import { awaitReports } from '../runner/follow.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 
-export const alarmsDisarm: ActionKind<ActionOf<'alarmsDisarm'>> = {
+export const alarmsDisarmAction: ActionKind<ActionOf<'alarmsDisarm'>> = {
   recordedAs: 'alarmsDisarm',
   title: ({ cluster }) => `Disarm the alarms of ${cluster.name}`,
   words: () => ({ run: 'Disarm' }),
@@ -26,7 +26,7 @@ export const alarmsDisarm: ActionKind<ActionOf<'alarmsDisarm'>> = {
   async run({ disarm, nodes }, { signal }, { clusterId }) {
     const ended = await disarm(clusterId);
     const status = await awaitReports(nodes, { clusterId, signal }, (now) => !isArmed(now));
-    const outcome = ended.length === 0 ? 'No activated alarms remain.' : `Disarmed ${listed(ended)}.`;
+    const outcome = ended.length === 0 ? 'No activated alarms remain.' : `Disarmed ${formatList(ended)}.`;
     return [outcome, ...stayingAlarms(status)].join(' ');
   },
 };
@@ -39,6 +39,6 @@ function stayingAlarms({ members }: ClusterStatus): string[] {
   const full = members.filter(({ sample }) => sample?.activeAlarms.some(({ kind }) => kind === 'memoryShort'));
   if (full.length === 0) return [];
   return [
-    `Puts are still refused on ${listed(full.map(({ name }) => name))}: the quota alarm clears only when space is freed.`,
+    `Puts are still refused on ${formatList(full.map(({ name }) => name))}: the quota alarm clears only when space is freed.`,
   ];
 }

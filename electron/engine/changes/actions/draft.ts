@@ -1,17 +1,17 @@
 import type { FaultLayer } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
-import type { Consequence } from '../../../contract/actions.ts';
+import type { ActionConsequence } from '../../../contract/actions.ts';
 import type { Consent } from '../../../contract/consent.ts';
 import type { Connectivity } from '../../monitoring/status/connectivity.ts';
 import { type Advice } from '../../state/failures/pure/advice.ts';
 
 /** The part of a consequence that depends on the kind of action. */
-export interface Draft {
+export interface ConsequenceDraft {
   readonly refusals: readonly Advice[];
   readonly warnings: readonly string[];
   /** What it mends, beyond what the figures show. */
   readonly result?: string;
   /** Missing: what its steps say. */
-  readonly runs?: Consequence['runs'];
+  readonly runs?: ActionConsequence['runs'];
   readonly after: Connectivity;
   /** It runs through `stopVoter`, which counts only the nodes that work with the present leader. */
   readonly stopsVoter?: true;
@@ -30,5 +30,5 @@ export interface Draft {
   readonly shutsOut?: readonly number[];
   /** For a fault of the network. */
   readonly actsIn?: FaultLayer;
-  readonly cutLinks?: Consequence['cutLinks'];
+  readonly cutLinks?: ActionConsequence['cutLinks'];
 }

@@ -5,19 +5,19 @@ import { type ClusterStatus, leaderMember } from '../../monitoring/status/cluste
 import { availabilityAt, connectivityNow } from '../../monitoring/status/connectivity.ts';
 import { isInLeaderSite } from '../../monitoring/status/leader-site.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
-import { type MemberStatus, votes } from '../../monitoring/status/member-status.ts';
+import { type MemberStatus, isVotingMember } from '../../monitoring/status/member-status.ts';
 import { isCutByFault } from '../../monitoring/status/node-words.ts';
-import { waysBack } from '../../monitoring/status/ways-back.ts';
+import { undoRemedies } from '../../monitoring/status/ways-back.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
-import { nobodyLeads, runFailover } from './hand-over.ts';
-import { nameOf, nodesNotDown, onNode, runsOn, unaskable } from './on-node.ts';
+import { noLeaderRefusal, runFailover } from './hand-over.ts';
+import { memberNameOf, nodesNotDown, draftForNode, hostCommandPreview, unreachableRefusals } from './on-node.ts';
 
-export const failover: ActionKind<ActionOf<'failover'>> = {
+export const failoverAction: ActionKind<ActionOf<'failover'>> = {
   recordedAs: 'failover',
-  title: (status, { target }) => `Move leadership to ${nameOf(status, target)}`,
+  title: (status, { target }) => `Move leadership to ${memberNameOf(status, target)}`,
   words: (status, { target }) => ({
-    title: `Make ${nameOf(status, target)} the leader`,
+    title: `Make ${memberNameOf(status, target)} the leader`,
     run: 'Move leader',
     targetId: target,
   }),
@@ -33,12 +33,14 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
     return member && member.memberSlot === leader?.memberSlot ? `${member.name} is already the leader` : null;
   },
   consequence: (status, action) =>
-    onNode(status, action.target, (target) => {
+    draftForNode(status, action.target, (target) => {
       const leader = leaderMember(status);
       return {
         refusals: refusals(status, target, leader),
         warnings: [...farBehind(status, target, leader), ...outsideSite(status, target)],
-        runs: leader ? [runsOn(status, leader, `${leader.name} transfers leadership to ${target.name}`)] : [],
+        runs: leader
+          ? [hostCommandPreview(status, leader, `${leader.name} transfers leadership to ${target.name}`)]
+          : [],
         after: { ...connectivityNow(status), leader: target.memberSlot },
         interruptionMs: transferMs(leader, target),
         undo: leader ? `Move leadership back to ${leader.name}.` : null,
@@ -49,7 +51,7 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
 };
 
 function refusals(status: ClusterStatus, target: MemberStatus, leader: MemberStatus | null): Advice[] {
-  if (!leader) return [nobodyLeads(status)];
+  if (!leader) return [noLeaderRefusal(status)];
   if (maintenanceOf(status)?.nodeId === target.nodeId) {
     const host = status.hosts.get(target.hostId)?.name;
     return [
@@ -60,7 +62,7 @@ function refusals(status: ClusterStatus, target: MemberStatus, leader: MemberSta
     return [`${target.name} is not reporting, so it is unknown whether it can become the leader.`];
   const candidates = availabilityAt(connectivityNow(status), status.quorumSize).candidates;
   if (!target.sample?.quorumConnected || !candidates.includes(target.memberSlot)) return [whyUnfit(status, target)];
-  return unaskable(status, leader);
+  return unreachableRefusals(status, leader);
 }
 
 /** Why a node on a reporting host cannot lead. */
@@ -73,9 +75,10 @@ function whyUnfit(status: ClusterStatus, target: MemberStatus): Advice {
   if (fault)
     return advice(`${name} is disabled by an injected fault (${faultName(fault.kind)}). Heal that fault first.`, heal);
   if (!target.alive) return advice(`${name} is not running.`, { kind: 'startNode', cluster, node: name });
-  if (target.standing !== 'voter' || !votes(target)) return `${name} is not voting, so it cannot become the leader.`;
+  if (target.standing !== 'voter' || !isVotingMember(target))
+    return `${name} is not voting, so it cannot become the leader.`;
   if (status.working.length < status.quorumSize)
-    return advice(`${name} cannot take over without a quorum. ${healthOf(status).detail}`, ...waysBack(status));
+    return advice(`${name} cannot take over without a quorum. ${healthOf(status).detail}`, ...undoRemedies(status));
   return advice(`${name} cannot reach a quorum: it is cut off.`, ...(isCutByFault(target, status) ? [heal] : []));
 }
 

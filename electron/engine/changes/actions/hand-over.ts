@@ -8,16 +8,16 @@ import { formatDuration } from '../../../../cluster-node/shared/contract/common/
 import { isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { healthOf } from '../../monitoring/status/cluster-health.ts';
-import { type ClusterStatus, hostOf, isServing, leaderMember } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, hostNameOf, isServing, leaderMember } from '../../monitoring/status/cluster-status.ts';
 import { isInLeaderSite } from '../../monitoring/status/leader-site.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { waysBack } from '../../monitoring/status/ways-back.ts';
+import { undoRemedies } from '../../monitoring/status/ways-back.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
-import { type Advice, advice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
+import { type Advice, advice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import type { OperationBody, OperationRun } from '../../state/operations/operations.ts';
-import { follow, leaderChangeAfter, memberOf } from '../runner/follow.ts';
+import { waitForStatus, leaderChangeAfter, memberOf } from '../runner/follow.ts';
 import { staysWithoutQuorum } from '../runner/stop-obstacles.ts';
 
 const TRANSFER_TIMEOUT_MS = 5000;
@@ -37,15 +37,15 @@ export async function runFailover(
   at: { clusterId: string; target: string; isChosen?: boolean },
 ): Promise<Awaited<ReturnType<OperationBody>>> {
   // Samples of different moments show no leader for a while after a change of members or of the ballot.
-  const settled = { clusterId: at.clusterId, timeoutMs: limitMs.election, signal: run.signal };
+  const settled = { clusterId: at.clusterId, timeoutMs: timeoutsMs.election, signal: run.signal };
   const before =
-    (await follow(port, settled, (now) => (now.leader !== null || staysWithoutQuorum(now) ? now : null))) ??
+    (await waitForStatus(port, settled, (now) => (now.leader !== null || staysWithoutQuorum(now) ? now : null))) ??
     port.status(at.clusterId);
   const target = memberOf(before, at.target);
   const leader = leaderMember(before);
   if (!leader) throw noLeader(before);
   if (leader === target) return `${target.name} is the leader.`;
-  const host = hostOf(before, leader);
+  const host = hostNameOf(before, leader);
   const handOver = { hostId: leader.hostId, host, step: HAND_OVER };
   run.announce([handOver, CONFIRM]);
   const began = port.clock();
@@ -69,7 +69,7 @@ export async function runFailover(
 }
 
 /** The working node that should lead instead of this one: the most advanced of the preferred site, or else of all. */
-export function heirOf(status: ClusterStatus, memberSlot: number): MemberStatus | undefined {
+export function successorOf(status: ClusterStatus, memberSlot: number): MemberStatus | undefined {
   const leaving = maintenanceOf(status)?.nodeId;
   const others = status.members.filter(
     (one) => one.memberSlot !== memberSlot && one.nodeId !== leaving && status.working.includes(one.memberSlot),
@@ -80,19 +80,19 @@ export function heirOf(status: ClusterStatus, memberSlot: number): MemberStatus 
 }
 
 /** The refusal for a cluster without a leader. It names the missing nodes. */
-export function nobodyLeads(status: ClusterStatus): Advice {
+export function noLeaderRefusal(status: ClusterStatus): Advice {
   return advice(
     `There is no leader, so leadership cannot be transferred. ${healthOf(status).detail}`,
-    ...waysBack(status),
+    ...undoRemedies(status),
   );
 }
 
 function noLeader(status: ClusterStatus): FailureError {
   const { working, quorumSize } = status;
-  const refusal = nobodyLeads(status);
+  const refusal = noLeaderRefusal(status);
   return new FailureError({
     kind: 'refused',
-    message: textOf(refusal),
+    message: adviceText(refusal),
     nextStep:
       working.length < quorumSize
         ? `Bring nodes back until ${quorumSize} are working; they then elect a leader automatically.`
@@ -123,7 +123,7 @@ async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promis
   const { clusterId, leader, target } = at;
   let from = leader;
   for (let leaders = 1; ; leaders += 1) {
-    const host = hostOf(port.status(clusterId), from);
+    const host = hostNameOf(port.status(clusterId), from);
     const outcome = await askToHandOver(
       port,
       { ...from, host },
@@ -132,7 +132,7 @@ async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promis
     if (outcome !== 'notLeader') return outcome === 'transferred';
     const { memberSlot } = from;
     const wait = { clusterId, timeoutMs: NEXT_WITHIN_MS, signal: run.signal };
-    const now = await follow(port, wait, (status) =>
+    const now = await waitForStatus(port, wait, (status) =>
       status.leader && status.leader.memberSlot !== memberSlot ? { status, leader: status.leader } : null,
     );
     if (now?.leader.memberSlot === target.memberSlot) return true;
@@ -146,7 +146,7 @@ async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promis
 function moved(port: NodePort, clusterId: string, { nodeId, name, hostId }: MemberStatus): FailureError {
   return new FailureError({
     kind: 'notLeader',
-    host: hostOf(port.status(clusterId), { hostId }),
+    host: hostNameOf(port.status(clusterId), { hostId }),
     command: commandOf(nodeId),
     message: `${name} is no longer the leader: leadership moved in the meantime.`,
     nextStep: 'Check which node is the leader now, then try again.',
@@ -156,9 +156,10 @@ function moved(port: NodePort, clusterId: string, { nodeId, name, hostId }: Memb
 async function askToHandOver(
   port: NodePort,
   { nodeId, hostId, name, host, memberSlot }: MemberStatus & { host: string },
-  wish: { target: number; isPassing: boolean },
+  request: { target: number; isPassing: boolean },
 ): Promise<'transferred' | 'unknown' | 'notLeader'> {
-  const ask = () => port.agents.call(hostId, 'transferLeadership', { nodeId, ...wish, timeoutMs: TRANSFER_TIMEOUT_MS });
+  const ask = () =>
+    port.agents.call(hostId, 'transferLeadership', { nodeId, ...request, timeoutMs: TRANSFER_TIMEOUT_MS });
   try {
     let answer = await ask();
     // If the target was too busy to take over, the old leader still leads. Try again: the target may be ready now.
@@ -193,9 +194,9 @@ async function confirm(
   at: { clusterId: string; target: string; last: Led },
 ): Promise<number> {
   const confirmed = await run.step(CONFIRM, async () => {
-    const wait = { clusterId: at.clusterId, timeoutMs: limitMs.election, signal: run.signal };
+    const wait = { clusterId: at.clusterId, timeoutMs: timeoutsMs.election, signal: run.signal };
     const isNew = ({ memberSlot, ballot }: Led) => ballot > at.last.ballot && memberSlot !== at.last.memberSlot;
-    const found = await follow(port, wait, (status) =>
+    const found = await waitForStatus(port, wait, (status) =>
       status.leader && isNew(status.leader) && isServing(status) ? { status, leader: status.leader } : null,
     );
     const status = found?.status ?? port.status(at.clusterId);
@@ -213,7 +214,7 @@ function elsewhere(status: ClusterStatus, wanted: string): FailureError {
     kind: 'transferFailed',
     message: leader
       ? `${leader.name} is the leader (ballot ${formatBallot(status.leader?.ballot ?? 0)}), not ${wanted}.`
-      : `There is still no leader ${formatDuration(limitMs.election)} after the leadership transfer to ${wanted}.`,
+      : `There is still no leader ${formatDuration(timeoutsMs.election)} after the leadership transfer to ${wanted}.`,
     nextStep: leader ? 'Fail over again if you still want that node to lead.' : 'Check which nodes can reach a quorum.',
   });
 }

@@ -5,13 +5,13 @@ import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow, faultLinks, silentLinks } from '../../monitoring/status/connectivity.ts';
 import { impairmentsOf } from '../../monitoring/status/impairments.ts';
 import { CutLinks } from '../../monitoring/status/links.ts';
-import { holdingFaults } from '../../monitoring/status/observed-cluster.ts';
+import { possiblyActiveFaults } from '../../monitoring/status/observed-cluster.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
-import type { Draft } from './draft.ts';
+import type { ConsequenceDraft } from './draft.ts';
 import { healEverything, healFault } from './healing.ts';
-import { electionMs, runsOn } from './on-node.ts';
+import { electionMs, hostCommandPreview } from './on-node.ts';
 
-export const heal: ActionKind<ActionOf<'heal'>> = {
+export const healAction: ActionKind<ActionOf<'heal'>> = {
   recordedAs: 'faultHeal',
   title: (status, { faultId }) => `Heal ${faultOf(status, faultId)?.title ?? faultId}`,
   words: (_, { faultId }) => ({ title: 'Heal this fault', run: 'Heal', targetId: faultId }),
@@ -20,7 +20,7 @@ export const heal: ActionKind<ActionOf<'heal'>> = {
   offers: () => [],
   already: (status, { faultId }) => {
     const fault = faultOf(status, faultId);
-    return fault && holdingFaults([fault]).length === 0 ? 'The fault is no longer active' : null;
+    return fault && possiblyActiveFaults([fault]).length === 0 ? 'The fault is no longer active' : null;
   },
   consequence: (status, { faultId }) => {
     const fault = faultOf(status, faultId);
@@ -31,16 +31,16 @@ export const heal: ActionKind<ActionOf<'heal'>> = {
   run: ({ faults }, run, action) => healFault(faults, run, action),
 };
 
-export const healAll: ActionKind<ActionOf<'healAll'>> = {
+export const healAllAction: ActionKind<ActionOf<'healAll'>> = {
   recordedAs: 'faultHeal',
   title: () => 'Heal everything',
   words: ({ cluster }) => ({ title: `Heal everything on ${cluster.name}`, run: 'Heal everything' }),
   alias: 'partition reconnect recover join undo fault',
   offers: ({ cluster, faults }) => {
     const { clusterId } = cluster;
-    return holdingFaults(faults).length > 0 ? [{ kind: 'healAll', clusterId }] : [];
+    return possiblyActiveFaults(faults).length > 0 ? [{ kind: 'healAll', clusterId }] : [];
   },
-  consequence: (status) => healing(status, { refusals: [], healed: holdingFaults(status.faults), left: [] }),
+  consequence: (status) => healing(status, { refusals: [], healed: possiblyActiveFaults(status.faults), left: [] }),
   waitsForNobody: true,
   run: ({ faults }, run, action) => healEverything(faults, run, { ...action, search: true }),
 };
@@ -52,7 +52,7 @@ function faultOf({ faults }: ClusterStatus, faultId: string): FaultView | undefi
 function healing(
   status: ClusterStatus,
   at: { refusals: string[]; healed: readonly FaultView[]; left: readonly Link[] },
-): Draft {
+): ConsequenceDraft {
   const now = connectivityNow(status);
   const explained = new CutLinks(at.healed.flatMap((fault) => fault.links));
   const silent = silentLinks(status).filter((link) => !explained.cuts(link.from, link.to));
@@ -62,7 +62,7 @@ function healing(
       return standing === 'voter' && causes.length > 0 && causes.every((fault) => at.healed.includes(fault));
     })
     .map(({ memberSlot }) => memberSlot);
-  const staying = holdingFaults(status.faults).filter((fault) => !at.healed.includes(fault));
+  const staying = possiblyActiveFaults(status.faults).filter((fault) => !at.healed.includes(fault));
   const undos = at.healed.flatMap(({ command }) => (command ? { host: command.host, what: command.undo } : []));
   const holders = undos.length > 0 && undos.length === at.healed.length ? [] : status.members;
   const unaskable = holders.filter((member) => !status.hosts.get(member.hostId)?.agentConnected);
@@ -73,7 +73,7 @@ function healing(
     ),
     runs: holders
       .filter((member) => !unaskable.includes(member))
-      .map((member) => runsOn(status, member, `${member.name} removes the fault and confirms the removal`))
+      .map((member) => hostCommandPreview(status, member, `${member.name} removes the fault and confirms the removal`))
       .concat(undos),
     after: {
       ...now,

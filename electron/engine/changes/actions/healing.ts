@@ -3,22 +3,26 @@
  * unreachable node stays `unknown` until its deadline has certainly passed. Finally the operation waits for the cut
  * links to carry messages again, and names the nodes for which they do not.
  */
-import { counted, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ActiveFault, Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { FaultView } from '../../../contract/model.ts';
-import { isolate } from '../../../shared/partitions.ts';
+import { isolateMember } from '../../../shared/partitions.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
-import { type CommandView, isOpenCommand } from '../../monitoring/faults/command-view.ts';
-import { clusterStatusOf, hostOf } from '../../monitoring/status/cluster-status.ts';
+import { type CommandFaultView, isOpenCommand } from '../../monitoring/faults/command-view.ts';
+import { clusterStatusOf, hostNameOf } from '../../monitoring/status/cluster-status.ts';
 import { CutLinks } from '../../monitoring/status/links.ts';
-import { holdingFaults, type MemberDesired, type ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
+import {
+  possiblyActiveFaults,
+  type DesiredMember,
+  type ObservedCluster,
+} from '../../monitoring/status/observed-cluster.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import type { Outcome } from '../runner/change.ts';
+import type { ChangeOutcome } from '../runner/change.ts';
 import { joinOutcomes } from '../runner/outcomes.ts';
 import type { FaultPort } from './fault-port.ts';
-import { whyIdle } from './holders.ts';
+import { whyCannotInject } from './holders.ts';
 
 const HEAL = 'Remove the fault and verify';
 const HEAR = 'Wait for peers to reconnect';
@@ -42,12 +46,14 @@ export async function healFault(port: FaultPort, run: OperationRun, at: { cluste
  */
 export async function healEverything(port: FaultPort, run: OperationRun, at: { clusterId: string; search?: boolean }) {
   const onNodes = Promise.allSettled([healNodes(port, run, at)]);
-  return together([...(await undoCommands(port, run, at)), ...(await onNodes)]);
+  return combineHealResults([...(await undoCommands(port, run, at)), ...(await onNodes)]);
 }
 
 async function healNodes(port: FaultPort, run: OperationRun, at: { clusterId: string }) {
   const observed = port.observed(at.clusterId);
-  const known = holdingFaults(port.ledger.list(at.clusterId)).flatMap((fault) => (fault.command ? [] : fault.faultId));
+  const known = possiblyActiveFaults(port.ledger.list(at.clusterId)).flatMap((fault) =>
+    fault.command ? [] : fault.faultId,
+  );
   return healOnAll(port, run, {
     observed,
     nodes: observed.members,
@@ -61,14 +67,14 @@ async function healNodes(port: FaultPort, run: OperationRun, at: { clusterId: st
 
 interface Healing {
   readonly observed: ObservedCluster;
-  readonly nodes: readonly MemberDesired[];
+  readonly nodes: readonly DesiredMember[];
   /** The faults to end on this node. null: it is not running. */
-  readonly faultIds: (node: MemberDesired) => Promise<string[] | null>;
+  readonly faultIds: (node: DesiredMember) => Promise<string[] | null>;
   /** The faults that the ledger knew when healing began. */
   readonly known: readonly string[];
 }
 
-async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): Promise<Outcome> {
+async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): Promise<ChangeOutcome> {
   const { observed, nodes } = healing;
   const began = port.clock();
   const faultIds = new Set(healing.known);
@@ -88,7 +94,7 @@ async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): 
             asked.add(faultId);
             faultIds.add(faultId);
             port.ledger.beginHealing(faultId);
-            if ((await healOn(port, { faultId, node })) === 'readBack') healed = true;
+            if ((await healOnNode(port, { faultId, node })) === 'readBack') healed = true;
           }
           // A paused node can report its other faults only after it has resumed.
           ids = ((await healing.faultIds(node)) ?? []).filter((faultId) => !asked.has(faultId));
@@ -108,17 +114,17 @@ async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): 
   if (unhealed.length > 0)
     return {
       state: 'unknown',
-      outcome: `${listed(unhealed)} could not be reached: the fault expires there automatically at its deadline. The other nodes are healed.`,
+      outcome: `${formatList(unhealed)} could not be reached: the fault expires there automatically at its deadline. The other nodes are healed.`,
     };
   if (faultIds.size === 0) return 'No node has an active fault.';
   const healed = results.filter((result) => result.status === 'fulfilled' && result.value.healed).length;
   const wasSilent = faults.some((fault) => fault.links.length > 0 || silencesNodes(fault));
   const heard = wasSilent ? await hearAgain(port, run, { clusterId: observed.cluster.clusterId, faults }) : '';
-  return `${healed === 0 ? 'The fault is no longer active on any node' : `Healed on ${counted(healed, 'node')} in ${tookMs} ms`}. ${heard}`.trim();
+  return `${healed === 0 ? 'The fault is no longer active on any node' : `Healed on ${pluralize(healed, 'node')} in ${tookMs} ms`}. ${heard}`.trim();
 }
 
-function placeOf(observed: ObservedCluster, node: MemberDesired) {
-  return { hostId: node.hostId, host: hostOf(observed, node) };
+function placeOf(observed: ObservedCluster, node: DesiredMember) {
+  return { hostId: node.hostId, host: hostNameOf(observed, node) };
 }
 
 /**
@@ -126,15 +132,15 @@ function placeOf(observed: ObservedCluster, node: MemberDesired) {
  * Throws AgentError if the node cannot be reached; the ledger then marks the fault as unknown on that node. Throws
  * FailureError `stillHeld` if the node still reports the fault.
  */
-export async function healOn(
+export async function healOnNode(
   port: FaultPort,
-  at: { faultId: string; node: MemberDesired },
+  at: { faultId: string; node: DesiredMember },
 ): Promise<'readBack' | 'notRunning'> {
   const { nodeId, hostId } = at.node;
   let faults: ActiveFault[] | null;
   let wasHeld: boolean;
   try {
-    const answer = await port.agents.call(hostId, 'healFault', { nodeId, faultId: at.faultId }).catch(unlessNotRunning);
+    const answer = await port.agents.call(hostId, 'healFault', { nodeId, faultId: at.faultId }).catch(ignoreNotRunning);
     wasHeld = answer?.healed === true;
     faults = await faultsOn(port, at.node);
   } catch (error) {
@@ -147,7 +153,7 @@ export async function healOn(
   return faults === null && !wasHeld ? 'notRunning' : 'readBack';
 }
 
-function stillHeld(node: MemberDesired, fault: ActiveFault): FailureError {
+function stillHeld(node: DesiredMember, fault: ActiveFault): FailureError {
   const seconds = Math.ceil(fault.remainingMs / 1000);
   return new FailureError({
     kind: STILL_HELD,
@@ -161,14 +167,14 @@ function stillHeld(node: MemberDesired, fault: ActiveFault): FailureError {
  * The node's active faults. null: it is not running, so it has none, because a lease ends with its process. Throws
  * AgentError.
  */
-async function faultsOn(port: FaultPort, node: MemberDesired): Promise<ActiveFault[] | null> {
+async function faultsOn(port: FaultPort, node: DesiredMember): Promise<ActiveFault[] | null> {
   const { nodeId, hostId } = node;
-  const answer = await port.agents.call(hostId, 'listFaults', { nodeId }).catch(unlessNotRunning);
+  const answer = await port.agents.call(hostId, 'listFaults', { nodeId }).catch(ignoreNotRunning);
   port.ledger.noteHeld(nodeId, answer ?? { faults: [], isComplete: true });
   return answer?.faults ?? null;
 }
 
-export function unlessNotRunning(error: unknown): undefined {
+export function ignoreNotRunning(error: unknown): undefined {
   // A node that is still starting has no faults yet.
   if (error instanceof AgentError && (error.kind === 'notRunning' || error.kind === 'starting')) return undefined;
   throw error;
@@ -189,14 +195,14 @@ async function hearAgain(
     const slots = members.map(({ memberSlot }) => memberSlot);
     const silenced = members.filter(({ nodeId }) => faults.some((fault) => silences(fault, nodeId)));
     const cut = faults.flatMap((fault) => fault.links);
-    const links = [...cut, ...silenced.flatMap(({ memberSlot }) => isolate(memberSlot, slots))];
+    const links = [...cut, ...silenced.flatMap(({ memberSlot }) => isolateMember(memberSlot, slots))];
     const healedAt = port.clock();
     const deafNow = () => deafNodes(port.observed(clusterId), { links, healedAt, silenced });
-    const wait = { clusterId, timeoutMs: limitMs.election, signal: run.signal };
+    const wait = { clusterId, timeoutMs: timeoutsMs.election, signal: run.signal };
     const heard = await port.observations.waitFor(() => (deafNow().length === 0 ? true : null), wait);
     const deaf = deafNow();
     const unseen = unseenEnds(port.observed(clusterId), links);
-    const names = listed(silenced.map(({ name }) => name));
+    const names = formatList(silenced.map(({ name }) => name));
     const all =
       cut.length === 0 && silenced.length > 0
         ? names
@@ -205,7 +211,7 @@ async function hearAgain(
           : 'Every link that was cut';
     const seen = heard
       ? `${all} ${all === names && silenced.length > 1 ? 'are' : 'is'} connected again.`
-      : `${listed(deaf)} ${deaf.length === 1 ? 'does' : 'do'} not receive messages from all peers yet.`;
+      : `${formatList(deaf)} ${deaf.length === 1 ? 'does' : 'do'} not receive messages from all peers yet.`;
     sentence = [unseen.sentence, ...(heard && unseen.all ? [] : [seen])].join(' ').trim();
     return { state: heard && !unseen.some ? 'succeeded' : 'unknown', detail: sentence };
   });
@@ -227,7 +233,7 @@ function unseenEnds(observed: ObservedCluster, links: readonly Link[]) {
   const ends = silent.filter(({ memberSlot }) =>
     links.some(({ from, to }) => from === memberSlot || to === memberSlot),
   );
-  const sentences = ends.map((one) => `${one.name} ${whyIdle(observed, one)}: its links cannot be checked.`);
+  const sentences = ends.map((one) => `${one.name} ${whyCannotInject(observed, one)}: its links cannot be checked.`);
   return { some: ends.length > 0, all: links.every(isUnseen), sentence: sentences.join(' ') };
 }
 
@@ -237,10 +243,10 @@ function unseenEnds(observed: ObservedCluster, links: readonly Link[]) {
  */
 function deafNodes(
   observed: ObservedCluster,
-  at: { links: readonly Link[]; healedAt: number; silenced: readonly MemberDesired[] },
+  at: { links: readonly Link[]; healedAt: number; silenced: readonly DesiredMember[] },
 ): string[] {
   const { members } = clusterStatusOf(observed);
-  const stillCut = new CutLinks(holdingFaults(observed.faults).flatMap((fault) => fault.links));
+  const stillCut = new CutLinks(possiblyActiveFaults(observed.faults).flatMap((fault) => fault.links));
   const running = new Set(members.filter((one) => one.alive === true).map((one) => one.memberSlot));
   const expected = at.links.filter(({ from, to }) => running.has(from) && running.has(to) && !stillCut.cuts(from, to));
   return members
@@ -263,7 +269,7 @@ function deafNodes(
  * Heals an operator's command: the host runs the undo, and only its success counts.
  * Throws FailureError `stillHeld` if the undo fails.
  */
-async function undoCommand(port: FaultPort, run: OperationRun, fault: CommandView): Promise<Outcome> {
+async function undoCommand(port: FaultPort, run: OperationRun, fault: CommandFaultView): Promise<ChangeOutcome> {
   const { hostId, host, undo } = fault.command;
   const { state, detail } = await run.step({ hostId, host, step: `Undo ${fault.faultId}` }, async () => {
     const after = await port.commands.heal(fault, run.signal);
@@ -287,15 +293,15 @@ async function undoCommands(
   port: FaultPort,
   run: OperationRun,
   { clusterId, search }: { clusterId: string; search?: boolean },
-): Promise<PromiseSettledResult<Outcome>[]> {
-  const results = new Map<string, PromiseSettledResult<Outcome>>();
-  const inTurn = async (faults: readonly CommandView[]) => {
+): Promise<PromiseSettledResult<ChangeOutcome>[]> {
+  const results = new Map<string, PromiseSettledResult<ChangeOutcome>>();
+  const serially = async (faults: readonly CommandFaultView[]) => {
     for (const fault of faults.filter(({ faultId }) => !results.has(faultId)))
       results.set(fault.faultId, ...(await Promise.allSettled([undoCommand(port, run, fault)])));
   };
   const undoKnown = () => {
     const byHost = Map.groupBy(port.ledger.list(clusterId).filter(isOpenCommand), ({ command }) => command.hostId);
-    return Promise.all([...byHost.values()].map(inTurn));
+    return Promise.all([...byHost.values()].map(serially));
   };
   await undoKnown();
   if (search) await port.commands.search().then(undoKnown);
@@ -303,7 +309,7 @@ async function undoCommands(
 }
 
 /** One outcome for several parts of a healing. Throws the first failure. */
-function together(results: readonly PromiseSettledResult<Outcome>[]): Outcome {
+function combineHealResults(results: readonly PromiseSettledResult<ChangeOutcome>[]): ChangeOutcome {
   const outcomes = results.map((result) => {
     if (result.status === 'rejected') throw result.reason;
     return result.value;

@@ -3,7 +3,7 @@ import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
 
 /** Splits members into `holders`, which are running and reachable and so can apply a fault, and the `idle` rest. */
-export function holdersOf(
+export function faultHoldersOf(
   { hosts }: ObservedCluster,
   ends: readonly MemberStatus[],
 ): { holders: MemberStatus[]; idle: MemberStatus[] } {
@@ -12,7 +12,7 @@ export function holdersOf(
 }
 
 /** Why a member cannot apply a fault now, as a predicate: "is stopped". */
-export function whyIdle({ hosts }: ObservedCluster, member: MemberStatus): string {
+export function whyCannotInject({ hosts }: ObservedCluster, member: MemberStatus): string {
   if (member.service?.state === 'stopped') return 'is stopped';
   if (hosts.get(member.hostId)?.agentConnected !== true) return 'cannot be reached';
   if (member.pausedBy !== null) return 'is paused';

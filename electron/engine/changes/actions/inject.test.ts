@@ -9,28 +9,28 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ActiveFault, FaultLease } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
-import { KEPT_DAYS } from '../../../contract/period.ts';
-import { isolate } from '../../../shared/partitions.ts';
+import { HISTORY_RETENTION_DAYS } from '../../../contract/period.ts';
+import { isolateMember } from '../../../shared/partitions.ts';
 import type { AgentChannel } from '../../hosts/agents/agent-link.ts';
-import { Agents, agentTarget } from '../../hosts/agents/agents.ts';
+import { AgentPool, agentTarget } from '../../hosts/agents/agents.ts';
 import { LineReader } from '../../hosts/agents/line-reader.ts';
 import { CommandFaults } from '../../monitoring/faults/command-faults.ts';
 import { FaultLedger } from '../../monitoring/faults/ledger.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { LeaderChanges } from '../../monitoring/telemetry/leader-changes.ts';
-import { Observations } from '../../monitoring/telemetry/observations.ts';
-import { type OperationBody, Operations } from '../../state/operations/operations.ts';
-import { asFounder } from '../../state/store/records.ts';
+import { ObservationStore } from '../../monitoring/telemetry/observations.ts';
+import { type OperationBody, OperationManager } from '../../state/operations/operations.ts';
+import { foundingMemberFields } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { consentOf } from '../runner/consent.ts';
 import type { FaultPort } from './fault-port.ts';
 import { healEverything, healFault } from './healing.ts';
-import { natureOf } from './registry.ts';
+import { faultTraitsOf } from './registry.ts';
 import { runInDrill } from './steps.ts';
 
 const clusterId = 'c-00000001';
-const links = isolate(1, [1, 2, 3]);
+const links = isolateMember(1, [1, 2, 3]);
 type Behaviour = 'willing' | 'old' | 'clinging' | 'refusing' | 'toothless' | 'dying' | 'gone' | 'stopped';
 
 /** The agent of one host with its node, as far as faults go. */
@@ -80,8 +80,8 @@ class FakeNode {
 describe('faults', () => {
   let dir: string;
   let store: FleetStore;
-  let operations: Operations;
-  let agents: Agents;
+  let operations: OperationManager;
+  let agents: AgentPool;
   let port: FaultPort;
   let nodes: FakeNode[];
   /** Member slots of nodes that the samples show to be stopped. */
@@ -98,9 +98,9 @@ describe('faults', () => {
     const log = pino({ level: 'silent' });
     store = new FleetStore({ path: join(dir, 'fleet.db'), clock });
     seed(store);
-    operations = new Operations({ store, log, clock });
+    operations = new OperationManager({ store, log, clock });
     nodes = [1, 2, 3].map(() => new FakeNode());
-    agents = new Agents({
+    agents = new AgentPool({
       open: async ({ hostId }) => nodes[Number(hostId.at(-1)) - 1]!.open(),
       log,
       clock,
@@ -115,7 +115,7 @@ describe('faults', () => {
     for (const slot of [1, 2, 3])
       agents.attach(agentTarget({ hostId: `h-0000000${slot}`, name: `host-${slot}` }, versions));
     await ready;
-    const ledger = new FaultLedger({ store, agents, natureOf, log, clock });
+    const ledger = new FaultLedger({ store, agents, natureOf: faultTraitsOf, log, clock });
     const observed = () => ({
       ...observedExample({ voters: 3 }),
       nowUnixMs: now,
@@ -123,7 +123,7 @@ describe('faults', () => {
       faults: ledger.list(clusterId),
     });
     const commands = new CommandFaults({ store, ledger, clock, hosts: {} as never });
-    port = { agents, ledger, commands, observations: new Observations(), clock, observed };
+    port = { agents, ledger, commands, observations: new ObservationStore(), clock, observed };
   });
 
   afterEach(async () => {
@@ -157,7 +157,7 @@ describe('faults', () => {
     faultId = port.ledger.list(clusterId)[0]!.faultId;
     return injecting;
   };
-  const told = () =>
+  const reported = () =>
     store
       .listEvents({ clusterId, beforeEventId: null, limit: 9 })
       .map((event) => `${event.subject} ${event.text.split(':')[0]}`)
@@ -179,7 +179,7 @@ describe('faults', () => {
     expect((await healing).outcome).toMatch(/^Healed on 3 nodes/);
     expect(port.ledger.get(faultId)).toMatchObject({ state: 'healed' });
     expect(nodes.map((node) => node.held.size)).toEqual([0, 0, 0]);
-    expect(told()).toEqual(['Partition is active', 'Partition was healed']);
+    expect(reported()).toEqual(['Partition is active', 'Partition was healed']);
   });
 
   it('are not proven where nothing is sent, and healed only where they were held', async () => {
@@ -219,7 +219,7 @@ describe('faults', () => {
     expect(operation).toMatchObject({ state: 'failed', failure: { kind: 'refused', host: 'host-3' } });
     expect(nodes.map((node) => node.held.size)).toEqual([0, 0, 0]);
     expect(port.ledger.get(faultId)?.state).toBe('notInjected');
-    expect(told()).toEqual(['Partition was not injected']);
+    expect(reported()).toEqual(['Partition was not injected']);
   });
 
   it('are refused with a way out by hosts of an earlier release', async () => {
@@ -258,7 +258,8 @@ describe('faults', () => {
 
   it('are history for an hour, the last fifty, also for the next engine', async () => {
     await inject();
-    const next = () => new FaultLedger({ ...port, agents, store, natureOf, log: pino({ level: 'silent' }) });
+    const next = () =>
+      new FaultLedger({ ...port, agents, store, natureOf: faultTraitsOf, log: pino({ level: 'silent' }) });
     const view = port.ledger.get(faultId)!;
     for (let at = 0; at < 60; at++)
       store.putFault({ ...view, faultId: `f-000001${at + 10}`, state: 'healed', endedAtUnixMs: now - 1000 * at });
@@ -276,7 +277,7 @@ describe('faults', () => {
     const period = { clusterId, fromUnixMs: 0, toUnixMs: now };
     expect(ledger.recorded(period)).toHaveLength(61);
     expect(ledger.recorded({ ...period, fromUnixMs: view.healsAtUnixMs })).toMatchObject([{ faultId }]);
-    now += KEPT_DAYS * 86_400_000;
+    now += HISTORY_RETENTION_DAYS * 86_400_000;
     expect(next().recorded(period)).toEqual([]);
   });
 
@@ -369,5 +370,11 @@ function seed(store: FleetStore): void {
     order: undefined,
   });
   for (const member of members)
-    store.putMember({ ...member, clusterId, nodeId: nodeIdOf(member.memberSlot), dataFolder: null, ...asFounder });
+    store.putMember({
+      ...member,
+      clusterId,
+      nodeId: nodeIdOf(member.memberSlot),
+      dataFolder: null,
+      ...foundingMemberFields,
+    });
 }

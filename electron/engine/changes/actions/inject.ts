@@ -4,26 +4,26 @@
  */
 
 import type { Fault, FaultLease } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { PacketAim } from '../../../../cluster-node/shared/contract/faults/fault-traffic.ts';
+import type { PacketMatch } from '../../../../cluster-node/shared/contract/faults/fault-traffic.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { AgentError, isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
-import type { FaultNature } from '../../monitoring/faults/pure/fault-state.ts';
-import { hostOf } from '../../monitoring/status/cluster-status.ts';
+import type { FaultTraits } from '../../monitoring/faults/pure/fault-state.ts';
+import { hostNameOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { OperationRun, StepName } from '../../state/operations/operations.ts';
 import { newId } from '../../state/store/ids.ts';
 import { type FaultPort } from './fault-port.ts';
-import { healOn } from './healing.ts';
+import { healOnNode } from './healing.ts';
 
-export interface Injection {
+export interface FaultInjection {
   readonly clusterId: string;
   readonly fault: Fault;
-  readonly nature: FaultNature;
+  readonly nature: FaultTraits;
   readonly ttlMs: number;
   readonly holders: readonly MemberStatus[];
   /** What differs from holder to holder, by node id. */
-  readonly own?: ReadonlyMap<string, { readonly fault?: Fault; readonly aim: PacketAim }>;
+  readonly own?: ReadonlyMap<string, { readonly fault?: Fault; readonly aim: PacketMatch }>;
   /** What each holder does: "Set the deadline and cut the links". */
   readonly step: string;
   /** The steps that `proven` runs. */
@@ -33,7 +33,7 @@ export interface Injection {
 }
 
 /** Body of a `faultInject` operation: returns its outcome, throws FailureError if the fault could not be applied. */
-export async function injectFault(port: FaultPort, run: OperationRun, injection: Injection): Promise<string> {
+export async function injectFault(port: FaultPort, run: OperationRun, injection: FaultInjection): Promise<string> {
   const { clusterId, nature, ttlMs, holders } = injection;
   const faultId = newId('f');
   run.announce([...holders.map((holder) => stepOf(port, injection, holder)), ...injection.proofs]);
@@ -49,18 +49,18 @@ export async function injectFault(port: FaultPort, run: OperationRun, injection:
   }
 }
 
-export function undoOf(ttlMs: number): string {
+export function describeFaultExpiry(ttlMs: number): string {
   return `Heal the fault. It expires automatically after ${formatDuration(ttlMs)}, with or without this console.`;
 }
 
-function stepOf(port: FaultPort, { clusterId, step }: Injection, { hostId }: MemberStatus): StepName {
-  return { hostId, host: hostOf(port.observed(clusterId), { hostId }), step };
+function stepOf(port: FaultPort, { clusterId, step }: FaultInjection, { hostId }: MemberStatus): StepName {
+  return { hostId, host: hostNameOf(port.observed(clusterId), { hostId }), step };
 }
 
 async function injectOnAll(
   port: FaultPort,
   run: OperationRun,
-  { faultId, injection }: { faultId: string; injection: Injection },
+  { faultId, injection }: { faultId: string; injection: FaultInjection },
 ): Promise<void> {
   const { ttlMs, holders } = injection;
   const attempts = await Promise.allSettled(
@@ -78,7 +78,7 @@ async function injectOnAll(
 
 async function injectOn(
   port: FaultPort,
-  at: { holder: MemberStatus; lease: FaultLease; aim: PacketAim | undefined },
+  at: { holder: MemberStatus; lease: FaultLease; aim: PacketMatch | undefined },
 ): Promise<void> {
   const { nodeId, hostId } = at.holder;
   const { faultId, ttlMs } = at.lease;
@@ -90,7 +90,7 @@ async function injectOn(
     });
     port.ledger.note(faultId, { nodeId, state: 'active', active });
   } catch (thrown) {
-    const error = isOfEarlierRelease(thrown) ? unknownThere(at.holder, at.lease, thrown) : thrown;
+    const error = isOldReleaseError(thrown) ? unknownThere(at.holder, at.lease, thrown) : thrown;
     const failure = failureOf(error);
     if (isOutcomeUnknown(error)) port.ledger.noteUnknown(faultId, { nodeId, failure, ttlMs });
     else port.ledger.note(faultId, { nodeId, state: 'failed', failure });
@@ -99,7 +99,7 @@ async function injectOn(
 }
 
 /** After an upgrade of the console, hosts keep their release until the cluster's plan is applied. */
-export function isOfEarlierRelease(error: unknown): error is AgentError {
+export function isOldReleaseError(error: unknown): error is AgentError {
   return error instanceof AgentError && error.kind === 'badRequest';
 }
 
@@ -118,6 +118,6 @@ function unknownThere({ name }: MemberStatus, { fault }: FaultLease, cause: Agen
 async function takeBack(port: FaultPort, faultId: string, holders: readonly MemberStatus[]): Promise<void> {
   const took = port.ledger.get(faultId)?.nodes.filter((node) => node.state !== 'failed') ?? [];
   const nodes = holders.filter((holder) => took.some((node) => node.nodeId === holder.nodeId));
-  await Promise.all(nodes.map((node) => healOn(port, { faultId, node }).catch(() => undefined)));
+  await Promise.all(nodes.map((node) => healOnNode(port, { faultId, node }).catch(() => undefined)));
   port.ledger.release(faultId, 'neverBit');
 }

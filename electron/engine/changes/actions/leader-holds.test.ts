@@ -3,7 +3,7 @@ import type { Operation } from '../../../contract/model.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import type { RunningOperation } from '../../state/operations/operations.ts';
-import { holdLeaders } from './leader-holds.ts';
+import { suspendLeaderPlacement } from './leader-holds.ts';
 
 it('holds the nodes that prefer a site for as long as a drill runs, but not for a backup', async () => {
   vi.useFakeTimers();
@@ -15,7 +15,7 @@ it('holds the nodes that prefer a site for as long as a drill runs, but not for 
     ({ kind, clusterId: 'c-00000001', endedAtUnixMs: null }) as RunningOperation;
   let running = [operation('clusterBackup')];
   let changed: (operation: Operation) => void = () => undefined;
-  const stop = holdLeaders({
+  const stop = suspendLeaderPlacement({
     operations: {
       running: () => running,
       onChange: (listener) => {

@@ -4,7 +4,7 @@
  */
 import type { Operation } from '../../../contract/model.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
-import type { Operations } from '../../state/operations/operations.ts';
+import type { OperationManager } from '../../state/operations/operations.ts';
 
 const HOLD_MS = 10_000;
 const RENEW_MS = 2000;
@@ -19,12 +19,12 @@ const UNHELD = new Set<Operation['kind']>([
 ]);
 
 export interface LeaderHoldsParts {
-  readonly operations: Pick<Operations, 'running' | 'onChange'>;
+  readonly operations: Pick<OperationManager, 'running' | 'onChange'>;
   readonly nodes: Pick<NodePort, 'agents' | 'status'>;
 }
 
 /** Returns a function that stops it. */
-export function holdLeaders({ operations, nodes }: LeaderHoldsParts): () => void {
+export function suspendLeaderPlacement({ operations, nodes }: LeaderHoldsParts): () => void {
   const held = new Set<string>();
   const hold = async ({ kind, clusterId }: Operation) => {
     if (clusterId === null || UNHELD.has(kind) || held.has(clusterId)) return;

@@ -1,37 +1,37 @@
 /** Finds out which node takes over after the leader has gone down. */
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { leaderMember } from '../../monitoring/status/cluster-status.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import { follow, leaderChangeAfter, sayLeaderChange } from '../runner/follow.ts';
-import { type Began, whole } from './node-service.ts';
+import { waitForStatus, leaderChangeAfter, describeLeaderChange } from '../runner/follow.ts';
+import { type NodeActionContext, clusterStepName } from './node-service.ts';
 
-export async function followLeader(
+export async function awaitLeaderChange(
   port: NodePort,
   run: OperationRun,
-  began: Began,
-  { withinMs = limitMs.election, otherwise = ' No other node has become the leader: writes have stopped.' } = {},
+  began: NodeActionContext,
+  { withinMs = timeoutsMs.election, otherwise = ' No other node has become the leader: writes have stopped.' } = {},
 ): Promise<string> {
   let sentence = otherwise;
-  await run.step(whole('Wait for a new leader'), async () => {
+  await run.step(clusterStepName('Wait for a new leader'), async () => {
     const now = port.status(began.clusterId);
     const left = now.possiblyAlive.filter((slot) => slot !== began.member.memberSlot).length;
     if (left < now.quorumSize) return { state: 'skipped', detail: 'too few voters are left to elect another leader' };
-    const wait = { clusterId: began.clusterId, timeoutMs: Math.min(withinMs, limitMs.election), signal: run.signal };
-    const status = await follow(port, wait, (now) =>
+    const wait = { clusterId: began.clusterId, timeoutMs: Math.min(withinMs, timeoutsMs.election), signal: run.signal };
+    const status = await waitForStatus(port, wait, (now) =>
       now.leader !== null && now.leader.memberSlot !== began.member.memberSlot ? now : null,
     );
     if (status === null) return { state: 'unknown', detail: 'no other node has become the leader' };
     const leader = leaderMember(status);
-    sentence = (await newLeader(port, run, began)) || ` ${leader?.name ?? 'Another node'} is the leader.`;
+    sentence = (await describeNewLeader(port, run, began)) || ` ${leader?.name ?? 'Another node'} is the leader.`;
     return { state: 'succeeded', detail: sentence.trim() };
   });
   return sentence;
 }
 
 /** A sentence that names the new leader, if this node was the leader. */
-export async function newLeader(port: NodePort, run: OperationRun, began: Began): Promise<string> {
+export async function describeNewLeader(port: NodePort, run: OperationRun, began: NodeActionContext): Promise<string> {
   if (!began.led) return '';
   const at = { clusterId: began.clusterId, sinceUnixMs: began.atUnixMs, signal: run.signal };
-  return sayLeaderChange(port.status(began.clusterId), await leaderChangeAfter(port, at));
+  return describeLeaderChange(port.status(began.clusterId), await leaderChangeAfter(port, at));
 }

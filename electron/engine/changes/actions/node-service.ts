@@ -6,19 +6,19 @@ import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-no
 import type { ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { AgentError, isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
 import type { NodePort, ServicePort } from '../../monitoring/live/node-port.ts';
-import { hostOf } from '../../monitoring/status/cluster-status.ts';
+import { hostNameOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { adviceWhileDown } from '../../monitoring/status/next-steps.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { asNextStep, seeLog } from '../../state/failures/pure/advice.ts';
+import { asNextStep, seeLogAdvice } from '../../state/failures/pure/advice.ts';
 import type { OperationRun, StepName } from '../../state/operations/operations.ts';
-import { headNow, memberOf } from '../runner/follow.ts';
+import { catchUpTargetSlot, memberOf } from '../runner/follow.ts';
 
 /** How long a service is asked again after a call without an answer. */
 const READ_BACK_MS = 30_000;
 
 /** The node and the cluster as they were when the operation began. */
-export interface Began {
+export interface NodeActionContext {
   readonly clusterId: string;
   readonly nodeId: string;
   readonly member: MemberStatus;
@@ -30,7 +30,10 @@ export interface Began {
   readonly atUnixMs: number;
 }
 
-export function beginning(port: NodePort, { clusterId, nodeId }: { clusterId: string; nodeId: string }): Began {
+export function nodeActionContext(
+  port: NodePort,
+  { clusterId, nodeId }: { clusterId: string; nodeId: string },
+): NodeActionContext {
   const before = port.status(clusterId);
   const member = memberOf(before, nodeId);
   return {
@@ -38,32 +41,32 @@ export function beginning(port: NodePort, { clusterId, nodeId }: { clusterId: st
     nodeId,
     member,
     cluster: before.cluster.name,
-    host: hostOf(before, member),
-    head: headNow(before),
+    host: hostNameOf(before, member),
+    head: catchUpTargetSlot(before),
     led: before.leader?.memberSlot === member.memberSlot,
     atUnixMs: port.clock(),
   };
 }
 
 /** If the node was the leader, the time without a leader is measured from here. */
-export function markEnd(port: NodePort, began: Began): void {
+export function markLeaderStopped(port: NodePort, began: NodeActionContext): void {
   if (began.led) port.leaders.markEnded(began.clusterId, began.member.memberSlot, port.clock());
 }
 
 type ServiceCall = Extract<AgentCall, 'start' | 'stop' | 'restart'>;
 
 /** Requests a state of the service. If the answer is lost, reads the state back. */
-export async function serve(
+export async function setServiceState(
   port: NodePort,
   run: OperationRun,
-  at: { began: Began; step: string; call: ServiceCall; wanted: ServiceState['state'] },
+  at: { began: NodeActionContext; step: string; call: ServiceCall; wanted: ServiceState['state'] },
 ): Promise<void> {
   const { began, call, wanted } = at;
-  await run.step({ ...onHost(began, at.step), verb: call }, async () => {
+  await run.step({ ...hostStepName(began, at.step), verb: call }, async () => {
     const { clusterId, nodeId } = began;
     const request = { clusterId, nodeId, hostId: began.member.hostId, call, wanted };
-    const found = await askService(port, request, run.signal);
-    if (found?.state === wanted) return { state: 'succeeded', detail: sayService(found) };
+    const found = await requestServiceState(port, request, run.signal);
+    if (found?.state === wanted) return { state: 'succeeded', detail: describeService(found) };
     throw notAsWanted(began, found, wanted);
   });
 }
@@ -80,13 +83,13 @@ export interface ServiceRequest {
  * The service's state after the call, from the agent's answer or else from the next samples. null: nothing arrived in
  * time. Throws AgentError if the call certainly had no effect, and FailureError if the node's exit says what to do.
  */
-export async function askService(
+export async function requestServiceState(
   port: ServicePort,
   request: ServiceRequest,
   signal: AbortSignal,
 ): Promise<ServiceState | null> {
   const params: AgentParams<ServiceCall> = { nodeId: request.nodeId };
-  const answer = await orUnknown<AgentResult<ServiceCall>>(() =>
+  const answer = await resultOrUnknown<AgentResult<ServiceCall>>(() =>
     port.agents.call(request.hostId, request.call, params),
   ).catch((error: unknown) => {
     throw error instanceof AgentError ? withAdvice(port, request, error) : error;
@@ -100,8 +103,8 @@ export async function askService(
 function withAdvice(port: ServicePort, { clusterId, nodeId }: ServiceRequest, error: AgentError): Error {
   if (error.exitReason === undefined) return error;
   const status = port.status(clusterId);
-  const way = adviceWhileDown(status, memberOf(status, nodeId), error.exitReason);
-  return way === null ? error : new FailureError({ ...failureOf(error), ...asNextStep(way) }, { cause: error });
+  const remedy = adviceWhileDown(status, memberOf(status, nodeId), error.exitReason);
+  return remedy === null ? error : new FailureError({ ...failureOf(error), ...asNextStep(remedy) }, { cause: error });
 }
 
 /** The service's state in the next samples, once it is as wanted or has failed. null: no sample arrived in time. */
@@ -120,7 +123,7 @@ async function readBack(port: ServicePort, request: ServiceRequest, signal: Abor
 }
 
 /** The result, or `unknown` if the call may have taken effect. Throws if it certainly had none. */
-export async function orUnknown<T>(call: () => Promise<T>): Promise<T | 'unknown'> {
+export async function resultOrUnknown<T>(call: () => Promise<T>): Promise<T | 'unknown'> {
   try {
     return await call();
   } catch (error) {
@@ -129,29 +132,33 @@ export async function orUnknown<T>(call: () => Promise<T>): Promise<T | 'unknown
   }
 }
 
-function notAsWanted(began: Began, found: ServiceState | null, wanted: ServiceState['state']): FailureError {
-  const state = found ? sayService(found) : 'unknown: its host is not reporting';
+function notAsWanted(
+  began: NodeActionContext,
+  found: ServiceState | null,
+  wanted: ServiceState['state'],
+): FailureError {
+  const state = found ? describeService(found) : 'unknown: its host is not reporting';
   return new FailureError({
     kind: found ? 'notAsWanted' : 'unknown',
     host: began.host,
     message: `${began.member.name} should be ${wanted}, but its service is ${state}.`,
     ...asNextStep(
       found
-        ? seeLog({ cluster: began.cluster, node: began.member.name }, ', then run it again')
+        ? seeLogAdvice({ cluster: began.cluster, node: began.member.name }, ', then run it again')
         : 'Wait until the host responds, check what is running there, then run it again.',
     ),
   });
 }
 
-export function sayService(service: ServiceState): string {
+export function describeService(service: ServiceState): string {
   const pid = service.pid === null ? '' : `, process ${service.pid}`;
   return `${service.state}${pid}${service.reason ? `: ${service.reason}` : ''}`;
 }
 
-export function onHost(began: Began, step: string): StepName {
+export function hostStepName(began: NodeActionContext, step: string): StepName {
   return { hostId: began.member.hostId, host: began.host, step };
 }
 
-export function whole(step: string): StepName {
+export function clusterStepName(step: string): StepName {
   return { hostId: null, host: null, step };
 }

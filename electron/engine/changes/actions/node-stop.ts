@@ -1,25 +1,25 @@
 /** Stops a node gracefully. It stays stopped. */
 
 import type { ActionKind, ActionOf } from './action-kind.ts';
-import { followLeader } from './next-leader.ts';
-import { markEnd, onHost, serve, whole } from './node-service.ts';
-import { stopsNode } from './stops-node.ts';
+import { awaitLeaderChange } from './next-leader.ts';
+import { markLeaderStopped, hostStepName, setServiceState, clusterStepName } from './node-service.ts';
+import { nodeStopBehaviour } from './stops-node.ts';
 
-export const nodeStop: ActionKind<ActionOf<'nodeStop'>> = {
+export const nodeStopAction: ActionKind<ActionOf<'nodeStop'>> = {
   alias: 'shutdown shut down halt pause',
   already: ({ members }, { nodeId }) => {
     const member = members.find((one) => one.nodeId === nodeId);
     return member?.service?.state === 'stopped' ? `${member.name} is already stopped` : null;
   },
-  ...stopsNode('nodeStop', {
+  ...nodeStopBehaviour('nodeStop', {
     verb: 'stop',
     consequence: (_, { name }, usual) => ({ ...usual, undo: `Start ${name}.` }),
     says: ({ name }) => `stop ${name} and its supervisor; its data is kept`,
     async run(nodes, run, began) {
-      run.announce([onHost(began, 'Stop'), ...(began.led ? [whole('Wait for a new leader')] : [])]);
-      markEnd(nodes, began);
-      await serve(nodes, run, { began, step: 'Stop', call: 'stop', wanted: 'stopped' });
-      const leader = began.led ? await followLeader(nodes, run, began) : '';
+      run.announce([hostStepName(began, 'Stop'), ...(began.led ? [clusterStepName('Wait for a new leader')] : [])]);
+      markLeaderStopped(nodes, began);
+      await setServiceState(nodes, run, { began, step: 'Stop', call: 'stop', wanted: 'stopped' });
+      const leader = began.led ? await awaitLeaderChange(nodes, run, began) : '';
       return `${began.member.name} is stopped.${leader}`;
     },
   }),

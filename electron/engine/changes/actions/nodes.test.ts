@@ -9,7 +9,7 @@ import type { Action } from '../../../contract/actions.ts';
 import type { AgentErrorKind } from '../../../contract/failure-kinds.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
-import type { Agents } from '../../hosts/agents/agents.ts';
+import type { AgentPool } from '../../hosts/agents/agents.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import {
@@ -20,8 +20,8 @@ import {
   observedExample,
 } from '../../monitoring/status/observed-under-test.ts';
 import { LeaderChanges } from '../../monitoring/telemetry/leader-changes.ts';
-import { Observations } from '../../monitoring/telemetry/observations.ts';
-import { type OperationBody, Operations } from '../../state/operations/operations.ts';
+import { ObservationStore } from '../../monitoring/telemetry/observations.ts';
+import { type OperationBody, OperationManager } from '../../state/operations/operations.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { consentOf } from '../runner/consent.ts';
 import type { ActionPort } from './action-kind.ts';
@@ -33,8 +33,8 @@ const stopped: Change = { service: { state: 'stopped', pid: null }, sample: fals
 describe('node operations', () => {
   let dir: string;
   let store: FleetStore;
-  let operations: Operations;
-  let observations: Observations;
+  let operations: OperationManager;
+  let observations: ObservationStore;
   let leaders: LeaderChanges;
   let example: Example;
   let calls: string[];
@@ -45,8 +45,8 @@ describe('node operations', () => {
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), 'synod-nodes-'));
     store = new FleetStore({ path: join(dir, 'fleet.db'), clock: () => now });
-    operations = new Operations({ store, log: pino({ level: 'silent' }), clock: () => now });
-    observations = new Observations();
+    operations = new OperationManager({ store, log: pino({ level: 'silent' }), clock: () => now });
+    observations = new ObservationStore();
     leaders = new LeaderChanges(() => now);
     example = { voters: 3 };
     calls = [];
@@ -63,7 +63,7 @@ describe('node operations', () => {
         calls.push(call);
         return answer(call);
       },
-    } as unknown as Pick<Agents, 'call'>,
+    } as unknown as Pick<AgentPool, 'call'>,
     observations,
     leaders,
     clock: () => now,

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { unaskable } from './on-node.ts';
+import { unreachableRefusals } from './on-node.ts';
 
 it("names the cluster in the remedy for a host's failure", () => {
   const { failure } = new FailureError({
@@ -13,7 +13,7 @@ it("names the cluster in the remedy for a host's failure", () => {
   });
   const hosts = new Map([['h-00000001', { name: 'db1', agentConnected: false, failure }]]);
   const status = clusterStatusOf({ ...observedExample({ voters: 1 }), hosts });
-  expect(status.members.flatMap((member) => unaskable(status, member))).toMatchObject([
+  expect(status.members.flatMap((member) => unreachableRefusals(status, member))).toMatchObject([
     { remedies: [{ kind: 'applyPlan', cluster: 'orders' }] },
   ]);
 });

@@ -1,55 +1,59 @@
 /** Shared by the actions on one node: finds the node, checks that its host answers, and predicts the effect of its loss. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Consequence } from '../../../contract/actions.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { ActionConsequence } from '../../../contract/actions.ts';
 import type { NodeView } from '../../../contract/model.ts';
-import { type ClusterStatus, conditionOf, hostOf, memberById } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, nodeConditionOf, hostNameOf, memberById } from '../../monitoring/status/cluster-status.ts';
 import { availabilityAt, type Connectivity, connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { type Advice, failureAsAdvice, joined } from '../../state/failures/pure/advice.ts';
-import type { Draft } from './draft.ts';
+import { type Advice, failureAsAdvice, joinAdvice } from '../../state/failures/pure/advice.ts';
+import type { ConsequenceDraft } from './draft.ts';
 
 /** Time until a restarted node answers: its runtime starts, and it reads its log. */
 const RESTART_MS = 1500;
 
 /** Builds the draft for a node of the cluster. Refuses if there is no such node. */
-export function onNode(status: ClusterStatus, nodeId: string, draft: (member: MemberStatus) => Draft): Draft {
+export function draftForNode(
+  status: ClusterStatus,
+  nodeId: string,
+  draft: (member: MemberStatus) => ConsequenceDraft,
+): ConsequenceDraft {
   const member = memberById(status, nodeId);
-  return member ? draft(member) : refused(status, noSuchNode(status, nodeId));
+  return member ? draft(member) : refusedDraft(status, noSuchNode(status, nodeId));
 }
 
 export function noSuchNode(status: ClusterStatus, nodeId: string): string {
   return `There is no node ${nodeId} in ${status.cluster.name}.`;
 }
 
-export function refused(status: ClusterStatus, reason: string): Draft {
+export function refusedDraft(status: ClusterStatus, reason: string): ConsequenceDraft {
   return { refusals: [reason], warnings: [], runs: [], after: connectivityNow(status) };
 }
 
-export function nameOf({ members }: ClusterStatus, nodeId: string): string {
+export function memberNameOf({ members }: ClusterStatus, nodeId: string): string {
   return members.find((member) => member.nodeId === nodeId)?.name ?? nodeId;
 }
 
 /** Nodes that were last observed in one of these conditions. */
-export function nodesThatAre(
+export function nodesInCondition(
   { members, leader }: ClusterStatus,
   ...conditions: NodeView['condition'][]
 ): MemberStatus[] {
-  return members.filter((member) => conditions.includes(conditionOf(member, leader)));
+  return members.filter((member) => conditions.includes(nodeConditionOf(member, leader)));
 }
 
 /** Nodes that run, or of which nothing is known. */
 export function nodesNotDown(status: ClusterStatus): MemberStatus[] {
-  const down = nodesThatAre(status, 'stopped', 'failed');
+  const down = nodesInCondition(status, 'stopped', 'failed');
   return status.members.filter((member) => !down.includes(member));
 }
 
 /** Time until a restarted node has caught up. */
-export function backMs(status: ClusterStatus): number {
+export function estimatedRestartMs(status: ClusterStatus): number {
   return RESTART_MS + status.cluster.electionTimeoutMs;
 }
 
-export function backSeconds(status: ClusterStatus): number {
-  return Math.ceil(backMs(status) / 1000);
+export function estimatedRestartSeconds(status: ClusterStatus): number {
+  return Math.ceil(estimatedRestartMs(status) / 1000);
 }
 
 /** How long writes stop if this node stops: not at all for a follower, one election for the leader. */
@@ -68,11 +72,11 @@ export function leaderWarning(status: ClusterStatus, member: MemberStatus, after
   const names = status.members.filter((one) => candidates.includes(one.memberSlot)).map((one) => one.name);
   if (names.length === 0) return [];
   return [
-    `${member.name} is the leader. Writes stop for about ${electionMs(status)} ms, until ${listed(names, 'or')} becomes the leader.`,
+    `${member.name} is the leader. Writes stop for about ${electionMs(status)} ms, until ${formatList(names, 'or')} becomes the leader.`,
   ];
 }
 
-export function goneFrom(connectivity: Connectivity, memberSlot: number): Connectivity {
+export function connectivityWithout(connectivity: Connectivity, memberSlot: number): Connectivity {
   return {
     ...connectivity,
     alive: without(connectivity.alive, memberSlot),
@@ -85,17 +89,21 @@ function without(memberSlots: readonly number[], gone: number): number[] {
   return memberSlots.filter((one) => one !== gone);
 }
 
-export function unaskable(status: ClusterStatus, member: MemberStatus): Advice[] {
+export function unreachableRefusals(status: ClusterStatus, member: MemberStatus): Advice[] {
   const host = status.hosts.get(member.hostId);
   if (host?.agentConnected) return [];
   const refusal = `${host?.name ?? member.hostId} cannot be reached now, so ${member.name} cannot be controlled.`;
   if (!host?.failure) return [refusal];
   // The connection to a host does not know its clusters.
   const remedies = host.failure.remedies?.map((remedy) => ({ cluster: status.cluster.name, ...remedy }));
-  return [joined([refusal, failureAsAdvice({ ...host.failure, remedies })])];
+  return [joinAdvice([refusal, failureAsAdvice({ ...host.failure, remedies })])];
 }
 
 /** The line that says what is run on a member's host. */
-export function runsOn(status: ClusterStatus, member: MemberStatus, what: string): Consequence['runs'][number] {
-  return { host: hostOf(status, member), what };
+export function hostCommandPreview(
+  status: ClusterStatus,
+  member: MemberStatus,
+  what: string,
+): ActionConsequence['runs'][number] {
+  return { host: hostNameOf(status, member), what };
 }

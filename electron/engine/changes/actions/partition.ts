@@ -1,26 +1,31 @@
 /** Cuts links between nodes for a limited time. */
-import { counted, formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize, formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FaultOf, Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { isolate } from '../../../shared/partitions.ts';
-import { type FaultNature, mustBite } from '../../monitoring/faults/pure/fault-state.ts';
+import { isolateMember } from '../../../shared/partitions.ts';
+import { type FaultTraits, nodesExpectedToDrop } from '../../monitoring/faults/pure/fault-state.ts';
 import { partitionTitle } from '../../monitoring/faults/pure/fault-title.ts';
-import { type ClusterStatus, clusterStatusOf, leaderMember, namesIn } from '../../monitoring/status/cluster-status.ts';
+import {
+  type ClusterStatus,
+  clusterStatusOf,
+  leaderMember,
+  memberNameLookup,
+} from '../../monitoring/status/cluster-status.ts';
 import { availabilityAt, type Connectivity, connectivityNow } from '../../monitoring/status/connectivity.ts';
-import { CutLinks, reachOf } from '../../monitoring/status/links.ts';
+import { CutLinks, reachableMembers } from '../../monitoring/status/links.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import type { Outcome } from '../runner/change.ts';
+import type { ChangeOutcome } from '../runner/change.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from './action-kind.ts';
-import type { Draft } from './draft.ts';
-import { holdersOf, whyIdle } from './holders.ts';
+import type { ConsequenceDraft } from './draft.ts';
+import { faultHoldersOf, whyCannotInject } from './holders.ts';
 import { injectFault } from './inject.ts';
-import { electionMs, nodesNotDown, runsOn } from './on-node.ts';
-import { PROVE, proveCut, whyUnproven } from './prove-cut.ts';
+import { electionMs, nodesNotDown, hostCommandPreview } from './on-node.ts';
+import { VERIFY_STEP, verifyPartition, whyUnverified } from './prove-cut.ts';
 
-export const partition: ActionKind<ActionOf<'partition'>> & FaultKind<'partition'> = {
+export const partitionAction: ActionKind<ActionOf<'partition'>> & FaultKind<'partition'> = {
   recordedAs: 'faultInject',
-  title: (_, { links }) => `Cut ${counted(links.length, 'link')}`,
+  title: (_, { links }) => `Cut ${pluralize(links.length, 'link')}`,
   words: (status, { links, ttlMs }) => {
     const { clusterId, name } = status.cluster;
     const isolated = isolatedBy(links, status.members);
@@ -39,7 +44,7 @@ export const partition: ActionKind<ActionOf<'partition'>> & FaultKind<'partition
     // With two nodes, isolating either cuts the same links.
     const nodes = slots.length > 2 ? nodesNotDown(status) : status.members.slice(1);
     return nodes
-      .map(({ memberSlot }) => isolate(memberSlot, slots))
+      .map(({ memberSlot }) => isolateMember(memberSlot, slots))
       .map((links) => ({ kind: 'partition', clusterId, links, ttlMs: faultTtl.usual }));
   },
   consequence,
@@ -47,22 +52,26 @@ export const partition: ActionKind<ActionOf<'partition'>> & FaultKind<'partition
   run: cut,
 };
 
-function natureOf({ kind, links }: FaultOf<'partition'>, members: Parameters<typeof partitionTitle>[1]): FaultNature {
+function natureOf({ kind, links }: FaultOf<'partition'>, members: Parameters<typeof partitionTitle>[1]): FaultTraits {
   return { kind, links, pausesNodes: false, title: partitionTitle(links, members) };
 }
 
-async function cut({ faults: port }: ActionPort, run: OperationRun, action: ActionOf<'partition'>): Promise<Outcome> {
+async function cut(
+  { faults: port }: ActionPort,
+  run: OperationRun,
+  action: ActionOf<'partition'>,
+): Promise<ChangeOutcome> {
   const { clusterId, links, ttlMs } = action;
   const observed = port.observed(clusterId);
   const { members } = clusterStatusOf(observed);
   const ends = members.filter(({ memberSlot }) =>
     links.some(({ from, to }) => from === memberSlot || to === memberSlot),
   );
-  const { holders, idle } = holdersOf(observed, ends);
+  const { holders, idle } = faultHoldersOf(observed, ends);
   const alive = members.filter((one) => one.alive === true).map((one) => one.memberSlot);
-  const biting = mustBite(links, { holders: holders.map((one) => one.memberSlot), alive });
+  const biting = nodesExpectedToDrop(links, { holders: holders.map((one) => one.memberSlot), alive });
   const nodes = holders.filter((one) => biting.includes(one.memberSlot));
-  const unproven = nodes.length === 0 ? whyUnproven(observed, idle) : null;
+  const unproven = nodes.length === 0 ? whyUnverified(observed, idle) : null;
   const fault: FaultOf<'partition'> = { kind: 'partition', links: [...links] };
   const nature = natureOf(fault, members);
   return injectFault(port, run, {
@@ -72,11 +81,11 @@ async function cut({ faults: port }: ActionPort, run: OperationRun, action: Acti
     ttlMs,
     holders,
     step: 'Set the deadline and cut the links',
-    proofs: [PROVE],
+    proofs: [VERIFY_STEP],
     proven: async (faultId) => {
-      const dropped = await proveCut(port, run, { faultId, nodes, unproven });
-      const proof = unproven ? `. It is ${unproven}.` : `; ${counted(dropped, 'message')} already dropped.`;
-      return `Cut ${counted(links.length, 'link')} on ${counted(holders.length, 'node')} (${nature.title})${proof}`;
+      const dropped = await verifyPartition(port, run, { faultId, nodes, unproven });
+      const proof = unproven ? `. It is ${unproven}.` : `; ${pluralize(dropped, 'message')} already dropped.`;
+      return `Cut ${pluralize(links.length, 'link')} on ${pluralize(holders.length, 'node')} (${nature.title})${proof}`;
     },
   });
 }
@@ -87,11 +96,11 @@ function isolatedBy(links: readonly Link[], members: readonly MemberStatus[]): M
   return members.find(({ memberSlot }) => links.every(({ from, to }) => from === memberSlot || to === memberSlot));
 }
 
-function consequence(status: ClusterStatus, { links, ttlMs }: ActionOf<'partition'>): Draft {
+function consequence(status: ClusterStatus, { links, ttlMs }: ActionOf<'partition'>): ConsequenceDraft {
   const now = connectivityNow(status);
   const after: Connectivity = { ...now, cut: [...now.cut, ...links] };
   const ends = status.members.filter((one) => links.some(({ from, to }) => [from, to].includes(one.memberSlot)));
-  const { holders, idle } = holdersOf(status, ends);
+  const { holders, idle } = faultHoldersOf(status, ends);
   return {
     refusals: partitionRefusals(status, links, holders),
     warnings: [
@@ -99,12 +108,12 @@ function consequence(status: ClusterStatus, { links, ttlMs }: ActionOf<'partitio
       ...unfollowedWarning(status, after),
       ...idle.map(
         (one) =>
-          `${one.name} ${whyIdle(status, one)} and cannot apply the fault; the other end of each link applies it.`,
+          `${one.name} ${whyCannotInject(status, one)} and cannot apply the fault; the other end of each link applies it.`,
       ),
     ],
     runs: holders.map((member) => {
       const dropped = droppedAt(links, member.memberSlot, status);
-      return runsOn(
+      return hostCommandPreview(
         status,
         member,
         `${member.name} sets the fault to expire in ${formatDuration(ttlMs)}, then drops ${dropped}`,
@@ -127,7 +136,7 @@ function partitionRefusals(status: ClusterStatus, links: readonly Link[], holder
   const loose = links.filter(({ from, to }) => !holding.has(from) && !holding.has(to));
   if (loose.length === 0) return [];
   return [
-    `Cannot cut ${listed(loose.map(({ from, to }) => `${namesIn(status)(from)} → ${namesIn(status)(to)}`))}: neither end is running and reachable.`,
+    `Cannot cut ${formatList(loose.map(({ from, to }) => `${memberNameLookup(status)(from)} → ${memberNameLookup(status)(to)}`))}: neither end is running and reachable.`,
   ];
 }
 
@@ -143,7 +152,7 @@ function leaderCutWarning(status: ClusterStatus, after: Connectivity): string[] 
   if (names.length === 0) return [];
   const leader = leaderMember(status);
   return [
-    `${leader?.name ?? 'The leader'} loses its quorum. Writes stop for about ${electionMs(status)} ms, until ${listed(names, 'or')} becomes the leader.`,
+    `${leader?.name ?? 'The leader'} loses its quorum. Writes stop for about ${electionMs(status)} ms, until ${formatList(names, 'or')} becomes the leader.`,
   ];
 }
 
@@ -153,10 +162,10 @@ function unfollowedWarning(status: ClusterStatus, after: Connectivity): string[]
   if (leader === null) return [];
   const links = new CutLinks(after.cut);
   const connected = new Set([leader]);
-  for (const one of connected) for (const other of reachOf(one, after.alive, links)) connected.add(other);
+  for (const one of connected) for (const other of reachableMembers(one, after.alive, links)) connected.add(other);
   const idle = after.alive.filter((slot) => !working.includes(slot));
   const sentence = (slots: number[], ofOne: string, ofSeveral: string): string[] => {
-    const names = listed(slots.map(namesIn(status)));
+    const names = formatList(slots.map(memberNameLookup(status)));
     return slots.length === 0 ? [] : [`${names} ${slots.length === 1 ? ofOne : ofSeveral}`];
   };
   const relayed = idle.filter((slot) => connected.has(slot));
@@ -172,7 +181,7 @@ function unfollowedWarning(status: ClusterStatus, after: Connectivity): string[]
 }
 
 function droppedAt(links: readonly Link[], self: number, status: ClusterStatus): string {
-  const names = (slots: number[]) => listed(slots.map(namesIn(status)));
+  const names = (slots: number[]) => formatList(slots.map(memberNameLookup(status)));
   const out = links.filter((link) => link.from === self).map((link) => link.to);
   const into = links.filter((link) => link.to === self).map((link) => link.from);
   const parts = [

@@ -11,7 +11,7 @@ import {
   observedExample,
 } from '../../monitoring/status/observed-under-test.ts';
 import { consequenceOf } from './consequence.ts';
-import { natureOf } from './registry.ts';
+import { faultTraitsOf } from './registry.ts';
 
 const clusterId = 'c-00000001';
 const pause = (slot: number, ttlMs = 10_000): Action => ({ kind: 'pause', clusterId, nodeId: nodeIdOf(slot), ttlMs });
@@ -21,7 +21,10 @@ const observed = (example: Example, place: ClusterView['place'] = 'home') => {
 };
 /** Node 2 stands still, as its host says. */
 const paused = () => {
-  const nature = natureOf({ kind: 'pause' }, { nodeId: nodeIdOf(2), members: observedExample({ voters: 3 }).members });
+  const nature = faultTraitsOf(
+    { kind: 'pause' },
+    { nodeId: nodeIdOf(2), members: observedExample({ voters: 3 }).members },
+  );
   const nodes: FaultView['nodes'] = [{ nodeId: nodeIdOf(2), state: 'active', droppedMessages: 0, failure: null }];
   const fault = { ...faultExample([]), ...nature, links: [...nature.links], healsAtUnixMs: NOW + 5_000, nodes };
   return { ...observed({ voters: 3, change: { 2: { sample: false, answeredPid: 102 } } }), faults: [fault] };
@@ -29,22 +32,22 @@ const paused = () => {
 
 describe('pausing a node', () => {
   it('stops writes until the others have a leader, where it leads', () => {
-    const told = consequenceOf(observed({ voters: 3 }), pause(1));
-    expect(told).toMatchObject({
+    const reported = consequenceOf(observed({ voters: 3 }), pause(1));
+    expect(reported).toMatchObject({
       refusals: [],
       after: { working: 2, tolerates: 0, writable: true },
       expectedUnavailabilityMs: 350,
       words: { title: 'Pause node-1 for 10 s', run: 'Pause node-1', tone: 'fault' },
     });
-    expect(told.warnings[0]).toBe(
+    expect(reported.warnings[0]).toBe(
       'node-1 is the leader. Writes stop for about 350 ms, until node-2 or node-3 becomes the leader.',
     );
   });
 
   it('brings back a quorum that it takes when it ends', () => {
     const stopped = { service: { state: 'stopped', pid: null }, sample: false } as const;
-    const told = consequenceOf(observed({ voters: 3, change: { 3: stopped } }), pause(2));
-    expect(told).toMatchObject({ after: { writable: false }, expectedUnavailabilityMs: 10_350 });
+    const reported = consequenceOf(observed({ voters: 3, change: { 3: stopped } }), pause(2));
+    expect(reported).toMatchObject({ after: { writable: false }, expectedUnavailabilityMs: 10_350 });
   });
 
   it('counts a confirmed pause, though the last sample is from before it began', () => {

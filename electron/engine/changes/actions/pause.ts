@@ -1,40 +1,40 @@
 /** Pauses a node's process for a while, as on a host that hangs. Then the process resumes. */
-import { LONGEST_PAUSE_MS, USUAL_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { MAX_PAUSE_MS, DEFAULT_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { FaultNature } from '../../monitoring/faults/pure/fault-state.ts';
+import type { FaultTraits } from '../../monitoring/faults/pure/fault-state.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { type Advice } from '../../state/failures/pure/advice.ts';
 import { nodePart } from '../runner/conflicts.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
-import { whyIdle } from './holders.ts';
+import { whyCannotInject } from './holders.ts';
 import { injectFault } from './inject.ts';
-import { followLeader } from './next-leader.ts';
-import { beginning, markEnd, whole } from './node-service.ts';
+import { awaitLeaderChange } from './next-leader.ts';
+import { nodeActionContext, markLeaderStopped, clusterStepName } from './node-service.ts';
 import * as connectivity from './on-node.ts';
 
-export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
+export const pauseAction: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
   recordedAs: 'faultInject',
-  title: (status, { nodeId }) => `Pause ${connectivity.nameOf(status, nodeId)}`,
+  title: (status, { nodeId }) => `Pause ${connectivity.memberNameOf(status, nodeId)}`,
   words: (status, { nodeId, ttlMs }) => ({
-    title: `Pause ${connectivity.nameOf(status, nodeId)} for ${formatDuration(ttlMs)}`,
+    title: `Pause ${connectivity.memberNameOf(status, nodeId)} for ${formatDuration(ttlMs)}`,
     tone: 'fault',
   }),
   alias: 'freeze hang suspend sigstop halt',
   offers: (status) => {
     const { clusterId } = status.cluster;
-    const running = connectivity.nodesThatAre(status, 'leader', 'follower', 'candidate', 'minority');
-    return running.map(({ nodeId }) => ({ kind: 'pause', clusterId, nodeId, ttlMs: USUAL_PAUSE_MS }));
+    const running = connectivity.nodesInCondition(status, 'leader', 'follower', 'candidate', 'minority');
+    return running.map(({ nodeId }) => ({ kind: 'pause', clusterId, nodeId, ttlMs: DEFAULT_PAUSE_MS }));
   },
   already: ({ members }, { nodeId }) => {
     const member = members.find((one) => one.nodeId === nodeId);
     return member?.pausedBy ? `${member.name} is already paused` : null;
   },
   consequence: (status, { nodeId, ttlMs }) =>
-    connectivity.onNode(status, nodeId, (member) => {
+    connectivity.draftForNode(status, nodeId, (member) => {
       const { name, service, memberSlot } = member;
-      const after = connectivity.goneFrom(connectivityNow(status), memberSlot);
+      const after = connectivity.connectivityWithout(connectivityNow(status), memberSlot);
       return {
         refusals: refusals(status, member, ttlMs),
         warnings: [
@@ -42,7 +42,7 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
           `Connections to ${name} stay open, but it does not respond for ${formatDuration(ttlMs)}.`,
         ],
         runs: [
-          connectivity.runsOn(
+          connectivity.hostCommandPreview(
             status,
             member,
             `set the fault to expire in ${formatDuration(ttlMs)}, then kill -STOP ${service?.pid} (${name})`,
@@ -58,7 +58,7 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
   nature: (_, { nodeId, members }) => natureOf(members.find((one) => one.nodeId === nodeId)?.name ?? nodeId),
   run: async ({ nodes, faults }, run, action) => {
     const { clusterId, ttlMs } = action;
-    const began = beginning(nodes, action);
+    const began = nodeActionContext(nodes, action);
     const { member, led } = began;
     return injectFault(faults, run, {
       clusterId,
@@ -67,29 +67,29 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
       ttlMs,
       holders: [member],
       step: 'Set the deadline and stop the process',
-      proofs: led ? [whole('Wait for a new leader')] : [],
+      proofs: led ? [clusterStepName('Wait for a new leader')] : [],
       proven: async () => {
         // The pause begins only now, because starting the process that ends it took some time.
-        markEnd(nodes, began);
+        markLeaderStopped(nodes, began);
         const otherwise = ' No other node has become the leader: writes wait until the node resumes.';
-        const leader = led ? await followLeader(nodes, run, began, { withinMs: ttlMs, otherwise }) : '';
+        const leader = led ? await awaitLeaderChange(nodes, run, began, { withinMs: ttlMs, otherwise }) : '';
         return `${member.name} is paused and resumes after ${formatDuration(ttlMs)}.${leader}`;
       },
     });
   },
 };
 
-function natureOf(name: string): FaultNature {
+function natureOf(name: string): FaultTraits {
   return { kind: 'pause', links: [], pausesNodes: true, title: `${name} (paused)` };
 }
 
 function refusals(status: ClusterStatus, member: MemberStatus, ttlMs: number): Advice[] {
   const { cluster } = status;
-  if (member.alive !== true) return [`${member.name} ${whyIdle(status, member)}, so it cannot be paused.`];
-  const longestMs = LONGEST_PAUSE_MS[cluster.place];
+  if (member.alive !== true) return [`${member.name} ${whyCannotInject(status, member)}, so it cannot be paused.`];
+  const longestMs = MAX_PAUSE_MS[cluster.place];
   if (ttlMs > longestMs)
     return [
       `On ${cluster.name} a pause may last ${formatDuration(longestMs)} at most: systemd restarts a node that is unresponsive for longer.`,
     ];
-  return connectivity.unaskable(status, member);
+  return connectivity.unreachableRefusals(status, member);
 }

@@ -1,32 +1,32 @@
 /** Verifies a partition: the nodes that apply it must drop messages. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { counted, formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize, formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { OperationRun, StepName } from '../../state/operations/operations.ts';
 import type { FaultPort } from './fault-port.ts';
-import { whyIdle } from './holders.ts';
+import { whyCannotInject } from './holders.ts';
 
-export const PROVE: StepName = { hostId: null, host: null, step: 'Check the effect' };
+export const VERIFY_STEP: StepName = { hostId: null, host: null, step: 'Check the effect' };
 /** Heartbeats cross every link many times in this time. */
 const BITE_WITHIN_MS = 3000;
-const LOOK_EVERY_MS = 50;
+const INSPECT_INTERVAL_MS = 50;
 
 /** For a partition that cuts no link between two running nodes. No message is sent that could be dropped. */
-export function whyUnproven(observed: ObservedCluster, idle: readonly MemberStatus[]): string {
-  const why = idle.map((one) => `${one.name} ${whyIdle(observed, one)}`);
-  return `not confirmed yet: nothing is sent on the cut links${why.length > 0 ? `, since ${listed(why)}` : ''}`;
+export function whyUnverified(observed: ObservedCluster, idle: readonly MemberStatus[]): string {
+  const why = idle.map((one) => `${one.name} ${whyCannotInject(observed, one)}`);
+  return `not confirmed yet: nothing is sent on the cut links${why.length > 0 ? `, since ${formatList(why)}` : ''}`;
 }
 
 /** Waits until each of these nodes has dropped something; returns how many messages were dropped in all. */
-export async function proveCut(
+export async function verifyPartition(
   port: FaultPort,
   run: OperationRun,
   at: { faultId: string; nodes: readonly MemberStatus[]; unproven: string | null },
 ): Promise<number> {
   let dropped = 0;
-  await run.step(PROVE, async () => {
+  await run.step(VERIFY_STEP, async () => {
     if (at.unproven !== null) return { state: 'unknown', detail: at.unproven };
     const endsAt = port.clock() + BITE_WITHIN_MS;
     for (;;) {
@@ -34,9 +34,9 @@ export async function proveCut(
       const seen = await Promise.all(at.nodes.map((node) => droppedOn(port, { faultId: at.faultId, node })));
       dropped = seen.reduce((sum, one) => sum + one.dropped, 0);
       const silent = seen.filter((one) => one.dropped === 0).map((one) => one.name);
-      if (silent.length === 0) return { state: 'succeeded', detail: `${counted(dropped, 'message')} dropped` };
+      if (silent.length === 0) return { state: 'succeeded', detail: `${pluralize(dropped, 'message')} dropped` };
       if (port.clock() > endsAt) throw neverBit(silent);
-      await delay(LOOK_EVERY_MS, undefined, { signal: run.signal });
+      await delay(INSPECT_INTERVAL_MS, undefined, { signal: run.signal });
     }
   });
   return dropped;
@@ -52,7 +52,7 @@ async function droppedOn(port: FaultPort, at: { faultId: string; node: MemberSta
 function neverBit(silent: readonly string[]): FailureError {
   return new FailureError({
     kind: 'notInjected',
-    message: `${listed(silent)} accepted the fault but dropped no message within ${formatDuration(BITE_WITHIN_MS)}, so the fault was removed.`,
+    message: `${formatList(silent)} accepted the fault but dropped no message within ${formatDuration(BITE_WITHIN_MS)}, so the fault was removed.`,
     nextStep: 'Check that these nodes are connected to their peers, then inject the fault again.',
   });
 }

@@ -1,30 +1,30 @@
 /** Stops a node and starts it again. */
 
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { isSilent, isSilentPeer, type MemberStatus } from '../../monitoring/status/member-status.ts';
+import { isSilentMember, isSilentPeer, type MemberStatus } from '../../monitoring/status/member-status.ts';
 import { adviceWhileDown } from '../../monitoring/status/next-steps.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
-import { catchUp } from './catch-up.ts';
-import type { Draft } from './draft.ts';
-import { markEnd, onHost, serve } from './node-service.ts';
-import { backMs, backSeconds } from './on-node.ts';
-import { stopsNode } from './stops-node.ts';
+import { waitForNodeCatchUp } from './catch-up.ts';
+import type { ConsequenceDraft } from './draft.ts';
+import { markLeaderStopped, hostStepName, setServiceState } from './node-service.ts';
+import { estimatedRestartMs, estimatedRestartSeconds } from './on-node.ts';
+import { nodeStopBehaviour } from './stops-node.ts';
 
-export const nodeRestart: ActionKind<ActionOf<'nodeRestart'>> = {
+export const nodeRestartAction: ActionKind<ActionOf<'nodeRestart'>> = {
   alias: 'reboot bounce cycle',
-  ...stopsNode('nodeRestart', {
+  ...nodeStopBehaviour('nodeRestart', {
     verb: 'restart',
     consequence(status, member, usual) {
       if (isMendedByRestart(status, member)) return mended(member, usual);
-      const back = `${member.name} will be back in about ${backSeconds(status)} s; until then the cluster tolerates fewer failures.`;
-      return { ...usual, warnings: [...usual.warnings, back], quorumBackMs: backMs(status) };
+      const back = `${member.name} will be back in about ${estimatedRestartSeconds(status)} s; until then the cluster tolerates fewer failures.`;
+      return { ...usual, warnings: [...usual.warnings, back], quorumBackMs: estimatedRestartMs(status) };
     },
     says: ({ name }) => `stop ${name}, then start it again`,
     async run(nodes, run, began) {
-      run.announce([onHost(began, 'Restart'), onHost(began, 'Catch up')]);
-      markEnd(nodes, began);
-      await serve(nodes, run, { began, step: 'Restart', call: 'restart', wanted: 'running' });
-      return catchUp(nodes, run, { began, exceptPid: began.member.service?.pid ?? null, what: 'restarted' });
+      run.announce([hostStepName(began, 'Restart'), hostStepName(began, 'Catch up')]);
+      markLeaderStopped(nodes, began);
+      await setServiceState(nodes, run, { began, step: 'Restart', call: 'restart', wanted: 'running' });
+      return waitForNodeCatchUp(nodes, run, { began, exceptPid: began.member.service?.pid ?? null, what: 'restarted' });
     },
   }),
 };
@@ -37,10 +37,10 @@ function isMendedByRestart(status: ClusterStatus, member: MemberStatus): boolean
   const asPeer = status.members.flatMap(
     ({ sample }) => sample?.peers.filter((peer) => peer.memberSlot === memberSlot) ?? [],
   );
-  return isSilent(member) && asPeer.every((peer) => isSilentPeer(peer, status.cluster));
+  return isSilentMember(member) && asPeer.every((peer) => isSilentPeer(peer, status.cluster));
 }
 
-function mended(member: MemberStatus, { refusals, after: gone }: Draft): Draft {
+function mended(member: MemberStatus, { refusals, after: gone }: ConsequenceDraft): ConsequenceDraft {
   const alive = member.standing === 'voter' ? [...gone.alive, member.memberSlot].sort((a, b) => a - b) : gone.alive;
   const result = `${member.name} works again after it has restarted and caught up.`;
   return { refusals, warnings: [], result, after: { ...gone, alive } };

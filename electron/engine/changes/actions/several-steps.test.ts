@@ -3,24 +3,24 @@
 import { expect, it, onTestFinished } from 'vitest';
 import type { Action } from '../../../contract/actions.ts';
 import { nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
-import { unfinishedOf } from '../../monitoring/status/unfinished.ts';
+import { unfinishedWorkOf } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { unfinishedChangesOf } from '../../state/store/unfinished-change.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import type { Outcome, RunnerContext } from '../runner/change.ts';
-import { presentFacts } from '../runner/consent.ts';
+import type { ChangeOutcome, RunnerContext } from '../runner/change.ts';
+import { currentConsent } from '../runner/consent.ts';
 import { fleetContext } from '../runner/fleet-under-test.ts';
-import { noteAbandoned } from '../runner/progress.ts';
+import { markAbandoned } from '../runner/progress.ts';
 import type { ActionStep } from './action-kind.ts';
 import { type ActionContext, beginAction, previewAction } from './actions.ts';
 import { ScriptedCluster } from './cluster-under-test.ts';
-import { kindOf } from './registry.ts';
+import { actionKindOf } from './registry.ts';
 
 const clusterId = 'c-00000001';
 const restart: Action = { kind: 'nodeRestart', clusterId, nodeId: nodeIdOf(2) };
 
 /** Each step returns or throws its entry of `ends`. */
-function setUp(ends: readonly (Outcome | FailureError)[], lifecycle: StoredCluster['lifecycle'] = 'provisioned') {
+function setUp(ends: readonly (ChangeOutcome | FailureError)[], lifecycle: StoredCluster['lifecycle'] = 'provisioned') {
   const nodes = new ScriptedCluster({ voters: 3 });
   const note = async (what: string) => void nodes.happened.push(what);
   const steps = ends.map(
@@ -31,9 +31,9 @@ function setUp(ends: readonly (Outcome | FailureError)[], lifecycle: StoredClust
         note(`step ${at + 1}`).then(() => (ends[at] instanceof FailureError ? Promise.reject(ends[at]) : ends[at]!)),
     }),
   );
-  const original = { ...kindOf(restart) };
-  Object.assign(kindOf(restart), { steps: () => steps });
-  onTestFinished(() => void Object.assign(kindOf(restart), original));
+  const original = { ...actionKindOf(restart) };
+  Object.assign(actionKindOf(restart), { steps: () => steps });
+  onTestFinished(() => void Object.assign(actionKindOf(restart), original));
 
   const example = observedExample(nodes.example);
   const cluster = { ...example.cluster, lifecycle };
@@ -89,7 +89,7 @@ it('no step follows one whose outcome is unknown', async () => {
 
 /** The second of three equal steps is interrupted once. */
 async function interrupted(agoMs = 0) {
-  const ends: Outcome[] = ['One.', { state: 'unknown', outcome: 'Perhaps.' }, 'Three.'];
+  const ends: ChangeOutcome[] = ['One.', { state: 'unknown', outcome: 'Perhaps.' }, 'Three.'];
   const under = setUp(ends);
   under.nodes.nowUnixMs -= agoMs;
   await under.act(restart);
@@ -109,10 +109,10 @@ it('the same action shows and does only what an interrupted one has left, and al
 it('the status offers to continue or abandon an interrupted action', async () => {
   const { parts, nodes, act } = await interrupted();
   const storedChanges = parts.store.listUnfinishedChanges(clusterId);
-  expect(unfinishedOf({ ...nodes.status(), storedChanges })).toMatchObject([
+  expect(unfinishedWorkOf({ ...nodes.status(), storedChanges })).toMatchObject([
     { advice: { remedies: [{ kind: 'continueChange', action: restart }, { kind: 'abandonChange' }] } },
   ]);
-  noteAbandoned(parts, parts.store.cluster(clusterId), unfinishedOf({ ...nodes.status(), storedChanges }));
+  markAbandoned(parts, parts.store.cluster(clusterId), unfinishedWorkOf({ ...nodes.status(), storedChanges }));
   expect((await act(restart)).outcome).toBe('One. Two. Three.');
 });
 
@@ -152,7 +152,7 @@ it('an action that another change carries out is still held to its refusals and 
   const { parts } = setUp([]);
   const order = { kind: 'clusterDestroy', clusterId, confirmName: 'orders' } as const;
   expect((await previewAction(parts, order)).runs).toEqual([{ host: 'host-1', what: 'delete' }]);
-  const consent = { ...presentFacts(parts.nodes.status(clusterId)), generation: 2 };
+  const consent = { ...currentConsent(parts.nodes.status(clusterId)), generation: 2 };
   await expect(beginAction(parts, { order, consent })).rejects.toMatchObject({ failure: { kind: 'consentOutdated' } });
   await expect(beginAction(parts, { order: { ...order, confirmName: 'other' } })).rejects.toMatchObject({
     failure: { kind: 'refused' },

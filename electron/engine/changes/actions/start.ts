@@ -1,29 +1,36 @@
 /** Starts one stopped node, or several at once. After a lost quorum, none can catch up until enough of them run. */
 
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import type { Outcome } from '../runner/change.ts';
+import type { ChangeOutcome } from '../runner/change.ts';
 import { nodePart } from '../runner/conflicts.ts';
 import { awaitReports, memberOf } from '../runner/follow.ts';
 import { joinOutcomes } from '../runner/outcomes.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
-import { catchUp } from './catch-up.ts';
-import type { Draft } from './draft.ts';
-import { beginning, onHost, serve } from './node-service.ts';
-import { nameOf, nodesThatAre, noSuchNode, refused, runsOn, unaskable } from './on-node.ts';
+import { waitForNodeCatchUp } from './catch-up.ts';
+import type { ConsequenceDraft } from './draft.ts';
+import { nodeActionContext, hostStepName, setServiceState } from './node-service.ts';
+import {
+  memberNameOf,
+  nodesInCondition,
+  noSuchNode,
+  refusedDraft,
+  hostCommandPreview,
+  unreachableRefusals,
+} from './on-node.ts';
 
-export const nodeStart: ActionKind<ActionOf<'nodeStart'>> = {
+export const nodeStartAction: ActionKind<ActionOf<'nodeStart'>> = {
   recordedAs: 'nodeStart',
-  title: (status, { nodeId }) => `Start ${nameOf(status, nodeId)}`,
+  title: (status, { nodeId }) => `Start ${memberNameOf(status, nodeId)}`,
   alias: 'boot run up launch resume',
   offers: (status) => {
     const { clusterId } = status.cluster;
-    const down = nodesThatAre(status, 'stopped', 'failed', 'unknown');
+    const down = nodesInCondition(status, 'stopped', 'failed', 'unknown');
     return down.map(({ nodeId }) => ({ kind: 'nodeStart', clusterId, nodeId }));
   },
   already: (status, { nodeId }) => runsAlready(status, nodeId),
@@ -32,14 +39,14 @@ export const nodeStart: ActionKind<ActionOf<'nodeStart'>> = {
   run: ({ nodes }, run, { clusterId, nodeId }) => startSeveral(nodes, run, { clusterId, nodeIds: [nodeId] }),
 };
 
-export const nodesStart: ActionKind<ActionOf<'nodesStart'>> = {
+export const nodesStartAction: ActionKind<ActionOf<'nodesStart'>> = {
   recordedAs: 'nodeStart',
-  title: (status, { nodeIds }) => `Start ${listed(nodeIds.map((nodeId) => nameOf(status, nodeId)))}`,
+  title: (status, { nodeIds }) => `Start ${formatList(nodeIds.map((nodeId) => memberNameOf(status, nodeId)))}`,
   words: (_, { nodeIds }) => ({ targetId: nodeIds.join(' ') }),
   alias: 'boot run up launch resume quorum recover',
   offers: (status) => {
     const { clusterId } = status.cluster;
-    const nodeIds = nodesThatAre(status, 'stopped', 'failed').map(({ nodeId }) => nodeId);
+    const nodeIds = nodesInCondition(status, 'stopped', 'failed').map(({ nodeId }) => nodeId);
     return nodeIds.length > 1 ? [{ kind: 'nodesStart', clusterId, nodeIds }] : [];
   },
   already: (status, { nodeIds }) => {
@@ -58,10 +65,10 @@ function runsAlready({ members }: ClusterStatus, nodeId: string): string | null 
   return member.pausedBy === null ? `${member.name} is already running` : null;
 }
 
-function consequence(status: ClusterStatus, nodeIds: readonly string[]): Draft {
+function consequence(status: ClusterStatus, nodeIds: readonly string[]): ConsequenceDraft {
   const members = status.members.filter((one) => nodeIds.includes(one.nodeId));
   const missing = nodeIds.find((nodeId) => !members.some((one) => one.nodeId === nodeId));
-  return missing === undefined ? start(status, members) : refused(status, noSuchNode(status, missing));
+  return missing === undefined ? start(status, members) : refusedDraft(status, noSuchNode(status, missing));
 }
 
 function paused({ cluster: { name: cluster } }: ClusterStatus, { name, pausedBy }: MemberStatus): Advice[] {
@@ -69,20 +76,20 @@ function paused({ cluster: { name: cluster } }: ClusterStatus, { name, pausedBy 
   return [advice(`${name} is paused, not stopped. Heal that fault to resume it.`, { kind: 'healFaults', cluster })];
 }
 
-function start(status: ClusterStatus, members: readonly MemberStatus[]): Draft {
+function start(status: ClusterStatus, members: readonly MemberStatus[]): ConsequenceDraft {
   const now = connectivityNow(status);
   const started = members.map((member) => member.memberSlot);
   return {
-    refusals: members.flatMap((member) => [...unaskable(status, member), ...paused(status, member)]),
+    refusals: members.flatMap((member) => [...unreachableRefusals(status, member), ...paused(status, member)]),
     warnings: [],
-    runs: members.map((member) => runsOn(status, member, `start ${member.name} under its supervisor`)),
+    runs: members.map((member) => hostCommandPreview(status, member, `start ${member.name} under its supervisor`)),
     after: {
       ...now,
       alive: [...new Set([...now.alive, ...started])].sort((a, b) => a - b),
       unheard: now.unheard.filter((memberSlot) => !started.includes(memberSlot)),
     },
     onlyStarts: true,
-    undo: `Stop ${listed(members.map(({ name }) => name))}.`,
+    undo: `Stop ${formatList(members.map(({ name }) => name))}.`,
   };
 }
 
@@ -90,18 +97,18 @@ async function startSeveral(
   port: NodePort,
   run: OperationRun,
   { clusterId, nodeIds }: Omit<ActionOf<'nodesStart'>, 'kind'>,
-): Promise<Outcome> {
-  const nodes = nodeIds.map((nodeId) => beginning(port, { clusterId, nodeId }));
-  run.announce(nodes.flatMap((began) => [onHost(began, 'Start'), onHost(began, 'Catch up')]));
+): Promise<ChangeOutcome> {
+  const nodes = nodeIds.map((nodeId) => nodeActionContext(port, { clusterId, nodeId }));
+  run.announce(nodes.flatMap((began) => [hostStepName(began, 'Start'), hostStepName(began, 'Catch up')]));
   const starts = await Promise.allSettled(
-    nodes.map((began) => serve(port, run, { began, step: 'Start', call: 'start', wanted: 'running' })),
+    nodes.map((began) => setServiceState(port, run, { began, step: 'Start', call: 'start', wanted: 'running' })),
   );
   const started = nodes.filter((_, at) => starts[at]?.status === 'fulfilled');
   // Waits for all of them. Otherwise the first one would report a missing quorum while the others are starting.
   const isUp = (status: ClusterStatus) => started.every(({ nodeId }) => memberOf(status, nodeId).alive);
   if (nodes.length > 1) await awaitReports(port, { clusterId, signal: run.signal }, isUp);
   const outcomes = await Promise.all(
-    started.map((began) => catchUp(port, run, { began, exceptPid: null, what: 'is running' })),
+    started.map((began) => waitForNodeCatchUp(port, run, { began, exceptPid: null, what: 'is running' })),
   );
   for (const start of starts) if (start.status === 'rejected') throw start.reason;
   return joinOutcomes(outcomes);

@@ -3,15 +3,15 @@ import type { Action } from '../../../contract/actions.ts';
 import type { Consent } from '../../../contract/consent.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import type { Outcome } from '../runner/change.ts';
+import type { ChangeOutcome } from '../runner/change.ts';
 import { joinOutcomes } from '../runner/outcomes.ts';
 import { stopVoter } from '../runner/stop-voter.ts';
 import type { ActionPort, ActionStep } from './action-kind.ts';
-import { kindOf } from './registry.ts';
+import { actionKindOf } from './registry.ts';
 
 /** Empty if another change does the work. */
-export function stepsOf(status: ClusterStatus, action: Action): readonly ActionStep[] {
-  const kind = kindOf(action);
+export function actionStepsOf(status: ClusterStatus, action: Action): readonly ActionStep[] {
+  const kind = actionKindOf(action);
   if ('steps' in kind) return kind.steps(status, action);
   return 'run' in kind ? [{ title: action.kind, says: [], run: (port, run) => kind.run(port, run, action) }] : [];
 }
@@ -21,10 +21,10 @@ export async function runInDrill(
   port: ActionPort,
   run: OperationRun,
   { action, consent }: { readonly action: Action; readonly consent: Consent },
-): Promise<Outcome> {
+): Promise<ChangeOutcome> {
   const { nodes } = port;
-  const outcomes: Outcome[] = [];
-  for (const step of stepsOf(nodes.status(action.clusterId), action)) {
+  const outcomes: ChangeOutcome[] = [];
+  for (const step of actionStepsOf(nodes.status(action.clusterId), action)) {
     const work = () => step.run(port, run);
     outcomes.push(await (step.stops ? stopVoter(nodes, { ...step.stops, consent, signal: run.signal }, work) : work()));
   }

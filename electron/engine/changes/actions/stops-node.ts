@@ -5,48 +5,57 @@ import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import type { Outcome } from '../runner/change.ts';
+import type { ChangeOutcome } from '../runner/change.ts';
 import type { PlannedStop } from '../runner/stop-obstacles.ts';
 import type { ActionStep } from './action-kind.ts';
-import type { Draft } from './draft.ts';
-import { type Began, beginning } from './node-service.ts';
-import { goneFrom, interruptionMs, leaderWarning, nameOf, nodesNotDown, onNode, runsOn, unaskable } from './on-node.ts';
+import type { ConsequenceDraft } from './draft.ts';
+import { type NodeActionContext, nodeActionContext } from './node-service.ts';
+import {
+  connectivityWithout,
+  interruptionMs,
+  leaderWarning,
+  memberNameOf,
+  nodesNotDown,
+  draftForNode,
+  hostCommandPreview,
+  unreachableRefusals,
+} from './on-node.ts';
 
 interface Stop {
   readonly verb: PlannedStop['verb'];
   /** `usual`: what the loss of any node means. */
-  readonly consequence: (status: ClusterStatus, member: MemberStatus, usual: Draft) => Draft;
+  readonly consequence: (status: ClusterStatus, member: MemberStatus, usual: ConsequenceDraft) => ConsequenceDraft;
   /** Its line in the preview. */
   readonly says: (member: MemberStatus) => string;
-  readonly run: (nodes: NodePort, run: OperationRun, began: Began) => Promise<Outcome>;
+  readonly run: (nodes: NodePort, run: OperationRun, began: NodeActionContext) => Promise<ChangeOutcome>;
 }
 
 type OfNode = { readonly clusterId: string; readonly nodeId: string };
 
 /** The parts of an `ActionKind` that follow from the stop. */
-export function stopsNode<Kind extends 'nodeStop' | 'nodeRestart' | 'nodeKill'>(kind: Kind, stop: Stop) {
+export function nodeStopBehaviour<Kind extends 'nodeStop' | 'nodeRestart' | 'nodeKill'>(kind: Kind, stop: Stop) {
   const verb = upperFirst(stop.verb);
   return {
     recordedAs: kind,
-    title: (status: ClusterStatus, { nodeId }: OfNode) => `${verb} ${nameOf(status, nodeId)}`,
+    title: (status: ClusterStatus, { nodeId }: OfNode) => `${verb} ${memberNameOf(status, nodeId)}`,
     offers: (status: ClusterStatus) =>
       nodesNotDown(status).map(({ nodeId }) => ({ kind, clusterId: status.cluster.clusterId, nodeId })),
     consequence: (status: ClusterStatus, { nodeId }: OfNode) =>
-      onNode(status, nodeId, (member) => stop.consequence(status, member, lossOf(status, member))),
+      draftForNode(status, nodeId, (member) => stop.consequence(status, member, lossOf(status, member))),
     steps: (status: ClusterStatus, { clusterId, nodeId }: OfNode): ActionStep[] =>
       status.members
         .filter((member) => member.nodeId === nodeId)
         .map((member) => ({
           title: `${verb} the node`,
-          says: [runsOn(status, member, stop.says(member))],
+          says: [hostCommandPreview(status, member, stop.says(member))],
           stops: { nodeId, verb: stop.verb },
-          run: ({ nodes }, run) => stop.run(nodes, run, beginning(nodes, { clusterId, nodeId })),
+          run: ({ nodes }, run) => stop.run(nodes, run, nodeActionContext(nodes, { clusterId, nodeId })),
         })),
   };
 }
 
-function lossOf(status: ClusterStatus, member: MemberStatus): Draft {
-  const after = goneFrom(connectivityNow(status), member.memberSlot);
-  const [refusals, warnings] = [unaskable(status, member), leaderWarning(status, member, after)];
+function lossOf(status: ClusterStatus, member: MemberStatus): ConsequenceDraft {
+  const after = connectivityWithout(connectivityNow(status), member.memberSlot);
+  const [refusals, warnings] = [unreachableRefusals(status, member), leaderWarning(status, member, after)];
   return { refusals, warnings, after, stopsVoter: true, interruptionMs: interruptionMs(status, member) };
 }

@@ -4,15 +4,15 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { attempt } from '../../state/basics/attempt.ts';
+import { tryOrNull } from '../../state/basics/attempt.ts';
 import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
-import { loadPair } from '../../state/certificates/key-files.ts';
+import { loadKeyPair } from '../../state/certificates/key-files.ts';
 import { writeDurably } from '../../state/computer/private-files.ts';
 import { type ClusterRecord, digestOfDuties } from '../record/cluster-record.ts';
 import type { FoundNode } from './found-on-host.ts';
 
 /** Keeps the nodes' certificates and keys, so that the next plan has nothing to replace. `keepsNewer`: unless this console has issued later ones. */
-export async function keepNodeKeys(
+export async function saveNodeKeys(
   dir: string,
   nodes: readonly FoundNode[],
   { keepsNewer = false } = {},
@@ -21,7 +21,7 @@ export async function keepNodeKeys(
     for (const leaf of ['peer', 'client']) {
       const [certificate, key] = [tls.get(`${leaf}.pem`), tls.get(`${leaf}.key`)];
       if (certificate === undefined || key === undefined) continue;
-      const own = await loadPair([dir], `${nodeId}-${leaf}`);
+      const own = await loadKeyPair([dir], `${nodeId}-${leaf}`);
       if (own?.certificate === certificate || (keepsNewer && own && issuedAt(own.certificate) > issuedAt(certificate)))
         continue;
       await writeDurably(join(dir, `${nodeId}-${leaf}.key`), key);
@@ -31,7 +31,7 @@ export async function keepNodeKeys(
 
 /** 0 for a damaged certificate. */
 function issuedAt(certificate: string): number {
-  return attempt(() => new X509Certificate(certificate).validFromDate.getTime()) ?? 0;
+  return tryOrNull(() => new X509Certificate(certificate).validFromDate.getTime()) ?? 0;
 }
 
 /**
@@ -39,7 +39,7 @@ function issuedAt(certificate: string): number {
  * replacement that this console has begun stays if the hosts are still in it. `issuer`: the chain of the cluster's
  * intermediate.
  */
-export async function keepAuthorities(
+export async function saveAuthorities(
   keys: ClusterKeys,
   trusted: readonly string[],
   issuer?: readonly string[],

@@ -2,33 +2,36 @@
  * Adopts a cluster from the record on its hosts. The first step only looks and changes nothing. The second one adopts
  * exactly what was shown. Only an adoption makes a console trust a new host or a new CA.
  */
-import type { Adoption, AdoptionRequest } from '../../../contract/adoption.ts';
-import { fingerprintOf } from '../../state/certificates/validity.ts';
+import type { ClusterAdoption, AdoptionRequest } from '../../../contract/adoption.ts';
+import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { knownRecord } from '../../state/store/known-records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
 import type { ClusterRecord } from '../record/cluster-record.ts';
-import { differencesIn } from './found-cluster.ts';
-import type { FoundOnHost } from './found-on-host.ts';
-import { hostOf, hostOfNode, movedHost, type RecordedMember } from './recorded-hosts.ts';
-import { type Search, searchHosts } from './search.ts';
-import { refuseWhileBusy, takeRecord } from './take-record.ts';
+import { recordDifferences } from './found-cluster.ts';
+import type { HostScanResult } from './found-on-host.ts';
+import { hostOfMember, hostOfNode, movedHost, type RecordedMember } from './recorded-hosts.ts';
+import { type RecordSearchResult, searchHosts } from './search.ts';
+import { refuseWhileBusy, importClusterRecord } from './take-record.ts';
 
 /**
  * Throws FailureError with the obstacle: `noRecord`, `whichCluster`, `recordNotOurs`, `authoritiesDiffer`,
  * `wrongAuthority`, …
  */
-export async function lookToAdopt(parts: ClusterContext, request: AdoptionRequest): Promise<Adoption> {
-  return (await look(parts, request, { withKeys: false })).view;
+export async function previewAdoption(parts: ClusterContext, request: AdoptionRequest): Promise<ClusterAdoption> {
+  return (await inspect(parts, request, { withKeys: false })).view;
 }
 
 /**
- * `digest`: digest of the approved record. Returns what was adopted. Throws the errors of `lookToAdopt`, and
+ * `digest`: digest of the approved record. Returns what was adopted. Throws the errors of `previewAdoption`, and
  * FailureError `busy`, `recordChanged`.
  */
-export async function adopt(parts: ApplyContext, request: AdoptionRequest & { digest: string }): Promise<Adoption> {
-  const { view, search } = await look(parts, request, { withKeys: true });
+export async function adopt(
+  parts: ApplyContext,
+  request: AdoptionRequest & { digest: string },
+): Promise<ClusterAdoption> {
+  const { view, search } = await inspect(parts, request, { withKeys: true });
   refuseWhileBusy(parts, view);
   if (view.digest !== request.digest)
     throw new FailureError({
@@ -36,15 +39,15 @@ export async function adopt(parts: ApplyContext, request: AdoptionRequest & { di
       message: `${view.name} was changed by "${view.lastOperation.title}" (${view.lastOperation.who}) since it was read. Nothing was adopted.`,
       nextStep: 'Search again, and confirm the current record.',
     });
-  await takeRecord(parts, search, { isAdoption: true });
-  return (await look(parts, request, { withKeys: false })).view;
+  await importClusterRecord(parts, search, { isAdoption: true });
+  return (await inspect(parts, request, { withKeys: false })).view;
 }
 
-async function look(
+async function inspect(
   parts: ClusterContext,
   request: AdoptionRequest,
   options: { withKeys: boolean },
-): Promise<{ view: Adoption; search: Search }> {
+): Promise<{ view: ClusterAdoption; search: RecordSearchResult }> {
   const { store } = parts;
   const search = await searchHosts(parts, request, options);
   const { newest, found, unreached, here, trusted } = search;
@@ -57,7 +60,7 @@ async function look(
   const members = record.members.map((member) =>
     memberView(store, member, { found, unreached: unreached.map(({ host }) => host.hostId) }),
   );
-  const view: Adoption = {
+  const view: ClusterAdoption = {
     clusterId,
     name: record.cluster.name,
     place: record.cluster.place,
@@ -72,9 +75,9 @@ async function look(
     differences: [
       ...newest.differences,
       ...trusted
-        .filter((one) => fingerprintOf(one) !== authority)
-        .map((one) => `Its CA is being replaced: the nodes also trust ${fingerprintOf(one)}.`),
-      ...differencesIn(record, found),
+        .filter((one) => certificateFingerprint(one) !== authority)
+        .map((one) => `Its CA is being replaced: the nodes also trust ${certificateFingerprint(one)}.`),
+      ...recordDifferences(record, found),
       ...record.members.flatMap((member) => {
         const moved = movedHost(store, found, member);
         return moved ? [`${moved.name} has moved from ${moved.address} to ${member.host.address}.`] : [];
@@ -89,11 +92,11 @@ async function look(
 function memberView(
   store: FleetStore,
   member: RecordedMember,
-  { found, unreached }: { found: readonly FoundOnHost[]; unreached: readonly string[] },
-): Adoption['members'][number] {
+  { found, unreached }: { found: readonly HostScanResult[]; unreached: readonly string[] },
+): ClusterAdoption['members'][number] {
   const { nodeId, name, address } = member;
   const seenOn = hostOfNode(found, nodeId);
-  const host = hostOf(store, found, member);
+  const host = hostOfMember(store, found, member);
   const isUnknown = host === null || unreached.includes(host.hostId);
   return {
     nodeId,

@@ -1,17 +1,17 @@
 /** Takes a newer record without the operator, unless that would make this console trust something new. */
 import { isDeepStrictEqual } from 'node:util';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { fingerprintOf } from '../../state/certificates/validity.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
-import { isAhead } from '../record/judge.ts';
-import { judgingOf } from '../record/look-at-record.ts';
-import { hostOf, keptMembers } from './recorded-hosts.ts';
-import { type Search, searchHosts } from './search.ts';
-import { takeRecord, takeUnreadFiles } from './take-record.ts';
+import { isNewerRecord } from '../record/judge.ts';
+import { recordCheckContextOf } from '../record/look-at-record.ts';
+import { hostOfMember, remainingMembers } from './recorded-hosts.ts';
+import { type RecordSearchResult, searchHosts } from './search.ts';
+import { importClusterRecord, importUnreadFiles } from './take-record.ts';
 
-export interface Following {
+export interface RecordSyncOptions {
   /** The hosts to ask. They have answered just now. */
   readonly hostIds: readonly string[];
   /** Ids of the cluster's other hosts. */
@@ -21,20 +21,24 @@ export interface Following {
   readonly signal: AbortSignal;
 }
 
-/** Throws FailureError `behind` if only the operator can decide, and the errors of `searchHosts` and `takeRecord`. */
-export async function followRecord(parts: ApplyContext, cluster: StoredCluster, following: Following): Promise<void> {
+/** Throws FailureError `behind` if only the operator can decide, and the errors of `searchHosts` and `importClusterRecord`. */
+export async function syncClusterRecord(
+  parts: ApplyContext,
+  cluster: StoredCluster,
+  following: RecordSyncOptions,
+): Promise<void> {
   const { hostIds, silent, isChanging, signal } = following;
   const request = { hostIds: [...hostIds], cluster: cluster.clusterId, authority: null };
   const search = await searchHosts(parts, request, { withKeys: true, place: cluster.place, silent, signal });
-  const judging = await judgingOf(parts, cluster);
+  const judging = await recordCheckContextOf(parts, cluster);
   const { signed, rivals } = search.newest;
   const isKnown = signed.digest === judging.known?.digest;
   const hasNewRival = isKnown && !rivals.every((one) => judging.known?.rivals?.includes(one));
-  if (!isKnown && !isAhead(signed, judging)) return;
+  if (!isKnown && !isNewerRecord(signed, judging)) return;
   const obstacle = obstacleIn(parts, cluster, search);
   if (obstacle !== null) throw behind(cluster, search, obstacle);
-  if (!isKnown || hasNewRival) await takeRecord(parts, search, { isChanging });
-  else await takeUnreadFiles(parts, search, { isChanging });
+  if (!isKnown || hasNewRival) await importClusterRecord(parts, search, { isChanging });
+  else await importUnreadFiles(parts, search, { isChanging });
 }
 
 interface Obstacle {
@@ -42,7 +46,7 @@ interface Obstacle {
   readonly effect: string;
 }
 
-function obstacleIn({ store }: ClusterContext, cluster: StoredCluster, search: Search): Obstacle | null {
+function obstacleIn({ store }: ClusterContext, cluster: StoredCluster, search: RecordSearchResult): Obstacle | null {
   const { newest, found, here, trusted } = search;
   const { record } = newest.signed;
   const isRival =
@@ -53,23 +57,25 @@ function obstacleIn({ store }: ClusterContext, cluster: StoredCluster, search: S
       cause: 'another console has also recovered or restored the cluster, so two clusters may have accepted writes',
       effect: "give up this console's cluster for the other",
     };
-  const unknown = trusted.filter((one) => !here.certificates.includes(one)).map(fingerprintOf);
+  const unknown = trusted.filter((one) => !here.certificates.includes(one)).map(certificateFingerprint);
   if (unknown.length > 0)
     return {
-      cause: `the nodes trust the CA ${listed(unknown)}, which this console does not know`,
+      cause: `the nodes trust the CA ${formatList(unknown)}, which this console does not know`,
       effect: 'trust that CA',
     };
   if (here.pair !== null && !trusted.includes(here.pair.certificate))
     return { cause: 'the nodes do not trust the CA whose key is on this computer', effect: 'delete that key' };
-  const hosts = keptMembers(store, record).flatMap((member) =>
-    hostOf(store, found, member) === null ? `${member.name} is on ${member.host.name} (${member.host.address})` : [],
+  const hosts = remainingMembers(store, record).flatMap((member) =>
+    hostOfMember(store, found, member) === null
+      ? `${member.name} is on ${member.host.name} (${member.host.address})`
+      : [],
   );
   return hosts.length === 0
     ? null
-    : { cause: `${listed(hosts)}, which this console does not know`, effect: 'add the missing hosts' };
+    : { cause: `${formatList(hosts)}, which this console does not know`, effect: 'add the missing hosts' };
 }
 
-function behind({ name }: StoredCluster, { newest }: Search, obstacle: Obstacle): FailureError {
+function behind({ name }: StoredCluster, { newest }: RecordSearchResult, obstacle: Obstacle): FailureError {
   const { title, who } = newest.signed.record.lastOperation;
   const { host } = newest;
   return new FailureError({

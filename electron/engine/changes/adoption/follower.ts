@@ -5,17 +5,17 @@
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { Failure } from '../../../contract/model.ts';
 import type { OtherConsoles } from '../../monitoring/status/observed-cluster.ts';
-import { pause } from '../../state/basics/pause.ts';
+import { abortableSleep } from '../../state/basics/pause.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { knownRecord } from '../../state/store/known-records.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { ApplyContext } from '../install/host/context.ts';
 import type { AuditCopies } from '../record/audit-copies.ts';
-import { judgingOf } from '../record/look-at-record.ts';
-import { whyBehind } from '../record/record-view.ts';
-import { followRecord } from './follow-record.ts';
-import { HostReadings, type Read } from './host-readings.ts';
-import { operationOn } from './take-record.ts';
+import { recordCheckContextOf } from '../record/look-at-record.ts';
+import { staleRecordFailure } from '../record/record-view.ts';
+import { syncClusterRecord } from './follow-record.ts';
+import { HostReadings, type PendingHostRead } from './host-readings.ts';
+import { runningOperationOn } from './take-record.ts';
 
 /** A call waits this long for hosts that do not answer. It then answers from the copy. */
 const WAIT_MS = 3000;
@@ -35,17 +35,17 @@ interface Followed {
   isRefreshing: boolean;
 }
 
-type FollowerParts = ApplyContext & { readonly auditCopies: Pick<AuditCopies, 'read'> };
+type RecordSyncerParts = ApplyContext & { readonly auditCopies: Pick<AuditCopies, 'read'> };
 
-export class Follower {
-  readonly #parts: FollowerParts;
+export class RecordSyncer {
+  readonly #parts: RecordSyncerParts;
   readonly #isAsking: () => boolean;
   readonly #followed = new Map<string, Followed>();
   readonly #closed = new AbortController();
   readonly #stops: (() => void)[] = [];
 
   /** `isAsking`: a person is being asked for a password. That time does not count as waiting. */
-  constructor(parts: FollowerParts, isAsking: () => boolean) {
+  constructor(parts: RecordSyncerParts, isAsking: () => boolean) {
     this.#parts = parts;
     this.#isAsking = isAsking;
   }
@@ -96,7 +96,7 @@ export class Follower {
     for (;;) {
       const cluster = store.getCluster(clusterId);
       const known = cluster && knownRecord(store, clusterId);
-      if (cluster === null || this.#closed.signal.aborted || operationOn(this.#parts, cluster)) return true;
+      if (cluster === null || this.#closed.signal.aborted || runningOperationOn(this.#parts, cluster)) return true;
       const followed = this.#of(clusterId);
       const { readings } = followed;
       if (isForced && (followed.behind || known?.unread?.length)) followed.dueAtUnixMs = 0;
@@ -131,7 +131,7 @@ export class Follower {
     void this.follow(clusterId).finally(() => (followed.isRefreshing = false));
   }
 
-  async #wait(readings: HostReadings, reads: readonly Read[]): Promise<void> {
+  async #wait(readings: HostReadings, reads: readonly PendingHostRead[]): Promise<void> {
     if (reads.length === 0) return;
     const { clock } = this.#parts;
     const waited = new AbortController();
@@ -140,12 +140,15 @@ export class Follower {
     const count = () => isMajority(readings.answering().length, readings.hostCount) && majority.resolve();
     count();
     const limit = async () => {
-      await pause(Math.max(0, Math.max(...reads.map(({ sinceUnixMs }) => sinceUnixMs)) + WAIT_MS - clock()), signal);
-      while (this.#isAsking() && !signal.aborted) await pause(WAIT_MS, signal);
+      await abortableSleep(
+        Math.max(0, Math.max(...reads.map(({ sinceUnixMs }) => sinceUnixMs)) + WAIT_MS - clock()),
+        signal,
+      );
+      while (this.#isAsking() && !signal.aborted) await abortableSleep(WAIT_MS, signal);
     };
     await Promise.race([
       Promise.all(reads.map(({ done }) => done.then(count))),
-      majority.promise.then(() => pause(GRACE_MS, signal)),
+      majority.promise.then(() => abortableSleep(GRACE_MS, signal)),
       limit(),
     ]);
     waited.abort();
@@ -157,7 +160,7 @@ export class Follower {
     if (this.#closed.signal.aborted || followed.dueAtUnixMs > clock()) return;
     const cluster = store.getCluster(clusterId);
     if (cluster === null) return void this.#followed.delete(clusterId);
-    if (operationOn(this.#parts, cluster)) return;
+    if (runningOperationOn(this.#parts, cluster)) return;
     followed.dueAtUnixMs = Number.POSITIVE_INFINITY;
     try {
       followed.behind = await this.#take(cluster, followed.readings);
@@ -173,25 +176,33 @@ export class Follower {
   }
 
   async #whyBehind({ clusterId }: StoredCluster, readings: HostReadings): Promise<Failure | null> {
-    return whyBehind(readings.seen(), await judgingOf(this.#parts, this.#parts.store.cluster(clusterId)));
+    return staleRecordFailure(
+      readings.seen(),
+      await recordCheckContextOf(this.#parts, this.#parts.store.cluster(clusterId)),
+    );
   }
 
   /** Returns why this console may not change the cluster. null: it may. */
   async #take(cluster: StoredCluster, readings: HostReadings): Promise<Failure | null> {
     const { store } = this.#parts;
-    const judging = await judgingOf(this.#parts, cluster);
+    const judging = await recordCheckContextOf(this.#parts, cluster);
     if (judging.authorities.length === 0) return null;
     const hostIds = readings.answering();
     const isChanging = readings.lockOwner() !== undefined;
     const canRead = (nodeId: string) => hostIds.includes(store.getMember(nodeId)?.hostId ?? '');
     const isLeft = judging.known !== null && cluster.lifecycle !== 'destroying' && readings.hasMajorityLeft();
-    const failure = whyBehind(readings.seen(), judging);
+    const failure = staleRecordFailure(readings.seen(), judging);
     if (failure === null && !isLeft && !judging.known?.unread?.some(canRead)) return null;
     const silent = store.listNodes(cluster.clusterId).flatMap(({ hostId }) => (hostIds.includes(hostId) ? [] : hostId));
     // Another console may have moved all nodes to other hosts.
     const asked = isLeft ? store.listHosts().flatMap(({ hostId }) => (silent.includes(hostId) ? [] : hostId)) : hostIds;
     try {
-      await followRecord(this.#parts, cluster, { hostIds: asked, silent, isChanging, signal: this.#closed.signal });
+      await syncClusterRecord(this.#parts, cluster, {
+        hostIds: asked,
+        silent,
+        isChanging,
+        signal: this.#closed.signal,
+      });
     } catch (error) {
       if (!['noRecord', 'recordNotOurs'].includes(failureOf(error).kind)) throw error;
     }

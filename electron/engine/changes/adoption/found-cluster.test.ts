@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { trustedAuthorities } from './found-cluster.ts';
-import type { FoundOnHost } from './found-on-host.ts';
+import type { HostScanResult } from './found-on-host.ts';
 
 const clusterId = 'c-00000001';
 const pem = (text: string) => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`;
@@ -8,7 +8,7 @@ const [old, next] = [pem('old'), pem('next')];
 
 function trusted(signer: string, ...files: string[]): string[] {
   const found = files.map((ca) => ({ nodes: [{ config: { clusterId }, tls: new Map([['ca.pem', ca]]) }] }));
-  return trustedAuthorities(found as unknown as FoundOnHost[], clusterId, signer);
+  return trustedAuthorities(found as unknown as HostScanResult[], clusterId, signer);
 }
 
 it('takes over an authority that most nodes trust, and none that fewer do', () => {

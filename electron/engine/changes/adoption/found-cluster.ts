@@ -1,20 +1,20 @@
 /** Selects the valid record of a cluster from what the hosts have, and finds differences from it. Pure. */
 import * as z from 'zod';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { namedIn } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
+import { membersInConfig } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { nameSchema } from '../../../contract/model.ts';
 import { settingTexts } from '../../../contract/settings.ts';
-import { jsonAs } from '../../state/basics/attempt.ts';
-import { certificatesIn } from '../../state/certificates/certificates.ts';
-import { fingerprintOf } from '../../state/certificates/validity.ts';
+import { parseJsonAs } from '../../state/basics/attempt.ts';
+import { splitPemCertificates } from '../../state/certificates/certificates.ts';
+import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice } from '../../state/failures/pure/advice.ts';
 import { type ClusterRecord, NewerFormatError, type SignedRecord, verifyRecord } from '../record/cluster-record.ts';
-import { isSuperseded, newerFormat, orElse, wayToNewAuthority } from '../record/judge.ts';
-import type { FoundNode, FoundOnHost } from './found-on-host.ts';
+import { isSuperseded, newerFormatFailure, withAlternative, newAuthorityAdvice } from '../record/judge.ts';
+import type { FoundNode, HostScanResult } from './found-on-host.ts';
 
 /** The cluster that the hosts know. Throws FailureError `noRecord`, `whichCluster`. */
-export function clusterIdIn(found: readonly FoundOnHost[], wanted: string | null): string {
+export function clusterIdIn(found: readonly HostScanResult[], wanted: string | null): string {
   const named = new Map<string, string>();
   for (const { records } of found)
     for (const [clusterId, text] of records) named.set(clusterId, nameIn(text) ?? named.get(clusterId) ?? clusterId);
@@ -46,16 +46,16 @@ const namedSchema = z.object({ cluster: z.object({ name: nameSchema }) });
 
 /** The name in a record that is not verified yet. Only used to search. */
 function nameIn(text: string): string | null {
-  return jsonAs(namedSchema, text)?.cluster.name ?? null;
+  return parseJsonAs(namedSchema, text)?.cluster.name ?? null;
 }
 
-export interface Believed {
+export interface AcceptedAuthorities {
   /** Certificates as PEM. */
   readonly authorities: readonly string[];
   readonly isKnown: boolean;
 }
 
-export interface BeliefInput {
+export interface AuthorityCriteria {
   readonly clusterId: string;
   /** Certificates of the cluster that this console has. */
   readonly here: readonly string[];
@@ -67,16 +67,16 @@ export interface BeliefInput {
  * Authorities whose signatures are accepted. Throws FailureError `noAuthority`, `authoritiesDiffer`,
  * `wrongAuthority`.
  */
-export function believedAuthorities(found: readonly FoundOnHost[], input: BeliefInput): Believed {
+export function acceptedAuthorities(found: readonly HostScanResult[], input: AuthorityCriteria): AcceptedAuthorities {
   const { clusterId, here, fingerprint } = input;
   const byHost = found
     .map(({ host, nodes }) => ({ host: host.name, shown: nodes.flatMap((node) => certificatesOf(node, clusterId)) }))
     .filter(({ shown }) => shown.length > 0);
   const all = [...here, ...byHost.flatMap(({ shown }) => shown)];
   if (fingerprint !== null) {
-    const named = all.find((one) => fingerprintOf(one) === fingerprint.trim());
+    const named = all.find((one) => certificateFingerprint(one) === fingerprint.trim());
     if (named !== undefined) return { authorities: [named], isKnown: true };
-    const shown = [...new Set(all.map(fingerprintOf))].join(', ') || 'none';
+    const shown = [...new Set(all.map(certificateFingerprint))].join(', ') || 'none';
     throw new FailureError({
       kind: 'wrongAuthority',
       message: `No host presents the CA ${fingerprint}; the hosts present: ${shown}. Nothing was adopted.`,
@@ -91,7 +91,7 @@ export function believedAuthorities(found: readonly FoundOnHost[], input: Belief
     message:
       byHost.length === 0
         ? `None of the hosts has a node of ${clusterId} with the certificate of its CA.`
-        : `The hosts present different CAs for ${clusterId}: ${byHost.map(({ host, shown }) => `${host} ${shown.map(fingerprintOf).join(' ')}`).join('; ')}. Nothing was adopted.`,
+        : `The hosts present different CAs for ${clusterId}: ${byHost.map(({ host, shown }) => `${host} ${shown.map(certificateFingerprint).join(' ')}`).join('; ')}. Nothing was adopted.`,
     nextStep:
       byHost.length === 0
         ? 'Select hosts that run nodes of the cluster.'
@@ -104,7 +104,7 @@ export function believedAuthorities(found: readonly FoundOnHost[], input: Belief
  * replaces another, and clients may have moved to a new one that a node still lacks. What fewer nodes trust is not
  * taken, because an apply would bring it to all.
  */
-export function trustedAuthorities(found: readonly FoundOnHost[], clusterId: string, signer: string): string[] {
+export function trustedAuthorities(found: readonly HostScanResult[], clusterId: string, signer: string): string[] {
   const lists = found.flatMap(({ nodes }) => nodes.map((node) => certificatesOf(node, clusterId)));
   // A node that does not trust the signer was left out of the replacement, and says nothing about the present.
   const current = lists.some((list) => list.includes(signer)) ? lists.filter((list) => list.includes(signer)) : lists;
@@ -116,7 +116,7 @@ export function trustedAuthorities(found: readonly FoundOnHost[], clusterId: str
 
 function certificatesOf(node: FoundNode, clusterId: string): string[] {
   if (node.config?.clusterId !== clusterId) return [];
-  return certificatesIn(node.tls.get('ca.pem') ?? '');
+  return splitPemCertificates(node.tls.get('ca.pem') ?? '');
 }
 
 export interface NewestRecord {
@@ -134,21 +134,21 @@ export interface NewestRecord {
  * FailureError `recordNotOurs`, and `behind` for a later release's.
  */
 export function newestRecord(
-  found: readonly FoundOnHost[],
+  found: readonly HostScanResult[],
   clusterId: string,
   authorities: readonly string[],
 ): NewestRecord {
   const valid: { host: string; signed: SignedRecord }[] = [];
   const bad: string[] = [];
-  let way: Advice | null = null;
+  let remedy: Advice | null = null;
   for (const { host, records } of found) {
     const text = records.get(clusterId);
     if (text === undefined) continue;
     try {
       valid.push({ host: host.name, signed: verifyRecord(text, authorities) });
     } catch (error) {
-      if (error instanceof NewerFormatError) throw newerFormat(host.name, nameIn(text) ?? clusterId, error);
-      way ??= wayToNewAuthority(host.name, text, authorities);
+      if (error instanceof NewerFormatError) throw newerFormatFailure(host.name, nameIn(text) ?? clusterId, error);
+      remedy ??= newAuthorityAdvice(host.name, text, authorities);
       bad.push(`The record on ${host.name} cannot be trusted: ${(error as Error).message}.`);
     }
   }
@@ -166,7 +166,7 @@ export function newestRecord(
     throw new FailureError({
       kind: 'recordNotOurs',
       message: `No host has a record of ${clusterId} that can be trusted. ${bad.join(' ')} Nothing was adopted.`,
-      ...orElse(way, 'find out who changed the record, and query other hosts of the cluster.'),
+      ...withAlternative(remedy, 'find out who changed the record, and query other hosts of the cluster.'),
     });
   const { sequence } = best.signed.record;
   const others = valid
@@ -183,7 +183,7 @@ export function newestRecord(
 }
 
 /** Differences between the record and what was found on the hosts. */
-export function differencesIn(record: ClusterRecord, found: readonly FoundOnHost[]): string[] {
+export function recordDifferences(record: ClusterRecord, found: readonly HostScanResult[]): string[] {
   const { cluster, members } = record;
   const differences: string[] = [];
   if (record.lastOperation.result === 'inProgress')
@@ -209,7 +209,7 @@ function differencesOf(
   { host, node }: { host: string; node: FoundNode },
 ): string[] {
   const { config } = node;
-  const own = config === null ? undefined : namedIn(config).find((one) => one.nodeId === member.nodeId);
+  const own = config === null ? undefined : membersInConfig(config).find((one) => one.nodeId === member.nodeId);
   type Shown = string | number | null | undefined;
   const pairs: [string, Shown, Shown][] = [
     ['its address', member.address, own?.address],

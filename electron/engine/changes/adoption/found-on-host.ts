@@ -3,19 +3,19 @@
  * Changes nothing. Private keys are only read when a cluster is adopted. All data comes through standard output,
  * which is never logged.
  */
-import { type DutiesFile, dutiesIn } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { type DutiesFile, parseDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import {
-  type HostPlace,
-  hostPlace,
+  type HostPaths,
+  hostPaths,
   nodeLayout,
-  type PlaceName,
+  type InstallMode,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { nodeConfigSchema } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
 import { hasFolder } from '../../hosts/port/probes.ts';
 import type { ReadingScript } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { jsonAs } from '../../state/basics/attempt.ts';
+import { parseJsonAs } from '../../state/basics/attempt.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 
@@ -32,7 +32,7 @@ export interface FoundNode {
   readonly releaseVersion: string | null;
 }
 
-export interface FoundOnHost {
+export interface HostScanResult {
   readonly host: StoredHost;
   /** Keyed by cluster id. */
   readonly records: ReadonlyMap<string, string>;
@@ -43,8 +43,8 @@ const certificateFiles = ['ca.pem', 'peer.pem', 'client.pem'];
 const keyFiles = ['peer.key', 'client.key'];
 
 export const findClusters: ReadingScript<
-  { place: HostPlace; withKeys: boolean },
-  Pick<FoundOnHost, 'records' | 'nodes'>
+  { place: HostPaths; withKeys: boolean },
+  Pick<HostScanResult, 'records' | 'nodes'>
 > = {
   name: 'findClusters',
   effect: 'reads',
@@ -56,31 +56,31 @@ export interface HostSearch {
   readonly withKeys: boolean;
   readonly signal: AbortSignal;
   /** Missing: both places. */
-  readonly place?: PlaceName;
+  readonly place?: InstallMode;
 }
 
 /** Omits a place without files of Synod. Throws SshError, FailureError. */
-export async function findOnHost(
+export async function scanHost(
   { port }: ClusterContext,
   host: StoredHost,
   { withKeys, signal, place: only }: HostSearch,
 ) {
   const { hostId } = host;
   const facts = host.facts ?? (await port.gather(hostId, signal)).facts;
-  const found: FoundOnHost[] = [];
-  const look = async (place: HostPlace) => {
+  const found: HostScanResult[] = [];
+  const inspect = async (place: HostPaths) => {
     const login = loginFor({ place: place.name }, host);
     const one = { host, ...(await port.read(findClusters, { place, withKeys }, { login, signal })) };
     if (one.records.size > 0 || one.nodes.length > 0) found.push(one);
   };
-  await look(hostPlace(only ?? 'home', facts.home));
+  await inspect(hostPaths(only ?? 'home', facts.home));
   if (only !== undefined) return found;
-  const system = hostPlace('system');
-  if (await port.read(hasFolder, system.nodesDir, { login: { hostId, asRoot: false }, signal })) await look(system);
+  const system = hostPaths('system');
+  if (await port.read(hasFolder, system.nodesDir, { login: { hostId, asRoot: false }, signal })) await inspect(system);
   return found;
 }
 
-function findScript(place: HostPlace, withKeys: boolean): string {
+function findScript(place: HostPaths, withKeys: boolean): string {
   const folder = place.clusterRecord('c').replace(/\/[^/]*$/, '');
   const links = place.node('n-example').versionLinks.dir.replace(/n-example$/, '');
   const files = [...certificateFiles, ...(withKeys ? keyFiles : [])];
@@ -107,7 +107,7 @@ done
 `;
 }
 
-function parseFound(stdout: string): Pick<FoundOnHost, 'records' | 'nodes'> {
+function parseFound(stdout: string): Pick<HostScanResult, 'records' | 'nodes'> {
   const lines = stdout.split('\n').map((line) => line.split('\t'));
   const of = (key: string) => lines.filter((fields) => fields[0] === key);
   const texts = (key: string) => new Map(of(key).map(([, name = '', value = '']) => [name, decoded(value)]));
@@ -119,8 +119,8 @@ function parseFound(stdout: string): Pick<FoundOnHost, 'records' | 'nodes'> {
     const launch = launchedFrom(launches.get(nodeId));
     return {
       nodeId,
-      config: jsonAs(nodeConfigSchema, configs.get(nodeId)),
-      duties: dutiesIn(texts('duties').get(nodeId) ?? ''),
+      config: parseJsonAs(nodeConfigSchema, configs.get(nodeId)),
+      duties: parseDuties(texts('duties').get(nodeId) ?? ''),
       tls: new Map(
         [...certificateFiles, ...keyFiles].flatMap((name) => {
           const text = texts(`tls/${name}`).get(nodeId);

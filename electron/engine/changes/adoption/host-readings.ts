@@ -1,18 +1,18 @@
 /** What each host of a cluster has shown of its record and lock, and whether it must be read again. */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { Sample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { FRESH_MS } from '../../monitoring/status/observed-cluster.ts';
-import { holderOf } from '../../state/audit/this-console.ts';
+import type { AgentSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { MAX_OBSERVATION_AGE_MS } from '../../monitoring/status/observed-cluster.ts';
+import { lockHolderOf } from '../../state/audit/this-console.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { type LockAndRecord, type MemberHost, readHost } from '../record/ask-host.ts';
-import { digestOf } from '../record/cluster-record.ts';
-import type { SeenOn } from '../record/judge.ts';
+import { type LockAndRecord, type MemberHost, readHostRecord } from '../record/ask-host.ts';
+import { recordDigestOf } from '../record/cluster-record.ts';
+import type { RecordOnHost } from '../record/judge.ts';
 import type { LockOwner } from '../record/lock-file.ts';
-import { askedHostsOf } from '../record/look-at-record.ts';
+import { hostsToQuery } from '../record/look-at-record.ts';
 
 /** A host without an agent, or with that of 0.5.0 or earlier, is read again after this time. */
-const READ_EVERY_MS = 15_000;
+const READ_INTERVAL_MS = 15_000;
 
 interface Reading {
   readonly host: string;
@@ -28,7 +28,7 @@ interface Sampled {
   readonly atUnixMs: number;
 }
 
-export interface Read {
+export interface PendingHostRead {
   /** Never rejects. */
   readonly done: Promise<void>;
   readonly sinceUnixMs: number;
@@ -41,7 +41,7 @@ export class HostReadings {
   /** All three are keyed by host id. */
   readonly #readings = new Map<string, Reading>();
   readonly #samples = new Map<string, Sampled>();
-  readonly #underWay = new Map<string, Read>();
+  readonly #inFlight = new Map<string, PendingHostRead>();
 
   constructor(parts: ClusterContext, clusterId: string, signal: AbortSignal) {
     this.#parts = parts;
@@ -57,7 +57,7 @@ export class HostReadings {
     return this.#hostIds.length;
   }
 
-  takeSample(hostId: string, records: Sample['records']): void {
+  takeSample(hostId: string, records: AgentSample['records']): void {
     if (records === undefined) return;
     const { digest = null, isLocked = false } = records.find(({ clusterId }) => clusterId === this.#clusterId) ?? {};
     this.#samples.set(hostId, { digest, isLocked, atUnixMs: this.#parts.clock() });
@@ -65,7 +65,7 @@ export class HostReadings {
 
   isDue(): boolean {
     return this.#hostIds.some(
-      (hostId) => this.#isDue(hostId) && !this.#underWay.has(hostId) && this.#mayAnswer(hostId),
+      (hostId) => this.#isDue(hostId) && !this.#inFlight.has(hostId) && this.#mayAnswer(hostId),
     );
   }
 
@@ -74,8 +74,8 @@ export class HostReadings {
     const [reading, sample] = [this.#readings.get(hostId), this.#samples.get(hostId)];
     if (reading === undefined) return true;
     const ageMs = nowUnixMs - reading.atUnixMs;
-    if (sample === undefined || nowUnixMs - sample.atUnixMs > FRESH_MS) return ageMs > READ_EVERY_MS;
-    if (reading.kept === null) return ageMs > FRESH_MS;
+    if (sample === undefined || nowUnixMs - sample.atUnixMs > MAX_OBSERVATION_AGE_MS) return ageMs > READ_INTERVAL_MS;
+    if (reading.kept === null) return ageMs > MAX_OBSERVATION_AGE_MS;
     const { lock, leftSeconds } = reading.kept;
     if (lock === 'held' && ageMs > leftSeconds * 1000) return true;
     return (
@@ -89,23 +89,23 @@ export class HostReadings {
   }
 
   /** Begins to read the hosts that are due. Returns all reads that are under way. `onNews`: a reading differs from the last. */
-  read(cluster: StoredCluster, { isForced, onNews }: { isForced: boolean; onNews: () => void }): Read[] {
-    for (const at of askedHostsOf(this.#parts, cluster)) {
+  read(cluster: StoredCluster, { isForced, onNews }: { isForced: boolean; onNews: () => void }): PendingHostRead[] {
+    for (const at of hostsToQuery(this.#parts, cluster)) {
       const { hostId } = at.host;
-      if (this.#underWay.has(hostId) || !this.#mayAnswer(hostId) || !(isForced || this.#isDue(hostId))) continue;
-      const done = this.#readHost(at, onNews).finally(() => this.#underWay.delete(hostId));
-      this.#underWay.set(hostId, { done, sinceUnixMs: this.#parts.clock() });
+      if (this.#inFlight.has(hostId) || !this.#mayAnswer(hostId) || !(isForced || this.#isDue(hostId))) continue;
+      const done = this.#readHost(at, onNews).finally(() => this.#inFlight.delete(hostId));
+      this.#inFlight.set(hostId, { done, sinceUnixMs: this.#parts.clock() });
     }
-    return [...this.#underWay.values()];
+    return [...this.#inFlight.values()];
   }
 
   async #readHost(at: MemberHost, onNews: () => void): Promise<void> {
     const { store, clock } = this.#parts;
     const { hostId, name: host } = at.host;
-    const ask = { holder: holderOf(store), signal: this.#signal, log: null };
+    const ask = { holder: lockHolderOf(store), signal: this.#signal, log: null };
     // The status says why a host does not answer.
-    const { kept } = await readHost(this.#parts, at, ask).catch(() => ({ kept: null }));
-    const digest = kept?.recordText ? digestOf(kept.recordText) : null;
+    const { kept } = await readHostRecord(this.#parts, at, ask).catch(() => ({ kept: null }));
+    const digest = kept?.recordText ? recordDigestOf(kept.recordText) : null;
     const before = this.#readings.get(hostId);
     this.#readings.set(hostId, { host, kept, digest, atUnixMs: clock() });
     if (kept !== null && (digest !== before?.digest || kept.lock !== before.kept?.lock)) onNews();
@@ -114,7 +114,7 @@ export class HostReadings {
   #answers(): (Reading & { readonly hostId: string; readonly kept: LockAndRecord })[] {
     return this.#hostIds.flatMap((hostId) => {
       const reading = this.#readings.get(hostId);
-      if (!reading?.kept || this.#underWay.has(hostId) || !this.#mayAnswer(hostId)) return [];
+      if (!reading?.kept || this.#inFlight.has(hostId) || !this.#mayAnswer(hostId)) return [];
       return { ...reading, kept: reading.kept, hostId };
     });
   }
@@ -124,7 +124,7 @@ export class HostReadings {
     return this.#answers().map(({ hostId }) => hostId);
   }
 
-  seen(): SeenOn[] {
+  seen(): RecordOnHost[] {
     return this.#answers();
   }
 
@@ -145,7 +145,8 @@ export class HostReadings {
       .flatMap((hostId) => this.#readings.get(hostId) ?? [])
       .filter(({ kept }) => kept !== null);
     const held = answers.filter(
-      ({ kept, atUnixMs }) => kept?.lock === 'held' && nowUnixMs < atUnixMs + kept.leftSeconds * 1000 + FRESH_MS,
+      ({ kept, atUnixMs }) =>
+        kept?.lock === 'held' && nowUnixMs < atUnixMs + kept.leftSeconds * 1000 + MAX_OBSERVATION_AGE_MS,
     );
     return isMajority(held.length, answers.length) ? (held[0]?.kept?.owner ?? undefined) : undefined;
   }

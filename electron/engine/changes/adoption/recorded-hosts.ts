@@ -6,7 +6,7 @@ import type { StoredHost } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import type { ClusterRecord } from '../record/cluster-record.ts';
-import type { FoundOnHost } from './found-on-host.ts';
+import type { HostScanResult } from './found-on-host.ts';
 
 export type RecordedMember = ClusterRecord['members'][number];
 
@@ -14,7 +14,11 @@ export type RecordedMember = ClusterRecord['members'][number];
  * The host on which the node was found. Otherwise the host that had it before, at its present address. Otherwise a
  * host with the address in the record.
  */
-export function hostOf(store: FleetStore, found: readonly FoundOnHost[], member: RecordedMember): StoredHost | null {
+export function hostOfMember(
+  store: FleetStore,
+  found: readonly HostScanResult[],
+  member: RecordedMember,
+): StoredHost | null {
   const { address, port, user } = member.host;
   const isThere = (host: StoredHost) => host.address === address && host.port === port && host.user === user;
   const before = store.getMember(member.nodeId);
@@ -30,22 +34,26 @@ export function hostOf(store: FleetStore, found: readonly FoundOnHost[], member:
  * The only host with the node's addresses, which this console reaches at another SSH port. If it has other nodes, the
  * two ports may lead to different machines.
  */
-function emptiedHost(store: FleetStore, found: readonly FoundOnHost[], member: RecordedMember): StoredHost | null {
+function emptiedHost(store: FleetStore, found: readonly HostScanResult[], member: RecordedMember): StoredHost | null {
   const [only, ...others] = store.listHosts().filter((host) => nodeAddressesOf(host).address === member.address);
   if (only?.address !== member.host.address || only.user !== member.host.user || others.length > 0) return null;
   return found.some(({ host, nodes }) => host.hostId === only.hostId && nodes.length > 0) ? null : only;
 }
 
 /** The hosts on which to look for the node. This console may log in to its host at another address or as another user. */
-export function candidatesFor(store: FleetStore, found: readonly FoundOnHost[], member: RecordedMember): StoredHost[] {
-  const host = hostOf(store, found, member);
+export function candidateHostsFor(
+  store: FleetStore,
+  found: readonly HostScanResult[],
+  member: RecordedMember,
+): StoredHost[] {
+  const host = hostOfMember(store, found, member);
   if (host !== null) return [host];
   const addresses = new Set([member.address, member.host.address]);
   return store.listHosts().filter((one) => addresses.has(nodeAddressesOf(one).address));
 }
 
 /** The record's members, without those that have left the cluster and whose hosts this console has forgotten since. */
-export function keptMembers(store: FleetStore, { cluster, members }: ClusterRecord): RecordedMember[] {
+export function remainingMembers(store: FleetStore, { cluster, members }: ClusterRecord): RecordedMember[] {
   const { nodes = {} } = knownRecord(store, cluster.clusterId) ?? {};
   return members.filter(
     ({ nodeId, isLeaving }) => !isLeaving || !(nodeId in nodes) || store.getMember(nodeId) !== null,
@@ -53,7 +61,11 @@ export function keptMembers(store: FleetStore, { cluster, members }: ClusterReco
 }
 
 /** The node's previous host, if another console has changed its address and the known one does not have the node. */
-export function movedHost(store: FleetStore, found: readonly FoundOnHost[], member: RecordedMember): StoredHost | null {
+export function movedHost(
+  store: FleetStore,
+  found: readonly HostScanResult[],
+  member: RecordedMember,
+): StoredHost | null {
   const before = store.getMember(member.nodeId);
   if (before === null || hostOfNode(found, member.nodeId)) return null;
   const host = store.getHost(before.hostId);
@@ -63,7 +75,7 @@ export function movedHost(store: FleetStore, found: readonly FoundOnHost[], memb
   return recorded === member.host.address || host?.address === member.host.address ? null : host;
 }
 
-export function hostOfNode(found: readonly FoundOnHost[], nodeId: string): StoredHost | null {
+export function hostOfNode(found: readonly HostScanResult[], nodeId: string): StoredHost | null {
   return found.find(({ nodes }) => nodes.some((node) => node.nodeId === nodeId))?.host ?? null;
 }
 
@@ -71,10 +83,10 @@ export function hostOfNode(found: readonly FoundOnHost[], nodeId: string): Store
  * The hosts by node. Adds missing hosts to the fleet, with the settings of the record. Their reachability shows
  * whether they can be reached, and their keys must be confirmed.
  */
-export async function hostsFor(
+export async function resolveMemberHosts(
   parts: ClusterContext,
   record: ClusterRecord,
-  found: readonly FoundOnHost[],
+  found: readonly HostScanResult[],
 ): Promise<Map<string, string>> {
   const { store, hosts } = parts;
   const auth = found[0]?.host.auth ?? { kind: 'default' };
@@ -82,12 +94,12 @@ export async function hostsFor(
   const usesLabels =
     record.cluster.settings?.leaderSite !== undefined || record.members.some(({ host }) => host.labels);
   const { nodes: before = {} } = knownRecord(store, record.cluster.clusterId) ?? {};
-  for (const member of keptMembers(store, record)) {
+  for (const member of remainingMembers(store, record)) {
     const { nodeId, host } = member;
     const moved = movedHost(store, found, member);
     if (moved) await hosts.move(moved.hostId, { ...moved, address: host.address, port: host.port });
     const { hostId } =
-      hostOf(store, found, member) ?? (await hosts.add({ ...host, auth, name: freeName(store, host.name) }));
+      hostOfMember(store, found, member) ?? (await hosts.add({ ...host, auth, name: freeName(store, host.name) }));
     // The labels decide which nodes are in the leader's site, so all consoles must plan with the same.
     const isUnchanged = nodeId in before && isDeepStrictEqual(before[nodeId]?.labels, host.labels);
     if (!isUnchanged && (usesLabels || before[nodeId]?.labels))

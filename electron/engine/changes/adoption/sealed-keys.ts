@@ -7,9 +7,9 @@ import { createCipheriv, createDecipheriv, createPrivateKey, randomBytes, scrypt
 import { promisify } from 'node:util';
 import * as z from 'zod';
 import { clusterIdSchema, nameSchema } from '../../../contract/model.ts';
-import { jsonAs } from '../../state/basics/attempt.ts';
-import { certificatesIn, type KeyPair } from '../../state/certificates/certificates.ts';
-import type { Issuer } from '../../state/certificates/issuer.ts';
+import { parseJsonAs } from '../../state/basics/attempt.ts';
+import { splitPemCertificates, type KeyPair } from '../../state/certificates/certificates.ts';
+import type { IntermediateIssuer } from '../../state/certificates/issuer.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
 
@@ -44,7 +44,7 @@ export interface PortableAuthority {
   readonly name: string;
   readonly pair: KeyPair;
   /** The cluster's intermediate. Its key and chain follow the authority's key, where earlier releases ignore them. */
-  readonly issuer?: Issuer | null;
+  readonly issuer?: IntermediateIssuer | null;
 }
 
 /** Returns the text of the file. */
@@ -70,7 +70,7 @@ export async function sealAuthority(portable: PortableAuthority, passphrase: str
 
 /** Throws FailureError `badKeyFile`, `wrongPassphrase`. */
 export async function openAuthority(text: string, passphrase: string): Promise<PortableAuthority> {
-  const sealed = jsonAs(sealedSchema, text);
+  const sealed = parseJsonAs(sealedSchema, text);
   if (sealed === null) throw badFile('it is not a key export, or it was exported by a later version');
   const { tag, sealedKey, ...open } = sealed;
   const key = await keyFrom(passphrase, Buffer.from(open.kdf.salt, 'base64'));
@@ -83,7 +83,7 @@ export async function openAuthority(text: string, passphrase: string): Promise<P
     clusterId: open.clusterId,
     name: open.name,
     pair,
-    ...(ofIssuer && { issuer: { chain: certificatesIn(secret), key: ofIssuer } }),
+    ...(ofIssuer && { issuer: { chain: splitPemCertificates(secret), key: ofIssuer } }),
   };
 }
 

@@ -1,33 +1,33 @@
 /** Finds a cluster's newest valid record, on the given hosts and on the other hosts of this fleet that it names. */
 import type { AdoptionRequest } from '../../../contract/adoption.ts';
-import type { AuthorityHere } from '../../state/certificates/cluster-keys.ts';
-import { fingerprintOf } from '../../state/certificates/validity.ts';
+import type { LocalAuthority } from '../../state/certificates/cluster-keys.ts';
+import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import {
-  believedAuthorities,
+  acceptedAuthorities,
   clusterIdIn,
   type NewestRecord,
   newestRecord,
   trustedAuthorities,
 } from './found-cluster.ts';
-import { type FoundOnHost, findOnHost, type HostSearch } from './found-on-host.ts';
-import { candidatesFor } from './recorded-hosts.ts';
+import { type HostScanResult, scanHost, type HostSearch } from './found-on-host.ts';
+import { candidateHostsFor } from './recorded-hosts.ts';
 
-export interface Search {
+export interface RecordSearchResult {
   readonly newest: NewestRecord;
-  readonly found: readonly FoundOnHost[];
+  readonly found: readonly HostScanResult[];
   /** Ids of the hosts that answered. */
   readonly answered: readonly string[];
   readonly unreached: readonly { readonly host: StoredHost; readonly error: unknown }[];
-  readonly here: AuthorityHere;
+  readonly here: LocalAuthority;
   /** This console knew the record's CA already, or the operator gave its fingerprint. */
   readonly isAuthorityKnown: boolean;
   /** Certificates of the CAs that the nodes trust, as PEM. */
   readonly trusted: readonly string[];
 }
 
-interface SearchOptions extends Pick<HostSearch, 'withKeys' | 'place'> {
+interface RecordSearchResultOptions extends Pick<HostSearch, 'withKeys' | 'place'> {
   readonly signal?: AbortSignal;
   /** Ids of the hosts not to wait for. */
   readonly silent?: readonly string[];
@@ -40,15 +40,15 @@ interface SearchOptions extends Pick<HostSearch, 'withKeys' | 'place'> {
 export async function searchHosts(
   parts: ClusterContext,
   request: AdoptionRequest,
-  { signal = new AbortController().signal, silent = [], ...options }: SearchOptions,
-): Promise<Search> {
-  const found: FoundOnHost[] = [];
+  { signal = new AbortController().signal, silent = [], ...options }: RecordSearchResultOptions,
+): Promise<RecordSearchResult> {
+  const found: HostScanResult[] = [];
   const answered: string[] = [];
-  const unreached: Search['unreached'][number][] = [];
+  const unreached: RecordSearchResult['unreached'][number][] = [];
   const asked = new Set<string>();
   const ask = async (hosts: readonly StoredHost[]) => {
     for (const { hostId } of hosts) asked.add(hostId);
-    const ends = await Promise.allSettled(hosts.map((host) => findOnHost(parts, host, { ...options, signal })));
+    const ends = await Promise.allSettled(hosts.map((host) => scanHost(parts, host, { ...options, signal })));
     for (const [at, end] of ends.entries()) {
       const host = hosts[at] as StoredHost;
       if (end.status === 'rejected') unreached.push({ host, error: end.reason });
@@ -64,16 +64,18 @@ export async function searchHosts(
   const here = await parts.keysOf(clusterId).authorityHere();
   for (;;) {
     const belief = { clusterId, here: here.certificates, fingerprint: request.authority };
-    const { authorities, isKnown: isAuthorityKnown } = believedAuthorities(found, belief);
+    const { authorities, isKnown: isAuthorityKnown } = acceptedAuthorities(found, belief);
     const newest = newestRecord(found, clusterId, authorities);
-    const named = new Set(newest.signed.record.members.flatMap((member) => candidatesFor(parts.store, found, member)));
+    const named = new Set(
+      newest.signed.record.members.flatMap((member) => candidateHostsFor(parts.store, found, member)),
+    );
     const more = [...named].filter(({ hostId }) => !asked.has(hostId) && !silent.includes(hostId));
     if (more.length > 0) {
       // They may have a still newer record, which names further hosts.
       await ask(more);
       continue;
     }
-    const signer = authorities.find((one) => fingerprintOf(one) === newest.signed.authority) ?? '';
+    const signer = authorities.find((one) => certificateFingerprint(one) === newest.signed.authority) ?? '';
     const trusted = trustedAuthorities(found, clusterId, signer);
     return { newest, found, answered, unreached, here, isAuthorityKnown, trusted };
   }

@@ -1,14 +1,17 @@
 /** Implements the calls that pass clusters and keys to other consoles. */
 import { mkdir } from 'node:fs/promises';
-import type { Adoption, AdoptionRequest } from '../../../contract/adoption.ts';
-import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';
-import { fingerprintOf } from '../../state/certificates/validity.ts';
+import type { ClusterAdoption, AdoptionRequest } from '../../../contract/adoption.ts';
+import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
+import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
 import { adopt } from './adoption.ts';
 import { openAuthority, sealAuthority } from './sealed-keys.ts';
 
-export function adoptCluster(parts: ApplyContext, request: AdoptionRequest & { digest: string }): Promise<Adoption> {
+export function adoptCluster(
+  parts: ApplyContext,
+  request: AdoptionRequest & { digest: string },
+): Promise<ClusterAdoption> {
   return parts.audit.act(
     { kind: 'clusterAdopt', title: 'Adopt a cluster from its hosts' },
     () => adopt(parts, request),
@@ -16,7 +19,7 @@ export function adoptCluster(parts: ApplyContext, request: AdoptionRequest & { d
   );
 }
 
-export function exportKeys(parts: ClusterContext, request: { clusterId: string; passphrase: string }) {
+export function exportCaKey(parts: ClusterContext, request: { clusterId: string; passphrase: string }) {
   const { name: cluster } = parts.store.cluster(request.clusterId);
   return parts.audit.act(
     { kind: 'keysExport', title: `Export the CA key of ${cluster}`, cluster },
@@ -25,7 +28,7 @@ export function exportKeys(parts: ClusterContext, request: { clusterId: string; 
   );
 }
 
-export function importKeys(parts: ClusterContext, request: { sealed: string; passphrase: string }) {
+export function importCaKey(parts: ClusterContext, request: { sealed: string; passphrase: string }) {
   return parts.audit.act(
     { kind: 'keysImport', title: "Import a cluster's CA key" },
     () => keepSealedKeys(parts, request),
@@ -33,17 +36,17 @@ export function importKeys(parts: ClusterContext, request: { sealed: string; pas
   );
 }
 
-/** Throws FailureError `notFound`, `noAuthorityKey`. */
+/** Throws FailureError `notFound`, `noAuthorityKeyError`. */
 async function sealKeys(
   { store, keysOf }: ClusterContext,
   { clusterId, passphrase }: { clusterId: string; passphrase: string },
 ) {
   const cluster = store.cluster(clusterId);
   const { pair } = await keysOf(clusterId).authorityHere();
-  if (pair === null) throw noAuthorityKey(cluster.name);
+  if (pair === null) throw noAuthorityKeyError(cluster.name);
   const issuer = await keysOf(clusterId).issuer();
   const sealed = await sealAuthority({ clusterId, name: cluster.name, pair, issuer }, passphrase);
-  return { sealed, authority: fingerprintOf(pair.certificate) };
+  return { sealed, authority: certificateFingerprint(pair.certificate) };
 }
 
 /** An export of a key that has been replaced since does not count. Throws FailureError `notFound`. */
@@ -53,7 +56,7 @@ export async function noteKeysSaved(
 ): Promise<void> {
   const keys = parts.keysOf(parts.store.cluster(clusterId).clusterId);
   const { pair } = await keys.authorityHere();
-  if (pair !== null && fingerprintOf(pair.certificate) === authority) await keys.noteCopied(pair);
+  if (pair !== null && certificateFingerprint(pair.certificate) === authority) await keys.noteCopied(pair);
 }
 
 /** Throws FailureError `badKeyFile`, `wrongPassphrase`, `otherAuthority`. */
@@ -64,10 +67,10 @@ async function keepSealedKeys(
   const { clusterId, name, pair, issuer } = await openAuthority(sealed, passphrase);
   const keys = keysOf(clusterId);
   const here = await keys.authorityHere();
-  const authority = fingerprintOf(pair.certificate);
+  const authority = certificateFingerprint(pair.certificate);
   // A key that is here may be the only copy, so it gives way only to that of its successor.
   const kept = here.isSuperseded && pair.certificate === here.certificates.at(-1) ? null : here.pair;
-  const before = (kept === null ? here.certificates : [kept.certificate]).map(fingerprintOf);
+  const before = (kept === null ? here.certificates : [kept.certificate]).map(certificateFingerprint);
   if (before.length > 0 && !before.includes(authority))
     throw new FailureError({
       kind: 'otherAuthority',

@@ -3,31 +3,31 @@ import { mkdir } from 'node:fs/promises';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { agentTarget } from '../../hosts/agents/agents.ts';
 import { dropRevokedFiles } from '../../state/certificates/client-files.ts';
-import { dutiesOf, keepSecrets } from '../../state/certificates/duty-secrets.ts';
+import { loadDuties, saveDutySecrets } from '../../state/certificates/duty-secrets.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { keepKnownRecord, knownRecord, watchKnownRecords } from '../../state/store/known-records.ts';
+import { saveKnownRecord, knownRecord, watchKnownRecords } from '../../state/store/known-records.ts';
 import { withOwnSettings } from '../../state/store/pure/pending-settings.ts';
 import type { StoredCluster, UnfinishedChange } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
-import { type ClusterRecord, nodesOf } from '../record/cluster-record.ts';
+import { type ClusterRecord, recordedNodesOf } from '../record/cluster-record.ts';
 import { conflictOf } from '../runner/conflicts.ts';
-import { keepAuthorities, keepNodeKeys, newestDuties, trustedDuties } from './adopted-keys.ts';
+import { saveAuthorities, saveNodeKeys, newestDuties, trustedDuties } from './adopted-keys.ts';
 import type { FoundNode } from './found-on-host.ts';
-import { hostsFor } from './recorded-hosts.ts';
-import type { Search } from './search.ts';
+import { resolveMemberHosts } from './recorded-hosts.ts';
+import type { RecordSearchResult } from './search.ts';
 
 type Named = Pick<StoredCluster, 'clusterId' | 'name'>;
 
 /** An operation works with the copy from which it was planned. */
-export function operationOn({ store, operations }: ClusterContext, cluster: Named) {
+export function runningOperationOn({ store, operations }: ClusterContext, cluster: Named) {
   const reserves = store.listNodes(cluster.clusterId).map(({ hostId }) => hostId);
   return conflictOf(operations, { cluster, touches: { reserves } });
 }
 
 /** Throws FailureError `busy`. */
 export function refuseWhileBusy(parts: ClusterContext, cluster: Named): void {
-  const running = operationOn(parts, cluster);
+  const running = runningOperationOn(parts, cluster);
   if (running !== null) throw busy(running.title);
 }
 
@@ -44,9 +44,9 @@ function busy(title: string): FailureError {
  * finds the newer record when it takes the lock. `isChanging`: another console holds the lock, so the hosts' files may
  * still change. `isAdoption`: the operator has asked for this, so one host's word counts. Throws FailureError `busy`.
  */
-export async function takeRecord(
+export async function importClusterRecord(
   parts: ApplyContext,
-  search: Search,
+  search: RecordSearchResult,
   { isChanging = false, isAdoption = false },
 ): Promise<void> {
   const { store } = parts;
@@ -59,12 +59,12 @@ export async function takeRecord(
   const keys = parts.keysOf(clusterId);
   const nodes = nodesIn(search);
   await mkdir(keys.dir, { recursive: true, mode: 0o700 });
-  await keepAuthorities(keys, search.trusted, record.issuer);
-  await keepNodeKeys(keys.dir, nodes);
+  await saveAuthorities(keys, search.trusted, record.issuer);
+  await saveNodeKeys(keys.dir, nodes);
   await dropRevokedFiles(keys.dir, record.cluster.trust?.revoked ?? []);
   if (record.progress && known?.digest !== digest) await keys.noteLeftOut(record.progress.leftOut);
   if ((await keys.authorityHere()).pair !== null) await keys.ensure();
-  const hostIds = await hostsFor(parts, record, search.found);
+  const hostIds = await resolveMemberHosts(parts, record, search.found);
   const unread = [...hostIds].flatMap(([nodeId, hostId]) =>
     isChanging || !search.answered.includes(hostId) ? nodeId : [],
   );
@@ -76,11 +76,11 @@ export async function takeRecord(
       if (hasChanged(clusterId)) throw busy('Another reading of the record');
       store.transaction(() => {
         keepCluster(store, record, { hostIds, duties });
-        keepKnownRecord(store, clusterId, {
+        saveKnownRecord(store, clusterId, {
           sequence: record.sequence,
           digest,
           rivals,
-          nodes: nodesOf(record),
+          nodes: recordedNodesOf(record),
           unread,
         });
       });
@@ -94,13 +94,17 @@ export async function takeRecord(
  * For a record that was taken before: reads the files of the nodes that could not be read then. While `isChanging`,
  * the nodes still count as unread. Throws FailureError `busy`.
  */
-export async function takeUnreadFiles(parts: ApplyContext, search: Search, { isChanging = false }): Promise<void> {
+export async function importUnreadFiles(
+  parts: ApplyContext,
+  search: RecordSearchResult,
+  { isChanging = false },
+): Promise<void> {
   const { store } = parts;
   const { record, digest } = search.newest.signed;
   const { clusterId } = record.cluster;
   const keys = parts.keysOf(clusterId);
-  await keepAuthorities(keys, search.trusted, record.issuer);
-  await keepNodeKeys(keys.dir, nodesIn(search), { keepsNewer: true });
+  await saveAuthorities(keys, search.trusted, record.issuer);
+  await saveNodeKeys(keys.dir, nodesIn(search), { keepsNewer: true });
   const isUnread = (nodeId: string) => {
     const member = store.getMember(nodeId);
     return member !== null && (isChanging || !search.answered.includes(member.hostId));
@@ -110,12 +114,12 @@ export async function takeUnreadFiles(parts: ApplyContext, search: Search, { isC
     const known = knownRecord(store, clusterId);
     if (known?.digest !== digest) throw busy('Another reading of the record');
     store.putCluster({ ...store.cluster(clusterId), duties });
-    keepKnownRecord(store, clusterId, { ...known, unread: known.unread?.filter(isUnread) });
+    saveKnownRecord(store, clusterId, { ...known, unread: known.unread?.filter(isUnread) });
   });
   attachAgents(parts, clusterId, isChanging);
 }
 
-function nodesIn({ found, newest }: Search): FoundNode[] {
+function nodesIn({ found, newest }: RecordSearchResult): FoundNode[] {
   const { cluster, members } = newest.signed.record;
   const isMember = ({ nodeId }: FoundNode) => members.some((member) => member.nodeId === nodeId);
   return found
@@ -133,9 +137,9 @@ async function withDuties(
   const { dir } = parts.keysOf(cluster.clusterId);
   const stored = parts.store.getCluster(cluster.clusterId);
   // The hosts' copy replaces damaged secrets.
-  const own = stored && (await dutiesOf(dir, stored).catch(() => null));
+  const own = stored && (await loadDuties(dir, stored).catch(() => null));
   if (!theirs || theirs.duties.revision < (own?.duties.revision ?? 0)) return commit(stored?.duties);
-  await keepSecrets(dir, theirs, () => commit(theirs.duties));
+  await saveDutySecrets(dir, theirs, () => commit(theirs.duties));
 }
 
 function keepCluster(

@@ -1,14 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { implement } from '@orpc/server';
-import { SEND_WITHIN_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
-import type { Duties } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { type AlertTested, alertCalls } from '../../../contract/alerts.ts';
-import { ignoresPartOf } from '../../monitoring/status/alerts.ts';
+import { SEND_TIMEOUT_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
+import type { NodeDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { type AlertTestResult, alertCalls } from '../../../contract/alerts.ts';
+import { ignoresSomeDuties } from '../../monitoring/status/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { beginChange } from '../runner/runner.ts';
-import { alertSettings, receiverNamed } from './changes.ts';
+import { alertSettingsChange, receiverNamed } from './changes.ts';
 import { alertRules } from './rules.ts';
 
 const os = implement(alertCalls);
@@ -19,7 +19,9 @@ export function alertHandlers(parts: ProvisioningParts) {
   const { store, audit, nodes } = parts;
   return os.router({
     rules: os.rules.handler(alertRules),
-    change: os.change.handler(({ input: { why, ...order } }) => beginChange(parts, alertSettings, { order, why })),
+    change: os.change.handler(({ input: { why, ...order } }) =>
+      beginChange(parts, alertSettingsChange, { order, why }),
+    ),
     test: os.test.handler(async ({ input: { clusterId, receiver } }) => {
       const { name: cluster, duties } = store.cluster(clusterId);
       const all = duties?.alerts?.receivers ?? [];
@@ -36,7 +38,7 @@ export function alertHandlers(parts: ProvisioningParts) {
           await Promise.all(members.map((member) => testFrom(parts, member, { receiver, names, duties })))
         ).flat();
       };
-      const say = (results: AlertTested[]) =>
+      const say = (results: AlertTestResult[]) =>
         `${results.filter(({ failure }) => failure === null).length} of ${results.length} messages were accepted`;
       return {
         results: await audit.act({ kind: 'alertsTest', title: `Test the alerts of ${cluster}`, cluster }, test, say),
@@ -48,15 +50,15 @@ export function alertHandlers(parts: ProvisioningParts) {
 async function testFrom(
   { agents }: Pick<ProvisioningParts, 'agents'>,
   { hostId, nodeId, name: node, sample }: MemberStatus,
-  { receiver, names, duties }: { receiver: string | null; names: readonly string[]; duties: Duties | undefined },
-): Promise<AlertTested[]> {
+  { receiver, names, duties }: { receiver: string | null; names: readonly string[]; duties: NodeDuties | undefined },
+): Promise<AlertTestResult[]> {
   const failing = (failure: string) => names.map((name) => ({ node, receiver: name, failure }));
-  if ((sample !== null && sample.dutiesRevision === undefined) || (duties && ignoresPartOf(duties, { sample })))
+  if ((sample !== null && sample.dutiesRevision === undefined) || (duties && ignoresSomeDuties(duties, { sample })))
     return failing('the node runs an earlier release; apply the plan');
   try {
-    const params = { nodeId, receiver, timeoutMs: SEND_WITHIN_MS, testId: randomUUID() } as const;
+    const params = { nodeId, receiver, timeoutMs: SEND_TIMEOUT_MS, testId: randomUUID() } as const;
     let { results } = await agents.call(hostId, 'testAlerts', params);
-    for (let waitedMs = SEND_WITHIN_MS; waitedMs < TEST_WITHIN_MS; waitedMs += SEND_WITHIN_MS) {
+    for (let waitedMs = SEND_TIMEOUT_MS; waitedMs < TEST_WITHIN_MS; waitedMs += SEND_TIMEOUT_MS) {
       if (!results.some(({ cause }) => cause === 'waiting')) break;
       ({ results } = await agents.call(hostId, 'testAlerts', params));
     }

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { NewReceiver } from '../../../contract/alerts.ts';
-import { ignoresPartOf } from '../../monitoring/status/alerts.ts';
+import { ignoresSomeDuties } from '../../monitoring/status/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { receiverOf, wordsFor } from './changes.ts';
+import { receiverOf, describeAlertChange } from './changes.ts';
 import { withProxy } from './proxy.ts';
 
 const [ofAll, ofHost] = [{ untilUnixMs: 9 }, { untilUnixMs: 9, nodeId: 'n-1' }];
@@ -17,7 +17,7 @@ it.for([
   ],
   [null, [ofAll, { ...ofHost, untilUnixMs: 1 }], 'The silence for alerts of orders was removed.'],
 ] as const)('says what the end of a silence leaves (%#)', ([hostId, silences, says]) => {
-  expect(wordsFor({ kind: 'silence', forMs: null, hostId }, { ...context, silences }).outcome).toBe(says);
+  expect(describeAlertChange({ kind: 'silence', forMs: null, hostId }, { ...context, silences }).outcome).toBe(says);
 });
 
 it("keeps the proxy's password only for the same proxy and user", () => {
@@ -38,5 +38,5 @@ it.for([
   const given: NewReceiver = { kind: 'webhook', url: 'https://chat.test', ...own };
   const duties = { alerts: { receivers: [receiverOf(given).receiver], silences: [] } };
   const members = [{ sample: {} }, { sample: { knowsProxy: true } }] as MemberStatus[];
-  expect(members.map((member) => ignoresPartOf(duties, member))).toEqual([ignores, false]);
+  expect(members.map((member) => ignoresSomeDuties(duties, member))).toEqual([ignores, false]);
 });

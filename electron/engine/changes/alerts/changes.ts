@@ -1,22 +1,22 @@
 /** What each change does to a cluster's alerts, and how it is told. No text here holds a URL or a password. */
 import { X509Certificate } from 'node:crypto';
 import {
-  formatByAddress,
-  MOST_RECEIVERS,
+  detectWebhookFormat,
+  MAX_RECEIVERS,
   type Receiver,
-  type Silence,
+  type AlertSilence,
   secretNameOf,
   tokenNameOf,
 } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import type { Secrets } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { formatLabels } from '../../../contract/alert-view.ts';
-import { type AlertChange, mailServerIn, type NewReceiver } from '../../../contract/alerts.ts';
+import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { webhookFormatLabels } from '../../../contract/alert-view.ts';
+import { type AlertChange, parseMailServer, type NewReceiver } from '../../../contract/alerts.ts';
 import { describeProxy } from '../../../contract/proxy.ts';
-import { ignoresPartOf } from '../../monitoring/status/alerts.ts';
+import { ignoresSomeDuties } from '../../monitoring/status/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { attempt } from '../../state/basics/attempt.ts';
-import { certificatesIn } from '../../state/certificates/certificates.ts';
+import { tryOrNull } from '../../state/basics/attempt.ts';
+import { splitPemCertificates } from '../../state/certificates/certificates.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type DutiesFacts, observeDuties, planDuties, type WantedDuties } from '../install/cluster/duties.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
@@ -28,7 +28,7 @@ interface ChangeContext {
   readonly nowUnixMs: number;
   readonly members: readonly { readonly nodeId: string; readonly hostId: string }[];
   /** Before the change. */
-  readonly silences: readonly Silence[];
+  readonly silences: readonly AlertSilence[];
   readonly hostName: (hostId: string) => string;
 }
 
@@ -45,7 +45,7 @@ interface Facts extends DutiesFacts {
 }
 
 /** Planning it throws the errors of `changed` and `observeDuties`. */
-export const alertSettings: Change<Order, Facts, ProvisioningParts> = {
+export const alertSettingsChange: Change<Order, Facts, ProvisioningParts> = {
   name: 'alertSettings',
   observe: async (parts, { clusterId }) => ({
     ...(await observeDuties(parts, clusterId)),
@@ -61,13 +61,15 @@ export const alertSettings: Change<Order, Facts, ProvisioningParts> = {
       silences: facts.present.duties.alerts?.silences ?? [],
       hostName: (hostId) => facts.hostNames.get(hostId) ?? hostId,
     };
-    const words = changes.map((change) => wordsFor(change, context));
+    const words = changes.map((change) => describeAlertChange(change, context));
     return planDuties(facts, {
       title: (words.length === 1 && words[0]?.title) || `Change the alerts of ${context.cluster}`,
       edit: (present) => changes.reduce((duties, change) => changed(duties, change, context), present),
       outcome({ duties }) {
         const done = words.map(({ outcome }) => outcome).join(' ');
-        const earlier = listed(facts.members.filter((one) => ignoresPartOf(duties, one)).map(({ name }) => name));
+        const earlier = formatList(
+          facts.members.filter((one) => ignoresSomeDuties(duties, one)).map(({ name }) => name),
+        );
         return earlier === ''
           ? done
           : `${done} The release on ${earlier} ignores proxies, tokens and formats: apply the plan to upgrade it.`;
@@ -112,7 +114,7 @@ function changed({ duties, secrets }: WantedDuties, change: AlertChange, context
   }
 }
 
-export function wordsFor(change: AlertChange, context: ChangeContext): { title: string; outcome: string } {
+export function describeAlertChange(change: AlertChange, context: ChangeContext): { title: string; outcome: string } {
   const { cluster, hostName } = context;
   switch (change.kind) {
     case 'add': {
@@ -120,7 +122,7 @@ export function wordsFor(change: AlertChange, context: ChangeContext): { title: 
       const does =
         kind === 'heartbeat'
           ? `send a heartbeat to ${name} once per minute while clients are served`
-          : `send alerts to ${name}${sayFormat(change.receiver)}`;
+          : `send alerts to ${name}${describeFormat(change.receiver)}`;
       return { title: `Add the receiver ${name} to ${cluster}`, outcome: `The nodes of ${cluster} ${does}.` };
     }
     case 'remove':
@@ -128,15 +130,15 @@ export function wordsFor(change: AlertChange, context: ChangeContext): { title: 
     case 'silence': {
       const which = `alerts of ${cluster}${change.hostId === null ? '' : ` about ${hostName(change.hostId)}`}`;
       if (change.forMs === null)
-        return { title: `End the silence for ${which}`, outcome: sayEnd(which, change.hostId, context) };
+        return { title: `End the silence for ${which}`, outcome: describeEnd(which, change.hostId, context) };
       const time = formatDuration(change.forMs);
       return { title: `Silence ${which} for ${time}`, outcome: `New ${which} are silenced for ${time}.` };
     }
     case 'proxy': {
-      const way = change.proxy ? `through ${describeProxy(proxySettingsOf(change.proxy))}` : 'directly';
+      const channel = change.proxy ? `through ${describeProxy(proxySettingsOf(change.proxy))}` : 'directly';
       return {
         title: `${change.proxy ? 'Set' : 'Remove'} the proxy of ${cluster}`,
-        outcome: `The nodes of ${cluster} reach HTTP receivers and S3 ${way}.`,
+        outcome: `The nodes of ${cluster} reach HTTP receivers and S3 ${channel}.`,
       };
     }
     case 'configure':
@@ -144,14 +146,14 @@ export function wordsFor(change: AlertChange, context: ChangeContext): { title: 
   }
 }
 
-function sayFormat(receiver: NewReceiver): string {
+function describeFormat(receiver: NewReceiver): string {
   if (receiver.kind !== 'webhook') return '';
-  const { format = formatByAddress(new URL(receiver.url)) } = receiver;
-  return format === 'alertmanager' ? '' : `, in ${formatLabels[format]} format`;
+  const { format = detectWebhookFormat(new URL(receiver.url)) } = receiver;
+  return format === 'alertmanager' ? '' : `, in ${webhookFormatLabels[format]} format`;
 }
 
 /** The cluster's silence and those of hosts end separately. `hostId` null: the cluster's. */
-function sayEnd(
+function describeEnd(
   which: string,
   hostId: string | null,
   { silences, members, nowUnixMs, hostName }: ChangeContext,
@@ -165,7 +167,7 @@ function sayEnd(
     .filter((one) => one !== hostId)
     .map((one) => (one === null ? 'the whole cluster' : hostName(one)));
   const ended = silenced.includes(hostId) ? `The silence for ${which} was removed.` : 'There was no such silence.';
-  return left.length === 0 ? ended : `${ended} Still silenced: ${listed(left)}.`;
+  return left.length === 0 ? ended : `${ended} Still silenced: ${formatList(left)}.`;
 }
 
 /** Throws FailureError `notFound`. */
@@ -178,7 +180,7 @@ export function receiverNamed(receivers: readonly Receiver[], name: string, clus
     nextStep:
       receivers.length === 0
         ? 'The cluster has no receivers.'
-        : `Specify ${listed(
+        : `Specify ${formatList(
             receivers.map((one) => one.name),
             'or',
           )}.`,
@@ -198,7 +200,7 @@ export function receiverOf(given: NewReceiver): { receiver: Receiver; secrets: S
     };
   }
   const { kind, to, from = to[0] ?? '', user, password } = given;
-  const server = mailServerIn(given.smtp);
+  const server = parseMailServer(given.smtp);
   if (server === null) throw new TypeError('the mail server was not parsed');
   return {
     receiver: { ...common, kind, to, from, ...server, ...(user !== undefined && { user }) },
@@ -209,7 +211,7 @@ export function receiverOf(given: NewReceiver): { receiver: Receiver; secrets: S
 /** Keeps only the certificates, because the file may also hold a key. */
 function authoritiesIn(text: string): string {
   // A damaged certificate is refused like a missing one.
-  const found = attempt(() => certificatesIn(text).map((one) => new X509Certificate(one).toString()));
+  const found = tryOrNull(() => splitPemCertificates(text).map((one) => new X509Certificate(one).toString()));
   if (found?.length) return found.join('');
   throw new FailureError({
     kind: 'badInput',
@@ -225,10 +227,10 @@ function refuseAnother(receivers: readonly Receiver[], { name }: Receiver, clust
       message: `${cluster} already has a receiver named ${name}.`,
       nextStep: 'Choose another name, or remove the existing receiver first.',
     });
-  if (receivers.length >= MOST_RECEIVERS)
+  if (receivers.length >= MAX_RECEIVERS)
     throw new FailureError({
       kind: 'badInput',
-      message: `${cluster} already has ${MOST_RECEIVERS} receivers, which is the maximum.`,
+      message: `${cluster} already has ${MAX_RECEIVERS} receivers, which is the maximum.`,
       nextStep: 'Remove a receiver first.',
     });
 }
@@ -239,7 +241,7 @@ function nodesOn(hostId: string, { cluster, members, hostName }: ChangeContext):
   throw new FailureError({
     kind: 'notFound',
     message: `${hostName(hostId)} has no node of ${cluster}.`,
-    nextStep: `Specify ${listed(
+    nextStep: `Specify ${formatList(
       members.map((member) => hostName(member.hostId)),
       'or',
     )}.`,

@@ -1,11 +1,11 @@
 /** What the plan of a change of alerts would store and say. */
 import { expect, it, vi } from 'vitest';
-import { MOST_RECEIVERS } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
+import { MAX_RECEIVERS } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import type { AlertChange } from '../../../contract/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { NO_DUTIES, planDuties, type WantedDuties } from '../install/cluster/duties.ts';
 import { cluster, nodes } from '../install/cluster/nodes-under-test.ts';
-import { alertSettings } from './changes.ts';
+import { alertSettingsChange } from './changes.ts';
 
 vi.mock('../install/cluster/duties.ts', () => ({ planDuties: vi.fn(), NO_DUTIES: { duties: {}, secrets: {} } }));
 
@@ -21,7 +21,7 @@ const add = (name: string, token?: string): AlertChange => ({
 
 function after(changes: AlertChange[], present: WantedDuties = NO_DUTIES, nowUnixMs = 100) {
   const facts = { cluster, nodes, present, nowUnixMs, members, hostNames: new Map([[hostId, 'db1']]) };
-  alertSettings.plan({ clusterId: cluster.clusterId, changes }, facts);
+  alertSettingsChange.plan({ clusterId: cluster.clusterId, changes }, facts);
   const { title, edit, outcome } = vi.mocked(planDuties).mock.lastCall![1];
   const edited = edit(present);
   return { ...edited, ...edited.duties.alerts, title, outcome: outcome(edited) };
@@ -35,8 +35,8 @@ it('makes all changes in their order, and removes a receiver with its secrets', 
 });
 
 it('refuses a name twice, a receiver too many, and what does not exist', () => {
-  const most = Array.from({ length: MOST_RECEIVERS }, (_, at) => add(`r${at}`));
-  expect(after(most).receivers).toHaveLength(MOST_RECEIVERS);
+  const most = Array.from({ length: MAX_RECEIVERS }, (_, at) => add(`r${at}`));
+  expect(after(most).receivers).toHaveLength(MAX_RECEIVERS);
   expect(() => after([...most, add('a')])).toThrow('which is the maximum');
   expect(() => after([add('a'), add('a')])).toThrow('a receiver named a');
   expect(() => after([add('a'), { kind: 'remove', name: 'b' }])).toThrow('no receiver with that name');

@@ -9,7 +9,10 @@ export function proxySettingsOf({ url, user, except }: NewProxy): ProxySettings 
 }
 
 /** A stored password is used for no other proxy and no other user. */
-export function keptPassword({ duties, secrets }: WantedDuties, { url, user }: ProxySettings): string | undefined {
+export function storedProxyPassword(
+  { duties, secrets }: WantedDuties,
+  { url, user }: ProxySettings,
+): string | undefined {
   return duties.proxy?.url === url && duties.proxy.user === user ? secrets[PROXY_SECRET] : undefined;
 }
 
@@ -20,7 +23,7 @@ export function withProxy(present: WantedDuties, given: NewProxy | null): Wanted
   if (given === null) return { duties, secrets };
   const proxy = proxySettingsOf(given);
   if (proxy.user === undefined) return { duties: { ...duties, proxy }, secrets };
-  const password = given.password ?? keptPassword(present, proxy);
+  const password = given.password ?? storedProxyPassword(present, proxy);
   if (password !== undefined)
     return { duties: { ...duties, proxy }, secrets: { ...secrets, [PROXY_SECRET]: password } };
   throw new FailureError({

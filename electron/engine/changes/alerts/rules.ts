@@ -1,7 +1,11 @@
 import { isOutage } from '../../../../cluster-node/shared/contract/common/conditions.ts';
-import { type ConditionName, conditionNames, conditions } from '../../../../cluster-node/shared/judgement/judge.ts';
+import {
+  type ConditionName,
+  conditionNames,
+  healthConditions,
+} from '../../../../cluster-node/shared/judgement/judge.ts';
 import { nodeConditions } from '../../../../cluster-node/shared/judgement/node-conditions.ts';
-import { incidentOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
+import { incidentKindOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
 import type { AlertRule } from '../../../contract/alerts.ts';
 
 /** Only a console reports these. To its peers, a node that is down in any way is silent. */
@@ -16,17 +20,18 @@ const OF_CONSOLE: ReadonlySet<ConditionName> = new Set([
   'nodeUnreported',
 ]);
 
-export const isAlerted = (name: ConditionName) => conditions[name].incident !== undefined && !OF_CONSOLE.has(name);
+export const sendsAlert = (name: ConditionName) =>
+  healthConditions[name].incident !== undefined && !OF_CONSOLE.has(name);
 
 export function describeCondition(name: ConditionName): string {
-  const { incident, says } = conditions[name];
+  const { incident, says } = healthConditions[name];
   return `${incident?.[0] === 'host' ? 'A host' : name in nodeConditions ? 'A node' : 'The cluster'} ${says[0]}`;
 }
 
 /** The rows of the judge's table that send an alert, outages first. */
 export function alertRules(): AlertRule[] {
-  const rules = conditionNames.filter(isAlerted).map((name): AlertRule => {
-    const { kind } = incidentOf(name);
+  const rules = conditionNames.filter(sendsAlert).map((name): AlertRule => {
+    const { kind } = incidentKindOf(name);
     return { kind, severity: isOutage({ kind }) ? 'critical' : 'warning', text: describeCondition(name) };
   });
   return [...new Map(rules.map((rule) => [rule.text, rule])).values()].sort((a, b) =>

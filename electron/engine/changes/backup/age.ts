@@ -4,8 +4,8 @@ import type { FileHandle } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import type { Encrypter } from 'age-encryption';
 import { FailureError } from '../../state/failures/failure.ts';
-import { into } from './backup-place.ts';
-import { bad } from './file-pieces.ts';
+import { writeIntoFile } from './backup-place.ts';
+import { badBackupError } from './file-pieces.ts';
 
 export const AGE_MAGIC = Buffer.from('age-encryption.org/');
 
@@ -26,20 +26,20 @@ export async function encrypterFor(recipients: readonly string[]): Promise<Encry
   return encrypter;
 }
 
-export interface Sink {
+export interface ByteSink {
   write(bytes: Uint8Array): Promise<void>;
   end(): Promise<void>;
 }
 
 /** Appends to the file. Nothing in the clear reaches the disk. */
-export async function encryptingTo(file: FileHandle, recipients: readonly string[]): Promise<Sink> {
+export async function encryptingTo(file: FileHandle, recipients: readonly string[]): Promise<ByteSink> {
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const encrypted = await (await encrypterFor(recipients)).encrypt(readable);
   let failure: Error | null = null;
   const written = (async () => {
     // It reads on after a failure, because `write` would otherwise wait forever.
-    for await (const piece of encrypted)
-      if (!failure) await file.writeFile(piece).catch((error: Error) => (failure = error));
+    for await (const chunk of encrypted)
+      if (!failure) await file.writeFile(chunk).catch((error: Error) => (failure = error));
   })();
   const writer = writable.getWriter();
   const check = () => (failure === null ? undefined : Promise.reject(failure));
@@ -50,7 +50,7 @@ export async function encryptingTo(file: FileHandle, recipients: readonly string
 }
 
 /** The secret keys in `identity` that belong to one of these public keys. */
-export async function keysFor(recipients: readonly string[], identity: string): Promise<string[]> {
+export async function matchingSecretKeys(recipients: readonly string[], identity: string): Promise<string[]> {
   const { identityToRecipient } = await import('age-encryption');
   const keys: string[] = [];
   for (const key of secretKeysIn(identity))
@@ -62,7 +62,7 @@ export function secretKeysIn(identity: string): string[] {
   return identity.match(/AGE-SECRET-KEY-[A-Z0-9-]+/g) ?? [];
 }
 
-export function needsIdentity(name: string): FailureError {
+export function needsIdentityError(name: string): FailureError {
   return new FailureError({
     kind: 'identityNeeded',
     message: `${name} is encrypted with age.`,
@@ -86,11 +86,11 @@ export async function decrypt(
     const plain = await open().catch(() => {
       // The library's message may quote the key.
       const message = `The specified secret key does not decrypt ${name}, or the beginning of that file is damaged.`;
-      throw new FailureError({ ...needsIdentity(name).failure, message });
+      throw new FailureError({ ...needsIdentityError(name).failure, message });
     });
-    await into(to, (file) => pipeline(plain, file)).catch((cause: Error) => {
+    await writeIntoFile(to, (file) => pipeline(plain, file)).catch((cause: Error) => {
       if (cause instanceof FailureError) throw cause;
-      throw bad(name, `it is truncated or damaged, and cannot be decrypted: ${cause.message}`, cause);
+      throw badBackupError(name, `it is truncated or damaged, and cannot be decrypted: ${cause.message}`, cause);
     });
   } finally {
     input.destroy();

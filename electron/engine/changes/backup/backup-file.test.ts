@@ -21,7 +21,7 @@ describe('a backup file', () => {
   const write = async () => {
     const file = await open(path, 'w');
     const writer = new BackupWriter(file);
-    for (const piece of ['one', 'two', 'three']) await writer.add(Buffer.from(piece));
+    for (const chunk of ['one', 'two', 'three']) await writer.add(Buffer.from(chunk));
     return writer.finish(about).finally(() => file.close());
   };
 
@@ -34,9 +34,9 @@ describe('a backup file', () => {
   it('gives back what was put into it', async () => {
     const manifest = await write();
     expect(manifest).toMatchObject({ ...about, snapshotBytes: 11 });
-    const pieces: Uint8Array[] = [];
-    expect(await readBackup(path, async (bytes) => void pieces.push(bytes))).toEqual(manifest);
-    expect(Buffer.concat(pieces).toString()).toBe('onetwothree');
+    const chunks: Uint8Array[] = [];
+    expect(await readBackup(path, async (bytes) => void chunks.push(bytes))).toEqual(manifest);
+    expect(Buffer.concat(chunks).toString()).toBe('onetwothree');
   });
 
   it('is refused with any byte changed, missing or added', async () => {

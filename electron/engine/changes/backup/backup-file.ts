@@ -3,20 +3,20 @@ import { createHash, type Hash } from 'node:crypto';
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import * as z from 'zod';
 import {
-  BACKUP_END,
+  BACKUP_END_MAGIC,
   BACKUP_MAGIC,
   MANIFEST_LENGTH_BYTES,
   manifestBytes,
 } from '../../../../cluster-node/shared/formats/backup-format.ts';
 import { type BackupContent, type BackupManifest, backupManifestSchema } from '../../../contract/backup.ts';
-import { spareFullCollections } from '../../state/computer/garbage.ts';
-import { AGE_MAGIC, needsIdentity, type Sink } from './age.ts';
-import { bad, bytesAt, eachPiece, type TakePiece } from './file-pieces.ts';
+import { reduceFullGcs } from '../../state/computer/garbage.ts';
+import { AGE_MAGIC, needsIdentityError, type ByteSink } from './age.ts';
+import { badBackupError, bytesAt, forEachChunk, type ChunkConsumer } from './file-pieces.ts';
 import { isSavedSnapshot, readSavedSnapshot } from './saved-snapshot.ts';
 
 /** The first bytes of a backup. */
-export const MAGIC = Buffer.from(BACKUP_MAGIC);
-const END = Buffer.from(BACKUP_END);
+export const BACKUP_MAGIC_BYTES = Buffer.from(BACKUP_MAGIC);
+const END = Buffer.from(BACKUP_END_MAGIC);
 const DIGEST_BYTES = 32;
 const TRAILER_BYTES = MANIFEST_LENGTH_BYTES + DIGEST_BYTES + END.length;
 const MAX_MANIFEST_BYTES = 64 * 1024;
@@ -24,21 +24,21 @@ const MAX_MANIFEST_BYTES = 64 * 1024;
 /** Writes a backup to an open, empty file. */
 export class BackupWriter {
   readonly #file: FileHandle;
-  readonly #sink: Sink;
+  readonly #sink: ByteSink;
   readonly #whole = createHash('sha256');
   readonly #snapshot = createHash('sha256');
   #snapshotBytes = 0;
   #isBegun = false;
 
   /** `sink`: what the bytes go through on their way to the file. */
-  constructor(file: FileHandle, sink?: Sink) {
+  constructor(file: FileHandle, sink?: ByteSink) {
     this.#file = file;
     this.#sink = sink ?? { write: (bytes) => file.writeFile(bytes), end: () => Promise.resolve() };
   }
 
   /** Appends a piece of the snapshot. */
   async add(bytes: Uint8Array): Promise<void> {
-    if (!this.#isBegun) await this.#write(MAGIC);
+    if (!this.#isBegun) await this.#write(BACKUP_MAGIC_BYTES);
     this.#isBegun = true;
     const written = this.#write(bytes);
     this.#snapshot.update(bytes);
@@ -74,31 +74,32 @@ export class BackupWriter {
  */
 export async function readBackup(
   path: string,
-  onSnapshot: TakePiece = () => Promise.resolve(),
+  onSnapshot: ChunkConsumer = () => Promise.resolve(),
 ): Promise<BackupContent> {
   const cannotBeRead = (cause: Error): never => {
-    throw bad(path, `it cannot be read: ${cause.message}`, cause);
+    throw badBackupError(path, `it cannot be read: ${cause.message}`, cause);
   };
   // Checked first, because opening a named pipe would wait for a writer.
-  if (!(await stat(path).catch(cannotBeRead)).isFile()) throw bad(path, 'it is not a file');
+  if (!(await stat(path).catch(cannotBeRead)).isFile()) throw badBackupError(path, 'it is not a file');
   const file = await open(path, 'r').catch(cannotBeRead);
-  spareFullCollections();
+  reduceFullGcs();
   try {
-    if ((await bytesAt(file, 0, AGE_MAGIC.length)).equals(AGE_MAGIC)) throw needsIdentity(path);
+    if ((await bytesAt(file, 0, AGE_MAGIC.length)).equals(AGE_MAGIC)) throw needsIdentityError(path);
     if (await isSavedSnapshot(file)) return await readSavedSnapshot(file, path, onSnapshot);
     const { manifest, snapshotEnd, size } = await manifestOf(file, path);
     const whole = createHash('sha256');
-    await eachPiece(file, { from: 0, to: MAGIC.length }, whole, () => Promise.resolve());
+    await forEachChunk(file, { from: 0, to: BACKUP_MAGIC_BYTES.length }, whole, () => Promise.resolve());
     const snapshot = createHash('sha256');
-    await eachPiece(file, { from: MAGIC.length, to: snapshotEnd }, whole, (bytes) => {
+    await forEachChunk(file, { from: BACKUP_MAGIC_BYTES.length, to: snapshotEnd }, whole, (bytes) => {
       snapshot.update(bytes);
       return onSnapshot(bytes);
     });
     const digestAt = size - DIGEST_BYTES - END.length;
-    await eachPiece(file, { from: snapshotEnd, to: digestAt }, whole, () => Promise.resolve());
+    await forEachChunk(file, { from: snapshotEnd, to: digestAt }, whole, () => Promise.resolve());
     const digest = await bytesAt(file, digestAt, DIGEST_BYTES);
-    if (!whole.digest().equals(digest)) throw bad(path, 'its SHA-256 does not match: it is damaged');
-    if (snapshot.digest('hex') !== manifest.snapshotSha256) throw bad(path, 'its snapshot does not match its manifest');
+    if (!whole.digest().equals(digest)) throw badBackupError(path, 'its SHA-256 does not match: it is damaged');
+    if (snapshot.digest('hex') !== manifest.snapshotSha256)
+      throw badBackupError(path, 'its snapshot does not match its manifest');
     return manifest;
   } finally {
     await file.close();
@@ -110,20 +111,25 @@ async function manifestOf(
   path: string,
 ): Promise<{ manifest: BackupManifest; snapshotEnd: number; size: number }> {
   const { size } = await file.stat();
-  if (!(await bytesAt(file, 0, MAGIC.length)).equals(MAGIC))
-    throw bad(path, 'it does not start like a Synod backup or an etcd snapshot (unpack a compressed file first)');
+  if (!(await bytesAt(file, 0, BACKUP_MAGIC_BYTES.length)).equals(BACKUP_MAGIC_BYTES))
+    throw badBackupError(
+      path,
+      'it does not start like a Synod backup or an etcd snapshot (unpack a compressed file first)',
+    );
   const trailer = await bytesAt(file, Math.max(0, size - TRAILER_BYTES), TRAILER_BYTES);
   if (trailer.length < TRAILER_BYTES || !trailer.subarray(-END.length).equals(END))
-    throw bad(path, 'it does not end like a backup: it is truncated or has trailing data');
+    throw badBackupError(path, 'it does not end like a backup: it is truncated or has trailing data');
   const length = trailer.readUInt32LE(0);
   const snapshotEnd = size - TRAILER_BYTES - length;
-  if (length > MAX_MANIFEST_BYTES || snapshotEnd < MAGIC.length) throw bad(path, 'the length of its manifest is wrong');
+  if (length > MAX_MANIFEST_BYTES || snapshotEnd < BACKUP_MAGIC_BYTES.length)
+    throw badBackupError(path, 'the length of its manifest is wrong');
   const parsed = manifestTextSchema.safeParse((await bytesAt(file, snapshotEnd, length)).toString('utf8'));
-  if (!parsed.success) throw bad(path, 'its manifest cannot be read: it is damaged, or from another version of Synod');
-  if (parsed.data.snapshotBytes !== snapshotEnd - MAGIC.length)
-    throw bad(
+  if (!parsed.success)
+    throw badBackupError(path, 'its manifest cannot be read: it is damaged, or from another version of Synod');
+  if (parsed.data.snapshotBytes !== snapshotEnd - BACKUP_MAGIC_BYTES.length)
+    throw badBackupError(
       path,
-      `its snapshot has ${snapshotEnd - MAGIC.length} bytes and should have ${parsed.data.snapshotBytes}`,
+      `its snapshot has ${snapshotEnd - BACKUP_MAGIC_BYTES.length} bytes and should have ${parsed.data.snapshotBytes}`,
     );
   return { manifest: parsed.data, snapshotEnd, size };
 }

@@ -7,13 +7,13 @@ import { readChanges, readState } from '../../../../cluster-node/shared/formats/
 import { SnapshotKeys } from '../../../../cluster-node/shared/formats/snapshot-keys.ts';
 import type { BackupContent } from '../../../contract/backup.ts';
 import type { KeyChanges } from '../../../contract/restore.ts';
-import { MAGIC } from './backup-file.ts';
+import { BACKUP_MAGIC_BYTES } from './backup-file.ts';
 
 /** The digest of each key's value. Keys are Latin-1 texts, which keep any bytes. */
 type KeyDigests = Map<string, string>;
 
 /** What a restore brings. */
-export interface Restored {
+export interface RestoredContent {
   readonly keys: KeyDigests;
   readonly isAuthEnabled: boolean;
   /** It is from a cluster that has recorded changes. */
@@ -21,7 +21,7 @@ export interface Restored {
 }
 
 /** What it meets. */
-export interface Present {
+export interface RestoreImpact {
   readonly changes: KeyChanges;
   readonly isAuthEnabled: boolean;
 }
@@ -32,23 +32,23 @@ const textOf = (key: Uint8Array) => Buffer.from(key.buffer, key.byteOffset, key.
 const digestOf = (value: Uint8Array) => hash('sha1', value, 'base64');
 
 /** `content`: what `readBackup` has found in the file. */
-export async function keysOfBackup(path: string, content: BackupContent): Promise<Restored> {
+export async function keysOfBackup(path: string, content: BackupContent): Promise<RestoredContent> {
   if ('format' in content && content.format === 'etcd') return keysOfDatabase(path, content.snapshotBytes);
   const keys: KeyDigests = new Map();
   const reader = new SnapshotKeys((key, value) => keys.set(textOf(key), digestOf(value)));
   // The file has just been verified, and hashing costs more than all the rest.
-  const start = 'format' in content ? 0 : MAGIC.length;
-  const pieces = createReadStream(path, { start, end: start + content.snapshotBytes - 1, highWaterMark: 1 << 20 });
-  for await (const bytes of pieces as AsyncIterable<Buffer>) reader.add(bytes);
+  const start = 'format' in content ? 0 : BACKUP_MAGIC_BYTES.length;
+  const chunks = createReadStream(path, { start, end: start + content.snapshotBytes - 1, highWaterMark: 1 << 20 });
+  for await (const bytes of chunks as AsyncIterable<Buffer>) reader.add(bytes);
   return { keys, isAuthEnabled: reader.isAuthEnabled, hasStamps: reader.hasStamps };
 }
 
-async function keysOfDatabase(path: string, bytes: number): Promise<Restored> {
+async function keysOfDatabase(path: string, bytes: number): Promise<RestoredContent> {
   const keys: KeyDigests = new Map();
   const file = openSync(path, 'r');
   const read = (position: number, length: number) => {
-    const piece = Buffer.allocUnsafe(length);
-    return piece.subarray(0, readSync(file, piece, 0, length, position));
+    const chunk = Buffer.allocUnsafe(length);
+    return chunk.subarray(0, readSync(file, chunk, 0, length, position));
   };
   try {
     let changes = 0;
@@ -65,10 +65,10 @@ async function keysOfDatabase(path: string, bytes: number): Promise<Restored> {
 }
 
 /** What restoring `wanted` does to the keys in `snapshot`. Throws if the snapshot ends early. */
-export async function changesTo(
+export async function restoreImpactOn(
   snapshot: AsyncIterable<{ readonly blob: Uint8Array }>,
-  { keys: wanted }: Restored,
-): Promise<Present> {
+  { keys: wanted }: RestoredContent,
+): Promise<RestoreImpact> {
   const changes = { changed: 0, removed: 0, unchanged: 0 };
   const reader = new SnapshotKeys((key, value) => {
     const digest = wanted.get(textOf(key));

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { into, putInPlace, refuseTaken } from './backup-place.ts';
+import { writeIntoFile, moveIntoPlace, refuseExistingFile } from './backup-place.ts';
 
 describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
   let folder = '';
@@ -19,16 +19,16 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
   afterEach(() => rmSync(folder, { recursive: true }));
 
   it('is a new name, or with force that of a file', async () => {
-    await refuseTaken(path, false);
-    await putInPlace(aside, path, false);
+    await refuseExistingFile(path, false);
+    await moveIntoPlace(aside, path, false);
     rmSync(path);
     writeFileSync(path, 'old');
     const refused = {
       failure: { kind: 'fileExists', message: expect.stringContaining('It was not changed') as string },
     };
-    await expect(putInPlace(aside, path, false)).rejects.toMatchObject(refused);
+    await expect(moveIntoPlace(aside, path, false)).rejects.toMatchObject(refused);
     expect(readFileSync(path, 'utf8')).toBe('old');
-    await putInPlace(aside, path, true);
+    await moveIntoPlace(aside, path, true);
     expect(readFileSync(path, 'utf8')).toBe('new');
   });
 
@@ -45,8 +45,8 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
       nextStep: 'Choose another name.',
     };
     for (const force of [false, true]) {
-      await expect(refuseTaken(path, force)).rejects.toMatchObject({ failure });
-      await expect(putInPlace(aside, path, force)).rejects.toMatchObject({ failure });
+      await expect(refuseExistingFile(path, force)).rejects.toMatchObject({ failure });
+      await expect(moveIntoPlace(aside, path, force)).rejects.toMatchObject({ failure });
     }
     expect(lstatSync(path).ino).toBe(before);
   });
@@ -55,10 +55,10 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
 it.skipIf(process.platform !== 'linux')(
   'blames this computer for a full disk, and not for a source that fails',
   async () => {
-    await expect(into('/dev/full', (file) => pipeline(['bytes'], file))).rejects.toMatchObject({
+    await expect(writeIntoFile('/dev/full', (file) => pipeline(['bytes'], file))).rejects.toMatchObject({
       failure: { kind: 'fileNotWritten', message: expect.stringContaining('on this computer is full') as string },
     });
     const lost = new Error('the connection was lost');
-    await expect(into('/dev/null', async (file) => file.destroy(lost))).rejects.toBe(lost);
+    await expect(writeIntoFile('/dev/null', async (file) => file.destroy(lost))).rejects.toBe(lost);
   },
 );

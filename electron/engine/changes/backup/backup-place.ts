@@ -8,7 +8,7 @@ import { syncFolder } from '../../state/computer/private-files.ts';
 import { FailureError, isDiskFull } from '../../state/failures/failure.ts';
 
 /** Throws FailureError `fileExists` if the path exists. `force` allows replacing a regular file, but nothing else. */
-export async function refuseTaken(path: string, force: boolean): Promise<void> {
+export async function refuseExistingFile(path: string, force: boolean): Promise<void> {
   const there = await lstat(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return null;
     throw notWritten(path, error);
@@ -17,13 +17,13 @@ export async function refuseTaken(path: string, force: boolean): Promise<void> {
 }
 
 /**
- * Moves the finished file to its path and syncs the folder. Refuses like `refuseTaken` if something is there by now.
+ * Moves the finished file to its path and syncs the folder. Refuses like `refuseExistingFile` if something is there by now.
  */
-export async function putInPlace(aside: string, path: string, force: boolean): Promise<void> {
-  await refuseTaken(path, force);
+export async function moveIntoPlace(aside: string, path: string, force: boolean): Promise<void> {
+  await refuseExistingFile(path, force);
   // Unlike `rename`, `link` never replaces an existing file, even one that was created just now.
   await (force ? rename(aside, path) : link(aside, path)).catch(async (error: NodeJS.ErrnoException) => {
-    if (error.code === 'EEXIST') await refuseTaken(path, force);
+    if (error.code === 'EEXIST') await refuseExistingFile(path, force);
     throw notWritten(path, error);
   });
   await syncFolder(dirname(path));
@@ -46,7 +46,7 @@ function kindOf(there: Stats): string {
 }
 
 /** `fill` must end the file. Throws FailureError `fileNotWritten` if this computer is at fault, else what `fill` throws. */
-export async function into(
+export async function writeIntoFile(
   path: string,
   fill: (file: Writable) => Promise<unknown>,
   signal?: AbortSignal,
@@ -67,7 +67,7 @@ export async function into(
 }
 
 /** For the `catch` of a call that writes to `path`. */
-export function failsToWrite(path: string): (cause: Error) => never {
+export function writeErrorHandler(path: string): (cause: Error) => never {
   return (cause) => {
     throw notWritten(path, cause);
   };

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { leftoversIn, sayLeftovers } from './backups.ts';
+import { findPartialBackups, describePartialBackups } from './backups.ts';
 
 describe('what is left of backups', () => {
   let folder = '';
@@ -12,11 +12,13 @@ describe('what is left of backups', () => {
   it('is named with its size, and left where it is', async () => {
     writeFileSync(join(folder, 'a.backup.0123abcd.part'), `SYNODBK1${'x'.repeat(2 ** 20)}`);
     writeFileSync(join(folder, 'b.backup.0123abcd.part'), '');
-    const leftovers = await leftoversIn(folder);
+    const leftovers = await findPartialBackups(folder);
     expect(leftovers.map(({ path }) => path)).toEqual(
       ['a', 'b'].map((name) => join(folder, `${name}.backup.0123abcd.part`)),
     );
-    expect(sayLeftovers(leftovers)).toMatch(/a\.backup\.0123abcd\.part \(1 MiB, last written 20.*Remove them unless/);
+    expect(describePartialBackups(leftovers)).toMatch(
+      /a\.backup\.0123abcd\.part \(1 MiB, last written 20.*Remove them unless/,
+    );
     expect(readdirSync(folder)).toHaveLength(2);
   });
 
@@ -24,8 +26,8 @@ describe('what is left of backups', () => {
     writeFileSync(join(folder, 'film.0123abcd.part'), 'somebody else’s');
     writeFileSync(join(folder, 'a.backup'), 'SYNODBK1');
     writeFileSync(join(folder, 'a.part'), 'SYNODBK1');
-    expect(await leftoversIn(folder)).toEqual([]);
-    expect(sayLeftovers([])).toBe('');
-    expect(await leftoversIn(join(folder, 'none'))).toEqual([]);
+    expect(await findPartialBackups(folder)).toEqual([]);
+    expect(describePartialBackups([])).toBe('');
+    expect(await findPartialBackups(join(folder, 'none'))).toEqual([]);
   });
 });

@@ -5,20 +5,20 @@ import { formatBytes } from '../../../../cluster-node/shared/contract/common/wor
 import { type BackupManifest, type ListedBackup, takenBackupSchema } from '../../../contract/backup.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
-import { wayWithoutQuorum } from '../../monitoring/status/lost-quorum.ts';
+import { lostQuorumAdvice } from '../../monitoring/status/lost-quorum.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import type { StepReport } from '../../state/operations/operations.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { encrypterFor } from './age.ts';
-import { MAGIC } from './backup-file.ts';
-import { refuseTaken } from './backup-place.ts';
-import { ASIDE, type BackupFile, takeBackup } from './take-backup.ts';
+import { BACKUP_MAGIC_BYTES } from './backup-file.ts';
+import { refuseExistingFile } from './backup-place.ts';
+import { PARTIAL_FILE_PATTERN, type BackupFile, takeBackup } from './take-backup.ts';
 
 const TAKEN = { kind: 'backup', schema: takenBackupSchema, limit: 100 };
-const NAMED_AT_MOST = 5;
+const MAX_NAMED = 5;
 
 /** Saves an earlier generation from the hosts' disks. `generation` null: the newest. `node`: only what this one has. */
-export type FromDisks = (
+export type BackupFromDisks = (
   request: BackupFile & { cluster: StoredCluster; generation: number | null; node: string | null },
   at: { signal: AbortSignal; report: StepReport },
 ) => Promise<Taken>;
@@ -31,10 +31,10 @@ interface Taken {
 
 export interface BackupParts extends LiveContext {
   /** `clusters/` implements this. */
-  readonly fromDisks: FromDisks;
+  readonly fromDisks: BackupFromDisks;
 }
 
-export interface BackupOrder {
+export interface BeginBackupRequest {
   readonly clusterId: string;
   /** Absolute path. */
   readonly path: string;
@@ -52,12 +52,12 @@ export interface BackupOrder {
  * Starts a backup. It changes nothing on hosts, so it may run beside another operation. Throws FailureError
  * `notFound`, `fileExists`.
  */
-export async function beginBackup(parts: BackupParts, order: BackupOrder): Promise<Operation> {
+export async function beginBackup(parts: BackupParts, order: BeginBackupRequest): Promise<Operation> {
   const { clusterId, path, force, asKnownBy, generation, recipients, why } = order;
   const { store, operations, audit } = parts;
   const cluster = store.cluster(clusterId);
   // Checked before any data is sent, and again before the file is moved to its path.
-  await refuseTaken(path, force);
+  await refuseExistingFile(path, force);
   const isEncrypted = recipients.length > 0;
   if (isEncrypted) await encrypterFor(recipients);
   const kind = 'clusterBackup';
@@ -76,7 +76,7 @@ export async function beginBackup(parts: BackupParts, order: BackupOrder): Promi
           ...(isEncrypted && { isEncrypted }),
         });
         const size = formatBytes(made.snapshotBytes);
-        const left = sayLeftovers(await leftoversIn(dirname(path)));
+        const left = describePartialBackups(await findPartialBackups(dirname(path)));
         const doubt =
           asKnownBy === null
             ? ''
@@ -91,19 +91,19 @@ export async function beginBackup(parts: BackupParts, order: BackupOrder): Promi
 
 async function take(
   parts: BackupParts,
-  order: BackupOrder & { readonly cluster: StoredCluster },
-  at: Parameters<FromDisks>[1],
+  order: BeginBackupRequest & { readonly cluster: StoredCluster },
+  at: Parameters<BackupFromDisks>[1],
 ): Promise<Taken> {
-  const { store, ways, nodes, clock, fromDisks } = parts;
+  const { store, routes, nodes, clock, fromDisks } = parts;
   const { cluster, clusterId, asKnownBy, generation = null } = order;
   const file = { ...order, nowUnixMs: clock() };
   const node = asKnownBy === null ? null : store.getMember(asKnownBy);
   if (generation !== null || node?.former) return fromDisks({ ...file, generation, node: node?.name ?? null }, at);
   const members = inOrder(parts, clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy);
   const request = {
-    ways: await ways.asConsole(cluster, members),
+    routes: await routes.asConsole(cluster, members),
     isKnownOnly: asKnownBy !== null,
-    lastResort: () => wayWithoutQuorum(nodes.status(clusterId)),
+    lastResort: () => lostQuorumAdvice(nodes.status(clusterId)),
   };
   return { made: await takeBackup({ ...file, ...request }, at), doubts: [] };
 }
@@ -138,7 +138,7 @@ function inOrder(parts: BackupParts, clusterId: string): StoredMember[] {
   return parts.store.listMembers(clusterId).toSorted((a, b) => rank(a) - rank(b));
 }
 
-interface Leftover {
+interface PartialBackup {
   readonly path: string;
   readonly bytes: number;
   readonly writtenAtUnixMs: number;
@@ -149,16 +149,16 @@ interface Leftover {
  * another console is writing now looks the same.
  * Sorted by path. Empty if the folder cannot be read. The backup itself then reports that.
  */
-export async function leftoversIn(folder: string): Promise<Leftover[]> {
+export async function findPartialBackups(folder: string): Promise<PartialBackup[]> {
   const names = await readdir(folder).catch(() => []);
   const found = await Promise.all(
-    names.filter((name) => ASIDE.test(name)).map((name) => leftoverAt(join(folder, name))),
+    names.filter((name) => PARTIAL_FILE_PATTERN.test(name)).map((name) => leftoverAt(join(folder, name))),
   );
   return found.flatMap((one) => one ?? []).toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
 /** null: it is not a backup, or was removed meanwhile. */
-async function leftoverAt(path: string): Promise<Leftover | null> {
+async function leftoverAt(path: string): Promise<PartialBackup | null> {
   try {
     const { size, mtimeMs } = await stat(path);
     return (await beginsAsBackup(path)) ? { path, bytes: size, writtenAtUnixMs: mtimeMs } : null;
@@ -171,19 +171,24 @@ async function leftoverAt(path: string): Promise<Leftover | null> {
 async function beginsAsBackup(path: string): Promise<boolean> {
   const file = await open(path, 'r');
   try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(MAGIC.length), 0, MAGIC.length, 0);
-    return bytesRead === 0 || buffer.equals(MAGIC);
+    const { buffer, bytesRead } = await file.read(
+      Buffer.alloc(BACKUP_MAGIC_BYTES.length),
+      0,
+      BACKUP_MAGIC_BYTES.length,
+      0,
+    );
+    return bytesRead === 0 || buffer.equals(BACKUP_MAGIC_BYTES);
   } finally {
     await file.close();
   }
 }
 
 /** One or two sentences that start with a space. Empty if there are no leftovers. */
-export function sayLeftovers(leftovers: readonly Leftover[]): string {
+export function describePartialBackups(leftovers: readonly PartialBackup[]): string {
   if (leftovers.length === 0) return '';
-  const shown = leftovers.slice(0, NAMED_AT_MOST).map(({ path, bytes, writtenAtUnixMs }) => {
+  const shown = leftovers.slice(0, MAX_NAMED).map(({ path, bytes, writtenAtUnixMs }) => {
     return `${path} (${formatBytes(bytes)}, last written ${new Date(writtenAtUnixMs).toISOString()})`;
   });
-  const more = leftovers.length > NAMED_AT_MOST ? ` and ${leftovers.length - NAMED_AT_MOST} more` : '';
+  const more = leftovers.length > MAX_NAMED ? ` and ${leftovers.length - MAX_NAMED} more` : '';
   return ` The same directory contains unfinished backups: ${shown.join(', ')}${more}. Remove them unless another console is writing them now.`;
 }

@@ -5,7 +5,7 @@ import { dirname, join, resolve } from 'node:path';
 import type { LocalFolder } from '../../../contract/backup.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 
-const MOST_SHOWN = 1000;
+const MAX_SHOWN = 1000;
 const BACKUP_NAME = /\.(backup|db|age)$|snapshot/i;
 
 /** `wanted` null: the home folder. Throws FailureError `folderNotRead`. */
@@ -21,7 +21,7 @@ export async function browseFolder(wanted: string | null): Promise<LocalFolder> 
       { cause },
     );
   });
-  const shown = entries.filter(({ name }) => !name.startsWith('.')).slice(0, MOST_SHOWN);
+  const shown = entries.filter(({ name }) => !name.startsWith('.')).slice(0, MAX_SHOWN);
   const files = shown.filter((entry) => entry.isFile() && BACKUP_NAME.test(entry.name));
   const backups = await Promise.all(files.map(({ name }) => backupAt(folder, name)));
   return {

@@ -7,38 +7,47 @@ import { createReadStream, rmSync } from 'node:fs';
 import { mkdir, mkdtemp, open, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { lackOf, type StoreLack } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import {
-  type BackupNote,
-  flawOf,
-  type NamedBackup,
+  missingSettingOf,
+  type MissingSetting,
+} from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
+import {
+  type BackupMetadata,
+  backupCopyMismatch,
+  type ParsedBackupName,
   readBackupName,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { FetchRequest } from '../../../contract/backup.ts';
 import { isLocalPath } from '../../../shared/local-paths.ts';
 import { createPrivateFile } from '../../state/computer/private-files.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { AGE_MAGIC, decrypt, needsIdentity } from './age.ts';
+import { AGE_MAGIC, decrypt, needsIdentityError } from './age.ts';
 import { readBackup } from './backup-file.ts';
-import { failsToWrite, putInPlace, refuseTaken } from './backup-place.ts';
-import { bad, bytesAt } from './file-pieces.ts';
-import type { BackupPlace } from './places.ts';
-import { listEach, placeAt, placesOf, reasonOf, type ScheduledParts } from './scheduled.ts';
-import { adviceFor } from './store-advice.ts';
+import { writeErrorHandler, moveIntoPlace, refuseExistingFile } from './backup-place.ts';
+import { badBackupError, bytesAt } from './file-pieces.ts';
+import type { BackupLocation } from './places.ts';
+import {
+  listEachLocation,
+  openBackupLocation,
+  backupLocationsOf,
+  errorReasonOf,
+  type ScheduledBackupParts,
+} from './scheduled.ts';
+import { missingSettingAdvice } from './store-advice.ts';
 
 const KEPT_MS = 3_600_000;
 
 interface Copy {
-  readonly place: BackupPlace;
+  readonly place: BackupLocation;
   /** null: the place was not listed. */
-  readonly note: BackupNote | null;
+  readonly note: BackupMetadata | null;
 }
 
-export class Fetched {
-  readonly #parts: ScheduledParts;
+export class FetchedBackups {
+  readonly #parts: ScheduledBackupParts;
   readonly #folder: string;
 
-  constructor(parts: ScheduledParts, folder: string) {
+  constructor(parts: ScheduledBackupParts, folder: string) {
     this.#parts = parts;
     this.#folder = folder;
     this.clear();
@@ -48,13 +57,13 @@ export class Fetched {
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  /** Returns the path of a file in the clear. Throws FailureError `badBackup`, `identityNeeded`, and those of `placeAt`. */
+  /** Returns the path of a file in the clear. Throws FailureError `badBackup`, `identityNeeded`, and those of `openBackupLocation`. */
   async open({ from, login, identity }: FetchRequest): Promise<string> {
     const name = basename(from);
     const isHere = isLocalPath(from);
     const isEncrypted = isHere ? await beginsAsAge(from) : named(from).isEncrypted;
     if (isHere && !isEncrypted) return from;
-    if (isEncrypted && identity === undefined) throw needsIdentity(name);
+    if (isEncrypted && identity === undefined) throw needsIdentityError(name);
     return this.inFolder(async (folder) => {
       const [path, to] = [isHere ? from : join(folder, name), join(folder, name.replace(/(?<=.)\.age$/, ''))];
       if (!isHere) await this.#download({ from, login }, path);
@@ -81,13 +90,13 @@ export class Fetched {
 
   /** Saves a scheduled backup as it is, also an encrypted one. Throws FailureError `fileExists`, and like `open`. */
   async save(request: FetchRequest, to: string): Promise<string> {
-    await refuseTaken(to, false);
+    await refuseExistingFile(to, false);
     const aside = `${to}.${randomBytes(4).toString('hex')}.part`;
-    const file = await createPrivateFile(aside).catch(failsToWrite(to));
+    const file = await createPrivateFile(aside).catch(writeErrorHandler(to));
     try {
       await this.#download(request, aside);
-      await file.sync().catch(failsToWrite(to));
-      await putInPlace(aside, to, false);
+      await file.sync().catch(writeErrorHandler(to));
+      await moveIntoPlace(aside, to, false);
       return to;
     } finally {
       await file.close();
@@ -99,42 +108,47 @@ export class Fetched {
   async #download(request: FetchRequest, path: string): Promise<void> {
     const backup = named(request.from);
     const { copies, reasons } = await this.#copiesOf(backup, request);
-    let lack: StoreLack | undefined;
+    let lack: MissingSetting | undefined;
     for (const { place, note } of copies) {
       try {
         await place.read(backup.name, path);
         if (note === null && !backup.isEncrypted) await readBackup(path);
-        const flaw = note && (await flawOfCopy(path, note));
+        const flaw = note && (await checkFetchedCopy(path, note));
         if (flaw !== null) throw new Error(flaw);
         return;
       } catch (error) {
         const { kind } = failureOf(error);
         if (kind === 'fileNotWritten') throw error;
-        lack ??= lackOf(error);
-        reasons.push(`${place.location}: ${kind === 'badBackup' ? 'it is truncated or damaged' : reasonOf(error)}`);
+        lack ??= missingSettingOf(error);
+        reasons.push(
+          `${place.location}: ${kind === 'badBackup' ? 'it is truncated or damaged' : errorReasonOf(error)}`,
+        );
       }
     }
-    const { failure } = bad(
+    const { failure } = badBackupError(
       backup.name,
       reasons.length === 0 ? 'no copy of it was found' : `no copy could be read (${reasons.join('; ')})`,
     );
-    throw new FailureError({ ...failure, ...adviceFor(lack, request.login ? undefined : backup.clusterName) });
+    throw new FailureError({
+      ...failure,
+      ...missingSettingAdvice(lack, request.login ? undefined : backup.clusterName),
+    });
   }
 
-  async #copiesOf({ name, clusterId }: NamedBackup, { from, login }: FetchRequest) {
+  async #copiesOf({ name, clusterId }: ParsedBackupName, { from, login }: FetchRequest) {
     const parts = this.#parts;
     const location = from.slice(0, Math.max(0, from.lastIndexOf(name) - 1));
     const cluster = login === undefined ? parts.store.getCluster(clusterId) : null;
-    const known = cluster === null ? [] : await placesOf(parts, cluster);
-    const isGiven = (place: BackupPlace) => place.location === location;
+    const known = cluster === null ? [] : await backupLocationsOf(parts, cluster);
+    const isGiven = (place: BackupLocation) => place.location === location;
     if (location === '' && cluster === null)
       throw new FailureError({
         kind: 'notFound',
         message: `This console does not know the cluster that ${name} belongs to.`,
         nextStep: 'List the backups in their destination, and specify the full location of this backup.',
       });
-    const places = location === '' || known.some(isGiven) ? known : [placeAt(parts, location, login)];
-    const listings = await listEach(places, clusterId);
+    const places = location === '' || known.some(isGiven) ? known : [openBackupLocation(parts, location, login)];
+    const listings = await listEachLocation(places, clusterId);
     const copies = listings.flatMap(({ place, notes }): Copy[] => {
       const note = notes.find((one) => one.name === name) ?? null;
       return note === null && !isGiven(place) ? [] : [{ place, note }];
@@ -148,17 +162,17 @@ export class Fetched {
   }
 }
 
-function named(from: string): NamedBackup {
+function named(from: string): ParsedBackupName {
   const backup = readBackupName(basename(from));
-  if (backup === null) throw bad(basename(from), 'no scheduled backup has that name');
+  if (backup === null) throw badBackupError(basename(from), 'no scheduled backup has that name');
   return backup;
 }
 
 /** How a fetched file differs from its note. null: it does not. */
-export async function flawOfCopy(path: string, note: BackupNote): Promise<string | null> {
+export async function checkFetchedCopy(path: string, note: BackupMetadata): Promise<string | null> {
   const hash = createHash('sha256');
   await pipeline(createReadStream(path), hash);
-  return flawOf({ fileBytes: (await stat(path)).size, fileSha256: hash.digest('hex') }, note);
+  return backupCopyMismatch({ fileBytes: (await stat(path)).size, fileSha256: hash.digest('hex') }, note);
 }
 
 /** false for what cannot be read, which `readBackup` then explains. */

@@ -5,13 +5,13 @@ import { FailureError } from '../../state/failures/failure.ts';
 
 const READ_BYTES = 1 << 20;
 
-export type TakePiece = (bytes: Uint8Array) => Promise<void>;
+export type ChunkConsumer = (bytes: Uint8Array) => Promise<void>;
 
-export async function eachPiece(
+export async function forEachChunk(
   file: FileHandle,
   { from, to }: { from: number; to: number },
   hash: Hash,
-  take: TakePiece,
+  take: ChunkConsumer,
 ): Promise<void> {
   for (let at = from; at < to; ) {
     const bytes = await bytesAt(file, at, Math.min(READ_BYTES, to - at));
@@ -29,7 +29,7 @@ export async function bytesAt(file: FileHandle, position: number, length: number
   return bytes.subarray(0, bytesRead);
 }
 
-export function bad(path: string, what: string, cause?: Error): FailureError {
+export function badBackupError(path: string, what: string, cause?: Error): FailureError {
   return new FailureError(
     {
       kind: 'badBackup',

@@ -2,31 +2,32 @@
 import { posix } from 'node:path';
 import {
   type BackupJob,
-  jobLine,
-  type UnreadNote,
+  encodeJob,
+  type UnreadableBackup,
 } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import {
-  type BackupNote,
-  NOTE_ENDING,
-  noteIn,
+  type BackupMetadata,
+  METADATA_SUFFIX,
+  parseBackupMetadata,
   readBackupName,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { pieceFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
-import { amongReceipts } from '../../../../cluster-node/shared/formats/receipt-name.ts';
+import { segmentFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
+import { toReceiptPath } from '../../../../cluster-node/shared/formats/receipt-name.ts';
 import { noOutput, type ReadingScript, type Shell } from '../../hosts/port/script.ts';
 import { sh, shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 
-export const LIST_LIMITS = { patienceMs: limitMs.doubtfulDisk };
-export const READ_LIMITS = { patienceMs: limitMs.script };
+export const LIST_LIMITS = { patienceMs: timeoutsMs.doubtfulDisk };
+export const READ_LIMITS = { patienceMs: timeoutsMs.script };
 
 /** Exit code of `timeout`. The host ends a listing itself, or each one would leave a process in a mount that hangs. */
-export const FOLDER_HANGS = 124;
+export const FOLDER_HANGS_EXIT_CODE = 124;
 const HANGS_AFTER_SECONDS = 15;
 const MAX_LISTING_SECONDS = 600;
 
-export const notesOf = (lines: string): BackupNote[] => lines.split('\n').flatMap((line) => noteIn(line) ?? []);
+export const parseMetadataLines = (lines: string): BackupMetadata[] =>
+  lines.split('\n').flatMap((line) => parseBackupMetadata(line) ?? []);
 
 interface AtPath {
   readonly path: string;
@@ -39,7 +40,7 @@ interface AtPath {
 /** `clusterId` null: of all clusters. */
 export const listBackups: ReadingScript<
   AtPath & { clusterId: string | null; mayBeMissing: boolean },
-  (BackupNote | UnreadNote)[]
+  (BackupMetadata | UnreadableBackup)[]
 > = {
   name: 'listBackups',
   effect: 'reads',
@@ -50,7 +51,7 @@ export const listBackups: ReadingScript<
       ...(mayBeMissing ? [`[ -e ${shellQuote(path)} ] || exit 0`] : []),
       ...enter(at),
       'ls > /dev/null || exit 1',
-      `for note in *.${clusterId ?? 'c-*'}.*.backup*${NOTE_ENDING}; do name=\${note%${NOTE_ENDING}}`,
+      `for note in *.${clusterId ?? 'c-*'}.*.backup*${METADATA_SUFFIX}; do name=\${note%${METADATA_SUFFIX}}`,
       'plain "$note" && plain "$name" || continue',
       '[ -r "$note" ] && [ -r "$name" ] || { echo "$name unreadable"; continue; }',
       'if show "$note" bs=4096 count=1; then echo; echo "$name"; else [ ! -e "$note" ] || exit 1; fi; done',
@@ -58,13 +59,13 @@ export const listBackups: ReadingScript<
     return commandOf(endedIfHanging(script), asNode);
   },
   read: (stdout) => {
-    const notes = notesOf(stdout);
+    const notes = parseMetadataLines(stdout);
     const unread = stdout.split('\n').flatMap((line) => {
       const [name = '', unreadable] = line.split(' ');
       if (readBackupName(name) === null || notes.some((note) => note.name === name)) return [];
       return {
         unread: name,
-        reason: unreadable ? 'permission denied' : `the metadata file ${name}${NOTE_ENDING} is damaged`,
+        reason: unreadable ? 'permission denied' : `the metadata file ${name}${METADATA_SUFFIX} is damaged`,
       };
     });
     return [...notes, ...unread];
@@ -72,18 +73,18 @@ export const listBackups: ReadingScript<
 };
 
 /** Lists the directory of the cluster's segments to `stdoutTo`, as formats/piece-listing.ts says. */
-export const listPieceFiles: ReadingScript<AtPath & { clusterId: string }, void> = {
+export const listSegmentFiles: ReadingScript<AtPath & { clusterId: string }, void> = {
   name: 'listPieces',
   effect: 'reads',
   limits: LIST_LIMITS,
   shell: (at) => {
-    const folder = shellQuote(pieceFolderOf(at.clusterId));
+    const folder = shellQuote(segmentFolderOf(at.clusterId));
     const probe = endedIfHanging([...enter(at), `[ ! -e ${folder} ] || ls -f ${folder} > /dev/null`].join('; '));
     const print = String.raw`\( -readable -printf '%p %s\n' -o -printf '%p %s unreadable\n' \)`;
     // Sizes and permissions cost NFS a round trip for each file, so only the probe has the short time limit.
     const find = `timeout ${MAX_LISTING_SECONDS} find ${folder} -ignore_readdir_race -maxdepth 1 -type f ${print}`;
     // After the segments, because a receipt is written before its segment.
-    const receipts = shellQuote(amongReceipts(pieceFolderOf(at.clusterId)));
+    const receipts = shellQuote(toReceiptPath(segmentFolderOf(at.clusterId)));
     const links = `[ ! -r ${receipts} ] || exec timeout ${MAX_LISTING_SECONDS} find ${receipts} -ignore_readdir_race -maxdepth 1 -name '*.l*-*.m*'`;
     return commandOf(
       [`(${probe}) || exit`, ...enter(at), `[ -e ${folder} ] || exit 0`, `${find} || exit`, links].join('; '),
@@ -102,7 +103,7 @@ const SHOW_ALL = [
 ].join('; ');
 
 /** Writes segments to `stdoutTo` as a group of formats/file-stream.ts. Fails at the first unreadable one, after all before it. */
-export const readPieceFiles: ReadingScript<AtPath & { names: readonly string[] }, void> = {
+export const streamSegmentFiles: ReadingScript<AtPath & { names: readonly string[] }, void> = {
   name: 'readPieces',
   effect: 'reads',
   limits: READ_LIMITS,
@@ -126,7 +127,7 @@ export const readPieceFiles: ReadingScript<AtPath & { names: readonly string[] }
 function endedIfHanging(script: string): string {
   return [
     `timeout ${HANGS_AFTER_SECONDS} sh -c ${shellQuote(script)}; code=$?`,
-    `[ $code != ${FOLDER_HANGS} ] || echo "no response for ${HANGS_AFTER_SECONDS} s; check its mount and its server" >&2`,
+    `[ $code != ${FOLDER_HANGS_EXIT_CODE} ] || echo "no response for ${HANGS_AFTER_SECONDS} s; check its mount and its server" >&2`,
     'exit $code',
   ].join('; ');
 }
@@ -153,7 +154,7 @@ export const backupJob: ReadingScript<{ runtime: string; release: string; job: B
   name: 'backupJob',
   effect: 'reads',
   limits: LIST_LIMITS,
-  shell: ({ runtime, release, job }) => ({ command: sh`exec ${runtime} ${release} backup`, stdin: jobLine(job) }),
+  shell: ({ runtime, release, job }) => ({ command: sh`exec ${runtime} ${release} backup`, stdin: encodeJob(job) }),
   read: (stdout) => stdout,
 };
 

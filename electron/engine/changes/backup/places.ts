@@ -7,43 +7,43 @@ import { pipeline } from 'node:stream/promises';
 import {
   type BackupJob,
   jobErrorOf,
-  jobLine,
-  type ReachedStore,
-  type UnreadNote,
-  unreadNotesIn,
+  encodeJob,
+  type DestinationWithLogin,
+  type UnreadableBackup,
+  parseUnreadableBackups,
 } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
-import type { BackupNote } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import { hostPlace, type PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { type ListedPiece, listedPiecesIn } from '../../../../cluster-node/shared/formats/piece-listing.ts';
+import type { BackupMetadata } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { hostPaths, type InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { type ListedSegment, parseSegmentListing } from '../../../../cluster-node/shared/formats/piece-listing.ts';
 import type { ScheduledBackup } from '../../../contract/scheduled-backups.ts';
-import type { Login } from '../../hosts/port/transport.ts';
+import type { HostLogin } from '../../hosts/port/transport.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredHost } from '../../state/store/records.ts';
-import { into } from './backup-place.ts';
+import { writeIntoFile } from './backup-place.ts';
 import {
   backupJob,
-  FOLDER_HANGS,
+  FOLDER_HANGS_EXIT_CODE,
   LIST_LIMITS,
   listBackups,
-  listPieceFiles,
-  notesOf,
+  listSegmentFiles,
+  parseMetadataLines,
   READ_LIMITS,
   readBackupFile,
-  readPieceFiles,
+  streamSegmentFiles,
 } from './place-scripts.ts';
 
 type Copy = ScheduledBackup['copies'][number];
 
 /** `location` is that of the folder or prefix. The calls reject with the reason. */
-export interface BackupPlace extends Copy {
+export interface BackupLocation extends Copy {
   /** null: of all clusters. */
-  list(clusterId: string | null): Promise<(BackupNote | UnreadNote)[]>;
+  list(clusterId: string | null): Promise<(BackupMetadata | UnreadableBackup)[]>;
   read(name: string, toPath: string, signal?: AbortSignal): Promise<void>;
   /** Without `withSizes`, flaws may go unnoticed. That is faster, and enough for a caller that reads the files. */
-  listPieces(clusterId: string, options?: { withSizes: boolean }): Promise<ListedPiece[]>;
+  listSegments(clusterId: string, options?: { withSizes: boolean }): Promise<ListedSegment[]>;
   /** Writes one cluster's pieces into a file, as formats/file-stream.ts says. */
-  readPieces(names: readonly string[], toPath: string, signal?: AbortSignal): Promise<void>;
+  readSegments(names: readonly string[], toPath: string, signal?: AbortSignal): Promise<void>;
 }
 
 /** Rejects with the first error if all fail, and at once with one that no other attempt can avoid. */
@@ -54,7 +54,7 @@ export async function firstThatWorks<T>(attempts: readonly (() => Promise<T>)[])
       return await attempt();
     } catch (error) {
       const { kind, exitCode } = failureOf(error);
-      if (kind === 'fileNotWritten' || exitCode === FOLDER_HANGS) throw error;
+      if (kind === 'fileNotWritten' || exitCode === FOLDER_HANGS_EXIT_CODE) throw error;
       errors.push(error);
     }
   }
@@ -80,7 +80,7 @@ async function mostReadable<T>(
   });
 }
 
-async function logIn({ port }: Pick<LiveContext, 'port'>, { hostId }: StoredHost, asRoot: boolean): Promise<Login> {
+async function logIn({ port }: Pick<LiveContext, 'port'>, { hostId }: StoredHost, asRoot: boolean): Promise<HostLogin> {
   await port.connect({ hostId, asRoot });
   return { hostId, asRoot };
 }
@@ -90,19 +90,22 @@ interface HostFolder {
   readonly host: StoredHost;
   readonly path: string;
   /** The place of the nodes that wrote there. null: unknown. */
-  readonly place: PlaceName | null;
+  readonly place: InstallMode | null;
 }
 
 /** It needs no program of Synod on the host. */
-export function folderOnHost(parts: Pick<LiveContext, 'port'>, { kind, host, path, place }: HostFolder): BackupPlace {
+export function folderOnHost(
+  parts: Pick<LiveContext, 'port'>,
+  { kind, host, path, place }: HostFolder,
+): BackupLocation {
   const isHomePlace = place === 'home';
-  const asEachUser = <T>(work: (login: Login, asNode: boolean) => Promise<T>) => {
+  const asEachUser = <T>(work: (login: HostLogin, asNode: boolean) => Promise<T>) => {
     const as = (who: 'login' | 'root' | 'node') => async () =>
       work(await logIn(parts, host, who !== 'login'), who === 'node');
     const mayBeSystem = place === null ? host.facts?.privilege !== 'none' : place === 'system';
     return [...(place === 'system' ? [] : [as('login')]), ...(mayBeSystem ? [as('node'), as('root')] : [])];
   };
-  const run = (work: (login: Login, asNode: boolean) => Promise<void>) => firstThatWorks(asEachUser(work));
+  const run = (work: (login: HostLogin, asNode: boolean) => Promise<void>) => firstThatWorks(asEachUser(work));
   return {
     kind,
     host: host.name,
@@ -120,7 +123,7 @@ export function folderOnHost(parts: Pick<LiveContext, 'port'>, { kind, host, pat
       ),
     read: (name, toPath, signal) =>
       run((login, asNode) =>
-        into(toPath, (stdoutTo) =>
+        writeIntoFile(toPath, (stdoutTo) =>
           parts.port.read(
             readBackupFile,
             { path: `${path}/${name}`, asNode, isHomePlace },
@@ -128,20 +131,20 @@ export function folderOnHost(parts: Pick<LiveContext, 'port'>, { kind, host, pat
           ),
         ),
       ),
-    listPieces: (clusterId) =>
+    listSegments: (clusterId) =>
       mostReadable(
         asEachUser(async (login, asNode) => {
           const at = { path, asNode, isHomePlace, clusterId };
-          return listedPiecesIn(
-            await collected((stdoutTo) => parts.port.read(listPieceFiles, at, { login, stdoutTo })),
+          return parseSegmentListing(
+            await collected((stdoutTo) => parts.port.read(listSegmentFiles, at, { login, stdoutTo })),
           );
         }),
         ({ flaw }) => flaw === 'unreadable',
       ),
-    readPieces: (names, toPath, signal) =>
+    readSegments: (names, toPath, signal) =>
       run((login, asNode) =>
-        into(toPath, (stdoutTo) =>
-          parts.port.read(readPieceFiles, { path, asNode, isHomePlace, names }, { login, stdoutTo, signal }),
+        writeIntoFile(toPath, (stdoutTo) =>
+          parts.port.read(streamSegmentFiles, { path, asNode, isHomePlace, names }, { login, stdoutTo, signal }),
         ),
       ),
   };
@@ -151,21 +154,21 @@ export function folderOnHost(parts: Pick<LiveContext, 'port'>, { kind, host, pat
 type RunJob = (job: BackupJob, to?: Writable) => Promise<string>;
 
 /** S3, or a folder on this computer. The hosts of `through` are tried if this computer cannot read it. */
-export function storePlace(
+export function destinationLocation(
   parts: LiveContext,
-  store: ReachedStore,
+  store: DestinationWithLogin,
   through?: { readonly cluster: StoredCluster; readonly hosts: readonly StoredHost[] },
-): BackupPlace {
-  const ways = [
+): BackupLocation {
+  const routes = [
     here(parts),
     ...(store.kind === 's3' && store.proxy ? [withoutProxy(here(parts))] : []),
     ...(through?.hosts ?? []).flatMap((host) => (through ? [onHost(parts, host, through.cluster)] : [])),
   ];
-  const run = <T>(work: (way: RunJob) => Promise<T>) =>
+  const run = <T>(work: (route: RunJob) => Promise<T>) =>
     firstThatWorks(
-      [...ways].map((way) => async () => {
-        const result = await work(way);
-        ways.sort((a, b) => Number(b === way) - Number(a === way));
+      [...routes].map((route) => async () => {
+        const result = await work(route);
+        routes.sort((a, b) => Number(b === route) - Number(a === route));
         return result;
       }),
     );
@@ -174,18 +177,20 @@ export function storePlace(
     host: null,
     location: store.kind === 's3' ? store.url : store.path,
     list: (clusterId) =>
-      run(async (way) => {
-        const printed = await way({ kind: 'list', store, clusterId });
-        return [...notesOf(printed), ...unreadNotesIn(printed)];
+      run(async (route) => {
+        const printed = await route({ kind: 'list', store, clusterId });
+        return [...parseMetadataLines(printed), ...parseUnreadableBackups(printed)];
       }),
     read: (name, toPath, signal) =>
-      run((way) => into(toPath, (file) => way({ kind: 'read', store, name }, file), signal)),
-    listPieces: (clusterId, options) =>
-      run(async (way) =>
-        listedPiecesIn(await collected((to) => way({ kind: 'listPieces', store, clusterId, ...options }, to))),
+      run((route) => writeIntoFile(toPath, (file) => route({ kind: 'read', store, name }, file), signal)),
+    listSegments: (clusterId, options) =>
+      run(async (route) =>
+        parseSegmentListing(await collected((to) => route({ kind: 'listPieces', store, clusterId, ...options }, to))),
       ),
-    readPieces: (names, toPath, signal) =>
-      run((way) => into(toPath, (file) => way({ kind: 'readPieces', store, names: [...names] }, file), signal)),
+    readSegments: (names, toPath, signal) =>
+      run((route) =>
+        writeIntoFile(toPath, (file) => route({ kind: 'readPieces', store, names: [...names] }, file), signal),
+      ),
   };
 }
 
@@ -204,16 +209,16 @@ async function collected(write: (to: Writable) => Promise<unknown>): Promise<str
 }
 
 /** The cluster's proxy may serve only its hosts. */
-function withoutProxy(way: RunJob): RunJob {
+function withoutProxy(route: RunJob): RunJob {
   return (job, to) =>
-    way('store' in job && job.store.kind === 's3' ? { ...job, store: { ...job.store, proxy: undefined } } : job, to);
+    route('store' in job && job.store.kind === 's3' ? { ...job, store: { ...job.store, proxy: undefined } } : job, to);
 }
 
 /** The job ends itself if nothing moves, or when this process ends. */
 function here({ resources }: LiveContext): RunJob {
   return async (job, to) => {
     const child = spawn(resources.nodeExecutable, [resources.nodeBundlePath, 'backup'], { windowsHide: true });
-    child.stdin.on('error', () => undefined).end(jobLine(job));
+    child.stdin.on('error', () => undefined).end(encodeJob(job));
     const output = to === undefined ? text(child.stdout) : pipeline(child.stdout, to).then(() => '');
     const [[code], printed, said] = await Promise.all([once(child, 'close'), output, text(child.stderr)]);
     if (code === 0) return printed;
@@ -223,7 +228,7 @@ function here({ resources }: LiveContext): RunJob {
 
 function onHost(parts: LiveContext, host: StoredHost, cluster: StoredCluster): RunJob {
   return async (job, stdoutTo) => {
-    const place = hostPlace(cluster.place, host.facts?.home ?? '');
+    const place = hostPaths(cluster.place, host.facts?.home ?? '');
     const input = {
       runtime: place.runtime(cluster.runtimeVersion),
       release: place.release(cluster.releaseVersion),

@@ -11,11 +11,11 @@ import {
   snapshotRevisionIn,
   snapshotSlotIn,
 } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
-import { beginsAsBolt, metaAt } from '../../../../cluster-node/shared/formats/bolt-format.ts';
+import { hasBoltHeader, metaOffsets } from '../../../../cluster-node/shared/formats/bolt-format.ts';
 import { BoltReader, type ReadableFile } from '../../../../cluster-node/shared/formats/bolt-reader.ts';
 import { IMPORTED_SLOT, readChanges, readState } from '../../../../cluster-node/shared/formats/etcd-buckets.ts';
 import type { SavedSnapshot } from '../../../contract/backup.ts';
-import { bad, bytesAt, eachPiece, type TakePiece } from './file-pieces.ts';
+import { badBackupError, bytesAt, forEachChunk, type ChunkConsumer } from './file-pieces.ts';
 
 const ALIGNED_BYTES = 512;
 const DIGEST_BYTES = 32;
@@ -26,37 +26,41 @@ const CHANGES_AT_ONCE = 4096;
 type Content = Omit<SavedSnapshot, 'snapshotSha256'>;
 
 export async function isSavedSnapshot(file: FileHandle): Promise<boolean> {
-  const head = await bytesAt(file, 0, metaAt.end);
-  return beginsAsBolt(head) || snapshotSlotIn(head) !== null;
+  const head = await bytesAt(file, 0, metaOffsets.end);
+  return hasBoltHeader(head) || snapshotSlotIn(head) !== null;
 }
 
 /** `onSnapshot` gets the bytes that a node begins with. Throws FailureError `badBackup`. */
-export async function readSavedSnapshot(file: FileHandle, path: string, onSnapshot: TakePiece): Promise<SavedSnapshot> {
+export async function readSavedSnapshot(
+  file: FileHandle,
+  path: string,
+  onSnapshot: ChunkConsumer,
+): Promise<SavedSnapshot> {
   const bytes = (await file.stat()).size - DIGEST_BYTES;
   if (bytes % ALIGNED_BYTES !== 0)
-    throw bad(
+    throw badBackupError(
       path,
       'it does not end with a SHA-256: it is truncated, or was copied from a data directory instead of saved with `etcdctl snapshot save`',
     );
   const whole = createHash('sha256');
-  await eachPiece(file, { from: 0, to: bytes }, whole, () => Promise.resolve());
+  await forEachChunk(file, { from: 0, to: bytes }, whole, () => Promise.resolve());
   if (!whole.digest().equals(await bytesAt(file, bytes, DIGEST_BYTES)))
-    throw bad(path, 'its SHA-256 does not match: it is damaged');
+    throw badBackupError(path, 'its SHA-256 does not match: it is damaged');
   const read = (position: number, length: number) => {
-    const piece = Buffer.allocUnsafe(length);
-    return piece.subarray(0, readSync(file.fd, piece, 0, length, position));
+    const chunk = Buffer.allocUnsafe(length);
+    return chunk.subarray(0, readSync(file.fd, chunk, 0, length, position));
   };
   const content = await contentOf({ bytes, read }).catch((cause: Error) => {
-    throw bad(path, cause.message, cause);
+    throw badBackupError(path, cause.message, cause);
   });
   const snapshot = createHash('sha256');
-  await eachPiece(file, { from: 0, to: content.snapshotBytes }, snapshot, onSnapshot);
+  await forEachChunk(file, { from: 0, to: content.snapshotBytes }, snapshot, onSnapshot);
   return { ...content, snapshotSha256: snapshot.digest('hex') };
 }
 
 async function contentOf(file: ReadableFile): Promise<Content> {
   const head = file.read(0, HEAD_BYTES);
-  if (beginsAsBolt(head)) return await databaseContent(file);
+  if (hasBoltHeader(head)) return await databaseContent(file);
   const [slot, revision] = [snapshotSlotIn(head), snapshotRevisionIn(head)];
   if (slot === null || revision === null) throw new Error('its header is damaged');
   return { format: 'synod', slot, revision, auth: null, snapshotBytes: snapshotLength(file.read) };

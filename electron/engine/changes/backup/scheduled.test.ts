@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { placesOf, type ScheduledParts } from './scheduled.ts';
+import { backupLocationsOf, type ScheduledBackupParts } from './scheduled.ts';
 
 it('looks for backups also on the nodes that a recovery has left out', async () => {
   const node = (number: number) => ({ nodeId: `n-0000000${number}`, hostId: `db${number}`, dataFolder: null });
   const parts = {
     store: { listMembers: () => [node(1)], listLeaving: () => [{ ...node(2), former: {} }, node(3)] },
     hosts: { get: (name: string) => ({ name }) },
-  } as unknown as ScheduledParts;
-  const places = await placesOf(parts, { clusterId: 'c-00000001', place: 'system' } as StoredCluster);
+  } as unknown as ScheduledBackupParts;
+  const places = await backupLocationsOf(parts, { clusterId: 'c-00000001', place: 'system' } as StoredCluster);
   expect(places.map(({ host }) => host)).toEqual(['db1', 'db2']);
 });

@@ -1,26 +1,26 @@
 /** Finds the backups that nodes have taken, wherever they are. It asks no node, so it works when none runs. */
 
-import { dataDirOn, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { dataDirOn, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
-  lackOf,
-  reachedStoreOf,
-  type StoreLack,
-  type UnreadNote,
+  missingSettingOf,
+  destinationWithLogin,
+  type MissingSetting,
+  type UnreadableBackup,
 } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import {
   BACKUP_FOLDER,
-  type BackupNote,
+  type BackupMetadata,
   s3StoreSchema,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import {
-  discardedIn,
-  inTheirHistories,
+  discardedHistories,
+  withHistoryIds,
   isDiscardedAt,
 } from '../../../../cluster-node/shared/contract/services/histories.ts';
-import { restorableOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
-import { pieceFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
-import { bestCopiesOf, type ListedPiece } from '../../../../cluster-node/shared/formats/piece-listing.ts';
+import { restorableRangesOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
+import { segmentFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
+import { bestCopiesOf, type ListedSegment } from '../../../../cluster-node/shared/formats/piece-listing.ts';
 import {
   type S3Login,
   type ScheduledBackup,
@@ -31,25 +31,28 @@ import { isLocalPath } from '../../../shared/local-paths.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { type BackupPlace, folderOnHost, storePlace } from './places.ts';
-import { adviceFor } from './store-advice.ts';
+import { type BackupLocation, folderOnHost, destinationLocation } from './places.ts';
+import { missingSettingAdvice } from './store-advice.ts';
 
 /** Only the newest unusable segments are named. The gaps show the effect of all of them. */
 const MAX_NAMED_SEGMENTS = 3;
 
-export interface ScheduledParts extends LiveContext {
+export interface ScheduledBackupParts extends LiveContext {
   readonly dutiesOf: (clusterId: string) => Promise<DutiesFile | null>;
 }
 
 /** Its hosts come first. */
-export async function placesOf(parts: ScheduledParts, cluster: StoredCluster): Promise<BackupPlace[]> {
+export async function backupLocationsOf(
+  parts: ScheduledBackupParts,
+  cluster: StoredCluster,
+): Promise<BackupLocation[]> {
   const { clusterId, place } = cluster;
   const members = parts.store.listMembers(clusterId);
   // After a recovery, they may have the only copies of the last backups before it.
   const formers = parts.store.listLeaving(clusterId).filter(({ former }) => former);
   const own = [...members, ...formers].map(({ nodeId, dataFolder, hostId }) => {
     const host = parts.hosts.get(hostId);
-    const usual = hostPlace(place, host.facts?.home ?? '').node(nodeId).dataDir;
+    const usual = hostPaths(place, host.facts?.home ?? '').node(nodeId).dataDir;
     const path = `${dataFolder === null ? usual : dataDirOn(dataFolder, nodeId)}/${BACKUP_FOLDER}`;
     return folderOnHost(parts, { kind: 'host', host, path, place });
   });
@@ -59,17 +62,22 @@ export async function placesOf(parts: ScheduledParts, cluster: StoredCluster): P
   // The hosts need not share the folder.
   if (store.kind === 'folder')
     return [...own, ...hosts.map((host) => folderOnHost(parts, { kind: 'folder', host, path: store.path, place }))];
-  const reached = reachedStoreOf(store, await parts.dutiesOf(clusterId));
+  const reached = destinationWithLogin(store, await parts.dutiesOf(clusterId));
   const reachable = hosts.filter(({ hostId }) => !parts.hosts.view(hostId).reachability.failure);
-  return [...own, storePlace(parts, reached, { cluster, hosts: reachable })];
+  return [...own, destinationLocation(parts, reached, { cluster, hosts: reachable })];
 }
 
 /** `location`: a URL of S3, `HOST:/FOLDER`, or a folder on this computer. Throws FailureError `badInput`, `notFound`. */
-export function placeAt(parts: ScheduledParts, location: string, login: S3Login | undefined): BackupPlace {
+export function openBackupLocation(
+  parts: ScheduledBackupParts,
+  location: string,
+  login: S3Login | undefined,
+): BackupLocation {
   const from = location.replace(/(?<=.)\/+$/, '');
-  if (isLocalPath(from)) return storePlace(parts, { kind: 'folder', path: from });
+  if (isLocalPath(from)) return destinationLocation(parts, { kind: 'folder', path: from });
   if (s3StoreSchema.shape.url.safeParse(from).success) {
-    if (login !== undefined) return storePlace(parts, { kind: 's3', url: from, ...s3LoginSchema.parse(login) });
+    if (login !== undefined)
+      return destinationLocation(parts, { kind: 's3', url: from, ...s3LoginSchema.parse(login) });
     throw new FailureError({
       kind: 's3LoginNeeded',
       message: `This console has no credentials for ${from}.`,
@@ -87,18 +95,21 @@ export function placeAt(parts: ScheduledParts, location: string, login: S3Login 
   });
 }
 
-export interface Listing {
-  readonly place: BackupPlace;
-  readonly notes: readonly BackupNote[];
+export interface BackupListing {
+  readonly place: BackupLocation;
+  readonly notes: readonly BackupMetadata[];
   /** Why it could not be read. */
   readonly reason: string | null;
-  readonly lack?: StoreLack | undefined;
-  readonly unread?: readonly UnreadNote[];
-  /** Only after `withPieces`. */
-  readonly pieces?: readonly ListedPiece[];
+  readonly lack?: MissingSetting | undefined;
+  readonly unread?: readonly UnreadableBackup[];
+  /** Only after `withSegments`. */
+  readonly pieces?: readonly ListedSegment[];
 }
 
-export function listEach(places: readonly BackupPlace[], clusterId: string | null): Promise<Listing[]> {
+export function listEachLocation(
+  places: readonly BackupLocation[],
+  clusterId: string | null,
+): Promise<BackupListing[]> {
   return Promise.all(
     places.map((place) =>
       place.list(clusterId).then(
@@ -108,23 +119,23 @@ export function listEach(places: readonly BackupPlace[], clusterId: string | nul
           unread: found.filter((one) => 'unread' in one),
           reason: null,
         }),
-        (error: unknown) => ({ place, notes: [], reason: reasonOf(error), lack: lackOf(error) }),
+        (error: unknown) => ({ place, notes: [], reason: errorReasonOf(error), lack: missingSettingOf(error) }),
       ),
     ),
   );
 }
 
 /** Adds the pieces that may continue the stores' backups. Those that cannot be listed count as unread. */
-export async function withPieces(listings: readonly Listing[]): Promise<Listing[]> {
+export async function withSegments(listings: readonly BackupListing[]): Promise<BackupListing[]> {
   const stores = listings.filter(({ place, reason }) => place.kind !== 'host' && reason === null);
   const continued = stores.flatMap(({ notes }) => notes).filter(({ slot }) => slot !== undefined);
   const clusterIds = new Set(continued.map(({ clusterId }) => clusterId));
-  const listed = new Map<Listing, Listing>();
+  const listed = new Map<BackupListing, BackupListing>();
   // Hosts that see the same backups share the directory, and weeks of segments are megabytes of names.
   // So the next host is asked only if the one before it could not read everything.
-  const listShared = async (sharing: readonly Listing[]) => {
+  const listShared = async (sharing: readonly BackupListing[]) => {
     for (const one of sharing) {
-      const { pieces, failed } = await piecesOf(one.place, clusterIds);
+      const { pieces, failed } = await segmentsOf(one.place, clusterIds);
       listed.set(one, { ...one, pieces, unread: [...(one.unread ?? []), ...failed] });
       if (failed.length === 0 && !pieces.some(({ flaw }) => flaw === 'unreadable')) return;
     }
@@ -134,13 +145,15 @@ export async function withPieces(listings: readonly Listing[]): Promise<Listing[
 }
 
 /** Includes the backups that cannot be read there. */
-export function backupNamesIn({ notes, unread = [] }: Listing): string[] {
+export function backupNamesIn({ notes, unread = [] }: BackupListing): string[] {
   return [...notes.map(({ name }) => name), ...unread.map((one) => one.unread)];
 }
 
 /** The files that no host could read. On a share, each host may be able to read only its own. */
-export function unreadIn(listings: readonly Listing[]): (UnreadNote & { readonly place: BackupPlace })[] {
-  const keyOf = (place: BackupPlace, name: string) => (place.kind === 'host' ? `${place.location}/${name}` : name);
+export function unreadableBackupsIn(
+  listings: readonly BackupListing[],
+): (UnreadableBackup & { readonly place: BackupLocation })[] {
+  const keyOf = (place: BackupLocation, name: string) => (place.kind === 'host' ? `${place.location}/${name}` : name);
   const read = new Set(listings.flatMap(({ place, notes }) => notes.map(({ name }) => keyOf(place, name))));
   const all = listings.flatMap(({ place, unread = [] }) => unread.map((one) => ({ ...one, place })));
   return [...Map.groupBy(all, ({ place, unread }) => keyOf(place, unread))].flatMap(([key, copies]) =>
@@ -148,25 +161,25 @@ export function unreadIn(listings: readonly Listing[]): (UnreadNote & { readonly
   );
 }
 
-async function piecesOf(place: BackupPlace, clusterIds: Iterable<string>) {
-  const pieces: ListedPiece[][] = [];
-  const failed: UnreadNote[] = [];
+async function segmentsOf(place: BackupLocation, clusterIds: Iterable<string>) {
+  const segments: ListedSegment[][] = [];
+  const failed: UnreadableBackup[] = [];
   for (const clusterId of clusterIds)
     try {
-      pieces.push(await place.listPieces(clusterId, { withSizes: true }));
+      segments.push(await place.listSegments(clusterId, { withSizes: true }));
     } catch (error) {
-      failed.push({ unread: pieceFolderOf(clusterId), reason: reasonOf(error) });
+      failed.push({ unread: segmentFolderOf(clusterId), reason: errorReasonOf(error) });
     }
-  return { pieces: pieces.flat(), failed };
+  return { pieces: segments.flat(), failed };
 }
 
-export function reasonOf(error: unknown): string {
+export function errorReasonOf(error: unknown): string {
   const { message, stderr } = failureOf(error);
   return (stderr?.trim().split('\n').at(-1) ?? message).replace(/\.$/, '');
 }
 
 /** Each backup once, with all its copies. */
-export function gathered(listings: readonly Listing[]): ScheduledBackups {
+export function mergeBackupListings(listings: readonly BackupListing[]): ScheduledBackups {
   const byName = new Map<string, ScheduledBackup>();
   for (const { place, notes } of listings)
     for (const note of notes) {
@@ -175,8 +188,8 @@ export function gathered(listings: readonly Listing[]): ScheduledBackups {
       byName.set(note.name, { ...known, copies: [...known.copies, copy] });
     }
   const stored = listings.flatMap(({ place, notes }) => (place.kind === 'host' ? [] : notes));
-  const discarded = discardedIn(stored);
-  const placed = inTheirHistories({ backups: stored, pieces: [] }).backups;
+  const discarded = discardedHistories(stored);
+  const placed = withHistoryIds({ backups: stored, pieces: [] }).backups;
   const lost = new Set(placed.filter((note) => isDiscardedAt(note, discarded)).map(({ name }) => name));
   const backups = [...byName.values()].map((one) =>
     lost.has(one.name) ? { ...one, isDiscarded: true as const } : one,
@@ -187,31 +200,40 @@ export function gathered(listings: readonly Listing[]): ScheduledBackups {
     backups: backups.sort((a, b) => b.createdAtUnixMs - a.createdAtUnixMs),
     unknown: [
       ...listings.flatMap(({ place, reason }) => (reason === null ? [] : { place: place.location, reason })),
-      ...unreadIn(listings).map(({ place, unread, reason }) => ({ place: `${place.location}/${unread}`, reason })),
+      ...unreadableBackupsIn(listings).map(({ place, unread, reason }) => ({
+        place: `${place.location}/${unread}`,
+        reason,
+      })),
       ...flawed.slice(0, MAX_NAMED_SEGMENTS).map(({ place, name, flaw }) => ({
         place: `${place.location}/${name}`,
         reason: flaw === 'truncated' ? 'it is empty or truncated' : 'permission denied',
       })),
     ],
-    ...restorableOf(stored, segments),
+    ...restorableRangesOf(stored, segments),
   };
 }
 
 /** Why nothing at all could be read. undefined: a backup was read, or the destination is empty. */
-export function failureOfAll(listings: readonly Listing[]): Pick<Listing, 'place' | 'reason' | 'lack'> | undefined {
+export function failureOfAllListings(
+  listings: readonly BackupListing[],
+): Pick<BackupListing, 'place' | 'reason' | 'lack'> | undefined {
   if (listings.every(({ reason }) => reason !== null)) return listings[0];
-  return listings.some(({ notes }) => notes.length > 0) ? undefined : unreadIn(listings)[0];
+  return listings.some(({ notes }) => notes.length > 0) ? undefined : unreadableBackupsIn(listings)[0];
 }
 
-/** Throws FailureError `folderNotRead`, and those of `placeAt`. */
-export async function listAt(parts: ScheduledParts, location: string, login?: S3Login): Promise<ScheduledBackups> {
-  const listings = await listEach([placeAt(parts, location, login)], null);
-  const failed = failureOfAll(listings);
-  if (failed === undefined) return gathered(await withPieces(listings));
+/** Throws FailureError `folderNotRead`, and those of `openBackupLocation`. */
+export async function listBackupsAt(
+  parts: ScheduledBackupParts,
+  location: string,
+  login?: S3Login,
+): Promise<ScheduledBackups> {
+  const listings = await listEachLocation([openBackupLocation(parts, location, login)], null);
+  const failed = failureOfAllListings(listings);
+  if (failed === undefined) return mergeBackupListings(await withSegments(listings));
   throw new FailureError({
     kind: 'folderNotRead',
     message: `The backups in ${failed.place.location} cannot be listed: ${failed.reason}.`,
     nextStep: 'Check the destination and the credentials, then try again.',
-    ...adviceFor(failed.lack),
+    ...missingSettingAdvice(failed.lack),
   });
 }

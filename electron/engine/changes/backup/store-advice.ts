@@ -1,8 +1,8 @@
 /** What mends a store that cannot be used. Pure. */
-import type { StoreLack } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
+import type { MissingSetting } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 
-const ways: Readonly<Record<StoreLack, readonly [Remedy['kind'], string]>> = {
+const remedies: Readonly<Record<MissingSetting, readonly [Remedy['kind'], string]>> = {
   ca: ['giveS3Ca', 'Specify the CA of the S3 endpoint, then try again.'],
   login: [
     'giveS3Login',
@@ -16,9 +16,9 @@ const ways: Readonly<Record<StoreLack, readonly [Remedy['kind'], string]>> = {
 };
 
 /** Fields of a failure. `cluster`: whose settings lack it; without one, the request does. */
-export function adviceFor(lack: StoreLack | undefined, cluster?: string) {
+export function missingSettingAdvice(lack: MissingSetting | undefined, cluster?: string) {
   if (lack === undefined) return undefined;
-  const [kind, nextStep] = ways[lack];
+  const [kind, nextStep] = remedies[lack];
   // Only a cluster has a proxy.
   if (kind === 'setProxy' && cluster === undefined) return undefined;
   return { nextStep, remedies: [{ kind, ...(cluster !== undefined && { cluster }) }] };

@@ -7,9 +7,9 @@ import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { snapshotSizeIn, snapshotSlotIn } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
 import type { BackupManifest } from '../../../contract/backup.ts';
-import { AFTER_SILENCE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import { NO_RESPONSE_ADVICE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
-import type { ClientWay } from '../../hosts/registry/client-ways.ts';
+import type { MemberRoute } from '../../hosts/registry/client-ways.ts';
 import { createPrivateFile } from '../../state/computer/private-files.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
@@ -18,12 +18,12 @@ import { transferReport } from '../../state/operations/transfer.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { encryptingTo } from './age.ts';
 import { BackupWriter } from './backup-file.ts';
-import { failsToWrite, putInPlace } from './backup-place.ts';
+import { writeErrorHandler, moveIntoPlace } from './backup-place.ts';
 
 export interface BackupRequest {
   readonly cluster: Pick<StoredCluster, 'clusterId' | 'name' | 'releaseVersion'>;
   /** In the order in which they are tried, until one gives a backup. */
-  readonly ways: readonly ClientWay[];
+  readonly routes: readonly MemberRoute[];
   readonly path: string;
   /** Replace an existing file. */
   readonly force: boolean;
@@ -39,7 +39,7 @@ export interface BackupRequest {
 /** The stream ends with the SHA-256 digest of everything before it. */
 const DIGEST_BYTES = 32;
 /** Matches names of unfinished backups: the backup's name and random hex digits. */
-export const ASIDE = /\.[0-9a-f]{8}\.part$/;
+export const PARTIAL_FILE_PATTERN = /\.[0-9a-f]{8}\.part$/;
 const TIMEOUTS = { callMs: 10_000, connectMs: 5000, isPatient: true };
 
 /** Throws FailureError `fileExists`, `fileNotWritten`, `backupFailed`. */
@@ -50,12 +50,12 @@ export async function takeBackup(
   const failures: string[] = [];
   let isOnlySilence = true;
   const reached = new Set<StoredMember>();
-  for (const way of request.ways) {
-    const { member } = way;
+  for (const route of request.routes) {
+    const { member } = route;
     if (reached.has(member)) continue;
     signal.throwIfAborted();
     try {
-      return await takeFrom(way, request, { signal, report });
+      return await takeFrom(route, request, { signal, report });
     } catch (error) {
       signal.throwIfAborted();
       if (error instanceof FailureError) throw error;
@@ -66,7 +66,7 @@ export async function takeBackup(
   }
   const check = advice(
     isOnlySilence
-      ? `${AFTER_SILENCE} Then run this again.`
+      ? `${NO_RESPONSE_ADVICE} Then run this again.`
       : 'Check that a majority of the nodes are working and that this computer can reach their client ports or their hosts. Then run this again.',
     { kind: 'showStatus', cluster: request.cluster.name },
   );
@@ -79,17 +79,17 @@ export async function takeBackup(
 }
 
 async function takeFrom(
-  way: ClientWay,
+  route: MemberRoute,
   request: BackupRequest,
   at: { signal: AbortSignal; report: StepReport },
 ): Promise<BackupManifest> {
-  const client = new EtcdClient(way, TIMEOUTS);
+  const client = new EtcdClient(route, TIMEOUTS);
   const stop = () => client.close();
   at.signal.addEventListener('abort', stop);
   try {
     return await writeBackup(request, async (writer) => ({
       ...(await receive(client, writer, { request, report: at.report })),
-      nodeName: way.member.name,
+      nodeName: route.member.name,
     }));
   } finally {
     at.signal.removeEventListener('abort', stop);
@@ -107,11 +107,11 @@ export async function writeBackup(
   ) => Promise<Pick<BackupManifest, 'nodeName' | 'slot' | 'revision'>>,
 ): Promise<BackupManifest> {
   const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
-  const file = await createPrivateFile(aside).catch(failsToWrite(path));
+  const file = await createPrivateFile(aside).catch(writeErrorHandler(path));
   try {
     const writer = new BackupWriter(file, recipients.length === 0 ? undefined : await encryptingTo(file, recipients));
     const { nodeName, slot, revision } = await fill({
-      add: (bytes) => writer.add(bytes).catch(failsToWrite(path)),
+      add: (bytes) => writer.add(bytes).catch(writeErrorHandler(path)),
       hashSoFar: () => writer.hashSoFar(),
     });
     const manifest = await writer
@@ -125,9 +125,9 @@ export async function writeBackup(
         revision,
         createdAtUnixMs: nowUnixMs,
       })
-      .catch(failsToWrite(path));
-    await file.close().catch(failsToWrite(path));
-    await putInPlace(aside, path, force);
+      .catch(writeErrorHandler(path));
+    await file.close().catch(writeErrorHandler(path));
+    await moveIntoPlace(aside, path, force);
     return manifest;
   } finally {
     await file.close().catch(() => undefined);

@@ -1,14 +1,15 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Example, observedExample } from '../../monitoring/status/observed-under-test.ts';
-import { testerIn } from './test-backup.ts';
+import { chooseBackupTester } from './test-backup.ts';
 
 const backups = { lastAtUnixMs: null, trouble: null, lookedAtUnixMs: 0, isSettled: true };
 const at = (dutiesRevision: number) => ({ sample: { backups, dutiesRevision } });
 
 function tester(change: NonNullable<Example['change']>): string {
   const observed = observedExample({ voters: 3, change });
-  return testerIn(clusterStatusOf({ ...observed, cluster: { ...observed.cluster, duties: { revision: 2 } } })).name;
+  return chooseBackupTester(clusterStatusOf({ ...observed, cluster: { ...observed.cluster, duties: { revision: 2 } } }))
+    .name;
 }
 
 it('asks only a node that has the present settings', () => {

@@ -1,18 +1,21 @@
 /** Asks a node to take a scheduled backup now, so that an operator sees whether the settings work. */
 import { locationOf } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { MOUNT_SHARE, sayOwnDisk } from '../../../../cluster-node/shared/contract/services/verification.ts';
+import {
+  MOUNT_SHARE_ADVICE,
+  describeLocalDiskRisk,
+} from '../../../../cluster-node/shared/contract/services/verification.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { adviceFor } from './store-advice.ts';
+import { missingSettingAdvice } from './store-advice.ts';
 
 const ASK_AGAIN_MS = 3000;
 
 /** A follower, if one can. Throws FailureError `backupFailed`. */
-export function testerIn({ cluster, members, working, leader, quorumSize }: ClusterStatus): MemberStatus {
+export function chooseBackupTester({ cluster, members, working, leader, quorumSize }: ClusterStatus): MemberStatus {
   const { name, settings, duties } = cluster;
   const leads = (memberSlot: number) => Number(memberSlot === leader?.memberSlot);
   const able = members
@@ -57,7 +60,7 @@ export function testerIn({ cluster, members, working, leader, quorumSize }: Clus
 /** Throws FailureError `notFound`, `backupFailed`. */
 export function testBackup({ store, operations, nodes }: LiveContext, clusterId: string): Operation {
   const { name, duties } = store.cluster(clusterId);
-  const { hostId, nodeId } = testerIn(nodes.status(clusterId));
+  const { hostId, nodeId } = chooseBackupTester(nodes.status(clusterId));
   const host = store.getHost(hostId)?.name ?? null;
   // Has no cluster id, because that would block other operations on the cluster.
   return operations.begin({ kind: 'clusterBackup', title: `Test the backups of ${name}` }, async (run) => {
@@ -74,14 +77,14 @@ export function testBackup({ store, operations, nodes }: LiveContext, clusterId:
             host,
             message: answer.reason,
             nextStep: answer.nextStep ?? 'Fix the cause or correct the backup settings, then test again.',
-            ...adviceFor(answer.lack, name),
+            ...missingSettingAdvice(answer.lack, name),
           });
         const { note } = answer;
         const where = duties?.backups?.store;
         const sent = where === undefined ? '' : `, sent to ${locationOf(where)}`;
         outcome = `${note.name} was taken by ${note.nodeName} up to revision ${note.revision}${sent} and read back: ${formatBytes(note.snapshotBytes)}.`;
         if (answer.isOnOwnDisk && where?.kind === 'folder')
-          outcome = `Warning: ${sayOwnDisk(where.path)} ${MOUNT_SHARE} ${outcome}`;
+          outcome = `Warning: ${describeLocalDiskRisk(where.path)} ${MOUNT_SHARE_ADVICE} ${outcome}`;
         else if (answer.verifiedBy !== undefined) outcome += ` ${answer.verifiedBy} has verified it from its own host.`;
         else if (where !== undefined)
           outcome += ' It is unverified, because no second host has confirmed the destination.';

@@ -1,51 +1,51 @@
 /** Ends a replacement of certificates: connects as a client, then says what was done and what is left to do. */
 import { readFile } from 'node:fs/promises';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { EtcdEndpoint } from '../../hosts/etcd/open-session.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import type { ConsoleTls } from '../../state/certificates/cluster-keys.ts';
-import { endOfChain } from '../../state/certificates/issuer.ts';
+import { chainExpiry } from '../../state/certificates/issuer.ts';
 import type { KeysCondition } from '../../state/certificates/next-round.ts';
-import { endOf, fingerprintOf, isDue } from '../../state/certificates/validity.ts';
+import { certificateExpiry, certificateFingerprint, isDueForRenewal } from '../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import {
   type Advice,
   advice,
   asNextStep,
-  joined,
+  joinAdvice,
   remediesOf,
-  seeLog,
-  textOf,
+  seeLogAdvice,
+  adviceText,
 } from '../../state/failures/pure/advice.ts';
 import type { StepResult } from '../../state/operations/operations.ts';
-import { allHosts } from '../install/cluster/all-hosts.ts';
-import { type NodeOnHost, reachedOf, sayLeftOut } from '../install/cluster/node-files.ts';
-import { sayIssuer } from '../install/cluster/planned-cas.ts';
-import { type ClusterStep, type ClusterWork, WHOLE } from '../install/cluster/rollout.ts';
+import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
+import { type NodeOnHost, reachedRecipients, describeSkippedNodes } from '../install/cluster/node-files.ts';
+import { describeIssuer } from '../install/cluster/planned-cas.ts';
+import { type ClusterStep, type ClusterStepContext, CLUSTER_WIDE_STEP } from '../install/cluster/rollout.ts';
 import { stepName } from '../install/host/host-apply.ts';
 import { memberOf } from '../runner/follow.ts';
-import { followWork } from '../runner/work-watch.ts';
-import type { Progress } from './rotation-round.ts';
+import { waitWhileProgressing } from '../runner/work-watch.ts';
+import type { RotationProgress } from './rotation-round.ts';
 
-interface Done extends ClusterWork, Progress {
+interface Done extends ClusterStepContext, RotationProgress {
   readonly before: KeysCondition;
 }
 
 /** A sample that was taken during a start that failed still says "running", so it does not decide alone. */
-function runningNodes({ parts, cluster }: ClusterWork, { hosts }: Progress): NodeOnHost[] {
+function runningNodes({ parts, cluster }: ClusterStepContext, { hosts }: RotationProgress): NodeOnHost[] {
   const status = parts.nodes.status(cluster.clusterId);
-  return reachedOf(hosts).filter(
+  return reachedRecipients(hosts).filter(
     (one) => !hosts.down.has(one) && memberOf(status, one.member.nodeId).service?.state === 'running',
   );
 }
 
-/** Fails with `notServing`. */
-export const connectAsClient = (progress: Progress): ClusterStep => ({
+/** Fails with `notServingError`. */
+export const connectAsClient = (progress: RotationProgress): ClusterStep => ({
   title: 'Connect as a client',
   risk: 'none',
   says: 'connect to each running node as a client',
@@ -54,61 +54,61 @@ export const connectAsClient = (progress: Progress): ClusterStep => ({
     const [ca = '', cert = '', key = ''] = await Promise.all(
       [files.ca, files.cert, files.key].map((path) => readFile(path, 'utf8')),
     );
-    await allHosts(runningNodes(work, progress), async (one) => {
+    await mapHostsInParallel(runningNodes(work, progress), async (one) => {
       await work.run.step(stepName(one.host, 'Connect as a client'), () => connect(work, one, { ca, cert, key }));
     });
   },
 });
 
 /** The certificates are in place either way, so a missing quorum is reported and is no failure. */
-export const awaitQuorum = (progress: Progress): ClusterStep => ({
+export const awaitQuorum = (progress: RotationProgress): ClusterStep => ({
   title: 'Wait for a quorum',
   risk: 'none',
   async run(work) {
-    const { state } = await work.run.step({ ...WHOLE, step: 'Quorum' }, () => seeQuorum(work, progress));
+    const { state } = await work.run.step({ ...CLUSTER_WIDE_STEP, step: 'Quorum' }, () => seeQuorum(work, progress));
     progress.hasQuorum = state === 'succeeded';
   },
 });
 
-export async function sayRotation(done: Done): Promise<string> {
+export async function describeRotation(done: Done): Promise<string> {
   const { cluster, run, hasQuorum } = done;
   const noQuorum = advice(`${cluster.name} does not appear to have a quorum.`, {
     kind: 'showStatus',
     cluster: cluster.name,
   });
-  const said = joined([
-    ...(await sayEnding(done)),
-    ...(await sayIntermediate(done)),
-    ...sayHosts(done),
+  const said = joinAdvice([
+    ...(await describeEnding(done)),
+    ...(await describeIntermediate(done)),
+    ...describeHosts(done),
     ...(hasQuorum ? [] : [noQuorum]),
   ]);
   run.recommend(remediesOf([said]).remedies);
-  return textOf(said);
+  return adviceText(said);
 }
 
 /** Needs no quorum and no right to write: any answer shows that both sides accept each other's certificates. */
 async function connect(
-  { parts, cluster }: ClusterWork,
+  { parts, cluster }: ClusterStepContext,
   { member, host }: NodeOnHost,
   tls: ConsoleTls,
 ): Promise<StepResult> {
-  const way = parts.ways.toPort(cluster, member, tls);
-  const reason = await whyNotConnected(way);
-  const where = way.routeTaken() === 'tunnel' ? ', from its host but not from this computer' : '';
-  if (reason === null) return { state: 'succeeded', detail: `${way.endpoint}${where}` };
+  const route = parts.routes.toPort(cluster, member, tls);
+  const reason = await whyNotConnected(route);
+  const where = route.routeTaken() === 'tunnel' ? ', from its host but not from this computer' : '';
+  if (reason === null) return { state: 'succeeded', detail: `${route.endpoint}${where}` };
   throw new FailureError({
     kind: 'notServing',
     host: host.name,
     message: `The certificates were replaced, but a client cannot connect to ${member.name} with them: ${reason}.`,
-    ...asNextStep(seeLog({ cluster: cluster.name, node: member.name }), {
+    ...asNextStep(seeLogAdvice({ cluster: cluster.name, node: member.name }), {
       text: "Check the cluster's health for other reasons why clients cannot connect.",
       remedies: [{ kind: 'showStatus', cluster: cluster.name }],
     }),
   });
 }
 
-async function whyNotConnected(way: EtcdEndpoint): Promise<string | null> {
-  const client = new EtcdClient(way);
+async function whyNotConnected(route: EtcdEndpoint): Promise<string | null> {
+  const client = new EtcdClient(route);
   try {
     await client.status();
     return null;
@@ -119,18 +119,18 @@ async function whyNotConnected(way: EtcdEndpoint): Promise<string | null> {
   }
 }
 
-async function seeQuorum(work: ClusterWork, progress: Progress): Promise<StepResult> {
+async function seeQuorum(work: ClusterStepContext, progress: RotationProgress): Promise<StepResult> {
   const { parts, cluster, run } = work;
   const { hosts } = progress;
   const running = runningNodes(work, progress).length;
   const isExpected = isMajority(running, hosts.all.length);
-  const timeoutMs = isExpected ? limitMs.start : limitMs.nextSample;
+  const timeoutMs = isExpected ? timeoutsMs.start : timeoutsMs.nextSample;
   const wait = { clusterId: cluster.clusterId, timeoutMs, signal: run.signal };
   // The last samples of hosts that have just failed still show a quorum.
   const sinceUnixMs = isExpected ? 0 : parts.nodes.clock();
   const heardOf = ({ members }: ClusterStatus) =>
     members.filter(({ observation }) => (observation?.observedAtUnixMs ?? 0) > sinceUnixMs).length;
-  const status = await followWork(parts.nodes, wait, (now) =>
+  const status = await waitWhileProgressing(parts.nodes, wait, (now) =>
     isServing(now) && heardOf(now) >= now.quorumSize ? now : null,
   );
   if (status === null)
@@ -138,9 +138,9 @@ async function seeQuorum(work: ClusterWork, progress: Progress): Promise<StepRes
   return { state: 'succeeded', detail: `${status.working.length} of ${status.voters.length} voters are working` };
 }
 
-const dateOf = (certificate: string) => new Date(endOf(certificate)).toISOString().slice(0, 10);
+const dateOf = (certificate: string) => new Date(certificateExpiry(certificate)).toISOString().slice(0, 10);
 
-async function sayEnding(done: Done): Promise<Advice[]> {
+async function describeEnding(done: Done): Promise<Advice[]> {
   const { parts, ending, before, renewed } = done;
   const { name: cluster, clusterId } = done.cluster;
   const keys = parts.keysOf(clusterId);
@@ -152,7 +152,7 @@ async function sayEnding(done: Done): Promise<Advice[]> {
   const onlyCopy = advice('This computer has the only copy of the new key: export it.', { kind: 'saveKeys', cluster });
   // During a pause, an export still has the old key.
   const exportIt = ending === 'paused' || keys.isCopied(pair) ? [] : [onlyCopy];
-  const named = `a new CA, ${fingerprintOf(authority)}`;
+  const named = `a new CA, ${certificateFingerprint(authority)}`;
   if (ending === 'paused' || ending === 'keptFormer')
     return [
       advice(
@@ -173,22 +173,22 @@ async function sayEnding(done: Done): Promise<Advice[]> {
     renewed.size === 0
       ? `The clients' files are unchanged; their certificate is valid until ${dateOf(await readFile(cert, 'utf8'))}.`
       : `Clients that use copies need these new certificates, each with the key file next to it: ${[...renewed].join(', ')}.`,
-    ...(isDue(authority, parts.clock()) ? [advice(ends, { kind: 'replaceAuthority', cluster })] : []),
+    ...(isDueForRenewal(authority, parts.clock()) ? [advice(ends, { kind: 'replaceAuthority', cluster })] : []),
   ];
 }
 
-async function sayIntermediate({ parts, cluster }: Done): Promise<Advice[]> {
+async function describeIntermediate({ parts, cluster }: Done): Promise<Advice[]> {
   const issuer = await parts.keysOf(cluster.clusterId).issuers.last();
   if (issuer === null) return [];
   const kept = ' Its key is not on this console, so the nodes keep the certificates that it has signed.';
-  const text = `${sayIssuer(issuer, parts.clock())}${issuer.key === null ? kept : ''}`;
-  const isFine = issuer.key !== null && endOfChain(issuer) - parts.clock() >= RENEW_CERTIFICATES_BEFORE_MS;
+  const text = `${describeIssuer(issuer, parts.clock())}${issuer.key === null ? kept : ''}`;
+  const isFine = issuer.key !== null && chainExpiry(issuer) - parts.clock() >= RENEW_CERTIFICATES_BEFORE_MS;
   return [isFine ? text : advice(text, { kind: 'importCa' }, { kind: 'useCa', cluster: cluster.name })];
 }
 
-function sayHosts({ cluster, hosts, ending }: Done): Advice[] {
-  const restarted = listed([...hosts.restarted].map(({ member }) => member.name));
-  const left = sayLeftOut(hosts);
+function describeHosts({ cluster, hosts, ending }: Done): Advice[] {
+  const restarted = formatList([...hosts.restarted].map(({ member }) => member.name));
+  const left = describeSkippedNodes(hosts);
   const again = advice('Run this again once the problem is fixed.', {
     kind: ending === 'paused' ? 'replaceAuthority' : 'rotateCertificates',
     cluster: cluster.name,

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import type { Rotation } from '../../state/certificates/key-rotation.ts';
+import type { CaRotation } from '../../state/certificates/key-rotation.ts';
 import type { KeysCondition } from '../../state/certificates/next-round.ts';
 import { certificateHosts } from '../install/cluster/certificate-hosts.ts';
 import { cluster } from '../install/cluster/nodes-under-test.ts';
-import type { ClusterWork } from '../install/cluster/rollout.ts';
-import { type Progress, rotationRound } from './rotation-round.ts';
+import type { ClusterStepContext } from '../install/cluster/rollout.ts';
+import { type RotationProgress, rotationRound } from './rotation-round.ts';
 
 const healthy: KeysCondition = {
   hasKey: true,
@@ -13,7 +13,7 @@ const healthy: KeysCondition = {
   former: 'none',
   isExpired: false,
 };
-const begunIn = (phase: Rotation['phase'], hold = false): Partial<KeysCondition> => ({
+const begunIn = (phase: CaRotation['phase'], hold = false): Partial<KeysCondition> => ({
   rotation: { formatVersion: 1, authority: true, hold, phase, startedAtUnixMs: 0 },
 });
 
@@ -29,7 +29,7 @@ const WORDS = {
 
 /** The plan in short: each phase with the steps that matter, then the ending. */
 function story(keys: Partial<KeysCondition>, { authority = false, hold = false, finish = false } = {}): string {
-  const progress: Progress = { hosts: certificateHosts([]), renewed: new Set(), ending: 'renewed' };
+  const progress: RotationProgress = { hosts: certificateHosts([]), renewed: new Set(), ending: 'renewed' };
   const order = { clusterId: cluster.clusterId, authority, hold, wanted: { authority, finish }, progress };
   const plan = rotationRound.plan(order, { cluster, keys: { ...healthy, ...keys } });
   const words = plan.steps.flatMap(({ title }) =>
@@ -37,7 +37,7 @@ function story(keys: Partial<KeysCondition>, { authority = false, hold = false, 
       ? `${title.split(' ').at(-1)}:`
       : (Object.entries(WORDS).find(([part]) => title.includes(part))?.[1] ?? []),
   );
-  void plan.outcome({} as ClusterWork);
+  void plan.outcome({} as ClusterStepContext);
   return `${words.join(' ')} => ${progress.ending}`;
 }
 
@@ -97,11 +97,11 @@ it('begins an interrupted renewal anew', () => {
 });
 
 it('advises no pause after a failure beside a lost authority, because that round has none', async () => {
-  const progress: Progress = { hosts: certificateHosts([]), renewed: new Set(), ending: 'renewed' };
+  const progress: RotationProgress = { hosts: certificateHosts([]), renewed: new Set(), ending: 'renewed' };
   const wanted = { authority: false, finish: false };
   const order = { clusterId: cluster.clusterId, authority: true, hold: true, wanted, progress };
   const { steps } = rotationRound.plan(order, { cluster, keys: { ...healthy, former: 'shown' } });
-  const work = { cluster, run: { signal: new AbortController().signal } } as ClusterWork;
+  const work = { cluster, run: { signal: new AbortController().signal } } as ClusterStepContext;
   await expect(steps.find(({ title }) => title.includes('most nodes'))?.run(work)).rejects.toMatchObject({
     failure: { remedies: [{ kind: 'continueAuthority' }] },
   });

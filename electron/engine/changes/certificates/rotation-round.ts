@@ -3,41 +3,46 @@
  * If one fails, the next run continues it, because nodes in successive phases work together.
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { RotateOrder } from '../../../contract/certificates.ts';
-import { wayWithout } from '../../hosts/registry/host-in-use.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { RotationRequest } from '../../../contract/certificates.ts';
+import { lostHostAdvice } from '../../hosts/registry/host-in-use.ts';
 import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
-import type { Issuer } from '../../state/certificates/issuer.ts';
+import type { IntermediateIssuer } from '../../state/certificates/issuer.ts';
 import { type RotationPhase, rotationPhaseSchema } from '../../state/certificates/key-rotation.ts';
-import { type KeysCondition, nextRound, type Round, type Wanted } from '../../state/certificates/next-round.ts';
+import {
+  type KeysCondition,
+  nextRotationRound,
+  type RotationRound,
+  type WantedRotation,
+} from '../../state/certificates/next-round.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { advice, asNextStep, nextStepOf } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { type CertificateHosts, installCertificates } from '../install/cluster/certificate-hosts.ts';
-import { type NodeOnHost, type Recipients, reachedOf } from '../install/cluster/node-files.ts';
-import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
+import { type NodeOnHost, type FileRecipients, reachedRecipients } from '../install/cluster/node-files.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningParts } from '../install/cluster/rollout.ts';
 import type { Change } from '../runner/change.ts';
-import { explained, midway } from '../runner/outcomes.ts';
+import { mapStepErrors, withPartialProgress } from '../runner/outcomes.ts';
 
 /** `keptFormer`: the nodes trust this console's authority beside one whose key is not here. */
 type Ending = 'renewed' | 'replaced' | 'paused' | 'keptFormer';
 
 /** What the steps of one replacement have found and done so far. */
-export interface Progress {
+export interface RotationProgress {
   readonly hosts: CertificateHosts;
   /** Paths of the clients' certificates that were replaced. */
   readonly renewed: Set<string>;
   /** The intermediate that was asked for. null: none. Missing: it stays. */
-  issuer?: Issuer | null;
+  issuer?: IntermediateIssuer | null;
   /** How the last round has ended. */
   ending: Ending;
   hasQuorum?: boolean;
 }
 
-interface RoundOrder extends Pick<RotateOrder, 'authority' | 'hold' | 'clients'> {
+interface RoundOrder extends Pick<RotationRequest, 'authority' | 'hold' | 'clients'> {
   readonly clusterId: string;
-  readonly wanted: Wanted;
-  readonly progress: Progress;
+  readonly wanted: WantedRotation;
+  readonly progress: RotationProgress;
 }
 
 interface Facts {
@@ -45,9 +50,9 @@ interface Facts {
   readonly keys: KeysCondition;
 }
 
-interface Course extends Progress {
+interface Course extends RotationProgress {
   readonly order: RoundOrder;
-  readonly round: Round;
+  readonly round: RotationRound;
   readonly isExpired: boolean;
   /** It is to end in the pause. */
   readonly hold: boolean;
@@ -81,7 +86,7 @@ export const rotationRound: Change<RoundOrder, Facts, ProvisioningParts> = {
     keys: await keysOf(clusterId).condition(progress.hosts.all.map(({ member }) => member)),
   }),
   plan(order, { cluster, keys }) {
-    const round = nextRound(keys, order.wanted);
+    const round = nextRotationRound(keys, order.wanted);
     const resumed = round === 'continue' ? keys.rotation : null;
     // A pause is for clients of the old authority. If the nodes' certificates have expired, it renews them.
     const canHold = keys.validAuthority !== null && !order.wanted.finish && round !== 'keepFormer';
@@ -103,7 +108,7 @@ function stepsOf(course: Course): { steps: ClusterStep[]; ending: Ending } {
   const { round, hold, resumedIn, hosts } = course;
   if (round === 'keepFormer') {
     // Hosts that are dead must not hold this up, because a recovery needs the key.
-    const applies = (work: ClusterWork) => workingLeftOut(work, hosts).length > 0;
+    const applies = (work: ClusterStepContext) => workingLeftOut(work, hosts).length > 0;
     const steps = [...install(course, 'trustBoth'), { ...needMajority(course, 'trustBoth'), applies }];
     return { steps: [...steps, renewClients(course, NEW_FILES)], ending: 'keptFormer' };
   }
@@ -145,7 +150,7 @@ function stepsIn(course: Course, phase: RotationPhase): ClusterStep[] {
 }
 
 /** A step on the keys of this computer. They decide what hosts get, so it needs the lock too. */
-function onKeys(title: string, run: (keys: ClusterKeys, work: ClusterWork) => Promise<unknown>): ClusterStep {
+function onKeys(title: string, run: (keys: ClusterKeys, work: ClusterStepContext) => Promise<unknown>): ClusterStep {
   return { title, risk: 'changesHost', run: (work) => run(work.parts.keysOf(work.cluster.clusterId), work) };
 }
 
@@ -215,10 +220,10 @@ const ifTooFew = {
 function needMajority(course: Course, phase: keyof typeof ifTooFew): ClusterStep {
   const { all, leftOut } = course.hosts;
   const run = () => {
-    const reached = reachedOf(course.hosts).length;
+    const reached = reachedRecipients(course.hosts).length;
     if (isMajority(reached, all.length)) return;
     const failure = failureOf([...leftOut.values()][0]);
-    const names = listed([...leftOut.keys()].map(({ member }) => member.name));
+    const names = formatList([...leftOut.keys()].map(({ member }) => member.name));
     const message = `Only ${reached} of ${all.length} nodes ${ifTooFew[phase]}. Left out: ${names}. ${failure.message}`;
     throw new FailureError({ ...failure, message });
   };
@@ -226,7 +231,7 @@ function needMajority(course: Course, phase: keyof typeof ifTooFew): ClusterStep
 }
 
 /** The nodes that are left out but still work with the others, each with its error. */
-function workingLeftOut({ parts, cluster }: ClusterWork, { leftOut }: Recipients): [NodeOnHost, unknown][] {
+function workingLeftOut({ parts, cluster }: ClusterStepContext, { leftOut }: FileRecipients): [NodeOnHost, unknown][] {
   const peers = parts.nodes.status(cluster.clusterId).members.flatMap(({ sample }) => sample?.peers ?? []);
   return [...leftOut].filter(([{ member }]) =>
     peers.some(({ memberSlot, connected }) => connected && memberSlot === member.memberSlot),
@@ -235,11 +240,11 @@ function workingLeftOut({ parts, cluster }: ClusterWork, { leftOut }: Recipients
 
 /** A node that is left out but still works with the others would be refused in this phase. */
 function refuseToCutOff(course: Course, phase: HostPhase): ClusterStep {
-  const run = (work: ClusterWork) => {
+  const run = (work: ClusterStepContext) => {
     for (const [{ member, host }, error] of workingLeftOut(work, course.hosts)) {
       const failure = failureOf(error);
       const message = `${member.name} is working with the other nodes, but cannot receive its new files, and would be cut off. ${failure.message}`;
-      const without = wayWithout({ cluster: work.cluster.name, node: member.name, host: host.name });
+      const without = lostHostAdvice({ cluster: work.cluster.name, node: member.name, host: host.name });
       throw new FailureError({ ...failure, message, ...asNextStep(nextStepOf(failure), without) });
     }
   };
@@ -248,12 +253,12 @@ function refuseToCutOff(course: Course, phase: HostPhase): ClusterStep {
 
 /** A failure of the step names the stage, and the order that continues it. */
 function inStage({ hold, order }: Course, phase: HostPhase, step: ClusterStep): ClusterStep {
-  return explained(step, (error, { cluster, run }) => {
-    const wayOn = advice('Then replace the certificates again, which continues where it stopped.', {
+  return mapStepErrors(step, (error, { cluster, run }) => {
+    const nextAction = advice('Then replace the certificates again, which continues where it stopped.', {
       kind: hold ? 'replaceAuthority' : order.authority ? 'continueAuthority' : 'rotateCertificates',
       cluster: cluster.name,
     });
     const done = `The certificate replacement stopped at the stage "${stages[phase]}".`;
-    return run.signal.aborted ? error : midway(error, done, wayOn);
+    return run.signal.aborted ? error : withPartialProgress(error, done, nextAction);
   });
 }

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import type { RotateOrder } from '../../../contract/certificates.ts';
-import type { Rotation } from '../../state/certificates/key-rotation.ts';
+import type { RotationRequest } from '../../../contract/certificates.ts';
+import type { CaRotation } from '../../state/certificates/key-rotation.ts';
 import type { KeysCondition } from '../../state/certificates/next-round.ts';
 import { cluster } from '../install/cluster/nodes-under-test.ts';
-import { runsOf } from '../runner/admission.ts';
+import { previewStepsOf } from '../runner/admission.ts';
 import { callFailure } from '../runner/fleet-under-test.ts';
-import { type RotationFacts, rotation } from './rotation.ts';
+import { type RotationFacts, rotationChange } from './rotation.ts';
 
 type Given = Partial<KeysCondition> & Partial<Omit<RotationFacts, 'keys'>>;
 
@@ -17,19 +17,19 @@ const healthy: KeysCondition = {
   isExpired: false,
 };
 const lost = { hasKey: false, validAuthority: null, former: 'shown' } as const;
-const orderedIn = (phase: Rotation['phase']): Given => ({
+const orderedIn = (phase: CaRotation['phase']): Given => ({
   rotation: { formatVersion: 1, authority: true, isOrdered: true, phase, startedAtUnixMs: 0 },
 });
 
-function planOf(order: Partial<RotateOrder>, given: Given = {}) {
+function planOf(order: Partial<RotationRequest>, given: Given = {}) {
   const facts = { cluster, nodes: [], hasCertificates: true, isSuperseded: false, needsRepair: false, ...given };
   const whole = { clusterId: cluster.clusterId, authority: false, hold: false, confirmName: 'orders', ...order };
-  return rotation.plan(whole, { ...facts, keys: { ...healthy, ...given } });
+  return rotationChange.plan(whole, { ...facts, keys: { ...healthy, ...given } });
 }
 
 const titlesOf = (...asked: Parameters<typeof planOf>) => planOf(...asked).steps.map(({ title }) => title);
 
-it.for<[string | null, Partial<RotateOrder>, Given]>([
+it.for<[string | null, Partial<RotationRequest>, Given]>([
   ['pendingChanges', { authority: true }, { ...lost, hasCertificates: false }],
   ['rotationUnderWay', { finish: true }, { ...lost, isSuperseded: true }],
   ['noAuthorityKey', {}, lost],
@@ -94,7 +94,8 @@ it.for<[boolean, Given]>([
 });
 
 it('shows a renewal before the new CA only after expiry, and no step of an order that it refuses', () => {
-  const hasSecondRound = (given: Given) => runsOf(planOf({ authority: true }, given)).includes('replace the CA');
+  const hasSecondRound = (given: Given) =>
+    previewStepsOf(planOf({ authority: true }, given)).includes('replace the CA');
   expect([{}, { isExpired: true }].map(hasSecondRound)).toEqual([false, true]);
-  expect(runsOf(planOf({ hold: true }))).toEqual([]);
+  expect(previewStepsOf(planOf({ hold: true }))).toEqual([]);
 });

@@ -3,36 +3,36 @@
  * computer. Then it runs one or two rounds (`rotation-round.ts`), each planned from the keys as they are by then.
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { RotateOrder } from '../../../contract/certificates.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { RotationRequest } from '../../../contract/certificates.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import { EMPTY_TRUST } from '../../state/certificates/client-trust.ts';
-import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';
-import { refuseWhatGoRefuses } from '../../state/certificates/go-rules.ts';
-import { endOfChain, type Issuer, isSameRoot, whyCannotSign } from '../../state/certificates/issuer.ts';
-import { namesForClients, namesInEffect } from '../../state/certificates/names.ts';
-import { type KeysCondition, nextRound, type Round } from '../../state/certificates/next-round.ts';
-import { whenSuperseded } from '../../state/certificates/pure/keys-state.ts';
+import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
+import { checkGoCompatibility } from '../../state/certificates/go-rules.ts';
+import { chainExpiry, type IntermediateIssuer, isSameRoot, whyCannotSign } from '../../state/certificates/issuer.ts';
+import { namesForClients, activeTlsSans } from '../../state/certificates/names.ts';
+import { type KeysCondition, nextRotationRound, type RotationRound } from '../../state/certificates/next-round.ts';
+import { supersededCaAdvice } from '../../state/certificates/pure/keys-state.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { advice, asNextStep, objections } from '../../state/failures/pure/advice.ts';
+import { advice, asNextStep, objectionFields } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { keepNodeKeys } from '../adoption/adopted-keys.ts';
-import { findOnHost } from '../adoption/found-on-host.ts';
+import { saveNodeKeys } from '../adoption/adopted-keys.ts';
+import { scanHost } from '../adoption/found-on-host.ts';
 import { certificateHosts, checkClocks } from '../install/cluster/certificate-hosts.ts';
-import { type NodeFacts, observeNodes, type Recipients, reachedOf } from '../install/cluster/node-files.ts';
-import { readRecord } from '../install/cluster/phases.ts';
-import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
+import { type NodeFacts, observeNodes, type FileRecipients, reachedRecipients } from '../install/cluster/node-files.ts';
+import { readRecordStep } from '../install/cluster/phases.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningParts } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { refusalBy, refusedBy, runsOf } from '../runner/admission.ts';
+import { catchRefusal, refusalError, previewStepsOf } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
-import { unfinishedChange } from '../runner/conflicts.ts';
+import { unfinishedChangeError } from '../runner/conflicts.ts';
 import { runNested } from '../runner/runner.ts';
-import { awaitQuorum, connectAsClient, sayRotation } from './rotation-outcome.ts';
-import { type Progress, rotationRound } from './rotation-round.ts';
-import { earlierReleases } from './trust-change.ts';
+import { awaitQuorum, connectAsClient, describeRotation } from './rotation-outcome.ts';
+import { type RotationProgress, rotationRound } from './rotation-round.ts';
+import { oldReleaseRefusals } from './trust-change.ts';
 
 /** The reason and the consent come with the request. */
-type Order = Omit<RotateOrder, 'why'> & { readonly clusterId: string };
+type Order = Omit<RotationRequest, 'why'> & { readonly clusterId: string };
 
 export interface RotationFacts extends NodeFacts {
   readonly keys: KeysCondition;
@@ -44,21 +44,21 @@ export interface RotationFacts extends NodeFacts {
   /** Names of the nodes that are known to load certificates only at their start. */
   readonly earlier?: readonly string[];
   /** The intermediate that signs afterwards, or why it cannot. */
-  readonly next?: Issuer | FailureError | null;
+  readonly next?: IntermediateIssuer | FailureError | null;
 }
 
 /**
- * Its refusals end the operation, before any change: `noAuthorityKey`, `rotationUnderWay`, `notConfirmed`, `refused`,
+ * Its refusals end the operation, before any change: `noAuthorityKeyError`, `rotationUnderWay`, `notConfirmed`, `refused`,
  * `caCannotSign`, `wrongClock`, `noMajority`.
  */
-export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
+export const rotationChange: Change<Order, RotationFacts, ProvisioningParts> = {
   name: 'rotation',
   planLater: {
     // A console that is behind must hear that before any refusal, because it judges by outdated keys.
     outline: async (parts, order) => ({
-      ...rotation.plan(order, await rotation.observe(parts, order)),
+      ...rotationChange.plan(order, await rotationChange.observe(parts, order)),
       refusals: [],
-      steps: [readRecord],
+      steps: [readRecordStep],
     }),
   },
   async observe(parts, order) {
@@ -74,13 +74,13 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
       .members.flatMap(({ name, sample }) => (sample !== null && sample.certificates === undefined ? name : []));
     const hasCertificates = certificates.length > 0;
     const issuer = nextIssuer({ parts, cluster }, { order, round: roundOf(order, keys), hasKey: keys.hasKey });
-    const next = (await refusalBy(issuer)) ?? (await issuer);
+    const next = (await catchRefusal(issuer)) ?? (await issuer);
     return { cluster, nodes, keys, earlier, hasCertificates, isSuperseded, needsRepair, next };
   },
   plan(order, facts) {
     const { cluster, nodes, keys, needsRepair } = facts;
     const { name } = cluster;
-    const progress: Progress = { hosts: certificateHosts(nodes), renewed: new Set(), ending: 'renewed' };
+    const progress: RotationProgress = { hosts: certificateHosts(nodes), renewed: new Set(), ending: 'renewed' };
     const isFinished = order.finish && keys.former === 'none' && keys.rotation === null && order.ca === undefined;
     const isLost = order.authority && !keys.hasKey;
     const { next = null } = facts;
@@ -100,7 +100,7 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
       outcome: (work) =>
         isFinished
           ? `Nothing to finish: the nodes of ${name} trust only one CA.`
-          : sayRotation({ ...work, ...progress, before: keys }),
+          : describeRotation({ ...work, ...progress, before: keys }),
     };
   },
 };
@@ -123,9 +123,9 @@ function refusalOf(order: Order, { cluster, keys, hasCertificates, isSuperseded 
     return new FailureError({
       kind: 'rotationUnderWay',
       message: `The nodes of ${name} trust a newer CA than this console's, and clients may have switched to it. Nothing was changed.`,
-      ...asNextStep(whenSuperseded(name)),
+      ...asNextStep(supersededCaAdvice(name)),
     });
-  if (!hasKey && !order.authority) return noAuthorityKey(name);
+  if (!hasKey && !order.authority) return noAuthorityKeyError(name);
   if (!hasKey && order.confirmName !== name)
     return new FailureError({
       kind: 'notConfirmed',
@@ -133,7 +133,7 @@ function refusalOf(order: Order, { cluster, keys, hasCertificates, isSuperseded 
       nextStep: `Type ${name} to confirm.`,
     });
   if (begun?.isOrdered && !order.authority && !order.finish && !isExpired)
-    return unfinishedChange(
+    return unfinishedChangeError(
       advice(
         `The CA of ${name} is being replaced. A renewal does not continue the replacement, because that would lock out clients with the old files.`,
         { kind: 'continueAuthority', cluster: name },
@@ -149,9 +149,10 @@ function refusalOf(order: Order, { cluster, keys, hasCertificates, isSuperseded 
   });
 }
 
-const roundOf = ({ authority, finish = false }: Order, keys: KeysCondition) => nextRound(keys, { authority, finish });
+const roundOf = ({ authority, finish = false }: Order, keys: KeysCondition) =>
+  nextRotationRound(keys, { authority, finish });
 
-function preparation(order: Order, keys: KeysCondition, progress: Progress): ClusterStep[] {
+function preparation(order: Order, keys: KeysCondition, progress: RotationProgress): ClusterStep[] {
   const { hosts } = progress;
   const { hasKey, validAuthority, former } = keys;
   const round = roundOf(order, keys);
@@ -160,7 +161,7 @@ function preparation(order: Order, keys: KeysCondition, progress: Progress): Clu
     title: 'Install the intermediate CA',
     risk: 'changesHost',
     says: `let ${order.ca ?? "the cluster's own CA"} sign the certificates that clients see`,
-    run: (work) => bringIssuer(work, progress.issuer ?? null),
+    run: (work) => installIssuer(work, progress.issuer ?? null),
   };
   return [
     checkClocks(hosts, round === 'renew' ? validAuthority : null),
@@ -171,7 +172,11 @@ function preparation(order: Order, keys: KeysCondition, progress: Progress): Clu
   ];
 }
 
-function rounds(order: Order, { cluster, keys, earlier = [] }: RotationFacts, progress: Progress): ClusterStep[] {
+function rounds(
+  order: Order,
+  { cluster, keys, earlier = [] }: RotationFacts,
+  progress: RotationProgress,
+): ClusterStep[] {
   const { hasKey } = keys;
   // In place of a lost key, this console's authority is the new one.
   const wanted = { authority: order.authority && hasKey, finish: order.finish ?? false };
@@ -180,17 +185,17 @@ function rounds(order: Order, { cluster, keys, earlier = [] }: RotationFacts, pr
     title: 'Replace the certificates',
     risk: 'changesHost',
     says: [
-      ...(hasKey ? runsOf(rotationRound.plan(round, { cluster, keys })) : afterLostKey(order)),
+      ...(hasKey ? previewStepsOf(rotationRound.plan(round, { cluster, keys })) : afterLostKey(order)),
       ...(earlier.length === 0
         ? []
-        : [`at each of these stages, restart the nodes that run an earlier release: ${listed(earlier)}`]),
+        : [`at each of these stages, restart the nodes that run an earlier release: ${formatList(earlier)}`]),
     ],
     run: (work) => runNested(work, rotationRound, { order: round, consent: work.consent }),
   };
   const second = {
     ...first,
     title: 'Replace the CA after a renewal',
-    says: nextRound(keys, wanted) === 'renew' ? 'replace the CA' : [],
+    says: nextRotationRound(keys, wanted) === 'renew' ? 'replace the CA' : [],
     applies: () => progress.ending === 'renewed',
   };
   return [first, ...(wanted.authority ? [second] : []), connectAsClient(progress), awaitQuorum(progress)];
@@ -208,12 +213,12 @@ function afterLostKey({ finish }: Order): string[] {
 }
 
 /** Another console might make another authority with the other hosts. That risk is only taken if there is no other way. */
-const refuseMinority = (hosts: Recipients): ClusterStep => ({
+const refuseMinority = (hosts: FileRecipients): ClusterStep => ({
   title: 'Check that most hosts respond',
   risk: 'none',
   run({ cluster }) {
-    if (isMajority(reachedOf(hosts).length, hosts.all.length)) return;
-    const away = listed([...hosts.leftOut.keys()].map(({ host }) => host.name));
+    if (isMajority(reachedRecipients(hosts).length, hosts.all.length)) return;
+    const away = formatList([...hosts.leftOut.keys()].map(({ host }) => host.name));
     throw new FailureError({
       kind: 'noMajority',
       message: `A new CA needs a majority of the hosts of ${cluster.name}. Not reached: ${away}. Nothing was changed.`,
@@ -227,21 +232,21 @@ const refuseMinority = (hosts: Recipients): ClusterStep => ({
  * Clients of a lost authority work only while the nodes show its certificates, which cannot be issued again. So those
  * that the adoption could not read are read now.
  */
-const fetchNodeKeys = (hosts: Recipients): ClusterStep => ({
+const fetchNodeKeys = (hosts: FileRecipients): ClusterStep => ({
   title: "Fetch the nodes' certificates",
   risk: 'changesHost',
   async run({ parts, cluster, run }) {
     const keys = parts.keysOf(cluster.clusterId);
-    for (const { member, host } of reachedOf(hosts)) {
-      if ((await keys.known(member, namesInEffect(cluster))) !== null) continue;
-      const found = await findOnHost(parts, host, { withKeys: true, signal: run.signal });
+    for (const { member, host } of reachedRecipients(hosts)) {
+      if ((await keys.known(member, activeTlsSans(cluster))) !== null) continue;
+      const found = await scanHost(parts, host, { withKeys: true, signal: run.signal });
       const nodes = found.flatMap((one) => one.nodes).filter(({ nodeId }) => nodeId === member.nodeId);
-      await keepNodeKeys(keys.dir, nodes);
+      await saveNodeKeys(keys.dir, nodes);
     }
   },
 });
 
-const addOwnAuthority = ({ all }: Recipients): ClusterStep => ({
+const addOwnAuthority = ({ all }: FileRecipients): ClusterStep => ({
   title: 'Create a CA to replace the lost CA',
   risk: 'changesHost',
   says: 'create a CA on this computer',
@@ -253,38 +258,38 @@ const addOwnAuthority = ({ all }: Recipients): ClusterStep => ({
 });
 
 interface Asked {
-  readonly order: Pick<RotateOrder, 'authority' | 'ca'>;
-  readonly round: Round;
+  readonly order: Pick<RotationRequest, 'authority' | 'ca'>;
+  readonly round: RotationRound;
   readonly hasKey: boolean;
 }
 
 /**
  * Which intermediate signs after a replacement of certificates, and whether the order can bring it.
- * null: the cluster's own authority. Changes nothing. Throws FailureError `notFound`, `badCa`, `caCannotSign`, `refused`.
+ * null: the cluster's own authority. Changes nothing. Throws FailureError `notFound`, `badCaError`, `caCannotSign`, `refused`.
  */
 async function nextIssuer(
   { parts, cluster }: { parts: ClusterContext; cluster: StoredCluster },
   asked: Asked,
-): Promise<Issuer | null> {
+): Promise<IntermediateIssuer | null> {
   const { ca } = asked.order;
   const keys = parts.keysOf(cluster.clusterId);
   const nowUnixMs = parts.clock();
   const present = await keys.issuers.last();
   const wanted = ca === undefined ? present : ca === null ? null : parts.cas.get(ca);
-  const hasExpired = present !== null && endOfChain(present) <= nowUnixMs;
+  const hasExpired = present !== null && chainExpiry(present) <= nowUnixMs;
   if (!isSameRoot(present, wanted)) refuseOtherRoot(cluster.name, { ...asked, hasExpired });
   if (wanted === null) return null;
   // An earlier release may have imported it. One that is in use already must stay renewable.
-  if (wanted.chain.join() !== present?.chain.join()) refuseWhatGoRefuses(wanted.chain);
+  if (wanted.chain.join() !== present?.chain.join()) checkGoCompatibility(wanted.chain);
   // The cluster's own authority can be replaced without the intermediate's key. The nodes then keep what it has signed.
   const isKept = wanted.key === null && !hasExpired && (asked.round !== 'renew' || asked.order.authority);
   const hosts = parts.store
     .listMembers(cluster.clusterId)
-    .flatMap((member) => namesForClients(member, namesInEffect(cluster)));
+    .flatMap((member) => namesForClients(member, activeTlsSans(cluster)));
   const failure = isKept ? null : await whyCannotSign(wanted, { hosts, cluster: cluster.name, nowUnixMs });
   if (failure !== null) throw failure;
-  const earlier = await earlierReleases(parts, cluster);
-  if (earlier.length > 0) throw refusedBy(objections(earlier, []));
+  const earlier = await oldReleaseRefusals(parts, cluster);
+  if (earlier.length > 0) throw refusalError(objectionFields(earlier, []));
   return wanted;
 }
 
@@ -305,9 +310,9 @@ function refuseOtherRoot(cluster: string, { order, round, hasKey, hasExpired }: 
 }
 
 /** Under the same root, or in place of an expired one, it signs at once. Otherwise it comes with the new authority. */
-async function bringIssuer({ parts, cluster }: ClusterWork, issuer: Issuer | null): Promise<void> {
+async function installIssuer({ parts, cluster }: ClusterStepContext, issuer: IntermediateIssuer | null): Promise<void> {
   const { store, keysOf, clock } = parts;
   const stored = store.cluster(cluster.clusterId);
   if (issuer !== null && stored.trust === undefined) store.putCluster({ ...stored, trust: EMPTY_TRUST });
-  await keysOf(cluster.clusterId).issuers.replace(issuer, (present) => endOfChain(present) <= clock());
+  await keysOf(cluster.clusterId).issuers.replace(issuer, (present) => chainExpiry(present) <= clock());
 }

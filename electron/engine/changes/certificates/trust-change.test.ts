@@ -24,8 +24,8 @@ it('shows what it does, and needs no majority', () => {
 });
 
 it("is refused without the authority's key, and where a node would ignore it", () => {
-  const wayOut = (authority: 'none' | 'withoutKey') => previewOfPlan(planOf(revocation, { authority })).remedies?.[0];
-  expect([wayOut('none'), wayOut('withoutKey')]).toMatchObject([{ kind: 'applyPlan' }, { kind: 'exportKeys' }]);
+  const remedy = (authority: 'none' | 'withoutKey') => previewOfPlan(planOf(revocation, { authority })).remedies?.[0];
+  expect([remedy('none'), remedy('withoutKey')]).toMatchObject([{ kind: 'applyPlan' }, { kind: 'exportKeys' }]);
   expect(planOf(revocation, { earlier: ['node-2 is older.'] }).refusals).toEqual(['node-2 is older.']);
 });
 

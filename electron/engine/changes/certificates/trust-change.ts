@@ -3,51 +3,62 @@
  * an apply brings it to hosts that were left out. Nodes also tell each other what is revoked.
  */
 
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { TrustChange, TrustQuestion } from '../../../contract/cas.ts';
-import type { Preview } from '../../../contract/preview.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { TrustChange, TrustChangeRequest } from '../../../contract/cas.ts';
+import type { ChangePreview } from '../../../contract/preview.ts';
 import { dropRevokedFiles, issuedClients } from '../../state/certificates/client-files.ts';
 import { EMPTY_TRUST, planTrust, type TrustPlan } from '../../state/certificates/client-trust.ts';
-import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';
-import { readNotes } from '../../state/certificates/key-notes.ts';
+import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
+import { readKeyMetadata } from '../../state/certificates/key-notes.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import {
   type Advice,
   advice,
   asNextStep,
   failureAsAdvice,
-  joined,
+  joinAdvice,
   remediesOf,
-  textOf,
+  adviceText,
 } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { certificateHosts, installCertificates } from '../install/cluster/certificate-hosts.ts';
-import { type NodeFacts, observeNodes, type Recipients, sayLeftOut } from '../install/cluster/node-files.ts';
-import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
+import {
+  type NodeFacts,
+  observeNodes,
+  type FileRecipients,
+  describeSkippedNodes,
+} from '../install/cluster/node-files.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningParts } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { planChange, previewOfPlan } from '../runner/admission.ts';
-import type { Change, Looking } from '../runner/change.ts';
+import type { Change, ReadOnlyContext } from '../runner/change.ts';
 import { awaitReports } from '../runner/follow.ts';
-import { explained } from '../runner/outcomes.ts';
+import { mapStepErrors } from '../runner/outcomes.ts';
 
 const BRING = 'The nodes apply the change without a restart.';
 
 interface Facts extends NodeFacts {
   readonly meaning: TrustPlan;
   readonly authority: 'here' | 'withoutKey' | 'none';
-  /** See `earlierReleases`. */
+  /** See `oldReleaseRefusals`. */
   readonly earlier: readonly Advice[];
 }
 
-/** `observe` throws FailureError `badCa`, `notFound`. */
-export const trustChange: Change<TrustQuestion, Facts, ProvisioningParts> = {
+/** `observe` throws FailureError `badCaError`, `notFound`. */
+export const trustChange: Change<TrustChangeRequest, Facts, ProvisioningParts> = {
   name: 'trust',
   async observe(parts, { clusterId, change }) {
     const { cluster, nodes } = observeNodes(parts, clusterId);
     const meaning = await meaningOf(parts, cluster, change);
     const { pair, certificates } = await parts.keysOf(clusterId).authorityHere();
     const authority = pair !== null ? 'here' : certificates.length > 0 ? 'withoutKey' : 'none';
-    return { cluster, nodes, meaning, authority, earlier: pair === null ? [] : await earlierReleases(parts, cluster) };
+    return {
+      cluster,
+      nodes,
+      meaning,
+      authority,
+      earlier: pair === null ? [] : await oldReleaseRefusals(parts, cluster),
+    };
   },
   plan({ change }, facts) {
     const { cluster, nodes, meaning } = facts;
@@ -79,35 +90,38 @@ export const trustChange: Change<TrustQuestion, Facts, ProvisioningParts> = {
           says: meaning.runs,
           run: (work) => storeTrust(work, change),
         },
-        explained(deliver, notTaken),
+        mapStepErrors(deliver, notTaken),
         ...(isRevocation ? [] : [noteLeftOut(hosts)]),
       ],
       outcome({ run }) {
-        const left = sayLeftOut(hosts);
-        const said = joined([
+        const left = describeSkippedNodes(hosts);
+        const said = joinAdvice([
           `Done: ${meaning.runs.join(' ')}`,
           ...left,
           ...(left.length > 0 ? [advice(later, apply)] : []),
         ]);
         run.recommend(remediesOf([said]).remedies);
-        return textOf(said);
+        return adviceText(said);
       },
     };
   },
 };
 
-export async function previewTrust(parts: Looking<ProvisioningParts>, order: TrustQuestion): Promise<Preview> {
+export async function previewTrust(
+  parts: ReadOnlyContext<ProvisioningParts>,
+  order: TrustChangeRequest,
+): Promise<ChangePreview> {
   return previewOfPlan((await planChange(parts, trustChange, { order })).plan);
 }
 
 function refusalsOf({ cluster: { name }, authority, earlier }: Facts): readonly Advice[] {
   if (authority === 'here') return earlier;
-  if (authority === 'withoutKey') return [failureAsAdvice(failureOf(noAuthorityKey(name)))];
+  if (authority === 'withoutKey') return [failureAsAdvice(failureOf(noAuthorityKeyError(name)))];
   return [advice(`${name} has no certificates yet. Apply its plan first.`, { kind: 'applyPlan', cluster: name })];
 }
 
 /** Nodes of earlier releases would ignore the file, and go on admitting a revoked certificate. */
-export async function earlierReleases(parts: ClusterContext, cluster: StoredCluster): Promise<Advice[]> {
+export async function oldReleaseRefusals(parts: ClusterContext, cluster: StoredCluster): Promise<Advice[]> {
   const { name, releaseVersion, lifecycle, trust } = cluster;
   if (trust !== undefined) return [];
   if (lifecycle === 'provisioned' && releaseVersion === parts.resources.nodeBundleVersion) return [];
@@ -116,7 +130,7 @@ export async function earlierReleases(parts: ClusterContext, cluster: StoredClus
     sample === null ? lifecycle !== 'provisioned' : sample.certificates?.revoked === undefined;
   const earlier = members.every(({ sample }) => sample === null) ? members : members.filter(isEarlier);
   if (earlier.length === 0) return [];
-  const text = `These nodes are not known to run a release that supports this change: ${listed(earlier.map((one) => one.name))}. Apply the plan first, which upgrades the nodes.`;
+  const text = `These nodes are not known to run a release that supports this change: ${formatList(earlier.map((one) => one.name))}. Apply the plan first, which upgrades the nodes.`;
   return [advice(text, { kind: 'applyPlan', cluster: name })];
 }
 
@@ -130,7 +144,10 @@ async function meaningOf(parts: ClusterContext, cluster: StoredCluster, change: 
 }
 
 /** Starts from the store again, because an adoption since the plan may have brought revocations that must stay. */
-async function storeTrust({ parts, cluster: { clusterId }, claim }: ClusterWork, change: TrustChange): Promise<void> {
+async function storeTrust(
+  { parts, cluster: { clusterId }, claim }: ClusterStepContext,
+  change: TrustChange,
+): Promise<void> {
   const keys = parts.keysOf(clusterId);
   const cluster = parts.store.cluster(clusterId);
   const { after } = await meaningOf(parts, cluster, change);
@@ -140,11 +157,11 @@ async function storeTrust({ parts, cluster: { clusterId }, claim }: ClusterWork,
   await keys.ensure();
 }
 
-function noteLeftOut({ leftOut }: Recipients): ClusterStep {
-  const run = ({ parts, cluster }: ClusterWork) => {
+function noteLeftOut({ leftOut }: FileRecipients): ClusterStep {
+  const run = ({ parts, cluster }: ClusterStepContext) => {
     const keys = parts.keysOf(cluster.clusterId);
     const nodeIds = [...leftOut.keys()].map(({ member }) => member.nodeId);
-    return keys.noteLeftOut([...new Set([...readNotes(keys.dir).leftOut, ...nodeIds])]);
+    return keys.noteLeftOut([...new Set([...readKeyMetadata(keys.dir).leftOut, ...nodeIds])]);
   };
   return { title: 'Note the nodes that were left out', risk: 'none', run };
 }

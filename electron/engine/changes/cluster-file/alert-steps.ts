@@ -7,32 +7,38 @@ import {
 } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { receiverKinds } from '../../../contract/alert-view.ts';
 import {
   type AlertChange,
-  mailServerIn,
+  parseMailServer,
   mailServerText,
   type NewReceiver,
   newReceiverSchema,
 } from '../../../contract/alerts.ts';
-import { type alertEntries, LEFT_OUT, type ReceiverEntry } from '../../../contract/cluster-file-alerts.ts';
+import { type alertEntries, REDACTED_URL_PATH, type ReceiverEntry } from '../../../contract/cluster-file-alerts.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { alertSettings, receiverOf } from '../alerts/changes.ts';
+import { alertSettingsChange, receiverOf } from '../alerts/changes.ts';
 import { storedDuties } from '../install/cluster/duties.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
-import type { NamedFiles } from './named-files.ts';
-import { beginPart, clusterIdOf, type FileReader, type FileWork, type Step } from './parts.ts';
-import type { Path, ReadFile } from './read-file.ts';
+import type { ReferencedFiles } from './named-files.ts';
+import {
+  beginSubChange,
+  clusterIdOf,
+  type FilePlanContext,
+  type FileApplyContext,
+  type FilePlanStep,
+} from './parts.ts';
+import type { YamlPath, ParsedClusterFile } from './read-file.ts';
 
-export interface Given {
-  readonly read: ReadFile;
-  readonly files: NamedFiles;
+export interface FileSectionInput {
+  readonly read: ParsedClusterFile;
+  readonly files: ReferencedFiles;
   readonly cluster: StoredCluster | null;
 }
 
 /** A file without the section leaves the alerts as they are. Throws FailureError `badClusterFile`. */
-export async function alertSteps(parts: FileReader, given: Given): Promise<Step[]> {
+export async function alertSteps(parts: FilePlanContext, given: FileSectionInput): Promise<FilePlanStep[]> {
   const { file, refuse } = given.read;
   if (file.alerts === undefined) return [];
   const now = given.cluster && (await storedDuties(parts, given.cluster.clusterId));
@@ -72,15 +78,15 @@ export async function alertSteps(parts: FileReader, given: Given): Promise<Step[
     ...added.map(({ name = '' }) => `${removed.includes(name) ? 'change' : 'add'} ${name}`),
     ...(isConfigured ? ['change the settings'] : []),
   ];
-  const begin = (work: FileWork) =>
-    beginPart(work, alertSettings, { order: { clusterId: clusterIdOf(work, file.name), changes } });
-  return [{ title: `Alerts: ${listed(said)}`, isDuty: true, begin }];
+  const begin = (work: FileApplyContext) =>
+    beginSubChange(work, alertSettingsChange, { order: { clusterId: clusterIdOf(work, file.name), changes } });
+  return [{ title: `Alerts: ${formatList(said)}`, isDuty: true, begin }];
 }
 
 /** The server, and the login there. A secret that the cluster has is used for no other destination. */
 function destinationOf(entry: ReceiverEntry): string {
   const { smtp = '', user, alertmanager, webhook, heartbeat } = entry;
-  const server = mailServerIn(smtp);
+  const server = parseMailServer(smtp);
   if (server !== null) return `${mailServerText(server).toLowerCase()} as ${user}`;
   return URL.parse(alertmanager ?? webhook ?? heartbeat ?? '')?.origin ?? 'this server';
 }
@@ -91,7 +97,7 @@ async function receiverIn({
   now,
   entry,
   at,
-}: Given & { now: DutiesFile | null; entry: ReceiverEntry; at: number }): Promise<NewReceiver> {
+}: FileSectionInput & { now: DutiesFile | null; entry: ReceiverEntry; at: number }): Promise<NewReceiver> {
   const path = ['alerts', 'receivers', at];
   const refuse = (message: string, ...field: string[]) => read.refuse([...path, ...field], message);
   const kind = receiverKinds.find((one) => entry[one] !== undefined) ?? 'mail';
@@ -107,9 +113,9 @@ async function receiverIn({
       `the cluster does not have the ${kind === 'mail' ? 'password' : 'full URL'} of ${name} for ${destination}: specify "secret-file".`,
     );
   const written = kind === 'mail' ? '' : (entry[kind] ?? '');
-  const url = written.endsWith(LEFT_OUT) ? secret().trim() : written;
+  const url = written.endsWith(REDACTED_URL_PATH) ? secret().trim() : written;
   if (inFile !== undefined && (kind === 'mail' ? user === undefined : url === written))
-    refuse(`"secret-file" needs a "user", or a URL that ends in "${LEFT_OUT}".`, 'secret-file');
+    refuse(`"secret-file" needs a "user", or a URL that ends in "${REDACTED_URL_PATH}".`, 'secret-file');
   if (URL.parse(url)?.origin !== URL.parse(written)?.origin)
     refuse(`the secret URL of ${name} is for another host: specify "secret-file" with the full URL.`, kind);
   const token = await tokenIn(
@@ -133,7 +139,7 @@ async function receiverIn({
 
 /** `kept`: the cluster's token for exactly this URL. Another path of the same host may be somebody else's. */
 async function tokenIn(
-  { read, files, entry, path }: Pick<Given, 'read' | 'files'> & { entry: ReceiverEntry; path: Path },
+  { read, files, entry, path }: Pick<FileSectionInput, 'read' | 'files'> & { entry: ReceiverEntry; path: YamlPath },
   kept: string | undefined,
 ): Promise<string | undefined> {
   if (!entry.bearer && entry.header === undefined) return undefined;
@@ -143,7 +149,7 @@ async function tokenIn(
 
 /** The field `alerts`, if the cluster has receivers. */
 export async function alertEntriesOf(
-  parts: FileReader,
+  parts: FilePlanContext,
   clusterId: string,
 ): Promise<{ alerts?: z.input<typeof alertEntries> }> {
   const now = await storedDuties(parts, clusterId);
@@ -160,5 +166,5 @@ function entryOf(receiver: Receiver, now: DutiesFile | null): ReceiverEntry {
   const url = now?.secrets[secretNameOf(receiver)];
   const isBare = url === receiver.origin || url === `${receiver.origin}/`;
   const { format, bearer, header } = receiver;
-  return { name, [receiver.kind]: isBare ? url : `${receiver.origin}${LEFT_OUT}`, format, bearer, header, ca };
+  return { name, [receiver.kind]: isBare ? url : `${receiver.origin}${REDACTED_URL_PATH}`, format, bearer, header, ca };
 }

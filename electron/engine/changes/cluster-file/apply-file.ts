@@ -2,20 +2,20 @@
  * Brings a cluster to its file, by other changes under one lock. Each of them can be continued, so nothing is stored
  * here: the next plan starts from whatever was reached.
  */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { FileOrder, FilePlan } from '../../../contract/cluster-files.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { ApplyFileRequest, ClusterFilePlan } from '../../../contract/cluster-files.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { advice } from '../../state/failures/pure/advice.ts';
-import { WHOLE } from '../install/cluster/rollout.ts';
-import { awaitPart } from '../runner/await-part.ts';
-import { type Change, type Plan } from '../runner/change.ts';
-import type { FileParts, FileWork, Step } from './parts.ts';
-import { type FileFacts, observeFile, showPlan } from './plan-file.ts';
+import { CLUSTER_WIDE_STEP } from '../install/cluster/rollout.ts';
+import { awaitSubOperation } from '../runner/await-part.ts';
+import { type Change, type ChangePlan } from '../runner/change.ts';
+import type { ClusterFileParts, FileApplyContext, FilePlanStep } from './parts.ts';
+import { type ClusterFileFacts, observeFile, showPlan } from './plan-file.ts';
 
 /** The call fails with `badClusterFile`, `refused`, `stalePlan`, `notConfirmed` or `notAgreed`, before any change. */
-export const applyFile: Change<FileOrder, FileFacts, FileParts, null> = {
+export const applyFile: Change<ApplyFileRequest, ClusterFileFacts, ClusterFileParts, null> = {
   name: 'clusterFile',
   conflictsAsRefused: true,
   observe: observeFile,
@@ -45,14 +45,14 @@ export const applyFile: Change<FileOrder, FileFacts, FileParts, null> = {
   },
 };
 
-function whyNotAgreed(plan: FilePlan, order: FileOrder): FailureError | null {
+function whyNotAgreed(plan: ClusterFilePlan, order: ApplyFileRequest): FailureError | null {
   const failure = (kind: FailureKind, message: string, nextStep: string) =>
     new FailureError({ kind, message: `${message} Nothing was changed.`, nextStep });
   const missing = plan.newHosts.map(({ name }) => name);
   if (missing.length > 0)
     return failure(
       'refused',
-      `These hosts are not in the fleet or have no trusted host key: ${listed(missing)}.`,
+      `These hosts are not in the fleet or have no trusted host key: ${formatList(missing)}.`,
       'Add the hosts first.',
     );
   if (plan.hash !== order.plan)
@@ -63,7 +63,7 @@ function whyNotAgreed(plan: FilePlan, order: FileOrder): FailureError | null {
     );
   const unconfirmed = plan.deletes.filter((name) => !order.confirmNames.includes(name));
   if (unconfirmed.length > 0) {
-    const names = listed(unconfirmed);
+    const names = formatList(unconfirmed);
     return failure('notConfirmed', `The data of ${names} would be deleted.`, `Type ${names} to confirm.`);
   }
   if (plan.stopsWrites && !order.acceptOutage)
@@ -73,17 +73,17 @@ function whyNotAgreed(plan: FilePlan, order: FileOrder): FailureError | null {
 
 /** Adds the step's operations to `done`. `isLast`: no later step finishes hosts that this one leaves out. */
 function rowOf(
-  step: Step,
+  step: FilePlanStep,
   { number, isLast, done }: { number: number; isLast: boolean; done: Operation[] },
-): Plan<FileParts, null>['steps'][number] {
-  const row = { ...WHOLE, step: `${number}. ${step.title}` };
+): ChangePlan<ClusterFileParts, null>['steps'][number] {
+  const row = { ...CLUSTER_WIDE_STEP, step: `${number}. ${step.title}` };
   return {
     title: 'Apply a change from the file',
     risk: 'none',
     rows: [row],
     run: (work) =>
       work.run.step(row, async (report) => {
-        const ended = await Promise.all((await step.begin(work)).map((part) => awaitPart(work, part, report)));
+        const ended = await Promise.all((await step.begin(work)).map((part) => awaitSubOperation(work, part, report)));
         for (const part of ended) failUnlessDone(work, part, isLast);
         done.push(...ended);
         return { state: 'succeeded', detail: ended.map(({ outcome }) => outcome).join(' ') || null };
@@ -91,7 +91,11 @@ function rowOf(
   };
 }
 
-function failUnlessDone({ parts, run }: FileWork, { state, failure, title, remedies }: Operation, isLast: boolean) {
+function failUnlessDone(
+  { parts, run }: FileApplyContext,
+  { state, failure, title, remedies }: Operation,
+  isLast: boolean,
+) {
   if (state === 'succeeded' || isDone(parts, { failure, isLast }))
     return run.recommend(remedies ?? (failure?.kind === 'notCleaned' ? failure.remedies : undefined));
   run.signal.throwIfAborted();
@@ -100,7 +104,7 @@ function failUnlessDone({ parts, run }: FileWork, { state, failure, title, remed
 }
 
 /** A step may leave hosts to a later one, but only an apply to that cluster finishes them. */
-function failIfHostsAreLeft({ store }: FileParts, done: readonly Operation[]): void {
+function failIfHostsAreLeft({ store }: ClusterFileParts, done: readonly Operation[]): void {
   for (const { clusterId, failure } of done.toReversed()) {
     const isUnfinished = clusterId !== null && store.getCluster(clusterId)?.lifecycle === 'incomplete';
     if (failure?.kind === 'hostsLeft' && isUnfinished) throw new FailureError(failure);
@@ -108,7 +112,10 @@ function failIfHostsAreLeft({ store }: FileParts, done: readonly Operation[]): v
 }
 
 /** A host that does not answer is left to a later step, or keeps the files of a node that is out of the cluster. */
-function isDone({ store, hosts }: FileParts, { failure, isLast }: Pick<Operation, 'failure'> & { isLast: boolean }) {
+function isDone(
+  { store, hosts }: ClusterFileParts,
+  { failure, isLast }: Pick<Operation, 'failure'> & { isLast: boolean },
+) {
   if (failure?.kind === 'hostsLeft') return !isLast;
   const host = store.listHosts().find(({ name }) => name === failure?.host);
   return failure?.kind === 'notCleaned' && host !== undefined && !hosts.isReachable(host.hostId);

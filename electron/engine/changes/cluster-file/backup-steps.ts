@@ -2,26 +2,26 @@
 
 import {
   type BackupSettings,
-  DEFAULT_KEEP,
+  DEFAULT_RETENTION,
   locationOf,
-  USUAL_REGION,
+  DEFAULT_REGION,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import {
   type BackupChange,
   backupChangeSchema,
   describeBackupSettings,
-  showKeep,
+  formatRetention,
 } from '../../../contract/scheduled-backups.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { backupSettings, checkBackupChange, withBackups } from '../clusters/backup-settings.ts';
 import { NO_DUTIES, storedDuties, type WantedDuties } from '../install/cluster/duties.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
-import type { Given } from './alert-steps.ts';
-import { beginPart, clusterIdOf, type FileReader, type Step } from './parts.ts';
-import type { ReadFile } from './read-file.ts';
+import type { FileSectionInput } from './alert-steps.ts';
+import { beginSubChange, clusterIdOf, type FilePlanContext, type FilePlanStep } from './parts.ts';
+import type { ParsedClusterFile } from './read-file.ts';
 
 /** They follow the steps that make the cluster. Throws FailureError `badClusterFile`. */
-export async function backupSteps(parts: FileReader, given: Given): Promise<Step[]> {
+export async function backupSteps(parts: FilePlanContext, given: FileSectionInput): Promise<FilePlanStep[]> {
   const { read, cluster } = given;
   const { name, place } = read.file;
   const change = await changeOf(given);
@@ -35,20 +35,20 @@ export async function backupSteps(parts: FileReader, given: Given): Promise<Step
       return read.refuse(['backups'], kind === 's3LoginNeeded' ? `${message} Specify "s3-secret-file".` : message);
     });
   const stateOf = ({ duties, secrets }: WantedDuties) =>
-    canonicalJson({ keep: DEFAULT_KEEP, ...duties.backups, secrets });
+    canonicalJson({ keep: DEFAULT_RETENTION, ...duties.backups, secrets });
   if (stateOf(before) === stateOf(after)) return [];
-  const configure: Step = {
+  const configure: FilePlanStep = {
     title: `Configure backups: ${describeBackupSettings(after.duties.backups ?? {})}`,
     isDuty: true,
-    begin: (work) => beginPart(work, backupSettings, { order: { ...change, clusterId: clusterIdOf(work, name) } }),
+    begin: (work) => beginSubChange(work, backupSettings, { order: { ...change, clusterId: clusterIdOf(work, name) } }),
   };
   return [configure];
 }
 
 /** A line that was lost must not switch a protection off. */
 function refuseLostLines(
-  { file: { backups }, refuse }: ReadFile,
-  { keep = DEFAULT_KEEP, recipients, store }: BackupSettings = {},
+  { file: { backups }, refuse }: ParsedClusterFile,
+  { keep = DEFAULT_RETENTION, recipients, store }: BackupSettings = {},
 ): void {
   if (recipients && backups?.['encrypt-to'] === undefined)
     refuse(
@@ -65,16 +65,16 @@ function refuseLostLines(
       ['backups'],
       'uploads request server-side encryption, but "s3-sse" is missing. To turn this off, write "s3-sse: off".',
     );
-  const keepsMore = (['hours', 'days', 'weeks'] as const).some((unit) => keep[unit] > DEFAULT_KEEP[unit]);
+  const keepsMore = (['hours', 'days', 'weeks'] as const).some((unit) => keep[unit] > DEFAULT_RETENTION[unit]);
   if (keepsMore && backups?.keep === undefined)
     refuse(
       ['backups'],
-      `backups are kept ${showKeep(keep)}, but "keep" is missing. To keep fewer, write "keep: ${showKeep()}".`,
+      `backups are kept ${formatRetention(keep)}, but "keep" is missing. To keep fewer, write "keep: ${formatRetention()}".`,
     );
 }
 
 /** null: the file has no such section. */
-async function changeOf({ read: { file, refuse }, files }: Given): Promise<BackupChange | null> {
+async function changeOf({ read: { file, refuse }, files }: FileSectionInput): Promise<BackupChange | null> {
   if (file.backups === undefined) return null;
   const { keep = null, 'encrypt-to': keys = [], to = 'off', ...s3 } = file.backups;
   const change = { keep, recipients: keys.length === 0 ? null : keys };
@@ -91,7 +91,7 @@ async function changeOf({ read: { file, refuse }, files }: Given): Promise<Backu
     kind: 's3',
     url: to,
     accessKey,
-    region: s3['s3-region'] ?? USUAL_REGION,
+    region: s3['s3-region'] ?? DEFAULT_REGION,
     ...(ca && { ca }),
     ...(sse !== 'off' && { sse }),
     ...(sseKmsKeyId && { sseKmsKeyId }),
@@ -114,7 +114,7 @@ async function changeOf({ read: { file, refuse }, files }: Given): Promise<Backu
 /** Without the secret key. */
 export function backupEntriesOf({ keep, recipients, store }: BackupSettings) {
   return {
-    keep: showKeep(keep),
+    keep: formatRetention(keep),
     ...(recipients && { 'encrypt-to': recipients }),
     ...(store && { to: locationOf(store) }),
     ...(store?.kind === 's3' && { 's3-access-key': store.accessKey, 's3-region': store.region }),

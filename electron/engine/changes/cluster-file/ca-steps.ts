@@ -2,27 +2,33 @@
 import type { TrustChange } from '../../../contract/cas.ts';
 import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
-import { subjectOf } from '../../state/certificates/ca-files.ts';
+import { certificateSubjectOf } from '../../state/certificates/ca-files.ts';
 import { clientCasIn } from '../../state/certificates/client-trust.ts';
-import { refuseWhatGoRefuses } from '../../state/certificates/go-rules.ts';
+import { checkGoCompatibility } from '../../state/certificates/go-rules.ts';
 import { isSameRoot } from '../../state/certificates/issuer.ts';
-import { fingerprintOf } from '../../state/certificates/validity.ts';
+import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { advice, objections } from '../../state/failures/pure/advice.ts';
+import { advice, objectionFields } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { rotation } from '../certificates/rotation.ts';
+import { rotationChange } from '../certificates/rotation.ts';
 import { trustChange } from '../certificates/trust-change.ts';
-import { unsignable } from '../install/cluster/planned-cas.ts';
+import { signingRefusals } from '../install/cluster/planned-cas.ts';
 import type { FileHost } from './file-hosts.ts';
-import type { NamedFiles } from './named-files.ts';
-import { beginPart, type FileReader, type FileWork, type Objections, type Step } from './parts.ts';
-import type { ReadFile } from './read-file.ts';
+import type { ReferencedFiles } from './named-files.ts';
+import {
+  beginSubChange,
+  type FilePlanContext,
+  type FileApplyContext,
+  type PlanObjections,
+  type FilePlanStep,
+} from './parts.ts';
+import type { ParsedClusterFile } from './read-file.ts';
 
 /** The certificates that `client-cas` gives or names, as PEM. Throws FailureError `badClusterFile`. */
 export async function clientCasOf(
-  parts: FileReader,
-  { file, refuse }: ReadFile,
-  { files, cluster }: { files: NamedFiles; cluster: StoredCluster | null },
+  parts: FilePlanContext,
+  { file, refuse }: ParsedClusterFile,
+  { files, cluster }: { files: ReferencedFiles; cluster: StoredCluster | null },
 ): Promise<string[]> {
   const all = (file['client-cas'] ?? []).map(async (written, at) => {
     // One that the cluster has may have expired since.
@@ -36,18 +42,18 @@ export async function clientCasOf(
   return [...new Set((await Promise.all(all)).flat())];
 }
 
-interface Wish {
+interface Request {
   readonly file: ClusterFile;
   readonly hosts: readonly FileHost[];
   readonly cluster: StoredCluster | null;
   readonly clientCas: readonly string[];
 }
 
-/** For a new cluster there are none, but an intermediate that this console lacks is refused. Throws FailureError `badCa`. */
+/** For a new cluster there are none, but an intermediate that this console lacks is refused. Throws FailureError `badCaError`. */
 export async function caSteps(
-  { calls, keysOf, cas, clock }: FileReader,
-  { file, hosts, cluster, clientCas }: Wish,
-): Promise<{ steps: Step[] } & Objections> {
+  { calls, keysOf, cas, clock }: FilePlanContext,
+  { file, hosts, cluster, clientCas }: Request,
+): Promise<{ steps: FilePlanStep[] } & PlanObjections> {
   const wanted = (await calls.cas.list()).find(({ name }) => name === file.ca)?.signed ?? null;
   if (file.ca !== undefined && wanted === null)
     return {
@@ -58,16 +64,16 @@ export async function caSteps(
   if (cluster === null) return { steps: [] };
   const { clusterId, name } = cluster;
   const present = await calls.cas.ofCluster({ clusterId });
-  const trustStep = async (title: string, change: TrustChange): Promise<Step> => ({
+  const trustStep = async (title: string, change: TrustChange): Promise<FilePlanStep> => ({
     ...(await calls.cas.preview({ clusterId, change })),
     title,
-    begin: (work) => beginPart(work, trustChange, { order: { clusterId, change } }),
+    begin: (work) => beginSubChange(work, trustChange, { order: { clusterId, change } }),
   });
   const added = clientCas.filter((one) => !present.clientCas.some(({ certificate }) => certificate === one));
   const dropped = present.clientCas.filter(({ certificate }) => !clientCas.includes(certificate));
   const steps = await Promise.all([
     ...added.map((one) =>
-      trustStep(`Admit the clients of ${subjectOf(one)} (${fingerprintOf(one)})`, {
+      trustStep(`Admit the clients of ${certificateSubjectOf(one)} (${certificateFingerprint(one)})`, {
         kind: 'clientCaAdd',
         files: [one],
       }),
@@ -82,21 +88,25 @@ export async function caSteps(
   const issuer = file.ca === undefined ? null : cas.get(file.ca);
   if (!isSameRoot(await keys.issuers.last(), issuer)) {
     const text = `"ca" cannot change this way: the clients of ${name} would have to trust another root. Introduce the new root together with a new CA, in stages.`;
-    const way = advice(text, { kind: wanted === null ? 'useOwnCa' : 'replaceRoot', cluster: name, ca: file.ca });
-    return { steps: [], ...objections([way], []) };
+    const remedy = advice(text, { kind: wanted === null ? 'useOwnCa' : 'replaceRoot', cluster: name, ca: file.ca });
+    return { steps: [], ...objectionFields([remedy], []) };
   }
   // A renewal would end the pause, and shut out the clients that have not moved yet.
   if ((await keys.rotation.current())?.authority) {
     const text = `"ca" cannot change while the CA of ${name} is being replaced. Finish the replacement first.`;
-    return { steps: [], ...objections([advice(text, { kind: 'finishAuthority', cluster: name })], []) };
+    return { steps: [], ...objectionFields([advice(text, { kind: 'finishAuthority', cluster: name })], []) };
   }
   // This step comes last, so it must not be the first to find out.
-  if (issuer !== null) refuseWhatGoRefuses(issuer.chain);
+  if (issuer !== null) checkGoCompatibility(issuer.chain);
   const members = hosts.map(({ login }) => nodeAddressesOf(login));
-  const refusals = await unsignable(issuer, { members, tlsSans: file.settings.settings.tlsSans, nowUnixMs: clock() });
-  if (refusals.length > 0) return { steps: [], ...objections(refusals, []) };
-  const begin = (work: FileWork) =>
-    beginPart(work, rotation, { order: { clusterId, authority: false, hold: false, ca: file.ca } });
+  const refusals = await signingRefusals(issuer, {
+    members,
+    tlsSans: file.settings.settings.tlsSans,
+    nowUnixMs: clock(),
+  });
+  if (refusals.length > 0) return { steps: [], ...objectionFields(refusals, []) };
+  const begin = (work: FileApplyContext) =>
+    beginSubChange(work, rotationChange, { order: { clusterId, authority: false, hold: false, ca: file.ca } });
   return {
     steps: [...steps, { title: `Have the intermediate CA ${file.ca} sign new certificates for the nodes`, begin }],
   };

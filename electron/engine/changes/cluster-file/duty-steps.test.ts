@@ -5,8 +5,8 @@ import { afterAll, expect, it } from 'vitest';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { alertSteps } from './alert-steps.ts';
 import { backupSteps } from './backup-steps.ts';
-import { namedFiles } from './named-files.ts';
-import type { FileParts } from './parts.ts';
+import { referencedFiles } from './named-files.ts';
+import type { ClusterFileParts } from './parts.ts';
 import { proxySteps } from './proxy-steps.ts';
 import { readClusterFile } from './read-file.ts';
 
@@ -43,9 +43,9 @@ const duties = {
 const cluster = { duties } as unknown as StoredCluster;
 
 async function plan(sections: string, stored = cluster) {
-  const parts = { store: { cluster: () => stored }, keysOf: () => ({ dir }), world: {} } as unknown as FileParts;
+  const parts = { store: { cluster: () => stored }, keysOf: () => ({ dir }), world: {} } as unknown as ClusterFileParts;
   const read = readClusterFile(`name: orders\nhosts: db1\n${sections}`, 'f.yaml');
-  const given = { read, cluster: stored, files: namedFiles(parts, read, dir) };
+  const given = { read, cluster: stored, files: referencedFiles(parts, read, dir) };
   const steps = [
     ...(await proxySteps(parts, given)),
     ...(await alertSteps(parts, given)),

@@ -6,12 +6,12 @@ import { networkFields, networkOf } from '../../../contract/host-network.ts';
 import { changedLabels } from '../../../contract/labels.ts';
 import type { HostAuth } from '../../../contract/login.ts';
 import type { Failure, HostAddress, HostView } from '../../../contract/model.ts';
-import { twinsOf } from '../../hosts/registry/duplicate-host.ts';
+import { duplicateHostsOf } from '../../hosts/registry/duplicate-host.ts';
 import { expandTilde } from '../../hosts/ssh/config/tokens.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';
-import type { FileReader } from './parts.ts';
-import type { ReadFile } from './read-file.ts';
+import type { FilePlanContext } from './parts.ts';
+import type { ParsedClusterFile } from './read-file.ts';
 
 export interface FileHost {
   readonly entry: HostEntry;
@@ -25,21 +25,25 @@ export interface FileHost {
 }
 
 /** `folder`: where relative paths start. Contacts no host. Throws FailureError `badClusterFile`, SshError. */
-export async function hostsOf(parts: FileReader, read: ReadFile, folder: string | undefined): Promise<FileHost[]> {
+export async function hostsOfFile(
+  parts: FilePlanContext,
+  read: ParsedClusterFile,
+  folder: string | undefined,
+): Promise<FileHost[]> {
   const { file, refuse } = read;
   const fleet = parts.store.listHosts().map((host) => withNodeAddress(parts, host));
   const unnamed = fleet.filter((host) => !file.hosts.some(({ name }) => name === host.name));
   const found: FileHost[] = [];
   for (const [at, entry] of file.hosts.entries()) {
-    const key = entry.key === undefined ? undefined : pathOf(parts, entry.key, folder);
+    const key = entry.key === undefined ? undefined : resolveFilePath(parts, entry.key, folder);
     if (key === null) refuse(['hosts', at, 'key'], '"key": specify a path that begins with / or ~.');
     const auth: HostAuth | undefined = key ? { kind: 'key', path: key } : entry.login && { kind: entry.login };
     const named = fleet.find(({ name }) => name === entry.name);
     const asNew = loginOf(entry, auth, named ?? (await configuredLogin(parts, entry)));
     // The fleet may know the same login by another name. Its node stays, and the host is renamed.
-    const stored = named ?? twinsOf(asNew, unnamed)[0] ?? null;
+    const stored = named ?? duplicateHostsOf(asNew, unnamed)[0] ?? null;
     const login = stored === null ? asNew : loginOf(entry, auth, stored);
-    const twin = found.find((other) => twinsOf(login, [other.login]).length > 0);
+    const twin = found.find((other) => duplicateHostsOf(login, [other.login]).length > 0);
     if (twin) refuse(['hosts', at], `${entry.name} has the same address, port and user as ${twin.entry.name}.`);
     found.push({ entry, login, stored });
   }
@@ -47,7 +51,7 @@ export async function hostsOf(parts: FileReader, read: ReadFile, folder: string 
 }
 
 /** A console that has adopted a cluster may log in at another address than the one that the host's nodes have. */
-export function withNodeAddress({ store }: FileReader, host: StoredHost): StoredHost {
+export function withNodeAddress({ store }: FilePlanContext, host: StoredHost): StoredHost {
   const { peerAddress = host.address } = host;
   const other = store
     .listMembersOnHost(host.hostId)
@@ -56,8 +60,8 @@ export function withNodeAddress({ store }: FileReader, host: StoredHost): Stored
 }
 
 /** null: it is relative, and the file's folder is not known. */
-export function pathOf(
-  { world }: Pick<FileReader, 'world'>,
+export function resolveFilePath(
+  { world }: Pick<FilePlanContext, 'world'>,
   written: string,
   folder: string | undefined,
 ): string | null {
@@ -65,7 +69,7 @@ export function pathOf(
   return isAbsolute(path) ? path : folder === undefined ? null : resolve(folder, path);
 }
 
-async function configuredLogin({ hosts }: FileReader, entry: HostEntry): Promise<HostAddress> {
+async function configuredLogin({ hosts }: FilePlanContext, entry: HostEntry): Promise<HostAddress> {
   const { name } = entry;
   const alias = entry.alias ?? (entry.address === undefined ? name : null);
   const { address, port, user } = await hosts.targets.resolve(alias ?? entry.address ?? name);
@@ -92,7 +96,7 @@ function loginOf(entry: HostEntry, auth: HostAuth | undefined, before: HostAddre
 }
 
 /** Returns the hosts that wait for an answer. Throws the failure of a new host that cannot be used, and removes that host. */
-export async function addHosts(parts: FileReader, wanted: readonly FileHost[]): Promise<HostView[]> {
+export async function addFileHosts(parts: FilePlanContext, wanted: readonly FileHost[]): Promise<HostView[]> {
   const { calls, hosts } = parts;
   const waiting: HostView[] = [];
   // One by one, because they may share a jump host whose key is trusted on the way.
@@ -125,14 +129,14 @@ function ofNewHost({ name, address, alias }: HostEntry, failure: Failure): Failu
   };
 }
 
-export function isKeyUnknown({ hosts }: FileReader, { hostId }: StoredHost): boolean {
+export function isKeyUnknown({ hosts }: FilePlanContext, { hostId }: StoredHost): boolean {
   return hosts.view(hostId).reachability.state === 'hostKeyUnknown';
 }
 
 const loginFields = ['address', 'port', 'user', 'auth', 'alias', 'via', 'transport'] as const;
 
 /** The fields that a change of the host has to set. */
-export function differences(stored: HostAddress, login: HostAddress) {
+export function loginDifferences(stored: HostAddress, login: HostAddress) {
   const fields = ['name', ...loginFields, ...networkFields] as const;
   return fields.filter((field) => !isDeepStrictEqual(stored[field], login[field]));
 }
@@ -142,14 +146,16 @@ export function hasOtherLogin(stored: HostAddress, login: HostAddress): boolean 
 }
 
 /** It can be examined for a node now: the fleet has its login, its key and its addresses as the file says. */
-export function isSettled(parts: FileReader, { stored, login }: FileHost): boolean {
+export function isHostReady(parts: FilePlanContext, { stored, login }: FileHost): boolean {
   return (
-    stored !== null && !isKeyUnknown(parts, stored) && differences(stored, login).every((field) => field === 'name')
+    stored !== null &&
+    !isKeyUnknown(parts, stored) &&
+    loginDifferences(stored, login).every((field) => field === 'name')
   );
 }
 
 /** Trusts the keys of jump hosts and host as far as the entry gives them. Throws FailureError `hostKeyMismatch`. */
-async function trustGiven(parts: FileReader, host: HostView, entry: HostEntry): Promise<HostView> {
+async function trustGiven(parts: FilePlanContext, host: HostView, entry: HostEntry): Promise<HostView> {
   const { hostId, name, reachability } = host;
   const { state, offeredKey } = reachability;
   if (state === 'reachable' && entry.fingerprint !== undefined) return parts.hosts.trustKey(hostId, entry.fingerprint);

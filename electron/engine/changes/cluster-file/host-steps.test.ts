@@ -4,11 +4,11 @@ import { expect, it, vi } from 'vitest';
 import { storedHostSchema } from '../../state/store/records.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { nodes as members } from '../install/cluster/nodes-under-test.ts';
-import { presentFacts } from '../runner/consent.ts';
+import { currentConsent } from '../runner/consent.ts';
 import { fleetContext, storedExample } from '../runner/fleet-under-test.ts';
 import type { FileHost } from './file-hosts.ts';
 import { hostSteps } from './host-steps.ts';
-import type { FileParts, FileWork } from './parts.ts';
+import type { ClusterFileParts, FileApplyContext } from './parts.ts';
 
 vi.mock(import('../runner/runner.ts'), async (original) => {
   const real = await original();
@@ -42,7 +42,7 @@ async function move(generation: number) {
     store,
     nodes,
     resources: {},
-    calls: { hosts: { previewChange: () => ({ consents: [{ ...presentFacts(nodes.status()), generation }] }) } },
+    calls: { hosts: { previewChange: () => ({ consents: [{ ...currentConsent(nodes.status()), generation }] }) } },
     hostChanges: pLimit(1),
     privileges: { forget() {} },
     keysOf: () => ({ authorityHere: () => ({ pair: {} }), issuer: () => null }),
@@ -52,10 +52,10 @@ async function move(generation: number) {
       tryOut: () => ({ facts: { home: '/home/ops' } }),
       move: (_id: string, _wanted: unknown, { also }: { also: () => void }) => also(),
     },
-  } as unknown as FileParts;
+  } as unknown as ClusterFileParts;
   const wanted = { entry: {}, stored, login: { ...stored, address: '192.0.2.99' } } as unknown as FileHost;
   const [step] = await hostSteps(parts, [wanted], clusterId);
-  await step?.begin({ parts, asPart: {} } as FileWork);
+  await step?.begin({ parts, asPart: {} } as FileApplyContext);
   return store.cluster(clusterId);
 }
 

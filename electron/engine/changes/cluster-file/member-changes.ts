@@ -37,7 +37,7 @@ export function memberChanges(
   const those = (standing: PresentNode['standing']) => unwanted.filter((node) => node.standing === standing);
   const remove = (node: PresentNode): NodeChange => ({ kind: 'remove', node });
   const going = those('voter').toSorted((a, b) => Number(a.works) - Number(b.works));
-  const arrivals = onHosts.flatMap(({ arrival }) => arrival ?? []).toSorted((a, b) => a.turn - b.turn);
+  const arrivals = onHosts.flatMap(({ arrival }) => arrival ?? []).toSorted((a, b) => a.rank - b.rank);
   const unpaired = going.slice(arrivals.length);
   const joins = arrivals.map(({ coming }, at): NodeChange => {
     const node = going[at];
@@ -59,13 +59,13 @@ interface OnHost {
   /** Gives the cluster back a voter that it lacks. */
   readonly first: NodeChange[];
   /** A node has to join on this host. One that has begun has its turn first. */
-  readonly arrival?: { readonly coming: WantedNode; readonly turn: number };
+  readonly arrival?: { readonly coming: WantedNode; readonly rank: number };
   readonly later: NodeChange[];
 }
 
 function onHost(present: readonly PresentNode[], wanted: WantedNode): OnHost {
   const [old, next] = present.filter(({ host }) => host === wanted.host);
-  if (old === undefined) return { first: [], arrival: { coming: wanted, turn: 1 }, later: [] };
+  if (old === undefined) return { first: [], arrival: { coming: wanted, rank: 1 }, later: [] };
   if (next === undefined && old.standing === 'voter') return { first: [], later: adjusted(old, wanted) };
   // A node that has joined keeps its ports and folder until it votes. Then they are adjusted.
   const joined = [next ?? old].find(({ standing }) => standing === 'learner' || standing === 'voter');
@@ -73,7 +73,7 @@ function onHost(present: readonly PresentNode[], wanted: WantedNode): OnHost {
   const isReplaced = next !== undefined || old.standing === 'removed' || old.standing === 'former';
   return isReplaced
     ? { first: [{ kind: 'replace', node: old, coming }], later }
-    : { first: [], arrival: { coming, turn: 0 }, later };
+    : { first: [], arrival: { coming, rank: 0 }, later };
 }
 
 function adjusted(node: PresentNode, wanted: WantedNode): NodeChange[] {

@@ -2,12 +2,12 @@
 import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
 import type { MembersChange } from '../../../contract/members.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
-import { advice, objections } from '../../state/failures/pure/advice.ts';
+import { advice, objectionFields } from '../../state/failures/pure/advice.ts';
 import type { AssumedQuorum } from '../members/facts.ts';
 import { membersChanges, previewMembers } from '../members/members.ts';
-import { type FileHost, isSettled } from './file-hosts.ts';
+import { type FileHost, isHostReady } from './file-hosts.ts';
 import { memberChanges, type NodeChange, type PresentNode, type WantedNode } from './member-changes.ts';
-import { beginPart, type FileReader, type Objections, type Step } from './parts.ts';
+import { beginSubChange, type FilePlanContext, type PlanObjections, type FilePlanStep } from './parts.ts';
 
 interface DesiredMembers {
   readonly file: ClusterFile;
@@ -26,7 +26,10 @@ export function wantedNode(file: ClusterFile, { entry }: FileHost): WantedNode {
   };
 }
 
-export async function memberSteps(parts: FileReader, desired: DesiredMembers): Promise<{ steps: Step[] } & Objections> {
+export async function memberSteps(
+  parts: FilePlanContext,
+  desired: DesiredMembers,
+): Promise<{ steps: FilePlanStep[] } & PlanObjections> {
   const { file, hosts, status } = desired;
   const cluster = status.cluster.name;
   const wanted = hosts.map((host) => wantedNode(file, host));
@@ -37,7 +40,7 @@ export async function memberSteps(parts: FileReader, desired: DesiredMembers): P
     quorum = after(quorum, change, -1 - at);
     // The preview knows the hosts only as they are now.
     const isTouched = (host: string) => changes.slice(0, at).some((earlier) => hostsIn(earlier).includes(host));
-    const isOpen = (name: string) => hosts.some((host) => host.entry.name === name && !isSettled(parts, host));
+    const isOpen = (name: string) => hosts.some((host) => host.entry.name === name && !isHostReady(parts, host));
     const isKnown = !hostsIn(change).some((name) => isTouched(name) || isOpen(name));
     return stepOf(parts, { change, status, assumed, isKnown });
   });
@@ -45,10 +48,13 @@ export async function memberSteps(parts: FileReader, desired: DesiredMembers): P
     standing === 'former'
       ? advice(`The former member ${node} stays on ${host} with its data.`, { kind: 'removeNode', cluster, node })
       : advice(`${host} does not respond, so the files of ${node} stay there.`, { kind: 'forgetHost', host });
-  return { steps: await Promise.all(steps), ...objections([], left.map(stays)) };
+  return { steps: await Promise.all(steps), ...objectionFields([], left.map(stays)) };
 }
 
-function presentNodes({ store, hosts }: FileReader, { hosts: wanted, status, quorum }: DesiredMembers): PresentNode[] {
+function presentNodes(
+  { store, hosts }: FilePlanContext,
+  { hosts: wanted, status, quorum }: DesiredMembers,
+): PresentNode[] {
   const { clusterId } = status.cluster;
   const members = store.listNodes(clusterId);
   return members
@@ -77,9 +83,9 @@ function after({ voters, working }: AssumedQuorum, change: NodeChange, slot: num
 }
 
 async function stepOf(
-  parts: FileReader,
+  parts: FilePlanContext,
   at: { change: NodeChange; status: ClusterStatus; assumed: AssumedQuorum; isKnown: boolean },
-): Promise<Step> {
+): Promise<FilePlanStep> {
   const { change, status, assumed, isKnown } = at;
   const { store } = parts;
   const deletes = change.kind === 'remove' || change.kind === 'replace' ? change.node.name : null;
@@ -97,7 +103,11 @@ async function stepOf(
     stopsWrites,
     ...(deletes !== null && { deletes }),
     begin: (work) =>
-      beginPart(work, membersChanges[change.kind], { order: asked(), confirmName: deletes, acceptOutage: stopsWrites }),
+      beginSubChange(work, membersChanges[change.kind], {
+        order: asked(),
+        confirmName: deletes,
+        acceptOutage: stopsWrites,
+      }),
   };
 }
 

@@ -5,27 +5,33 @@ import { decodeText, SECRET_FILE_BYTES } from '../../../contract/text-file.ts';
 import { readCertificates } from '../../state/certificates/ca-files.ts';
 import { readSmallFile } from '../../state/computer/small-file.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { pathOf } from './file-hosts.ts';
-import type { FileParts } from './parts.ts';
-import { nameOf, type Path, type ReadFile } from './read-file.ts';
+import { resolveFilePath } from './file-hosts.ts';
+import type { ClusterFileParts } from './parts.ts';
+import { formatYamlPath, type YamlPath, type ParsedClusterFile } from './read-file.ts';
 
 /** `at`: the entry. `written`: its value; without one, the result is undefined. Throws FailureError `badClusterFile`. */
-export interface NamedFiles {
+export interface ReferencedFiles {
   /** The file's first line. `goesTo`: the server that it is for, without any secret. */
-  secret(at: Path, written: string | undefined, goesTo: string): Promise<string | undefined>;
+  secret(at: YamlPath, written: string | undefined, goesTo: string): Promise<string | undefined>;
   /** As PEM. `written` is a path, or PEM itself. */
-  certificates(at: Path, written: string | undefined): Promise<string | undefined>;
+  certificates(at: YamlPath, written: string | undefined): Promise<string | undefined>;
   /** Those that `secret` has read so far. */
   readonly secretFiles: SecretFile[];
 }
 
 /** `folder`: where relative paths start. Without it, they are refused. */
-export function namedFiles(parts: Pick<FileParts, 'world'>, { refuse }: ReadFile, folder?: string): NamedFiles {
+export function referencedFiles(
+  parts: Pick<ClusterFileParts, 'world'>,
+  { refuse }: ParsedClusterFile,
+  folder?: string,
+): ReferencedFiles {
   const secretFiles: SecretFile[] = [];
-  const read = async (at: Path, written: string, maxBytes: number) => {
-    const path = pathOf(parts, written, folder) ?? refuse(at, `${nameOf(at)}: specify a path that begins with / or ~.`);
+  const read = async (at: YamlPath, written: string, maxBytes: number) => {
+    const path =
+      resolveFilePath(parts, written, folder) ??
+      refuse(at, `${formatYamlPath(at)}: specify a path that begins with / or ~.`);
     const bytes = await readSmallFile(path, maxBytes).catch(({ message }: Error) =>
-      refuse(at, `the file for ${nameOf(at)} cannot be read: ${message}.`),
+      refuse(at, `the file for ${formatYamlPath(at)} cannot be read: ${message}.`),
     );
     return { path, bytes };
   };
@@ -35,14 +41,16 @@ export function namedFiles(parts: Pick<FileParts, 'world'>, { refuse }: ReadFile
       if (written === undefined) return undefined;
       const { path, bytes } = await read(at, written, SECRET_FILE_BYTES);
       secretFiles.push({ path, goesTo });
-      return decodeText(bytes).split('\n')[0] || refuse(at, `the first line in the file for ${nameOf(at)} is empty.`);
+      return (
+        decodeText(bytes).split('\n')[0] || refuse(at, `the first line in the file for ${formatYamlPath(at)} is empty.`)
+      );
     },
     async certificates(at, written) {
       if (written === undefined || written.includes('-----BEGIN')) return written;
       const { bytes } = await read(at, written, CERTIFICATE_FILE_BYTES);
       const found = await readCertificates([certificateFileText(bytes)]).catch((error: unknown) => {
         const { message, nextStep } = failureOf(error);
-        return refuse(at, `${nameOf(at)}: ${message} ${nextStep}`);
+        return refuse(at, `${formatYamlPath(at)}: ${message} ${nextStep}`);
       });
       return found.join('');
     },

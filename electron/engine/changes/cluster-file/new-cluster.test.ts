@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
-import { mayRunAlready } from './new-cluster.ts';
+import { alreadyRunningAdvice } from './new-cluster.ts';
 
 const node = (host: string, ...ports: number[]) => ({
   host,
@@ -10,7 +10,7 @@ const node = (host: string, ...ports: number[]) => ({
 });
 
 it('advises an adoption where both ports of a node are in use', () => {
-  expect(mayRunAlready('orders', [node('db1', 22, 2379)])).toEqual([]);
-  const { remedies } = remediesOf(mayRunAlready('orders', [node('db1', 22), node('db2', 2379, 2380)]));
+  expect(alreadyRunningAdvice('orders', [node('db1', 22, 2379)])).toEqual([]);
+  const { remedies } = remediesOf(alreadyRunningAdvice('orders', [node('db1', 22), node('db2', 2379, 2380)]));
   expect(remedies).toEqual([{ kind: 'adoptCluster', host: 'db2' }]);
 });

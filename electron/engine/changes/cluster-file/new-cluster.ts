@@ -1,24 +1,24 @@
 /** The step that creates a file's cluster. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
 import { settingsChangeTo } from '../../../contract/settings.ts';
-import { type Advice, advice, objections } from '../../state/failures/pure/advice.ts';
-import { create } from '../clusters/new-cluster.ts';
-import type { ClusterRequest } from '../install/cluster/planning.ts';
+import { type Advice, advice, objectionFields } from '../../state/failures/pure/advice.ts';
+import { createClusterChange } from '../clusters/new-cluster.ts';
+import type { ParsedClusterRequest } from '../install/cluster/planning.ts';
 import type { FileHost } from './file-hosts.ts';
 import { wantedNode } from './member-steps.ts';
-import { beginPart, type FileReader, type FileWork, type Steps } from './parts.ts';
+import { beginSubChange, type FilePlanContext, type FileApplyContext, type FilePlanSteps } from './parts.ts';
 
 /** `isKnown`: the fleet has all hosts as the file describes them, so they can be examined. */
-export async function creation(
-  { calls, store, hosts: known }: FileReader,
+export async function creationSteps(
+  { calls, store, hosts: known }: FilePlanContext,
   {
     file,
     hosts,
     clientCas,
     isKnown,
   }: { file: ClusterFile; hosts: readonly FileHost[]; clientCas: string[]; isKnown: boolean },
-): Promise<Steps> {
+): Promise<FilePlanSteps> {
   const request = () => {
     const fleet = new Map(store.listHosts().map(({ name, hostId }) => [name, hostId]));
     const nodes = hosts.map((host) => ({
@@ -40,11 +40,11 @@ export async function creation(
       clientCas,
       timeouts,
       settings: settingsChangeTo(settings),
-    } satisfies ClusterRequest;
+    } satisfies ParsedClusterRequest;
   };
   const onHosts = isKnown ? await calls.clusters.plan(request()) : null;
-  const begin = (work: FileWork) => beginPart(work, create, { order: request() });
-  const title = `Create ${file.name} on ${listed(hosts.map(({ entry }) => entry.name))}`;
+  const begin = (work: FileApplyContext) => beginSubChange(work, createClusterChange, { order: request() });
+  const title = `Create ${file.name} on ${formatList(hosts.map(({ entry }) => entry.name))}`;
   const seen = (onHosts?.refusals.length ? onHosts.members : []).map((member) => ({
     ...member,
     listeners:
@@ -59,12 +59,12 @@ export async function creation(
       },
     ],
     onHosts,
-    objections: onHosts === null ? [] : [objections(mayRunAlready(file.name, seen), []), onHosts],
+    objections: onHosts === null ? [] : [objectionFields(alreadyRunningAdvice(file.name, seen), []), onHosts],
   };
 }
 
 /** The usual advice for a port in use is to stop what listens there. On a new console, that may be the file's own cluster. */
-export function mayRunAlready(
+export function alreadyRunningAdvice(
   cluster: string,
   nodes: readonly { host: string; peerPort: number; clientPort: number; listeners: readonly { port: number }[] }[],
 ): Advice[] {

@@ -1,19 +1,19 @@
 /** What plans of a cluster file are made with, and of. */
 import type { ContractRouterClient } from '@orpc/contract';
-import type { FileStep } from '../../../contract/cluster-files.ts';
+import type { ClusterFileStep } from '../../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { Contract } from '../../../contract/contract.ts';
 import type { Downgrade } from '../../../contract/downgrade.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
-import type { ConfigWorld } from '../../hosts/ssh/config/world.ts';
+import type { SshConfigEnvironment } from '../../hosts/ssh/config/world.ts';
 import type { HostChangeParts } from '../host-address/host-change.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
-import type { Request } from '../runner/admission.ts';
-import { type Change, type Looking, type Work } from '../runner/change.ts';
+import type { ChangeRequest } from '../runner/admission.ts';
+import { type Change, type ReadOnlyContext, type StepContext } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
 
-export interface FileParts extends HostChangeParts {
+export interface ClusterFileParts extends HostChangeParts {
   /** The calls that begin no operation. They also check their input. */
   readonly calls: ContractRouterClient<{
     hosts: Pick<Contract['hosts'], 'add' | 'remove' | 'trustKey' | 'label' | 'previewChange'>;
@@ -21,27 +21,27 @@ export interface FileParts extends HostChangeParts {
     clusters: Pick<Contract['clusters'], 'plan'>;
     fleet: Pick<Contract['fleet'], 'get'>;
   }>;
-  readonly world: ConfigWorld;
+  readonly world: SshConfigEnvironment;
 }
 
-export type FileReader = Looking<FileParts>;
-export type FileWork = Work<FileParts, null>;
+export type FilePlanContext = ReadOnlyContext<ClusterFileParts>;
+export type FileApplyContext = StepContext<ClusterFileParts, null>;
 
 /** Begins the change that a command would begin, so the same guards hold, but under the file's lock. */
-export async function beginPart<Order, Facts>(
-  { parts, asPart }: FileWork,
+export async function beginSubChange<Order, Facts>(
+  { parts, asPart }: FileApplyContext,
   change: Change<Order, Facts, ProvisioningParts>,
-  request: Request<Order>,
+  request: ChangeRequest<Order>,
 ): Promise<Operation[]> {
   return [await beginChange(parts, change, { ...request, ...asPart })];
 }
 
 /** An earlier step may have created the cluster, after the plan was made. "": there is none. */
-export function clusterIdOf({ parts }: FileWork, name: string): string {
+export function clusterIdOf({ parts }: FileApplyContext, name: string): string {
   return parts.store.listClusters().find((cluster) => cluster.name === name)?.clusterId ?? '';
 }
 
-export interface Objections {
+export interface PlanObjections {
   readonly refusals?: readonly string[];
   readonly warnings?: readonly string[];
   readonly losses?: readonly string[] | undefined;
@@ -49,7 +49,7 @@ export interface Objections {
 }
 
 /** One change on the way to the file's state. */
-export interface Step extends Partial<FileStep>, Objections {
+export interface FilePlanStep extends Partial<ClusterFileStep>, PlanObjections {
   readonly title: string;
   /** Name of the node that it deletes. */
   readonly deletes?: string;
@@ -57,13 +57,13 @@ export interface Step extends Partial<FileStep>, Objections {
   /** It changes only duties, so it finishes nothing that an earlier step has left. */
   readonly isDuty?: boolean;
   /** Makes the change, and returns the operations that it has started. */
-  readonly begin: (work: FileWork) => Promise<readonly Operation[]>;
+  readonly begin: (work: FileApplyContext) => Promise<readonly Operation[]>;
 }
 
-export interface Steps {
-  readonly steps: readonly Step[];
+export interface FilePlanSteps {
+  readonly steps: readonly FilePlanStep[];
   /** null: the hosts were not examined, or need no change. */
   readonly onHosts: ClusterPlan | null;
   /** Beside those of the steps. */
-  readonly objections: readonly Objections[];
+  readonly objections: readonly PlanObjections[];
 }

@@ -1,10 +1,10 @@
 /** Plans the way from the present state, whichever it is, to what a file says. Changes nothing. */
 
 import { type ClusterFile, entryOfSetting } from '../../../contract/cluster-file-format.ts';
-import type { FilePlan, GivenFile } from '../../../contract/cluster-files.ts';
+import type { ClusterFilePlan, ClusterFileInput } from '../../../contract/cluster-files.ts';
 import { changedSettings } from '../../../contract/settings.ts';
-import { emptySite } from '../../monitoring/status/leader-site.ts';
-import { plannedSurvival, risksIn } from '../../monitoring/status/survival.ts';
+import { emptySiteWarning } from '../../monitoring/status/leader-site.ts';
+import { plannedDomainTolerance, domainLossWarnings } from '../../monitoring/status/survival.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { sha256 } from '../install/host/look.ts';
@@ -12,16 +12,18 @@ import { canonicalJson } from '../install/plan/canonical-json.ts';
 import { alertSteps } from './alert-steps.ts';
 import { backupSteps } from './backup-steps.ts';
 import { caSteps, clientCasOf } from './ca-steps.ts';
-import { hasOtherLogin, hostsOf, isKeyUnknown, isSettled } from './file-hosts.ts';
-import { hasOtherLabels, hostSteps, meetHosts } from './host-steps.ts';
-import { namedFiles } from './named-files.ts';
-import { creation } from './new-cluster.ts';
-import type { FileReader, Objections, Steps } from './parts.ts';
-import { changes } from './present-cluster.ts';
+import { hasOtherLogin, hostsOfFile, isKeyUnknown, isHostReady } from './file-hosts.ts';
+import { hasOtherLabels, hostSteps, contactHosts } from './host-steps.ts';
+import { referencedFiles } from './named-files.ts';
+import { creationSteps } from './new-cluster.ts';
+import type { FilePlanContext, PlanObjections, FilePlanSteps } from './parts.ts';
+import { existingClusterSteps } from './present-cluster.ts';
 import { proxySteps } from './proxy-steps.ts';
-import { type ReadFile, readClusterFile } from './read-file.ts';
+import { type ParsedClusterFile, readClusterFile } from './read-file.ts';
 
-export interface FileFacts extends Steps, Pick<FilePlan, 'newHosts' | 'survival' | 'secretFiles'> {
+export interface ClusterFileFacts
+  extends FilePlanSteps,
+    Pick<ClusterFilePlan, 'newHosts' | 'survival' | 'secretFiles'> {
   readonly file: ClusterFile;
   readonly clientCas: readonly string[];
   /** null: it does not exist yet. */
@@ -29,43 +31,43 @@ export interface FileFacts extends Steps, Pick<FilePlan, 'newHosts' | 'survival'
 }
 
 /** Previews the change of each step. Throws FailureError `badClusterFile`. */
-export async function observeFile(parts: FileReader, given: GivenFile): Promise<FileFacts> {
+export async function observeFile(parts: FilePlanContext, given: ClusterFileInput): Promise<ClusterFileFacts> {
   const read = readClusterFile(given.text, given.source);
   await parts.calls.fleet.get({ follow: read.file.name });
-  const hosts = await hostsOf(parts, read, given.folder);
+  const hosts = await hostsOfFile(parts, read, given.folder);
   const cluster = parts.store.listClusters().find(({ name }) => name === read.file.name) ?? null;
   const file = withPresentRecording(read, cluster);
-  const files = namedFiles(parts, read, given.folder);
+  const files = referencedFiles(parts, read, given.folder);
   const clientCas = await clientCasOf(parts, read, { files, cluster });
-  const met = await meetHosts(parts, hosts);
+  const met = await contactHosts(parts, hosts);
   const ofHosts = await hostSteps(parts, hosts, cluster?.clusterId);
   const missing = hosts.filter(
     ({ stored, login }) => stored === null || (isKeyUnknown(parts, stored) && !hasOtherLogin(stored, login)),
   );
   const ofCluster = await (cluster === null
-    ? creation(parts, {
+    ? creationSteps(parts, {
         file,
         hosts,
         clientCas,
-        isKnown: hosts.every((host) => isSettled(parts, host) && !hasOtherLabels(host)),
+        isKnown: hosts.every((host) => isHostReady(parts, host) && !hasOtherLabels(host)),
       })
-    : changes(parts, { file, hosts, cluster }));
+    : existingClusterSteps(parts, { file, hosts, cluster }));
   const ofCas = await caSteps(parts, { file, hosts, cluster, clientCas });
   const ofProxy = await proxySteps(parts, { read, files, cluster });
   const ofAlerts = await alertSteps(parts, { read, files, cluster });
   const ofBackups = await backupSteps(parts, { read, files, cluster });
   const steps = [...ofHosts, ...ofCluster.steps, ...ofCas.steps, ...ofProxy, ...ofAlerts, ...ofBackups];
   const logins = hosts.map(({ login }) => login);
-  const survival = plannedSurvival(logins);
-  const noSite = emptySite(file.settings.settings.leaderSite, logins);
+  const survival = plannedDomainTolerance(logins);
+  const noSite = emptySiteWarning(file.settings.settings.leaderSite, logins);
   const placing = cluster === null ? { refusals: noSite } : { warnings: noSite };
-  const objections: Objections[] = [
+  const objections: PlanObjections[] = [
     ...met,
     ...steps,
     ...ofCluster.objections,
     ofCas,
     placing,
-    { warnings: risksIn(survival) },
+    { warnings: domainLossWarnings(survival) },
   ];
   const newHosts = missing.map(({ entry, login: { name, user, address, port, via } }) => ({
     name,
@@ -77,14 +79,14 @@ export async function observeFile(parts: FileReader, given: GivenFile): Promise<
 }
 
 /** Recording ends the way back to earlier releases, so a file that does not name it must not begin it. */
-function withPresentRecording({ file, has }: ReadFile, cluster: StoredCluster | null): ClusterFile {
+function withPresentRecording({ file, has }: ParsedClusterFile, cluster: StoredCluster | null): ClusterFile {
   if (cluster === null || has(['settings', entryOfSetting('recordChanges')])) return file;
   const settings = changedSettings(file.settings.settings, { recordChanges: cluster.settings?.recordChanges ?? null });
   return { ...file, settings: { ...file.settings, settings } };
 }
 
 /** Pure. */
-export function showPlan(facts: FileFacts): FilePlan {
+export function showPlan(facts: ClusterFileFacts): ClusterFilePlan {
   const { file, clientCas, cluster, newHosts, steps, onHosts, survival, objections } = facts;
   const refusals = [...new Set(objections.flatMap((one) => one.refusals ?? []))];
   const downgrade = steps.find((step) => step.downgrade)?.downgrade;

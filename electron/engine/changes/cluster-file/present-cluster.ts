@@ -1,6 +1,6 @@
 /** The steps that bring an existing cluster to its file: changes of members, and an apply for everything else. */
 import { type ClusterFile, settingEntriesOf } from '../../../contract/cluster-file-format.ts';
-import type { FileStep } from '../../../contract/cluster-files.ts';
+import type { ClusterFileStep } from '../../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { describeDowngrade } from '../../../contract/downgrade.ts';
 import { labelOf } from '../../../contract/labels.ts';
@@ -9,23 +9,29 @@ import { settingsChangeTo } from '../../../contract/settings.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { lacksItsData } from '../../monitoring/status/lost-quorum.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
+import { blockingOrderAdvice } from '../../monitoring/status/unfinished.ts';
 import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
-import { hasUnrecordedMembers, sayUnmanaged } from '../../monitoring/status/unmanaged.ts';
-import { limitMs } from '../../state/failures/limits.ts';
-import { type Advice, advice, failureAsAdvice, objections } from '../../state/failures/pure/advice.ts';
-import { reconfigured } from '../../state/store/pure/pending-settings.ts';
+import { hasUnrecordedMembers, describeUnmanagedMembers } from '../../monitoring/status/unmanaged.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
+import { type Advice, advice, failureAsAdvice, objectionFields } from '../../state/failures/pure/advice.ts';
+import { withPendingSettings } from '../../state/store/pure/pending-settings.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { configure } from '../clusters/cluster-acts.ts';
-import { apply, observeStored, planApply, previewApply } from '../clusters/provisioning.ts';
-import { settingLosses, settingRefusals } from '../install/cluster/new-settings.ts';
-import { runsOf } from '../runner/admission.ts';
+import { configureCluster } from '../clusters/cluster-acts.ts';
+import { applyChange, readApplyFacts, planApply, previewApply } from '../clusters/provisioning.ts';
+import { settingLossWarnings, settingRefusals } from '../install/cluster/new-settings.ts';
+import { previewStepsOf } from '../runner/admission.ts';
 import { conflictRefusals } from '../runner/conflicts.ts';
-import { follow, isHeardSince } from '../runner/follow.ts';
-import { type FileHost, isSettled } from './file-hosts.ts';
+import { waitForStatus, hasReportsSince } from '../runner/follow.ts';
+import { type FileHost, isHostReady } from './file-hosts.ts';
 import { hasOtherLabels } from './host-steps.ts';
 import { memberSteps, wantedNode } from './member-steps.ts';
-import { beginPart, type FileReader, type Objections, type Step, type Steps } from './parts.ts';
+import {
+  beginSubChange,
+  type FilePlanContext,
+  type PlanObjections,
+  type FilePlanStep,
+  type FilePlanSteps,
+} from './parts.ts';
 
 /** An engine that has just started needs this long for the first samples of a slow host. */
 const HEARD_WITHIN_MS = 15_000;
@@ -39,14 +45,14 @@ interface DesiredCluster {
 /** A member, and its host in the file. `answers`: now, or presumably once its host is changed. */
 type Placed = MemberStatus & { readonly host: FileHost | undefined; readonly answers: boolean };
 
-export async function changes(parts: FileReader, desired: DesiredCluster): Promise<Steps> {
+export async function existingClusterSteps(parts: FilePlanContext, desired: DesiredCluster): Promise<FilePlanSteps> {
   const { file, hosts, cluster } = desired;
   const refusals = unchangeable(parts, desired);
-  if (refusals.length > 0) return { steps: [], onHosts: null, objections: [objections(refusals, [])] };
+  if (refusals.length > 0) return { steps: [], onHosts: null, objections: [objectionFields(refusals, [])] };
   const status = await heard(parts, cluster);
   const placed = status.members.map((member): Placed => {
     const host = hosts.find(({ stored }) => stored?.hostId === member.hostId);
-    const answers = parts.hosts.isReachable(member.hostId) || (host !== undefined && !isSettled(parts, host));
+    const answers = parts.hosts.isReachable(member.hostId) || (host !== undefined && !isHostReady(parts, host));
     return { ...member, host, answers };
   });
   // Only a quorum changes members. An apply starts the nodes, and finishes a creation or a restore.
@@ -54,23 +60,24 @@ export async function changes(parts: FileReader, desired: DesiredCluster): Promi
   const started = placed.filter((one) => one.standing === 'voter' && one.answers && !lacksItsData(status, one));
   const working = needsStart ? started.map(({ memberSlot }) => memberSlot) : status.working;
   const members = await memberSteps(parts, { file, hosts, status, quorum: { voters: status.voters, working } });
-  const looked = await lookAtHosts(parts, desired, { placed, needsStart });
+  const inspected = await inspectHosts(parts, desired, { placed, needsStart });
 
   const differences = settingDifferences(cluster, file);
   const isOwed = differences.length > 0 || isUnfinished(status);
   const away = placed.filter(({ host, answers }) => host !== undefined && !answers);
   const isRelabelled = placed.some(({ host }) => host !== undefined && hasOtherLabels(host));
-  const isNeeded = isOwed || (looked?.changes ?? 0) > 0 || ((looked === null || isRelabelled) && away.length === 0);
+  const isNeeded =
+    isOwed || (inspected?.changes ?? 0) > 0 || ((inspected === null || isRelabelled) && away.length === 0);
   // A new node joins with the present settings.
   const isForeseen =
-    looked !== null &&
+    inspected !== null &&
     (differences.length === 0 || members.steps.length === 0) &&
     !placed.some(({ host }) => changesLeaderSite(file, host));
-  const planned = planApply({}, observeStored(parts, cluster.clusterId));
-  const runs = (isForeseen && looked.runs) || runsOf(planned);
-  const downgrade = looked?.downgrade ?? planned.downgrade;
-  const needsAll = (!isForeseen || hasRestarts(looked)) && !needsStart && hosts.length < 3;
-  const stopsWrites = needsAll || looked?.stopsWrites === true;
+  const planned = planApply({}, readApplyFacts(parts, cluster.clusterId));
+  const runs = (isForeseen && inspected.runs) || previewStepsOf(planned);
+  const downgrade = inspected?.downgrade ?? planned.downgrade;
+  const needsAll = (!isForeseen || hasRestarts(inspected)) && !needsStart && hosts.length < 3;
+  const stopsWrites = needsAll || inspected?.stopsWrites === true;
   const apply = (title: string) => applyStep(desired, { title, runs, stopsWrites, downgrade });
   const title = differences.length > 0 ? `Change ${differences.join(', ')}` : 'Apply the pending changes to the hosts';
   const steps =
@@ -80,22 +87,30 @@ export async function changes(parts: FileReader, desired: DesiredCluster): Promi
 
   // What stands in the way of an apply does not hold up the changes that need none.
   const mayWait = !isNeeded && !needsStart && (members.steps.length > 0 || isRelabelled);
-  const wanted = reconfigured(cluster, file.settings);
-  const others: Objections[] = [
+  const wanted = withPendingSettings(cluster, file.settings);
+  const others: PlanObjections[] = [
     members,
-    looked === null ? objections(settingRefusals(status, wanted), settingLosses(wanted)) : {},
-    objections(looked === null && isOwed ? away.flatMap((one) => whyAway(parts, one)) : [], sayUnmanaged(status)),
-    mayWait && looked?.refusals.length ? { warnings: looked.refusals, remedies: looked.remedies } : (looked ?? {}),
-    looked?.refusals.length && needsStart && cluster.lifecycle === 'incomplete' ? startOver(cluster) : {},
+    inspected === null ? objectionFields(settingRefusals(status, wanted), settingLossWarnings(wanted)) : {},
+    objectionFields(
+      inspected === null && isOwed ? away.flatMap((one) => whyAway(parts, one)) : [],
+      describeUnmanagedMembers(status),
+    ),
+    mayWait && inspected?.refusals.length
+      ? { warnings: inspected.refusals, remedies: inspected.remedies }
+      : (inspected ?? {}),
+    inspected?.refusals.length && needsStart && cluster.lifecycle === 'incomplete' ? startOver(cluster) : {},
   ];
-  return { steps, onHosts: looked?.changes ? looked : null, objections: others };
+  return { steps, onHosts: inspected?.changes ? inspected : null, objections: others };
 }
 
-function unchangeable({ operations, store, nodes }: FileReader, { file, hosts, cluster }: DesiredCluster): Advice[] {
+function unchangeable(
+  { operations, store, nodes }: FilePlanContext,
+  { file, hosts, cluster }: DesiredCluster,
+): Advice[] {
   const { name, clusterId, place } = cluster;
   const conflicts = conflictRefusals(operations, { cluster });
   if (conflicts.length > 0) return conflicts;
-  const unfinished = orderInTheWay(nodes.status(clusterId), 'clusterCreate');
+  const unfinished = blockingOrderAdvice(nodes.status(clusterId), 'clusterCreate');
   if (unfinished !== null) return [unfinished];
   const otherPlace = `"place" cannot change: ${name} has ${place}, but the file says ${file.place}. Restore a backup as a new cluster instead.`;
   const refusals = file.place === place ? [] : [advice(otherPlace, { kind: 'restoreBackup' })];
@@ -118,7 +133,7 @@ function unchangeable({ operations, store, nodes }: FileReader, { file, hosts, c
 }
 
 /** The status after the hosts that answer have reported their nodes. */
-async function heard({ nodes, hosts, store }: FileReader, cluster: StoredCluster): Promise<ClusterStatus> {
+async function heard({ nodes, hosts, store }: FilePlanContext, cluster: StoredCluster): Promise<ClusterStatus> {
   const { clusterId, lifecycle } = cluster;
   const unasked = store
     .listNodes(clusterId)
@@ -126,27 +141,27 @@ async function heard({ nodes, hosts, store }: FileReader, cluster: StoredCluster
   await Promise.allSettled(unasked.map(({ hostId }) => hosts.gather(hostId, undefined, { again: true })));
   const { nowUnixMs } = nodes.status(clusterId);
   // Nodes that were never installed do not report.
-  const timeoutMs = lifecycle === 'provisioned' ? HEARD_WITHIN_MS : limitMs.reports;
-  await follow(nodes, { clusterId, timeoutMs, signal: new AbortController().signal }, (now) => {
+  const timeoutMs = lifecycle === 'provisioned' ? HEARD_WITHIN_MS : timeoutsMs.reports;
+  await waitForStatus(nodes, { clusterId, timeoutMs, signal: new AbortController().signal }, (now) => {
     const members = now.members.filter(({ hostId, standing }) => hosts.isReachable(hostId) && standing === 'voter');
-    return isHeardSince({ ...now, members }, nowUnixMs) || null;
+    return hasReportsSince({ ...now, members }, nowUnixMs) || null;
   });
   return nodes.status(clusterId);
 }
 
 /** The plan of the hosts with the file's settings. null: it would object to what earlier steps clear away. */
-async function lookAtHosts(
-  parts: FileReader,
+async function inspectHosts(
+  parts: FilePlanContext,
   { file, hosts: wanted, cluster }: DesiredCluster,
   { placed, needsStart }: { placed: readonly Placed[]; needsStart: boolean },
 ): Promise<ClusterPlan | null> {
-  const isChanging = ({ host }: Placed) => host !== undefined && !isSettled(parts, host);
-  const isInTheWay = ({ standing, moving, host, answers }: Placed) =>
+  const isChanging = ({ host }: Placed) => host !== undefined && !isHostReady(parts, host);
+  const isBlocking = ({ standing, moving, host, answers }: Placed) =>
     standing !== 'voter' || moving || !(host || answers);
-  if (placed.some(isChanging) || (!needsStart && placed.some(isInTheWay))) return null;
+  if (placed.some(isChanging) || (!needsStart && placed.some(isBlocking))) return null;
   const plan = await previewApply(
     parts,
-    reconfigured(cluster, file.settings),
+    withPendingSettings(cluster, file.settings),
     wanted.map(({ login }) => login),
   );
   if (needsStart) return plan;
@@ -176,7 +191,7 @@ function changesLeaderSite({ settings: { settings } }: ClusterFile, host: FileHo
   );
 }
 
-function whyAway({ hosts }: FileReader, { hostId }: Placed): Advice[] {
+function whyAway({ hosts }: FilePlanContext, { hostId }: Placed): Advice[] {
   const { name, reachability } = hosts.view(hostId);
   const why = reachability.failure === null ? [] : [failureAsAdvice(reachability.failure)];
   return [
@@ -185,9 +200,9 @@ function whyAway({ hosts }: FileReader, { hostId }: Placed): Advice[] {
   ];
 }
 
-function startOver({ name }: StoredCluster): Objections {
+function startOver({ name }: StoredCluster): PlanObjections {
   const text = `If ${name} has never served clients, destroy it and apply the file again.`;
-  return objections([advice(text, { kind: 'destroyCluster', cluster: name })], []);
+  return objectionFields([advice(text, { kind: 'destroyCluster', cluster: name })], []);
 }
 
 /** Such as "quota from auto to 2GiB". */
@@ -201,8 +216,8 @@ function settingDifferences(cluster: StoredCluster, file: ClusterFile): string[]
 /** The step that stores a file's settings and applies the cluster's plan to its hosts. */
 function applyStep(
   { file, cluster }: { file: ClusterFile; cluster: StoredCluster },
-  { title, runs, stopsWrites, downgrade }: Omit<FileStep, 'quorums'> & Pick<Step, 'downgrade'>,
-): Step {
+  { title, runs, stopsWrites, downgrade }: Omit<ClusterFileStep, 'quorums'> & Pick<FilePlanStep, 'downgrade'>,
+): FilePlanStep {
   const { clusterId, name } = cluster;
   return {
     title,
@@ -217,8 +232,8 @@ function applyStep(
       const { parts, run, acceptDowngrade } = work;
       const settings = settingsChangeTo(file.settings.settings);
       if (settingDifferences(parts.store.cluster(clusterId), file).length > 0)
-        await configure(parts, { clusterId, ...file.settings, settings }, run.operationId);
-      return beginPart(work, apply, {
+        await configureCluster(parts, { clusterId, ...file.settings, settings }, run.operationId);
+      return beginSubChange(work, applyChange, {
         order: { clusterId },
         acceptDowngrade,
         ...(stopsWrites && { acceptOutage: true }),

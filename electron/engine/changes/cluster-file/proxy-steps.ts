@@ -1,26 +1,35 @@
 /** The entry `proxy` of a cluster file. */
 import { describeProxy, type NewProxy } from '../../../contract/proxy.ts';
-import { alertSettings } from '../alerts/changes.ts';
-import { keptPassword, proxySettingsOf, withProxy } from '../alerts/proxy.ts';
+import { alertSettingsChange } from '../alerts/changes.ts';
+import { storedProxyPassword, proxySettingsOf, withProxy } from '../alerts/proxy.ts';
 import { NO_DUTIES, storedDuties, type WantedDuties } from '../install/cluster/duties.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
-import type { Given } from './alert-steps.ts';
-import { beginPart, clusterIdOf, type FileReader, type FileWork, type Step } from './parts.ts';
+import type { FileSectionInput } from './alert-steps.ts';
+import {
+  beginSubChange,
+  clusterIdOf,
+  type FilePlanContext,
+  type FileApplyContext,
+  type FilePlanStep,
+} from './parts.ts';
 
 /** A file without the entry leaves the proxy as it is. Throws FailureError `badClusterFile`. */
-export async function proxySteps(parts: FileReader, given: Given): Promise<Step[]> {
+export async function proxySteps(parts: FilePlanContext, given: FileSectionInput): Promise<FilePlanStep[]> {
   const { file } = given.read;
   if (file.proxy === undefined) return [];
   const now = (given.cluster && (await storedDuties(parts, given.cluster.clusterId))) ?? NO_DUTIES;
   const proxy = await proxyIn(given, now);
   if (canonicalJson(withProxy(now, proxy)) === canonicalJson(now)) return [];
   const changes = [{ kind: 'proxy', proxy } as const];
-  const begin = (work: FileWork) =>
-    beginPart(work, alertSettings, { order: { clusterId: clusterIdOf(work, file.name), changes } });
+  const begin = (work: FileApplyContext) =>
+    beginSubChange(work, alertSettingsChange, { order: { clusterId: clusterIdOf(work, file.name), changes } });
   return [{ title: `Proxy: ${proxy === null ? 'none' : describeProxy(proxy)}`, isDuty: true, begin }];
 }
 
-async function proxyIn({ read: { file, refuse }, files }: Given, now: WantedDuties): Promise<NewProxy | null> {
+async function proxyIn(
+  { read: { file, refuse }, files }: FileSectionInput,
+  now: WantedDuties,
+): Promise<NewProxy | null> {
   const { proxy: entry = 'off' } = file;
   if (typeof entry === 'string') return entry === 'off' ? null : proxySettingsOf({ url: entry, except: [] });
   const proxy = proxySettingsOf(entry);
@@ -30,7 +39,7 @@ async function proxyIn({ read: { file, refuse }, files }: Given, now: WantedDuti
   const destination = `${proxy.url} as ${proxy.user}`;
   const password =
     (await files.secret(at, entry['secret-file'], destination)) ??
-    keptPassword(now, proxy) ??
+    storedProxyPassword(now, proxy) ??
     refuse(at, `the cluster does not have the password for ${destination}: specify "secret-file".`);
   return { ...proxy, password };
 }

@@ -4,26 +4,26 @@ import type * as z from 'zod';
 import { type ClusterFile, clusterFileJsonSchema, clusterFileSchema } from '../../../contract/cluster-file-format.ts';
 import { encodingProblem } from '../../../contract/text-file.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { notKnown, spelledAs, textIn, writtenTree } from '../../state/yaml/written.ts';
+import { unknownKeywordMessage, matchKeyword, yamlSourceText, parseLenientYaml } from '../../state/yaml/written.ts';
 
 type Schema = z.core.JSONSchema.JSONSchema;
-export type Path = readonly PropertyKey[];
+export type YamlPath = readonly PropertyKey[];
 
-export interface ReadFile {
+export interface ParsedClusterFile {
   readonly file: ClusterFile;
-  readonly has: (path: Path) => boolean;
+  readonly has: (path: YamlPath) => boolean;
   /** Throws FailureError `badClusterFile` for the entry at this path. */
-  readonly refuse: (path: Path, message: string) => never;
+  readonly refuse: (path: YamlPath, message: string) => never;
 }
 
 interface Reading {
   /** Where each entry begins in the text, by its path. */
   readonly offsets: Map<string, number>;
-  readonly refuse: ReadFile['refuse'];
+  readonly refuse: ParsedClusterFile['refuse'];
 }
 
 /** `source`: name of the file in messages. Throws FailureError `badClusterFile`. */
-export function readClusterFile(text: string, source: string): ReadFile {
+export function readClusterFile(text: string, source: string): ParsedClusterFile {
   const refuseAt = (offset: number, message: string): never => {
     const line = text.slice(0, offset).split('\n').length;
     throw new FailureError({
@@ -34,29 +34,32 @@ export function readClusterFile(text: string, source: string): ReadFile {
     });
   };
   const offsets = new Map<string, number>();
-  const offsetOf = (path: Path): number => offsets.get(idOf(path)) ?? (path.length && offsetOf(path.slice(0, -1)));
-  const refuse = (path: Path, message: string) => refuseAt(offsetOf(path), message);
-  const tree = writtenTree(text, 'cluster', refuseAt);
+  const offsetOf = (path: YamlPath): number => offsets.get(idOf(path)) ?? (path.length && offsetOf(path.slice(0, -1)));
+  const refuse = (path: YamlPath, message: string) => refuseAt(offsetOf(path), message);
+  const tree = parseLenientYaml(text, 'cluster', refuseAt);
   if (!isMap(tree)) return refuse([], 'a cluster file needs the entries name and hosts; this file has no entries.');
   const parsed = clusterFileSchema.safeParse(valueOf(tree, clusterFileJsonSchema(), [], { offsets, refuse }));
   if (parsed.success) return { file: parsed.data, has: (path) => offsets.has(idOf(path)), refuse };
   const issues = parsed.error.issues.flatMap(causesOf);
   const { path = [], message = '' } = issues.toSorted((a, b) => offsetOf(a.path) - offsetOf(b.path))[0] ?? {};
-  return refuse(path, offsets.has(idOf(path)) ? `${nameOf(path)}: ${message}.` : `${nameOf(path)} is missing.`);
+  return refuse(
+    path,
+    offsets.has(idOf(path)) ? `${formatYamlPath(path)}: ${message}.` : `${formatYamlPath(path)} is missing.`,
+  );
 }
 
-const idOf = (path: Path): string => JSON.stringify(path);
-export const nameOf = (path: Path): string => `"${path.findLast((part) => typeof part === 'string')}"`;
+const idOf = (path: YamlPath): string => JSON.stringify(path);
+export const formatYamlPath = (path: YamlPath): string => `"${path.findLast((part) => typeof part === 'string')}"`;
 
 /** For a choice of forms, the issues of the form that was written. */
-function causesOf(issue: z.core.$ZodIssue): { path: Path; message: string }[] {
+function causesOf(issue: z.core.$ZodIssue): { path: YamlPath; message: string }[] {
   if (issue.code !== 'invalid_union') return [issue];
   const meant = issue.errors.find(([first]) => first?.code !== 'invalid_type' || first.path.length > 0);
   return meant?.flatMap(causesOf).map(({ path, message }) => ({ path: [...issue.path, ...path], message })) ?? [issue];
 }
 
 /** The node in the form that the schema asks for. Scalars count as they were written: `off` and `007` are texts. */
-function valueOf(node: Node | null, schema: Schema, path: Path, reading: Reading): unknown {
+function valueOf(node: Node | null, schema: Schema, path: YamlPath, reading: Reading): unknown {
   const forms = schema.anyOf ?? [schema];
   const formOf = (...types: string[]) =>
     forms.find(({ type }) => [type].flat().some((one) => types.includes(one ?? '')));
@@ -65,25 +68,26 @@ function valueOf(node: Node | null, schema: Schema, path: Path, reading: Reading
     // A section whose lines are commented out counts as left out.
     return map && !word && typeof path.at(-1) === 'string'
       ? undefined
-      : reading.refuse(path, `${nameOf(path)} has no value.`);
+      : reading.refuse(path, `${formatYamlPath(path)} has no value.`);
   if (isMap<Node, Node | null>(node) && map) return entriesOf(node, map, path, reading);
   const words = isSeq<Node | null>(node) ? node.items : [node];
   if (list && (isSeq(node) || (isScalar(node) && !word))) return itemsOf(node, list, path, reading);
-  if (word && words.every((one) => isScalar(one))) return wordOf(words.map(textIn).join(','), word, path, reading);
+  if (word && words.every((one) => isScalar(one)))
+    return wordOf(words.map(yamlSourceText).join(','), word, path, reading);
   const wanted = list ? 'a list whose lines begin with "-"' : map ? 'entries such as "name: value"' : 'a single value';
-  return reading.refuse(path, `${nameOf(path)} takes ${wanted}.`);
+  return reading.refuse(path, `${formatYamlPath(path)} takes ${wanted}.`);
 }
 
-function entriesOf(node: YAMLMap<Node, Node | null>, schema: Schema, path: Path, reading: Reading): unknown {
+function entriesOf(node: YAMLMap<Node, Node | null>, schema: Schema, path: YamlPath, reading: Reading): unknown {
   const { properties = {}, additionalProperties: any } = schema;
   const known = Object.keys(properties);
   const entries = new Map<string, unknown>();
   for (const { key, value } of node.items) {
-    const name = spelledAs(textIn(key), known) ?? textIn(key);
+    const name = matchKeyword(yamlSourceText(key), known) ?? yamlSourceText(key);
     const at = [...path, name];
     reading.offsets.set(idOf(at), key?.range?.[0] ?? node.range?.[0] ?? 0);
     const form = known.includes(name) ? properties[name] : any;
-    if (typeof form !== 'object') return reading.refuse(at, notKnown(name, known));
+    if (typeof form !== 'object') return reading.refuse(at, unknownKeywordMessage(name, known));
     if (entries.has(name)) return reading.refuse(at, `"${name}" is specified twice.`);
     entries.set(name, valueOf(value, form, at, reading));
   }
@@ -91,9 +95,9 @@ function entriesOf(node: YAMLMap<Node, Node | null>, schema: Schema, path: Path,
 }
 
 /** One text with commas is a list, too, as on the command line. */
-function itemsOf(node: Node, { items }: Schema, path: Path, reading: Reading): unknown[] {
+function itemsOf(node: Node, { items }: Schema, path: YamlPath, reading: Reading): unknown[] {
   const form = typeof items === 'object' && !Array.isArray(items) ? items : {};
-  const written = isSeq<Node | null>(node) ? node.items : textIn(node).split(',');
+  const written = isSeq<Node | null>(node) ? node.items : yamlSourceText(node).split(',');
   return written.map((item, index) => {
     const at = [...path, index];
     reading.offsets.set(idOf(at), (typeof item === 'string' ? node : (item ?? node)).range?.[0] ?? 0);
@@ -101,10 +105,11 @@ function itemsOf(node: Node, { items }: Schema, path: Path, reading: Reading): u
   });
 }
 
-function wordOf(text: string, schema: Schema, path: Path, { refuse }: Reading): unknown {
+function wordOf(text: string, schema: Schema, path: YamlPath, { refuse }: Reading): unknown {
   const problem = encodingProblem(text);
   if (problem !== null) return refuse(path, `${problem}.`);
-  const oneOf = (known: readonly string[]) => spelledAs(text, known) ?? refuse(path, notKnown(text, known));
+  const oneOf = (known: readonly string[]) =>
+    matchKeyword(text, known) ?? refuse(path, unknownKeywordMessage(text, known));
   if (schema.enum) return oneOf(schema.enum.map(String));
   if (schema.type === 'boolean')
     return ['true', 'yes', 'on'].includes(oneOf(['true', 'false', 'yes', 'no', 'on', 'off']));

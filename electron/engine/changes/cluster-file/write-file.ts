@@ -10,17 +10,17 @@ import {
   settingEntriesOf,
 } from '../../../contract/cluster-file-format.ts';
 import { networkFields } from '../../../contract/host-network.ts';
-import { fingerprintOf, type KnownHostLine } from '../../hosts/ssh/basics/known-hosts.ts';
+import { hostKeyFingerprint, type KnownHostLine } from '../../hosts/ssh/basics/known-hosts.ts';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
 import { alertEntriesOf } from './alert-steps.ts';
 import { backupEntriesOf } from './backup-steps.ts';
 import { withNodeAddress } from './file-hosts.ts';
-import type { FileReader } from './parts.ts';
+import type { FilePlanContext } from './parts.ts';
 
 type NodeEntries = Pick<HostEntry, 'peer-port' | 'client-port' | 'data-dir'>;
 
 /** Throws FailureError `notFound`. */
-export async function writeFile(parts: FileReader, clusterId: string): Promise<string> {
+export async function exportClusterFile(parts: FilePlanContext, clusterId: string): Promise<string> {
   const cluster = parts.store.cluster(clusterId);
   // While a node is replaced on its own host, the later one counts.
   const members = [...new Map(parts.store.listMembers(clusterId).map((member) => [member.hostId, member])).values()];
@@ -67,7 +67,7 @@ function fromHome(path: string, home: string): string {
   return whole.startsWith(`${home}${sep}`) ? `~${whole.slice(home.length).replaceAll(sep, '/')}` : path;
 }
 
-async function hostEntry({ hosts, world }: FileReader, host: StoredHost): Promise<HostEntry> {
+async function hostEntry({ hosts, world }: FilePlanContext, host: StoredHost): Promise<HostEntry> {
   const { name, address, port, user, auth, alias, via, transport } = host;
   const [fingerprint] = fingerprintsOf((await hosts.targets.knownKeys(host)).lines);
   // The file is useful without them, too.
@@ -95,5 +95,5 @@ async function hostEntry({ hosts, world }: FileReader, host: StoredHost): Promis
 /** Ed25519 first, which a host offers first to a console that knows none of its keys. */
 function fingerprintsOf(lines: readonly KnownHostLine[]): string[] {
   const sorted = lines.toSorted((a, b) => Number(b.keyType === 'ssh-ed25519') - Number(a.keyType === 'ssh-ed25519'));
-  return [...new Set(sorted.map(({ publicKey }) => fingerprintOf(Buffer.from(publicKey, 'base64'))))];
+  return [...new Set(sorted.map(({ publicKey }) => hostKeyFingerprint(Buffer.from(publicKey, 'base64'))))];
 }

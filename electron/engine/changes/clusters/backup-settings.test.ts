@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { type BackupChange, readKeep } from '../../../contract/scheduled-backups.ts';
+import { type BackupChange, parseRetention } from '../../../contract/scheduled-backups.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { cluster } from '../install/cluster/nodes-under-test.ts';
-import type { ClusterWork } from '../install/cluster/rollout.ts';
+import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import { backupSettings, checkBackupChange, withBackups } from './backup-settings.ts';
 
 const store = { kind: 's3', url: 'https://s3.test/bucket', region: 'eu', accessKey: 'id' } as const;
@@ -31,8 +31,8 @@ it('leaves what a change does not name', () => {
 });
 
 it('reads what to keep', () => {
-  expect(readKeep('48h, 2W')).toEqual({ hours: 48, days: 0, weeks: 2 });
-  expect(['', ',', '7', '3m', '1001d', '1d,1d'].map(readKeep)).toEqual([null, null, null, null, null, null]);
+  expect(parseRetention('48h, 2W')).toEqual({ hours: 48, days: 0, weeks: 2 });
+  expect(['', ',', '7', '3m', '1001d', '1d,1d'].map(parseRetention)).toEqual([null, null, null, null, null, null]);
 });
 
 const folder = (path: string) => ({ store: { kind: 'folder', path } }) as const;
@@ -46,7 +46,9 @@ function outcomeOf(change: BackupChange, stored: Partial<StoredCluster> = {}) {
     releaseVersion: 'now',
     cluster: { ...cluster, ...hourly, releaseVersion: 'now', ...stored },
   };
-  return backupSettings.plan({ ...change, clusterId: cluster.clusterId }, facts).outcome({} as ClusterWork) as string;
+  return backupSettings
+    .plan({ ...change, clusterId: cluster.clusterId }, facts)
+    .outcome({} as ClusterStepContext) as string;
 }
 
 it('says where backups go, and what is missing until one is taken', () => {

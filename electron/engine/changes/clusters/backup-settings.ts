@@ -1,21 +1,21 @@
 /** Changes what is kept of a cluster's scheduled backups, who can read them, and where they are sent. */
 import { X509Certificate } from 'node:crypto';
 import {
-  type BackupStore,
+  type BackupDestination,
   backupSettingsSchema,
   locationOf,
   S3_SECRET,
   S3_TOKEN_SECRET,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import { hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type BackupChange, describeBackupSettings } from '../../../contract/scheduled-backups.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { encrypterFor } from '../backup/age.ts';
 import { folderOnHost } from '../backup/places.ts';
-import { listEach } from '../backup/scheduled.ts';
+import { listEachLocation } from '../backup/scheduled.ts';
 import { type DutiesFacts, observeDuties, planDuties, type WantedDuties } from '../install/cluster/duties.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { HIDDEN_FOLDERS } from '../install/plan/unit.ts';
@@ -80,7 +80,7 @@ async function checkDirectory(
 ): Promise<string[]> {
   const { place } = parts.store.cluster(clusterId);
   const hosts = parts.store.listMembers(clusterId).map(({ hostId }) => parts.hosts.get(hostId));
-  const listings = await listEach(
+  const listings = await listEachLocation(
     hosts.map((host) => folderOnHost(parts, { kind: 'folder', host, path, place })),
     clusterId,
   );
@@ -92,7 +92,7 @@ async function checkDirectory(
   return [
     ...[...failed].map(
       ([reason, same]) =>
-        `Warning: ${path} cannot be read on ${listed(same.flatMap((one) => one.place.host ?? []))}: ${reason}.`,
+        `Warning: ${path} cannot be read on ${formatList(same.flatMap((one) => one.place.host ?? []))}: ${reason}.`,
     ),
     "Make the directory available to the nodes' user on every host, then test the backups.",
   ];
@@ -112,7 +112,7 @@ export async function checkBackupChange({ place }: Pick<StoredCluster, 'place'>,
     throw badInput('A KMS key requires server-side encryption with KMS.', 'Choose aws:kms, or omit the key.');
   if (store?.kind !== 'folder') return;
   const isIn = (folder: string) => `${store.path}/`.startsWith(`${folder}/`);
-  const own = hostPlace('system').roots.find(isIn);
+  const own = hostPaths('system').roots.find(isIn);
   if (own !== undefined) throw badInput(`${own} is removed with the cluster.`, 'Choose a directory outside it.');
   const hidden = place === 'system' ? HIDDEN_FOLDERS.find(isIn) : undefined;
   if (hidden !== undefined)
@@ -154,7 +154,7 @@ export function withBackups(
   const { [S3_SECRET]: before, [S3_TOKEN_SECRET]: tokenBefore, ...others } = secrets;
   const { store } = backups;
   if (store?.kind !== 's3') return { duties: { ...duties, backups }, secrets: others };
-  const loginOf = (one?: BackupStore) => one?.kind === 's3' && `${new URL(one.url).origin} ${one.accessKey}`;
+  const loginOf = (one?: BackupDestination) => one?.kind === 's3' && `${new URL(one.url).origin} ${one.accessKey}`;
   const kept = loginOf(store) === loginOf(duties.backups?.store) ? before : undefined;
   const secret = secretKey ?? kept;
   const token = sessionToken ?? (secret === kept ? tokenBefore : undefined);

@@ -1,21 +1,21 @@
 /** Changes to what this console stores about clusters. They change no node, and are recorded in the audit log. */
 import type { ConfigureRequest } from '../../../contract/clusters.ts';
 import { changedSettings, describeSettings } from '../../../contract/settings.ts';
-import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
+import { blockingOrderAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { objections } from '../../state/failures/pure/advice.ts';
-import { reconfigured } from '../../state/store/pure/pending-settings.ts';
+import { objectionFields } from '../../state/failures/pure/advice.ts';
+import { withPendingSettings } from '../../state/store/pure/pending-settings.ts';
 import { endpointOf, type StoredCluster } from '../../state/store/records.ts';
-import { unsignableNames } from '../install/cluster/planned-cas.ts';
+import { signingRefusalsForNames } from '../install/cluster/planned-cas.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { refusedBy } from '../runner/admission.ts';
-import { refuseBeside, refuseConflict } from '../runner/conflicts.ts';
+import { refusalError } from '../runner/admission.ts';
+import { refuseIfUnfinished, refuseConflict } from '../runner/conflicts.ts';
 
 /**
  * Stores new timeouts and settings, for the next apply. `askedBy`: the running operation that asks. Throws FailureError
- * `refused`, `behind`, `busy`, `unfinishedChange`, `notFound`.
+ * `refused`, `behind`, `busy`, `unfinishedChangeError`, `notFound`.
  */
-export async function configure(parts: ClusterContext, wanted: ConfigureRequest, askedBy?: string) {
+export async function configureCluster(parts: ClusterContext, wanted: ConfigureRequest, askedBy?: string) {
   const { store, audit, operations, nodes } = parts;
   const { clusterId, heartbeatMs, electionTimeoutMs, settings: change } = wanted;
   const { name } = store.cluster(clusterId);
@@ -26,9 +26,9 @@ export async function configure(parts: ClusterContext, wanted: ConfigureRequest,
     refuseConflict(operations, { cluster, askedBy });
     const status = nodes.status(clusterId);
     if (status.behind) throw new FailureError(status.behind);
-    refuseBeside(orderInTheWay(status, 'clusterCreate'));
+    refuseIfUnfinished(blockingOrderAdvice(status, 'clusterCreate'));
     const settings = changedSettings(cluster.settings, change);
-    const changed = reconfigured(cluster, { heartbeatMs, electionTimeoutMs, settings });
+    const changed = withPendingSettings(cluster, { heartbeatMs, electionTimeoutMs, settings });
     store.putCluster(changed);
     return changed;
   };
@@ -49,12 +49,12 @@ async function refuseUnsignable(
   const { tlsSans } = changedSettings(settings, change);
   if (String(tlsSans) === String(settings?.tlsSans)) return;
   const nodes = { members: store.listMembers(clusterId), tlsSans, cluster, nowUnixMs: clock() };
-  const refusals = await unsignableNames(keysOf(clusterId), nodes);
-  if (refusals.length > 0) throw refusedBy(objections(refusals, []));
+  const refusals = await signingRefusalsForNames(keysOf(clusterId), nodes);
+  if (refusals.length > 0) throw refusalError(objectionFields(refusals, []));
 }
 
 /** Endpoints, and paths of the files that etcd clients need. Throws FailureError `notFound`, and those of `handOut`. */
-export async function access(
+export async function getClientAccess(
   { store, keysOf, audit }: ClusterContext,
   { clusterId, user }: { clusterId: string; user?: string | undefined },
 ) {

@@ -4,51 +4,53 @@ import { clusterCalls } from '../../../contract/clusters.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { clusterSeries } from '../../monitoring/telemetry/series.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { lookToAdopt } from '../adoption/adoption.ts';
-import type { Follower } from '../adoption/follower.ts';
-import { adoptCluster, exportKeys, importKeys, noteKeysSaved } from '../adoption/sharing.ts';
+import { previewAdoption } from '../adoption/adoption.ts';
+import type { RecordSyncer } from '../adoption/follower.ts';
+import { adoptCluster, exportCaKey, importCaKey, noteKeysSaved } from '../adoption/sharing.ts';
 import { readBackup } from '../backup/backup-file.ts';
-import { rotation } from '../certificates/rotation.ts';
+import { rotationChange } from '../certificates/rotation.ts';
 import { findPlan } from '../install/cluster/planning.ts';
-import { destroy } from '../install/cluster/removal.ts';
-import { restart } from '../install/cluster/restart.ts';
+import { destroyClusterChange } from '../install/cluster/removal.ts';
+import { rollingRestartChange } from '../install/cluster/restart.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { beginMembersChange, previewMembers } from '../members/members.ts';
 import { viewSharedRecord } from '../record/shared-record.ts';
-import type { Accepted } from '../runner/change.ts';
+import type { AcceptedRisks } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
-import { access, configure } from './cluster-acts.ts';
-import { create, previewCreation, restoreAsNew } from './new-cluster.ts';
-import { apply, previewApply } from './provisioning.ts';
+import { getClientAccess, configureCluster } from './cluster-acts.ts';
+import { createClusterChange, previewCreation, restoreAsNew } from './new-cluster.ts';
+import { applyChange, previewApply } from './provisioning.ts';
 
 const os = implement(clusterCalls);
 
-export function clusterHandlers(parts: ProvisioningParts, follower: Follower) {
+export function clusterHandlers(parts: ProvisioningParts, follower: RecordSyncer) {
   return os.router({
     plan: os.plan.handler(({ input }) =>
       'clusterId' in input ? previewApply(parts, parts.store.cluster(input.clusterId)) : previewCreation(parts, input),
     ),
-    create: os.create.handler(async ({ input }) => started(await beginChange(parts, create, { order: input }))),
+    create: os.create.handler(async ({ input }) =>
+      started(await beginChange(parts, createClusterChange, { order: input })),
+    ),
     apply: os.apply.handler(async ({ input }) => started(await beginApply(parts, input))),
     resume: os.resume.handler(({ input }) => resume(parts, input.clusterId)),
-    restart: os.restart.handler(({ input }) => beginChange(parts, restart, { ...input, order: input })),
+    restart: os.restart.handler(({ input }) => beginChange(parts, rollingRestartChange, { ...input, order: input })),
     previewMembers: os.previewMembers.handler(({ input }) => previewMembers(parts, input)),
     changeMembers: os.changeMembers.handler(({ input }) => beginMembersChange(parts, input)),
     rotateCertificates: os.rotateCertificates.handler(({ input }) =>
-      beginChange(parts, rotation, { order: input, why: input.why, consent: input.consent }),
+      beginChange(parts, rotationChange, { order: input, why: input.why, consent: input.consent }),
     ),
-    configure: os.configure.handler(({ input }) => configure(parts, input)),
-    access: os.access.handler(({ input }) => access(parts, input)),
+    configure: os.configure.handler(({ input }) => configureCluster(parts, input)),
+    access: os.access.handler(({ input }) => getClientAccess(parts, input)),
     shared: os.shared.handler(({ input }) => viewSharedRecord(parts, parts.store.cluster(input.clusterId))),
-    lookToAdopt: os.lookToAdopt.handler(({ input }) => lookToAdopt(parts, input)),
+    lookToAdopt: os.lookToAdopt.handler(({ input }) => previewAdoption(parts, input)),
     adopt: os.adopt.handler(async ({ input }) => {
       const adoption = await adoptCluster(parts, input);
       await follower.follow(adoption.clusterId, { isForced: true });
       return adoption;
     }),
-    exportKeys: os.exportKeys.handler(({ input }) => exportKeys(parts, input)),
+    exportKeys: os.exportKeys.handler(({ input }) => exportCaKey(parts, input)),
     noteKeysSaved: os.noteKeysSaved.handler(({ input }) => noteKeysSaved(parts, input)),
-    importKeys: os.importKeys.handler(({ input }) => importKeys(parts, input)),
+    importKeys: os.importKeys.handler(({ input }) => importCaKey(parts, input)),
     series: os.series.handler(({ input, signal }) => clusterSeries(parts, { ...input, signal })),
   });
 }
@@ -56,15 +58,16 @@ export function clusterHandlers(parts: ProvisioningParts, follower: Follower) {
 /** `plan`: the hash of the approved plan. null: whatever is necessary now. An outdated plan makes the operation fail. */
 function beginApply(
   parts: ProvisioningParts,
-  { name, plan, ...accepted }: Accepted & { name: string; plan: string | null },
+  { name, plan, ...accepted }: AcceptedRisks & { name: string; plan: string | null },
 ): Promise<Operation> {
   const existing = parts.store.listClusters().find((cluster) => cluster.name === name);
   const planned = findPlan(parts, name, plan);
   if (existing && (plan === null || planned !== null)) {
     const order = { clusterId: existing.clusterId, agreed: plan === null ? null : planned };
-    return beginChange(parts, apply, { ...accepted, order });
+    return beginChange(parts, applyChange, { ...accepted, order });
   }
-  if (planned?.draft) return beginChange(parts, create, { ...accepted, order: { planned, isAgreed: plan !== null } });
+  if (planned?.draft)
+    return beginChange(parts, createClusterChange, { ...accepted, order: { planned, isAgreed: plan !== null } });
   throw new FailureError({
     kind: 'noPlan',
     message:
@@ -80,8 +83,8 @@ function beginApply(
 function resume(parts: ProvisioningParts, clusterId: string): Promise<Operation> {
   const { name, lifecycle } = parts.store.cluster(clusterId);
   return lifecycle === 'destroying'
-    ? beginChange(parts, destroy, { order: { clusterId }, confirmName: name })
-    : beginChange(parts, apply, { order: { clusterId, title: `Provision ${name} again` } });
+    ? beginChange(parts, destroyClusterChange, { order: { clusterId }, confirmName: name })
+    : beginChange(parts, applyChange, { order: { clusterId, title: `Provision ${name} again` } });
 }
 
 /** Throws FailureError `badBackup`, `refused`, `busy`. */

@@ -1,27 +1,27 @@
 /** Completes the context of all changes of clusters, and connects what the runner needs from the folders above it. */
 
 import type { HostContext } from '../../hosts/registry/context.ts';
-import type { Unfinished } from '../../monitoring/status/unfinished.ts';
+import type { UnfinishedWork } from '../../monitoring/status/unfinished.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { abandonment } from '../generations/abandon.ts';
+import { abandonGenerationChange } from '../generations/abandon.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import type { ApplyContext } from '../install/host/context.ts';
-import { recallLeft } from '../members/returned-host.ts';
-import { Claim } from '../record/claim.ts';
-import { keepKnownRecord } from '../../state/store/known-records.ts';
+import { restoreOrphanedNodes } from '../members/returned-host.ts';
+import { ClusterClaim } from '../record/claim.ts';
+import { saveKnownRecord } from '../../state/store/known-records.ts';
 import { OperationLock } from '../record/operation-lock.ts';
-import { refuseWhileHeld } from '../record/shared-record.ts';
-import type { Outcome } from '../runner/change.ts';
-import { noteAbandoned } from '../runner/progress.ts';
+import { refuseWhileLocked } from '../record/shared-record.ts';
+import type { ChangeOutcome } from '../runner/change.ts';
+import { markAbandoned } from '../runner/progress.ts';
 import { runChange } from '../runner/runner.ts';
 
 export function provisioningParts(parts: ApplyContext): ProvisioningParts {
   return {
     ...parts,
-    newClaim: (request, at) => new Claim(parts, request, at),
+    newClaim: (request, at) => new ClusterClaim(parts, request, at),
     newLock: (title, at) => new OperationLock(parts, { title, mayVanish: false }, at),
-    refuseWhileHeld: (cluster) => refuseWhileHeld(parts, cluster),
+    refuseWhileHeld: (cluster) => refuseWhileLocked(parts, cluster),
   };
 }
 
@@ -30,22 +30,22 @@ export function recallReturningHosts({ store, hosts }: HostContext): void {
   hosts.onChange((hostId) => {
     if (!hosts.isReachable(hostId)) return;
     // These clusters were destroyed here meanwhile, so any record on the host is outdated.
-    for (const clusterId of recallLeft(store, hosts.get(hostId)))
-      keepKnownRecord(store, clusterId, { sequence: Number.MAX_SAFE_INTEGER, digest: '' });
+    for (const clusterId of restoreOrphanedNodes(store, hosts.get(hostId)))
+      saveKnownRecord(store, clusterId, { sequence: Number.MAX_SAFE_INTEGER, digest: '' });
   });
 }
 
 /** A restore or recovery is taken back on the hosts, as part of `run`, with an outcome. The others only change the desired state. */
 export async function abandonChanges(
   parts: ProvisioningParts,
-  { clusterId, given }: { clusterId: string; given: readonly Unfinished[] },
+  { clusterId, given }: { clusterId: string; given: readonly UnfinishedWork[] },
   run: OperationRun,
-): Promise<Outcome | null> {
+): Promise<ChangeOutcome | null> {
   const { store, keysOf } = parts;
-  const has = (wanted: Unfinished['kind']) => given.some(({ kind, ifAbandoned }) => kind === wanted && ifAbandoned);
+  const has = (wanted: UnfinishedWork['kind']) => given.some(({ kind, ifAbandoned }) => kind === wanted && ifAbandoned);
   const { order } = store.cluster(clusterId);
   if (order && has('reseed'))
-    return runChange(parts, abandonment, { order: { clusterId, order, signal: run.signal }, run });
+    return runChange(parts, abandonGenerationChange, { order: { clusterId, order, signal: run.signal }, run });
   const members = store.listMembers(clusterId);
   if (has('certificates')) await keysOf(clusterId).giveUpRotation(members.map(({ nodeId }) => nodeId));
   store.transaction(() => {
@@ -60,7 +60,7 @@ export async function abandonChanges(
       ...(has('destruction') && { lifecycle: before.beforeDestroy ?? 'incomplete', beforeDestroy: undefined }),
     };
     store.putCluster(cluster);
-    noteAbandoned(parts, cluster, given);
+    markAbandoned(parts, cluster, given);
   });
   return null;
 }

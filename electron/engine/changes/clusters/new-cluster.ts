@@ -6,16 +6,16 @@ import type { BackupContent, RestoreRequest } from '../../../contract/backup.ts'
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
-import { type ClusterRequest, clusterOfDraft, findPlan, planRequest } from '../install/cluster/planning.ts';
+import { type ParsedClusterRequest, clusterOfDraft, findPlan, planRequest } from '../install/cluster/planning.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import type { SeedFile } from '../install/plan/desired.ts';
 import type { PlanRecord } from '../install/plan/plan-record.ts';
-import { refusedBy, runsOf } from '../runner/admission.ts';
-import type { Change, Plan } from '../runner/change.ts';
-import { type ApplyFacts, type ApplyOptions, observeStored, planApply } from './provisioning.ts';
+import { refusalError, previewStepsOf } from '../runner/admission.ts';
+import type { Change, ChangePlan } from '../runner/change.ts';
+import { type ApplyFacts, type ApplyOptions, readApplyFacts, planApply } from './provisioning.ts';
 
-export interface NewFacts extends ApplyFacts {
+export interface NewClusterFacts extends ApplyFacts {
   readonly members: readonly StoredMember[];
   /** Name of the intermediate that signs for it. */
   readonly ca: string | undefined;
@@ -23,9 +23,9 @@ export interface NewFacts extends ApplyFacts {
 }
 
 /** `planned`: an earlier plan. With `isAgreed`, the hosts must still need exactly its steps. */
-type CreateOrder = ClusterRequest | { readonly planned: PlanRecord; readonly isAgreed: boolean };
+type CreateOrder = ParsedClusterRequest | { readonly planned: PlanRecord; readonly isAgreed: boolean };
 
-export const create: Change<CreateOrder, NewFacts, ProvisioningParts> = {
+export const createClusterChange: Change<CreateOrder, NewClusterFacts, ProvisioningParts> = {
   name: 'create',
   observe: async (parts, order) => observeNew(parts, 'planned' in order ? order.planned : await planned(parts, order)),
   plan(order, facts) {
@@ -34,21 +34,24 @@ export const create: Change<CreateOrder, NewFacts, ProvisioningParts> = {
   },
 };
 
-export async function previewCreation(parts: ClusterContext, request: ClusterRequest): Promise<ClusterPlan> {
+export async function previewCreation(parts: ClusterContext, request: ParsedClusterRequest): Promise<ClusterPlan> {
   const plan = await planRequest(parts, request);
   const record = plan.hash === null ? null : findPlan(parts, request.name, plan.hash);
   if (record === null) return plan;
-  return { ...plan, runs: runsOf(create.plan({ planned: record, isAgreed: true }, observeNew(parts, record))) };
+  return {
+    ...plan,
+    runs: previewStepsOf(createClusterChange.plan({ planned: record, isAgreed: true }, observeNew(parts, record))),
+  };
 }
 
 type RestoreOrder = RestoreRequest & { readonly manifest: BackupContent };
 
 /** The same order continues the cluster that it has left unfinished. */
-export const restoreAsNew: Change<RestoreOrder, NewFacts | ApplyFacts, ProvisioningParts> = {
+export const restoreAsNew: Change<RestoreOrder, NewClusterFacts | ApplyFacts, ProvisioningParts> = {
   name: 'restoreAsNew',
   async observe(parts, order) {
     const begun = parts.store.listClusters().find((cluster) => isBegunBy(parts, order, cluster));
-    if (begun) return observeStored(parts, begun.clusterId);
+    if (begun) return readApplyFacts(parts, begun.clusterId);
     const facts = observeNew(parts, await planned(parts, order));
     return { ...facts, seed: (await parts.seeds.take(facts.before.clusterId, order)).seed };
   },
@@ -69,14 +72,14 @@ function isBegunBy({ seeds, store }: ClusterContext, order: RestoreOrder, cluste
 }
 
 /** Throws FailureError `refused` with all reasons. */
-async function planned(parts: ClusterContext, request: ClusterRequest): Promise<PlanRecord> {
+async function planned(parts: ClusterContext, request: ParsedClusterRequest): Promise<PlanRecord> {
   const plan = await planRequest(parts, request);
   const record = plan.hash === null ? null : findPlan(parts, request.name, plan.hash);
-  if (plan.refusals.length > 0 || record === null) throw refusedBy(plan);
+  if (plan.refusals.length > 0 || record === null) throw refusalError(plan);
   return record;
 }
 
-function observeNew(parts: ClusterContext, { draft, name }: PlanRecord): NewFacts {
+function observeNew(parts: ClusterContext, { draft, name }: PlanRecord): NewClusterFacts {
   const { hosts, clock } = parts;
   if (draft === null) throw new Error(`the plan of ${name} makes no cluster`);
   const { cluster, members } = clusterOfDraft(parts, draft);
@@ -84,7 +87,7 @@ function observeNew(parts: ClusterContext, { draft, name }: PlanRecord): NewFact
   return { before: cluster, wanted: cluster, members, hosts: placed, ca: draft.ca, nowUnixMs: clock() };
 }
 
-function planNew(options: ApplyOptions, facts: NewFacts): Plan<ProvisioningParts> {
+function planNew(options: ApplyOptions, facts: NewClusterFacts): ChangePlan<ProvisioningParts> {
   // Only its name can be taken, and `storeNew` checks that.
   return {
     ...planApply(options, { ...facts, isNew: true }),
@@ -93,7 +96,7 @@ function planNew(options: ApplyOptions, facts: NewFacts): Plan<ProvisioningParts
   };
 }
 
-function storeNew({ store, keysOf, cas, seeds }: ClusterContext, facts: NewFacts): void {
+function storeNew({ store, keysOf, cas, seeds }: ClusterContext, facts: NewClusterFacts): void {
   const { before: cluster, members, ca, seed } = facts;
   // Equal plans have the same ids, so the store alone would take the second cluster for the first.
   if (store.listClusters().some(({ name }) => name === cluster.name))

@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { NOW, observedExample } from '../../monitoring/status/observed-under-test.ts';
-import { unfinishedOf } from '../../monitoring/status/unfinished.ts';
+import { unfinishedWorkOf } from '../../monitoring/status/unfinished.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { type StoredCluster, storedClusterSchema } from '../../state/store/records.ts';
-import { followHost } from '../host-address/host-change.ts';
+import { propagateHostChange } from '../host-address/host-change.ts';
 import { nodes } from '../install/cluster/nodes-under-test.ts';
-import { destroy, previewDestruction } from '../install/cluster/removal.ts';
-import { restart } from '../install/cluster/restart.ts';
-import { type ClusterWork, type ProvisioningParts, type Rollout } from '../install/cluster/rollout.ts';
+import { destroyClusterChange, previewDestruction } from '../install/cluster/removal.ts';
+import { rollingRestartChange } from '../install/cluster/restart.ts';
+import { type ClusterStepContext, type ProvisioningParts, type Rollout } from '../install/cluster/rollout.ts';
 import type { PlanRecord } from '../install/plan/plan-record.ts';
-import { runsOf } from '../runner/admission.ts';
+import { previewStepsOf } from '../runner/admission.ts';
 import { REPLACES_DATA } from '../runner/conflicts.ts';
 import { fleetContext } from '../runner/fleet-under-test.ts';
 import { abandonChanges } from './clusters.ts';
-import { create } from './new-cluster.ts';
+import { createClusterChange } from './new-cluster.ts';
 import { type ApplyFacts, lockIfNeeded, planApply } from './provisioning.ts';
 
 const example = clusterStatusOf(observedExample({ voters: 3 })).cluster;
@@ -36,7 +36,7 @@ function workOn(cluster: StoredCluster, { isTaken = false } = {}) {
     cluster: () => store.stored,
     putCluster: (one: StoredCluster) => void (store.stored = one),
   };
-  return { store, work: { parts: { store }, cluster, claim: { isTaken } } as unknown as ClusterWork };
+  return { store, work: { parts: { store }, cluster, claim: { isTaken } } as unknown as ClusterStepContext };
 }
 
 const titlesOf = ({ steps }: { steps: readonly { title: string }[] }) => steps.map(({ title }) => title);
@@ -67,13 +67,13 @@ describe('an apply', () => {
     ],
   ] as const)('that is held to the changes %j shows only their steps', ([changes, verbs]) => {
     const pending = [{ steps: changes.map((change) => ({ change })) }] as PlanRecord['hosts'];
-    const runs = runsOf(planApply({ agreed: { ...agreed, hosts: pending } }, factsOf()));
+    const runs = previewStepsOf(planApply({ agreed: { ...agreed, hosts: pending } }, factsOf()));
     expect(runs.map((line) => line.split(' ')[0])).toEqual(verbs);
   });
 
   it('shows that it deletes an abandoned node', () => {
     const leftovers = [{ ...nodes[0]!.member, isAbandoned: true as const }];
-    expect(runsOf(planApply({ agreed }, { ...factsOf(), leftovers }))).toContain(
+    expect(previewStepsOf(planApply({ agreed }, { ...factsOf(), leftovers }))).toContain(
       'remove the abandoned node node-1 with its data',
     );
   });
@@ -119,11 +119,11 @@ describe('an apply', () => {
   it('starts stopped nodes, unless it only follows a host', () => {
     const leaves = 'Leave nodes alone that were stopped on purpose';
     expect(titlesOf(planApply({}, factsOf()))).not.toContain(leaves);
-    expect(titlesOf(followHost.plan({ clusterId, title: 'Move', moves: true }, factsOf()))).toContain(leaves);
+    expect(titlesOf(propagateHostChange.plan({ clusterId, title: 'Move', moves: true }, factsOf()))).toContain(leaves);
   });
 
   it('is not needed for a host whose nodes keep their addresses', () => {
-    const { steps } = followHost.plan({ clusterId, title: 'Rename', moves: false }, factsOf());
+    const { steps } = propagateHostChange.plan({ clusterId, title: 'Rename', moves: false }, factsOf());
     expect(steps.map(({ risk }) => risk)).toEqual(['changesHost']);
   });
 });
@@ -135,12 +135,12 @@ describe('a creation', () => {
     [true, 'abcd'],
     [false, null],
   ] as const)('is held to an earlier plan only if that was agreed: %s', ([isAgreed, hash]) => {
-    expect(create.plan({ planned: agreed, isAgreed }, facts).audit?.plan).toBe(hash);
+    expect(createClusterChange.plan({ planned: agreed, isAgreed }, facts).audit?.plan).toBe(hash);
   });
 
   it('stores nothing if another command has taken the name meanwhile', () => {
-    const parts = { store: { listClusters: () => [orders] } } as unknown as ClusterWork['parts'];
-    const plan = create.plan({ planned: agreed, isAgreed: false }, facts);
+    const parts = { store: { listClusters: () => [orders] } } as unknown as ClusterStepContext['parts'];
+    const plan = createClusterChange.plan({ planned: agreed, isAgreed: false }, facts);
     expect(() => plan.admit?.(parts)).toThrow(
       expect.objectContaining({ failure: expect.objectContaining({ kind: 'busy' }) }),
     );
@@ -149,7 +149,7 @@ describe('a creation', () => {
 
 describe('a destruction', () => {
   const planOf = (changed: Partial<StoredCluster>) =>
-    destroy.plan({ clusterId }, { before: { ...orders, ...changed }, nodes });
+    destroyClusterChange.plan({ clusterId }, { before: { ...orders, ...changed }, nodes });
 
   it("needs the cluster's name, and the lock of the hosts that answer", () => {
     expect(planOf({})).toMatchObject({ confirms: { name: 'orders' }, touches: REPLACES_DATA, lock: 'reachable' });
@@ -183,7 +183,7 @@ describe('a destruction', () => {
         listClusters: () => [],
         getCluster: () => null,
       };
-      const parts = { ...fleetContext(), store, hosts: { get: () => host } } as unknown as ClusterWork['parts'];
+      const parts = { ...fleetContext(), store, hosts: { get: () => host } } as unknown as ClusterStepContext['parts'];
       const lines = [
         `stop node-2 and delete ${own} and /srv/synod/ID`.replaceAll('ID', member.nodeId),
         ...timer,
@@ -208,13 +208,16 @@ describe('a destruction', () => {
     const context = fleetContext() as unknown as ProvisioningParts;
     const cluster = { ...orders, lifecycle: 'destroying', beforeDestroy } as const;
     context.store.putCluster(cluster);
-    const given = unfinishedOf({ ...clusterStatusOf(observedExample({ voters: 3 })), cluster });
+    const given = unfinishedWorkOf({ ...clusterStatusOf(observedExample({ voters: 3 })), cluster });
     await abandonChanges(context, { clusterId, given }, {} as OperationRun);
     expect(context.store.cluster(clusterId)).toEqual({ ...orders, lifecycle });
   });
 });
 
 it('a restart makes its checks before it stops a node, under the lock of a majority', () => {
-  const { lock, steps } = restart.plan({ clusterId }, { cluster: orders, nodes: [], skipped: [], pending: [] });
+  const { lock, steps } = rollingRestartChange.plan(
+    { clusterId },
+    { cluster: orders, nodes: [], skipped: [], pending: [] },
+  );
   expect([lock, steps.map(({ risk }) => risk)]).toEqual(['majority', ['none', 'none', 'none', 'stopsVoter', 'none']]);
 });

@@ -2,21 +2,21 @@
  * The apply: brings a cluster's hosts to the desired state. Creating, resuming and upgrading are applies too. All hosts
  * are examined before the first change. They are examined again at the end, and only that decides about success.
  */
-import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { sayAuthor } from '../../../contract/authors.ts';
+import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { describeAuthor } from '../../../contract/authors.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { downgradeTo } from '../../../contract/downgrade.ts';
 import type { HostAddress } from '../../../contract/model.ts';
 import { hasRestarts } from '../../../contract/plan.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
+import { blockingOrderAdvice } from '../../monitoring/status/unfinished.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
-import { failureAsAdvice, objections } from '../../state/failures/pure/advice.ts';
+import { failureAsAdvice, objectionFields } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
 import { refuseOlderCopies } from '../data-folders/older-copies.ts';
 import { setLifecycle } from '../generations/phases.ts';
-import { refuseEmptied } from '../install/cluster/emptied.ts';
-import { checkHosts, hostsLeft, namesOf, reportHostsAway } from '../install/cluster/hosts-away.ts';
+import { refuseWipedHosts } from '../install/cluster/emptied.ts';
+import { checkHosts, skippedHostsError, hostNamesOf, reportUnreachableHosts } from '../install/cluster/hosts-away.ts';
 import { observeSettings } from '../install/cluster/new-settings.ts';
 import * as phase from '../install/cluster/phases.ts';
 import { findPlan, planStoredCluster, refusedPlan, withVersions } from '../install/cluster/planning.ts';
@@ -26,7 +26,7 @@ import {
   type ProvisioningParts,
   type Rollout,
   type RolloutStep,
-  rowsOn,
+  stepNamesForHosts,
 } from '../install/cluster/rollout.ts';
 import { isAboveQuota } from '../install/cluster/some-hosts.ts';
 import type { ClusterContext } from '../install/host/context.ts';
@@ -34,15 +34,15 @@ import { hostStepsOf } from '../install/host/host-apply.ts';
 import type { PlanRecord } from '../install/plan/plan-record.ts';
 import {
   countLeftovers,
-  leftoversIn,
+  leftoverMembers,
   putMovedDataBack,
   removeLeftovers,
-  sayLeftovers,
+  describeLeftovers,
   withLeftovers,
 } from '../members/leftovers.ts';
-import { whyBehind } from '../record/shared-record.ts';
-import { refusedBy, runsOf } from '../runner/admission.ts';
-import type { Change, Plan } from '../runner/change.ts';
+import { staleRecordAdvice } from '../record/shared-record.ts';
+import { refusalError, previewStepsOf } from '../runner/admission.ts';
+import type { Change, ChangePlan } from '../runner/change.ts';
 import { needsEveryVoter } from '../runner/consent.ts';
 import { refuseDowngrade } from '../runner/downgrade.ts';
 
@@ -54,10 +54,10 @@ export interface ApplyOptions {
   /** A host has moved. Nodes that were stopped on purpose stay stopped, and hosts that do not answer are left for later. */
   readonly follows?: boolean;
   /** In place of the usual lines in the preview. */
-  readonly says?: ApplyLines | undefined;
+  readonly says?: ApplyPreviewLines | undefined;
 }
 
-export type ApplyLines = Record<'install' | 'start', readonly string[]>;
+export type ApplyPreviewLines = Record<'install' | 'start', readonly string[]>;
 
 export interface ApplyFacts {
   /** As it is stored, or will be once the change is admitted. */
@@ -71,51 +71,51 @@ export interface ApplyFacts {
   readonly nowUnixMs: number;
 }
 
-export const apply: Change<ApplyOptions & { readonly clusterId: string }, ApplyFacts, ProvisioningParts> = {
+export const applyChange: Change<ApplyOptions & { readonly clusterId: string }, ApplyFacts, ProvisioningParts> = {
   name: 'apply',
-  observe: (parts, { clusterId }) => observeStored(parts, clusterId),
+  observe: (parts, { clusterId }) => readApplyFacts(parts, clusterId),
   plan: planApply,
 };
 
 /** Throws FailureError `notFound`. */
-export function observeStored(parts: ClusterContext, clusterId: string): ApplyFacts {
+export function readApplyFacts(parts: ClusterContext, clusterId: string): ApplyFacts {
   const before = parts.store.cluster(clusterId);
   return {
     before,
     wanted: withVersions(parts, before),
     hosts: parts.store.listMembers(clusterId).map(({ hostId }) => parts.hosts.get(hostId)),
-    leftovers: leftoversIn(parts.store, clusterId),
+    leftovers: leftoverMembers(parts.store, clusterId),
     nowUnixMs: parts.clock(),
   };
 }
 
-export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<ProvisioningParts> {
+export function planApply(options: ApplyOptions, facts: ApplyFacts): ChangePlan<ProvisioningParts> {
   const { before, wanted, hosts, leftovers = [] } = facts;
   const usualTitle = `Apply to ${before.name}`;
   const { title = usualTitle, agreed = null, follows = false, says = linesOf(agreed) } = options;
-  const hostRows = hosts.flatMap((host) => rowsOn([host], ...hostStepsOf('present', before.place)));
+  const hostRows = hosts.flatMap((host) => stepNamesForHosts([host], ...hostStepsOf('present', before.place)));
   const { steps, rollout } = onAllHosts([
-    phase.readRecord,
+    phase.readRecordStep,
     { ...checkHosts(follows ? 'majority' : facts.isNew ? 'allToBegin' : 'allWhileServing'), rows: hostRows },
-    refuseEmptied(before),
+    refuseWipedHosts(before),
     refuseRestOfDowngrade,
     ...(facts.isNew ? [] : [checkSettings]),
     ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
-    ...(follows ? [phase.leaveStopped] : []),
+    ...(follows ? [phase.skipStoppedNodes] : []),
     phase.countChanges,
     countLeftovers,
-    phase.captureHosts,
+    phase.captureHostBaselines,
     phase.ensureAuthority,
     lockIfNeeded,
     refuseOlderCopies,
-    { ...putMovedDataBack, says: sayLeftovers(leftovers).putBack },
+    { ...putMovedDataBack, says: describeLeftovers(leftovers).putBack },
     phase.issueCertificates,
     { ...phase.installFiles, says: says.install },
     { ...phase.startNodes, says: says.start },
     phase.awaitCertificates,
     phase.verifyHosts,
     phase.awaitQuorum,
-    { ...removeLeftovers, says: sayLeftovers(leftovers).remove },
+    { ...removeLeftovers, says: describeLeftovers(leftovers).remove },
     { ...phase.testWrite, says: 'check that a leader has a quorum, and that every node reads a test write' },
     ...(facts.isNew ? [] : endWithoutSomeHosts),
     phase.recordOtherMembers,
@@ -146,13 +146,13 @@ const refuseRestOfDowngrade: RolloutStep = {
   title: 'Refuse a downgrade that was not confirmed',
   risk: 'none',
   run({ cluster, hosts, acceptDowngrade }) {
-    const installed = hosts.map(({ looked }) => looked.release);
+    const installed = hosts.map(({ inspected }) => inspected.release);
     refuseDowngrade(cluster.name, downgradeTo(cluster.releaseVersion, installed), acceptDowngrade);
   },
 };
 
 /** Without an agreed plan, the hosts may need anything. */
-function linesOf(agreed: PlanRecord | null): ApplyLines {
+function linesOf(agreed: PlanRecord | null): ApplyPreviewLines {
   const pending = agreed?.hosts.flatMap(({ steps }) => steps.map(({ change }) => change));
   const ifPending = (changes: NonNullable<typeof pending>, line: string) =>
     pending === undefined || pending.some((change) => changes.includes(change)) ? [line] : [];
@@ -172,8 +172,8 @@ export const lockIfNeeded: RolloutStep = {
 };
 
 const endWithoutSomeHosts: readonly RolloutStep[] = [
-  { ...phase.noteServing, applies: ({ away }) => away.length > 0 },
-  reportHostsAway(hostsLeft),
+  { ...phase.markClusterServing, applies: ({ away }) => away.length > 0 },
+  reportUnreachableHosts(skippedHostsError),
 ];
 
 const checkSettings: ClusterStep = {
@@ -181,7 +181,7 @@ const checkSettings: ClusterStep = {
   risk: 'none',
   async run({ parts, cluster, run }) {
     const refusals = await observeSettings(parts, cluster, run.signal);
-    if (refusals.length > 0) throw refusedBy(objections(refusals, []));
+    if (refusals.length > 0) throw refusalError(objectionFields(refusals, []));
   },
 };
 
@@ -206,14 +206,14 @@ const markProvisioned: ClusterStep = {
 
 function outcomeOf(rollout: Rollout, startedAtUnixMs: number): string {
   const { parts, cluster, changes, stopped, behind } = rollout;
-  const serves = `is serving on ${counted(phase.startedMembers(rollout).length, 'node')}`;
-  const staying = stopped.length === 0 ? '' : ` (${namesOf(stopped)} already stopped and not started)`;
+  const serves = `is serving on ${pluralize(phase.startedMembers(rollout).length, 'node')}`;
+  const staying = stopped.length === 0 ? '' : ` (${hostNamesOf(stopped)} already stopped and not started)`;
   const state = `${cluster.name} ${phase.shouldServe(rollout) ? serves : 'is ready but has no quorum'}${staying}`;
   if (changes === 0) return `Nothing to do: ${state}.`;
   const note =
     behind.length === 0
       ? ''
-      : ` ${namesOf(behind)} did not confirm loading the new certificates. Check the cluster's status.`;
+      : ` ${hostNamesOf(behind)} did not confirm loading the new certificates. Check the cluster's status.`;
   return `${state} after ${((parts.clock() - startedAtUnixMs) / 1000).toFixed(1)} s.${note}`;
 }
 
@@ -224,27 +224,30 @@ export async function previewApply(
   placed?: readonly HostAddress[],
 ): Promise<ClusterPlan> {
   // A console that is behind would plan to undo the changes of another one.
-  const [plan, behind] = await Promise.all([planStoredCluster(parts, cluster, placed), whyBehind(parts, cluster)]);
+  const [plan, behind] = await Promise.all([
+    planStoredCluster(parts, cluster, placed),
+    staleRecordAdvice(parts, cluster),
+  ]);
   const status = parts.nodes.status(cluster.clusterId);
   const outdated = status.behind ? failureAsAdvice(status.behind) : behind;
   if (outdated !== null) return refusedPlan({ ...plan, refusals: [], warnings: [], remedies: [] }, [outdated]);
-  const refusal = orderInTheWay(status, 'clusterCreate');
+  const refusal = blockingOrderAdvice(status, 'clusterCreate');
   if (refusal !== null) return refusedPlan(plan, [refusal]);
   if (plan.hash === null) return plan;
   const agreed = findPlan(parts, cluster.name, plan.hash);
-  const runs = runsOf(planApply({ agreed }, observeStored(parts, cluster.clusterId)));
+  const runs = previewStepsOf(planApply({ agreed }, readApplyFacts(parts, cluster.clusterId)));
   const { working, voters, quorumSize } = status;
   // Above the quota, a restart may be the only repair. Otherwise it waits for the other nodes.
   const stopsWrites =
     hasRestarts(plan) && isAboveQuota(status) && working.length <= quorumSize && !needsEveryVoter(status);
   const outage = `Only ${working.length} of ${voters.length} voters are working, so quorum is lost during each restart: reads, deletes and leases also stop for a few seconds.`;
   const shown = withLeftovers(plan, parts, cluster);
-  const warnings = [...(stopsWrites ? [outage] : []), ...sayOverridden(parts, status, plan), ...shown.warnings];
+  const warnings = [...(stopsWrites ? [outage] : []), ...describeOverridden(parts, status, plan), ...shown.warnings];
   return { ...shown, runs, warnings, ...(stopsWrites && { stopsWrites }) };
 }
 
 /** What other operators may have decided, and this plan would undo. */
-function sayOverridden(
+function describeOverridden(
   { store }: ClusterContext,
   { cluster, stops, hasNoRecord }: ClusterStatus,
   plan: ClusterPlan,
@@ -253,7 +256,9 @@ function sayOverridden(
     plan.hosts.some((host) => host.hostId === hostId && host.steps.some(({ change }) => change === 'start'));
   const started = store.listMembers(cluster.clusterId).flatMap(({ nodeId, name, hostId }) => {
     const stop = starts(hostId) && stops?.get(nodeId);
-    return stop ? `This starts ${name}, which ${sayAuthor(stop)} has stopped${stop.why ? ` (${stop.why})` : ''}.` : [];
+    return stop
+      ? `This starts ${name}, which ${describeAuthor(stop)} has stopped${stop.why ? ` (${stop.why})` : ''}.`
+      : [];
   });
   const lost = `The hosts have lost the record of ${cluster.name}, so this console's copy replaces it. If another console made the last change, apply the plan there instead.`;
   return [...started, ...(hasNoRecord && cluster.lifecycle === 'provisioned' ? [lost] : [])];

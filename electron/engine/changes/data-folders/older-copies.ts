@@ -4,19 +4,19 @@
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { generationIdOf } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { type Advice, advice, objections } from '../../state/failures/pure/advice.ts';
-import { allHosts } from '../install/cluster/all-hosts.ts';
-import { membersIn } from '../install/cluster/emptied.ts';
+import { type Advice, advice, objectionFields } from '../../state/failures/pure/advice.ts';
+import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
+import { rolloutMembers } from '../install/cluster/emptied.ts';
 import type { Rollout, RolloutStep } from '../install/cluster/rollout.ts';
 import type { HostApply } from '../install/host/host-apply.ts';
-import { sayOutdated } from '../install/plan/emptied-hosts.ts';
-import { hasForgotten } from '../install/plan/salvage-plan.ts';
-import { refusedBy } from '../runner/admission.ts';
+import { describeOutdatedNodes } from '../install/plan/emptied-hosts.ts';
+import { hasForgottenVotes } from '../install/plan/salvage-plan.ts';
+import { refusalError } from '../runner/admission.ts';
 import { installRuntime } from './install-runtime.ts';
-import { reachNode, surveyFolder } from './read-folder.ts';
-import type { Disk } from './salvage.ts';
+import { connectToNodeHost, surveyFolder } from './read-folder.ts';
+import type { SurveyedDisk } from './salvage.ts';
 
 export const refuseOlderCopies: RolloutStep = {
   title: 'Compare the data on reinstalled hosts with what the other nodes know of it',
@@ -24,8 +24,8 @@ export const refuseOlderCopies: RolloutStep = {
   applies: (rollout) => withData(rollout).some(isReinstalled),
   async run(rollout) {
     const hosts = withData(rollout);
-    const disks: Disk[] = [];
-    await allHosts(hosts, async (one) => {
+    const disks: SurveyedDisk[] = [];
+    await mapHostsInParallel(hosts, async (one) => {
       if (isReinstalled(one)) await installRuntime(rollout, one.desired.member);
       // An installed node that cannot be read must not prevent the repair of another.
       const disk = await readDisk(rollout, one).catch((error: unknown) => {
@@ -33,19 +33,21 @@ export const refuseOlderCopies: RolloutStep = {
       });
       if (disk) disks.push(disk);
     });
-    const forgetful = new Set(disks.flatMap((disk) => (hasForgotten(disk, disks) ? disk.memberSlot : [])));
-    const members = membersIn(rollout);
+    const forgetful = new Set(disks.flatMap((disk) => (hasForgottenVotes(disk, disks) ? disk.memberSlot : [])));
+    const members = rolloutMembers(rollout);
     const outdated = members.filter(({ memberSlot, holds }) => !holds?.config && forgetful.has(memberSlot));
     const refusal =
-      outdated.length > 0 ? sayOutdated(rollout.cluster.name, outdated, members) : sayUnread(rollout, disks);
+      outdated.length > 0
+        ? describeOutdatedNodes(rollout.cluster.name, outdated, members)
+        : describeUnread(rollout, disks);
     if (refusal === null) return;
-    const { failure } = refusedBy(objections([refusal], []));
+    const { failure } = refusalError(objectionFields([refusal], []));
     throw new FailureError({ ...failure, nextStep: 'No node was installed, and no data was changed.' });
   },
 };
 
 /** null: every disk was read, or the reinstalled nodes need a node that knows their disks to form a quorum. */
-function sayUnread(rollout: Rollout, disks: readonly Disk[]): Advice | null {
+function describeUnread(rollout: Rollout, disks: readonly SurveyedDisk[]): Advice | null {
   const { cluster, hosts, away } = rollout;
   const isUnread = ({ desired }: HostApply) =>
     !disks.some(({ memberSlot }) => memberSlot === desired.member.memberSlot);
@@ -53,22 +55,22 @@ function sayUnread(rollout: Rollout, disks: readonly Disk[]): Advice | null {
   const reinstalled = withData(rollout).filter(isReinstalled);
   if (unread.length === 0 || !isMajority(reinstalled.length, hosts.length + away.length)) return null;
   return advice(
-    `The data on ${listed(unread)} cannot be read, so it is unknown whether the reinstalled hosts have the latest writes. Make that data readable and apply the plan again. If it is lost, recover the cluster.`,
+    `The data on ${formatList(unread)} cannot be read, so it is unknown whether the reinstalled hosts have the latest writes. Make that data readable and apply the plan again. If it is lost, recover the cluster.`,
     { kind: 'checkHosts', hosts: unread },
     { kind: 'recoverCluster', cluster: cluster.name },
   );
 }
 
 function withData({ hosts, cluster }: Rollout): HostApply[] {
-  return hosts.filter(({ looked }) => looked.holds.generationId === generationIdOf(cluster));
+  return hosts.filter(({ inspected }) => inspected.holds.generationId === generationIdOf(cluster));
 }
 
-function isReinstalled({ looked }: HostApply): boolean {
-  return !looked.holds.config;
+function isReinstalled({ inspected }: HostApply): boolean {
+  return !inspected.holds.config;
 }
 
-async function readDisk({ parts, run: { signal }, log }: Rollout, { desired }: HostApply): Promise<Disk> {
-  const on = await reachNode(parts, desired, signal);
+async function readDisk({ parts, run: { signal }, log }: Rollout, { desired }: HostApply): Promise<SurveyedDisk> {
+  const on = await connectToNodeHost(parts, desired, signal);
   const source = { on, path: on.dataDir };
   return { memberSlot: desired.member.memberSlot, source, survey: await surveyFolder(parts, source, { signal, log }) };
 }

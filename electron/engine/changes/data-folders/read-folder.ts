@@ -1,49 +1,49 @@
 /** Reads a node's data folder on its host. */
 import { createWriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
-import type { HostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { HostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { DiskSurvey, SlotRange } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { type HostCall, loginFor } from '../../hosts/port/host-port.ts';
-import type { Login } from '../../hosts/port/transport.ts';
+import type { HostLogin } from '../../hosts/port/transport.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { placeOf } from '../install/host/look.ts';
+import { hostPathsOf } from '../install/host/look.ts';
 import { dataDirOf } from '../install/plan/desired.ts';
 import { readEntries, readHostFile, type SalvageInput, surveyData } from './salvage-scripts.ts';
 
 /** A member's host, connected. */
-export interface NodeOnHost {
+export interface ConnectedNode {
   readonly cluster: StoredCluster;
   readonly member: StoredMember;
   readonly host: StoredHost;
-  readonly place: HostPlace;
+  readonly place: HostPaths;
   readonly dataDir: string;
-  readonly login: Login;
+  readonly login: HostLogin;
 }
 
 /** A node's data folder, or one that is laid out like it. */
-export interface Folder {
-  readonly on: NodeOnHost;
+export interface RemoteFolder {
+  readonly on: ConnectedNode;
   readonly path: string;
 }
 
-export interface Reading {
+export interface RemoteReadOptions {
   readonly signal: AbortSignal;
   readonly log?: CommandLog | undefined;
 }
 
 /** Throws SshError, FailureError. */
-export async function reachNode(
+export async function connectToNodeHost(
   parts: ClusterContext,
   { cluster, member }: { cluster: StoredCluster; member: StoredMember },
   signal: AbortSignal,
-): Promise<NodeOnHost> {
+): Promise<ConnectedNode> {
   const host = parts.hosts.get(member.hostId);
   const login = loginFor(cluster, host);
   await parts.port.connect(login, signal);
   const { home } = host.facts ?? (await parts.port.gather(host.hostId, signal)).facts;
-  const place = placeOf(cluster, home);
+  const place = hostPathsOf(cluster, home);
   return {
     cluster,
     member,
@@ -55,7 +55,11 @@ export async function reachNode(
 }
 
 /** Its times are not late by this computer's clock. Throws SshError. */
-export async function surveyFolder(parts: ClusterContext, folder: Folder, at: Reading): Promise<DiskSurvey> {
+export async function surveyFolder(
+  parts: ClusterContext,
+  folder: RemoteFolder,
+  at: RemoteReadOptions,
+): Promise<DiskSurvey> {
   const survey = await parts.port.read(surveyData, inputOf(parts, folder), callFor(folder, at));
   const nowUnixMs = parts.clock();
   // A clock that is behind may have been right then, and stood still since. So no time is moved forward.
@@ -65,10 +69,10 @@ export async function surveyFolder(parts: ClusterContext, folder: Folder, at: Re
 }
 
 /** Copies a file of the folder, or values of its log, to this computer. Throws SshError. */
-export async function download(
+export async function downloadFromFolder(
   parts: ClusterContext,
-  { folder, what, to }: { folder: Folder; what: { file: string } | { slots: readonly SlotRange[] }; to: string },
-  at: Reading & { readonly onBytes: (bytes: number) => void },
+  { folder, what, to }: { folder: RemoteFolder; what: { file: string } | { slots: readonly SlotRange[] }; to: string },
+  at: RemoteReadOptions & { readonly onBytes: (bytes: number) => void },
 ): Promise<void> {
   const file = createWriteStream(to, { mode: 0o600 });
   const written = finished(file);
@@ -85,11 +89,11 @@ export async function download(
   }
 }
 
-function callFor({ on: { login }, path }: Folder, { signal, log }: Reading): HostCall {
+function callFor({ on: { login }, path }: RemoteFolder, { signal, log }: RemoteReadOptions): HostCall {
   return { login, signal, log, what: `read ${path}` };
 }
 
-function inputOf({ resources }: ClusterContext, { on: { cluster, place, member }, path }: Folder): SalvageInput {
+function inputOf({ resources }: ClusterContext, { on: { cluster, place, member }, path }: RemoteFolder): SalvageInput {
   return {
     source: { dataDir: path, stateDir: place.node(member.nodeId).stateDir },
     place,

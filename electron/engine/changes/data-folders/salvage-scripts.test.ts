@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { listDataFolders } from './salvage-scripts.ts';
 
 const NOBODY = 65534;
@@ -31,7 +31,7 @@ function hostWith(name: string, content: Buffer) {
   });
   mkdirSync(dirname(join(home, 'data', name)), { recursive: true });
   writeFileSync(join(home, 'data', name), content);
-  const input = { place: hostPlace('home', home), dataDir: join(home, 'data'), generation: 1, withSetAside: false };
+  const input = { place: hostPaths('home', home), dataDir: join(home, 'data'), generation: 1, withSetAside: false };
   const list = (uid?: number) => {
     const script = listDataFolders.shell(input) as string;
     return listDataFolders.read(execFileSync('/bin/sh', ['-c', script], { encoding: 'utf8', cwd: '/', uid }), input);

@@ -6,9 +6,9 @@ import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import {
-  type HostPlace,
+  type HostPaths,
   SET_ASIDE_PREFIX,
-  setAsideIn,
+  setAsideFolder,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   type DiskSurvey,
@@ -23,12 +23,12 @@ import { snapshotRevisionIn } from '../../../../cluster-node/shared/contract/clu
 import type { DataOwner } from '../../../../cluster-node/shared/formats/superblock-format.ts';
 import { noOutput, type ReadingScript, type Shell } from '../../hosts/port/script.ts';
 import { sh, shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { limitMs } from '../../state/failures/limits.ts';
-import { parseDataOwner, superblockLines } from '../install/plan/data-owner.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
+import { parseDataOwner, readSuperblockScript } from '../install/plan/data-owner.ts';
 
 export interface SalvageInput {
   readonly source: SalvageSource;
-  readonly place: HostPlace;
+  readonly place: HostPaths;
   readonly runtimeVersion: string;
   /** The node's program on this computer. */
   readonly programPath: string;
@@ -68,7 +68,7 @@ export const readHostFile: ReadingScript<string, void> = {
 export const snapshotRevisions: ReadingScript<string, number[]> = {
   name: 'snapshotRevisions',
   effect: 'reads',
-  limits: { patienceMs: limitMs.doubtfulDisk },
+  limits: { patienceMs: timeoutsMs.doubtfulDisk },
   shell: (dataDir) => `for file in ${shellQuote(dataDir)}/snapshots/*.snapshot; do
   [ ! -f "$file" ] || { head -c ${HEAD_BYTES} -- "$file" | base64 -w 0; echo; }
 done\n`,
@@ -90,15 +90,15 @@ interface DataFolders {
  * and its fence are found even if they were set aside. `withSetAside` adds the folders of all other generations.
  */
 export const listDataFolders: ReadingScript<
-  { readonly place: HostPlace; readonly dataDir: string; readonly generation: number; readonly withSetAside: boolean },
+  { readonly place: HostPaths; readonly dataDir: string; readonly generation: number; readonly withSetAside: boolean },
   DataFolders
 > = {
   name: 'listDataFolders',
   effect: 'reads',
   // A disk that does not list a folder in this time hangs.
-  limits: { patienceMs: limitMs.doubtfulDisk },
+  limits: { patienceMs: timeoutsMs.doubtfulDisk },
   shell: ({ place, dataDir, generation, withSetAside }) => `data=${shellQuote(dataDir)}
-aside=${shellQuote(setAsideIn(dataDir, generation))}
+aside=${shellQuote(setAsideFolder(dataDir, generation))}
 for folder in "$data" "$data.moved" ${withSetAside ? `"$data"/${SET_ASIDE_PREFIX}*` : '"$aside" "$aside".*'}; do
   [ ! -e "$folder" ] || ls -- "$folder/" >/dev/null || exit 1
   for name in superblock ${FORMER_SUPERBLOCK} log snapshots; do
@@ -109,7 +109,7 @@ for folder in "$data" "$aside" "$aside".*; do
   printf 'superseded\\t%s\\n' "$(head -n 1 "$folder/${SUPERSEDED_FILE}" 2>/dev/null)"
 done
 for node in ${shellQuote(place.roots[0] ?? '')}/runtime/*/node; do [ ! -x "$node" ] || break; done
-[ -x "$node" ] || { echo noRuntime; ${superblockLines}; }
+[ -x "$node" ] || { echo noRuntime; ${readSuperblockScript}; }
 while [ ! -e "$data" ]; do data=$(dirname -- "$data"); done
 [ ! -w "$data" ] || echo writable
 [ ! -d "$data" ] || [ -x "$data" ] || printf 'closed\\t%s\\n' "$data"

@@ -5,53 +5,61 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { firstConfiguration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import {
-  type BuildOrder,
+  type SalvageBuildRequest,
   type DiskSurvey,
-  type Salvaged,
+  type SalvagedSnapshot,
   salvageArguments,
-  salvagedSchema,
+  salvagedSnapshotSchema,
 } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { syncFolder } from '../../state/computer/private-files.ts';
 import { FailureError, isAbort } from '../../state/failures/failure.ts';
 import type { StepReport } from '../../state/operations/operations.ts';
 import { transferReport } from '../../state/operations/transfer.ts';
-import { loggedOf, type StoredCluster } from '../../state/store/records.ts';
+import { loggedAddressOf, type StoredCluster } from '../../state/store/records.ts';
 import { readBackup } from '../backup/backup-file.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { type Choice, planSalvage, type SalvagePlan } from '../install/plan/salvage-plan.ts';
-import { download, type Folder, type Reading } from './read-folder.ts';
+import { type SalvageOptions, planSalvage, type SalvagePlan } from '../install/plan/salvage-plan.ts';
+import { downloadFromFolder, type RemoteFolder, type RemoteReadOptions } from './read-folder.ts';
 
-export interface Disk {
+export interface SurveyedDisk {
   readonly memberSlot: number;
   readonly survey: DiskSurvey;
   /** A backup or a seed on this computer counts as a disk that has only a snapshot. */
-  readonly source: Folder | { readonly backup: string } | { readonly seed: string; readonly revisionBump: number };
+  readonly source:
+    | RemoteFolder
+    | { readonly backup: string }
+    | { readonly seed: string; readonly revisionBump: number };
 }
 
 /** The disks must be of one generation. `isComplete` holds only for the cluster's present one. */
-export function planOf(
+export function salvagePlanOf(
   { store }: ClusterContext,
   cluster: StoredCluster,
-  disks: readonly Disk[],
-  choice: Choice = {},
-): SalvagePlan<Disk> {
-  const founders = cluster.founders.length > 0 ? cluster.founders : store.listMembers(cluster.clusterId).map(loggedOf);
+  disks: readonly SurveyedDisk[],
+  choice: SalvageOptions = {},
+): SalvagePlan<SurveyedDisk> {
+  const founders =
+    cluster.founders.length > 0 ? cluster.founders : store.listMembers(cluster.clusterId).map(loggedAddressOf);
   return planSalvage(disks, firstConfiguration(founders), choice);
 }
 
 /** The file `to` appears whole or not at all. Throws SshError, FailureError `notSalvaged`. */
-export async function writeSalvaged(
+export async function writeSalvagedSnapshot(
   parts: ClusterContext,
-  { plan, to }: { plan: SalvagePlan<Disk>; to: string },
-  at: Reading & { readonly report: StepReport },
-): Promise<Salvaged> {
+  { plan, to }: { plan: SalvagePlan<SurveyedDisk>; to: string },
+  at: RemoteReadOptions & { readonly report: StepReport },
+): Promise<SalvagedSnapshot> {
   const work = join(dirname(to), 'salvage');
   await rm(work, { recursive: true, force: true });
   await mkdir(work, { recursive: true, mode: 0o700 });
   try {
     const inputs = await fetchInputs(parts, { plan, work }, at);
     const built = join(work, 'built');
-    const salvaged = await build(parts, { ...inputs, empty: plan.empty, upTo: plan.upTo, to: built }, at.signal);
+    const salvaged = await buildSalvagedSnapshot(
+      parts,
+      { ...inputs, empty: plan.empty, upTo: plan.upTo, to: built },
+      at.signal,
+    );
     await rename(built, to);
     await syncFolder(dirname(to));
     return salvaged;
@@ -62,9 +70,9 @@ export async function writeSalvaged(
 
 async function fetchInputs(
   parts: ClusterContext,
-  { plan: { base, takes }, work }: { plan: SalvagePlan<Disk>; work: string },
-  at: Reading & { readonly report: StepReport },
-): Promise<Pick<BuildOrder, 'snapshot' | 'revisionBump' | 'entries'>> {
+  { plan: { base, takes }, work }: { plan: SalvagePlan<SurveyedDisk>; work: string },
+  at: RemoteReadOptions & { readonly report: StepReport },
+): Promise<Pick<SalvageBuildRequest, 'snapshot' | 'revisionBump' | 'entries'>> {
   let snapshot: string | null = null;
   let revisionBump: number | undefined;
   const entries: string[] = [];
@@ -78,7 +86,7 @@ async function fetchInputs(
     if ('seed' in source) revisionBump = source.revisionBump;
     else if ('backup' in source) await extract(source.backup, snapshot);
     else
-      await download(
+      await downloadFromFolder(
         parts,
         { folder: source, what: base.survey.snapshot, to: snapshot },
         reading(base.survey.snapshot.bytes),
@@ -87,7 +95,7 @@ async function fetchInputs(
   for (const [{ source }, slots] of takes) {
     if (slots.length === 0 || !('on' in source)) continue;
     const to = join(work, `entries-${entries.length}`);
-    await download(parts, { folder: source, what: { slots }, to }, reading());
+    await downloadFromFolder(parts, { folder: source, what: { slots }, to }, reading());
     entries.push(to);
   }
   return { snapshot, revisionBump, entries };
@@ -103,14 +111,18 @@ async function extract(backup: string, to: string): Promise<void> {
 }
 
 /** A process of its own, because it holds all keys in memory and the engine does not link the node's state machine. */
-export async function build({ resources }: ClusterContext, order: BuildOrder, signal: AbortSignal): Promise<Salvaged> {
+export async function buildSalvagedSnapshot(
+  { resources }: ClusterContext,
+  order: SalvageBuildRequest,
+  signal: AbortSignal,
+): Promise<SalvagedSnapshot> {
   const { nodeExecutable, nodeBundlePath } = resources;
   const ran = promisify(execFile)(nodeExecutable, [nodeBundlePath, ...salvageArguments.build(order)], {
     signal,
     windowsHide: true,
   });
   try {
-    return salvagedSchema.parse(JSON.parse((await ran).stdout));
+    return salvagedSnapshotSchema.parse(JSON.parse((await ran).stdout));
   } catch (cause) {
     if (isAbort(cause)) throw cause;
     const { stderr = '' } = cause as { stderr?: string };
@@ -132,6 +144,6 @@ export async function build({ resources }: ClusterContext, order: BuildOrder, si
 }
 
 /** The name of the node that has this disk. null: it is a file on this computer. */
-export function nodeNameOf({ source }: Disk): string | null {
+export function nodeNameOf({ source }: SurveyedDisk): string | null {
   return 'on' in source ? source.on.member.name : null;
 }

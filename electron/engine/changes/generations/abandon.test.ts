@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { ReseedOrder, StoredCluster, StoredMember } from '../../state/store/records.ts';
-import type { ClusterWork } from '../install/cluster/rollout.ts';
+import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import { callFailure } from '../runner/fleet-under-test.ts';
-import { abandonment, previewAbandonment } from './abandon.ts';
+import { abandonGenerationChange, previewAbandonment } from './abandon.ts';
 
 const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
 const fenced = [1, 2].map((slot) => ({ nodeId: `n-${slot}`, didRun: slot === 1 }));
@@ -14,16 +14,16 @@ function planOf({ kind = 'restore', hasServed, away = [] }: { kind?: string; has
   const begun = hasServed !== undefined && { generation, beginnings: [{ hasServed, seed: { slot: 40 } }] };
   const cluster = { clusterId: 'c-1', name: 'orders', lifecycle: 'incomplete', order, ...begun } as StoredCluster;
   const signal = new AbortController().signal;
-  return abandonment.plan({ clusterId: 'c-1', order, signal }, { cluster, members, nodes: [], away });
+  return abandonGenerationChange.plan({ clusterId: 'c-1', order, signal }, { cluster, members, nodes: [], away });
 }
 
 it('needs the disks of all nodes, and names a way on without them', () => {
-  const waysOf = (kind: string, away: string[]) =>
+  const routesOf = (kind: string, away: string[]) =>
     callFailure(planOf({ kind, hasServed: false, away }))?.remedies?.map((remedy) => remedy.kind);
-  expect(waysOf('restore', [])).toBeUndefined();
-  expect(waysOf('restore', ['db3'])).toEqual(['checkHosts', 'continueChange']);
-  expect(waysOf('restore', ['db2', 'db3'])).toEqual(['checkHosts', 'recoverCluster']);
-  expect(waysOf('recover', ['db3'])).toEqual(['checkHosts', 'recoverCluster']);
+  expect(routesOf('restore', [])).toBeUndefined();
+  expect(routesOf('restore', ['db3'])).toEqual(['checkHosts', 'continueChange']);
+  expect(routesOf('restore', ['db2', 'db3'])).toEqual(['checkHosts', 'recoverCluster']);
+  expect(routesOf('recover', ['db3'])).toEqual(['checkHosts', 'recoverCluster']);
 });
 
 it('looks for writes before and after it stops a generation, and only then puts the data back', () => {
@@ -37,25 +37,30 @@ it('looks for writes before and after it stops a generation, and only then puts 
 
 it('is refused before its first change once the generation has served', async () => {
   const { steps, cluster } = planOf({ hasServed: true });
-  const work = { cluster } as ClusterWork;
+  const work = { cluster } as ClusterStepContext;
   const firstChange = steps.findIndex(({ risk }) => risk !== 'none');
-  const look = async () => {
+  const inspect = async () => {
     for (const step of steps.slice(0, firstChange)) if (step.applies?.(work) !== false) await step.run(work);
   };
-  await expect(look()).rejects.toMatchObject({ failure: { kind: 'refused' } });
+  await expect(inspect()).rejects.toMatchObject({ failure: { kind: 'refused' } });
 });
 
 it('neither refuses nor starts the generation again while no write was seen', () => {
   const { steps, cluster } = planOf({ hasServed: false });
   const guarded = steps.filter(({ title }) => /^(Refuse|Leave out|Install)/.test(title));
-  expect(guarded.map(({ applies }) => applies?.({ cluster } as ClusterWork))).toEqual([false, false, false, false]);
+  expect(guarded.map(({ applies }) => applies?.({ cluster } as ClusterStepContext))).toEqual([
+    false,
+    false,
+    false,
+    false,
+  ]);
 });
 
 it('puts back and starts the nodes that were not fenced only if the generation has begun', async () => {
   const nodesOf = async (verb: string, given: Parameters<typeof planOf>[0]) => {
     const asked: string[] = [];
     const store = { getMember: (nodeId: string) => (asked.push(nodeId), null) };
-    const work = { parts: { store }, run: { signal: new AbortController().signal } } as unknown as ClusterWork;
+    const work = { parts: { store }, run: { signal: new AbortController().signal } } as unknown as ClusterStepContext;
     await planOf(given)
       .steps.findLast(({ title }) => title.startsWith(verb))
       ?.run(work);

@@ -3,37 +3,37 @@
  * can show that it has acknowledged nothing, and they show it for good only after these nodes can no longer start.
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { isUnproven, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { isUnprovenGeneration, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import {
-  addressOf,
+  memberAddressOf,
   hasMoved,
   type ReseedOrder,
   type StoredCluster,
   type StoredMember,
 } from '../../state/store/records.ts';
-import { type NodeOnHost, reachNode, surveyFolder } from '../data-folders/read-folder.ts';
-import { allHosts } from '../install/cluster/all-hosts.ts';
+import { type ConnectedNode, connectToNodeHost, surveyFolder } from '../data-folders/read-folder.ts';
+import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
 import { desiredHostsOf } from '../install/cluster/planning.ts';
 import {
   type ClusterStep,
-  type ClusterWork,
+  type ClusterStepContext,
   onAllHosts,
   type ProvisioningParts,
-  WHOLE,
+  CLUSTER_WIDE_STEP,
 } from '../install/cluster/rollout.ts';
 import { stepName } from '../install/host/host-apply.ts';
-import { lookAtHost } from '../install/host/look.ts';
+import { inspectHost } from '../install/host/look.ts';
 import type { HostStep } from '../install/plan/host-plan.ts';
-import { generationIn } from '../install/plan/set-aside.ts';
-import { runsOf } from '../runner/admission.ts';
+import { generationInConfig } from '../install/plan/set-aside.ts';
+import { previewStepsOf } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
 import { runOnNode, stopGeneration as stopOnHost } from './fence.ts';
-import { beforeOrder, generationIdOfOrder } from './order.ts';
-import { continueGeneration, markAs } from './phases.ts';
-import { takingBack } from './take-back.ts';
+import { clusterBeforeReseed, generationIdOfOrder } from './order.ts';
+import { continueGeneration, setLifecycleStep } from './phases.ts';
+import { planRollback } from './take-back.ts';
 
 interface Abandon {
   readonly clusterId: string;
@@ -46,18 +46,18 @@ export interface AbandonFacts {
   readonly cluster: StoredCluster;
   readonly members: readonly StoredMember[];
   /** Both are empty unless the generation has begun. `away`: names of the hosts that do not answer. */
-  readonly nodes: readonly NodeOnHost[];
+  readonly nodes: readonly ConnectedNode[];
   readonly away: readonly string[];
 }
 
 /** Fails with `refused` if the generation has served or may have. */
-export const abandonment: Change<Abandon, AbandonFacts, ProvisioningParts> = {
+export const abandonGenerationChange: Change<Abandon, AbandonFacts, ProvisioningParts> = {
   name: 'abandonReseed',
   async observe(parts, { clusterId, signal }) {
     const cluster = parts.store.cluster(clusterId);
     const members = parts.store.listMembers(clusterId);
     const asked = hasBegun(cluster) ? members : [];
-    const ends = await Promise.allSettled(asked.map((member) => reachNode(parts, { cluster, member }, signal)));
+    const ends = await Promise.allSettled(asked.map((member) => connectToNodeHost(parts, { cluster, member }, signal)));
     signal.throwIfAborted();
     const nodes = ends.flatMap((end) => (end.status === 'fulfilled' ? end.value : []));
     const away = asked.filter((_, at) => ends[at]?.status === 'rejected');
@@ -66,7 +66,7 @@ export const abandonment: Change<Abandon, AbandonFacts, ProvisioningParts> = {
   plan({ order }, facts) {
     const { cluster, members, nodes, away } = facts;
     const isBegun = hasBegun(cluster);
-    const back = takingBack(isBegun ? withAllFenced(order, members) : order);
+    const back = planRollback(isBegun ? withAllFenced(order, members) : order);
     const what = order.command.kind === 'recover' ? 'recovery' : 'restore';
     return {
       kind: 'membersChange',
@@ -89,7 +89,9 @@ export function previewAbandonment(cluster: StoredCluster): string[] {
   const { clusterId, order, lifecycle } = cluster;
   if (!order || lifecycle === 'destroying') return [];
   const { signal } = new AbortController();
-  return runsOf(abandonment.plan({ clusterId, order, signal }, { cluster, members: [], nodes: [], away: [] }));
+  return previewStepsOf(
+    abandonGenerationChange.plan({ clusterId, order, signal }, { cluster, members: [], nodes: [], away: [] }),
+  );
 }
 
 function hasBegun(cluster: StoredCluster): boolean {
@@ -119,18 +121,21 @@ function insteadOfAbandoning({ command }: ReseedOrder, cluster: StoredCluster, h
 function cannotTell(order: ReseedOrder, { cluster, members, away }: AbandonFacts): FailureError {
   return new FailureError({
     kind: 'refused',
-    message: `It is unknown whether the new data of ${cluster.name} has received writes: ${listed(away)} cannot be reached. Nothing was changed.`,
+    message: `It is unknown whether the new data of ${cluster.name} has received writes: ${formatList(away)} cannot be reached. Nothing was changed.`,
     ...asNextStep(
-      advice(`Bring ${listed(away)} back, then abandon the change again.`, { kind: 'checkHosts', hosts: [...away] }),
+      advice(`Bring ${formatList(away)} back, then abandon the change again.`, {
+        kind: 'checkHosts',
+        hosts: [...away],
+      }),
       insteadOfAbandoning(order, cluster, isMajority(members.length - away.length, members.length)),
     ),
   });
 }
 
 /** Looks before and after the stop. If a write came in between, the nodes go on with the new data. */
-function stopGeneration(order: ReseedOrder, nodes: readonly NodeOnHost[]): ClusterStep[] {
+function stopGeneration(order: ReseedOrder, nodes: readonly ConnectedNode[]): ClusterStep[] {
   let isUsed = false;
-  const look = (title: string): ClusterStep => ({
+  const inspect = (title: string): ClusterStep => ({
     title,
     risk: 'none',
     run: async (work) => (isUsed = await mayHaveServed(work, order, nodes)),
@@ -144,31 +149,35 @@ function stopGeneration(order: ReseedOrder, nodes: readonly NodeOnHost[]): Clust
     risk: 'none',
     run: (work) => Promise.reject(hasServed(work, order)),
   });
-  const stop = (work: ClusterWork, on: NodeOnHost) =>
+  const stop = (work: ClusterStepContext, on: ConnectedNode) =>
     work.run.step({ ...stepName(on.host, 'Stop node'), verb: 'stop' }, () => stopForGood(work, order, on));
   return [
-    look('Check for new writes'),
+    inspect('Check for new writes'),
     refuse,
-    markAs('provisioning'),
+    setLifecycleStep('provisioning'),
     {
       title: 'Stop the nodes of the new generation',
       risk: 'stopsVoter',
       says: 'stop the nodes, unless the new data has received a write',
-      run: (work) => allHosts(nodes, async (on) => void (await stop(work, on))),
+      run: (work) => mapHostsInParallel(nodes, async (on) => void (await stop(work, on))),
     },
-    look('Check for writes that arrived before the stop'),
-    ...[...onAllHosts(continueGeneration()).steps, markAs('provisioned')].map(ifUsed),
+    inspect('Check for writes that arrived before the stop'),
+    ...[...onAllHosts(continueGeneration()).steps, setLifecycleStep('provisioned')].map(ifUsed),
     refuse,
   ];
 }
 
-async function mayHaveServed(work: ClusterWork, order: ReseedOrder, nodes: readonly NodeOnHost[]): Promise<boolean> {
+async function mayHaveServed(
+  work: ClusterStepContext,
+  order: ReseedOrder,
+  nodes: readonly ConnectedNode[],
+): Promise<boolean> {
   const { parts, cluster, claim, log } = work;
   const { seed, hasServed: isKnown } = cluster.beginnings?.at(-1) ?? {};
   if (isKnown || seed === undefined) return true;
-  const { found } = await claim.run.step({ ...WHOLE, step: 'Check for new writes' }, async () => {
+  const { found } = await claim.run.step({ ...CLUSTER_WIDE_STEP, step: 'Check for new writes' }, async () => {
     const reading = { signal: claim.run.signal, log };
-    const survey = (on: NodeOnHost) =>
+    const survey = (on: ConnectedNode) =>
       surveyFolder(parts, { on, path: on.dataDir }, reading).catch((error: unknown) => {
         throw isAbort(error) ? error : cannotRead(order, on, error);
       });
@@ -182,7 +191,7 @@ async function mayHaveServed(work: ClusterWork, order: ReseedOrder, nodes: reado
   return found;
 }
 
-function cannotRead(order: ReseedOrder, { cluster, host }: NodeOnHost, cause: unknown): FailureError {
+function cannotRead(order: ReseedOrder, { cluster, host }: ConnectedNode, cause: unknown): FailureError {
   const failure = failureOf(cause, { host: host.name });
   const message = `It is unknown whether the new data of ${cluster.name} has received writes, because it cannot be read on ${host.name}: ${failure.message}`;
   const nextStep = asNextStep(
@@ -192,7 +201,7 @@ function cannotRead(order: ReseedOrder, { cluster, host }: NodeOnHost, cause: un
   return new FailureError({ ...failure, message, ...nextStep }, { cause });
 }
 
-function hasServed({ cluster: { name } }: ClusterWork, { command }: ReseedOrder): FailureError {
+function hasServed({ cluster: { name } }: ClusterStepContext, { command }: ReseedOrder): FailureError {
   return new FailureError({
     kind: 'refused',
     message: `The new data of ${name} has received writes, which would be lost by abandoning the change. The writes are kept.`,
@@ -207,11 +216,11 @@ function hasServed({ cluster: { name } }: ClusterWork, { command }: ReseedOrder)
 }
 
 /** With its configuration from before, a node refuses the new generation's data. Continuing writes the new one again. */
-async function stopForGood({ parts, cluster, claim, log }: ClusterWork, order: ReseedOrder, on: NodeOnHost) {
+async function stopForGood({ parts, cluster, claim, log }: ClusterStepContext, order: ReseedOrder, on: ConnectedNode) {
   const { member, place } = on;
   const reading = { signal: claim.run.signal, log };
   const node = place.node(member.nodeId);
-  const before = beforeOrder(parts.store, cluster, order);
+  const before = clusterBeforeReseed(parts.store, cluster, order);
   const members = before.nodes.filter(({ isLeaving }) => !isLeaving);
   const desired = (await desiredHostsOf(parts, before.cluster, members)).find(
     (one) => one.member.nodeId === member.nodeId,
@@ -219,17 +228,17 @@ async function stopForGood({ parts, cluster, claim, log }: ClusterWork, order: R
   // A former member that the recovery has brought back has no configuration to return to.
   let configure: HostStep[] | null = null;
   if (desired) {
-    const { steps, observed } = await lookAtHost(
+    const { steps, observed } = await inspectHost(
       parts,
-      { ...desired, moved: members.filter(hasMoved).map(addressOf) },
+      { ...desired, moved: members.filter(hasMoved).map(memberAddressOf) },
       reading,
     );
-    if (generationIn(observed.contents.get(node.config)) !== order.generation.number)
+    if (generationInConfig(observed.contents.get(node.config)) !== order.generation.number)
       return { state: 'unchanged', detail: `${member.name} does not have the new data` } as const;
     configure = steps.filter(({ resource }) => resource.kind === 'file' && resource.path === node.config);
   }
   const { generation = { number: 1, startedAtUnixMs: cluster.createdAtUnixMs } } = before.cluster;
-  const votedIn = desired && !isUnproven(before.cluster) ? generation : undefined;
+  const votedIn = desired && !isUnprovenGeneration(before.cluster) ? generation : undefined;
   const input = { node: on, steps: configure, votedIn, fence: claim.fence(place) };
   await runOnNode(parts, { script: stopOnHost, input }, { ...reading, on, what: `stop ${member.name}` });
   return { state: 'succeeded', detail: `${member.name} is stopped` } as const;

@@ -4,9 +4,13 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, write
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { birthOf, hostPlace, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import {
+  firstStartPathOf,
+  hostPaths,
+  setAsideFolder,
+} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { stepScript } from '../install/host/step-script.ts';
-import { fenceScript, takeBackScript } from './fence.ts';
+import { fenceScript, rollBackScript } from './fence.ts';
 
 const generationId = 'c-00000001/2/1700000000000';
 const at = { generationId, fence: null };
@@ -14,7 +18,7 @@ const at = { generationId, fence: null };
 function nodeWithData() {
   const home = mkdtempSync(join(tmpdir(), 'synod-fence-'));
   onTestFinished(() => rmSync(home, { recursive: true }));
-  const place = hostPlace('home', home);
+  const place = hostPaths('home', home);
   const paths = place.node('n-00000001');
   const node = { place, member: { nodeId: 'n-00000001' }, dataDir: paths.dataDir };
   const write = (path: string, text: string) => {
@@ -41,10 +45,10 @@ function nodeWithData() {
       node: paths,
       generation: 2,
     } as const;
-    const step = { resource, change: 'update', diff: null, why: '', to: setAsideIn(paths.dataDir, 1) } as const;
+    const step = { resource, change: 'update', diff: null, why: '', to: setAsideFolder(paths.dataDir, 1) } as const;
     run(stepScript([step], { place: 'home', runDir: paths.runDir }));
     fill(generationId);
-    write(birthOf(paths, 2), 'born');
+    write(firstStartPathOf(paths, 2), 'born');
   };
   fill('c-00000001');
   write(join(paths.dataDir, 'recorder/seconds'), 'the flight record');
@@ -58,7 +62,7 @@ describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs
     run(fenceScript({ ...at, node }));
     expect(files()).toContain(`${node.dataDir}/superseded: ${generationId}\n`);
     expect(files().filter((line) => line.includes('/superblock:'))).toEqual([]);
-    run(takeBackScript({ ...at, node, staysFenced: false }));
+    run(rollBackScript({ ...at, node, staysFenced: false }));
     expect(files()).toEqual(before);
   });
 
@@ -66,8 +70,8 @@ describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs
     const { node, run, files } = nodeWithData();
     run(fenceScript({ ...at, node }));
     const fenced = files();
-    run(takeBackScript({ ...at, node, generationId: 'c-00000001/2/5', staysFenced: false }));
-    run(takeBackScript({ ...at, node, staysFenced: true }));
+    run(rollBackScript({ ...at, node, generationId: 'c-00000001/2/5', staysFenced: false }));
+    run(rollBackScript({ ...at, node, staysFenced: true }));
     expect(files()).toEqual(fenced);
   });
 
@@ -76,7 +80,7 @@ describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs
       const { node, run, files, beginGeneration, env } = nodeWithData();
       const before = files();
       beginGeneration();
-      const script = takeBackScript({ ...at, node, staysFenced: false });
+      const script = rollBackScript({ ...at, node, staysFenced: false });
       const counted = `left=${allowed}\n${['mv', 'rm', 'rmdir'].map((name) => `${name}() { [ $((left -= 1)) -ge 0 ] || exit 99; command ${name} "$@"; }`).join('\n')}\nsync() { :; }\n`;
       const { status } = spawnSync('sh', [], { input: counted + script, env });
       run(`sync() { :; }\n${script}`);

@@ -5,27 +5,27 @@
 import { BACKUP_FOLDER } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { type GenerationId, parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
-  birthOf,
-  type HostPlace,
+  firstStartPathOf,
+  type HostPaths,
   SET_ASIDE_PREFIX,
-  setAsideIn,
+  setAsideFolder,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { asNodeUser } from '../../hosts/port/as-node-user.ts';
 import type { HostPort } from '../../hosts/port/host-port.ts';
 import { noOutput, type Script } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { limitMs } from '../../state/failures/limits.ts';
-import type { NodeOnHost, Reading } from '../data-folders/read-folder.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
+import type { ConnectedNode, RemoteReadOptions } from '../data-folders/read-folder.ts';
 import type { LockFence } from '../install/host/lock-fence.ts';
 import { scriptFailure } from '../install/host/script-failure.ts';
-import { hostScript, refuseLink, stepScript, stopLines } from '../install/host/step-script.ts';
+import { hostScript, refuseSymlinkScript, stepScript, stopNodeScript } from '../install/host/step-script.ts';
 import { seedPath } from '../install/plan/desired.ts';
 import type { HostStep } from '../install/plan/host-plan.ts';
 import { parentOf } from '../install/plan/observed-host.ts';
 
 interface Node {
-  readonly place: HostPlace;
+  readonly place: HostPaths;
   readonly member: { readonly nodeId: string };
   readonly dataDir: string;
 }
@@ -37,14 +37,14 @@ export interface FenceInput {
   readonly fence: LockFence | null;
 }
 
-const limits = { patienceMs: limitMs.queuedScript };
+const limits = { patienceMs: timeoutsMs.queuedScript };
 const FENCED = 'fenced';
 
 /** `what` is for the audit and for failures. Throws SshError, FailureError. */
 export function runOnNode<Input, Output>(
   { port }: { readonly port: HostPort },
   { script, input }: { readonly script: Script<Input, Output>; readonly input: Input },
-  { on, what, signal, log }: Reading & { readonly on: NodeOnHost; readonly what: string },
+  { on, what, signal, log }: RemoteReadOptions & { readonly on: ConnectedNode; readonly what: string },
 ): Promise<Output> {
   return port
     .run(script, input, { login: on.login, signal, log, what })
@@ -78,7 +78,7 @@ export function fenceScript({ node, generationId, fence, onlyBelow }: FenceInput
   const lines = [
     guard,
     writeNote(node, generationId),
-    stopLines(place.name, paths),
+    stopNodeScript(place.name, paths),
     inFoldersOf(node, [hideSuperblock(node)]),
     `echo ${FENCED}`,
   ];
@@ -109,13 +109,13 @@ export const stopGeneration: Script<StopInput> = {
     const at = { place: place.name, runDir: paths.runDir, fence };
     const note = votedIn === undefined ? '' : hostScript([inFoldersOf(node, [noteLostData(node, votedIn)])], at);
     const configure = steps === null ? hostScript([`rm -f -- ${shellQuote(paths.config)}`], at) : stepScript(steps, at);
-    return `${note}${configure}${hostScript([stopLines(place.name, paths)], at)}`;
+    return `${note}${configure}${hostScript([stopNodeScript(place.name, paths)], at)}`;
   },
   read: noOutput,
 };
 
 /** A note of a first start that fits no disk. */
-export function lostBirth(nodeId: string, bornAtUnixMs: number): string {
+export function lostDiskStartRecord(nodeId: string, bornAtUnixMs: number): string {
   return `${JSON.stringify({ nodeId, incarnation: 'lost', bornAtUnixMs })}\n`;
 }
 
@@ -124,12 +124,12 @@ export function lostBirth(nodeId: string, bornAtUnixMs: number): string {
  * its next start for its first, and a majority of such nodes would serve an empty store.
  */
 function noteLostData({ place, member, dataDir }: Node, votedIn: NonNullable<StopInput['votedIn']>): string {
-  const birth = shellQuote(birthOf(place.node(member.nodeId), votedIn.number));
-  const text = shellQuote(lostBirth(member.nodeId, votedIn.startedAtUnixMs));
+  const firstStart = shellQuote(firstStartPathOf(place.node(member.nodeId), votedIn.number));
+  const text = shellQuote(lostDiskStartRecord(member.nodeId, votedIn.startedAtUnixMs));
   return `data=${shellQuote(dataDir)}
-for kept in ${birth} "$data/${FORMER_SUPERBLOCK}" "$data"/${SET_ASIDE_PREFIX}*/log; do [ ! -e "$kept" ] || exit 0; done
-(umask 022; set -C; printf %s ${text} > ${birth})
-sync ${birth} "$(dirname ${birth})"`;
+for kept in ${firstStart} "$data/${FORMER_SUPERBLOCK}" "$data"/${SET_ASIDE_PREFIX}*/log; do [ ! -e "$kept" ] || exit 0; done
+(umask 022; set -C; printf %s ${text} > ${firstStart})
+sync ${firstStart} "$(dirname ${firstStart})"`;
 }
 
 /** A full disk may lack the note. The missing superblock is then the only fence. */
@@ -152,15 +152,15 @@ fi`;
  * Undoes on one node what was done for a generation that has acknowledged nothing: deletes its files, puts the data
  * from before back, and takes its fence away unless `staysFenced`. It can be repeated, and be cut off anywhere.
  */
-export const takeBackData: Script<FenceInput & { readonly staysFenced: boolean }> = {
+export const rollBackData: Script<FenceInput & { readonly staysFenced: boolean }> = {
   name: 'takeBackData',
   effect: 'changes',
   limits,
-  shell: takeBackScript,
+  shell: rollBackScript,
   read: noOutput,
 };
 
-export function takeBackScript({
+export function rollBackScript({
   node,
   generationId,
   fence,
@@ -168,13 +168,13 @@ export function takeBackScript({
 }: FenceInput & { staysFenced: boolean }): string {
   const { place, member, dataDir } = node;
   const generation = parseGenerationId(generationId);
-  const ofGeneration = [birthOf(place.node(member.nodeId), generation.number), seedPath(place, member.nodeId)];
+  const ofGeneration = [firstStartPathOf(place.node(member.nodeId), generation.number), seedPath(place, member.nodeId)];
   const lines = [
     `data=${shellQuote(dataDir)}; id=${shellQuote(generationId)}`,
     '[ -d "$data" ] || exit 0',
     findSetAside(node, generation),
-    refuseLink('$aside'),
-    refuseLink('$aside.part'),
+    refuseSymlinkScript('$aside'),
+    refuseSymlinkScript('$aside.part'),
     deleteGeneration,
     `rm -f -- ${ofGeneration.map(shellQuote).join(' ')}`,
     putBack,
@@ -186,7 +186,7 @@ export function takeBackScript({
 
 /** The note of the fence went with the data that was set aside. */
 function findSetAside({ dataDir }: Node, { number }: GenerationId): string {
-  return `aside=${shellQuote(setAsideIn(dataDir, number - 1))}
+  return `aside=${shellQuote(setAsideFolder(dataDir, number - 1))}
 for note in "$data"/${SET_ASIDE_PREFIX}*/${SUPERSEDED_FILE}; do
   ! grep -sqxF -- "$id" "$note" || aside=\${note%/*}
 done

@@ -1,23 +1,23 @@
 /** Says what is left to do for the hosts without which a generation has started. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isServing } from '../../monitoring/status/cluster-status.ts';
-import { type Advice, advice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
-import { memberOn } from '../install/cluster/emptied.ts';
+import { type Advice, advice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
+import { memberOnHost } from '../install/cluster/emptied.ts';
 import type { Rollout } from '../install/cluster/rollout.ts';
-import { sayEmptied } from '../install/plan/emptied-hosts.ts';
+import { describeWipedNodes } from '../install/plan/emptied-hosts.ts';
 
 /** Each sentence follows a space. Also recommends the remedies. */
-export function sayHostsLeftOut(rollout: Rollout): string {
+export function describeSkippedRolloutHosts(rollout: Rollout): string {
   const { cluster, emptied, run } = rollout;
-  const ways = adviceForAway(rollout);
-  if (emptied.length > 0) ways.push(sayEmptied(cluster.name, emptied.map(memberOn), 'replace'));
-  if (ways.length > 0) run.recommend(remediesOf(ways).remedies ?? []);
-  return ways.map((way) => ` ${textOf(way)}`).join('');
+  const remedies = adviceForAway(rollout);
+  if (emptied.length > 0) remedies.push(describeWipedNodes(cluster.name, emptied.map(memberOnHost), 'replace'));
+  if (remedies.length > 0) run.recommend(remediesOf(remedies).remedies ?? []);
+  return remedies.map((remedy) => ` ${adviceText(remedy)}`).join('');
 }
 
 function adviceForAway({ parts, away, cluster }: Rollout): Advice[] {
   if (away.length === 0 || isServing(parts.nodes.status(cluster.clusterId)) === false) return [];
-  const hosts = listed(away.map(({ desired }) => desired.host.name));
+  const hosts = formatList(away.map(({ desired }) => desired.host.name));
   const text = `${hosts} did not respond. The other nodes reject nodes that have the old data: apply the plan when ${away.length === 1 ? 'the host is' : 'the hosts are'} back.`;
   return [advice(text, { kind: 'applyPlan', cluster: cluster.name })];
 }

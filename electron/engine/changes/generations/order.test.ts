@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { storedClusterSchema } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import { orderOf, replacedBy } from './order.ts';
+import { reseedOrderOf, orderReplacedBy } from './order.ts';
 
 it('returns to the order that a second recovery has replaced, and takes up one that had not begun', () => {
   const dir = mkdtempSync(join(tmpdir(), 'synod-order-'));
@@ -17,13 +17,13 @@ it('returns to the order that a second recovery has replaced, and takes up one t
   const example = observedExample({ voters: 3 }).cluster;
   const cluster = storedClusterSchema.parse({ ...example, runtimeVersion: '24', releaseVersion: 'now' });
   const order = (nowUnixMs: number) =>
-    orderOf(store, cluster.clusterId, { command: { kind: 'recover', without: [] }, nowUnixMs });
+    reseedOrderOf(store, cluster.clusterId, { command: { kind: 'recover', without: [] }, nowUnixMs });
   store.putCluster(cluster);
   const first = order(1);
   store.putCluster({ ...cluster, order: first });
   expect(order(2)).toEqual(first);
   store.putCluster({ ...cluster, order: first, generation: first.generation });
   const second = order(3);
-  expect([second.generation.number, replacedBy(first)]).toEqual([3, undefined]);
-  expect(replacedBy(second)).toEqual({ ...first, replaced: [] });
+  expect([second.generation.number, orderReplacedBy(first)]).toEqual([3, undefined]);
+  expect(orderReplacedBy(second)).toEqual({ ...first, replaced: [] });
 });

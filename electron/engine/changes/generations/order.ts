@@ -3,11 +3,11 @@ import { generationIdOf, nextGeneration } from '../../../../cluster-node/shared/
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
-import { movedTo, type ReseedOrder, type StoredCluster } from '../../state/store/records.ts';
+import { withNewAddresses, type ReseedOrder, type StoredCluster } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
 /** Stores nothing. An order that was interrupted before its generation began is taken up, with the nodes that it fenced. */
-export function orderOf(
+export function reseedOrderOf(
   store: FleetStore,
   clusterId: string,
   at: { command: ReseedCommand; nowUnixMs: number },
@@ -31,7 +31,7 @@ function withReplaced({ replaced = [], ...order }: ReseedOrder): NonNullable<Res
 }
 
 /** The order that is unfinished again once this one is abandoned. */
-export function replacedBy({ replaced = [] }: ReseedOrder): ReseedOrder | undefined {
+export function orderReplacedBy({ replaced = [] }: ReseedOrder): ReseedOrder | undefined {
   const [newest, ...others] = replaced;
   return newest && { ...newest, replaced: others };
 }
@@ -41,7 +41,7 @@ export function generationIdOfOrder({ clusterId }: StoredCluster, { generation }
 }
 
 /** The cluster and its nodes as they were before the order. Hosts that have moved since stay where they are. */
-export function beforeOrder(store: FleetStore, cluster: StoredCluster, order: ReseedOrder) {
+export function clusterBeforeReseed(store: FleetStore, cluster: StoredCluster, order: ReseedOrder) {
   const { nodes, ...fields } = order.before;
   const beginnings = cluster.beginnings?.filter(({ generation }) => generation < order.generation.number);
   const { generation, unmanaged } = fields;
@@ -49,7 +49,9 @@ export function beforeOrder(store: FleetStore, cluster: StoredCluster, order: Re
     cluster: { ...cluster, ...fields, generation, unmanaged, beginnings: beginnings?.length ? beginnings : undefined },
     nodes: store.listNodes(cluster.clusterId).map((now) => {
       const was = nodes.find(({ nodeId }) => nodeId === now.nodeId);
-      return was ? movedTo({ ...was, clusterId: now.clusterId, hostId: now.hostId }, nodeAddressesOf(now), false) : now;
+      return was
+        ? withNewAddresses({ ...was, clusterId: now.clusterId, hostId: now.hostId }, nodeAddressesOf(now), false)
+        : now;
     }),
   };
 }

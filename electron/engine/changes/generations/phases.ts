@@ -12,36 +12,36 @@ import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import type { StepResult } from '../../state/operations/operations.ts';
 import {
-  asFounder,
-  type Beginning,
+  foundingMemberFields,
+  type GenerationStart,
   generationOf,
   type ReseedOrder,
   type StoredCluster,
   type StoredHost,
   type StoredMember,
 } from '../../state/store/records.ts';
-import { reachNode } from '../data-folders/read-folder.ts';
-import { allHosts } from '../install/cluster/all-hosts.ts';
-import { leaveOutEmptied } from '../install/cluster/emptied.ts';
+import { connectToNodeHost } from '../data-folders/read-folder.ts';
+import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
+import { skipWipedHosts } from '../install/cluster/emptied.ts';
 import { checkHosts } from '../install/cluster/hosts-away.ts';
 import * as phase from '../install/cluster/phases.ts';
 import { desiredHostsOf, withVersions } from '../install/cluster/planning.ts';
 import {
   type ClusterStep,
-  type ClusterWork,
+  type ClusterStepContext,
   type Rollout,
   type RolloutStep,
-  rowsOn,
-  WHOLE,
+  stepNamesForHosts,
+  CLUSTER_WIDE_STEP,
 } from '../install/cluster/rollout.ts';
 import { hostStepsOf, stepName } from '../install/host/host-apply.ts';
 import { fenceData, runOnNode } from './fence.ts';
-import { generationIdOfOrder, orderOf } from './order.ts';
+import { generationIdOfOrder, reseedOrderOf } from './order.ts';
 
 /** Operators' scripts wait for this step by its name. */
-const BEGIN = { ...WHOLE, step: 'Begin the generation' };
+const BEGIN = { ...CLUSTER_WIDE_STEP, step: 'Begin the generation' };
 
-export interface NextGeneration extends Pick<Beginning, 'seed' | 'revision'> {
+export interface NextGeneration extends Pick<GenerationStart, 'seed' | 'revision'> {
   /** The nodes that begin it. The other members become former members. Missing: all members. */
   readonly nodeIds?: readonly string[];
   /** The seed has every acknowledged write, so clients keep their leases. */
@@ -63,7 +63,7 @@ interface Reseed {
 }
 
 /** The path on this computer at which the seed of the next generation must be. */
-export function nextSeedPath({ parts, cluster }: Pick<ClusterWork, 'parts' | 'cluster'>): string {
+export function nextSeedPath({ parts, cluster }: Pick<ClusterStepContext, 'parts' | 'cluster'>): string {
   return parts.seeds.pathOf(cluster.clusterId, generationOf(cluster) + 1);
 }
 
@@ -78,7 +78,7 @@ export function generationSteps({
 }: Reseed): Record<StepName, RolloutStep> {
   let order: ReseedOrder | undefined;
   const orderIn = ({ parts, cluster }: Rollout) =>
-    (order ??= orderOf(parts.store, cluster.clusterId, { command, nowUnixMs: parts.clock() }));
+    (order ??= reseedOrderOf(parts.store, cluster.clusterId, { command, nowUnixMs: parts.clock() }));
   return {
     /** Makes the following steps aim at the next generation. Stores nothing. */
     aim: {
@@ -86,25 +86,25 @@ export function generationSteps({
       risk: 'none',
       run: (rollout) => aim(rollout, orderIn(rollout), next()),
     },
-    check: { ...checkHosts(needs), rows: rowsOn(hosts, 'Connect', 'Check host') },
+    check: { ...checkHosts(needs), rows: stepNamesForHosts(hosts, 'Connect', 'Check host') },
     /** Changes nothing that a running node uses. */
     upload: {
       title: 'Upload the programs and the seed',
       risk: 'changesHost',
-      rows: rowsOn(hosts, 'Upload'),
-      run: (rollout) => allHosts(rollout.hosts, (one) => one.upload()),
+      rows: stepNamesForHosts(hosts, 'Upload'),
+      run: (rollout) => mapHostsInParallel(rollout.hosts, (one) => one.upload()),
     },
     fence: {
       title: 'Store the order, stop the nodes and fence their data',
       risk: 'stopsVoter',
-      rows: rowsOn(hosts, 'Stop node'),
+      rows: stepNamesForHosts(hosts, 'Stop node'),
       run: (rollout) => fenceNodes(rollout, orderIn(rollout), leftOut),
     },
     begin: {
       title: 'Store and record the next generation',
       risk: 'touchesData',
       // With the hosts' rows of `startGeneration`, which follows.
-      rows: [BEGIN, ...rowsOn(hosts, ...hostStepsOf('present', place))],
+      rows: [BEGIN, ...stepNamesForHosts(hosts, ...hostStepsOf('present', place))],
       run: (rollout) => beginGeneration(rollout, orderIn(rollout), next()),
     },
   };
@@ -114,7 +114,7 @@ export function generationSteps({
 export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'serve', string>>): RolloutStep[] {
   const saying = (line: string | undefined, step: RolloutStep) => (line === undefined ? step : { ...step, says: line });
   return [
-    { title: 'Plan again', risk: 'none', run: ({ hosts }) => allHosts(hosts, (one) => one.lookAgain()) },
+    { title: 'Plan again', risk: 'none', run: ({ hosts }) => mapHostsInParallel(hosts, (one) => one.recheck()) },
     phase.issueCertificates,
     saying(says.setAside, { ...phase.installFiles, risk: 'touchesData' }),
     saying(says.start, phase.startNodes),
@@ -122,7 +122,7 @@ export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'ser
     phase.awaitQuorum,
     // It is the first write, so it makes the generation supersede the one before.
     saying(says.serve, phase.testWrite),
-    phase.noteServing,
+    phase.markClusterServing,
   ];
 }
 
@@ -130,13 +130,13 @@ export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'ser
 export function continueGeneration(says?: string): RolloutStep[] {
   return [
     checkHosts('majority'),
-    leaveOutEmptied,
-    markAs('provisioning'),
+    skipWipedHosts,
+    setLifecycleStep('provisioning'),
     ...startGeneration(says === undefined ? {} : { start: says }),
   ];
 }
 
-export function markAs(lifecycle: 'provisioning' | 'provisioned'): ClusterStep {
+export function setLifecycleStep(lifecycle: 'provisioning' | 'provisioned'): ClusterStep {
   return {
     title: `Mark the cluster as ${lifecycle}`,
     risk: 'changesHost',
@@ -144,7 +144,10 @@ export function markAs(lifecycle: 'provisioning' | 'provisioned'): ClusterStep {
   };
 }
 
-export function setLifecycle({ parts: { store }, cluster }: ClusterWork, lifecycle: StoredCluster['lifecycle']): void {
+export function setLifecycle(
+  { parts: { store }, cluster }: ClusterStepContext,
+  lifecycle: StoredCluster['lifecycle'],
+): void {
   // The nodes of a new generation have the settings that were waiting.
   const applied = lifecycle === 'provisioned' && { lastApplied: undefined };
   store.putCluster({ ...store.cluster(cluster.clusterId), lifecycle, ...applied });
@@ -154,7 +157,8 @@ async function fenceNodes(rollout: Rollout, order: ReseedOrder, leftOut: readonl
   const { parts, cluster, claim, run, log, hosts } = rollout;
   const ran = new Map([
     ...hosts.map(
-      ({ desired: { member }, looked }) => [member, looked.observed.services.get(member.nodeId)?.isRunning] as const,
+      ({ desired: { member }, inspected }) =>
+        [member, inspected.observed.services.get(member.nodeId)?.isRunning] as const,
     ),
     ...leftOut.map(
       (member) => [member, parts.nodes.observations.node(member.nodeId)?.service.state === 'running'] as const,
@@ -167,12 +171,12 @@ async function fenceNodes(rollout: Rollout, order: ReseedOrder, leftOut: readonl
   parts.store.putCluster({ ...parts.store.cluster(cluster.clusterId), lifecycle: 'provisioning', order: stored });
   await claim.recordProgress();
   const stop = async (member: StoredMember): Promise<StepResult> => {
-    const on = await reachNode(parts, { cluster, member }, run.signal);
+    const on = await connectToNodeHost(parts, { cluster, member }, run.signal);
     const input = { node: on, generationId: generationIdOfOrder(cluster, order), fence: claim.guardOn(on) };
     await runOnNode(parts, { script: fenceData, input }, { on, what: `stop ${member.name}`, signal: run.signal, log });
     return { state: 'succeeded', detail: `${member.name} is stopped` };
   };
-  await allHosts([...ran.keys()], async (member) => {
+  await mapHostsInParallel([...ran.keys()], async (member) => {
     await run.step({ ...stepName(parts.hosts.get(member.hostId), 'Stop node'), verb: 'stop' }, () =>
       stop(member).catch((error: unknown): StepResult => {
         if (!leftOut.includes(member) || run.signal.aborted) throw error;
@@ -228,7 +232,7 @@ async function aim(rollout: Rollout, order: ReseedOrder, { nodeIds, isComplete, 
     .listNodes(before.clusterId)
     .filter(({ nodeId, isLeaving }) => nodeIds?.includes(nodeId) ?? !isLeaving)
     .toSorted((one, other) => one.memberSlot - other.memberSlot)
-    .map((member) => ({ ...member, ...asFounder, former: undefined }));
+    .map((member) => ({ ...member, ...foundingMemberFields, former: undefined }));
   const desiredHosts = await desiredHostsOf(rollout.parts, cluster, members);
   const aimed = (some: Rollout['hosts']) =>
     some.filter((one) => {

@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, it, onTestFinished } from 'vitest';
-import { sayUnfinishedReseed, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { describeUnfinishedReseed, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import { generationIdOfOrder, orderOf, replacedBy } from './order.ts';
+import { generationIdOfOrder, reseedOrderOf, orderReplacedBy } from './order.ts';
 
 const captured = (name: string) =>
   readFileSync(join(import.meta.dirname, '../../../../test/fixtures/released/stored', name), 'utf8');
@@ -45,18 +45,18 @@ it.for([
 ] as const)('%s at the stage %s offers %j', ([kind, stage, offers, row]) => {
   const { cluster } = open(row);
   expect(unfinishedReseed(cluster)).toMatchObject({ kind, stage });
-  expect(remediesOf([sayUnfinishedReseed(cluster)]).remedies?.map((one) => one.kind)).toEqual(offers);
+  expect(remediesOf([describeUnfinishedReseed(cluster)]).remedies?.map((one) => one.kind)).toEqual(offers);
 });
 
 it('a restore continues with the generation for which it has fenced the nodes', () => {
   const { store, cluster } = open(stopping);
-  const order = orderOf(store, cluster.clusterId, { command: cluster.order!.command, nowUnixMs: 2 });
+  const order = reseedOrderOf(store, cluster.clusterId, { command: cluster.order!.command, nowUnixMs: 2 });
   expect(order.fenced).toHaveLength(3);
   expect(generationIdOfOrder(cluster, order)).toBe('c-3b997416/2/1893456001456');
 });
 
 it('an abandoned recovery returns to the restore that it has replaced', () => {
-  expect(replacedBy(open(recovering).cluster.order!)?.command.kind).toBe('restore');
+  expect(orderReplacedBy(open(recovering).cluster.order!)?.command.kind).toBe('restore');
 });
 
 it('a destruction that has deleted nothing knows what to go back to', () => {

@@ -5,7 +5,7 @@ import type { SeedFile } from '../install/plan/desired.ts';
  * Clients must never see a revision twice, so it lies `bump` above both the seed's own and the `highest` that they are
  * known to have seen.
  */
-export function raisedAbove(
+export function bumpSeedRevision(
   made: { readonly seed: Omit<SeedFile, 'revisionBump'>; readonly revision: number },
   { highest, bump }: { highest: number; bump: number },
 ): { seed: SeedFile; revision: number } {

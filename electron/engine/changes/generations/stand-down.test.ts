@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { isOutdated, type Outdated } from './stand-down.ts';
+import { isOutdated, type OutdatedNode } from './stand-down.ts';
 
 /** `begun` and `served`: the newest generations that have. `runs`: the generation of the node's last sample. */
 function stops(at: { begun: number; served: number; hasStoodDown?: boolean; runs?: number }): boolean {
   const { begun, served, hasStoodDown, runs } = at;
   const member = { former: hasStoodDown === undefined ? undefined : { hasStoodDown } };
-  const outdated = { cluster: { generation: { number: begun } }, member, generation: served } as Outdated;
+  const outdated = { cluster: { generation: { number: begun } }, member, generation: served } as OutdatedNode;
   return isOutdated(outdated, runs === undefined ? null : { generation: runs });
 }
 

@@ -1,11 +1,11 @@
 /** Stops a node of an earlier generation for good, and keeps its data. Only a generation that has served does that. */
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
-import { type Reading, reachNode } from '../data-folders/read-folder.ts';
+import { type RemoteReadOptions, connectToNodeHost } from '../data-folders/read-folder.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { fenceData, runOnNode } from './fence.ts';
 
-export interface Outdated {
+export interface OutdatedNode {
   readonly cluster: StoredCluster;
   readonly member: StoredMember;
   /** The number of the generation that has replaced the node's. */
@@ -14,7 +14,7 @@ export interface Outdated {
 
 /** `generation` is the newest that has served. A later one that has not served yet may still need the node's data. Pure. */
 export function isOutdated(
-  { cluster, member, generation }: Outdated,
+  { cluster, member, generation }: OutdatedNode,
   sample: Pick<NodeSample, 'generation'> | null,
 ): boolean {
   if (generation === 1 || generation < generationOf(cluster)) return false;
@@ -25,12 +25,16 @@ export function isOutdated(
  * A node whose generation is not an earlier one is left alone. It is `current` if it is a member. If it is a former
  * member, it is a `rival`: another console gave it that generation.
  */
-export type StandDown = 'stopped' | 'current' | 'rival';
+export type FenceResult = 'stopped' | 'current' | 'rival';
 
 /** Can be repeated. Throws SshError, FailureError. */
-export async function standDown(parts: ProvisioningParts, outdated: Outdated, reading: Reading): Promise<StandDown> {
+export async function fenceOutdatedNode(
+  parts: ProvisioningParts,
+  outdated: OutdatedNode,
+  reading: RemoteReadOptions,
+): Promise<FenceResult> {
   const { cluster, generation } = outdated;
-  const on = await reachNode(parts, outdated, reading.signal);
+  const on = await connectToNodeHost(parts, outdated, reading.signal);
   const input = { node: on, generationId: `${cluster.clusterId}/${generation}/0`, fence: null, onlyBelow: generation };
   const what = `stop ${on.member.name} permanently`;
   const hasStoodDown = await runOnNode(parts, { script: fenceData, input }, { ...reading, on, what });

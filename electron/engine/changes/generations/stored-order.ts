@@ -5,28 +5,28 @@
 
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { generationOf, type ReseedOrder } from '../../state/store/records.ts';
-import type { ClusterWork } from '../install/cluster/rollout.ts';
+import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import { REPLACES_DATA } from '../runner/conflicts.ts';
-import { resultOf } from '../runner/outcomes.ts';
+import { stepResultOf } from '../runner/outcomes.ts';
 import { runNested } from '../runner/runner.ts';
-import { abandonment } from './abandon.ts';
+import { abandonGenerationChange } from './abandon.ts';
 
 /** Part of a plan. */
-export const keepsOrder = { unfinished: 'ends', touches: REPLACES_DATA, onFailure: afterFailure } as const;
+export const reseedPlanDefaults = { unfinished: 'ends', touches: REPLACES_DATA, onFailure: afterFailure } as const;
 
 /** Abandons the order under the lock of the change that has stored it. Returns the outcome. */
-export async function abandonWithin(work: ClusterWork, order: ReseedOrder): Promise<string> {
+export async function abandonUnderLock(work: ClusterStepContext, order: ReseedOrder): Promise<string> {
   const abandon = { clusterId: work.cluster.clusterId, order, signal: work.run.signal };
-  return resultOf(await runNested(work, abandonment, { order: abandon })).detail;
+  return stepResultOf(await runNested(work, abandonGenerationChange, { order: abandon })).detail;
 }
 
 /** Before the generation has begun, the nodes start again on the data that they have. */
-async function afterFailure(work: ClusterWork, error: unknown): Promise<unknown> {
+async function afterFailure(work: ClusterStepContext, error: unknown): Promise<unknown> {
   const { parts, run } = work;
   const now = parts.store.cluster(work.cluster.clusterId);
   if (now.lifecycle !== 'provisioning') await parts.seeds.discard(now.clusterId, generationOf(now) + 1);
   else if (now.order && unfinishedReseed(now)?.stage === 'stopping' && !run.signal.aborted)
-    await abandonWithin(work, now.order).catch((err: unknown) =>
+    await abandonUnderLock(work, now.order).catch((err: unknown) =>
       parts.log.warn({ err }, 'the stored change request was not reverted'),
     );
   return error;

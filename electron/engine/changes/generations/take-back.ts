@@ -1,21 +1,24 @@
 /** Takes back the order of a restore or recovery whose generation has acknowledged nothing. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import type { StepResult } from '../../state/operations/operations.ts';
 import type { ReseedOrder, StoredMember } from '../../state/store/records.ts';
-import { reachNode } from '../data-folders/read-folder.ts';
-import { allHosts } from '../install/cluster/all-hosts.ts';
+import { connectToNodeHost } from '../data-folders/read-folder.ts';
+import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
 import { desiredHostsOf } from '../install/cluster/planning.ts';
-import type { ClusterStep, ClusterWork } from '../install/cluster/rollout.ts';
+import type { ClusterStep, ClusterStepContext } from '../install/cluster/rollout.ts';
 import { HostApply, stepName } from '../install/host/host-apply.ts';
-import { runOnNode, takeBackData } from './fence.ts';
-import { beforeOrder, generationIdOfOrder, replacedBy } from './order.ts';
+import { runOnNode, rollBackData } from './fence.ts';
+import { clusterBeforeReseed, generationIdOfOrder, orderReplacedBy } from './order.ts';
 
 /**
  * Makes the cluster from before the desired state again, puts its data back, and starts the nodes that ran. A host that
  * does not answer keeps its place in the order. `sayLeft`: sentences on what is left, after a space, or "".
  */
-export function takingBack(order: ReseedOrder): { steps: ClusterStep[]; sayLeft: (work: ClusterWork) => string } {
+export function planRollback(order: ReseedOrder): {
+  steps: ClusterStep[];
+  sayLeft: (work: ClusterStepContext) => string;
+} {
   const left: StoredMember[] = [];
   const down: string[] = [];
   const isLeft = ({ nodeId }: { nodeId: string }) => left.some((member) => member.nodeId === nodeId);
@@ -30,7 +33,7 @@ export function takingBack(order: ReseedOrder): { steps: ClusterStep[]; sayLeft:
       risk: 'touchesData',
       says: 'restore the previous data',
       run: (work) =>
-        allHosts(membersOf(work, order.fenced), async (member) => {
+        mapHostsInParallel(membersOf(work, order.fenced), async (member) => {
           if (!(await putBack(work, order, member))) left.push(member);
         }),
     },
@@ -40,7 +43,9 @@ export function takingBack(order: ReseedOrder): { steps: ClusterStep[]; sayLeft:
       says: 'start the nodes that were running before',
       async run(work) {
         const ran = order.fenced.filter((one) => one.didRun && !isLeft(one));
-        await allHosts(membersOf(work, ran), (member) => start(work, member).catch(() => void down.push(member.name)));
+        await mapHostsInParallel(membersOf(work, ran), (member) =>
+          start(work, member).catch(() => void down.push(member.name)),
+        );
         work.run.signal.throwIfAborted();
       },
     },
@@ -55,32 +60,38 @@ export function takingBack(order: ReseedOrder): { steps: ClusterStep[]; sayLeft:
           clusterId,
           store.listUnfinishedChanges(clusterId).filter((one) => !one.order?.command),
         );
-        store.putCluster({ ...now, lifecycle, order: replacedBy(order) ?? (left.length === 0 ? undefined : still) });
+        store.putCluster({
+          ...now,
+          lifecycle,
+          order: orderReplacedBy(order) ?? (left.length === 0 ? undefined : still),
+        });
       },
     },
   ];
-  const sayLeft = ({ run, cluster }: ClusterWork) => {
+  const sayLeft = ({ run, cluster }: ClusterStepContext) => {
     const names = left.map(({ name }) => name).toSorted();
     if (names.length > 0) run.recommend([{ kind: 'abandonChange', cluster: cluster.name }]);
     if (down.length > 0) run.recommend([{ kind: 'showStatus', cluster: cluster.name }]);
     return [
-      names.length === 0 ? '' : ` ${listed(names)} cannot start yet: abandon the change again when all hosts respond.`,
-      down.length === 0 ? '' : ` ${listed(down.toSorted())} did not start: see the cluster's status.`,
+      names.length === 0
+        ? ''
+        : ` ${formatList(names)} cannot start yet: abandon the change again when all hosts respond.`,
+      down.length === 0 ? '' : ` ${formatList(down.toSorted())} did not start: see the cluster's status.`,
     ].join('');
   };
   return { steps, sayLeft };
 }
 
-function membersOf({ parts }: ClusterWork, fenced: ReseedOrder['fenced']): StoredMember[] {
+function membersOf({ parts }: ClusterStepContext, fenced: ReseedOrder['fenced']): StoredMember[] {
   return fenced.flatMap(({ nodeId }) => parts.store.getMember(nodeId) ?? []);
 }
 
 async function storeBefore(
-  { parts: { store, seeds }, cluster: { clusterId }, claim }: ClusterWork,
+  { parts: { store, seeds }, cluster: { clusterId }, claim }: ClusterStepContext,
   order: ReseedOrder,
 ) {
   if (order.abandon === undefined) {
-    const { cluster, nodes } = beforeOrder(store, store.cluster(clusterId), order);
+    const { cluster, nodes } = clusterBeforeReseed(store, store.cluster(clusterId), order);
     store.transaction(() => {
       for (const node of nodes) store.putMember(node);
       store.putCluster({ ...cluster, lifecycle: 'provisioning', order: { ...order, abandon: 'abandoning' } });
@@ -91,10 +102,10 @@ async function storeBefore(
 }
 
 /** Returns false if that failed. The other nodes are not kept down for it. */
-async function putBack({ parts, cluster, claim, log }: ClusterWork, order: ReseedOrder, member: StoredMember) {
+async function putBack({ parts, cluster, claim, log }: ClusterStepContext, order: ReseedOrder, member: StoredMember) {
   const { run } = claim;
   const work = async (): Promise<StepResult> => {
-    const on = await reachNode(parts, { cluster, member }, run.signal);
+    const on = await connectToNodeHost(parts, { cluster, member }, run.signal);
     const input = {
       node: on,
       generationId: generationIdOfOrder(cluster, order),
@@ -102,7 +113,7 @@ async function putBack({ parts, cluster, claim, log }: ClusterWork, order: Resee
       staysFenced: member.former?.hasStoodDown === true,
     };
     const what = `restore the previous data of ${member.name}`;
-    await runOnNode(parts, { script: takeBackData, input }, { on, what, signal: run.signal, log });
+    await runOnNode(parts, { script: rollBackData, input }, { on, what, signal: run.signal, log });
     return { state: 'succeeded', detail: `in ${on.dataDir}` };
   };
   const { state } = await run.step(stepName(parts.hosts.get(member.hostId), 'Restore the previous data'), () =>
@@ -114,7 +125,10 @@ async function putBack({ parts, cluster, claim, log }: ClusterWork, order: Resee
   return state === 'succeeded';
 }
 
-async function start({ parts, cluster: { clusterId }, claim, log }: ClusterWork, member: StoredMember): Promise<void> {
+async function start(
+  { parts, cluster: { clusterId }, claim, log }: ClusterStepContext,
+  member: StoredMember,
+): Promise<void> {
   const [desired] = await desiredHostsOf(parts, parts.store.cluster(clusterId), [member]);
   if (desired) await new HostApply(parts, desired, { run: claim.run, log, fence: claim.fence }).startAsItIs();
 }

@@ -3,20 +3,20 @@ import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type StoredHost, storedClusterSchema, storedHostSchema } from '../../state/store/records.ts';
-import { behindOf, type CarriedCluster, type HostChangeFacts, judgeHostChange } from './host-change-plan.ts';
-import type { OtherHome } from './other-home.ts';
+import { pendingClusterUpdate, type HostedCluster, type HostChangeFacts, judgeHostChange } from './host-change-plan.ts';
+import type { HomeFolderChange } from './other-home.ts';
 
 const login = { name: 'db1', address: '192.0.2.1', port: 22, user: 'ops', auth: { kind: 'agent' } };
 const host = { ...login, hostId: 'h-00000001', origin: 'operator', addedAtUnixMs: 0, facts: null, place: null };
 const before = { ...storedHostSchema.parse(host), facts: { home: '/home/ops' } } as StoredHost;
 
-function carried(voters: number, changed: Partial<CarriedCluster> = {}): CarriedCluster {
+function carried(voters: number, changed: Partial<HostedCluster> = {}): HostedCluster {
   const status = clusterStatusOf(observedExample({ voters }));
   const cluster = storedClusterSchema.parse({ ...status.cluster, runtimeVersion: '24', releaseVersion: 'now' });
   return { cluster, status, conflicts: [], hasKey: true, unsignable: [], away: [], stopped: new Set(), ...changed };
 }
 
-function factsOf(cluster: CarriedCluster, changed: Partial<HostChangeFacts> = {}): HostChangeFacts {
+function factsOf(cluster: HostedCluster, changed: Partial<HostChangeFacts> = {}): HostChangeFacts {
   const wanted = { ...before, address: '192.0.2.9' };
   const tried = { facts: { privilege: 'none' }, unfit: [] } as const;
   return { before, wanted, moves: true, carried: [], clusters: [cluster], login: tried, others: [], ...changed };
@@ -36,7 +36,7 @@ it.for([
 });
 
 const inSystem = carried(3, { cluster: { ...carried(3).cluster, place: 'system' } });
-const withOtherHome = (found: Partial<OtherHome>) => {
+const withOtherHome = (found: Partial<HomeFolderChange>) => {
   const usual = { was: '/home/ops', is: '/home/other', hasNodes: false, isOldInUse: false, isReinstalled: false };
   return factsOf(carried(3), {
     moves: false,
@@ -68,14 +68,17 @@ it.for([
   [4, ['db2', 'db3'], true],
 ] as const)('of %i hosts, without %o, the cluster waits: %s', ([voters, away, waits]) => {
   const cluster = carried(voters, { away });
-  expect(behindOf(factsOf(cluster), cluster)?.waits).toBe(waits);
+  expect(pendingClusterUpdate(factsOf(cluster), cluster)?.waits).toBe(waits);
 });
 
 it('changes a key file while no other host can be reached, and leaves nothing to do', () => {
   const cluster = carried(3, { away: ['db2', 'db3'] });
   const { before } = factsOf(cluster);
   const changing = (more: object) => factsOf(cluster, { moves: false, wanted: { ...before, ...more } });
-  expect(behindOf(changing({ auth: { kind: 'key', path: '/new' } }), cluster)).toEqual({ waits: true, why: null });
+  expect(pendingClusterUpdate(changing({ auth: { kind: 'key', path: '/new' } }), cluster)).toEqual({
+    waits: true,
+    why: null,
+  });
   expect(judgeHostChange(changing({ port: 2222 })).warnings).toEqual([
     expect.stringContaining('cannot be updated yet'),
   ]);
@@ -85,7 +88,7 @@ it('changes only the login without the key, and leaves the record', () => {
   const cluster = carried(3, { hasKey: false });
   const facts = factsOf(cluster, { moves: false });
   expect(judgeHostChange(facts).refusals).toEqual([]);
-  expect(behindOf(facts, cluster)?.waits).toBe(true);
+  expect(pendingClusterUpdate(facts, cluster)?.waits).toBe(true);
 });
 
 it('accepts another home that has the nodes, and any home on a reinstalled host', () => {
@@ -113,7 +116,7 @@ it('refuses a login that fails, and offers to trust only an unknown key', () => 
 
 it('restarts no node beside an unfinished recovery', () => {
   const beginnings = [{ kind: 'recover', hasServed: false, beganAtUnixMs: 1 }];
-  const cluster = { ...carried(3).cluster, lifecycle: 'incomplete', beginnings } as CarriedCluster['cluster'];
+  const cluster = { ...carried(3).cluster, lifecycle: 'incomplete', beginnings } as HostedCluster['cluster'];
   const status = { ...carried(3).status, cluster };
   expect(judgeHostChange(factsOf(carried(3, { cluster, status })))).toMatchObject({
     refusals: [],

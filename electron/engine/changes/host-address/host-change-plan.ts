@@ -2,24 +2,31 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { clientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostChangePreview } from '../../../contract/host-change.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { Failure } from '../../../contract/model.ts';
-import { twinsOf } from '../../hosts/registry/duplicate-host.ts';
+import { duplicateHostsOf } from '../../hosts/registry/duplicate-host.ts';
 import type { GatheredFacts } from '../../hosts/registry/facts.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { reseedInTheWay } from '../../monitoring/status/unfinished.ts';
-import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';
+import { blockingReseedAdvice } from '../../monitoring/status/unfinished.ts';
+import { noAuthorityKeyError } from '../../state/certificates/cluster-keys.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { type Advice, advice, failureAsAdvice, joined, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import {
+  type Advice,
+  advice,
+  failureAsAdvice,
+  joinAdvice,
+  remediesOf,
+  adviceText,
+} from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
 import { consentOf, needsEveryVoter } from '../runner/consent.ts';
-import { type Move, titleOf } from './host-move.ts';
-import { homeRefusals, homeWarnings, type OtherHome } from './other-home.ts';
+import { type HostMove, hostMoveTitle } from './host-move.ts';
+import { homeRefusals, homeWarnings, type HomeFolderChange } from './other-home.ts';
 
 /** A cluster that has a node on the host. */
-export interface CarriedCluster {
+export interface HostedCluster {
   readonly cluster: StoredCluster;
   readonly status: ClusterStatus;
   readonly conflicts: readonly Advice[];
@@ -35,20 +42,20 @@ export interface CarriedCluster {
 }
 
 /** `unfit`: why its nodes cannot use the wanted addresses. */
-export type TriedLogin =
+export type LoginAttempt =
   | {
       readonly facts: Pick<GatheredFacts['facts'], 'privilege'>;
       readonly unfit: readonly Advice[];
       /** Missing: the home folder is the same, or no node is installed in it. */
-      readonly otherHome?: OtherHome | undefined;
+      readonly otherHome?: HomeFolderChange | undefined;
     }
   | { readonly failure: Failure };
 
-export interface HostChangeFacts extends Move {
+export interface HostChangeFacts extends HostMove {
   /** The host's nodes. */
   readonly carried: readonly StoredMember[];
-  readonly clusters: readonly CarriedCluster[];
-  readonly login: TriedLogin;
+  readonly clusters: readonly HostedCluster[];
+  readonly login: LoginAttempt;
   /** The rest of the fleet. */
   readonly others: readonly StoredHost[];
 }
@@ -63,12 +70,12 @@ interface Behind {
 
 export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview, 'runs'> {
   const { before, wanted, clusters, moves, others } = facts;
-  const refusals = refusalsOf(facts);
-  const following = clusters.filter((one) => !behindOf(facts, one)?.waits);
+  const refusals = hostChangeRefusals(facts);
+  const following = clusters.filter((one) => !pendingClusterUpdate(facts, one)?.waits);
   const restarting = moves ? clusters : [];
   const stopping = restarting.filter(({ status }) => needsEveryVoter(status));
   const [was, is] = [before, wanted].map((host) => clientAddressOf(nodeAddressesOf(host)));
-  const otherHome = refusals.length === 0 && otherHomeIn(facts);
+  const otherHome = refusals.length === 0 && homeFolderChangeIn(facts);
   const warnings = [
     ...(otherHome
       ? homeWarnings(
@@ -77,9 +84,9 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
           clusters.map(({ cluster }) => cluster),
         )
       : []),
-    ...(refusals.length === 0 ? twinsOf(wanted, others).map((other) => sayStale(other, wanted)) : []),
-    ...clusters.flatMap((one) => behindOf(facts, one)?.why ?? []),
-    ...restarting.flatMap(sayStopped),
+    ...(refusals.length === 0 ? duplicateHostsOf(wanted, others).map((other) => describeStale(other, wanted)) : []),
+    ...clusters.flatMap((one) => pendingClusterUpdate(facts, one)?.why ?? []),
+    ...restarting.flatMap(describeStopped),
     ...stopping.map(
       ({ cluster }) => `Writes to ${cluster.name} stop while its nodes restart, because its quorum needs all of them.`,
     ),
@@ -88,9 +95,9 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
     ),
   ];
   return {
-    title: titleOf(facts),
-    warnings: warnings.map(textOf),
-    refusals: refusals.map(textOf),
+    title: hostMoveTitle(facts),
+    warnings: warnings.map(adviceText),
+    refusals: refusals.map(adviceText),
     ...remediesOf(refusals.length > 0 ? refusals : warnings),
     stopsWrites: stopping.length > 0,
     restartsNodes: moves && following.length > 0,
@@ -98,15 +105,17 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
   };
 }
 
-export function otherHomeIn({ login }: Pick<HostChangeFacts, 'login'>): OtherHome | undefined {
+export function homeFolderChangeIn({ login }: Pick<HostChangeFacts, 'login'>): HomeFolderChange | undefined {
   return 'failure' in login ? undefined : login.otherHome;
 }
 
-export function refusalsOf(facts: HostChangeFacts): Advice[] {
+export function hostChangeRefusals(facts: HostChangeFacts): Advice[] {
   const { clusters, moves } = facts;
   return [
     ...clusters.flatMap(({ conflicts }) => conflicts),
-    ...(moves ? clusters : []).flatMap(({ cluster, hasKey, unsignable }) => (hasKey ? unsignable : sayNoKey(cluster))),
+    ...(moves ? clusters : []).flatMap(({ cluster, hasKey, unsignable }) =>
+      hasKey ? unsignable : describeNoKey(cluster),
+    ),
     ...(moves ? clusters : []).flatMap(({ tooOld = [] }) => tooOld),
     ...refusalsOfLogin(facts),
   ];
@@ -115,11 +124,11 @@ export function refusalsOf(facts: HostChangeFacts): Advice[] {
 function refusalsOfLogin({ before, wanted, clusters, login }: HostChangeFacts): Advice[] {
   if ('failure' in login) {
     const why = failureAsAdvice(login.failure);
-    const named = textOf(why).includes(wanted.address) ? [] : [`${sayLogin(wanted)}:`];
+    const named = adviceText(why).includes(wanted.address) ? [] : [`${describeLogin(wanted)}:`];
     const trust = advice('To trust the host key, specify its fingerprint when you change the host.', {
       kind: 'trustHostKey',
     });
-    return [joined([...named, why, ...(login.failure.kind === 'hostKeyUnknown' ? [trust] : [])])];
+    return [joinAdvice([...named, why, ...(login.failure.kind === 'hostKeyUnknown' ? [trust] : [])])];
   }
   const { privilege } = login.facts;
   const places = new Set(clusters.map(({ cluster }) => cluster.place));
@@ -132,24 +141,27 @@ function refusalsOfLogin({ before, wanted, clusters, login }: HostChangeFacts): 
 }
 
 /** null: the cluster follows completely. */
-export function behindOf(facts: HostChangeFacts, { cluster, status, hasKey, away }: CarriedCluster): Behind | null {
+export function pendingClusterUpdate(
+  facts: HostChangeFacts,
+  { cluster, status, hasKey, away }: HostedCluster,
+): Behind | null {
   const { before, wanted, moves } = facts;
   const { name } = cluster;
   // A host can be changed beside an unfinished restore or recovery, which may need it at its new address.
-  const unfinished = reseedInTheWay(status);
-  if (unfinished !== null) return { waits: true, why: joined([`${name} cannot be updated yet.`, unfinished]) };
+  const unfinished = blockingReseedAdvice(status);
+  if (unfinished !== null) return { waits: true, why: joinAdvice([`${name} cannot be updated yet.`, unfinished]) };
   if (!moves && !hasKey) {
     const kept = `The hosts of ${name} keep their old record of ${before.name}, so other consoles will not see this change.`;
-    return { waits: true, why: joined([kept, sayNoKey(cluster)]) };
+    return { waits: true, why: joinAdvice([kept, describeNoKey(cluster)]) };
   }
   if (away.length === 0) return null;
   const waits = !isMajority(status.members.length - away.length, status.members.length);
-  if (!moves && !otherHomeIn(facts)?.hasNodes) {
+  if (!moves && !homeFolderChangeIn(facts)?.hasNodes) {
     if (!waits) return null;
     // The record names no key file. A key file that was moved locks this console out of all hosts at once.
     if (isDeepStrictEqual({ ...wanted, auth: before.auth }, before)) return { waits, why: null };
   }
-  const they = `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not respond`;
+  const they = `${formatList(away)} ${away.length === 1 ? 'does' : 'do'} not respond`;
   const ifMoved =
     away.length === 1
       ? 'If it has moved, change its address too. Otherwise bring it back and apply the plan'
@@ -159,26 +171,26 @@ export function behindOf(facts: HostChangeFacts, { cluster, status, hasKey, away
   return { waits, why: advice(`${who}: ${they}. ${what}.`, { kind: 'applyPlan', cluster: name }) };
 }
 
-function sayStopped({ cluster: { name }, status, stopped }: CarriedCluster): Advice[] {
+function describeStopped({ cluster: { name }, status, stopped }: HostedCluster): Advice[] {
   const down = status.members.filter((member) => stopped.has(member.nodeId) && member.alive !== true);
   const isNeeded = status.voters.length - down.length === status.quorumSize;
   const held = 'Start it first: until then no other node can be restarted, and the change stays unfinished.';
   return down.map(({ name: node }) =>
-    joined([
+    joinAdvice([
       `${node} of ${name} was stopped, and this change does not start it.`,
       ...(isNeeded ? [advice(held, { kind: 'startNode', cluster: name, node })] : []),
     ]),
   );
 }
 
-function sayStale(other: StoredHost, { name, address }: StoredHost): string {
+function describeStale(other: StoredHost, { name, address }: StoredHost): string {
   return `${other.name} is also registered at ${address}, where ${name} responds. Change the address of ${other.name} next.`;
 }
 
-export function sayLogin({ user, address, port }: StoredHost): string {
+export function describeLogin({ user, address, port }: StoredHost): string {
   return `${user}@${address}, port ${port}`;
 }
 
-function sayNoKey({ name }: StoredCluster): Advice {
-  return failureAsAdvice(failureOf(noAuthorityKey(name)));
+function describeNoKey({ name }: StoredCluster): Advice {
+  return failureAsAdvice(failureOf(noAuthorityKeyError(name)));
 }

@@ -12,34 +12,40 @@ import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.t
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { StepResult } from '../../state/operations/operations.ts';
-import { movedTo, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
-import { type ApplyFacts, type ApplyOptions, observeStored, planApply } from '../clusters/provisioning.ts';
-import { allHosts } from '../install/cluster/all-hosts.ts';
-import { unsignableMove } from '../install/cluster/planned-cas.ts';
+import { withNewAddresses, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
+import { type ApplyFacts, type ApplyOptions, readApplyFacts, planApply } from '../clusters/provisioning.ts';
+import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
+import { signingRefusalsForMove } from '../install/cluster/planned-cas.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { stepName } from '../install/host/host-apply.ts';
 import { addressFindings } from '../install/plan/address-fitness.ts';
-import { objectionsTo } from '../install/plan/fitness.ts';
-import { runsOf } from '../runner/admission.ts';
-import { type Accepted, type Change, handedOn, type Looking, type Work } from '../runner/change.ts';
+import { objectionsToHost } from '../install/plan/fitness.ts';
+import { previewStepsOf } from '../runner/admission.ts';
+import {
+  type AcceptedRisks,
+  type Change,
+  sharedStepValue,
+  type ReadOnlyContext,
+  type StepContext,
+} from '../runner/change.ts';
 import { conflictRefusals, refuseConflict } from '../runner/conflicts.ts';
-import { refuseOutdated } from '../runner/consent.ts';
-import { refusalsForAge } from '../runner/downgrade.ts';
-import { midway } from '../runner/outcomes.ts';
+import { refuseOutdatedConsent } from '../runner/consent.ts';
+import { oldConsoleRefusals } from '../runner/downgrade.ts';
+import { withPartialProgress } from '../runner/outcomes.ts';
 import { beginChange } from '../runner/runner.ts';
 import { stoppedOnPurpose } from '../runner/stopped-nodes.ts';
 import {
-  behindOf,
-  type CarriedCluster,
+  pendingClusterUpdate,
+  type HostedCluster,
   type HostChangeFacts,
   judgeHostChange,
-  otherHomeIn,
-  refusalsOf,
-  sayLogin,
-  type TriedLogin,
+  homeFolderChangeIn,
+  hostChangeRefusals,
+  describeLogin,
+  type LoginAttempt,
 } from './host-change-plan.ts';
-import { linesOfMove, type Move, moveOf, portsInTheWay, titleOf } from './host-move.ts';
-import type { OtherHome } from './other-home.ts';
+import { hostMovePreviewLines, type HostMove, hostMoveOf, portConflicts, hostMoveTitle } from './host-move.ts';
+import type { HomeFolderChange } from './other-home.ts';
 
 export interface HostChangeParts extends ProvisioningParts {
   /** One at a time: a change of a host must see the operations that the previous one has started. */
@@ -48,13 +54,13 @@ export interface HostChangeParts extends ProvisioningParts {
   readonly closedPathsTo: (wanted: StoredHost, gathered: GatheredFacts) => Promise<string[]>;
 }
 
-type Reader = Looking<HostChangeParts>;
+type Reader = ReadOnlyContext<HostChangeParts>;
 
 interface Order {
   readonly change: HostChange;
   readonly why: string | null;
   /** The operation that asks, with the cluster whose lock it has. */
-  readonly whole?: { readonly clusterId: string | undefined; readonly asPart: Accepted } | undefined;
+  readonly whole?: { readonly clusterId: string | undefined; readonly asPart: AcceptedRisks } | undefined;
   readonly onFollowed?: (followed: Followed) => void;
 }
 
@@ -65,7 +71,7 @@ interface Followed {
 }
 
 interface Facts extends HostChangeFacts {
-  readonly clusters: readonly (CarriedCluster & { readonly stored: ApplyFacts })[];
+  readonly clusters: readonly (HostedCluster & { readonly stored: ApplyFacts })[];
 }
 
 interface FollowOrder extends Pick<ApplyOptions, 'says'> {
@@ -76,9 +82,9 @@ interface FollowOrder extends Pick<ApplyOptions, 'says'> {
 }
 
 /** New addresses need an apply, which replaces certificates and tells all nodes. So does a new home folder. Otherwise only the record changes. */
-export const followHost: Change<FollowOrder, ApplyFacts, ProvisioningParts> = {
+export const propagateHostChange: Change<FollowOrder, ApplyFacts, ProvisioningParts> = {
   name: 'followHost',
-  observe: (parts, { clusterId }) => observeStored(parts, clusterId),
+  observe: (parts, { clusterId }) => readApplyFacts(parts, clusterId),
   plan({ title, moves, says }, facts) {
     if (moves) return planApply({ title, says, follows: true }, facts);
     return {
@@ -108,35 +114,37 @@ const hostChange: Change<Order, Facts, HostChangeParts, null> = {
     const { wanted, clusters } = facts;
     const row = stepName(wanted, 'Store the settings');
     const done = `The new settings of ${wanted.name} are stored.`;
-    const wayOn = advice(
+    const nextAction = advice(
       'Apply the plan of each cluster on this host.',
       ...clusters.map(({ cluster }) => ({ kind: 'applyPlan', cluster: cluster.name }) as const),
     );
     const sayFollowing = ({ cluster, stored }: Facts['clusters'][number]) =>
-      runsOf(followHost.plan(followOrder(facts, cluster), stored)).map((line) => `${cluster.name}: ${line}`);
+      previewStepsOf(propagateHostChange.plan(followOrder(facts, cluster), stored)).map(
+        (line) => `${cluster.name}: ${line}`,
+      );
     return {
       // Earlier releases could not read an operation of a new kind.
       kind: 'hostFix',
       audit: { kind: 'hostChange' },
       cluster: null,
       lock: 'ignore',
-      title: titleOf(facts),
-      refusals: refusalsOf(facts),
+      title: hostMoveTitle(facts),
+      refusals: hostChangeRefusals(facts),
       steps: [
         {
           title: row.step,
           risk: 'none',
-          says: `log in as ${sayLogin(wanted)}, and use the host key to verify that it is the same machine`,
+          says: `log in as ${describeLogin(wanted)}, and use the host key to verify that it is the same machine`,
           rows: [row],
           run: ({ parts, run }) => run.step(row, () => storeHost(parts, order, facts)),
         },
         {
           title: 'Let the clusters follow',
           risk: 'none',
-          says: clusters.filter((one) => !behindOf(facts, one)?.waits).flatMap(sayFollowing),
+          says: clusters.filter((one) => !pendingClusterUpdate(facts, one)?.waits).flatMap(sayFollowing),
           run: (work) =>
             beginFollowing(work, order, facts).then(order.onFollowed, (error: unknown) =>
-              Promise.reject(midway(error, done, wayOn)),
+              Promise.reject(withPartialProgress(error, done, nextAction)),
             ),
         },
       ],
@@ -149,12 +157,12 @@ const hostChange: Change<Order, Facts, HostChangeParts, null> = {
 export async function previewHostChange(parts: Reader, change: HostChange): Promise<HostChangePreview> {
   const order = { change, why: null };
   const facts = await observe(parts, order);
-  return { ...judgeHostChange(facts), runs: runsOf(hostChange.plan(order, facts)) };
+  return { ...judgeHostChange(facts), runs: previewStepsOf(hostChange.plan(order, facts)) };
 }
 
-/** Returns once the host is stored. Throws FailureError `refused` with all reasons, `consentOutdated` and `busy`. */
+/** Returns once the host is stored. Throws FailureError `refused` with all reasons, `consentOutdatedError` and `busy`. */
 export function beginHostChange(parts: HostChangeParts, change: HostChange, whole?: Order['whole']): Promise<Followed> {
-  const [followed, onFollowed] = handedOn<Followed>();
+  const [followed, onFollowed] = sharedStepValue<Followed>();
   return parts.hostChanges(async () => {
     const order = { change, whole, onFollowed, why: whole?.asPart.why ?? null };
     const { operationId } = await beginChange(parts, hostChange, { order, why: order.why });
@@ -169,7 +177,7 @@ async function observe(parts: Reader, { change, whole }: Order): Promise<Facts> 
   const { hosts, store } = parts;
   const { hostId, secret: _secret, fingerprint: _fingerprint, consents: _consents, ...given } = change;
   const carried = store.listMembersOnHost(hostId).filter((member) => !member.isLeaving);
-  const move = moveOf(hosts.get(hostId), given, carried);
+  const move = hostMoveOf(hosts.get(hostId), given, carried);
   const clusters = [...new Set(carried.map(({ clusterId }) => clusterId))]
     .flatMap((clusterId) => store.getCluster(clusterId) ?? [])
     .filter(({ lifecycle }) => lifecycle !== 'destroying');
@@ -181,7 +189,7 @@ async function observe(parts: Reader, { change, whole }: Order): Promise<Facts> 
   return { ...at, login, clusters: observed, others: store.listHosts().filter((host) => host.hostId !== hostId) };
 }
 
-type Carrying = Move & { readonly carried: readonly StoredMember[] };
+type Carrying = HostMove & { readonly carried: readonly StoredMember[] };
 
 async function observeCluster(
   parts: Reader,
@@ -195,7 +203,7 @@ async function observeCluster(
   const away = await hostsAway(parts, cluster, move);
   const status = parts.nodes.status(clusterId);
   const stopped = stoppedOnPurpose(parts, clusterId);
-  const tooOld = refusalsForAge(cluster, parts.resources.nodeBundleVersion);
+  const tooOld = oldConsoleRefusals(cluster, parts.resources.nodeBundleVersion);
   return {
     cluster,
     status,
@@ -205,7 +213,7 @@ async function observeCluster(
     tooOld,
     away,
     stopped,
-    stored: observeStored(parts, clusterId),
+    stored: readApplyFacts(parts, clusterId),
   };
 }
 
@@ -218,12 +226,16 @@ async function whyUnsignable(
   const before = carried.find((member) => member.clusterId === clusterId);
   if (before === undefined) return [];
   const at = { tlsSans: settings?.tlsSans, cluster: name, nowUnixMs: parts.clock() };
-  return unsignableMove(await parts.keysOf(clusterId).issuer(), { ...at, before, moved: moved(parts, before, wanted) });
+  return signingRefusalsForMove(await parts.keysOf(clusterId).issuer(), {
+    ...at,
+    before,
+    moved: moved(parts, before, wanted),
+  });
 }
 
 function moved({ store }: Reader, member: StoredMember, wanted: StoredHost): StoredMember {
   const isSettled = store.getCluster(member.clusterId)?.lifecycle === 'provisioned';
-  return movedTo(member, nodeAddressesOf(wanted), isSettled);
+  return withNewAddresses(member, nodeAddressesOf(wanted), isSettled);
 }
 
 /** The cluster is incomplete until it has followed, even if that never begins. */
@@ -236,11 +248,11 @@ function storeMove(parts: Reader, member: StoredMember, wanted: StoredHost): voi
 }
 
 /** Asks the cluster's other hosts, if it can follow now. */
-async function hostsAway({ hosts, store }: Reader, cluster: StoredCluster, move: Move): Promise<string[]> {
+async function hostsAway({ hosts, store }: Reader, cluster: StoredCluster, move: HostMove): Promise<string[]> {
   if (unfinishedGeneration(cluster) !== null) return [];
   const others = store.listMembers(cluster.clusterId).filter(({ hostId }) => hostId !== move.before.hostId);
   const away: string[] = [];
-  await allHosts(others, async ({ hostId }) => {
+  await mapHostsInParallel(others, async ({ hostId }) => {
     await hosts.gather(hostId, undefined, { again: true }).catch(() => away.push(hosts.get(hostId).name));
   });
   return away.toSorted();
@@ -248,7 +260,7 @@ async function hostsAway({ hosts, store }: Reader, cluster: StoredCluster, move:
 
 type Placed = Carrying & { readonly clusters: readonly StoredCluster[] };
 
-async function tryLogin(parts: Reader, move: Placed, change: HostChange): Promise<TriedLogin> {
+async function tryLogin(parts: Reader, move: Placed, change: HostChange): Promise<LoginAttempt> {
   const { secret = null, fingerprint = null } = change;
   try {
     const gathered = await parts.hosts.tryOut({ wanted: move.wanted, secret, fingerprint });
@@ -263,7 +275,7 @@ async function otherHomeOf(
   { hosts }: Reader,
   { before, carried, clusters }: Placed,
   { facts, homeNodeIds = [] }: GatheredFacts,
-): Promise<OtherHome | undefined> {
+): Promise<HomeFolderChange | undefined> {
   const isInHome = clusters.some(({ place }) => place === 'home');
   if (!isInHome || before.facts === null || before.facts.home === facts.home) return undefined;
   const old = await hosts.gather(before.hostId, undefined, { again: true }).catch(() => null);
@@ -285,8 +297,8 @@ async function unfitAddresses(
   const [node, nodeBefore] = [nodeAddressesOf(wanted), nodeAddressesOf(before)];
   // After an interruption, a node may listen at either address.
   const was = clusters.every(({ lifecycle }) => lifecycle === 'provisioned') ? hosts.gathered(before.hostId) : null;
-  const ports = was === null ? [] : carried.flatMap((member) => portsInTheWay(member, { was, is }));
-  const { refusals } = objectionsTo(before.name, [...addressFindings(node, is), ...ports]);
+  const ports = was === null ? [] : carried.flatMap((member) => portConflicts(member, { was, is }));
+  const { refusals } = objectionsToHost(before.name, [...addressFindings(node, is), ...ports]);
   // The login proves only its own address. With a new login, the present connection may be gone.
   const isOtherPath = node.address !== nodeBefore.address || node.listenPeer !== nodeBefore.listenPeer;
   const isTried = isOtherPath && hasOwnNetwork(wanted) && hosts.isReachable(before.hostId);
@@ -300,7 +312,8 @@ function consentFor({ consents }: HostChange, { clusterId }: StoredCluster) {
 async function storeHost(parts: HostChangeParts, { change, whole }: Order, facts: Facts): Promise<StepResult> {
   const { hosts, privileges, store, operations, nodes } = parts;
   const { before, wanted, moves, clusters } = facts;
-  for (const { cluster } of clusters) refuseOutdated(consentFor(change, cluster), nodes.status(cluster.clusterId));
+  for (const { cluster } of clusters)
+    refuseOutdatedConsent(consentFor(change, cluster), nodes.status(cluster.clusterId));
   const isOtherLogin = wanted.user !== before.user || JSON.stringify(wanted.auth) !== JSON.stringify(before.auth);
   const secret = change.secret ?? (isOtherLogin ? null : undefined);
   const also = () => {
@@ -315,9 +328,9 @@ async function storeHost(parts: HostChangeParts, { change, whole }: Order, facts
 function followOrder(facts: Facts, { clusterId, name }: StoredCluster): FollowOrder {
   const { carried, wanted, moves } = facts;
   const member = carried.find((one) => one.clusterId === clusterId);
-  const title = `${titleOf(facts)}: ${name}`;
-  if (moves) return { clusterId, title, moves, says: member && linesOfMove(member, wanted) };
-  const home = otherHomeIn(facts);
+  const title = `${hostMoveTitle(facts)}: ${name}`;
+  if (moves) return { clusterId, title, moves, says: member && hostMovePreviewLines(member, wanted) };
+  const home = homeFolderChangeIn(facts);
   if (!home?.hasNodes) return { clusterId, title, moves };
   const install = [`change the paths of ${member?.name} from ${home.was} to ${home.is}`];
   return {
@@ -329,18 +342,18 @@ function followOrder(facts: Facts, { clusterId, name }: StoredCluster): FollowOr
 }
 
 async function beginFollowing(
-  { parts, run }: Work<HostChangeParts, null>,
+  { parts, run }: StepContext<HostChangeParts, null>,
   { change, whole }: Order,
   facts: Facts,
 ): Promise<Followed> {
   // Hosts behind this one may answer only now.
-  const askAgain = async (one: CarriedCluster) =>
+  const askAgain = async (one: HostedCluster) =>
     one.away.length === 0 ? one : { ...one, away: await hostsAway(parts, one.cluster, facts) };
   const now = await Promise.all(facts.clusters.map(askAgain));
   run.signal.throwIfAborted();
-  const waits = now.map((one) => behindOf(facts, one)).map((behind) => (behind?.waits ? behind : null));
-  const begin = ({ cluster }: CarriedCluster) =>
-    beginChange(parts, followHost, {
+  const waits = now.map((one) => pendingClusterUpdate(facts, one)).map((behind) => (behind?.waits ? behind : null));
+  const begin = ({ cluster }: HostedCluster) =>
+    beginChange(parts, propagateHostChange, {
       order: followOrder(facts, cluster),
       consent: consentFor(change, cluster),
       ...(cluster.clusterId === whole?.clusterId && whole.asPart),

@@ -3,15 +3,15 @@ import { listenAddressesOf } from '../../../../cluster-node/shared/contract/clus
 import { networkChangeSchema, nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { GatheredFacts } from '../../hosts/registry/facts.ts';
 import {
-  asFounder,
+  foundingMemberFields,
   hasMoved,
-  loggedOf,
-  movedTo,
+  loggedAddressOf,
+  withNewAddresses,
   type StoredMember,
   storedHostSchema,
 } from '../../state/store/records.ts';
 import { addressFindings } from '../install/plan/address-fitness.ts';
-import { moveOf, portsInTheWay } from './host-move.ts';
+import { hostMoveOf, portConflicts } from './host-move.ts';
 
 const login = { name: 'db1', address: '192.0.2.1', port: 22, user: 'ops', auth: { kind: 'agent' } };
 const plain = storedHostSchema.parse({
@@ -24,7 +24,7 @@ const plain = storedHostSchema.parse({
 });
 const managed = { ...plain, peerAddress: '10.1.0.1' };
 const memberOn = (host: typeof plain): StoredMember => ({
-  ...asFounder,
+  ...foundingMemberFields,
   ...nodeAddressesOf(host),
   nodeId: 'n-00000001',
   clusterId: 'c-00000001',
@@ -60,25 +60,25 @@ test.for([
   ['goes on with a change that is repeated', managed, { peerAddress: '10.1.0.1' }, true, '10.1.0.1'],
   ['is not concerned by a new name', managed, { name: 'db2' }, false, '10.1.0.1'],
 ] as const)('a node %s', ([, host, given, moves, address]) => {
-  const move = moveOf(host, given, [memberOn(host)]);
+  const move = hostMoveOf(host, given, [memberOn(host)]);
   expect([move.moves, nodeAddressesOf(move.wanted).address]).toEqual([moves, address]);
 });
 
 test('a node keeps its address at a console that logs in at another', () => {
-  expect(moveOf(plain, { listenClient: '::' }, [memberOn(managed)]).wanted.peerAddress).toBe('10.1.0.1');
+  expect(hostMoveOf(plain, { listenClient: '::' }, [memberOn(managed)]).wanted.peerAddress).toBe('10.1.0.1');
 });
 
 test("the log's addresses are remembered, and clients' former ones until the node has left them", () => {
   const founder = memberOn(plain);
   const to = (clientAddress: string) => ({ address: founder.address, clientAddress });
-  const first = movedTo(founder, to('a'), true);
-  expect([hasMoved(first), loggedOf(first)]).toStrictEqual([true, loggedOf(founder)]);
-  expect(movedTo(first, to('a'), true).formerAddresses).toEqual([founder.address]);
-  expect(movedTo(first, to('b'), true).formerAddresses).toEqual(['a']);
-  expect(movedTo(first, to('b'), false).formerAddresses).toEqual(['a', founder.address]);
-  expect(hasMoved(movedTo(first, { address: founder.address }, true))).toBe(false);
-  expect(hasMoved(movedTo(founder, { address: founder.address, listenPeer: '::' }, true))).toBe(false);
-  expect(loggedOf(movedTo({ ...founder, clientAddress: 'a' }, founder, true)).clientAddress).toBe('a');
+  const first = withNewAddresses(founder, to('a'), true);
+  expect([hasMoved(first), loggedAddressOf(first)]).toStrictEqual([true, loggedAddressOf(founder)]);
+  expect(withNewAddresses(first, to('a'), true).formerAddresses).toEqual([founder.address]);
+  expect(withNewAddresses(first, to('b'), true).formerAddresses).toEqual(['a']);
+  expect(withNewAddresses(first, to('b'), false).formerAddresses).toEqual(['a', founder.address]);
+  expect(hasMoved(withNewAddresses(first, { address: founder.address }, true))).toBe(false);
+  expect(hasMoved(withNewAddresses(founder, { address: founder.address, listenPeer: '::' }, true))).toBe(false);
+  expect(loggedAddressOf(withNewAddresses({ ...founder, clientAddress: 'a' }, founder, true)).clientAddress).toBe('a');
 });
 
 test.for([
@@ -91,7 +91,7 @@ test.for([
 ] as const)('a move to %s with listeners on %j finds %i in the way', ([to, taken, count]) => {
   const listeners: GatheredFacts['listeners'] = taken.map((address) => ({ address, port: 2379 }));
   const [was, is] = [{ ownAddress: usable('192.0.2.1') }, { ownAddress: usable(to), listeners }];
-  expect(portsInTheWay(memberOn(plain), { was, is })).toHaveLength(count);
+  expect(portConflicts(memberOn(plain), { was, is })).toHaveLength(count);
 });
 
 test.for([

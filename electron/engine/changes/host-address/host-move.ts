@@ -5,20 +5,20 @@ import {
   isWildcard,
   listenAddressesOf,
 } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostChange } from '../../../contract/host-change.ts';
 import { networkFields, nodeAddressesOf } from '../../../contract/host-network.ts';
 import { hostAddressSchema } from '../../../contract/model.ts';
-import { type GatheredFacts, listeningIn } from '../../hosts/registry/facts.ts';
+import { type GatheredFacts, listenersOf } from '../../hosts/registry/facts.ts';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
-import type { ApplyLines } from '../clusters/provisioning.ts';
-import { type Finding, fail, refusing } from '../install/plan/check-item.ts';
+import type { ApplyPreviewLines } from '../clusters/provisioning.ts';
+import { type CheckFinding, failedCheck, blockingFinding } from '../install/plan/check-item.ts';
 
 type Given = Omit<HostChange, 'hostId' | 'secret' | 'fingerprint'>;
 
 type Bound = Pick<GatheredFacts, 'ownAddress' | 'ownClientAddress'>;
 
-export interface Move {
+export interface HostMove {
   readonly before: StoredHost;
   readonly wanted: StoredHost;
   /** The nodes are concerned. They may have these addresses on record already, if an interrupted change is repeated. */
@@ -26,7 +26,7 @@ export interface Move {
 }
 
 /** `carried`: the host's nodes. */
-export function moveOf(before: StoredHost, given: Given, carried: readonly StoredMember[]): Move {
+export function hostMoveOf(before: StoredHost, given: Given, carried: readonly StoredMember[]): HostMove {
   const isOfNetwork = networkFields.some((field) => given[field] !== undefined);
   const said = Object.entries(given)
     .filter(([, value]) => value !== undefined)
@@ -43,7 +43,7 @@ export function moveOf(before: StoredHost, given: Given, carried: readonly Store
 }
 
 /** Such as "Move db3 from 192.0.2.13 to 192.0.2.19". */
-export function titleOf({ before, wanted }: Omit<Move, 'moves'>): string {
+export function hostMoveTitle({ before, wanted }: Omit<HostMove, 'moves'>): string {
   const name = wanted.name === before.name ? before.name : `${before.name} (renamed to ${wanted.name})`;
   const [was, is] = [nodeAddressesOf(before), nodeAddressesOf(wanted)];
   if (is.address !== was.address) return `Move ${name} from ${was.address} to ${is.address}`;
@@ -54,10 +54,10 @@ export function titleOf({ before, wanted }: Omit<Move, 'moves'>): string {
 }
 
 /** What an apply does for a move. `member`: the cluster's node on the host. */
-export function linesOfMove(member: StoredMember, host: StoredHost): ApplyLines {
+export function hostMovePreviewLines(member: StoredMember, host: StoredHost): ApplyPreviewLines {
   const wanted = nodeAddressesOf(host);
   const { peer, client } = listenAddressesOf(wanted);
-  const names = listed([...new Set([wanted.address, clientAddressOf(wanted)])]);
+  const names = formatList([...new Set([wanted.address, clientAddressOf(wanted)])]);
   const where = wanted.address === member.address ? 'is at that address' : `has moved from ${member.address}`;
   const isOnlyListening =
     wanted.address === member.address &&
@@ -81,21 +81,21 @@ export function linesOfMove(member: StoredMember, host: StoredHost): ApplyLines 
  * Other programs on the member's ports at its new addresses. A plan cannot tell them from the running node. But the
  * node has only one listener on each port, at the address in `was`.
  */
-export function portsInTheWay(
+export function portConflicts(
   member: StoredMember,
   { was, is }: { was: Bound; is: Bound & Pick<GatheredFacts, 'listeners'> },
-): Finding[] {
+): CheckFinding[] {
   return (['peer', 'client'] as const).flatMap((purpose) => {
     const port = purpose === 'peer' ? member.peerPort : member.clientPort;
-    const address = listeningIn(is)[purpose].resolved ?? '';
+    const address = listenersOf(is)[purpose].resolved ?? '';
     const onPort = is.listeners.filter((one) => one.port === port);
     const isTaken = onPort.length > 1 && (isWildcard(address) || onPort.some((one) => one.address === address));
-    if (!isTaken || address === listeningIn(was)[purpose].resolved) return [];
+    if (!isTaken || address === listenersOf(was)[purpose].resolved) return [];
     const nextStep = `Find the process (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or choose another address.`;
     return [
-      refusing(
+      blockingFinding(
         'portInUse',
-        fail(`port ${port}`, `Another process is listening on port ${port} of ${address}`, nextStep),
+        failedCheck(`port ${port}`, `Another process is listening on port ${port} of ${address}`, nextStep),
       ),
     ];
   });

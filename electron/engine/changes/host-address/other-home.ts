@@ -2,9 +2,9 @@
 import { HOST_ROOT } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredHost } from '../../state/store/records.ts';
-import { asWord } from '../install/plan/obstacles.ts';
+import { quoteIfNeeded } from '../install/plan/obstacles.ts';
 
-export interface OtherHome {
+export interface HomeFolderChange {
   readonly was: string;
   readonly is: string;
   /** All of the host's nodes are installed in the new one. */
@@ -21,24 +21,26 @@ interface Logins {
 }
 
 /** A reinstalled host may have lost its nodes for good, and they can be replaced only with a login that works. */
-export function homeRefusals(home: OtherHome, { before, wanted }: Logins): Advice[] {
+export function homeRefusals(home: HomeFolderChange, { before, wanted }: Logins): Advice[] {
   const differs = `The nodes on ${before.name} are installed in ${home.was}, but the home directory of ${wanted.user} is ${home.is}.`;
   if (home.isOldInUse) return [`${differs} Log in as ${before.user}, or as another user with the same home directory.`];
   if (home.hasNodes || home.isReinstalled) return [];
-  return [`${differs} Stop the nodes' processes, if there are any, and ${sayMove(home, wanted)}. Then run this again.`];
+  return [
+    `${differs} Stop the nodes' processes, if there are any, and ${describeMove(home, wanted)}. Then run this again.`,
+  ];
 }
 
-export function homeWarnings(home: OtherHome, wanted: StoredHost, clusters: readonly StoredCluster[]): Advice[] {
+export function homeWarnings(home: HomeFolderChange, wanted: StoredHost, clusters: readonly StoredCluster[]): Advice[] {
   if (home.hasNodes) return [];
   return [
     advice(
-      `${wanted.name} was reinstalled, and ${home.is} does not have its nodes. If ${home.was} was kept, ${sayMove(home, wanted)}. Then apply the plan.`,
+      `${wanted.name} was reinstalled, and ${home.is} does not have its nodes. If ${home.was} was kept, ${describeMove(home, wanted)}. Then apply the plan.`,
       ...clusters.map(({ name }) => ({ kind: 'applyPlan', cluster: name }) as const),
     ),
   ];
 }
 
-function sayMove({ was, is }: OtherHome, { user }: StoredHost): string {
-  const [from, to] = [was, is].map((home) => asWord(`${home}/${HOST_ROOT}`));
-  return `run \`mv -T ${from} ${to} && chown -R ${asWord(`${user}:`)} ${to}\` as root on the host`;
+function describeMove({ was, is }: HomeFolderChange, { user }: StoredHost): string {
+  const [from, to] = [was, is].map((home) => quoteIfNeeded(`${home}/${HOST_ROOT}`));
+  return `run \`mv -T ${from} ${to} && chown -R ${quoteIfNeeded(`${user}:`)} ${to}\` as root on the host`;
 }

@@ -2,17 +2,17 @@
  * Sends a request to a cluster's client API, to one node after the other until one answers. A request may be executed
  * twice, so it must be a read, or a change that is only made if nothing has changed since.
  */
-import { AFTER_SILENCE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import { NO_RESPONSE_ADVICE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { type EtcdChannel, EtcdClient } from '../../hosts/etcd/client.ts';
-import type { ClientWay } from '../../hosts/registry/client-ways.ts';
+import type { MemberRoute } from '../../hosts/registry/client-ways.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
-import { advice, asNextStep, joined } from '../../state/failures/pure/advice.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
+import { advice, asNextStep, joinAdvice } from '../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 
 const TIMEOUTS = { callMs: 3000, connectMs: 2000, isPatient: true };
 /** For a second attempt, at a node that was silent although it answers on its own host. */
-const SLOW_TIMEOUTS = { callMs: limitMs.start, connectMs: limitMs.start, isPatient: true };
+const SLOW_TIMEOUTS = { callMs: timeoutsMs.start, connectMs: timeoutsMs.start, isPatient: true };
 /** No further node is asked after the nodes that were reached have taken this long. */
 const PATIENCE_MS = 6000;
 const UNCHANGED = 'Nothing was changed.';
@@ -22,7 +22,7 @@ const CHECK_KEY =
 export interface NodesToAsk {
   readonly cluster: string;
   /** In the order in which they are tried. */
-  readonly ways: readonly ClientWay[];
+  readonly routes: readonly MemberRoute[];
   /** Whether the samples show that this node works. */
   readonly isWorking?: (member: StoredMember) => boolean;
   /** The operator has chosen a single node, so no majority is needed. */
@@ -41,7 +41,7 @@ export interface NodesToAsk {
   readonly through?: (node: EtcdChannel) => EtcdChannel;
 }
 
-export interface Answered<T> {
+export interface NodeResponse<T> {
   readonly value: T;
   readonly member: StoredMember;
   /** An earlier node accepted the request but did not answer. It may have executed it. */
@@ -55,23 +55,23 @@ export interface Answered<T> {
 export async function askNodes<T>(
   nodes: NodesToAsk,
   question: (client: EtcdClient, member: StoredMember) => Promise<T>,
-): Promise<Answered<T>> {
+): Promise<NodeResponse<T>> {
   const { cluster, isOneNode = false, mayChange = false, check = CHECK_KEY, isUnguarded = false } = nodes;
   const failed: Failed[] = [];
   let isRepeated = false;
   let refused: FailureError | null = null;
-  for (const { way, timeouts } of attempts(nodes, failed)) {
-    const { member } = way;
+  for (const { route, timeouts } of attempts(nodes, failed)) {
+    const { member } = route;
     if (isUnguarded && isRepeated) break;
     const startedAtMs = performance.now();
-    const channel = EtcdClient.openChannel({ ...way, why: nodes.why ?? null }, timeouts);
+    const channel = EtcdClient.openChannel({ ...route, why: nodes.why ?? null }, timeouts);
     const client = new EtcdClient(nodes.through?.(channel) ?? channel);
     try {
       return { value: await question(client, member), member, isRepeated };
     } catch (error) {
       if (!(error instanceof EtcdCallError)) throw error;
       isRepeated ||= error.outcomeIsUnknown;
-      failed.push({ way, error, tookMs: performance.now() - startedAtMs });
+      failed.push({ route, error, tookMs: performance.now() - startedAtMs });
       if (error.kind !== 'refused') continue;
       if (refused === null || error.refusal !== 'notLeader') refused = refusal(nodes, member, error);
       // Only some nodes may be out of space, older, or followers. Any other refusal would be the same on the next node.
@@ -80,7 +80,7 @@ export async function askNodes<T>(
       client.close();
     }
   }
-  const reasons = failed.map(({ way, error }) => `${way.member.name}: ${error.message}`);
+  const reasons = failed.map(({ route, error }) => `${route.member.name}: ${error.message}`);
   if (mayChange && isRepeated) throw unknownChange(cluster, reasons, check);
   if (refused !== null) throw refused;
   if (isOneNode) throw silentNode(reasons);
@@ -91,40 +91,40 @@ export async function askNodes<T>(
 /** For a request that only the leader accepts. A node may become the leader after it was asked, so each is asked twice. */
 export const askLeader: typeof askNodes = (nodes, question) =>
   askNodes(nodes, question).catch((error: unknown) => {
-    if (refusalBehind(error) === 'notLeader') return askNodes(nodes, question);
+    if (underlyingRefusal(error) === 'notLeader') return askNodes(nodes, question);
     throw error;
   });
 
 /** The node's refusal that made `askNodes` fail. undefined: it failed for another reason. */
-export function refusalBehind(error: unknown): EtcdCallError['refusal'] {
+export function underlyingRefusal(error: unknown): EtcdCallError['refusal'] {
   const cause = error instanceof FailureError ? error.cause : null;
   return cause instanceof EtcdCallError ? cause.refusal : undefined;
 }
 
 interface Failed {
-  readonly way: ClientWay;
+  readonly route: MemberRoute;
   readonly error: EtcdCallError;
   readonly tookMs: number;
 }
 
 /** `failed` grows between the attempts. */
-function* attempts({ ways, isWorking }: NodesToAsk, failed: readonly Failed[]) {
-  for (const way of ways) {
+function* attempts({ routes, isWorking }: NodesToAsk, failed: readonly Failed[]) {
+  for (const route of routes) {
     const reached = failed.filter(({ error }) => error.kind !== 'notSent');
     if (reached.reduce((ms, { tookMs }) => ms + tookMs, 0) > PATIENCE_MS) break;
-    if (!reached.some((one) => one.way.member === way.member)) yield { way, timeouts: TIMEOUTS };
+    if (!reached.some((one) => one.route.member === route.member)) yield { route, timeouts: TIMEOUTS };
   }
   const slow = failed.find(
-    ({ way, error }) => (error.isSilence || error.kind === 'timeout') && isWorking?.(way.member),
+    ({ route, error }) => (error.isSilence || error.kind === 'timeout') && isWorking?.(route.member),
   );
-  if (slow) yield { way: slow.way, timeouts: SLOW_TIMEOUTS };
+  if (slow) yield { route: slow.route, timeouts: SLOW_TIMEOUTS };
 }
 
 function onlySilence({ cluster, unchanged = UNCHANGED }: NodesToAsk, reasons: readonly string[]): FailureError {
   return new FailureError({
     kind: 'noAnswer',
     message: `No node of ${cluster} responded in time. ${reasons.join('; ')}. ${unchanged}`,
-    ...asNextStep(advice(AFTER_SILENCE, { kind: 'showStatus', cluster })),
+    ...asNextStep(advice(NO_RESPONSE_ADVICE, { kind: 'showStatus', cluster })),
   });
 }
 
@@ -176,10 +176,10 @@ function refusal(
     const next = asNextStep(advice('Apply the plan to upgrade the nodes.', { kind: 'applyPlan', cluster }));
     return new FailureError({ kind: 'nodeTooOld', message, ...next }, { cause: error });
   }
-  const way =
+  const route =
     error.refusal === 'noSpace'
       ? advice("The cluster's health shows which limit was reached and what to do.", { kind: 'showStatus', cluster })
       : 'Fix the problem that the node reports.';
-  const next = asNextStep(joined([unchanged, way]));
+  const next = asNextStep(joinAdvice([unchanged, route]));
   return new FailureError({ kind: 'refused', message: error.message, ...next }, { cause: error });
 }

@@ -1,7 +1,7 @@
 /** The list of changes and reads at a time, against a real store behind its real API. */
 import { describe, expect, it, vi } from 'vitest';
 import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';
-import { byText, type ChangesRequest, changedKeysText, changeText } from '../../../contract/change-list.ts';
+import { stampAuthorText, type ChangesRequest, changedKeysText, changeText } from '../../../contract/change-list.ts';
 import { readTime } from '../../../shared/times.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
@@ -27,7 +27,7 @@ describe('the list of changes', () => {
       (await list(store, { prefix, limit: 2 })).changes.map((one) => [
         changeText(one),
         changedKeysText(one),
-        byText(one.stamp),
+        stampAuthorText(one.stamp),
       ]);
     expect(await lines('')).toEqual([
       ['put', 'motd', 'api at 10.0.0.7'],

@@ -1,20 +1,26 @@
 /** The history by revision and by time. A node goes through a bounded part of it for each request. */
 import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import type { Bucket, ListedChange } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { ActivityBucket, ListedChange } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { KeySelection } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
-import type { Activity, ActivityRequest, ChangeList, ChangesRequest, Moment } from '../../../contract/change-list.ts';
+import type {
+  WriteActivity,
+  ActivityRequest,
+  ChangeList,
+  ChangesRequest,
+  RevisionTime,
+} from '../../../contract/change-list.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { askNodes } from './ask-nodes.ts';
-import { textOfRaw, textOfRawPrefix } from './key-forms.ts';
-import { answeredBy, type NodesFor } from './nodes-to-ask.ts';
-import { anyChange, rawSelection, requirePatterns, selectedChanges } from './selection.ts';
+import { rawKeyToText, rawPrefixToText } from './key-forms.ts';
+import { answeredBy, type NodeSelector } from './nodes-to-ask.ts';
+import { matchAllChanges, rawSelection, requirePatternSupport, selectedChanges } from './selection.ts';
 
 /** A shell's clock may be a little ahead of the engine's. */
 const AHEAD_MS = 2000;
 
-export async function listChanges(nodesFor: NodesFor, asked: ChangesRequest): Promise<ChangeList> {
+export async function listChanges(nodesFor: NodeSelector, asked: ChangesRequest): Promise<ChangeList> {
   const { value, member } = await askNodes(await nodesFor(asked), async (client) => {
     const ask = (upTo: number | null, limit: number) => selectedChanges(client, { ...filterOf(asked), upTo, limit });
     const page = await ask(asked.upTo, asked.limit);
@@ -32,31 +38,31 @@ export async function listChanges(nodesFor: NodesFor, asked: ChangesRequest): Pr
   return { ...answeredBy(member), ...value, changes: value.changes.map(asText) };
 }
 
-export async function activityOf(
-  nodesFor: NodesFor,
+export async function writeActivityOf(
+  nodesFor: NodeSelector,
   asked: ActivityRequest,
   newest: number | null = null,
-): Promise<Activity> {
+): Promise<WriteActivity> {
   const filter = filterOf(asked);
   const { value, member } = await askNodes(await nodesFor(asked), async (client) => {
     const ask = (upTo: number | null) => client.inspect('Activity', { ...filter, bucketMs: asked.bucketMs, upTo });
-    await requirePatterns(client, filter);
-    const buckets: Bucket[] = [];
+    await requirePatternSupport(client, filter);
+    const buckets: ActivityBucket[] = [];
     let largest: InspectionAnswer<'Activity'>['largest'] = null;
     for (let page = await ask(newest); ; page = await ask(page.next)) {
       buckets.push(...page.buckets);
       if ((page.largest?.deletes ?? 0) > (largest?.deletes ?? 0)) largest = page.largest;
       if (page.next !== null) continue;
       const change = largest && (await changeAt(client, largest.revision, filter));
-      return { revision: page.revision, buckets: joinedBuckets(buckets.reverse()), largest: change };
+      return { revision: page.revision, buckets: mergeBuckets(buckets.reverse()), largest: change };
     }
   });
   return { ...answeredBy(member), ...value };
 }
 
 /** Adds up the buckets of the same time, and keeps their order. */
-export function joinedBuckets(buckets: readonly Bucket[]): Bucket[] {
-  const sums = new Map<number, Bucket>();
+export function mergeBuckets(buckets: readonly ActivityBucket[]): ActivityBucket[] {
+  const sums = new Map<number, ActivityBucket>();
   for (const { atUnixMs, puts, deletes } of buckets) {
     const sum = sums.get(atUnixMs) ?? { puts: 0, deletes: 0 };
     sums.set(atUnixMs, { atUnixMs, puts: sum.puts + puts, deletes: sum.deletes + deletes });
@@ -70,12 +76,12 @@ export async function changeAt(
   revision: number,
   keys: KeySelection & { serializable: boolean },
 ): Promise<ListedChange | null> {
-  const { changes } = await selectedChanges(client, { ...keys, ...anyChange, upTo: revision, limit: 1 });
+  const { changes } = await selectedChanges(client, { ...keys, ...matchAllChanges, upTo: revision, limit: 1 });
   return changes[0]?.revision === revision ? asText(changes[0]) : null;
 }
 
 /** Throws FailureError `noSuchRevision`. */
-export async function revisionAt(nodesFor: NodesFor, asked: Moment) {
+export async function revisionAt(nodesFor: NodeSelector, asked: RevisionTime) {
   const { atUnixMs: unixMs } = asked;
   const time = formatZonedTime(unixMs);
   if (unixMs > Date.now() + AHEAD_MS)
@@ -142,5 +148,5 @@ function filterOf({ fromUnixMs, toUnixMs, by, onlyDeletions, asKnownBy, ...keys 
 }
 
 function asText(change: ListedChange): ListedChange {
-  return { ...change, prefix: (change.isOneKey ? textOfRaw : textOfRawPrefix)(change.prefix) };
+  return { ...change, prefix: (change.isOneKey ? rawKeyToText : rawPrefixToText)(change.prefix) };
 }

@@ -1,17 +1,17 @@
 /** Previews and revokes the leases of one client. The nodes select them, so no list of ids travels. */
 import type { RevokedLeases } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
 import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { keyCount } from '../../../contract/change-list.ts';
+import { formatKeyCount } from '../../../contract/change-list.ts';
 import type {
   RevocationPreview,
   RevocationProgress,
-  RevocationQuestion,
+  RevocationRequest,
   RevocationStep,
 } from '../../../contract/client-leases.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
-import { askLeader, askNodes, refusalBehind } from './ask-nodes.ts';
-import { textOfRaw } from './key-forms.ts';
+import { askLeader, askNodes, underlyingRefusal } from './ask-nodes.ts';
+import { rawKeyToText } from './key-forms.ts';
 import type { DataParts } from './nodes-to-ask.ts';
 
 const leaseCount = (count: number) => plural(count, 'lease');
@@ -19,10 +19,7 @@ const titleOf = (by: string) => `Revoke the leases of ${by}`;
 const unattributedNote = (count: number) =>
   count > 0 && `Not included: ${leaseCount(count)} whose grantor is unknown, as after an upgrade or a restore.`;
 
-export async function previewRevocation(
-  { nodesFor }: DataParts,
-  asked: RevocationQuestion,
-): Promise<RevocationPreview> {
+export async function previewRevocation({ nodesFor }: DataParts, asked: RevocationRequest): Promise<RevocationPreview> {
   const { by } = asked;
   const { value } = await askNodes(await nodesFor(asked), (client) =>
     client.inspect('GrantedLeases', { by, serializable: false }),
@@ -33,13 +30,13 @@ export async function previewRevocation(
     title: titleOf(by),
     runs: [
       ...grantors.map(({ name, leases }) => `Revoke ${leaseCount(leases)} granted by ${name}.`),
-      ...(value.keyCount > 0 ? [`Delete the ${keyCount(value.keyCount)} attached to them.`] : []),
+      ...(value.keyCount > 0 ? [`Delete the ${formatKeyCount(value.keyCount)} attached to them.`] : []),
     ],
     refusals: [],
     warnings: [
       renewed > 0 && `This includes ${leaseCount(renewed)} renewed at least once, which may still be in use.`,
       lockKeys > 0 &&
-        `This deletes ${keyCount(lockKeys)} used by locks or elections. A holder that is still running may keep working at the same time as the next holder.`,
+        `This deletes ${formatKeyCount(lockKeys)} used by locks or elections. A holder that is still running may keep working at the same time as the next holder.`,
       total > 0 && 'A revocation does not prevent the client from granting new leases, and cannot be undone.',
       total > 0 &&
         attachedUpTo === undefined &&
@@ -49,7 +46,7 @@ export async function previewRevocation(
     plan: { by, generation, grantedUpTo, attachedUpTo, total, unattributed: value.unattributed },
     grantors,
     keyCount: value.keyCount,
-    keys: value.keys.map(textOfRaw),
+    keys: value.keys.map(rawKeyToText),
   };
 }
 
@@ -108,7 +105,7 @@ export async function revocationStep(
 }
 
 function causeOf(error: unknown, cluster: string): FailureFacts {
-  if (refusalBehind(error) !== 'notLeader') return failureOf(error);
+  if (underlyingRefusal(error) !== 'notLeader') return failureOf(error);
   return {
     kind: 'noAnswer',
     message: `The leader of ${cluster}, which checks the leases, could not be reached.`,

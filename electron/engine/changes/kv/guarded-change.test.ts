@@ -2,18 +2,23 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
-import type { Operation } from '../../../../cluster-node/kv/command.ts';
+import type { KvOperation } from '../../../../cluster-node/kv/command.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
-import { clientApiLeaf, createAuthority, issue, operatorLeaf } from '../../state/certificates/certificates.ts';
-import { asFounder, endpointOf, type StoredMember } from '../../state/store/records.ts';
+import {
+  clientApiLeafRequest,
+  createAuthority,
+  issueCertificate,
+  operatorLeafRequest,
+} from '../../state/certificates/certificates.ts';
+import { foundingMemberFields, endpointOf, type StoredMember } from '../../state/store/records.ts';
 import type { NodesToAsk } from './ask-nodes.ts';
-import { changeGuarded } from './guarded-change.ts';
+import { compareAndSwap } from './guarded-change.ts';
 
 /** Accepts every proposal but loses the answer. `meanwhile` decides what happens to the proposal. */
 class LosingPort extends SingleMachinePort {
-  meanwhile: (operation: Operation) => Promise<unknown> = () => Promise.resolve();
+  meanwhile: (operation: KvOperation) => Promise<unknown> = () => Promise.resolve();
 
-  override async propose(operation: Operation): Promise<never> {
+  override async propose(operation: KvOperation): Promise<never> {
     await this.meanwhile(operation);
     throw new NodeUnavailableError('timeout', true);
   }
@@ -26,8 +31,8 @@ let nodes: NodesToAsk;
 
 beforeAll(async () => {
   const authority = await createAuthority('c-aaaaaaaa', Date.now());
-  const leaf = await issue(authority, clientApiLeaf('n-aaaaaaaa', '127.0.0.1'), Date.now());
-  const operator = await issue(authority, operatorLeaf(), Date.now());
+  const leaf = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
+  const operator = await issueCertificate(authority, operatorLeafRequest(), Date.now());
   const tls = { ca: authority.certificate, cert: operator.certificate, key: operator.key };
   const members: StoredMember[] = [];
   for (const [at, port] of [losing, store].entries()) {
@@ -42,40 +47,40 @@ beforeAll(async () => {
     members.push({
       ...name,
       ...address,
-      ...asFounder,
+      ...foundingMemberFields,
       clusterId: 'c-aaaaaaaa',
       hostId: 'h-aaaaaaaa',
       dataFolder: null,
     });
   }
-  nodes = { cluster: 'orders', ways: members.map((member) => ({ member, endpoint: endpointOf(member), tls })) };
+  nodes = { cluster: 'orders', routes: members.map((member) => ({ member, endpoint: endpointOf(member), tls })) };
 });
 afterAll(async () => {
   for (const server of servers) await server.close(10);
 });
 
 const bytes = (text: string) => Buffer.from(text);
-const apply = (operation: Operation) => store.propose(operation);
+const apply = (operation: KvOperation) => store.propose(operation);
 
 /** A new key with the value "before", and its revision. */
 async function seenKey(name: string): Promise<{ key: Buffer; seenRevision: number }> {
   const key = bytes(name);
-  const sound = { ...nodes, ways: nodes.ways.slice(1) };
-  return { key, seenRevision: await changeGuarded(sound, { key, seenRevision: 0, value: bytes('before') }) };
+  const sound = { ...nodes, routes: nodes.routes.slice(1) };
+  return { key, seenRevision: await compareAndSwap(sound, { key, seenRevision: 0, value: bytes('before') }) };
 }
 
 it('makes a change at the next node that the first one never made', async () => {
   const seen = await seenKey('lost');
   losing.meanwhile = () => Promise.resolve();
-  expect(await changeGuarded(nodes, { ...seen, value: bytes('after') })).toBe(seen.seenRevision + 1);
+  expect(await compareAndSwap(nodes, { ...seen, value: bytes('after') })).toBe(seen.seenRevision + 1);
 });
 
 it('does not make a change twice, and finds the one that was made', async () => {
   losing.meanwhile = apply;
   const written = await seenKey('written');
-  expect(await changeGuarded(nodes, { ...written, value: bytes('after') })).toBe(written.seenRevision + 1);
+  expect(await compareAndSwap(nodes, { ...written, value: bytes('after') })).toBe(written.seenRevision + 1);
   const deleted = await seenKey('deleted');
-  expect(await changeGuarded(nodes, { ...deleted, value: null })).toBe(deleted.seenRevision + 1);
+  expect(await compareAndSwap(nodes, { ...deleted, value: null })).toBe(deleted.seenRevision + 1);
   expect(store.machine.revision).toBe(deleted.seenRevision + 1);
 });
 
@@ -93,23 +98,23 @@ it('does not know what became of it where somebody else wrote since, or nobody a
     await apply(operation);
     await apply({ kind: 'put', request: put });
   };
-  const change = changeGuarded(nodes, { ...seen, value: bytes('after') });
+  const change = compareAndSwap(nodes, { ...seen, value: bytes('after') });
   await expect(change).rejects.toMatchObject({ failure: { kind: 'changeUnknown' } });
-  const unanswered = { ...nodes, ways: nodes.ways.slice(0, 1) };
-  const other = changeGuarded(unanswered, { ...seen, value: bytes('after') });
+  const unanswered = { ...nodes, routes: nodes.routes.slice(0, 1) };
+  const other = compareAndSwap(unanswered, { ...seen, value: bytes('after') });
   await expect(other).rejects.toMatchObject({ failure: { kind: 'changeUnknown' } });
 });
 
 it('asks the next node where one has no room', async () => {
   const seen = await seenKey('full');
   losing.meanwhile = () => Promise.reject(new NodeUnavailableError('noSpace', false));
-  expect(await changeGuarded(nodes, { ...seen, value: bytes('after') })).toBe(seen.seenRevision + 1);
+  expect(await compareAndSwap(nodes, { ...seen, value: bytes('after') })).toBe(seen.seenRevision + 1);
 });
 
 it('does not say that nothing was changed where one node refuses what another may have done', async () => {
   const seen = await seenKey('refused');
   store.failure = new NodeUnavailableError('noSpace', false);
-  const change = () => changeGuarded(nodes, { ...seen, value: bytes('after') });
+  const change = () => compareAndSwap(nodes, { ...seen, value: bytes('after') });
   try {
     losing.meanwhile = () => Promise.resolve();
     await expect(change()).rejects.toMatchObject({ failure: { kind: 'changeUnknown' } });

@@ -13,7 +13,7 @@ import {
 import { keyText } from '../../../contract/key-text.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { type Answered, askNodes, type NodesToAsk } from './ask-nodes.ts';
+import { type NodeResponse, askNodes, type NodesToAsk } from './ask-nodes.ts';
 
 export interface GuardedChange {
   readonly key: Uint8Array;
@@ -36,7 +36,7 @@ type Reply =
  * Returns the revision of the change. Throws FailureError `changedSince`, `changeUnknown`, and the errors of
  * `askNodes`.
  */
-export async function changeGuarded(nodes: NodesToAsk, change: GuardedChange): Promise<number> {
+export async function compareAndSwap(nodes: NodesToAsk, change: GuardedChange): Promise<number> {
   const answered = await askNodes({ ...nodes, mayChange: true }, (client) => ask(client, change));
   const { value: reply, isRepeated } = answered;
   if (reply.isDone) return Number(reply.revision);
@@ -47,7 +47,7 @@ export async function changeGuarded(nodes: NodesToAsk, change: GuardedChange): P
 async function ask(client: EtcdClient, { key, seenRevision, value }: GuardedChange): Promise<Reply> {
   const response = await client.txn({
     compare: [unchangedSince(key, seenRevision)],
-    success: [value === null ? deletion(key) : writing(key, value, seenRevision > 0)],
+    success: [value === null ? deleteOp(key) : putKeepingLease(key, value, seenRevision > 0)],
     failure: [{ request: { $case: 'requestRange', value: RangeRequest.create({ key }) } }],
   });
   const revision = response.header?.revision ?? 0n;
@@ -64,15 +64,15 @@ export function unchangedSince(key: Uint8Array, modRevision: number): Compare {
 }
 
 /** The key keeps its lease. */
-export function writing(key: Uint8Array, value: Uint8Array, isThere: boolean): RequestOp {
-  return putting({ key, value, ignoreLease: isThere });
+export function putKeepingLease(key: Uint8Array, value: Uint8Array, isThere: boolean): RequestOp {
+  return putOp({ key, value, ignoreLease: isThere });
 }
 
-export function putting(request: Partial<PutRequest>): RequestOp {
+export function putOp(request: Partial<PutRequest>): RequestOp {
   return { request: { $case: 'requestPut', value: PutRequest.create(request) } };
 }
 
-export function deletion(key: Uint8Array): RequestOp {
+export function deleteOp(key: Uint8Array): RequestOp {
   return {
     request: { $case: 'requestDeleteRange', value: { key, rangeEnd: new Uint8Array(0), prevKv: false } },
   };
@@ -83,7 +83,7 @@ function isAsWanted(found: Found | null, { value }: GuardedChange): boolean {
 }
 
 function changedSince(
-  { isRepeated }: Answered<Reply>,
+  { isRepeated }: NodeResponse<Reply>,
   { change, found }: { change: GuardedChange; found: Found | null },
 ): FailureError {
   const key = keyText(change.key);

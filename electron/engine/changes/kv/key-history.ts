@@ -3,29 +3,29 @@ import { diffArrays } from 'diff';
 import {
   type InspectionAnswer,
   type KeyVersion,
-  leaseText,
+  formatLeaseId,
 } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import type { KeyDiffRequest, KeyVersions, KeyVersionsRequest, ValueDiff } from '../../../contract/key-history.ts';
-import { hexOf, jsonOf, textOf } from '../../../shared/value-text.ts';
+import { hexDump, prettyJson, decodeIfText } from '../../../shared/value-text.ts';
 import { EtcdCallError, isUnknownMethod } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { askNodes } from './ask-nodes.ts';
-import { bytesOf, rawOf } from './key-forms.ts';
-import { answeredBy, type NodesFor } from './nodes-to-ask.ts';
+import { keyTextToBytes, toRawKey } from './key-forms.ts';
+import { answeredBy, type NodeSelector } from './nodes-to-ask.ts';
 
 /** Each one takes a request that carries its value. */
-const MOST_READ_ONE_BY_ONE = 20;
+const MAX_READ_ONE_BY_ONE = 20;
 const AROUND = 3;
 const CHARACTERS_AROUND = 40;
-const MOST_LINES = 1000;
-const MOST_LINE_LENGTH = 1000;
+const MAX_LINES = 1000;
+const MAX_LINE_LENGTH = 1000;
 /** The work grows with the square of this. Beyond it, all between the first and the last change counts as replaced. */
-const MOST_EDITS = 500;
+const MAX_EDITS = 500;
 
-export async function versionsOfKey(nodesFor: NodesFor, asked: KeyVersionsRequest): Promise<KeyVersions> {
+export async function versionsOfKey(nodesFor: NodeSelector, asked: KeyVersionsRequest): Promise<KeyVersions> {
   const request = {
-    key: rawOf(asked.key),
+    key: toRawKey(asked.key),
     upTo: asked.revision,
     limit: asked.limit,
     serializable: asked.asKnownBy !== null,
@@ -43,7 +43,11 @@ export async function versionsOfKey(nodesFor: NodesFor, asked: KeyVersionsReques
 }
 
 function rangeAt(client: EtcdClient, asked: Pick<KeyVersionsRequest, 'key' | 'asKnownBy'>, revision: number) {
-  return client.range({ key: bytesOf(asked.key), revision: BigInt(revision), serializable: asked.asKnownBy !== null });
+  return client.range({
+    key: keyTextToBytes(asked.key),
+    revision: BigInt(revision),
+    serializable: asked.asKnownBy !== null,
+  });
 }
 
 /** For nodes of earlier releases. It finds only the versions since the key was last created. */
@@ -54,9 +58,9 @@ async function readOneByOne(client: EtcdClient, asked: KeyVersionsRequest): Prom
   const versions: KeyVersion[] = [];
   let [pair] = newest.kvs;
   let readAt = asked.revision ?? revision;
-  while (pair !== undefined && versions.length < Math.min(asked.limit, MOST_READ_ONE_BY_ONE)) {
+  while (pair !== undefined && versions.length < Math.min(asked.limit, MAX_READ_ONE_BY_ONE)) {
     const [written, version] = [Number(pair.modRevision), Number(pair.version)];
-    const lease = pair.lease === 0n ? null : leaseText(pair.lease);
+    const lease = pair.lease === 0n ? null : formatLeaseId(pair.lease);
     versions.push({ revision: written, readAt, version, valueBytes: pair.value.length, lease, stamp: null });
     readAt = written - 1;
     [pair] = version === 1 ? [] : await read(readAt).then(({ kvs }) => kvs, noneIfCompacted);
@@ -69,7 +73,7 @@ function noneIfCompacted(error: unknown): [] {
   throw error;
 }
 
-export async function diffOfKey(nodesFor: NodesFor, asked: KeyDiffRequest): Promise<ValueDiff> {
+export async function diffOfKey(nodesFor: NodeSelector, asked: KeyDiffRequest): Promise<ValueDiff> {
   const { key, from, to } = asked;
   const { value: answers } = await askNodes(await nodesFor(asked), (client) =>
     Promise.all([rangeAt(client, asked, from), rangeAt(client, asked, to)]),
@@ -91,7 +95,7 @@ type Line = ValueDiff['lines'][number];
 function diffOf(before: Uint8Array, after: Uint8Array): ValueDiff {
   const { form, texts } = formOf(before, after);
   const [from = [], to = []] = texts.map((text) => (text === '' ? [] : text.split('\n')));
-  const parts = diffArrays(from, to, { maxEditLength: MOST_EDITS }) ?? replaced(from, to);
+  const parts = diffArrays(from, to, { maxEditLength: MAX_EDITS }) ?? replaced(from, to);
   if (!parts.some(({ added, removed }) => added || removed)) return { form, lines: [], isCut: false };
   const all = parts.flatMap(({ added, removed, value }, at): Line[] => {
     // Half of the room, so that both sides of a large change are shown.
@@ -99,16 +103,16 @@ function diffOf(before: Uint8Array, after: Uint8Array): ValueDiff {
       const neighbour = parts[added ? at - 1 : at + 1];
       const others = neighbour?.added || neighbour?.removed ? neighbour.value : [];
       return value
-        .slice(0, MOST_LINES / 2)
+        .slice(0, MAX_LINES / 2)
         .map((text, line) => ({ kind: added ? 'added' : 'removed', text: fromChange(text, others[line] ?? '') }));
     }
     return shortened(value, { head: at === 0 ? 0 : AROUND, tail: at === parts.length - 1 ? 0 : AROUND });
   });
   const isCut =
-    all.length > MOST_LINES ||
-    all.some(({ text }) => text.length > MOST_LINE_LENGTH) ||
-    parts.some(({ added, removed, value }) => (added || removed) && value.length > MOST_LINES / 2);
-  const lines = all.slice(0, MOST_LINES).map(({ kind, text }) => ({ kind, text: text.slice(0, MOST_LINE_LENGTH) }));
+    all.length > MAX_LINES ||
+    all.some(({ text }) => text.length > MAX_LINE_LENGTH) ||
+    parts.some(({ added, removed, value }) => (added || removed) && value.length > MAX_LINES / 2);
+  const lines = all.slice(0, MAX_LINES).map(({ kind, text }) => ({ kind, text: text.slice(0, MAX_LINE_LENGTH) }));
   return { form, lines, isCut };
 }
 
@@ -116,13 +120,13 @@ function diffOf(before: Uint8Array, after: Uint8Array): ValueDiff {
 function fromChange(line: string, other: string): string {
   let same = 0;
   while (same < line.length && line[same] === other[same]) same++;
-  return same < MOST_LINE_LENGTH - CHARACTERS_AROUND ? line : `…${line.slice(same - CHARACTERS_AROUND)}`;
+  return same < MAX_LINE_LENGTH - CHARACTERS_AROUND ? line : `…${line.slice(same - CHARACTERS_AROUND)}`;
 }
 
 function formOf(before: Uint8Array, after: Uint8Array): { form: ValueDiff['form']; texts: string[] } {
-  const [from, to] = [textOf(before), textOf(after)];
-  if (from === null || to === null) return { form: 'hex', texts: [hexOf(before), hexOf(after)] };
-  const [fromJson, toJson] = [from && jsonOf(from), to && jsonOf(to)];
+  const [from, to] = [decodeIfText(before), decodeIfText(after)];
+  if (from === null || to === null) return { form: 'hex', texts: [hexDump(before), hexDump(after)] };
+  const [fromJson, toJson] = [from && prettyJson(from), to && prettyJson(to)];
   if (fromJson === null || toJson === null || fromJson === toJson) return { form: 'text', texts: [from, to] };
   return { form: 'json', texts: [fromJson, toJson] };
 }

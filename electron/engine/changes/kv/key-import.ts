@@ -2,21 +2,28 @@
  * Imports keys in transactions. Each one reads its keys first and writes only if they have not changed since, so a batch
  * can be repeated on another node, and a whole import can be run again.
  */
-import { MOST_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { MAX_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { KeyValue } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
 import { RangeRequest, type RequestOp, TxnRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import type { Comparison, ImportBatch, Imported, ImportQuestion, Pair, Tallies } from '../../../contract/key-file.ts';
+import type {
+  ImportComparison,
+  ImportBatch,
+  ImportResult,
+  ImportPreviewRequest,
+  KeyValuePair,
+  ImportCounts,
+} from '../../../contract/key-file.ts';
 import { settingTexts } from '../../../contract/settings.ts';
-import { addTallies, keysIn, noTallies } from '../../../shared/key-transfer.ts';
+import { addImportCounts, totalKeyCount, emptyImportCounts } from '../../../shared/key-transfer.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
-import { spareFullCollections } from '../../state/computer/garbage.ts';
+import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes } from './ask-nodes.ts';
-import { unchangedSince, writing } from './guarded-change.ts';
-import { bytesOf } from './key-forms.ts';
-import type { DataParts, NodesFor } from './nodes-to-ask.ts';
+import { unchangedSince, putKeepingLease } from './guarded-change.ts';
+import { keyTextToBytes } from './key-forms.ts';
+import type { DataParts, NodeSelector } from './nodes-to-ask.ts';
 
 /** A transaction may have 128 operations. */
 const KEYS_PER_TRANSACTION = 100;
@@ -27,9 +34,9 @@ const EXAMPLES = 20;
 const AGAIN = 'Import the same file again. Its preview shows what is left, and no key is written twice.';
 
 interface Chunk {
-  readonly pairs: Pair[];
+  readonly pairs: KeyValuePair[];
   /** What it found before a write that got no answer. The next node finds the same values there if it was made. */
-  sent: Tallies | null;
+  sent: ImportCounts | null;
 }
 
 interface Compared {
@@ -38,11 +45,11 @@ interface Compared {
   readonly value: Uint8Array;
   /** 0: the key is missing. */
   readonly modRevision: number;
-  readonly state: keyof Tallies;
+  readonly state: keyof ImportCounts;
 }
 
-export async function previewImport({ nodesFor }: DataParts, asked: ImportQuestion): Promise<Comparison> {
-  spareFullCollections();
+export async function previewImport({ nodesFor }: DataParts, asked: ImportPreviewRequest): Promise<ImportComparison> {
+  reduceFullGcs();
   const nodes = await nodesFor(asked);
   const { value: parts } = await askNodes(nodes, async (client) => {
     const compared = [];
@@ -51,17 +58,17 @@ export async function previewImport({ nodesFor }: DataParts, asked: ImportQuesti
   });
   const all = parts.flatMap(({ keys }) => keys);
   for (const one of all) if (one.state !== 'same') refuseLarge(one, nodes);
-  const first = (state: keyof Tallies) =>
+  const first = (state: keyof ImportCounts) =>
     all.flatMap((one) => (one.state === state ? one.name : [])).slice(0, EXAMPLES);
   const revision = parts[0]?.revision ?? 1;
   const existed = all.map(({ state }) => state !== 'missing');
   return { revision, existed, tallies: talliesOf(all), missing: first('missing'), different: first('different') };
 }
 
-export async function importBatch({ nodesFor, audit }: DataParts, batch: ImportBatch): Promise<Imported> {
+export async function importBatch({ nodesFor, audit }: DataParts, batch: ImportBatch): Promise<ImportResult> {
   const nodes = await nodesFor(batch);
   const importId = batch.importId ?? newId('a');
-  const title = `Import ${counted(batch.total, 'key')} from ${batch.fileName}`;
+  const title = `Import ${pluralize(batch.total, 'key')} from ${batch.fileName}`;
   const about = { operationId: importId, kind: 'keysImportFile', title, cluster: nodes.cluster, why: batch.why };
   const left = chunksOf(batch.pairs);
   const existed = new Set(batch.pairs.flatMap(({ key }, at) => (batch.existed[at] ? key : [])));
@@ -71,7 +78,7 @@ export async function importBatch({ nodesFor, audit }: DataParts, batch: ImportB
     await askNodes({ ...nodes, mayChange: true }, async (client) => {
       for (let [chunk] = left; chunk !== undefined; [chunk] = left) {
         const written = await write(client, chunk, { existed, overwriteUpTo: batch.overwriteUpTo });
-        tallies = addTallies(tallies, written);
+        tallies = addImportCounts(tallies, written);
         left.shift();
       }
     });
@@ -82,28 +89,28 @@ export async function importBatch({ nodesFor, audit }: DataParts, batch: ImportB
     throw failure;
   }
   const outcome = standing(batch, tallies);
-  audit.progress(about, { result: keysIn(tallies) < batch.total ? 'unknown' : 'succeeded', outcome });
+  audit.progress(about, { result: totalKeyCount(tallies) < batch.total ? 'unknown' : 'succeeded', outcome });
   return { importId, tallies, outcome };
 }
 
-function standing({ total, overwriteUpTo }: ImportBatch, tallies: Tallies): string {
+function standing({ total, overwriteUpTo }: ImportBatch, tallies: ImportCounts): string {
   const { missing, same, different } = tallies;
   const done =
-    keysIn(tallies) < total
-      ? `The import processed ${keysIn(tallies)} of ${counted(total, 'key')}`
-      : `The import of ${counted(total, 'key')} is complete`;
+    totalKeyCount(tallies) < total
+      ? `The import processed ${totalKeyCount(tallies)} of ${pluralize(total, 'key')}`
+      : `The import of ${pluralize(total, 'key')} is complete`;
   const others = overwriteUpTo === null ? 'skipped with a different value' : 'overwritten';
   return `${done}: ${missing} created, ${different} ${others}, ${same} already identical.`;
 }
 
 /** The causes' own messages say "Nothing was changed", which holds only for the last transaction. */
-function stopped(error: unknown, { said, unsure }: { said: string; unsure: readonly Pair[] }): FailureError {
+function stopped(error: unknown, { said, unsure }: { said: string; unsure: readonly KeyValuePair[] }): FailureError {
   const { kind, message, remedies } = failureOf(error);
   const isUnanswered = kind === 'noAnswer' || kind === 'changeUnknown';
   const why = isUnanswered ? 'Then no majority of the nodes responded.' : `Then it was refused: ${message}`;
   const open =
     kind === 'changeUnknown'
-      ? ` The next ${counted(unsure.length, 'key')}, from ${unsure[0]?.key} on, may have been written too.`
+      ? ` The next ${pluralize(unsure.length, 'key')}, from ${unsure[0]?.key} on, may have been written too.`
       : '';
   const first = isUnanswered
     ? 'Wait until the cluster has a quorum.'
@@ -120,7 +127,7 @@ async function write(
   client: EtcdClient,
   chunk: Chunk,
   { existed, overwriteUpTo }: { existed: ReadonlySet<string>; overwriteUpTo: number | null },
-): Promise<Tallies> {
+): Promise<ImportCounts> {
   for (let attempt = 1; ; attempt++) {
     const { keys } = await compare(client, chunk.pairs);
     const deleted = keys.find(({ name, state }) => state === 'missing' && existed.has(name));
@@ -141,13 +148,13 @@ async function write(
 function writeOf(keys: readonly Compared[]): TxnRequest {
   return {
     compare: keys.map(({ key, modRevision }) => unchangedSince(key, modRevision)),
-    success: keys.map(({ key, value, modRevision }) => writing(key, value, modRevision > 0)),
+    success: keys.map(({ key, value, modRevision }) => putKeepingLease(key, value, modRevision > 0)),
     failure: [],
   };
 }
 
 /** So that the import does not stop at this key half-way. */
-function refuseLarge(one: Compared, { cluster, maxRequestBytes }: Awaited<ReturnType<NodesFor>>): void {
+function refuseLarge(one: Compared, { cluster, maxRequestBytes }: Awaited<ReturnType<NodeSelector>>): void {
   if (2 * one.key.length + one.value.length < BYTES_PER_TRANSACTION) return;
   const bytes = TxnRequest.encode(writeOf([one])).finish().length;
   if (bytes <= maxRequestBytes) return;
@@ -155,7 +162,7 @@ function refuseLarge(one: Compared, { cluster, maxRequestBytes }: Awaited<Return
   throw new FailureError({
     kind: 'badKeysFile',
     message: `Writing ${one.name} requires a request of ${bytes} bytes, but ${cluster} accepts at most ${maxRequestBytes}.`,
-    nextStep: `Nothing was changed. ${bytes > MOST_REQUEST_BYTES ? 'Remove' : raise} this key from the file.`,
+    nextStep: `Nothing was changed. ${bytes > MAX_REQUEST_BYTES ? 'Remove' : raise} this key from the file.`,
   });
 }
 
@@ -163,8 +170,15 @@ function changedSince(message: string): FailureError {
   return new FailureError({ kind: 'changedSince', message, nextStep: AGAIN });
 }
 
-async function compare(client: EtcdClient, chunk: readonly Pair[]): Promise<{ revision: number; keys: Compared[] }> {
-  const pairs = chunk.map(({ key, value }) => ({ name: key, key: bytesOf(key), value: Buffer.from(value, 'base64') }));
+async function compare(
+  client: EtcdClient,
+  chunk: readonly KeyValuePair[],
+): Promise<{ revision: number; keys: Compared[] }> {
+  const pairs = chunk.map(({ key, value }) => ({
+    name: key,
+    key: keyTextToBytes(key),
+    value: Buffer.from(value, 'base64'),
+  }));
   const reads = pairs.map(
     ({ key }): RequestOp => ({ request: { $case: 'requestRange', value: RangeRequest.create({ key }) } }),
   );
@@ -182,13 +196,13 @@ async function compare(client: EtcdClient, chunk: readonly Pair[]): Promise<{ re
   return { revision: Number(header?.revision), keys };
 }
 
-function talliesOf(keys: readonly Compared[]): Tallies {
-  const tallies = { ...noTallies };
+function talliesOf(keys: readonly Compared[]): ImportCounts {
+  const tallies = { ...emptyImportCounts };
   for (const { state } of keys) tallies[state] += 1;
   return tallies;
 }
 
-function chunksOf(pairs: readonly Pair[]): Chunk[] {
+function chunksOf(pairs: readonly KeyValuePair[]): Chunk[] {
   const chunks: Chunk[] = [];
   let bytes = 0;
   for (const pair of pairs) {

@@ -69,9 +69,9 @@ it('exports in pages that follow the speed of the line, and tells how far it is'
       nowMs += page.pairs.length * msPerKey;
       return page;
     };
-    const told: string[] = [];
-    for await (const { progress } of exportParts(read, { ...now, cluster: 'c', prefix: '' })) told.push(progress);
-    return told;
+    const reported: string[] = [];
+    for await (const { progress } of exportParts(read, { ...now, cluster: 'c', prefix: '' })) reported.push(progress);
+    return reported;
   };
   expect((await progressAt(500))[2]).toBe('33 of 100 keys, 19.6 KiB/s, 34 s left');
   expect((await progressAt(5))[2]).toMatch(/^100 of 100 keys/);

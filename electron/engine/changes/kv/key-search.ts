@@ -4,45 +4,45 @@ import type { InspectionRequest } from '../../../../cluster-node/shared/contract
 import type { ExportPage, ExportRequest } from '../../../contract/key-file.ts';
 import type { KeySearch, KeySize, KeySizes, KeySizesRequest, KeysFound } from '../../../contract/key-search.ts';
 import { type EtcdClient, rangeOfPrefix } from '../../hosts/etcd/client.ts';
-import { spareFullCollections } from '../../state/computer/garbage.ts';
+import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import { askNodes } from './ask-nodes.ts';
-import { bytesOf, cursorOf, rawOf, rawOfCursor, textOfRaw } from './key-forms.ts';
-import { answeredBy, type NodesFor } from './nodes-to-ask.ts';
+import { keyTextToBytes, encodeCursor, toRawKey, decodeCursor, rawKeyToText } from './key-forms.ts';
+import { answeredBy, type NodeSelector } from './nodes-to-ask.ts';
 
 const AGAIN_MS = 1000;
-const MOST_FOLDERS = 200;
+const MAX_FOLDERS = 200;
 const EXPORTED_AT_ONCE = 10_000;
 
-export async function findKeys(nodesFor: NodesFor, search: KeySearch): Promise<KeysFound> {
+export async function findKeys(nodesFor: NodeSelector, search: KeySearch): Promise<KeysFound> {
   const { inValues, deleted, limit } = search;
-  const request = { ...scanOf(search), text: rawOf(search.text), inValues, deleted, limit, withValues: false };
+  const request = { ...scanOf(search), text: toRawKey(search.text), inValues, deleted, limit, withValues: false };
   const { value, member } = await askNodes(await nodesFor(search), (client) => client.inspect('Find', request));
-  const found = value.found.map(({ key, modRevision, version }) => ({ key: textOfRaw(key), modRevision, version }));
-  return { ...answeredBy(member), ...value, found, next: cursorOf(value.next) };
+  const found = value.found.map(({ key, modRevision, version }) => ({ key: rawKeyToText(key), modRevision, version }));
+  return { ...answeredBy(member), ...value, found, next: encodeCursor(value.next) };
 }
 
 /** An export that has begun outlasts a short outage. */
-export async function exportKeys(nodesFor: NodesFor, asked: ExportRequest): Promise<ExportPage> {
+export async function exportKeys(nodesFor: NodeSelector, asked: ExportRequest): Promise<ExportPage> {
   for (let failedAtMs: number | undefined; ; await sleep(AGAIN_MS))
     try {
       return await exportPage(nodesFor, asked);
     } catch (error) {
       failedAtMs ??= performance.now();
       const mayPass = asked.from !== null && failureOf(error).kind === 'noAnswer';
-      if (!mayPass || performance.now() - failedAtMs > limitMs.election) throw error;
+      if (!mayPass || performance.now() - failedAtMs > timeoutsMs.election) throw error;
     }
 }
 
-async function exportPage(nodesFor: NodesFor, asked: ExportRequest): Promise<ExportPage> {
-  if (asked.from !== null) spareFullCollections();
+async function exportPage(nodesFor: NodeSelector, asked: ExportRequest): Promise<ExportPage> {
+  if (asked.from !== null) reduceFullGcs();
   const nodes = await nodesFor(asked);
   const { value: page, member } = await askNodes(nodes, async (client) => {
     const scan = scanOf(asked);
     const all = { ...scan, text: '', inValues: false, deleted: false, withValues: true, limit: EXPORTED_AT_ONCE };
     const counting = { countOnly: true, serializable: scan.serializable, revision: BigInt(asked.revision ?? 0) };
-    const count = () => client.range({ ...rangeOfPrefix(bytesOf(asked.prefix)), ...counting });
+    const count = () => client.range({ ...rangeOfPrefix(keyTextToBytes(asked.prefix)), ...counting });
     // A node that is shut to clients counts nothing, but gives its keys.
     const total = () => (asked.from === null ? count().catch(() => null) : null);
     const counted = await (asked.revision === null ? count() : total());
@@ -51,11 +51,11 @@ async function exportPage(nodesFor: NodesFor, asked: ExportRequest): Promise<Exp
     const found = await client.inspect('Find', { ...all, revision, pageBytes: asked.pageBytes });
     return { ...found, total: counted === null ? undefined : Number(counted.count) };
   });
-  const pairs = page.found.map(({ key, value, lease }) => ({ key: textOfRaw(key), value, lease }));
-  return { ...answeredBy(member), revision: page.revision, pairs, next: cursorOf(page.next), total: page.total };
+  const pairs = page.found.map(({ key, value, lease }) => ({ key: rawKeyToText(key), value, lease }));
+  return { ...answeredBy(member), revision: page.revision, pairs, next: encodeCursor(page.next), total: page.total };
 }
 
-export async function sizesOfKeys(nodesFor: NodesFor, asked: KeySizesRequest): Promise<KeySizes> {
+export async function sizesOfKeys(nodesFor: NodeSelector, asked: KeySizesRequest): Promise<KeySizes> {
   const request = { ...scanOf({ ...asked, from: null }), delimiter: Buffer.from(asked.delimiter).toString('latin1') };
   const { value, member } = await askNodes(await nodesFor(asked), (client) => addUp(client, request));
   return { ...answeredBy(member), ...value };
@@ -72,7 +72,7 @@ async function addUp(client: EtcdClient, request: InspectionRequest<'Sizes'>) {
       else folders.set(row.prefix, add(folders.get(row.prefix) ?? nothing(), row));
     }
     const ranked = [...folders].sort(([, a], [, b]) => b.bytes - a.bytes);
-    for (const [prefix, size] of ranked.splice(MOST_FOLDERS)) {
+    for (const [prefix, size] of ranked.splice(MAX_FOLDERS)) {
       // The next answer may add to this folder.
       if (next?.startsWith(prefix)) continue;
       add(otherFolders, size);
@@ -80,7 +80,7 @@ async function addUp(client: EtcdClient, request: InspectionRequest<'Sizes'>) {
     }
     from = next;
     if (from !== null) continue;
-    const largest = ranked.map(([prefix, size]) => ({ prefix: textOfRaw(prefix), ...size }));
+    const largest = ranked.map(([prefix, size]) => ({ prefix: rawKeyToText(prefix), ...size }));
     return { revision, total, loose, otherFolders, folders: largest };
   }
 }
@@ -94,5 +94,5 @@ function add(sum: KeySize, { keys, bytes }: KeySize): KeySize {
 }
 
 function scanOf({ prefix, from, revision, asKnownBy }: ExportRequest) {
-  return { prefix: rawOf(prefix), from: rawOfCursor(from), revision, serializable: asKnownBy !== null };
+  return { prefix: toRawKey(prefix), from: decodeCursor(from), revision, serializable: asKnownBy !== null };
 }

@@ -1,15 +1,15 @@
 /** Reads and changes keys through the clusters' client API. Changes are recorded in the audit log. */
 import { createHash } from 'node:crypto';
-import { leaseText } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatLeaseId } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { KeyRestore } from '../../../contract/key-history.ts';
 import { keyText } from '../../../contract/key-text.ts';
 import type { KeyDelete, KeyList, KeyListRequest, KeyPut, KeyRead, KeyReadRequest } from '../../../contract/kv.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askNodes } from './ask-nodes.ts';
-import { changeGuarded, type GuardedChange } from './guarded-change.ts';
-import { bytesOf } from './key-forms.ts';
+import { compareAndSwap, type GuardedChange } from './guarded-change.ts';
+import { keyTextToBytes } from './key-forms.ts';
 import { listKeys } from './list-keys.ts';
 import { answeredBy, type DataParts } from './nodes-to-ask.ts';
 
@@ -19,9 +19,9 @@ export async function listKeyValues(parts: DataParts, request: KeyListRequest): 
   const { prefix, delimiter, from, limit } = request;
   const { value, member } = await askNodes(await parts.nodesFor(request), (client) =>
     listKeys(client, {
-      prefix: bytesOf(prefix),
+      prefix: keyTextToBytes(prefix),
       delimiter: delimiter === null ? null : Buffer.from(delimiter),
-      from: from === null ? null : bytesOf(from),
+      from: from === null ? null : keyTextToBytes(from),
       limit,
       ...howToRead(request),
     }),
@@ -33,7 +33,7 @@ export async function listKeyValues(parts: DataParts, request: KeyListRequest): 
 
 export async function getKey(parts: DataParts, request: KeyReadRequest): Promise<KeyRead> {
   const { value: response, member } = await askNodes(await parts.nodesFor(request), (client) =>
-    client.range({ key: bytesOf(request.key), ...howToRead(request) }),
+    client.range({ key: keyTextToBytes(request.key), ...howToRead(request) }),
   );
   const [pair] = response.kvs;
   const found = pair && {
@@ -42,7 +42,7 @@ export async function getKey(parts: DataParts, request: KeyReadRequest): Promise
     createRevision: Number(pair.createRevision),
     modRevision: Number(pair.modRevision),
     version: Number(pair.version),
-    lease: pair.lease === 0n ? null : leaseText(pair.lease),
+    lease: pair.lease === 0n ? null : formatLeaseId(pair.lease),
   };
   const revision = request.revision ?? Number(response.header?.revision);
   return { ...answeredBy(member), revision, found: found ?? null };
@@ -55,7 +55,7 @@ export function putKey(parts: DataParts, order: KeyPut): Promise<{ revision: num
 export async function restoreKey(parts: DataParts, order: KeyRestore): Promise<{ revision: number }> {
   const { key, revision } = order;
   const { value: response } = await askNodes(await parts.nodesFor(order), (client) =>
-    client.range({ key: bytesOf(key), revision: BigInt(revision) }),
+    client.range({ key: keyTextToBytes(key), revision: BigInt(revision) }),
   );
   const [pair] = response.kvs;
   if (pair !== undefined)
@@ -87,12 +87,12 @@ async function changeKey(
 ): Promise<{ revision: number }> {
   const { kind, key, seenRevision, why } = order;
   const nodes = await parts.nodesFor(order);
-  const change: GuardedChange = { key: bytesOf(key), seenRevision, value };
+  const change: GuardedChange = { key: keyTextToBytes(key), seenRevision, value };
   const title = order.title ?? `${value === null ? 'Delete' : seenRevision === 0 ? 'Create' : 'Write'} ${key}`;
   const about = { operationId: newId('a'), kind, title, cluster: nodes.cluster, why, plan: null };
   let revision = 0;
   await parts.audit.of(about, async () => {
-    revision = await changeGuarded(nodes, change);
+    revision = await compareAndSwap(nodes, change);
     const before = seenRevision === 0 ? 'the key did not exist' : `it was at revision ${seenRevision}`;
     return `${value === null ? 'Deleted' : describe(value)} at revision ${revision}; previously, ${before}.`;
   });
@@ -106,5 +106,5 @@ function howToRead({ asKnownBy, revision }: Pick<Reading, 'asKnownBy' | 'revisio
 /** For the audit log. A value may be a secret, so only its size and digest are recorded. */
 function describe(value: Uint8Array): string {
   const digest = createHash('sha256').update(value).digest('hex').slice(0, 16);
-  return `Wrote ${counted(value.length, 'byte')} (SHA-256 ${digest}…)`;
+  return `Wrote ${pluralize(value.length, 'byte')} (SHA-256 ${digest}…)`;
 }

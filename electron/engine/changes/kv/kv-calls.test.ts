@@ -2,7 +2,7 @@
 import { createRouterClient } from '@orpc/server';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
-import { MOST_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { MAX_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor, put } from '../../../../test/fixtures/fake-engine/keys.ts';
 import type { AuditEntry } from '../../../contract/audit.ts';
@@ -268,7 +268,7 @@ describe('export and import', () => {
       /Writing large requires a request of \d+ bytes, but orders accepts at most 1572864/,
     );
     await here.close();
-    here = await start(MOST_REQUEST_BYTES);
+    here = await start(MAX_REQUEST_BYTES);
     await run(await plan(file));
     const { found } = await here.kv.get({ ...now, key: 'large', valueBytesUpTo: MAX_STORED_BYTES });
     expect(found?.value === value.toString('base64')).toBe(true);

@@ -1,9 +1,9 @@
 import { implement } from '@orpc/server';
 import { contract } from '../../../contract/contract.ts';
-import type { Archives } from './archive/archives.ts';
-import { allActivity, allChanges, allVersions } from './archive/lists.ts';
+import type { LogArchives } from './archive/archives.ts';
+import { activityWithArchive, changesWithArchive, versionsWithArchive } from './archive/lists.ts';
 import { revisionAtAnyTime, withArchive } from './archive/reads.ts';
-import { anyUndoStep, previewAnyUndo } from './archive/undo.ts';
+import { undoStepWithArchive, previewUndoWithArchive } from './archive/undo.ts';
 import { previewRevocation, revocationStep } from './client-leases.ts';
 import { diffOfKey } from './key-history.ts';
 import { importBatch, previewImport } from './key-import.ts';
@@ -12,7 +12,7 @@ import { deleteKey, getKey, listKeyValues, putKey, restoreKey } from './key-valu
 import { getLease, listLeases, listLocks, revokeLease } from './leases.ts';
 import type { DataParts } from './nodes-to-ask.ts';
 
-export function kvHandlers(parts: DataParts, archives: Archives | null = null) {
+export function kvHandlers(parts: DataParts, archives: LogArchives | null = null) {
   const os = implement(contract.kv);
   const history = (signal: AbortSignal | undefined) => ({ ...parts, archives, signal });
   return os.router({
@@ -25,7 +25,7 @@ export function kvHandlers(parts: DataParts, archives: Archives | null = null) {
     restore: os.restore.handler(({ input, signal }) =>
       withArchive(history(signal), input, (own) => restoreKey(own, input)),
     ),
-    versions: os.versions.handler(({ input, signal }) => allVersions(history(signal), input)),
+    versions: os.versions.handler(({ input, signal }) => versionsWithArchive(history(signal), input)),
     diff: os.diff.handler(({ input, signal }) =>
       withArchive(history(signal), input, (own) => diffOfKey(own.nodesFor, input)),
     ),
@@ -40,12 +40,12 @@ export function kvHandlers(parts: DataParts, archives: Archives | null = null) {
     ),
     previewImport: os.previewImport.handler(({ input }) => previewImport(parts, input)),
     import: os.import.handler(({ input }) => importBatch(parts, input)),
-    changes: os.changes.handler(({ input, signal }) => allChanges(history(signal), input)),
-    activity: os.activity.handler(({ input, signal }) => allActivity(history(signal), input)),
+    changes: os.changes.handler(({ input, signal }) => changesWithArchive(history(signal), input)),
+    activity: os.activity.handler(({ input, signal }) => activityWithArchive(history(signal), input)),
     revisionAt: os.revisionAt.handler(({ input, signal }) => revisionAtAnyTime(history(signal), input)),
     archiveProgress: os.archiveProgress.handler(({ input }) => archives?.progress(input.clusterId) ?? null),
-    previewUndo: os.previewUndo.handler(({ input, signal }) => previewAnyUndo(history(signal), input)),
-    undo: os.undo.handler(({ input, signal }) => anyUndoStep(history(signal), input)),
+    previewUndo: os.previewUndo.handler(({ input, signal }) => previewUndoWithArchive(history(signal), input)),
+    undo: os.undo.handler(({ input, signal }) => undoStepWithArchive(history(signal), input)),
   });
 }
 

@@ -1,11 +1,11 @@
 import { createRouterClient } from '@orpc/server';
 import { expect, it, vi } from 'vitest';
-import { leaseText } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { formatLeaseId } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { keyHistory } from '../../../../test/fixtures/key-history.ts';
 import { leaseHandlers } from './kv-calls.ts';
 
 const clusterId = 'c-aaaaaaaa';
-const lease = leaseText(7n);
+const lease = formatLeaseId(7n);
 const OUTDATED = { failure: { kind: 'consentOutdated' } };
 
 /** Lease 7 has the key "shown". `preview` returns the function that revokes it with the preview's consent. */

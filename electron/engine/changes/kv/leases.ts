@@ -4,29 +4,29 @@ import type { Client } from '../../../../cluster-node/shared/contract/clients/cl
 import {
   type ListedLease,
   type ListedLock,
-  leaseIdOf,
+  parseLeaseId,
 } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import { counted, formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize, formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type LeaseList,
   type LeaseRead,
   type LeaseRequest,
   type LeaseRevoke,
-  type LeaseWindow,
+  type LeasePageRequest,
   type LockList,
-  type LockWindow,
-  MOST_LEASE_ROWS,
+  type LockPageRequest,
+  MAX_LEASE_ROWS,
 } from '../../../contract/leases.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
-import { askNodes, type NodesToAsk, refusalBehind } from './ask-nodes.ts';
-import { rawOf, textOfRaw } from './key-forms.ts';
+import { askNodes, type NodesToAsk, underlyingRefusal } from './ask-nodes.ts';
+import { toRawKey, rawKeyToText } from './key-forms.ts';
 import { answeredBy, type DataParts } from './nodes-to-ask.ts';
 
-const MOST_KEYS = 200;
-const MOST_LOCKS = 10;
+const MAX_KEYS = 200;
+const MAX_LOCKS = 10;
 /** A list of locks waits no longer for the names of their clients. */
 const CLIENTS_WITHIN_MS = 1000;
 /** Keys that the audit names. */
@@ -34,7 +34,7 @@ const RECORDED_KEYS = 5;
 const UNCHECKED =
   'Until the nodes are upgraded, keys that are attached to the lease after this preview are also deleted.';
 
-export async function listLeases(parts: DataParts, asked: LeaseWindow): Promise<LeaseList> {
+export async function listLeases(parts: DataParts, asked: LeasePageRequest): Promise<LeaseList> {
   const { value, member } = await askNodes(await parts.nodesFor(asked), (client) =>
     client.inspect('Leases', { ...windowOf(asked), keysUpTo: 1 }),
   );
@@ -42,7 +42,7 @@ export async function listLeases(parts: DataParts, asked: LeaseWindow): Promise<
   return { ...answeredBy(member), revision, total, leases: leases.map(shownLease) };
 }
 
-export async function listLocks(parts: DataParts, asked: LockWindow): Promise<LockList> {
+export async function listLocks(parts: DataParts, asked: LockPageRequest): Promise<LockList> {
   const nodes = await parts.nodesFor(asked);
   const { value, member } = await askNodes(nodes, (client) =>
     client.inspect('Locks', { ...windowOf(asked), isWholeName: asked.isWholeName, placesUpTo: asked.placesUpTo }),
@@ -58,8 +58,8 @@ export async function listLocks(parts: DataParts, asked: LockWindow): Promise<Lo
 async function clientsOf(nodes: NodesToAsk, leases: string[]): Promise<ReadonlyMap<string, Client>> {
   const clients = new Map<string, Client>();
   if (leases.length === 0) return clients;
-  const answers = [...Map.groupBy(nodes.ways, ({ member }) => member.nodeId).values()].map(async (ways) => {
-    const { value } = await askNodes({ ...nodes, ways }, (node) =>
+  const answers = [...Map.groupBy(nodes.routes, ({ member }) => member.nodeId).values()].map(async (routes) => {
+    const { value } = await askNodes({ ...nodes, routes }, (node) =>
       node.inspect('LeaseClients', { leases, serializable: true }),
     );
     for (const { lease, client } of value.known) clients.set(lease, client);
@@ -69,10 +69,10 @@ async function clientsOf(nodes: NodesToAsk, leases: string[]): Promise<ReadonlyM
 }
 
 export async function getLease(parts: DataParts, asked: LeaseRequest): Promise<LeaseRead> {
-  const only = { ...windowOf({ ...asked, text: '', offset: 0, limit: MOST_LEASE_ROWS }), lease: asked.lease };
+  const only = { ...windowOf({ ...asked, text: '', offset: 0, limit: MAX_LEASE_ROWS }), lease: asked.lease };
   const { value, member } = await askNodes(await parts.nodesFor(asked), (client) =>
     Promise.all([
-      client.inspect('Leases', { ...only, keysUpTo: MOST_KEYS }),
+      client.inspect('Leases', { ...only, keysUpTo: MAX_KEYS }),
       client.inspect('Locks', { ...only, isWholeName: false, placesUpTo: 1 }),
     ]),
   );
@@ -80,7 +80,7 @@ export async function getLease(parts: DataParts, asked: LeaseRequest): Promise<L
   const isHeld = ({ holder }: ListedLock) => Number(holder.lease === asked.lease);
   const locks = value[1].locks
     .toSorted((a, b) => isHeld(b) - isHeld(a))
-    .slice(0, MOST_LOCKS)
+    .slice(0, MAX_LOCKS)
     .map(shownLock);
   const { revision, generation } = value[0];
   const read = { ...answeredBy(member), revision, found, locks };
@@ -111,7 +111,7 @@ export async function revokeLease(
       askNodes({ ...nodes, mayChange: true, check }, (client) => revoke(client, { lease, plan, mayForward }));
     // Only the leader checks atomically, but it may be out of this computer's reach, or run an older release.
     const { value, isRepeated } = await ask(false).catch((error: unknown) => {
-      const refusal = refusalBehind(error);
+      const refusal = underlyingRefusal(error);
       if (refusal === 'notLeader' || refusal === 'unknownMethod') return ask(true);
       throw error;
     });
@@ -120,8 +120,8 @@ export async function revokeLease(
     ({ revision } = value);
     const names = found.keys.slice(0, RECORDED_KEYS).join(', ') + (found.keyCount > RECORDED_KEYS ? ', …' : '');
     const held = locks.filter(({ holder }) => holder.lease === lease).map(({ name }) => name);
-    const keys = found.keyCount === 0 ? 'no keys' : `${counted(found.keyCount, 'key')} (${names})`;
-    return `Revoked at revision ${revision}. It had ${keys}${held.length === 0 ? '' : ` and held ${listed(held)}`}.`;
+    const keys = found.keyCount === 0 ? 'no keys' : `${pluralize(found.keyCount, 'key')} (${names})`;
+    return `Revoked at revision ${revision}. It had ${keys}${held.length === 0 ? '' : ` and held ${formatList(held)}`}.`;
   });
   return { revision };
 }
@@ -134,7 +134,7 @@ async function revoke(
   try {
     const revoked = plan
       ? client.revokeUnchanged({ ...plan, lease, mayForward })
-      : client.revokeLease(leaseIdOf(lease));
+      : client.revokeLease(parseLeaseId(lease));
     return { revision: await revoked, wasGone: false };
   } catch (error) {
     if (!(error instanceof EtcdCallError) || error.refusal !== 'leaseNotFound') throw error;
@@ -172,7 +172,7 @@ function revocationOf({ lease, keyCount, grantedSeconds }: ListedLease, locks: r
     runs: [
       keyCount === 0
         ? 'The lease is revoked. It has no keys.'
-        : `The lease is revoked, which deletes its ${counted(keyCount, 'key')}.`,
+        : `The lease is revoked, which deletes its ${pluralize(keyCount, 'key')}.`,
       ...locks.map(effectOn),
       ...(more > 0 ? [`The lease loses its place in ${more} more locks or elections.`] : []),
     ],
@@ -180,19 +180,19 @@ function revocationOf({ lease, keyCount, grantedSeconds }: ListedLease, locks: r
   };
 }
 
-function windowOf({ text, offset, limit, asKnownBy }: Omit<LeaseWindow, 'clusterId'>) {
-  return { text: rawOf(text), offset, limit, lease: null, serializable: asKnownBy !== null };
+function windowOf({ text, offset, limit, asKnownBy }: Omit<LeasePageRequest, 'clusterId'>) {
+  return { text: toRawKey(text), offset, limit, lease: null, serializable: asKnownBy !== null };
 }
 
 function shownLease(lease: ListedLease): ListedLease {
-  return { ...lease, keys: lease.keys.map(textOfRaw) };
+  return { ...lease, keys: lease.keys.map(rawKeyToText) };
 }
 
 function shownLock(lock: ListedLock): ListedLock {
   const shown = (place: ListedLock['holder']) => ({
     ...place,
-    key: textOfRaw(place.key),
-    value: textOfRaw(place.value),
+    key: rawKeyToText(place.key),
+    value: rawKeyToText(place.value),
   });
-  return { ...lock, name: textOfRaw(lock.name), holder: shown(lock.holder), queue: lock.queue.map(shown) };
+  return { ...lock, name: rawKeyToText(lock.name), holder: shown(lock.holder), queue: lock.queue.map(shown) };
 }

@@ -5,12 +5,12 @@ import { keyText } from '../../../contract/key-text.ts';
 import type { KeyEntry } from '../../../contract/kv.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { type EtcdClient, keyAfter, rangeOfPrefix } from '../../hosts/etcd/client.ts';
-import { textOfRaw } from './key-forms.ts';
+import { rawKeyToText } from './key-forms.ts';
 
 /** Maximum number of pages for one answer. `next` says where to continue. */
-const MOST_PAGES = 24;
+const MAX_PAGES = 24;
 
-export interface Listing {
+export interface ListKeysOptions {
   readonly prefix: Uint8Array;
   readonly delimiter: Uint8Array | null;
   readonly from: Uint8Array | null;
@@ -21,7 +21,7 @@ export interface Listing {
   readonly serializable: boolean;
 }
 
-export interface Listed {
+export interface ListedKeys {
   readonly revision: bigint;
   readonly entries: readonly KeyEntry[];
   readonly keys: number;
@@ -34,7 +34,7 @@ interface Folder {
 }
 
 /** Rejects with EtcdCallError. */
-export async function listKeys(client: EtcdClient, listing: Listing): Promise<Listed> {
+export async function listKeys(client: EtcdClient, listing: ListKeysOptions): Promise<ListedKeys> {
   const { prefix, delimiter, from, limit, revision, serializable } = listing;
   if (delimiter === null) return listByRanges(client, listing);
   const raw = (bytes: Uint8Array) => Buffer.from(bytes).toString('latin1');
@@ -44,8 +44,8 @@ export async function listKeys(client: EtcdClient, listing: Listing): Promise<Li
     const entries = page.entries.map(
       (one): KeyEntry =>
         'key' in one
-          ? { kind: 'key', ...one, key: textOfRaw(one.key) }
-          : { kind: 'folder', ...one, prefix: textOfRaw(one.prefix) },
+          ? { kind: 'key', ...one, key: rawKeyToText(one.key) }
+          : { kind: 'folder', ...one, prefix: rawKeyToText(one.prefix) },
     );
     const next = page.next === null ? null : Buffer.from(page.next, 'latin1');
     return { revision: BigInt(page.revision), entries, keys: page.keys, next };
@@ -62,14 +62,14 @@ export async function listKeys(client: EtcdClient, listing: Listing): Promise<Li
  * Uses only etcd's API, which has no folders: nodes before 0.4.0 need that. If a folder continues after a page, the rest
  * of it is only counted.
  */
-async function listByRanges(client: EtcdClient, listing: Listing): Promise<Listed> {
+async function listByRanges(client: EtcdClient, listing: ListKeysOptions): Promise<ListedKeys> {
   const { prefix, serializable, limit } = listing;
   const { key: first, rangeEnd } = rangeOfPrefix(prefix);
   const entries: KeyEntry[] = [];
   let { revision } = listing;
   let next: Uint8Array | null = listing.from ?? first;
   let keys: number | null = null;
-  for (let batch = 0; next !== null && entries.length < limit && batch < MOST_PAGES; batch++) {
+  for (let batch = 0; next !== null && entries.length < limit && batch < MAX_PAGES; batch++) {
     const most = BigInt(limit - entries.length);
     const request = { key: next, rangeEnd, revision, serializable, keysOnly: true, limit: most };
     const page: RangeResponse = await client.range(request);
@@ -92,7 +92,7 @@ async function listByRanges(client: EtcdClient, listing: Listing): Promise<Liste
 function addEntries(
   entries: KeyEntry[],
   pairs: readonly KeyValue[],
-  { prefix, delimiter }: Pick<Listing, 'prefix' | 'delimiter'>,
+  { prefix, delimiter }: Pick<ListKeysOptions, 'prefix' | 'delimiter'>,
 ): Folder | null {
   let folder: Folder | null = null;
   for (const { key, modRevision, version } of pairs) {

@@ -1,12 +1,12 @@
 /** Chooses the nodes that a request to a cluster's client API goes to. */
 import { DEFAULT_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
-import type { Audit } from '../../state/audit/audit.ts';
+import type { AuditLog } from '../../state/audit/audit.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { NodesToAsk } from './ask-nodes.ts';
 
 /** `asKnownBy`: only this node. Throws FailureError `notFound`. */
-export type NodesFor = (about: {
+export type NodeSelector = (about: {
   clusterId: string;
   asKnownBy?: string | null;
   why?: string | null;
@@ -14,12 +14,12 @@ export type NodesFor = (about: {
 
 /** What everything needs that reads or changes a cluster's data. */
 export interface DataParts {
-  readonly nodesFor: NodesFor;
-  readonly audit: Pick<Audit, 'of' | 'progress' | 'during'>;
+  readonly nodesFor: NodeSelector;
+  readonly audit: Pick<AuditLog, 'of' | 'progress' | 'during'>;
 }
 
 /** The leader comes first, then its followers. */
-export function nodesOfClusters({ store, ways, nodes }: LiveContext): NodesFor {
+export function createNodeSelector({ store, routes, nodes }: LiveContext): NodeSelector {
   return async ({ clusterId, asKnownBy = null, why = null }) => {
     const cluster = store.cluster(clusterId);
     const { working, leader } = nodes.status(clusterId);
@@ -34,7 +34,7 @@ export function nodesOfClusters({ store, ways, nodes }: LiveContext): NodesFor {
       isWorking: ({ memberSlot }) => nodes.status(clusterId).working.includes(memberSlot),
       maxRequestBytes,
       why,
-      ways: await ways.asConsole(cluster, inOrder),
+      routes: await routes.asConsole(cluster, inOrder),
     };
   };
 }

@@ -11,14 +11,14 @@ import {
 import { isAuthorNamed } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
-import { rawOf } from './key-forms.ts';
+import { toRawKey } from './key-forms.ts';
 
-export const anyChange = { fromUnixMs: null, toUnixMs: null, by: '', onlyDeletions: false };
+export const matchAllChanges = { fromUnixMs: null, toUnixMs: null, by: '', onlyDeletions: false };
 
 /** By default, Synod's own test keys are hidden unless the prefix or a pattern asks for them. */
 export function rawSelection({ prefix, match = [], hidesTestKeys }: KeySelection) {
   const namesTestKeys = [prefix, ...match].some((text) => text.includes(TEST_KEY_START));
-  return { prefix: rawOf(prefix), match: match.map(rawOf), hidesTestKeys: hidesTestKeys ?? !namesTestKeys };
+  return { prefix: toRawKey(prefix), match: match.map(toRawKey), hidesTestKeys: hidesTestKeys ?? !namesTestKeys };
 }
 
 /** Nodes of 0.4.0 also match parts of an author's name, and list test keys. Those changes are removed here. */
@@ -37,7 +37,7 @@ export async function selectedChanges(
 }
 
 /** A node that ignores patterns would undo all keys of the prefix. Throws EtcdCallError `unknownMethod` for it. */
-export async function requirePatterns(client: EtcdClient, { match = [] }: KeySelection): Promise<void> {
+export async function requirePatternSupport(client: EtcdClient, { match = [] }: KeySelection): Promise<void> {
   if (match.length > 0)
-    await selectedChanges(client, { ...anyChange, prefix: '', match, upTo: 0, limit: 1, serializable: true });
+    await selectedChanges(client, { ...matchAllChanges, prefix: '', match, upTo: 0, limit: 1, serializable: true });
 }

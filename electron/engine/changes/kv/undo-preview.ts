@@ -1,22 +1,28 @@
 /** What an undo would do. A node judges the keys, so no value travels for it. */
 import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import {
-  commonStart,
+  commonPrefix,
   maxExamples,
-  noUndoTallies,
-  talliesBy,
-  type UndoTallies,
+  emptyUndoCounts,
+  buildUndoCounts,
+  type UndoCounts,
 } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { KeySelection } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import {
-  joinedSpans,
+  mergeSpans,
   onlyRevision,
-  type Spans,
-  spansText,
+  type RevisionSpans,
+  formatRevisionSpans,
 } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
-import { counted, formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { byText, keyCount } from '../../../contract/change-list.ts';
-import { examplesOf, keysToWrite, leftAlone, type UndoPreview, type UndoQuestion } from '../../../contract/key-undo.ts';
+import { pluralize, formatBytes, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { stampAuthorText, formatKeyCount } from '../../../contract/change-list.ts';
+import {
+  formatExampleKeys,
+  keysToWrite,
+  describeSkippedKeys,
+  type UndoPreview,
+  type UndoPreviewRequest,
+} from '../../../contract/key-undo.ts';
 import { settingTexts } from '../../../contract/settings.ts';
 import { formatZonedTime } from '../../../shared/times.ts';
 import { EtcdCallError, isUnknownMethod } from '../../hosts/etcd/call-error.ts';
@@ -24,9 +30,9 @@ import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { askNodes } from './ask-nodes.ts';
 import { changeAt, revisionAt } from './change-list.ts';
-import { rawOf, textOfRaw, textOfRawPrefix } from './key-forms.ts';
+import { toRawKey, rawKeyToText, rawPrefixToText } from './key-forms.ts';
 import type { DataParts } from './nodes-to-ask.ts';
-import { rawSelection, requirePatterns, selectedChanges } from './selection.ts';
+import { rawSelection, requirePatternSupport, selectedChanges } from './selection.ts';
 
 /** The kind of its entries in the audit. */
 export const UNDO_KIND = 'keysUndo';
@@ -37,18 +43,18 @@ const TITLED_PATTERNS = 5;
 /** Each step sends their revisions, which must fit the smallest request that a cluster can allow. */
 const MAX_PICKED = 20_000;
 
-type Since = Extract<UndoQuestion['target'], { kind: 'since' }>;
+type Since = Extract<UndoPreviewRequest['target'], { kind: 'since' }>;
 
-export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQuestion): Promise<UndoPreview> {
+export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoPreviewRequest): Promise<UndoPreview> {
   const { target } = asked;
-  const moment = target.kind === 'since' && { ...asked, ...target, asKnownBy: null };
-  const after = moment ? (await revisionAt(nodesFor, moment)).revision : 0;
+  const timeQuery = target.kind === 'since' && { ...asked, ...target, asKnownBy: null };
+  const after = timeQuery ? (await revisionAt(nodesFor, timeQuery)).revision : 0;
   const nodes = await nodesFor(asked);
   const { cluster, maxRequestBytes: requestBytes } = nodes;
   // A revision that the operator names is undone whole, even if it is one of Synod's own tests.
   const keys = rawSelection({ ...asked, ...(target.kind === 'revisions' && { hidesTestKeys: false }) });
   const { value } = await askNodes(nodes, async (client, { name }) => {
-    await requirePatterns(client, keys);
+    await requirePatternSupport(client, keys);
     const { header } = await client.range({ key: Uint8Array.of(0), countOnly: true });
     const now = Number(header?.revision);
     const seen = asked.seen ?? now;
@@ -68,7 +74,7 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
     const change = only === null ? null : await changeAt(client, only, { ...keys, serializable: false });
     // One change of a few keys need not go through all others.
     const prefix = change !== null && change.prefix.length > asked.prefix.length ? change.prefix : asked.prefix;
-    const found = await tally(client, { ...keys, prefix: rawOf(prefix), spans, seen, requestBytes });
+    const found = await tally(client, { ...keys, prefix: toRawKey(prefix), spans, seen, requestBytes });
     return { seen, spans, authors, hasUnrecorded, change, ...found, weaknesses: await weaknessesOf(client, name) };
   });
   const { seen, spans, authors, hasUnrecorded, change, tallies, common, bytes, weaknesses } = value;
@@ -77,13 +83,13 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
   const period = target.kind === 'since' && { fromUnixMs: target.atUnixMs, toUnixMs: Infinity };
   const earlier = period && total > 0 && asked.seen === null ? audit.during({ cluster, ...period, limit: 1000 }) : [];
   const covered = earlier.find(({ kind }) => kind === UNDO_KIND);
-  const prefix = common === null ? asked.prefix : textOfRawPrefix(common);
+  const prefix = common === null ? asked.prefix : rawPrefixToText(common);
   return {
     title,
     runs: runsOf(tallies),
     refusals: [],
     warnings: [
-      ...leftAlone(tallies),
+      ...describeSkippedKeys(tallies),
       tallies.liveLease.count > 0 &&
         'A key with a live lease belongs to the client that holds the lease. If such a key is wrong or missing, have that client write it again.',
       ...(total > 0 ? weaknesses : []),
@@ -110,7 +116,7 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
     tallies,
     change: target.kind === 'revisions' ? change : null,
     authors,
-    notes: authors.map(({ name, changes }) => `Matched author: ${name} (${counted(changes, 'change')}).`),
+    notes: authors.map(({ name, changes }) => `Matched author: ${name} (${pluralize(changes, 'change')}).`),
     coversUndo: covered !== undefined,
   };
 }
@@ -120,11 +126,11 @@ async function spansSince(
   client: EtcdClient,
   { atUnixMs, by, onlyDeletions }: Since,
   { keys, after, seen }: { keys: KeySelection; after: number; seen: number },
-): Promise<{ spans: Spans; hasUnrecorded: boolean; authors: NonNullable<UndoPreview['authors']> }> {
+): Promise<{ spans: RevisionSpans; hasUnrecorded: boolean; authors: NonNullable<UndoPreview['authors']> }> {
   if (by === '' && !onlyDeletions)
     return { spans: after < seen ? [[after + 1, seen]] : [], hasUnrecorded: false, authors: [] };
   const filter = { ...keys, by, onlyDeletions, fromUnixMs: atUnixMs, toUnixMs: null, serializable: false };
-  const picked: Spans = [];
+  const picked: RevisionSpans = [];
   const counts = new Map<string, number>();
   let hasUnrecorded = false;
   for (let upTo: number | null = seen; upTo !== null && upTo > after; ) {
@@ -132,7 +138,7 @@ async function spansSince(
     if (page.oldest.revision > after + 1) throw compacted(after + 1);
     for (const { revision, stamp } of page.changes.filter((change) => change.revision > after)) {
       picked.push([revision, revision]);
-      const name = stamp?.author.kind === 'expiry' ? 'expiry of a lease' : byText(stamp);
+      const name = stamp?.author.kind === 'expiry' ? 'expiry of a lease' : stampAuthorText(stamp);
       counts.set(name, (counts.get(name) ?? 0) + 1);
     }
     if (picked.length > MAX_PICKED)
@@ -145,7 +151,7 @@ async function spansSince(
     upTo = page.next;
   }
   return {
-    spans: joinedSpans(picked),
+    spans: mergeSpans(picked),
     hasUnrecorded,
     authors: Array.from(counts, ([name, changes]) => ({ name, changes })),
   };
@@ -154,7 +160,7 @@ async function spansSince(
 /** What the undo cannot guarantee because of older nodes. */
 async function weaknessesOf(client: EtcdClient, asked: string): Promise<string[]> {
   const weaker = (names: string[]) =>
-    `${listed(names)} ${names.length === 1 ? 'runs' : 'run'} an older release, so the guarantee is weaker: a key that a client creates and deletes again during the undo can come back with its old value. To prevent that, upgrade all nodes first, or stop the clients that write these keys.`;
+    `${formatList(names)} ${names.length === 1 ? 'runs' : 'run'} an older release, so the guarantee is weaker: a key that a client creates and deletes again during the undo can come back with its old value. To prevent that, upgrade all nodes first, or stop the clients that write these keys.`;
   try {
     const { names } = await client.inspect('OlderMembers', { serializable: true });
     return names.length === 0 ? [] : [weaker(names)];
@@ -165,8 +171,11 @@ async function weaknessesOf(client: EtcdClient, asked: string): Promise<string[]
   }
 }
 
-async function tally(client: EtcdClient, asked: KeySelection & { spans: Spans; seen: number; requestBytes: number }) {
-  const sum = { tallies: noUndoTallies(), common: null as string | null, bytes: 0 };
+async function tally(
+  client: EtcdClient,
+  asked: KeySelection & { spans: RevisionSpans; seen: number; requestBytes: number },
+) {
+  const sum = { tallies: emptyUndoCounts(), common: null as string | null, bytes: 0 };
   for (let from = asked.spans.length === 0 ? null : ''; from !== null; ) {
     const request = { ...asked, from, writing: null, knowsLiveLease: true, serializable: false };
     const page = await client.inspect('Undo', request).catch((error: unknown) => {
@@ -174,8 +183,8 @@ async function tally(client: EtcdClient, asked: KeySelection & { spans: Spans; s
         ? compacted(asked.spans[0]?.[0] ?? 0)
         : error;
     });
-    sum.tallies = withRawTallies(sum.tallies, page.tallies);
-    sum.common = page.common === null ? sum.common : commonStart(sum.common, page.common);
+    sum.tallies = addRawUndoCounts(sum.tallies, page.tallies);
+    sum.common = page.common === null ? sum.common : commonPrefix(sum.common, page.common);
     sum.bytes += page.bytes;
     from = page.next;
   }
@@ -183,14 +192,14 @@ async function tally(client: EtcdClient, asked: KeySelection & { spans: Spans; s
 }
 
 /** Adds the tallies of a node's answer. */
-export function withRawTallies(sum: UndoTallies, raw: UndoTallies): UndoTallies {
-  return talliesBy((fate) => ({
+export function addRawUndoCounts(sum: UndoCounts, raw: UndoCounts): UndoCounts {
+  return buildUndoCounts((fate) => ({
     count: sum[fate].count + raw[fate].count,
-    keys: [...sum[fate].keys, ...raw[fate].keys.map(textOfRaw)].slice(0, maxExamples(fate)),
+    keys: [...sum[fate].keys, ...raw[fate].keys.map(rawKeyToText)].slice(0, maxExamples(fate)),
   }));
 }
 
-function titleOf({ target, prefix, match = [] }: UndoQuestion): string {
+function titleOf({ target, prefix, match = [] }: UndoPreviewRequest): string {
   const patterns = match.slice(0, TITLED_PATTERNS).join(' or ') + (match.length > TITLED_PATTERNS ? ' or others' : '');
   const keys = match.length === 0 ? prefix : `${prefix || 'keys'} matching ${patterns}`;
   if (target.kind === 'since') {
@@ -198,15 +207,15 @@ function titleOf({ target, prefix, match = [] }: UndoQuestion): string {
     return `Undo ${what}${target.by === '' ? '' : ` by ${target.by}`} since ${formatZonedTime(target.atUnixMs)}`;
   }
   const { spans } = target;
-  const list = spansText(spans.slice(0, TITLED_SPANS)) + (spans.length > TITLED_SPANS ? ' and more' : '');
+  const list = formatRevisionSpans(spans.slice(0, TITLED_SPANS)) + (spans.length > TITLED_SPANS ? ' and more' : '');
   return `Undo revision${onlyRevision(spans) === null ? 's' : ''} ${list}${keys === '' ? '' : ` for ${keys}`}`;
 }
 
-function runsOf({ returns, changes, goes }: UndoTallies): string[] {
+function runsOf({ returns, changes, goes }: UndoCounts): string[] {
   return [
-    returns.count > 0 && `Recreate ${keyCount(returns.count)} (${examplesOf(returns)}).`,
-    changes.count > 0 && `Write the earlier value of ${keyCount(changes.count)} (${examplesOf(changes)}).`,
-    goes.count > 0 && `Delete ${keyCount(goes.count)} that did not exist before (${examplesOf(goes)}).`,
+    returns.count > 0 && `Recreate ${formatKeyCount(returns.count)} (${formatExampleKeys(returns)}).`,
+    changes.count > 0 && `Write the earlier value of ${formatKeyCount(changes.count)} (${formatExampleKeys(changes)}).`,
+    goes.count > 0 && `Delete ${formatKeyCount(goes.count)} that did not exist before (${formatExampleKeys(goes)}).`,
   ].filter((line) => line !== false);
 }
 

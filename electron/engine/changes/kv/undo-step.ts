@@ -3,21 +3,25 @@
  * begins at the same key, and so reads it back. Hence a step can be repeated on another node, and a whole undo run again.
  */
 import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import { noUndoTallies } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
-import { joinedSpans, type Spans, spansText } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
-import { keyCount } from '../../../contract/change-list.ts';
-import { keysLeft, type UndoPlan, type UndoProgress, type UndoStep } from '../../../contract/key-undo.ts';
-import { fittingPageBytes } from '../../../shared/key-transfer.ts';
+import { emptyUndoCounts } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import {
+  mergeSpans,
+  type RevisionSpans,
+  formatRevisionSpans,
+} from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
+import { formatKeyCount } from '../../../contract/change-list.ts';
+import { skippedKeyCount, type UndoPlan, type UndoProgress, type UndoStep } from '../../../contract/key-undo.ts';
+import { nextPageBytes } from '../../../shared/key-transfer.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askLeader } from './ask-nodes.ts';
-import { cursorOf, rawOfCursor } from './key-forms.ts';
+import { encodeCursor, decodeCursor } from './key-forms.ts';
 import type { DataParts } from './nodes-to-ask.ts';
-import { rawSelection, requirePatterns } from './selection.ts';
-import { UNDO_KIND, withRawTallies } from './undo-preview.ts';
-import { withoutLeasedKeys, writePage } from './undo-write.ts';
+import { rawSelection, requirePatternSupport } from './selection.ts';
+import { UNDO_KIND, addRawUndoCounts } from './undo-preview.ts';
+import { withoutLeasedKeys, writeUndoPage } from './undo-write.ts';
 
 type Answer = InspectionAnswer<'Undo'>;
 
@@ -33,7 +37,7 @@ export async function undoStep({ nodesFor, audit }: DataParts, step: UndoStep): 
   const about = { operationId: before.undoId, kind: UNDO_KIND, title: plan.title, cluster: nodes.cluster, why };
   const noted = (progress: UndoProgress) =>
     standing(plan, progress) +
-    (progress.revisions.length > 0 ? ` Its revisions: ${spansText(progress.revisions)}.` : '');
+    (progress.revisions.length > 0 ? ` Its revisions: ${formatRevisionSpans(progress.revisions)}.` : '');
   if (step.before === null) audit.progress(about, { result: 'unknown', outcome: noted(before) });
   try {
     const { value: after } = await askLeader({ ...nodes, mayChange: true }, (client) =>
@@ -51,7 +55,7 @@ export async function undoStep({ nodesFor, audit }: DataParts, step: UndoStep): 
 }
 
 function beginning(): UndoProgress {
-  const nothing = { tallies: noUndoTallies(), written: 0, revisions: [], undecided: [], wroteAt: null, outcome: '' };
+  const nothing = { tallies: emptyUndoCounts(), written: 0, revisions: [], undecided: [], wroteAt: null, outcome: '' };
   return { ...nothing, undoId: newId('a'), next: '', pageBytes: FIRST_PAGE_BYTES };
 }
 
@@ -67,34 +71,34 @@ async function advance(
   const beganAtMs = performance.now();
   const where = {
     ...rawSelection({ prefix, match, hidesTestKeys }),
-    from: rawOfCursor(before.next),
+    from: decodeCursor(before.next),
     serializable: false,
   };
-  await requirePatterns(client, where);
+  await requirePatternSupport(client, where);
   const writing = { pageBytes: before.pageBytes, wroteAt: isAtomic ? null : before.wroteAt };
   const planned = await client.inspect('Undo', { ...where, spans, seen, requestBytes, writing, knowsLiveLease: true });
   const isOlderNode = planned.revision === undefined;
   const page = isOlderNode ? await withoutLeasedKeys(client, planned) : planned;
-  const { written: keys, revision } = await writePage(client, page, isAtomic ?? !isOlderNode);
+  const { written: keys, revision } = await writeUndoPage(client, page, isAtomic ?? !isOlderNode);
   const wroteAt = keys === 0 ? null : revision;
   const { own, undecided } = decide([...before.undecided, ...page.undoneAt]);
   return {
     ...before,
-    next: cursorOf(page.next),
-    tallies: withRawTallies(before.tallies, page.tallies),
+    next: encodeCursor(page.next),
+    tallies: addRawUndoCounts(before.tallies, page.tallies),
     written: before.written + keys,
-    revisions: joinedSpans([...before.revisions, ...own, ...(wroteAt === null ? [] : [spanOf(wroteAt)])]),
+    revisions: mergeSpans([...before.revisions, ...own, ...(wroteAt === null ? [] : [spanOf(wroteAt)])]),
     undecided,
     // Reading a transaction back can take several steps.
     wroteAt: wroteAt ?? (page.next === null ? null : before.wroteAt),
-    pageBytes: keys === 0 ? before.pageBytes : fittingPageBytes(page.bytes, performance.now() - beganAtMs),
+    pageBytes: keys === 0 ? before.pageBytes : nextPageBytes(page.bytes, performance.now() - beganAtMs),
   };
 }
 
-const spanOf = (revision: number): Spans[number] => [revision, revision];
+const spanOf = (revision: number): RevisionSpans[number] => [revision, revision];
 
 /** A revision belongs to the undo if it did nothing else. That finds those of an earlier run, and of a lost answer. */
-function decide(found: Answer['undoneAt']): { own: Spans; undecided: Answer['undoneAt'] } {
+function decide(found: Answer['undoneAt']): { own: RevisionSpans; undecided: Answer['undoneAt'] } {
   const sums = new Map<number, Answer['undoneAt'][number]>();
   for (const one of found) sums.set(one.revision, { ...one, keys: one.keys + (sums.get(one.revision)?.keys ?? 0) });
   const all = [...sums.values()];
@@ -106,14 +110,14 @@ function decide(found: Answer['undoneAt']): { own: Spans; undecided: Answer['und
 
 function standing({ total }: UndoPlan, { next, written, tallies }: UndoProgress): string {
   if (next !== null)
-    return `The undo has written ${Math.min(written, total).toLocaleString('en-US')} of ${keyCount(total)}.`;
+    return `The undo has written ${Math.min(written, total).toLocaleString('en-US')} of ${formatKeyCount(total)}.`;
   const parts = [
     [tallies.returns.count, 'recreated'],
     [tallies.changes.count, 'reverted'],
     [tallies.goes.count, 'deleted'],
-    [keysLeft(tallies), 'skipped'],
+    [skippedKeyCount(tallies), 'skipped'],
   ] as const;
-  const said = parts.filter(([count]) => count > 0).map(([count, what]) => `${keyCount(count)} ${what}`);
+  const said = parts.filter(([count]) => count > 0).map(([count, what]) => `${formatKeyCount(count)} ${what}`);
   return `The undo is complete: ${said.join(', ') || 'no key needed a write'}.`;
 }
 

@@ -1,18 +1,18 @@
 /** Writes one page of an undo. Keys that have changed since it was planned are not written; the next page leaves them out. */
 import { RangeRequest, type RequestOp } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { type InspectionAnswer, SHOWN_BYTES } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { type InspectionAnswer, MAX_SHOWN_BYTES } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { undoGroups } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { WrittenKeys } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
-import { deletion, putting, unchangedSince } from './guarded-change.ts';
+import { deleteOp, putOp, unchangedSince } from './guarded-change.ts';
 
 type Page = InspectionAnswer<'Undo'>;
 type Write = Page['writes'][number];
 
 const NOTHING: WrittenKeys = { written: 0, revision: 0 };
 
-export async function writePage(client: EtcdClient, page: Page, isAtomic: boolean): Promise<WrittenKeys> {
+export async function writeUndoPage(client: EtcdClient, page: Page, isAtomic: boolean): Promise<WrittenKeys> {
   const { writes, revision } = page;
   if (writes.length === 0) return NOTHING;
   if (!isAtomic) return writeCompared(client, writes);
@@ -60,7 +60,7 @@ export async function withoutLeasedKeys(client: EtcdClient, page: Page): Promise
     .map(({ response }) => response?.$case === 'responseRange' && response.value.kvs.some(({ lease }) => lease !== 0n));
   const writes = page.writes.filter(({ lease }, at) => lease === null && !isLeased[at]);
   if (writes[0] === first) return { ...page, writes };
-  const liveLease = { count: 1, keys: [first.key.slice(0, SHOWN_BYTES)] };
+  const liveLease = { count: 1, keys: [first.key.slice(0, MAX_SHOWN_BYTES)] };
   return { ...page, writes, next: `${first.key}\0`, tallies: { ...page.tallies, liveLease } };
 }
 
@@ -72,5 +72,5 @@ function nested(success: RequestOp[], compare: ReturnType<typeof unchangedSince>
 
 function operationOf(write: Write): RequestOp {
   const key = keyOf(write);
-  return write.value === null ? deletion(key) : putting({ key, value: Buffer.from(write.value, 'base64') });
+  return write.value === null ? deleteOp(key) : putOp({ key, value: Buffer.from(write.value, 'base64') });
 }

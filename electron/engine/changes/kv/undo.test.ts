@@ -1,13 +1,13 @@
 /** Undoing changes, against a real store behind its real API. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { atOnce } from '../../../../cluster-node/kv/steps.ts';
+import { runToCompletion } from '../../../../cluster-node/kv/steps.ts';
 import { planUndo } from '../../../../cluster-node/server/api/inspection/undo.ts';
-import { inspections } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { inspectionCalls } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
-import type { UndoTallies } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
-import type { Spans } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
+import type { UndoCounts } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { RevisionSpans } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';
-import { runUndo, type UndoPlan, type UndoProgress, type UndoQuestion } from '../../../contract/key-undo.ts';
+import { runUndo, type UndoPlan, type UndoProgress, type UndoPreviewRequest } from '../../../contract/key-undo.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 
@@ -17,8 +17,8 @@ const since = { kind: 'since', atUnixMs: BEGAN_UNIX_MS + 1000, by: '', onlyDelet
 
 afterEach(() => vi.restoreAllMocks());
 
-function preview({ kv }: Store, what: number | Spans, more: Partial<UndoQuestion> = {}) {
-  const spans: Spans = typeof what === 'number' ? [[what, what]] : what;
+function preview({ kv }: Store, what: number | RevisionSpans, more: Partial<UndoPreviewRequest> = {}) {
+  const spans: RevisionSpans = typeof what === 'number' ? [[what, what]] : what;
   return kv.previewUndo({ clusterId, prefix: '', seen: null, target: { kind: 'revisions', spans }, ...more });
 }
 
@@ -32,10 +32,10 @@ async function run({ kv }: Store, plan: UndoPlan, between: () => unknown = () =>
   return steps.at(-1) as UndoProgress;
 }
 
-const undo = async (store: Store, what: number | Spans) => run(store, (await preview(store, what)).plan);
+const undo = async (store: Store, what: number | RevisionSpans) => run(store, (await preview(store, what)).plan);
 
 /** The keys of each fate that has any. */
-const keysOf = ({ tallies }: { tallies: UndoTallies }) =>
+const keysOf = ({ tallies }: { tallies: UndoCounts }) =>
   Object.fromEntries(Object.entries(tallies).flatMap(([fate, { keys }]) => (keys.length > 0 ? [[fate, keys]] : [])));
 
 /** Runs `meanwhile` between the first check of the keys and its transaction. */
@@ -232,7 +232,9 @@ it('gives a console of 0.4.0 only the fates that it knows', async () => {
   store.grant(1n);
   const seen = store.put('leader', 'a', 1n);
   const asked = { prefix: '', from: null, spans: [[seen, seen]], seen, requestBytes: 1000, writing: null };
-  const { tallies } = atOnce(planUndo(store.node, inspections.Undo.request.parse({ ...asked, serializable: true })));
+  const { tallies } = runToCompletion(
+    planUndo(store.node, inspectionCalls.Undo.request.parse({ ...asked, serializable: true })),
+  );
   expect(tallies).not.toHaveProperty('liveLease');
   expect(tallies.lock.keys).toEqual(['leader']);
 });

@@ -1,12 +1,12 @@
 /** Which nodes go down with a host. Every guard of a host asks this, because the store only has what this console was told. */
-import { asSentence, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { hostPlace, type PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { asSentence, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { hostPaths, type InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import type { AgentTarget } from '../../hosts/agents/agent-session.ts';
 import { agentTarget } from '../../hosts/agents/agents.ts';
 import { type HostReader, loginFor } from '../../hosts/port/host-port.ts';
 import { hasFolder } from '../../hosts/port/probes.ts';
-import type { Hosts } from '../../hosts/registry/hosts.ts';
+import type { HostRegistry } from '../../hosts/registry/hosts.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
@@ -15,7 +15,7 @@ import { type FoundNode, findClusters } from '../adoption/found-on-host.ts';
 
 export interface HostNodesParts {
   readonly store: FleetStore;
-  readonly hosts: Pick<Hosts, 'get'>;
+  readonly hosts: Pick<HostRegistry, 'get'>;
   readonly port: HostReader;
 }
 
@@ -52,14 +52,14 @@ export async function nodesOnHost(
   let [unasked, hasSystem]: [FailureError | null, boolean] = [null, false];
   try {
     const { home } = host.facts ?? (await port.gather(hostId, signal)).facts;
-    const look = async (place: PlaceName) => {
-      const input = { place: hostPlace(place, home), withKeys: false };
+    const inspect = async (place: InstallMode) => {
+      const input = { place: hostPaths(place, home), withKeys: false };
       const { nodes } = await port.read(findClusters, input, { login: loginFor({ place }, host), signal });
       found.push(...nodes.map((node) => unlistedNode(node, host, place)));
     };
-    await look('home');
-    hasSystem = await port.read(hasFolder, hostPlace('system').nodesDir, { login: { hostId, asRoot: false }, signal });
-    if (hasSystem) await look('system');
+    await inspect('home');
+    hasSystem = await port.read(hasFolder, hostPaths('system').nodesDir, { login: { hostId, asRoot: false }, signal });
+    if (hasSystem) await inspect('system');
   } catch (error) {
     signal.throwIfAborted();
     unasked = new FailureError(failureOf(error), { cause: error });
@@ -75,44 +75,44 @@ export async function nodesOnHost(
   };
 }
 
-function unlistedNode(node: FoundNode, host: StoredHost, place: PlaceName): UnlistedNode {
+function unlistedNode(node: FoundNode, host: StoredHost, place: InstallMode): UnlistedNode {
   const { nodeId, config, runtimeVersion, releaseVersion } = node;
   const name = config && [config.joining, ...config.members].find((one) => one?.nodeId === nodeId)?.name;
   return {
     nodeId,
     title: config
       ? `${name ?? nodeId} of ${config.clusterName}`
-      : `the node directory ${hostPlace(place, '~').node(nodeId).configDir}`,
+      : `the node directory ${hostPaths(place, '~').node(nodeId).configDir}`,
     host: host.name,
     cluster: config ? { clusterId: config.clusterId, name: config.clusterName } : undefined,
     agent: runtimeVersion && releaseVersion ? agentTarget(host, { runtimeVersion, releaseVersion, place }) : null,
   };
 }
 
-export const titlesOf = (nodes: readonly UnlistedNode[]): string => listed(nodes.map(({ title }) => title));
+export const nodeTitlesOf = (nodes: readonly UnlistedNode[]): string => formatList(nodes.map(({ title }) => title));
 
-export function adviceAbout({ host, cluster }: UnlistedNode): Advice {
+export function adviceAboutUnlistedNode({ host, cluster }: UnlistedNode): Advice {
   if (cluster === undefined)
     return `Its configuration cannot be read. If the node belongs to no cluster any more, move that directory away on ${host}.`;
-  return advice('Adopt the cluster to see its nodes.', adoptionOf({ host, cluster }));
+  return advice('Adopt the cluster to see its nodes.', adoptRemedyFor({ host, cluster }));
 }
 
-export function adoptionOf({ host, cluster }: Pick<UnlistedNode, 'host' | 'cluster'>): Remedy {
+export function adoptRemedyFor({ host, cluster }: Pick<UnlistedNode, 'host' | 'cluster'>): Remedy {
   return { kind: 'adoptCluster', host, cluster: cluster?.name };
 }
 
 /** What the host has beyond the store, or that the store had to answer. Empty: they agree. */
-export function sayHostNodes({ host, unlisted, unasked }: HostNodes): string[] {
+export function describeHostNodes({ host, unlisted, unasked }: HostNodes): string[] {
   const memory = (why: FailureError) =>
     `${host} could not be asked which nodes it has, so this answer is from this console's memory. ${asSentence(why.failure.message)}`;
   return [
-    ...(unlisted.length > 0 ? [`${host} has ${titlesOf(unlisted)}, which this console does not know about.`] : []),
+    ...(unlisted.length > 0 ? [`${host} has ${nodeTitlesOf(unlisted)}, which this console does not know about.`] : []),
     ...(unasked === null ? [] : [memory(unasked)]),
   ];
 }
 
 /** null: no node is known to be hidden. */
-export function hiddenNodes({ host, unasked, hasHidden }: HostNodes): FailureError | null {
+export function hiddenNodesError({ host, unasked, hasHidden }: HostNodes): FailureError | null {
   if (unasked === null || !hasHidden) return null;
   const message = `${host} has nodes in the system installation mode, and it is unknown whether their clusters can spare them. ${unasked.failure.message}`;
   return new FailureError({ ...unasked.failure, message }, { cause: unasked });

@@ -1,6 +1,6 @@
 /** An operator takes a removed host for an empty one, so nodes that this console does not know about need a confirmation. */
 import type { HostRemovalPreview } from '../../../contract/host-removal.ts';
-import { type HostNodesParts, nodesOnHost, sayHostNodes } from './host-nodes.ts';
+import { type HostNodesParts, nodesOnHost, describeHostNodes } from './host-nodes.ts';
 
 export async function previewRemoval(parts: HostNodesParts, hostId: string): Promise<HostRemovalPreview> {
   const found = await nodesOnHost(parts, hostId);
@@ -14,7 +14,7 @@ export async function previewRemoval(parts: HostNodesParts, hostId: string): Pro
     isFromMemory: found.unasked !== null,
     warnings: [
       ...(found.hasHidden ? [`${found.host} has nodes in the system installation mode.`] : []),
-      ...sayHostNodes({ ...found, unlisted }),
+      ...describeHostNodes({ ...found, unlisted }),
     ],
   };
 }

@@ -1,49 +1,49 @@
 /** Takes and releases the maintenance locks of a host's nodes. The nodes decide; the console only asks them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  keepTrying,
-  type NodeTurn,
-  releaseTurns,
-  takeTurns,
+  retryLockCall,
+  type NodeMaintenanceLock,
+  releaseMaintenanceLocks,
+  acquireMaintenanceLocks,
 } from '../../../../cluster-node/shared/contract/services/host-turn.ts';
 import {
-  TURN_CALL_MS,
-  type TurnRefusal,
-  type TurnResult,
-  type TurnWish,
+  LOCK_CALL_TIMEOUT_MS,
+  type LockRefusal,
+  type LockResult,
+  type LockRequest,
 } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
-import type { Agents } from '../../hosts/agents/agents.ts';
+import type { AgentPool } from '../../hosts/agents/agents.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { asNextStep, joined } from '../../state/failures/pure/advice.ts';
+import { asNextStep, joinAdvice } from '../../state/failures/pure/advice.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import type { Operations, StepReport } from '../../state/operations/operations.ts';
+import type { OperationManager, StepReport } from '../../state/operations/operations.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { askForLock } from '../runner/ask-for-lock.ts';
+import { requestMaintenanceLock } from '../runner/ask-for-lock.ts';
 import { conflictOf } from '../runner/conflicts.ts';
 import { awaitReports } from '../runner/follow.ts';
-import { adviceAbout, type HostNodes, type UnlistedNode } from './host-nodes.ts';
-import { unlistedLock } from './unlisted-node.ts';
+import { adviceAboutUnlistedNode, type HostNodes, type UnlistedNode } from './host-nodes.ts';
+import { unlistedNodeLock } from './unlisted-node.ts';
 
 export interface LockParts {
   readonly store: FleetStore;
   readonly nodes: NodePort;
-  readonly agents: Pick<Agents, 'visit'>;
-  readonly operations: Pick<Operations, 'running'>;
+  readonly agents: Pick<AgentPool, 'visit'>;
+  readonly operations: Pick<OperationManager, 'running'>;
   /** Throws while another console changes the cluster. */
   readonly refuseWhileHeld: (cluster: StoredCluster) => Promise<void>;
 }
 
-export interface Waiting {
+export interface LockWaitOptions {
   readonly waitMs: number;
   readonly signal: AbortSignal;
   readonly report: StepReport;
 }
 
-const failures: Readonly<Record<TurnRefusal['kind'], readonly [FailureKind, nextStep: string]>> = {
+const failures: Readonly<Record<LockRefusal['kind'], readonly [FailureKind, nextStep: string]>> = {
   held: ['busy', 'Wait for it to finish.'],
   wouldLoseQuorum: ['wouldLoseQuorum', 'Bring back the nodes that are not working.'],
   degraded: ['degraded', 'Bring back the nodes that are not working, or allow a degraded cluster.'],
@@ -79,31 +79,34 @@ export class MaintenanceLocks {
   }
 
   /** Returns false if the host was in maintenance already. Throws FailureError. */
-  async take(request: TurnWish, waiting: Waiting): Promise<boolean> {
-    const isChanged = await this.#insist((locks) => takeTurns(locks, request), waiting);
+  async take(request: LockRequest, waiting: LockWaitOptions): Promise<boolean> {
+    const isChanged = await this.#insist((locks) => acquireMaintenanceLocks(locks, request), waiting);
     await this.#awaitReports(true, waiting);
     return isChanged;
   }
 
   /** Returns false if the host was not in maintenance. Throws FailureError. */
-  async release(isForced: boolean, waiting: Waiting): Promise<boolean> {
-    const isChanged = await this.#insist((locks) => releaseTurns(locks, isForced), waiting);
+  async release(isForced: boolean, waiting: LockWaitOptions): Promise<boolean> {
+    const isChanged = await this.#insist((locks) => releaseMaintenanceLocks(locks, isForced), waiting);
     await this.#awaitReports(false, waiting);
     return isChanged;
   }
 
-  async #insist(attempt: (locks: NodeTurn[]) => Promise<TurnResult>, { waitMs, signal, report }: Waiting) {
+  async #insist(
+    attempt: (locks: NodeMaintenanceLock[]) => Promise<LockResult>,
+    { waitMs, signal, report }: LockWaitOptions,
+  ) {
     const { agents, nodes } = this.#parts;
     const locks = [
       ...this.#members.map((member) => this.#noting(this.#lockOf(member), nodes.status(member.clusterId).cluster.name)),
       ...this.#unlisted.map((node) =>
         this.#noting(
-          unlistedLock(agents, node, () => this.#down.add(node)),
+          unlistedNodeLock(agents, node, () => this.#down.add(node)),
           node,
         ),
       ),
     ];
-    const result = await keepTrying(() => attempt(locks), {
+    const result = await retryLockCall(() => attempt(locks), {
       waitMs,
       nowMs: this.#parts.nodes.clock,
       pause: ({ reason }) => {
@@ -124,20 +127,20 @@ export class MaintenanceLocks {
     throw new FailureError({
       kind,
       message: `${by.host} has ${by.title}, which this console does not know about. ${result.reason}`,
-      ...asNextStep(joined([adviceAbout(by), nextStep])),
+      ...asNextStep(joinAdvice([adviceAboutUnlistedNode(by), nextStep])),
     });
   }
 
-  #noting(lock: NodeTurn, by: string | UnlistedNode): NodeTurn {
-    const noted = (result: TurnResult) => {
+  #noting(lock: NodeMaintenanceLock, by: string | UnlistedNode): NodeMaintenanceLock {
+    const noted = (result: LockResult) => {
       if (result.kind !== 'done') this.#refusedBy = by;
       return result;
     };
-    return { take: (wish) => lock.take(wish).then(noted), release: (...how) => lock.release(...how).then(noted) };
+    return { take: (request) => lock.take(request).then(noted), release: (...how) => lock.release(...how).then(noted) };
   }
 
   /** So that a status right after the operation agrees with it. */
-  async #awaitReports(isHeld: boolean, { signal }: Waiting): Promise<void> {
+  async #awaitReports(isHeld: boolean, { signal }: LockWaitOptions): Promise<void> {
     for (const { clusterId, nodeId } of this.#members)
       await awaitReports(
         this.#parts.nodes,
@@ -146,9 +149,9 @@ export class MaintenanceLocks {
       );
   }
 
-  #lockOf(member: StoredMember): NodeTurn {
+  #lockOf(member: StoredMember): NodeMaintenanceLock {
     const { agents } = this.#parts.nodes;
-    const about = { forNodeId: member.nodeId, timeoutMs: TURN_CALL_MS } as const;
+    const about = { forNodeId: member.nodeId, timeoutMs: LOCK_CALL_TIMEOUT_MS } as const;
     return {
       take: async (request) =>
         (await this.#obstacleIn(member.clusterId)) ??
@@ -161,7 +164,7 @@ export class MaintenanceLocks {
   }
 
   /** What the nodes cannot know. */
-  async #obstacleIn(clusterId: string): Promise<TurnRefusal | null> {
+  async #obstacleIn(clusterId: string): Promise<LockRefusal | null> {
     const { store, nodes, operations, refuseWhileHeld } = this.#parts;
     const cluster = store.cluster(clusterId);
     const { members } = nodes.status(clusterId);
@@ -180,7 +183,7 @@ export class MaintenanceLocks {
   }
 
   /** Asks the node itself if it works, or else another. */
-  #ask({ clusterId, nodeId }: StoredMember, call: (asked: MemberStatus) => Promise<TurnResult>): Promise<TurnResult> {
-    return askForLock(this.#parts.nodes.status(clusterId), call, (one) => one.nodeId === nodeId);
+  #ask({ clusterId, nodeId }: StoredMember, call: (asked: MemberStatus) => Promise<LockResult>): Promise<LockResult> {
+    return requestMaintenanceLock(this.#parts.nodes.status(clusterId), call, (one) => one.nodeId === nodeId);
   }
 }

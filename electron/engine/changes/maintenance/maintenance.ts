@@ -1,11 +1,17 @@
 /** Puts a host into maintenance, and ends it. A second change of the host could release the lock that the first relies on. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Hosts } from '../../hosts/registry/hosts.ts';
-import { type Change, type Looking, type RunnerContext, type Step, type Work } from '../runner/change.ts';
-import { type HostNodes, hiddenNodes, nodesOnHost, sayHostNodes } from './host-nodes.ts';
+import type { HostRegistry } from '../../hosts/registry/hosts.ts';
+import {
+  type Change,
+  type ReadOnlyContext,
+  type RunnerContext,
+  type ChangeStep,
+  type StepContext,
+} from '../runner/change.ts';
+import { type HostNodes, hiddenNodesError, nodesOnHost, describeHostNodes } from './host-nodes.ts';
 import { MaintenanceLocks, type LockParts } from './maintenance-locks.ts';
 
-export type MaintenanceParts = RunnerContext & LockParts & { readonly hosts: Hosts };
+export type MaintenanceParts = RunnerContext & LockParts & { readonly hosts: HostRegistry };
 
 interface Order {
   readonly hostId: string;
@@ -13,7 +19,7 @@ interface Order {
   readonly why: string | null;
 }
 
-const observe = (parts: Looking<MaintenanceParts>, { hostId }: Order) => nodesOnHost(parts, hostId);
+const observe = (parts: ReadOnlyContext<MaintenanceParts>, { hostId }: Order) => nodesOnHost(parts, hostId);
 
 const onHost = (hostId: string) =>
   ({ cluster: null, lock: 'ignore', touches: { reserves: [hostId], changes: [] } }) as const;
@@ -27,8 +33,8 @@ export const enterMaintenance: Change<Order & { readonly forMs: number }, HostNo
       kind: 'hostMaintenance',
       title: `Put ${host} into maintenance`,
       ...onHost(hostId),
-      refusals: [hiddenNodes(found) ?? []].flat(),
-      warnings: sayHostNodes(found),
+      refusals: [hiddenNodesError(found) ?? []].flat(),
+      warnings: describeHostNodes(found),
     } as const;
     const remarks = [...about.warnings];
     if (members.length + unlisted.length === 0) {
@@ -38,7 +44,7 @@ export const enterMaintenance: Change<Order & { readonly forMs: number }, HostNo
       return { ...about, steps: [], outcome: () => [none, ...remarks].join(' ') };
     }
     const row = { hostId, host, step: 'Enter maintenance' };
-    const enter: Step<Work<MaintenanceParts, null>> = {
+    const enter: ChangeStep<StepContext<MaintenanceParts, null>> = {
       title: row.step,
       risk: 'changesHost',
       says: `${host}: take the maintenance lock of its clusters for ${formatDuration(forMs)}, and transfer leadership away from its nodes`,
@@ -65,11 +71,11 @@ export const endMaintenance: Change<Order & { readonly isForced: boolean }, Host
   observe,
   plan({ hostId, isForced, waitMs }, found) {
     const { host } = found;
-    const warnings = sayHostNodes(found);
+    const warnings = describeHostNodes(found);
     const remarks = [...warnings];
     const row = { hostId, host, step: 'End maintenance' };
     let wasHeld = false;
-    const end: Step<Work<MaintenanceParts, null>> = {
+    const end: ChangeStep<StepContext<MaintenanceParts, null>> = {
       title: row.step,
       risk: 'changesHost',
       says: `${host}: release the maintenance lock${isForced ? '' : ' once its nodes have caught up'}`,

@@ -1,15 +1,15 @@
 /** What a reboot does on a host. */
-import type { Agents } from '../../hosts/agents/agents.ts';
+import type { AgentPool } from '../../hosts/agents/agents.ts';
 import type { HostPort } from '../../hosts/port/host-port.ts';
 import { noOutput, type Script } from '../../hosts/port/script.ts';
-import type { Hosts } from '../../hosts/registry/hosts.ts';
+import type { HostRegistry } from '../../hosts/registry/hosts.ts';
 import { sh } from '../../hosts/ssh/basics/shell-command.ts';
 import { memberById } from '../../monitoring/status/cluster-status.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
-import { type Identity, isSameInstallation } from '../../state/computer/identity.ts';
+import { type MachineIdentity, isSameInstallation } from '../../state/computer/identity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { follow, memberOf } from '../runner/follow.ts';
-import { adoptionOf, type HostNodes, nodesOnHost, sayHostNodes, type UnlistedNode } from './host-nodes.ts';
+import { waitForStatus, memberOf } from '../runner/follow.ts';
+import { adoptRemedyFor, type HostNodes, nodesOnHost, describeHostNodes, type UnlistedNode } from './host-nodes.ts';
 import { type LockParts, MaintenanceLocks } from './maintenance-locks.ts';
 import type { RebootHost } from './reboot.ts';
 import { isUnlistedDown, startUnlisted } from './unlisted-node.ts';
@@ -41,9 +41,9 @@ export const rebootOnce: Script<string> = {
 };
 
 export interface RebootHostParts extends LockParts {
-  readonly hosts: Hosts;
+  readonly hosts: HostRegistry;
   readonly port: HostPort;
-  readonly agents: Agents;
+  readonly agents: AgentPool;
 }
 
 const AGENT_WITHIN_MS = 60_000;
@@ -72,10 +72,10 @@ export class SshRebootHost implements RebootHost {
   }
 
   async remarks(): Promise<string[]> {
-    return sayHostNodes(await nodesOnHost(this.#parts, this.hostId, this.#signal));
+    return describeHostNodes(await nodesOnHost(this.#parts, this.hostId, this.#signal));
   }
 
-  async identify(hostId = this.hostId): Promise<Identity> {
+  async identify(hostId = this.hostId): Promise<MachineIdentity> {
     const { place, facts } = await this.#parts.port.gather(hostId, this.#signal, { again: true });
     return { bootId: place.bootId, machineId: place.machineId, hostname: facts.hostname };
   }
@@ -119,7 +119,7 @@ export class SshRebootHost implements RebootHost {
       message: `${node.title} is not running, so Synod would be unable to verify that it works after a reboot of ${this.name}.`,
       nextStep:
         'Adopt its cluster, and start or remove the node. Or put the host into maintenance and reboot it manually.',
-      remedies: [adoptionOf(node)],
+      remedies: [adoptRemedyFor(node)],
     });
   }
 
@@ -175,10 +175,14 @@ export class SshRebootHost implements RebootHost {
     for (const { clusterId, hostId, nodeId } of members) {
       if (!nodes.status(clusterId).members.some((member) => member.nodeId === nodeId)) continue;
       agents.retryNow(hostId);
-      const service = await follow(nodes, { clusterId, timeoutMs: AGENT_WITHIN_MS, signal: this.#signal }, (now) => {
-        const { observation } = memberOf(now, nodeId);
-        return observation && observation.observedAtUnixMs > sinceUnixMs ? observation.service : null;
-      });
+      const service = await waitForStatus(
+        nodes,
+        { clusterId, timeoutMs: AGENT_WITHIN_MS, signal: this.#signal },
+        (now) => {
+          const { observation } = memberOf(now, nodeId);
+          return observation && observation.observedAtUnixMs > sinceUnixMs ? observation.service : null;
+        },
+      );
       if (service?.state !== 'stopped' && service?.state !== 'failed') continue;
       await agents.call(hostId, 'start', { nodeId }).catch(unlessSlow);
     }

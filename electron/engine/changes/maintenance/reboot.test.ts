@@ -1,17 +1,17 @@
 /** The hosts here are objects. No test may pass a host of `synod lab up` to a real reboot: it is this computer. */
 import { expect, test } from 'vitest';
-import type { Identity } from '../../state/computer/identity.ts';
+import type { MachineIdentity } from '../../state/computer/identity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { sha256 } from '../install/host/look.ts';
 import { fleetContext } from '../runner/fleet-under-test.ts';
 import { beginChange } from '../runner/runner.ts';
-import { type RebootHost, type RebootParts, reboot as rebootChange } from './reboot.ts';
+import { type RebootHost, type RebootParts, rebootChange } from './reboot.ts';
 
 const own = { bootId: 'own-boot', machineId: 'own-machine', hostname: 'laptop' };
 
 const idOf = (name: string) => `h-0000000${name}`;
 
-function fleet(second: Partial<Identity> & { isOfLab?: boolean; isInMaintenance?: boolean } = {}) {
+function fleet(second: Partial<MachineIdentity> & { isOfLab?: boolean; isInMaintenance?: boolean } = {}) {
   const state = {
     did: [] as string[],
     fails: (_act: string): boolean => false,

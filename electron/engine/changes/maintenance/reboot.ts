@@ -1,14 +1,20 @@
 /** Reboots hosts one after another. It reaches them only through `hostOf`, so its tests cannot reboot anything. */
 
-import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { RebootRequest } from '../../../contract/maintenance.ts';
-import { type Identity, isSameInstallation } from '../../state/computer/identity.ts';
+import { type MachineIdentity, isSameInstallation } from '../../state/computer/identity.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
 import type { UnfinishedChange } from '../../state/store/records.ts';
 import { sha256 } from '../install/host/look.ts';
-import { type Change, type Looking, type RunnerContext, type Step, type Work } from '../runner/change.ts';
-import { explained } from '../runner/outcomes.ts';
-import type { MaintenanceLocks, Waiting } from './maintenance-locks.ts';
+import {
+  type Change,
+  type ReadOnlyContext,
+  type RunnerContext,
+  type ChangeStep,
+  type StepContext,
+} from '../runner/change.ts';
+import { mapStepErrors } from '../runner/outcomes.ts';
+import type { MaintenanceLocks, LockWaitOptions } from './maintenance-locks.ts';
 
 export interface RebootHost {
   readonly hostId: string;
@@ -18,7 +24,7 @@ export interface RebootHost {
   readonly isInMaintenance: boolean;
   /** For a preview: the nodes that this console does not know about, or that the host cannot be asked. */
   remarks(): Promise<readonly string[]>;
-  identify(): Promise<Identity>;
+  identify(): Promise<MachineIdentity>;
   /** Throws unless Synod has root there and can bring the nodes back. */
   check(): Promise<void>;
   /** The locks of all nodes that go down with it. */
@@ -33,7 +39,7 @@ export interface RebootHost {
 export interface RebootParts extends RunnerContext {
   /** Contacts no host. Throws FailureError `notFound`. */
   readonly hostOf: (hostId: string, signal?: AbortSignal) => RebootHost;
-  readonly ownIdentity: () => Identity;
+  readonly ownIdentity: () => MachineIdentity;
   /** Between two attempts to reach a host. */
   readonly pause: (signal: AbortSignal) => Promise<void>;
 }
@@ -45,15 +51,15 @@ const CONTINUED_WITHIN_MS = 86_400_000;
 type Order = RebootRequest & { readonly isPreview?: true };
 type Progress = NonNullable<UnfinishedChange['progress']>;
 type HostFacts = Pick<RebootHost, 'hostId' | 'name' | 'isInMaintenance'> & { readonly remarks: readonly string[] };
-type RebootStep = Step<Work<RebootParts, null>>;
+type RebootStep = ChangeStep<StepContext<RebootParts, null>>;
 
 /** What a step on a host works with. */
-interface OnHost extends Waiting {
+interface OnHost extends LockWaitOptions {
   readonly parts: RebootParts;
   readonly host: RebootHost;
 }
 
-export const reboot: Change<Order, { hosts: HostFacts[]; before: Progress }, RebootParts, null> = {
+export const rebootChange: Change<Order, { hosts: HostFacts[]; before: Progress }, RebootParts, null> = {
   name: 'reboot',
   observe: async (parts, order) => ({
     hosts: await Promise.all(
@@ -89,7 +95,7 @@ export const reboot: Change<Order, { hosts: HostFacts[]; before: Progress }, Reb
   },
 };
 
-function progressOf({ store, clock }: Looking<RebootParts>, order: RebootRequest): Progress {
+function progressOf({ store, clock }: ReadOnlyContext<RebootParts>, order: RebootRequest): Progress {
   const [stored] = store.listUnfinishedChanges(keyOf(order));
   return stored?.progress && clock() - stored.atUnixMs < CONTINUED_WITHIN_MS ? stored.progress : {};
 }
@@ -97,7 +103,7 @@ function progressOf({ store, clock }: Looking<RebootParts>, order: RebootRequest
 const keyOf = ({ hostIds, command }: RebootRequest) =>
   sha256(JSON.stringify([[...new Set(hostIds)].toSorted(), command]));
 
-const namesOf = (hosts: readonly HostFacts[]) => listed(hosts.map(({ name }) => name));
+const namesOf = (hosts: readonly HostFacts[]) => formatList(hosts.map(({ name }) => name));
 
 /** Makes steps that are one row each. `action` returns the row's detail. */
 function stepsOn({ hostId, name }: HostFacts, { waitMs }: RebootRequest) {
@@ -169,7 +175,7 @@ function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): Rebo
 
 /** Its failure says which hosts are left. */
 function continued(step: RebootStep, left: readonly HostFacts[]): RebootStep {
-  return explained(step, (error) => {
+  return mapStepErrors(step, (error) => {
     if (isAbort(error)) return error;
     const failure = failureOf(error);
     const nextStep = `${failure.nextStep} Then repeat the reboot: it continues with ${namesOf(left)}.`;
@@ -178,7 +184,7 @@ function continued(step: RebootStep, left: readonly HostFacts[]): RebootStep {
 }
 
 /** Refuses the console's own computer under any name or address, and a container that shows its boot id. */
-function bootIdOf({ parts, host: { name, isOfLab } }: OnHost, seen: Identity): string {
+function bootIdOf({ parts, host: { name, isOfLab } }: OnHost, seen: MachineIdentity): string {
   const own = parts.ownIdentity();
   const nextStep = 'Omit this host. To reboot it manually, put it into maintenance first.';
   if (seen.bootId === null)
@@ -197,7 +203,10 @@ function bootIdOf({ parts, host: { name, isOfLab } }: OnHost, seen: Identity): s
 }
 
 /** Waits until the host answers with another boot id than `oldBootId`. */
-async function awaitHost({ parts, host, waitMs, report, signal }: OnHost, oldBootId: string | null): Promise<Identity> {
+async function awaitHost(
+  { parts, host, waitMs, report, signal }: OnHost,
+  oldBootId: string | null,
+): Promise<MachineIdentity> {
   const { clock, pause } = parts;
   const untilMs = clock() + waitMs;
   for (;;) {

@@ -1,14 +1,17 @@
 /** Asks a node that the store does not have, through the agent of its own release. */
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { NodeTurn } from '../../../../cluster-node/shared/contract/services/host-turn.ts';
-import { TURN_CALL_MS, type TurnResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
+import type { NodeMaintenanceLock } from '../../../../cluster-node/shared/contract/services/host-turn.ts';
+import {
+  LOCK_CALL_TIMEOUT_MS,
+  type LockResult,
+} from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { AgentSession } from '../../hosts/agents/agent-session.ts';
-import type { Agents } from '../../hosts/agents/agents.ts';
+import type { AgentPool } from '../../hosts/agents/agents.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { asNextStep } from '../../state/failures/pure/advice.ts';
-import { adviceAbout, type UnlistedNode } from './host-nodes.ts';
+import { adviceAboutUnlistedNode, type UnlistedNode } from './host-nodes.ts';
 
-type Visitor = Pick<Agents, 'visit'>;
+type Visitor = Pick<AgentPool, 'visit'>;
 type Agent = Pick<AgentSession, 'call'>;
 
 const UNCHANGED = { kind: 'done', isChanged: false } as const;
@@ -19,7 +22,7 @@ async function visit<T>(agents: Visitor, node: UnlistedNode, work: (agent: Agent
     kind: 'incomplete',
     host: node.host,
     message: `${node.title} is not completely installed.`,
-    ...asNextStep(adviceAbout(node)),
+    ...asNextStep(adviceAboutUnlistedNode(node)),
   });
 }
 
@@ -44,25 +47,25 @@ export function startUnlisted(agents: Visitor, node: UnlistedNode): Promise<void
  * The same lock that the cluster's own console takes. No quorum counts on a node that is down, and no other member can
  * be asked in its place, so its lock is left as it is, and `onDown` is told.
  */
-export function unlistedLock(agents: Visitor, node: UnlistedNode, onDown: () => void): NodeTurn {
+export function unlistedNodeLock(agents: Visitor, node: UnlistedNode, onDown: () => void): NodeMaintenanceLock {
   const { nodeId, title, host } = node;
-  const about = { nodeId, forNodeId: nodeId, timeoutMs: TURN_CALL_MS } as const;
-  const ask = (call: (agent: Agent) => Promise<TurnResult>, ifDown: TurnResult, unknown: string) =>
+  const about = { nodeId, forNodeId: nodeId, timeoutMs: LOCK_CALL_TIMEOUT_MS } as const;
+  const ask = (call: (agent: Agent) => Promise<LockResult>, ifDown: LockResult, unknown: string) =>
     visit(agents, node, (agent) =>
       call(agent).catch(async (error: unknown) => {
         if (failureOf(error).kind !== 'notRunning' || !(await isDown(agent, node))) throw error;
         if (ifDown.kind === 'done') onDown();
         return ifDown;
       }),
-    ).catch((error: unknown): TurnResult => {
+    ).catch((error: unknown): LockResult => {
       const { kind, message } = failureOf(error);
       return kind === 'badRequest'
         ? { kind: 'tooOld', reason: `${title} runs a release that does not support maintenance.` }
         : { kind: 'noAnswer', reason: `It is unknown whether ${unknown}. ${asSentence(message)}` };
     });
   return {
-    take: (wish) =>
-      ask((agent) => agent.call('takeTurn', { ...about, ...wish }), UNCHANGED, `${title} is needed for a quorum`),
+    take: (request) =>
+      ask((agent) => agent.call('takeTurn', { ...about, ...request }), UNCHANGED, `${title} is needed for a quorum`),
     release: (isForced, turnId) =>
       ask(
         (agent) => agent.call('releaseTurn', { ...about, isForced, turnId }),

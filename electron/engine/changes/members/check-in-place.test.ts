@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { parseProbed, probeScript } from './check-in-place.ts';
+import { parseProbedDisks, probeScript } from './check-in-place.ts';
 
 describe.skipIf(process.platform !== 'linux')('the test of the disks before a replacement', () => {
   let root = '';
@@ -13,7 +13,7 @@ describe.skipIf(process.platform !== 'linux')('the test of the disks before a re
     const folders = { old: at('old'), new: at('new') };
     const script = probeScript({ folders, oldDataDir: at('old/data'), withinSeconds });
     const input = sync === null ? script : `sync() { ${sync}; }\n${script}`;
-    return parseProbed(execFileSync('sh', ['-s'], { input, encoding: 'utf8', timeout: 30_000 }));
+    return parseProbedDisks(execFileSync('sh', ['-s'], { input, encoding: 'utf8', timeout: 30_000 }));
   };
 
   beforeEach(() => {

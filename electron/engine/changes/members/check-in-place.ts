@@ -4,23 +4,27 @@ import { loginFor } from '../../hosts/port/host-port.ts';
 import type { Script } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { memberById } from '../../monitoring/status/cluster-status.ts';
-import { beforeChanges, FailureError } from '../../state/failures/failure.ts';
+import { asFailureBeforeChanges, FailureError } from '../../state/failures/failure.ts';
 import { portsOf, type StoredMember } from '../../state/store/records.ts';
-import type { ClusterStep, ClusterWork } from '../install/cluster/rollout.ts';
+import type { ClusterStep, ClusterStepContext } from '../install/cluster/rollout.ts';
 import { stepName } from '../install/host/host-apply.ts';
-import { lookAtHost, placeOf } from '../install/host/look.ts';
-import { desiredNewcomer } from './newcomer.ts';
+import { inspectHost, hostPathsOf } from '../install/host/look.ts';
+import { desiredNewMemberHost } from './newcomer.ts';
 import type { NamedHost } from './work.ts';
 
 const DISK_ANSWERS_WITHIN_SECONDS = 15;
-export const probeDisks: Script<ProbeRequest, Probed> = {
+export const probeDisks: Script<ProbeRequest, ProbedDisks> = {
   name: 'probeDisks',
   effect: 'changes',
   shell: probeScript,
-  read: parseProbed,
+  read: parseProbedDisks,
 };
 
-export function checkInPlace(host: NamedHost, leaving: StoredMember, coming: () => StoredMember): ClusterStep {
+export function checkInPlaceReplacement(
+  host: NamedHost,
+  leaving: StoredMember,
+  coming: () => StoredMember,
+): ClusterStep {
   const row = stepName(host, 'Check for the new node');
   return {
     title: row.step,
@@ -35,12 +39,12 @@ export function checkInPlace(host: NamedHost, leaving: StoredMember, coming: () 
 }
 
 /** Throws FailureError, SshError. */
-async function refuseUnfit(work: ClusterWork, leaving: StoredMember, coming: StoredMember): Promise<void> {
+async function refuseUnfit(work: ClusterStepContext, leaving: StoredMember, coming: StoredMember): Promise<void> {
   const { parts, cluster, run, log } = work;
   const { signal } = run;
-  const desired = await desiredNewcomer(work, coming);
+  const desired = await desiredNewMemberHost(work, coming);
   const gathered = await parts.hosts.gather(coming.hostId, signal, { again: true });
-  const { stateDir, dataDir } = placeOf(cluster, gathered.facts.home).node(leaving.nodeId);
+  const { stateDir, dataDir } = hostPathsOf(cluster, gathered.facts.home).node(leaving.nodeId);
   const folders = { old: leaving.dataFolder ?? stateDir, new: coming.dataFolder ?? stateDir };
   const oldDataDir = leaving.dataFolder === null ? dataDir : dataDirOn(leaving.dataFolder, leaving.nodeId);
   const { hanging, isNewWritable, freedBytes } = await parts.port.run(
@@ -58,12 +62,12 @@ async function refuseUnfit(work: ClusterWork, leaving: StoredMember, coming: Sto
           : 'Choose a directory on another disk, or repair this disk (see `dmesg`), then run this again.',
     });
   const ports = mayListen(work, leaving) ? portsOf(leaving, cluster) : [];
-  const { obstacle } = await lookAtHost(
+  const { obstacle } = await inspectHost(
     parts,
     { ...desired, freed: { ports, bytes: freedBytes } },
     { gathered, signal },
   );
-  if (obstacle) throw new FailureError(beforeChanges(obstacle));
+  if (obstacle) throw new FailureError(asFailureBeforeChanges(obstacle));
   if (!isNewWritable)
     throw new FailureError({
       kind: 'noRights',
@@ -74,7 +78,7 @@ async function refuseUnfit(work: ClusterWork, leaving: StoredMember, coming: Sto
 }
 
 /** If the node is known not to run, a listener on its ports is another program. */
-function mayListen({ parts, cluster }: ClusterWork, { nodeId }: StoredMember): boolean {
+function mayListen({ parts, cluster }: ClusterStepContext, { nodeId }: StoredMember): boolean {
   const service = memberById(parts.nodes.status(cluster.clusterId), nodeId)?.service;
   return !service || service.state === 'running' || service.state === 'unknown';
 }
@@ -86,7 +90,7 @@ interface ProbeRequest {
   readonly withinSeconds: number;
 }
 
-interface Probed {
+interface ProbedDisks {
   /** The disk that did not answer in time. null: both did. */
   readonly hanging: 'old' | 'new' | null;
   readonly isNewWritable: boolean;
@@ -124,7 +128,7 @@ fi
 `;
 }
 
-export function parseProbed(stdout: string): Probed {
+export function parseProbedDisks(stdout: string): ProbedDisks {
   const hanging = (['old', 'new'] as const).find((one) => stdout.includes(`hangs\t${one}\n`)) ?? null;
   const kibibytes = Number(/^frees\t(\d+)$/m.exec(stdout)?.[1] ?? 0);
   return { hanging, isNewWritable: !stdout.includes('fails\tnew\n'), freedBytes: kibibytes * 1024 };

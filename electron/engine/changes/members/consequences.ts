@@ -1,26 +1,31 @@
 /** Computes from current observations how a change of members affects the quorum, and what prevents it. Pure. */
 import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Labels } from '../../../contract/labels.ts';
-import type { MembersChange, QuorumAt } from '../../../contract/members.ts';
+import type { MembersChange, QuorumAtStage } from '../../../contract/members.ts';
 import { type ClusterStatus, isServing, memberById } from '../../monitoring/status/cluster-status.ts';
-import { emptySite } from '../../monitoring/status/leader-site.ts';
-import { wayWithoutQuorum } from '../../monitoring/status/lost-quorum.ts';
+import { emptySiteWarning } from '../../monitoring/status/leader-site.ts';
+import { lostQuorumAdvice } from '../../monitoring/status/lost-quorum.ts';
 import { maintenanceCautions } from '../../monitoring/status/maintenance.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
 import { hangingDisks } from '../../monitoring/status/node-words.ts';
-import { wayOut } from '../../monitoring/status/refused-data.ts';
-import { type PlacedVoter, placedVoters, risksIn, survivalOf } from '../../monitoring/status/survival.ts';
-import { type Advice, advice, asLoss, joined, remediesOf } from '../../state/failures/pure/advice.ts';
+import { refusedDataAdvice } from '../../monitoring/status/refused-data.ts';
+import {
+  type LabelledVoter,
+  labelledVoters,
+  domainLossWarnings,
+  domainToleranceOf,
+} from '../../monitoring/status/survival.ts';
+import { type Advice, advice, asLossWarning, joinAdvice, remediesOf } from '../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../state/store/records.ts';
-import { settingLosses, settingRefusals } from '../install/cluster/new-settings.ts';
+import { settingLossWarnings, settingRefusals } from '../install/cluster/new-settings.ts';
 import { consentOf } from '../runner/consent.ts';
 import { hasOtherPorts } from './newcomer.ts';
 
 const IN_USE_WITHIN_MS = 60_000;
 
-export interface Situation {
+export interface MembersSituation {
   readonly change: MembersChange;
   readonly status: ClusterStatus;
   /** The member that leaves or moves. null: a node is only added. */
@@ -39,7 +44,7 @@ export interface Situation {
   readonly doubts?: readonly string[];
 }
 
-export function consequencesOf(input: Situation) {
+export function consequencesOf(input: MembersSituation) {
   const quorums = quorumsOf(input);
   const worst = Math.min(...quorums.map(({ tolerates }) => tolerates));
   // A node that is installed or moved gets the settings that wait for an apply.
@@ -48,8 +53,11 @@ export function consequencesOf(input: Situation) {
   const stopsWrites = isMove && worst < 0;
   const serving = input.status.working.filter((slot) => slot !== input.member?.memberSlot);
   const voters = votersAfter(input);
-  const survival = isMove ? [] : survivalOf(voters);
-  const placing = [...risksIn(survival, 'Afterwards'), ...emptySite(input.status.cluster.settings?.leaderSite, voters)];
+  const survival = isMove ? [] : domainToleranceOf(voters);
+  const placing = [
+    ...domainLossWarnings(survival, 'Afterwards'),
+    ...emptySiteWarning(input.status.cluster.settings?.leaderSite, voters),
+  ];
   return {
     title: titleOf(input),
     refusals: [
@@ -61,7 +69,7 @@ export function consequencesOf(input: Situation) {
     ],
     warnings: [
       ...warningsOf(input, quorums),
-      ...(getsSettings ? settingLosses(input.status.cluster) : []),
+      ...(getsSettings ? settingLossWarnings(input.status.cluster) : []),
       ...(input.isOneOfSeveral ? [] : placing),
     ],
     survival,
@@ -71,13 +79,13 @@ export function consequencesOf(input: Situation) {
   };
 }
 
-function votersAfter({ change, status, member, begun, hosts, comingLabels }: Situation): PlacedVoter[] {
+function votersAfter({ change, status, member, begun, hosts, comingLabels }: MembersSituation): LabelledVoter[] {
   const others = new Set([change.kind === 'move' ? null : member, begun].map((one) => one?.memberSlot));
-  const staying = placedVoters(status).filter(({ memberSlot }) => !others.has(memberSlot));
+  const staying = labelledVoters(status).filter(({ memberSlot }) => !others.has(memberSlot));
   return hosts.coming === null ? staying : [...staying, { name: hosts.coming, labels: comingLabels, works: true }];
 }
 
-function titleOf({ change, status, member, hosts }: Situation): string {
+function titleOf({ change, status, member, hosts }: MembersSituation): string {
   const { name } = status.cluster;
   const who = member?.name ?? 'a node';
   switch (change.kind) {
@@ -86,7 +94,7 @@ function titleOf({ change, status, member, hosts }: Situation): string {
     case 'remove':
       return `Remove ${who} from ${name}`;
     case 'replace':
-      return isInPlace(change, member)
+      return isInPlaceReplacement(change, member)
         ? `Replace ${who} of ${name} by a new node on its own host ${hosts.coming}`
         : `Replace ${who} of ${name} by a node on ${hosts.coming}`;
     case 'move':
@@ -94,13 +102,13 @@ function titleOf({ change, status, member, hosts }: Situation): string {
   }
 }
 
-function quorumsOf(input: Situation): QuorumAt[] {
+function quorumsOf(input: MembersSituation): QuorumAtStage[] {
   const { change, status, member } = input;
   const voters = status.voters.length;
   const working = status.working.length;
   const votes = member !== null && !member.isLeaving && status.voters.includes(member.memberSlot) ? 1 : 0;
   const works = member !== null && status.working.includes(member.memberSlot) ? 1 : 0;
-  const at = (when: QuorumAt['when'], counts: { voters: number; working: number }): QuorumAt => {
+  const at = (when: QuorumAtStage['when'], counts: { voters: number; working: number }): QuorumAtStage => {
     const size = majorityOf(counts.voters);
     return { when, ...counts, size, tolerates: counts.working - size };
   };
@@ -114,7 +122,7 @@ function quorumsOf(input: Situation): QuorumAt[] {
       return [now, at('after', without)];
     case 'replace': {
       const both = { voters: voters + 1, working: working + 1 };
-      return [now, at('during', isOfLast(input) ? both : without), at('after', more)];
+      return [now, at('during', replacesOnlyVoter(input) ? both : without), at('after', more)];
     }
     case 'move':
       return [
@@ -125,7 +133,7 @@ function quorumsOf(input: Situation): QuorumAt[] {
   }
 }
 
-function refusalsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
+function refusalsOf(input: MembersSituation, quorums: readonly QuorumAtStage[]): Advice[] {
   const { change, status, member } = input;
   if (change.kind === 'move') return moveRefusals(input, change.dataFolder);
   const { name } = status.cluster;
@@ -136,7 +144,7 @@ function refusalsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
         text: `${name} ${isServing(status) === null ? 'is not known to have a quorum' : 'has no quorum now'}, and only a quorum can change its members. ${unheardOf(status, member) ?? 'Bring nodes back first.'}`,
         ...remediesOf(nextStepsOf(status)),
       },
-      ...[wayWithoutQuorum(status)].filter((way) => way !== null),
+      ...[lostQuorumAdvice(status)].filter((remedy) => remedy !== null),
     ];
   if (later.some(({ voters }) => voters === 0))
     return [
@@ -153,7 +161,7 @@ function refusalsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
   );
   const who =
     away.length > 0
-      ? `: ${listed(away.map((one) => one.name))} ${away.length === 1 ? 'is' : 'are'} not working now`
+      ? `: ${formatList(away.map((one) => one.name))} ${away.length === 1 ? 'is' : 'are'} not working now`
       : '';
   return [
     {
@@ -164,7 +172,7 @@ function refusalsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
 }
 
 /** An unfinished move must first end at its original destination. */
-function moveRefusals({ status, member, hosts }: Situation, to: string | null): Advice[] {
+function moveRefusals({ status, member, hosts }: MembersSituation, to: string | null): Advice[] {
   if (member === null || hosts.present === null) return [];
   const { moving, dataFolder, name } = member;
   const say = (folder: string | null) => folder ?? 'its default directory';
@@ -176,12 +184,12 @@ function moveRefusals({ status, member, hosts }: Situation, to: string | null): 
   const service = memberById(status, member.nodeId)?.service;
   const names = { cluster: status.cluster.name, node: name, host: hosts.present };
   return service?.exitReason === 'dataRefused'
-    ? [joined([`${name} refuses to use its data, and would also refuse a copy of it.`, wayOut(names)])]
+    ? [joinAdvice([`${name} refuses to use its data, and would also refuse a copy of it.`, refusedDataAdvice(names)])]
     : [];
 }
 
 /** A node in maintenance may go down at any moment, so a change must not make the quorum need it. */
-function besideMaintenance({ status, member }: Situation, [now, ...later]: readonly QuorumAt[]): Advice[] {
+function besideMaintenance({ status, member }: MembersSituation, [now, ...later]: readonly QuorumAtStage[]): Advice[] {
   const [held] = maintenanceCautions(status);
   const holder = status.members.find(({ nodeId }) => held?.nodeIds.includes(nodeId) && nodeId !== member?.nodeId);
   if (!held || !holder || !status.working.includes(holder.memberSlot)) return [];
@@ -190,7 +198,7 @@ function besideMaintenance({ status, member }: Situation, [now, ...later]: reado
   return [advice(text, ...(held.remedies ?? []))];
 }
 
-function warningsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
+function warningsOf(input: MembersSituation, quorums: readonly QuorumAtStage[]): Advice[] {
   const { status, member, change, hosts } = input;
   const [now] = quorums;
   const during = quorums.find(({ when }) => when === 'during');
@@ -230,54 +238,55 @@ function warningsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
 }
 
 /** The new node of an earlier attempt, if it is a member already. */
-function joinedNode({ status, begun }: Situation): StoredMember | null {
+function joinedNode({ status, begun }: MembersSituation): StoredMember | null {
   return status.members.some(({ nodeId, standing }) => nodeId === begun?.nodeId && standing !== 'outside')
     ? begun
     : null;
 }
 
-function lateOptions(input: Situation): string[] {
+function lateOptions(input: MembersSituation): string[] {
   const { change } = input;
   const node = joinedNode(input);
   if (node === null || !('hostId' in change)) return [];
   if ((change.dataFolder ?? node.dataFolder) === node.dataFolder && !hasOtherPorts(node, change)) return [];
   return [
-    `${node.name} has already joined, with ports ${node.peerPort} and ${node.clientPort} and its data in ${sayFolder(node.dataFolder)}. Continue with these settings. Afterwards, you can move the node to change its directory, or replace it to change its ports.`,
+    `${node.name} has already joined, with ports ${node.peerPort} and ${node.clientPort} and its data in ${describeDataFolder(node.dataFolder)}. Continue with these settings. Afterwards, you can move the node to change its directory, or replace it to change its ports.`,
   ];
 }
 
 /** Says so if the new node's folder is not the one that the operator may expect. */
-function optionsOf(input: Situation): Advice[] {
+function optionsOf(input: MembersSituation): Advice[] {
   const { change, member, begun } = input;
   if (!('hostId' in change) || joinedNode(input) !== null) return [];
-  const goTo = `The new node will store its data in ${sayFolder(change.dataFolder)}`;
+  const goTo = `The new node will store its data in ${describeDataFolder(change.dataFolder)}`;
   if (begun !== null && begun.dataFolder !== change.dataFolder)
-    return [`${goTo}; the last attempt specified ${sayFolder(begun.dataFolder)}.`];
-  if (!isInPlace(change, member)) {
+    return [`${goTo}; the last attempt specified ${describeDataFolder(begun.dataFolder)}.`];
+  if (!isInPlaceReplacement(change, member)) {
     const chosen = input.status.members.find(({ dataFolder }) => dataFolder);
     if (change.dataFolder !== null || !chosen?.dataFolder) return [];
     return [
-      asLoss(
+      asLossWarning(
         `${goTo}, which may be on the system disk; ${chosen.name} has its data in ${chosen.dataFolder}. Specify a directory to use a data disk.`,
       ),
     ];
   }
-  if (member.dataFolder !== change.dataFolder) return [`${goTo}; ${member.name} used ${sayFolder(member.dataFolder)}.`];
+  if (member.dataFolder !== change.dataFolder)
+    return [`${goTo}; ${member.name} used ${describeDataFolder(member.dataFolder)}.`];
   return change.dataFolder === null ? [] : [`${goTo}, which ${member.name} also used.`];
 }
 
 /** True if the only voter is replaced on another host. The new node must then vote before the old one leaves. */
-export function isOfLast({ change, status, member }: Situation): boolean {
+export function replacesOnlyVoter({ change, status, member }: MembersSituation): boolean {
   const isOnly = status.voters.length === 1 && status.voters[0] === member?.memberSlot;
-  return change.kind === 'replace' && isOnly && !isInPlace(change, member);
+  return change.kind === 'replace' && isOnly && !isInPlaceReplacement(change, member);
 }
 
 /** True if the new node is on the same host as the one that it replaces. */
-export function isInPlace(change: MembersChange, member: StoredMember | null): member is StoredMember {
+export function isInPlaceReplacement(change: MembersChange, member: StoredMember | null): member is StoredMember {
   return change.kind === 'replace' && change.hostId === member?.hostId;
 }
 
-export function sayFolder(folder: string | null): string {
+export function describeDataFolder(folder: string | null): string {
   return folder ?? 'the default data directory';
 }
 
@@ -285,5 +294,5 @@ export function sayFolder(folder: string | null): string {
 function unheardOf(status: ClusterStatus, member: StoredMember | null): string | null {
   const unheard = status.members.filter((one) => one.alive === null && one.nodeId !== member?.nodeId);
   if (unheard.length === 0) return null;
-  return `${listed(unheard.map((one) => one.name))} ${unheard.length === 1 ? 'is' : 'are'} not reporting.`;
+  return `${formatList(unheard.map((one) => one.name))} ${unheard.length === 1 ? 'is' : 'are'} not reporting.`;
 }

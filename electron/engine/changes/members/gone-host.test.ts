@@ -6,10 +6,10 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { asFounder, type StoredCluster, type StoredHost } from '../../state/store/records.ts';
+import { foundingMemberFields, type StoredCluster, type StoredHost } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { forgetNodesOn } from './gone-host.ts';
-import { forgetLeftIn, recallLeft, rememberLeft } from './returned-host.ts';
+import { forgetOrphanedNodesIn, restoreOrphanedNodes, rememberOrphanedNodes } from './returned-host.ts';
 
 let dir: string;
 let store: FleetStore;
@@ -46,7 +46,7 @@ const cluster: StoredCluster = {
 };
 const putNode = (number: number, isLeaving = false) =>
   store.putMember({
-    ...asFounder,
+    ...foundingMemberFields,
     clusterId: cluster.clusterId,
     hostId: hostOf(number).hostId,
     nodeId: `n-0000000${number}`,
@@ -144,10 +144,10 @@ it('knows the nodes again of a host that comes back, to take them off it', async
   store.removeHost(hostOf(2).hostId);
   const returned = { ...hostOf(2), hostId: 'h-00000009' };
   store.putHost(returned);
-  expect(recallLeft(store, hostOf(3))).toEqual([]);
-  expect(recallLeft(store, returned)).toEqual([]);
+  expect(restoreOrphanedNodes(store, hostOf(3))).toEqual([]);
+  expect(restoreOrphanedNodes(store, returned)).toEqual([]);
   expect(store.listLeaving(cluster.clusterId)).toMatchObject([{ name: 'node-2', hostId: returned.hostId }]);
-  expect(recallLeft(store, returned)).toEqual([]);
+  expect(restoreOrphanedNodes(store, returned)).toEqual([]);
 });
 
 it('knows them by the path of the home if its inode has changed', async () => {
@@ -157,11 +157,11 @@ it('knows them by the path of the home if its inode has changed', async () => {
     facts: { home } as StoredHost['facts'],
   });
   putNode(2, true);
-  rememberLeft(store, withHome('/home/ops', '9'), store.listLeaving(cluster.clusterId));
+  rememberOrphanedNodes(store, withHome('/home/ops', '9'), store.listLeaving(cluster.clusterId));
   store.removeMember('n-00000002');
-  recallLeft(store, withHome('/home/other', '11'));
+  restoreOrphanedNodes(store, withHome('/home/other', '11'));
   expect(store.listLeaving(cluster.clusterId)).toEqual([]);
-  recallLeft(store, withHome('/home/ops', '132'));
+  restoreOrphanedNodes(store, withHome('/home/ops', '132'));
   expect(store.listLeaving(cluster.clusterId)).toMatchObject([{ name: 'node-2' }]);
 });
 
@@ -170,7 +170,7 @@ it('knows a cluster again that was destroyed without the host, under a name that
   await forget(2);
   store.removeCluster(cluster.clusterId);
   store.putCluster({ ...cluster, clusterId: 'c-00000002' });
-  expect(recallLeft(store, hostOf(2))).toEqual([cluster.clusterId]);
+  expect(restoreOrphanedNodes(store, hostOf(2))).toEqual([cluster.clusterId]);
   expect(store.getCluster(cluster.clusterId)).toMatchObject({ name: cluster.clusterId, lifecycle: 'destroying' });
   expect(store.listMembers(cluster.clusterId)).toMatchObject([{ name: 'node-2' }]);
 });
@@ -180,8 +180,8 @@ it.for([
   ['/state/la', [cluster.clusterId]],
 ] as const)('recalls no cluster from a home that was deleted: %s', ([deleted, recalled]) => {
   const host = { ...hostOf(2), facts: { home: '/state/lab/host-2' } as StoredHost['facts'] };
-  rememberLeft(store, host, store.listMembersOnHost(host.hostId));
+  rememberOrphanedNodes(store, host, store.listMembersOnHost(host.hostId));
   store.removeCluster(cluster.clusterId);
-  forgetLeftIn(store, deleted);
-  expect(recallLeft(store, host)).toEqual(recalled);
+  forgetOrphanedNodesIn(store, deleted);
+  expect(restoreOrphanedNodes(store, host)).toEqual(recalled);
 });

@@ -1,14 +1,14 @@
 /** Forgets a host that will never answer again, with its nodes, if no cluster needs them any longer. */
-import type { Agents } from '../../hosts/agents/agents.ts';
-import { hostInUse, isGivenUp, wayToClean } from '../../hosts/registry/host-in-use.ts';
+import type { AgentPool } from '../../hosts/agents/agents.ts';
+import { hostInUseError, isRemovedMember, cleanUpAdvice } from '../../hosts/registry/host-in-use.ts';
 import type { NodeReader } from '../../monitoring/live/node-port.ts';
-import { reseedInTheWay } from '../../monitoring/status/unfinished.ts';
+import { blockingReseedAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { advice, asNextStep, joined } from '../../state/failures/pure/advice.ts';
+import { advice, asNextStep, joinAdvice } from '../../state/failures/pure/advice.ts';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { refuseBeside } from '../runner/conflicts.ts';
-import { rememberLeft } from './returned-host.ts';
+import { refuseIfUnfinished } from '../runner/conflicts.ts';
+import { rememberOrphanedNodes } from './returned-host.ts';
 
 export interface GoneHostParts {
   readonly hosts: {
@@ -18,12 +18,12 @@ export interface GoneHostParts {
   };
   readonly store: FleetStore;
   readonly nodes: Pick<NodeReader, 'status'>;
-  readonly agents: Pick<Agents, 'detach'>;
+  readonly agents: Pick<AgentPool, 'detach'>;
   /** Called after the cluster's last node was forgotten. */
   readonly forgetCluster: (clusterId: string) => Promise<void>;
 }
 
-/** Throws FailureError `notConfirmed`, `hostInUse`, `hostAnswers`. */
+/** Throws FailureError `notConfirmed`, `hostInUseError`, `hostAnswers`. */
 export async function forgetNodesOn(
   parts: GoneHostParts,
   { hostId, confirmName }: { hostId: string; confirmName: string | null },
@@ -31,10 +31,10 @@ export async function forgetNodesOn(
   const { hosts, store, nodes, agents, forgetCluster } = parts;
   const host = hosts.get(hostId);
   const members = store.listMembersOnHost(hostId);
-  const counted = members.find((member) => !isGivenUp(store, member));
-  if (counted !== undefined) throw hostInUse(store, host, counted);
+  const counted = members.find((member) => !isRemovedMember(store, member));
+  if (counted !== undefined) throw hostInUseError(store, host, counted);
   // Abandoning a recovery makes its former members members again.
-  for (const { clusterId } of members) refuseBeside(reseedInTheWay(nodes.status(clusterId)));
+  for (const { clusterId } of members) refuseIfUnfinished(blockingReseedAdvice(nodes.status(clusterId)));
   if (confirmName !== host.name)
     throw new FailureError({
       kind: 'notConfirmed',
@@ -44,7 +44,7 @@ export async function forgetNodesOn(
     });
   await refuseWhereItAnswers(parts, host, members);
   await agents.detach(hostId);
-  rememberLeft(store, host, members);
+  rememberOrphanedNodes(store, host, members);
   for (const { nodeId, clusterId } of members) {
     store.removeMember(nodeId);
     // Without this node, a destruction can no longer be abandoned.
@@ -63,7 +63,7 @@ async function refuseWhereItAnswers(
     () => false,
   );
   if (!hasAnswered) return;
-  const ways = members.map((member) => wayToClean(store, member));
+  const remedies = members.map((member) => cleanUpAdvice(store, member));
   const remove = advice('The host has no Synod files. Remove it from the fleet in the usual way.', {
     kind: 'removeHost',
     host: name,
@@ -72,6 +72,6 @@ async function refuseWhereItAnswers(
     kind: 'hostAnswers',
     host: name,
     message: `${name} responds, so it is not gone and can be cleaned up. Nothing was changed.`,
-    ...asNextStep(ways.length === 0 ? remove : joined(ways)),
+    ...asNextStep(remedies.length === 0 ? remove : joinAdvice(remedies)),
   });
 }

@@ -7,34 +7,39 @@ import { dataDirOn } from '../../../../cluster-node/shared/contract/host/host-la
 import { loginFor } from '../../hosts/port/host-port.ts';
 import { memberById } from '../../monitoring/status/cluster-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { loggedOf, type StoredMember } from '../../state/store/records.ts';
-import { capture } from '../install/cluster/phases.ts';
-import { type ClusterStep, type ClusterWork, rowsOn, WHOLE } from '../install/cluster/rollout.ts';
+import { loggedAddressOf, type StoredMember } from '../../state/store/records.ts';
+import { captureBaseline } from '../install/cluster/phases.ts';
+import {
+  type ClusterStep,
+  type ClusterStepContext,
+  stepNamesForHosts,
+  CLUSTER_WIDE_STEP,
+} from '../install/cluster/rollout.ts';
 import { HostApply, hostStepsOf, stepName } from '../install/host/host-apply.ts';
 import { requireCatchUp } from '../runner/catch-up.ts';
-import { handedOn } from '../runner/change.ts';
-import { headNow } from '../runner/follow.ts';
-import { comingIn, type MembersFacts } from './facts.ts';
+import { sharedStepValue } from '../runner/change.ts';
+import { catchUpTargetSlot } from '../runner/follow.ts';
+import { incomingMemberOf, type MembersFacts } from './facts.ts';
 import { removeEmptyFolders } from './move-scripts.ts';
-import { desiredNewcomer, newcomerOf } from './newcomer.ts';
-import { memberIn, reconfigure } from './reconfigure.ts';
+import { desiredNewMemberHost, newMemberOf } from './newcomer.ts';
+import { memberIn, reconfigureMembers } from './reconfigure.ts';
 import { putMember } from './work.ts';
 
-const TAKE_IN = { ...WHOLE, step: 'Take in as a learner' };
-const PROMOTE = { ...WHOLE, step: 'Make it a voter' };
+const TAKE_IN = { ...CLUSTER_WIDE_STEP, step: 'Take in as a learner' };
+const PROMOTE = { ...CLUSTER_WIDE_STEP, step: 'Make it a voter' };
 
-export interface Joining
+export interface JoinSteps
   extends Record<'choose' | 'check' | 'enlist' | 'install' | 'takeIn' | 'start' | 'promote', ClusterStep> {
   /** The new node. Known after `choose`. */
   readonly node: () => StoredMember;
 }
 
 /** The steps for the new node. `sequences.ts` puts them in order. */
-export function joining(facts: MembersFacts): Joining {
-  const { change, host } = comingIn(facts);
-  const [node, setNode] = handedOn<StoredMember>();
-  const [apply, setApply] = handedOn<HostApply>();
-  const rows = rowsOn([host], ...hostStepsOf('present', facts.cluster.place));
+export function joinSteps(facts: MembersFacts): JoinSteps {
+  const { change, host } = incomingMemberOf(facts);
+  const [node, setNode] = sharedStepValue<StoredMember>();
+  const [apply, setApply] = sharedStepValue<HostApply>();
+  const rows = stepNamesForHosts([host], ...hostStepsOf('present', facts.cluster.place));
   const catchUp = stepName(host, 'Catch up');
   const begun = memberById(facts.status, facts.begun?.nodeId);
   const isTakenIn = begun !== undefined && begun.standing !== 'outside';
@@ -45,7 +50,7 @@ export function joining(facts: MembersFacts): Joining {
     choose: {
       title: 'Choose the new node',
       risk: 'none',
-      run: async (work) => setNode(await newcomerOf(work, change)),
+      run: async (work) => setNode(await newMemberOf(work, change)),
     },
     check: {
       title: 'Check the host of the new node',
@@ -53,7 +58,7 @@ export function joining(facts: MembersFacts): Joining {
       rows: rows.slice(0, 2),
       run: async (work) => setApply(await checked(work, node())),
     },
-    enlist: { title: 'Store the new node', risk: 'changesHost', run: (work) => enlist(work, node()) },
+    enlist: { title: 'Store the new node', risk: 'changesHost', run: (work) => enlistMember(work, node()) },
     install: {
       title: 'Install the new node',
       risk: 'changesHost',
@@ -84,7 +89,12 @@ export function joining(facts: MembersFacts): Joining {
       async run({ parts: { nodes }, cluster: { clusterId }, run }) {
         await apply().start();
         await apply().verify();
-        const wanted = { clusterId, nodeId: node().nodeId, head: headNow(nodes.status(clusterId)), signal: run.signal };
+        const wanted = {
+          clusterId,
+          nodeId: node().nodeId,
+          head: catchUpTargetSlot(nodes.status(clusterId)),
+          signal: run.signal,
+        };
         await run.step(catchUp, (report) => requireCatchUp(nodes, { ...wanted, report }, 'was started'));
       },
     },
@@ -101,19 +111,19 @@ export function joining(facts: MembersFacts): Joining {
 }
 
 /** Checks the node's host, and records its state for the comparison after a removal. Throws FailureError. */
-async function checked(work: ClusterWork, member: StoredMember): Promise<HostApply> {
+async function checked(work: ClusterStepContext, member: StoredMember): Promise<HostApply> {
   const { parts, claim, run, log } = work;
   const at = { run, log, fence: claim.fence, isMidway: claim.isTaken };
-  const apply = new HostApply(parts, await desiredNewcomer(work, member), at);
+  const apply = new HostApply(parts, await desiredNewMemberHost(work, member), at);
   await apply.check();
-  await capture(parts, [apply]);
+  await captureBaseline(parts, [apply]);
   return apply;
 }
 
-function takeIn(work: ClusterWork, member: StoredMember): Promise<void> {
-  const { memberSlot: wanted, ...joining } = loggedOf(member);
+function takeIn(work: ClusterStepContext, member: StoredMember): Promise<void> {
+  const { memberSlot: wanted, ...joining } = loggedAddressOf(member);
   const { nodeId, name } = member;
-  return reconfigure(work, TAKE_IN, {
+  return reconfigureMembers(work, TAKE_IN, {
     isDone: (now) => memberIn(now, nodeId) !== undefined,
     change: { kind: 'addLearner', member: joining },
     failed: `${name} could not be added as a learner`,
@@ -130,8 +140,8 @@ function takeIn(work: ClusterWork, member: StoredMember): Promise<void> {
   });
 }
 
-function promote(work: ClusterWork, { memberSlot, nodeId, name }: StoredMember): Promise<void> {
-  return reconfigure(work, PROMOTE, {
+function promote(work: ClusterStepContext, { memberSlot, nodeId, name }: StoredMember): Promise<void> {
+  return reconfigureMembers(work, PROMOTE, {
     isDone: (now) => memberIn(now, nodeId)?.role === 'voter',
     change: { kind: 'promote', memberSlot },
     failed: `${name} could not be promoted to a voter`,
@@ -142,7 +152,7 @@ function promote(work: ClusterWork, { memberSlot, nodeId, name }: StoredMember):
  * The first change when a node is added: it is stored, and the cluster is locked.
  * Stores the node first, so that its host is locked too. Throws FailureError; then the node is stored as before.
  */
-async function enlist(work: ClusterWork, member: StoredMember): Promise<void> {
+async function enlistMember(work: ClusterStepContext, member: StoredMember): Promise<void> {
   const { store } = work.parts;
   const before = store.getMember(member.nodeId);
   putMember(work, member);
@@ -157,7 +167,11 @@ async function enlist(work: ClusterWork, member: StoredMember): Promise<void> {
 }
 
 /** Removes the empty folders that an earlier attempt made in another data folder, if that disk allows it. */
-async function tidy({ parts, cluster, run, log }: ClusterWork, member: StoredMember, folder: string): Promise<void> {
+async function tidy(
+  { parts, cluster, run, log }: ClusterStepContext,
+  member: StoredMember,
+  folder: string,
+): Promise<void> {
   const { signal } = run;
   const data = dataDirOn(folder, member.nodeId);
   const paths = [data, posix.dirname(data), posix.dirname(posix.dirname(data))];

@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import { failureOf } from '../../state/failures/failure.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { cluster, nodes } from '../install/cluster/nodes-under-test.ts';
-import type { ClusterWork } from '../install/cluster/rollout.ts';
+import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import type { MembersFacts } from './facts.ts';
-import { leaving } from './leave.ts';
+import { leaveSteps } from './leave.ts';
 
 it.for([
   [{ hasStoodDown: true }, true, null],
@@ -21,10 +21,10 @@ it.for([
       port: { connect() {}, run: async () => isOld },
       store: { getMember: () => member, putMember() {} },
     };
-    const { handOver } = leaving({ cluster, member, hosts: { present: host.name } } as unknown as MembersFacts, {
+    const { handOver } = leaveSteps({ cluster, member, hosts: { present: host.name } } as unknown as MembersFacts, {
       ifNotCleaned: 'fail',
     });
-    const end = Promise.resolve(handOver.run({ parts, cluster, run: {} } as unknown as ClusterWork));
+    const end = Promise.resolve(handOver.run({ parts, cluster, run: {} } as unknown as ClusterStepContext));
     expect(
       await end.then(
         () => null,

@@ -1,33 +1,38 @@
 /** Removes a node: first from the configuration, so that the cluster no longer needs it, then from its host. */
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { wayToForget } from '../../hosts/registry/host-in-use.ts';
+import { forgetHostAdvice } from '../../hosts/registry/host-in-use.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import {
   type Advice,
   advice,
   asNextStep,
   failureAsAdvice,
-  joined,
+  joinAdvice,
   nextStepOf,
-  textOf,
+  adviceText,
 } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
-import { heirOf, runFailover } from '../actions/hand-over.ts';
-import { standDown } from '../generations/stand-down.ts';
-import { desiredRemoval, prove } from '../install/cluster/removal.ts';
-import { type ClusterStep, type ClusterWork, rowsOn, WHOLE } from '../install/cluster/rollout.ts';
+import { successorOf, runFailover } from '../actions/hand-over.ts';
+import { fenceOutdatedNode } from '../generations/stand-down.ts';
+import { desiredRemoval, verifyHostClean } from '../install/cluster/removal.ts';
+import {
+  type ClusterStep,
+  type ClusterStepContext,
+  stepNamesForHosts,
+  CLUSTER_WIDE_STEP,
+} from '../install/cluster/rollout.ts';
 import { HostApply, hostStepsOf } from '../install/host/host-apply.ts';
-import { handedOn } from '../runner/change.ts';
-import { changesSince, consentOutdated, presentFacts } from '../runner/consent.ts';
-import { awaitReports, follow } from '../runner/follow.ts';
-import { type MembersFacts, presentIn } from './facts.ts';
-import { memberIn, reconfigure } from './reconfigure.ts';
-import { clusterNow, putMember } from './work.ts';
+import { sharedStepValue } from '../runner/change.ts';
+import { changesSinceConsent, consentOutdatedError, currentConsent } from '../runner/consent.ts';
+import { awaitReports, waitForStatus } from '../runner/follow.ts';
+import { type MembersFacts, outgoingMemberOf } from './facts.ts';
+import { memberIn, reconfigureMembers } from './reconfigure.ts';
+import { currentCluster, putMember } from './work.ts';
 
 const HAND_OVERS = 10;
-const REMOVE = { ...WHOLE, step: 'Remove from the cluster' };
+const REMOVE = { ...CLUSTER_WIDE_STEP, step: 'Remove from the cluster' };
 
 interface Cleaning {
   /** A sentence that proves the host clean, after a space, or "". */
@@ -42,10 +47,10 @@ interface Leaving extends Record<'handOver' | 'remove' | 'clean' | 'forget', Clu
 }
 
 /** The steps for the node that leaves. The host of a replaced node may be dead, which is only reported. */
-export function leaving(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: 'fail' | 'report' }): Leaving {
-  const { member, host } = presentIn(facts);
+export function leaveSteps(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: 'fail' | 'report' }): Leaving {
+  const { member, host } = outgoingMemberOf(facts);
   const { cluster } = facts;
-  const [cleaning, setCleaning] = handedOn<Cleaning>();
+  const [cleaning, setCleaning] = sharedStepValue<Cleaning>();
   const isOut = member.isLeaving && !member.isAbandoned;
   return {
     cleaning,
@@ -71,7 +76,7 @@ export function leaving(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: '
       title: 'Delete the old node',
       risk: 'touchesData',
       says: `${host.name}: stop ${member.name} and delete it with its data, if the host is reachable`,
-      rows: rowsOn([host], ...hostStepsOf('gone', cluster.place)),
+      rows: stepNamesForHosts([host], ...hostStepsOf('gone', cluster.place)),
       async run(work) {
         try {
           setCleaning({ proof: await takeOff(work, { ...member, isLeaving: true }), left: null });
@@ -79,7 +84,7 @@ export function leaving(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: '
           if (ifNotCleaned === 'fail' || work.run.signal.aborted) throw error;
           const failure = failureOf(error);
           work.run.recommend(failure.remedies);
-          setCleaning({ proof: '', left: textOf(failureAsAdvice(failure)) });
+          setCleaning({ proof: '', left: adviceText(failureAsAdvice(failure)) });
         }
       },
     },
@@ -93,13 +98,13 @@ export function leaving(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: '
 }
 
 /** If the node leads, hands leadership over first. After a FailureError, it is still a member. */
-export async function leave(work: ClusterWork, member: StoredMember): Promise<void> {
+export async function leaveCluster(work: ClusterStepContext, member: StoredMember): Promise<void> {
   await handOver(work, member);
   await remove(work, member);
 }
 
-function remove(work: ClusterWork, member: StoredMember): Promise<void> {
-  return reconfigure(work, REMOVE, {
+function remove(work: ClusterStepContext, member: StoredMember): Promise<void> {
+  return reconfigureMembers(work, REMOVE, {
     isDone: (now) => memberIn(now, member.nodeId) === undefined,
     change: { kind: 'remove', memberSlot: member.memberSlot },
     failed: `${member.name} could not be removed`,
@@ -108,13 +113,13 @@ function remove(work: ClusterWork, member: StoredMember): Promise<void> {
 }
 
 /** A removal takes no maintenance lock: the node stops only once it is no voter, and the leader refuses a removal that costs the quorum. */
-async function checkConsent({ parts, run, consent }: ClusterWork, member: StoredMember) {
+async function checkConsent({ parts, run, consent }: ClusterStepContext, member: StoredMember) {
   if (consent === undefined) return;
   const { clusterId } = consent;
   const changesIn = (now: ClusterStatus) => {
-    const facts = presentFacts(now);
+    const facts = currentConsent(now);
     // The members were compared at the start. Since then, only this operation has changed them.
-    return changesSince({ ...consent, members: facts.members }, facts, now);
+    return changesSinceConsent({ ...consent, members: facts.members }, facts, now);
   };
   // The audit log has another console's stop before the samples or the leader show it.
   const sinceUnixMs = parts.nodes.clock();
@@ -128,27 +133,28 @@ async function checkConsent({ parts, run, consent }: ClusterWork, member: Stored
     { clusterId, signal: run.signal },
     (now) => changesIn(now).length === 0 && !isStopUnseen(now),
   );
-  if (changesIn(status).length > 0) throw consentOutdated(status, changesIn(status), `${member.name} was not removed.`);
+  if (changesIn(status).length > 0)
+    throw consentOutdatedError(status, changesIn(status), `${member.name} was not removed.`);
 }
 
 /** Nobody watches a former member that has stood down, but another console may have recovered the cluster on it since. */
-async function refuseNewRival({ parts, cluster, run }: ClusterWork, member: StoredMember): Promise<void> {
+async function refuseNewRival({ parts, cluster, run }: ClusterStepContext, member: StoredMember): Promise<void> {
   if (!member.former?.hasStoodDown || !parts.hosts.isReachable(member.hostId)) return;
   const outdated = { cluster, member, generation: generationOf(cluster) };
   // The deletion reports a host that cannot be asked.
-  if ((await standDown(parts, outdated, { signal: run.signal }).catch(() => null)) !== 'rival') return;
+  if ((await fenceOutdatedNode(parts, outdated, { signal: run.signal }).catch(() => null)) !== 'rival') return;
   const change = `Another console has recovered ${cluster.name} on ${member.name}, which may have accepted writes since then.`;
-  throw consentOutdated(parts.nodes.status(cluster.clusterId), [change], `${member.name} was not removed.`);
+  throw consentOutdatedError(parts.nodes.status(cluster.clusterId), [change], `${member.name} was not removed.`);
 }
 
 /** Hands over again if the node has become leader again meanwhile. */
-export async function handOver({ parts, run, cluster }: ClusterWork, member: StoredMember): Promise<void> {
+export async function handOver({ parts, run, cluster }: ClusterStepContext, member: StoredMember): Promise<void> {
   const { clusterId } = cluster;
-  const wait = { clusterId, timeoutMs: limitMs.reports, signal: run.signal };
+  const wait = { clusterId, timeoutMs: timeoutsMs.reports, signal: run.signal };
   for (let tries = 1; parts.nodes.status(clusterId).leader?.memberSlot === member.memberSlot; tries++) {
     const before = parts.nodes.status(clusterId);
     // A node that has just become a voter may not have reported that yet.
-    const heir = await follow(parts.nodes, wait, (now) => heirOf(now, member.memberSlot)?.nodeId ?? null);
+    const heir = await waitForStatus(parts.nodes, wait, (now) => successorOf(now, member.memberSlot)?.nodeId ?? null);
     if (heir === null) throw noHeir(member);
     try {
       await runFailover(parts.nodes, run, { clusterId, target: heir });
@@ -156,7 +162,7 @@ export async function handOver({ parts, run, cluster }: ClusterWork, member: Sto
     } catch (error) {
       const hasMoved = error instanceof FailureError && ['notLeader', 'transferFailed'].includes(error.failure.kind);
       if (!hasMoved || tries === HAND_OVERS) throw error;
-      await follow(parts.nodes, wait, (now) =>
+      await waitForStatus(parts.nodes, wait, (now) =>
         now.leader !== null && now.leader.ballot !== before.leader?.ballot ? now : null,
       );
     }
@@ -172,12 +178,12 @@ function noHeir({ name }: StoredMember): FailureError {
 }
 
 /** Like `takeOff`, then forgets the node. */
-export async function clean(work: ClusterWork, member: StoredMember): Promise<void> {
+export async function cleanUpMember(work: ClusterStepContext, member: StoredMember): Promise<void> {
   await takeOff(work, member);
   work.parts.store.removeMember(member.nodeId);
 }
 
-export function removeAgain(cluster: StoredCluster, member: StoredMember): Advice {
+export function retryRemovalAdvice(cluster: StoredCluster, member: StoredMember): Advice {
   return advice('Then remove the node again to clean up the host.', {
     kind: 'removeNode',
     cluster: cluster.name,
@@ -186,27 +192,27 @@ export function removeAgain(cluster: StoredCluster, member: StoredMember): Advic
 }
 
 /** Removes the node's files. Returns one sentence that proves it, or "". Throws FailureError `notCleaned`. */
-async function takeOff(work: ClusterWork, member: StoredMember): Promise<string> {
+async function takeOff(work: ClusterStepContext, member: StoredMember): Promise<string> {
   const { parts, claim, run, log, cluster } = work;
-  const desired = desiredRemoval(parts, clusterNow(work), member);
+  const desired = desiredRemoval(parts, currentCluster(work), member);
   const apply = new HostApply(parts, desired, { run, log, fence: claim.fenceOfLeaving, isMidway: true });
   try {
     await apply.check();
     await apply.remove();
     await apply.verify();
-    const proof = await prove(parts, apply);
+    const proof = await verifyHostClean(parts, apply);
     return proof === null ? '' : ` ${proof}`;
   } catch (error) {
     if (run.signal.aborted) throw error;
     const failure = failureOf(error);
     const { hostId, name } = desired.host;
-    const otherwise = parts.hosts.isReachable(hostId) ? [] : [wayToForget(name)];
+    const otherwise = parts.hosts.isReachable(hostId) ? [] : [forgetHostAdvice(name)];
     throw new FailureError(
       {
         ...failure,
         kind: 'notCleaned',
         message: `${member.name} was removed from ${cluster.name}, but ${name} was not cleaned up: ${asSentence(failure.message)}`,
-        ...asNextStep(joined([nextStepOf(failure), removeAgain(cluster, member)]), ...otherwise),
+        ...asNextStep(joinAdvice([nextStepOf(failure), retryRemovalAdvice(cluster, member)]), ...otherwise),
       },
       { cause: error },
     );

@@ -5,28 +5,28 @@
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { HostPlan } from '../../../contract/plan.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { shouldServe, startedMembers } from '../install/cluster/phases.ts';
 import { type RolloutStep } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { followWork } from '../runner/work-watch.ts';
-import { sayFolder } from './consequences.ts';
-import { clean, leave } from './leave.ts';
-import { asOnHost, desiredHostOf, finishMove, undoMove } from './move-folders.ts';
+import { waitWhileProgressing } from '../runner/work-watch.ts';
+import { describeDataFolder } from './consequences.ts';
+import { cleanUpMember, leaveCluster } from './leave.ts';
+import { withObservedMove, desiredHostOf, finishMove, undoMove } from './move-folders.ts';
 import { putMember } from './work.ts';
 
 const abandonedIn = (store: FleetStore, clusterId: string) =>
   store.listLeaving(clusterId).filter(({ isAbandoned }) => isAbandoned);
 
 /** The nodes that are half moved or abandoned. */
-export function leftoversIn(store: FleetStore, clusterId: string): StoredMember[] {
+export function leftoverMembers(store: FleetStore, clusterId: string): StoredMember[] {
   return [...store.listMembers(clusterId).filter(({ moving }) => moving !== null), ...abandonedIn(store, clusterId)];
 }
 
 /** The preview's lines for `putMovedDataBack` and `removeLeftovers`. */
-export function sayLeftovers(leftovers: readonly StoredMember[]): Record<'putBack' | 'remove', string[]> {
+export function describeLeftovers(leftovers: readonly StoredMember[]): Record<'putBack' | 'remove', string[]> {
   const isUndone = ({ isAbandoned, moving }: StoredMember) => !isAbandoned && !moving?.isCopied;
   return {
     putBack: leftovers
@@ -44,7 +44,7 @@ export function sayLeftovers(leftovers: readonly StoredMember[]): Record<'putBac
 
 /** The plan with one more step for each leftover. */
 export function withLeftovers(plan: ClusterPlan, parts: ClusterContext, { clusterId }: StoredCluster): ClusterPlan {
-  const left = leftoversIn(parts.store, clusterId);
+  const left = leftoverMembers(parts.store, clusterId);
   const hosts = new Map(plan.hosts.map((host) => [host.hostId, host]));
   for (const member of left) {
     const { hostId, name } = parts.hosts.get(member.hostId);
@@ -60,14 +60,14 @@ function stepFor({ name, moving, isAbandoned }: StoredMember): HostPlan['steps']
     return { ...step, change: 'remove', why: 'it was abandoned: it leaves the cluster, and its data is deleted' };
   const [kept, dropped] = moving.isCopied ? [moving.to, moving.from] : [moving.from, moving.to];
   const unless = moving.isCopied ? '' : ', unless the node already uses it';
-  const why = `its move did not finish: the data stays in ${sayFolder(kept)}, and the copy in ${sayFolder(dropped)} is deleted${unless}`;
+  const why = `its move did not finish: the data stays in ${describeDataFolder(kept)}, and the copy in ${describeDataFolder(dropped)} is deleted${unless}`;
   return { ...step, change: 'update', why };
 }
 
 export const countLeftovers: RolloutStep = {
   title: 'Count the leftovers',
   risk: 'none',
-  run: (rollout) => (rollout.changes += leftoversIn(rollout.parts.store, rollout.cluster.clusterId).length),
+  run: (rollout) => (rollout.changes += leftoverMembers(rollout.parts.store, rollout.cluster.clusterId).length),
 };
 
 export const putMovedDataBack: RolloutStep = {
@@ -75,12 +75,12 @@ export const putMovedDataBack: RolloutStep = {
   risk: 'touchesData',
   async run(work) {
     for (const one of work.hosts.filter(({ desired }) => desired.member.moving?.isCopied === false)) {
-      const member = await asOnHost(work, one.desired.member);
+      const member = await withObservedMove(work, one.desired.member);
       if (member.moving?.isCopied) {
         putMember(work, member);
         one.aimAt(await desiredHostOf(work, member));
       } else await undoMove(work, member);
-      await one.lookAgain();
+      await one.recheck();
     }
   },
 };
@@ -91,17 +91,21 @@ export const removeLeftovers: RolloutStep = {
   applies: shouldServe,
   async run(work) {
     const { parts, cluster, run } = work;
-    const wait = { clusterId: cluster.clusterId, timeoutMs: limitMs.start, signal: run.signal };
+    const wait = { clusterId: cluster.clusterId, timeoutMs: timeoutsMs.start, signal: run.signal };
     // The old copy stays until the node has shown that it works with the new one. The others may be a quorum earlier.
     for (const member of startedMembers(work).filter(({ moving }) => moving?.isCopied)) {
-      const works = await followWork(parts.nodes, wait, ({ working }) => working.includes(member.memberSlot) || null);
+      const works = await waitWhileProgressing(
+        parts.nodes,
+        wait,
+        ({ working }) => working.includes(member.memberSlot) || null,
+      );
       if (works) await finishMove(work, member);
     }
     for (const member of abandonedIn(parts.store, cluster.clusterId)) {
-      await leave(work, member);
+      await leaveCluster(work, member);
       // From here on it is a removed node like any other, so a host that never answers holds up no further apply.
       const { isAbandoned: _, ...removed } = member;
-      await clean(work, removed).catch((error: unknown) => {
+      await cleanUpMember(work, removed).catch((error: unknown) => {
         if (run.signal.aborted) throw error;
         parts.store.putMember(removed);
         run.recommend(failureOf(error).remedies);

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { MembersChange } from '../../../contract/members.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import type { Standing } from '../../monitoring/status/member-status.ts';
+import type { MemberStanding } from '../../monitoring/status/member-status.ts';
 import { type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { asFounder, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
+import { foundingMemberFields, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { previewOfPlan } from '../runner/admission.ts';
 import type { MembersFacts } from './facts.ts';
 import { membersChanges } from './members.ts';
@@ -40,7 +40,7 @@ function planOf(
     change,
     status,
     cluster: status.cluster as StoredCluster,
-    member: node ? { ...node, ...asFounder, clusterId, dataFolder: null, ...stored } : null,
+    member: node ? { ...node, ...foundingMemberFields, clusterId, dataFolder: null, ...stored } : null,
     begun: null,
     hosts: {
       coming: 'hostId' in change ? hostName(change.hostId) : null,
@@ -115,9 +115,9 @@ describe('the steps', () => {
     expect(firstOf(move('/srv'), three, moving(false))).toContain('enough space');
 
     const status = clusterStatusOf(observedExample({ voters: 4 }));
-    const joined = (standing: Standing, alive: boolean) => {
+    const joined = (standing: MemberStanding, alive: boolean) => {
       const node = { ...status.members[3]!, standing, alive };
-      const begun = { ...node, ...asFounder, clusterId, dataFolder: null };
+      const begun = { ...node, ...foundingMemberFields, clusterId, dataFolder: null };
       return previewOf(add, three, { begun, status: { ...status, members: status.members.with(3, node) } }).runs;
     };
     const left = [joined('outside', false), joined('learner', false), joined('learner', true), joined('voter', true)];

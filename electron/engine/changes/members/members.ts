@@ -6,28 +6,28 @@
 
 import type { MembersChange, MembersPreview } from '../../../contract/members.ts';
 import type { Operation } from '../../../contract/model.ts';
-import { readRecord } from '../install/cluster/phases.ts';
+import { readRecordStep } from '../install/cluster/phases.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { planChange, previewOfPlan } from '../runner/admission.ts';
-import type { Accepted, Change, Looking, Plan } from '../runner/change.ts';
+import type { AcceptedRisks, Change, ReadOnlyContext, ChangePlan } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
 import { consequencesOf } from './consequences.ts';
-import { type MembersFacts, type MembersOrder, observeMembers } from './facts.ts';
-import { moving } from './move.ts';
-import { adding, remedyFor, removing, replacing } from './sequences.ts';
-import { type Sequence } from './work.ts';
+import { type MembersFacts, type MembersChangeInput, observeMembers } from './facts.ts';
+import { moveNodeSequence } from './move.ts';
+import { addNodeSequence, remedyFor, removeNodeSequence, replaceNodeSequence } from './sequences.ts';
+import { type StepSequence } from './work.ts';
 
 export const membersChanges = {
-  add: changeOf('addNode', adding),
-  remove: changeOf('removeNode', removing),
-  replace: changeOf('replaceNode', replacing),
-  move: changeOf('moveNode', moving),
+  add: changeOf('addNode', addNodeSequence),
+  remove: changeOf('removeNode', removeNodeSequence),
+  replace: changeOf('replaceNode', replaceNodeSequence),
+  move: changeOf('moveNode', moveNodeSequence),
 } satisfies Record<MembersChange['kind'], unknown>;
 
 function changeOf(
   name: string,
-  sequenceOf: (facts: MembersFacts) => Sequence,
-): Change<MembersOrder, MembersFacts, ProvisioningParts> {
+  sequenceOf: (facts: MembersFacts) => StepSequence,
+): Change<MembersChangeInput, MembersFacts, ProvisioningParts> {
   return {
     name,
     conflictsAsRefused: true,
@@ -36,7 +36,7 @@ function changeOf(
   };
 }
 
-function planOf(facts: MembersFacts, sequence: Sequence): Plan<ProvisioningParts> {
+function planOf(facts: MembersFacts, sequence: StepSequence): ChangePlan<ProvisioningParts> {
   const { change, cluster, member, behind, missingKey } = facts;
   const { title, refusals, warnings, consent } = consequencesOf(facts);
   // A move issues no certificate.
@@ -59,14 +59,14 @@ function planOf(facts: MembersFacts, sequence: Sequence): Plan<ProvisioningParts
     // `enlist` takes the lock after it has stored the new node, so that the node's host is locked too.
     lock: 'hostId' in change ? 'byStep' : 'majority',
     ...sequence,
-    steps: [readRecord, ...sequence.steps],
+    steps: [readRecordStep, ...sequence.steps],
   };
 }
 
 /** `askedBy`: the running operation that asks for the change. Throws FailureError `notFound`. */
 export async function previewMembers(
-  parts: Looking<ProvisioningParts>,
-  order: MembersOrder,
+  parts: ReadOnlyContext<ProvisioningParts>,
+  order: MembersChangeInput,
   askedBy?: string,
 ): Promise<MembersPreview> {
   const { facts, plan } = await planChange(parts, membersChanges[order.kind], { order, askedBy });
@@ -74,9 +74,9 @@ export async function previewMembers(
   return { ...previewOfPlan(plan), ...(survival.length > 0 && { survival }), quorums, stopsWrites, consent };
 }
 
-export type MembersRequest = Accepted & { readonly change: MembersChange };
+export type MembersRequest = AcceptedRisks & { readonly change: MembersChange };
 
-/** Throws FailureError `refused`, `consentOutdated`, `notConfirmed`, `notAgreed`, `notFound`, `noAuthorityKey`. */
+/** Throws FailureError `refused`, `consentOutdatedError`, `notConfirmed`, `notAgreed`, `notFound`, `noAuthorityKeyError`. */
 export function beginMembersChange(
   parts: ProvisioningParts,
   { change, ...accepted }: MembersRequest,

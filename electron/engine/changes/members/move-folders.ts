@@ -1,29 +1,29 @@
 /** What a move does with the folders on the node's host. */
-import type { HostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { HostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { dataFoldersOf, type StoredMember } from '../../state/store/records.ts';
 import { desiredHostsOf } from '../install/cluster/planning.ts';
-import type { ClusterWork } from '../install/cluster/rollout.ts';
-import { takeCapture } from '../install/host/capture.ts';
-import { closedFolder, closedFolderFinding } from '../install/host/closed-folder.ts';
+import type { ClusterStepContext } from '../install/cluster/rollout.ts';
+import { saveHostBaseline } from '../install/host/capture.ts';
+import { checkFolderAccess, folderAccessFinding } from '../install/host/closed-folder.ts';
 import { stepName } from '../install/host/host-apply.ts';
 import type { DesiredHost } from '../install/host/desired-host.ts';
-import { placeOf } from '../install/host/look.ts';
+import { hostPathsOf } from '../install/host/look.ts';
 import { dataDirOf } from '../install/plan/desired.ts';
 import {
   COPY_LIMITS,
-  checkRoom,
+  checkFreeSpace,
   configuredDataDir,
   type MoveAction,
   type MoveFolders,
   moveFolder,
-  NO_ROOM,
-  THERE_IS_SOMETHING,
+  NO_SPACE_EXIT_CODE,
+  TARGET_EXISTS_EXIT_CODE,
 } from './move-scripts.ts';
-import { clusterNow, putMember } from './work.ts';
+import { currentCluster, putMember } from './work.ts';
 
 export const MOVE_STEPS = {
   room: 'Check free space',
@@ -32,11 +32,11 @@ export const MOVE_STEPS = {
   undo: 'Put the data back',
 };
 
-export interface Move {
+export interface DataMove {
   /** As it was before this run. */
   readonly member: StoredMember;
   readonly moving: NonNullable<StoredMember['moving']>;
-  readonly place: HostPlace;
+  readonly place: HostPaths;
   readonly folders: MoveFolders;
 }
 
@@ -44,18 +44,18 @@ export interface Move {
  * Finds out how far an earlier run has got, and whether the rest can be done. Records the host's state for the
  * comparison after a removal. `to`: see `dataFolder`. Throws FailureError.
  */
-export async function checkMove(work: ClusterWork, stored: StoredMember, to: string | null): Promise<Move> {
+export async function checkMove(work: ClusterStepContext, stored: StoredMember, to: string | null): Promise<DataMove> {
   const { parts, cluster, run } = work;
-  const member = await asOnHost(work, stored);
+  const member = await withObservedMove(work, stored);
   const { home } = (await parts.hosts.gather(member.hostId, run.signal, { again: true })).facts;
-  const place = placeOf(cluster, home);
+  const place = hostPathsOf(cluster, home);
   const moving = member.moving ?? { from: member.dataFolder, to, isCopied: false };
   const move = { member, moving, place, folders: foldersOf(place, member, moving) };
   if (!moving.isCopied) {
     await refuseClosed(work, member, moving.to);
     await script(work, move, { step: MOVE_STEPS.room, action: null, what: `check free space for ${move.folders.new}` });
   }
-  await takeCapture(parts, {
+  await saveHostBaseline(parts, {
     hostId: member.hostId,
     place,
     home,
@@ -67,7 +67,7 @@ export async function checkMove(work: ClusterWork, stored: StoredMember, to: str
 }
 
 /** The node must be stopped. Throws FailureError. */
-export function copyData(work: ClusterWork, move: Move): Promise<void> {
+export function copyData(work: ClusterStepContext, move: DataMove): Promise<void> {
   const what = `copy ${move.folders.old} to ${move.folders.new}`;
   return script(work, move, { step: MOVE_STEPS.copy, action: { kind: 'copy' }, what });
 }
@@ -76,33 +76,39 @@ export function copyData(work: ClusterWork, move: Move): Promise<void> {
  * The member with its move as far as its host shows it. A console that adopted the cluster may know less, because the
  * record does not reach every host and needs the authority's key.
  */
-export async function asOnHost({ parts, cluster, run }: ClusterWork, member: StoredMember): Promise<StoredMember> {
+export async function withObservedMove(
+  { parts, cluster, run }: ClusterStepContext,
+  member: StoredMember,
+): Promise<StoredMember> {
   const { moving } = member;
   if (moving === null || moving.isCopied) return member;
   const { signal } = run;
   const { facts } = await parts.hosts.gather(member.hostId, signal);
-  const folders = foldersOf(placeOf(cluster, facts.home), member, moving);
+  const folders = foldersOf(hostPathsOf(cluster, facts.home), member, moving);
   const used = await parts.port.read(configuredDataDir, folders.config, { login: loginFor(cluster, member), signal });
   if (used !== folders.new) return member;
   return { ...member, dataFolder: moving.to, moving: { ...moving, isCopied: true } };
 }
 
-function foldersOf(place: HostPlace, member: StoredMember, { from, to }: Move['moving']): MoveFolders {
+function foldersOf(place: HostPaths, member: StoredMember, { from, to }: DataMove['moving']): MoveFolders {
   const folderOf = (dataFolder: string | null) => dataDirOf({ place, member, dataFolder });
   const { config } = place.node(member.nodeId);
   return { place: place.name, old: folderOf(from), new: folderOf(to), config, isBegun: member.moving !== null };
 }
 
 /** As the store has the member now. */
-export async function desiredHostOf(work: ClusterWork, { nodeId, clusterId }: StoredMember): Promise<DesiredHost> {
-  const desiredHosts = await desiredHostsOf(work.parts, clusterNow(work), work.parts.store.listMembers(clusterId));
+export async function desiredHostOf(
+  work: ClusterStepContext,
+  { nodeId, clusterId }: StoredMember,
+): Promise<DesiredHost> {
+  const desiredHosts = await desiredHostsOf(work.parts, currentCluster(work), work.parts.store.listMembers(clusterId));
   const desired = desiredHosts.find(({ member }) => member.nodeId === nodeId);
   if (desired === undefined) throw new Error(`${nodeId} is no member`);
   return desired;
 }
 
 /** The node must work with the new folder. Throws FailureError. */
-export function finishMove(work: ClusterWork, member: StoredMember): Promise<void> {
+export function finishMove(work: ClusterStepContext, member: StoredMember): Promise<void> {
   return endMove(work, member, ({ old }) => ({
     step: MOVE_STEPS.forget,
     action: { kind: 'delete', isChosen: member.moving?.from !== null },
@@ -111,7 +117,7 @@ export function finishMove(work: ClusterWork, member: StoredMember): Promise<voi
 }
 
 /** The copy must not be in use yet. Throws FailureError. */
-export function undoMove(work: ClusterWork, member: StoredMember): Promise<void> {
+export function undoMove(work: ClusterStepContext, member: StoredMember): Promise<void> {
   return endMove(work, member, (folders) => ({
     step: MOVE_STEPS.undo,
     action: { kind: 'undo', isChosen: member.moving?.to !== null },
@@ -119,23 +125,27 @@ export function undoMove(work: ClusterWork, member: StoredMember): Promise<void>
   }));
 }
 
-async function endMove(work: ClusterWork, member: StoredMember, scriptFor: (folders: MoveFolders) => HostScript) {
+async function endMove(
+  work: ClusterStepContext,
+  member: StoredMember,
+  scriptFor: (folders: MoveFolders) => HostScript,
+) {
   const { moving } = member;
   if (moving === null) return;
   const { facts } = await work.parts.hosts.gather(member.hostId, work.run.signal);
-  const place = placeOf(work.cluster, facts.home);
+  const place = hostPathsOf(work.cluster, facts.home);
   const folders = foldersOf(place, member, moving);
   await script(work, { member, moving, place, folders }, scriptFor(folders));
   putMember(work, { ...member, moving: null });
 }
 
 /** Throws FailureError if the node could not start on a copy in this folder. */
-async function refuseClosed({ parts, cluster, run }: ClusterWork, member: StoredMember, to: string | null) {
+async function refuseClosed({ parts, cluster, run }: ClusterStepContext, member: StoredMember, to: string | null) {
   if (cluster.place !== 'system' || to === null) return;
   const { signal } = run;
   const host = parts.hosts.get(member.hostId);
-  const closed = closedFolderFinding(
-    await parts.port.read(closedFolder, to, { login: loginFor(cluster, host), signal }),
+  const closed = folderAccessFinding(
+    await parts.port.read(checkFolderAccess, to, { login: loginFor(cluster, host), signal }),
     to,
   );
   if (closed === null) return;
@@ -150,7 +160,7 @@ interface HostScript {
   readonly action: MoveAction | null;
 }
 
-async function script(work: ClusterWork, { member, place, folders }: Move, at: HostScript): Promise<void> {
+async function script(work: ClusterStepContext, { member, place, folders }: DataMove, at: HostScript): Promise<void> {
   const { parts, cluster, claim, run, log } = work;
   const host = parts.hosts.get(member.hostId);
   await run.step(stepName(host, at.step), async () => {
@@ -164,7 +174,7 @@ async function script(work: ClusterWork, { member, place, folders }: Move, at: H
     };
     try {
       const detail = await (action === null
-        ? parts.port.read(checkRoom, folders, call)
+        ? parts.port.read(checkFreeSpace, folders, call)
         : parts.port.run(moveFolder, { folders, action, fence: claim.fence(place) }, call));
       return { state: 'succeeded', detail };
     } catch (error) {
@@ -177,7 +187,10 @@ function failureOfScript(error: unknown, { host, what }: { host: string; what: s
   if (!(error instanceof SshError) || error.kind !== 'commandFailed') return error;
   const { exitCode, stderr } = error;
   const said = (stderr ?? '').trim().split('\n').at(-1) ?? '';
-  const kinds: Record<number, FailureKind> = { [NO_ROOM]: 'diskFull', [THERE_IS_SOMETHING]: 'foreignFiles' };
+  const kinds: Record<number, FailureKind> = {
+    [NO_SPACE_EXIT_CODE]: 'diskFull',
+    [TARGET_EXISTS_EXIT_CODE]: 'foreignFiles',
+  };
   return new FailureError(
     {
       kind: kinds[exitCode ?? 0] ?? 'stepFailed',

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
-  configuredScript,
+  configuredDataDirScript,
   copyScript,
   deleteScript,
-  NO_ROOM,
-  roomScript,
-  THERE_IS_SOMETHING,
+  NO_SPACE_EXIT_CODE,
+  freeSpaceScript,
+  TARGET_EXISTS_EXIT_CODE,
   undoScript,
 } from './move-scripts.ts';
 
@@ -37,7 +37,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
   afterEach(() => rmSync(root, { recursive: true, force: true }));
 
   it('copies, compares, and leaves nothing to start on in the old place', () => {
-    expect(run(roomScript(folders()))).toMatch(/MiB free/);
+    expect(run(freeSpaceScript(folders()))).toMatch(/MiB free/);
     expect(run(copyScript(folders()))).toMatch(/1 files, verified/);
     expect(segment(folders().new)).toBe('votes');
     expect(existsSync(folders().old)).toBe(false);
@@ -73,7 +73,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     const configure = (dataDir: string) => writeFileSync(config, JSON.stringify({ dataDir }, null, 2));
     writeFileSync(at('node/data/superblock'), '');
     configure('data');
-    expect(run(configuredScript(config))).toBe(`${folders().old}\n`);
+    expect(run(configuredDataDirScript(config))).toBe(`${folders().old}\n`);
     run(copyScript(folders()));
     configure(folders().new);
     writeFileSync(join(folders().new, 'log/1'), 'later votes');
@@ -95,7 +95,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     writeFileSync(at('node/data/superblock'), '');
     mkdirSync(at('node/data.moved/log'), { recursive: true });
     writeFileSync(at('node/data.moved/log/1'), 'older votes');
-    for (const script of [roomScript(folders()), copyScript(folders()), copyScript(folders(true))])
+    for (const script of [freeSpaceScript(folders()), copyScript(folders()), copyScript(folders(true))])
       expect(() => run(script)).toThrow(/data\.moved is an outdated copy/);
     expect(segment(folders().old)).toBe('votes');
     rmSync(at('node/data.moved'), { recursive: true });
@@ -111,9 +111,9 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
 
   it('says how much room is needed', () => {
     const disk = `du() { echo 16384; }\ndf() { printf '\\nd 0 0 37888\\n'; }\n`;
-    expect(() => run(disk + roomScript(folders()))).toThrow(
+    expect(() => run(disk + freeSpaceScript(folders()))).toThrow(
       expect.objectContaining({
-        status: NO_ROOM,
+        status: NO_SPACE_EXIT_CODE,
         stderr: expect.stringMatching(/^37 MiB are free .* 50 MiB are needed/),
       }),
     );
@@ -122,11 +122,11 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
   it('touches nothing that is in the new place, and puts the old one back where it cannot go on', () => {
     mkdirSync(folders().new, { recursive: true });
     writeFileSync(join(folders().new, 'theirs'), 'x');
-    for (const script of [roomScript(folders()), copyScript(folders())])
-      expect(() => run(script)).toThrow(expect.objectContaining({ status: THERE_IS_SOMETHING }));
+    for (const script of [freeSpaceScript(folders()), copyScript(folders())])
+      expect(() => run(script)).toThrow(expect.objectContaining({ status: TARGET_EXISTS_EXIT_CODE }));
     expect(segment(folders().old)).toBe('votes');
     const inside = { ...folders(), new: at('node/data/log/n-1/data') };
-    expect(() => run(roomScript(inside))).toThrow(/is inside of/);
+    expect(() => run(freeSpaceScript(inside))).toThrow(/is inside of/);
     writeFileSync(at('file'), '');
     expect(() => run(copyScript({ ...folders(), new: at('file/synod/n-1/data') }))).toThrow(/file/);
     expect(segment(folders().old)).toBe('votes');

@@ -8,22 +8,22 @@
  * Once the node's configuration names the new folder, that one has the latest votes, whatever any record says.
  */
 
-import { type PlaceName, SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { type InstallMode, SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { NODE_USER_FUNCTIONS } from '../../../../cluster-node/shared/contract/host/node-user.ts';
 import { asNodeUser } from '../../hosts/port/as-node-user.ts';
 import { noOutput, type ReadingScript, type Script } from '../../hosts/port/script.ts';
-import { diskFunction } from '../../hosts/registry/disk.ts';
+import { diskShellFunction } from '../../hosts/registry/disk.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { limitMs } from '../../state/failures/limits.ts';
-import { fenceLines, type LockFence } from '../install/host/lock-fence.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
+import { lockFenceScript, type LockFence } from '../install/host/lock-fence.ts';
 import { parentOf } from '../install/plan/observed-host.ts';
 
 /** Additional exit codes of the scripts. */
-export const NO_ROOM = 81;
-export const THERE_IS_SOMETHING = 82;
+export const NO_SPACE_EXIT_CODE = 81;
+export const TARGET_EXISTS_EXIT_CODE = 82;
 
 export interface MoveFolders {
-  readonly place: PlaceName;
+  readonly place: InstallMode;
   readonly old: string;
   readonly new: string;
   /** The node's configuration file. */
@@ -43,15 +43,15 @@ const lastLine = (stdout: string) => stdout.trim().split('\n').at(-1) ?? '';
 export const configuredDataDir: ReadingScript<string, string> = {
   name: 'configuredDataDir',
   effect: 'reads',
-  shell: configuredScript,
+  shell: configuredDataDirScript,
   read: (stdout) => stdout.trim(),
 };
 
 /** Returns the sizes, as text. */
-export const checkRoom: ReadingScript<MoveFolders, string> = {
+export const checkFreeSpace: ReadingScript<MoveFolders, string> = {
   name: 'checkRoom',
   effect: 'reads',
-  shell: roomScript,
+  shell: freeSpaceScript,
   read: lastLine,
 };
 
@@ -59,14 +59,14 @@ export const checkRoom: ReadingScript<MoveFolders, string> = {
 export const moveFolder: Script<{ folders: MoveFolders; action: MoveAction; fence: LockFence }, string> = {
   name: 'moveFolder',
   effect: 'changes',
-  shell: ({ folders, action, fence }) => `${fenceLines(fence)}\n${scriptOf(action, folders)}`,
+  shell: ({ folders, action, fence }) => `${lockFenceScript(fence)}\n${scriptOf(action, folders)}`,
   read: lastLine,
 };
 
 export const removeEmptyFolders: Script<readonly string[]> = {
   name: 'removeEmptyFolders',
   effect: 'changes',
-  limits: { patienceMs: limitMs.doubtfulDisk },
+  limits: { patienceMs: timeoutsMs.doubtfulDisk },
   shell: (paths) => `rmdir -- ${paths.map(shellQuote).join(' ')} 2>/dev/null || true\n`,
   read: noOutput,
 };
@@ -77,7 +77,7 @@ function scriptOf(action: MoveAction, folders: MoveFolders): string {
 }
 
 /** Prints the data folder that the node is configured for, or nothing if it has no configuration. Changes nothing. */
-export function configuredScript(config: string): string {
+export function configuredDataDirScript(config: string): string {
   return `config=${shellQuote(config)}
 named=
 [ ! -e "$config" ] || named=$(sed -n 's/.*"dataDir" *: *"\\([^"]*\\)".*/\\1/p' "$config") || exit 1
@@ -91,35 +91,35 @@ umask 077
 old=${shellQuote(old)}
 new=${shellQuote(wanted)}
 configured() {
-${configuredScript(config)}}
+${configuredDataDirScript(config)}}
 used=$(configured)
-[ "$used" != "$new" ] || { echo "the node already uses $new" >&2; exit ${THERE_IS_SOMETHING}; }
+[ "$used" != "$new" ] || { echo "the node already uses $new" >&2; exit ${TARGET_EXISTS_EXIT_CODE}; }
 truth=$old
 [ ! -d "$old.moved" ] || truth=$old.moved
 if [ -d "$old.moved" ] && [ -e "$old/superblock" ]; then
-  echo "$old.moved is an outdated copy from an earlier move; delete it" >&2; exit ${THERE_IS_SOMETHING}
+  echo "$old.moved is an outdated copy from an earlier move; delete it" >&2; exit ${TARGET_EXISTS_EXIT_CODE}
 fi
-case "$new/" in "$old"/*) echo "$new is inside of $old" >&2; exit ${THERE_IS_SOMETHING} ;; esac
+case "$new/" in "$old"/*) echo "$new is inside of $old" >&2; exit ${TARGET_EXISTS_EXIT_CODE} ;; esac
 [ -d "$truth" ] && [ ! -L "$truth" ] || { echo "there is no directory $old" >&2; exit 1; }
 `;
 }
 
 /** Changes nothing. */
-export function roomScript(folders: MoveFolders): string {
+export function freeSpaceScript(folders: MoveFolders): string {
   return `${head(folders)}
 if ${folders.isBegun ? 'false' : '[ -e "$new" ] && { [ ! -d "$new" ] || [ -n "$(ls -A "$new")" ]; }'}; then
-  echo "$new already exists" >&2; exit ${THERE_IS_SOMETHING}
+  echo "$new already exists" >&2; exit ${TARGET_EXISTS_EXIT_CODE}
 fi
 over=$(dirname "$new")
 while [ ! -d "$over" ]; do over=$(dirname "$over"); done
 need=$(du -sk "$truth" | cut -f 1)
-${diskFunction}
+${diskShellFunction}
 free=$(disk new "$over" | cut -f 3)
 # Two segments more than now may be prepared while the log goes on.
 room=$((need + need / 10 + 32768))
 if [ "$free" -lt $room ]; then
   echo "$((free / 1024)) MiB are free for $new, but $(((room + 1023) / 1024)) MiB are needed: $((need / 1024)) MiB for the data, the rest for the log to grow" >&2
-  exit ${NO_ROOM}
+  exit ${NO_SPACE_EXIT_CODE}
 fi
 echo "$((need / 1024)) MiB, $((free / 1024)) MiB free"
 `;
@@ -163,7 +163,7 @@ make_folder ${own} ${SYSTEM_USER}:${SYSTEM_USER} 0700`;
 function copyLines(folders: MoveFolders): string {
   return `part="$new.part"
 ${folders.isBegun ? 'rm -rf -- "$new"' : '[ ! -d "$new" ] || rmdir -- "$new" 2>/dev/null || true'}
-[ ! -e "$new" ] || { echo "$new already exists" >&2; exit ${THERE_IS_SOMETHING}; }
+[ ! -e "$new" ] || { echo "$new already exists" >&2; exit ${TARGET_EXISTS_EXIT_CODE}; }
 back() {
   rm -rf -- "$part"
   [ ! -d "$old" ] || leftovers

@@ -8,35 +8,35 @@
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
-import { advice, asNextStep, joined, seeLog } from '../../state/failures/pure/advice.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
+import { advice, asNextStep, joinAdvice, seeLogAdvice } from '../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../state/store/records.ts';
-import { askService, sayService } from '../actions/node-service.ts';
-import { type ClusterWork, rowsOn } from '../install/cluster/rollout.ts';
-import { agentReady } from '../install/host/agent-ready.ts';
+import { requestServiceState, describeService } from '../actions/node-service.ts';
+import { type ClusterStepContext, stepNamesForHosts } from '../install/cluster/rollout.ts';
+import { waitForAgentReady } from '../install/host/agent-ready.ts';
 import { HostApply, hostStepsOf, stepName } from '../install/host/host-apply.ts';
 import { requireCatchUp } from '../runner/catch-up.ts';
-import { handedOn } from '../runner/change.ts';
+import { sharedStepValue } from '../runner/change.ts';
 import { consentOf } from '../runner/consent.ts';
-import { headNow } from '../runner/follow.ts';
-import { midway } from '../runner/outcomes.ts';
+import { catchUpTargetSlot } from '../runner/follow.ts';
+import { withPartialProgress } from '../runner/outcomes.ts';
 import { checkStop } from '../runner/stop-voter.ts';
-import { type MembersFacts, presentIn } from './facts.ts';
+import { type MembersFacts, outgoingMemberOf } from './facts.ts';
 import { handOver } from './leave.ts';
-import { checkMove, copyData, finishMove, MOVE_STEPS, type Move, desiredHostOf } from './move-folders.ts';
+import { checkMove, copyData, finishMove, MOVE_STEPS, type DataMove, desiredHostOf } from './move-folders.ts';
 import { remedyFor } from './sequences.ts';
-import { checkServing, putMember, type Sequence } from './work.ts';
+import { checkServing, putMember, type StepSequence } from './work.ts';
 
 const STOP = 'Stop node';
 const CATCH_UP = 'Catch up';
 
-export function moving(facts: MembersFacts): Sequence {
-  const { member, host } = presentIn(facts);
+export function moveNodeSequence(facts: MembersFacts): StepSequence {
+  const { member, host } = outgoingMemberOf(facts);
   const { cluster, change, status } = facts;
   if (change.kind !== 'move') throw new Error('the change moves no node');
   const { name, nodeId } = member;
   const to = change.dataFolder;
-  const [move, setMove] = handedOn<Move>();
+  const [move, setMove] = sharedStepValue<DataMove>();
   const wasCopied = member.moving?.isCopied === true;
   const isNotCopied = () => !move().moving.isCopied;
   const moved = () => ({ ...move().member, dataFolder: to, moving: { ...move().moving, isCopied: true } });
@@ -50,7 +50,7 @@ export function moving(facts: MembersFacts): Sequence {
         risk: 'none',
         says: `${host.name}: check that there is enough space`,
         isDone: wasCopied,
-        rows: rowsOn([host], MOVE_STEPS.room),
+        rows: stepNamesForHosts([host], MOVE_STEPS.room),
         run: async (work) => setMove(await checkMove(work, member, to)),
       },
       {
@@ -75,7 +75,7 @@ export function moving(facts: MembersFacts): Sequence {
         title: 'Stop the node',
         risk: 'stopsVoter',
         stops: { nodeId, verb: 'stop' },
-        rows: rowsOn([host], STOP),
+        rows: stepNamesForHosts([host], STOP),
         applies: isNotCopied,
         run(work) {
           isTouched = true;
@@ -87,7 +87,7 @@ export function moving(facts: MembersFacts): Sequence {
         risk: 'touchesData',
         says: `${host.name}: stop ${name}, copy its data and verify the copy with SHA-256`,
         isDone: wasCopied,
-        rows: rowsOn([host], MOVE_STEPS.copy),
+        rows: stepNamesForHosts([host], MOVE_STEPS.copy),
         applies: isNotCopied,
         run: (work) => copyData(work, move()),
       },
@@ -104,14 +104,14 @@ export function moving(facts: MembersFacts): Sequence {
         title: 'Start the node on the copy',
         risk: 'changesHost',
         says: `${host.name}: start the node with the copied data, and wait until it has caught up`,
-        rows: rowsOn([host], ...hostStepsOf('present', cluster.place), CATCH_UP),
+        rows: stepNamesForHosts([host], ...hostStepsOf('present', cluster.place), CATCH_UP),
         run: (work) => startOnCopy(work, moved(), { wasDown: isServing(status) === false }),
       },
       {
         title: MOVE_STEPS.forget,
         risk: 'touchesData',
         says: `${host.name}: delete the old copy`,
-        rows: rowsOn([host], MOVE_STEPS.forget),
+        rows: stepNamesForHosts([host], MOVE_STEPS.forget),
         run: (work) => finishMove(work, moved()),
       },
       checkServing(() => member),
@@ -122,7 +122,7 @@ export function moving(facts: MembersFacts): Sequence {
       const refusesData = error instanceof FailureError && error.failure.exitReason === 'dataRefused';
       if (!isTouched || refusesData || !work.parts.store.getMember(nodeId)?.moving) return error;
       const again = 'To continue the move, move the node to the same directory again.';
-      return midway(error, done, advice(again, remedyFor(facts)));
+      return withPartialProgress(error, done, advice(again, remedyFor(facts)));
     },
     outcome: () =>
       `${name} on ${host.name} has caught up and now uses ${move().folders.new}; the old copy was deleted.`,
@@ -130,7 +130,7 @@ export function moving(facts: MembersFacts): Sequence {
 }
 
 /** Checks the stop first, so that leadership is not handed over in vain. */
-async function prepareStop(work: ClusterWork, member: StoredMember): Promise<void> {
+async function prepareStop(work: ClusterStepContext, member: StoredMember): Promise<void> {
   const { parts, cluster, run } = work;
   const consent = work.consent ?? consentOf(parts.nodes.status(cluster.clusterId), { outage: false });
   const { working } = await checkStop(parts.nodes, {
@@ -140,27 +140,31 @@ async function prepareStop(work: ClusterWork, member: StoredMember): Promise<voi
     signal: run.signal,
   });
   if (working.some((slot) => slot !== member.memberSlot)) await handOver(work, member);
-  await agentReady(parts.agents, parts.hosts.get(member.hostId), run.signal);
+  await waitForAgentReady(parts.agents, parts.hosts.get(member.hostId), run.signal);
 }
 
-async function stop({ parts, cluster, run, log }: ClusterWork, member: StoredMember): Promise<void> {
+async function stop({ parts, cluster, run, log }: ClusterStepContext, member: StoredMember): Promise<void> {
   const { clusterId, nodeId, hostId, name } = member;
   const host = parts.hosts.get(hostId);
   await run.step(stepName(host, STOP), async () => {
     const service = await log.record(host.name, `agent: stop ${nodeId}`, () =>
-      askService(parts.nodes, { clusterId, nodeId, hostId, call: 'stop', wanted: 'stopped' }, run.signal),
+      requestServiceState(parts.nodes, { clusterId, nodeId, hostId, call: 'stop', wanted: 'stopped' }, run.signal),
     );
-    if (service?.state === 'stopped') return { state: 'succeeded', detail: sayService(service) };
+    if (service?.state === 'stopped') return { state: 'succeeded', detail: describeService(service) };
     throw new FailureError({
       kind: 'nodeRuns',
       host: host.name,
-      message: `${name} could not be stopped: ${service === null ? 'its host is not reporting' : sayService(service)}. Its data was not touched.`,
-      ...asNextStep(seeLog({ cluster: cluster.name, node: name })),
+      message: `${name} could not be stopped: ${service === null ? 'its host is not reporting' : describeService(service)}. Its data was not touched.`,
+      ...asNextStep(seeLogAdvice({ cluster: cluster.name, node: name })),
     });
   });
 }
 
-async function startOnCopy(work: ClusterWork, member: StoredMember, { wasDown }: { wasDown: boolean }): Promise<void> {
+async function startOnCopy(
+  work: ClusterStepContext,
+  member: StoredMember,
+  { wasDown }: { wasDown: boolean },
+): Promise<void> {
   const { parts, claim, run, log } = work;
   const { nodes } = parts;
   const { clusterId, nodeId } = member;
@@ -168,12 +172,12 @@ async function startOnCopy(work: ClusterWork, member: StoredMember, { wasDown }:
   const apply = new HostApply(parts, desired, { run, log, fence: claim.fence });
   await apply.check();
   await apply.put();
-  const head = headNow(nodes.status(clusterId));
+  const head = catchUpTargetSlot(nodes.status(clusterId));
   await apply.start();
   await apply.verify();
   await run.step(stepName(desired.host, CATCH_UP), async (report) => {
     // A cluster without a quorum may get one by the move, for example if the node's disk was full.
-    const untilUnixMs = nodes.clock() + limitMs.election;
+    const untilUnixMs = nodes.clock() + timeoutsMs.election;
     let lacksQuorum = false;
     const isPointless = (now: ClusterStatus) =>
       (lacksQuorum = wasDown && nodes.clock() >= untilUnixMs && isServing(now) === false);
@@ -189,6 +193,6 @@ function withoutQuorum(status: ClusterStatus, { name }: StoredMember): FailureEr
   return new FailureError({
     kind: 'notLevel',
     message: `${name} is running with the new data directory. The old copy is kept, because ${status.cluster.name} has no quorum.`,
-    ...asNextStep(joined(['Bring the quorum back first.', ...nextStepsOf(status)])),
+    ...asNextStep(joinAdvice(['Bring the quorum back first.', ...nextStepsOf(status)])),
   });
 }

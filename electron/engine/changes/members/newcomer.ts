@@ -1,35 +1,38 @@
 /** Determines a new node of a cluster, and what prevents it from running on its host. */
 import { memberAddressSchema } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { storeBytesOn } from '../../../../cluster-node/shared/contract/cluster/store-memory.ts';
+import { maxStoreBytes } from '../../../../cluster-node/shared/contract/cluster/store-memory.ts';
 import { formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { MembersChange } from '../../../contract/members.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { newId } from '../../state/store/ids.ts';
-import { loggedOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
+import { loggedAddressOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { otherPlace, unsignableNodes, desiredHostsOf } from '../install/cluster/planning.ts';
-import type { ClusterWork } from '../install/cluster/rollout.ts';
+import { installModeConflicts, signingRefusalsForNodes, desiredHostsOf } from '../install/cluster/planning.ts';
+import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import type { DesiredHost } from '../install/host/desired-host.ts';
 import { plannedHost } from '../install/host/planned-host.ts';
-import { isSamePlace, type PlannedHost, planCluster } from '../install/plan/cluster-plan.ts';
-import { unfinishedChange } from '../runner/conflicts.ts';
+import { isSameMachineAndHome, type PlannedHost, planCluster } from '../install/plan/cluster-plan.ts';
+import { unfinishedChangeError } from '../runner/conflicts.ts';
 import { configurationNow, memberIn } from './reconfigure.ts';
-import { clusterNow } from './work.ts';
+import { currentCluster } from './work.ts';
 
-export type Coming = Extract<MembersChange, { hostId: string }>;
+export type NewMemberChange = Extract<MembersChange, { hostId: string }>;
 
 /**
  * The node of an interrupted change, the learner that an etcd client has registered at this address, or a new one.
  * Until a node has joined, it gets the folder and ports of the latest request.
  */
-export async function newcomerOf({ parts, cluster, run }: ClusterWork, change: Coming): Promise<StoredMember> {
+export async function newMemberOf(
+  { parts, cluster, run }: ClusterStepContext,
+  change: NewMemberChange,
+): Promise<StoredMember> {
   const { clusterId } = cluster;
   const at = { clusterId, signal: run.signal };
   const configuration = await configurationNow(parts.nodes, at);
-  const present = carriedBeside(parts.store, change);
+  const present = otherMemberOnHost(parts.store, change);
   if (present !== null) {
     if (memberIn(configuration, present.nodeId)) return present;
     if (present.memberSlot < configuration.nextMemberSlot) throw wasRemoved(cluster, present);
@@ -68,39 +71,43 @@ export async function newcomerOf({ parts, cluster, run }: ClusterWork, change: C
   };
 }
 
-/** A node is stored with its slot before the cluster gives that out. Throws FailureError `unfinishedChange`. */
+/** A node is stored with its slot before the cluster gives that out. Throws FailureError `unfinishedChangeError`. */
 export function refuseTakenSlot({ name }: StoredCluster, stored: readonly StoredMember[], memberSlot: number): void {
   const node = stored.find((one) => one.memberSlot === memberSlot)?.name;
   if (node === undefined) return;
   const text = `${node} has not finished joining ${name}. Continue that change or remove ${node}, then run this again.`;
-  throw unfinishedChange(advice(text, { kind: 'removeNode', cluster: name, node }));
+  throw unfinishedChangeError(advice(text, { kind: 'removeNode', cluster: name, node }));
 }
 
-export async function desiredNewcomer(work: ClusterWork, member: StoredMember): Promise<DesiredHost> {
+export async function desiredNewMemberHost(work: ClusterStepContext, member: StoredMember): Promise<DesiredHost> {
   const { store } = work.parts;
-  const cluster = clusterNow(work);
+  const cluster = currentCluster(work);
   const others = store.listMembers(cluster.clusterId).filter((one) => one.nodeId !== member.nodeId);
   // Same as it will be stored: each node's configuration file contains the cluster's first members.
-  const founders = cluster.founders.length > 0 ? cluster.founders : others.map(loggedOf);
+  const founders = cluster.founders.length > 0 ? cluster.founders : others.map(loggedAddressOf);
   const [desired] = await desiredHostsOf(work.parts, { ...cluster, founders }, [member]);
   if (desired === undefined) throw new Error('one member gives one desired host');
   return { ...desired, isNewcomer: true, staysStopped: false };
 }
 
-function portsFor(present: StoredMember, change: Coming): Pick<StoredMember, 'peerPort' | 'clientPort'> {
+function portsFor(present: StoredMember, change: NewMemberChange): Pick<StoredMember, 'peerPort' | 'clientPort'> {
   return { peerPort: change.peerPort ?? present.peerPort, clientPort: change.clientPort ?? present.clientPort };
 }
 
-export function hasOtherPorts(present: StoredMember, change: Coming): boolean {
+export function hasOtherPorts(present: StoredMember, change: NewMemberChange): boolean {
   const { peerPort, clientPort } = portsFor(present, change);
   return peerPort !== present.peerPort || clientPort !== present.clientPort;
 }
 
 /** Reasons why the host cannot get a node of this cluster now. */
-export async function unfitFor(parts: ClusterContext, cluster: StoredCluster, change: Coming): Promise<Advice[]> {
+export async function newHostRefusals(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  change: NewMemberChange,
+): Promise<Advice[]> {
   const { hosts, store, resources } = parts;
   const host = hosts.get(change.hostId);
-  const present = carriedBeside(store, change);
+  const present = otherMemberOnHost(store, change);
   if (present?.isLeaving)
     return [
       advice(
@@ -133,20 +140,20 @@ export async function unfitFor(parts: ClusterContext, cluster: StoredCluster, ch
   });
   const members = store.listMembers(cluster.clusterId).filter(({ hostId }) => hostId !== change.hostId);
   const others = await Promise.all(members.map((member) => plannedHost(parts, member.hostId, member)));
-  const same = others.filter((other) => isSamePlace(other, planned));
-  const elsewhere = otherPlace(parts, change.hostId, cluster.place);
+  const same = others.filter((other) => isSameMachineAndHome(other, planned));
+  const elsewhere = installModeConflicts(parts, change.hostId, cluster.place);
   const held = Math.max(
     0,
     ...parts.nodes.status(cluster.clusterId).members.map(({ sample }) => sample?.store?.bytes ?? 0),
   );
-  const spare = storeBytesOn(planned.gathered?.facts.memoryBytes ?? Infinity);
+  const spare = maxStoreBytes(planned.gathered?.facts.memoryBytes ?? Infinity);
   const [used, available] = formatBytesApart(held, spare);
   const tooSmall = `Keys and history use ${used}, but ${host.name} has memory for only ${available}: its node would refuse every put. Choose a host with more memory.`;
   return [
     ...(held > spare ? [tooSmall] : []),
     ...refusals.map((text) => ({ text, remedies })),
     ...elsewhere,
-    ...(await unsignableNodes(parts, cluster, [nodeAddressesOf(host)])),
+    ...(await signingRefusalsForNodes(parts, cluster, [nodeAddressesOf(host)])),
     ...same.map(
       ({ view }) =>
         `${host.name} and ${view.name} are the same machine and the same login: one failure would take down both nodes.`,
@@ -155,10 +162,10 @@ export async function unfitFor(parts: ClusterContext, cluster: StoredCluster, ch
 }
 
 /** The change with the data folder that it means. */
-export function withKeptDisk(store: FleetStore, change: MembersChange): MembersChange {
+export function withResolvedDataFolder(store: FleetStore, change: MembersChange): MembersChange {
   const replaced = replacedOn(store, change);
   if (replaced === null || change.kind !== 'replace' || !change.keepsDisk || change.dataFolder !== null) return change;
-  return { ...change, dataFolder: (carriedBeside(store, change) ?? replaced).dataFolder };
+  return { ...change, dataFolder: (otherMemberOnHost(store, change) ?? replaced).dataFolder };
 }
 
 /** The node on the same host that is replaced. null: the new node is on another host. */
@@ -171,7 +178,7 @@ function replacedOn(store: FleetStore, change: MembersChange): StoredMember | nu
  * The host's other node of this cluster, apart from the replaced one. A removed node only counts if there is no
  * other.
  */
-export function carriedBeside(store: FleetStore, change: Coming): StoredMember | null {
+export function otherMemberOnHost(store: FleetStore, change: NewMemberChange): StoredMember | null {
   const replaced = replacedOn(store, change);
   const carried = store
     .listMembersOnHost(change.hostId)
@@ -180,9 +187,9 @@ export function carriedBeside(store: FleetStore, change: Coming): StoredMember |
 }
 
 /** Uses the requested ports. Otherwise those of an earlier attempt, of the replaced node, or of all other nodes. */
-async function hostFor(parts: ClusterContext, change: Coming): Promise<PlannedHost> {
+async function hostFor(parts: ClusterContext, change: NewMemberChange): Promise<PlannedHost> {
   const { store } = parts;
-  const here = [carriedBeside(store, change), replacedOn(store, change)].filter((one) => one !== null);
+  const here = [otherMemberOnHost(store, change), replacedOn(store, change)].filter((one) => one !== null);
   const members = here.length === 0 ? store.listMembers(change.clusterId) : here.slice(0, 1);
   const common = (port: 'peerPort' | 'clientPort') => {
     const [first] = members;

@@ -10,14 +10,14 @@ import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, leaderMember } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { nextStepsOr } from '../../monitoring/status/next-steps.ts';
+import { nextStepsOrDefault } from '../../monitoring/status/next-steps.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
-import { asNextStep, joined } from '../../state/failures/pure/advice.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
+import { asNextStep, joinAdvice } from '../../state/failures/pure/advice.ts';
 import type { StepName } from '../../state/operations/operations.ts';
-import type { ClusterWork } from '../install/cluster/rollout.ts';
-import { awaitReports, follow } from '../runner/follow.ts';
-import { followWork, WorkWatch } from '../runner/work-watch.ts';
+import type { ClusterStepContext } from '../install/cluster/rollout.ts';
+import { awaitReports, waitForStatus } from '../runner/follow.ts';
+import { waitWhileProgressing, ProgressMonitor } from '../runner/work-watch.ts';
 
 export interface ConfigurationStep {
   readonly isDone: (now: Configuration) => boolean;
@@ -28,7 +28,7 @@ export interface ConfigurationStep {
   readonly onDone?: (now: Configuration) => void;
 }
 
-export interface Asked {
+export interface ClusterCallOptions {
   readonly clusterId: string;
   readonly signal: AbortSignal;
 }
@@ -36,7 +36,7 @@ export interface Asked {
 const ANSWER_WITHIN_MS = 4000;
 
 /** The leader's current configuration. Throws FailureError `noLeader`. */
-export function configurationNow(port: NodePort, at: Asked): Promise<Configuration> {
+export function configurationNow(port: NodePort, at: ClusterCallOptions): Promise<Configuration> {
   return insist(port, at, 'The configuration could not be read', async ({ hostId, nodeId }) => {
     const { configuration } = await port.agents.call(hostId, 'configuration', { nodeId });
     return { configuration };
@@ -47,7 +47,11 @@ export function configurationNow(port: NodePort, at: Asked): Promise<Configurati
  * Waits until the nodes use the new configuration. Throws FailureError `reconfigureRefused` with the leader's reason,
  * or `noLeader`.
  */
-export async function reconfigure({ parts, cluster, run }: ClusterWork, row: StepName, step: ConfigurationStep) {
+export async function reconfigureMembers(
+  { parts, cluster, run }: ClusterStepContext,
+  row: StepName,
+  step: ConfigurationStep,
+) {
   const [port, at] = [parts.nodes, { clusterId: cluster.clusterId, signal: run.signal }];
   await run.step(row, async () => {
     const reached = await insist(port, at, step.failed, async ({ hostId, nodeId }) => {
@@ -72,22 +76,24 @@ type Heard = { readonly configuration: Configuration } | { readonly reason: stri
 /** The leader refuses a change while a learner is behind or a voter is missing. Both may be temporary. */
 async function insist(
   port: NodePort,
-  at: Asked,
+  at: ClusterCallOptions,
   failed: string,
   ask: (leader: MemberStatus) => Promise<Heard>,
 ): Promise<Configuration> {
-  const watch = new WorkWatch(port.status(at.clusterId));
-  let deadline = port.clock() + limitMs.agreement;
+  const watch = new ProgressMonitor(port.status(at.clusterId));
+  let deadline = port.clock() + timeoutsMs.agreement;
   let reason: string | null = null;
-  for (let left = limitMs.agreement; left > 0; left = deadline - port.clock()) {
-    const leader = await followWork(port, { ...at, timeoutMs: left }, leaderMember);
+  for (let left = timeoutsMs.agreement; left > 0; left = deadline - port.clock()) {
+    const leader = await waitWhileProgressing(port, { ...at, timeoutMs: left }, leaderMember);
     if (leader === null) break;
     const heard = await asking(() => ask(leader));
     if ('configuration' in heard) return heard.configuration;
     reason = heard.reason;
     const askedAt = port.clock();
-    await follow(port, { ...at, timeoutMs: limitMs.nextSample }, (now) => (isNews(now, askedAt) ? now : null));
-    if (watch.hasProgressed(port.status(at.clusterId))) deadline = port.clock() + limitMs.agreement;
+    await waitForStatus(port, { ...at, timeoutMs: timeoutsMs.nextSample }, (now) =>
+      isNews(now, askedAt) ? now : null,
+    );
+    if (watch.hasProgressed(port.status(at.clusterId))) deadline = port.clock() + timeoutsMs.agreement;
   }
   at.signal.throwIfAborted();
   const status = port.status(at.clusterId);
@@ -95,7 +101,7 @@ async function insist(
   throw new FailureError({
     kind: reason === null ? 'noLeader' : 'reconfigureRefused',
     message: `${failed}: ${reason ?? `${name} has no leader`}.`,
-    ...asNextStep(joined([...nextStepsOr(status, 'Fix the problem.'), 'Then run this again to continue.'])),
+    ...asNextStep(joinAdvice([...nextStepsOrDefault(status, 'Fix the problem.'), 'Then run this again to continue.'])),
   });
 }
 

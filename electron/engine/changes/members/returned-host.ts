@@ -13,7 +13,7 @@ import {
 import type { FleetStore } from '../../state/store/store.ts';
 
 const LEFT = 'leftNode';
-const MOST_ON_ONE_HOST = 100;
+const MAX_ON_ONE_HOST = 100;
 
 const leftSchema = z.object({
   place: storedHostSchema.shape.place.unwrap(),
@@ -27,7 +27,11 @@ const leftSchema = z.object({
  * Called before the host and its members are deleted from the store. A host that was never reached could not be
  * recognised again.
  */
-export function rememberLeft(store: FleetStore, { place, facts }: StoredHost, members: readonly StoredMember[]): void {
+export function rememberOrphanedNodes(
+  store: FleetStore,
+  { place, facts }: StoredHost,
+  members: readonly StoredMember[],
+): void {
   if (place === null) return;
   for (const member of members) {
     const cluster = store.getCluster(member.clusterId);
@@ -39,8 +43,8 @@ export function rememberLeft(store: FleetStore, { place, facts }: StoredHost, me
  * Adds the host's previous nodes again, as members that their clusters have removed. Returns clusters that were
  * destroyed meanwhile. They are added again with these nodes, to be destroyed on this host as well.
  */
-export function recallLeft(store: FleetStore, host: StoredHost): string[] {
-  const search = { kind: LEFT, schema: leftSchema, limit: MOST_ON_ONE_HOST };
+export function restoreOrphanedNodes(store: FleetStore, host: StoredHost): string[] {
+  const search = { kind: LEFT, schema: leftSchema, limit: MAX_ON_ONE_HOST };
   return store
     .findDocuments(search, (left) => isSameHome(left, host))
     .flatMap(({ cluster, member }) => {
@@ -55,7 +59,7 @@ export function recallLeft(store: FleetStore, host: StoredHost): string[] {
 }
 
 /** Forgets the nodes in homes inside a folder that was deleted. A new home at the same path is not their host. */
-export function forgetLeftIn(store: FleetStore, folder: string): void {
+export function forgetOrphanedNodesIn(store: FleetStore, folder: string): void {
   const search = { kind: LEFT, schema: leftSchema, limit: Number.POSITIVE_INFINITY };
   const isInside = ({ home, cluster }: z.infer<typeof leftSchema>) =>
     home?.startsWith(`${folder}/`) ?? cluster.origin === 'lab';

@@ -2,14 +2,14 @@
 import type { Remedy } from '../../../contract/remedies.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
-import type { ClusterStep, ClusterWork } from '../install/cluster/rollout.ts';
-import { midway } from '../runner/outcomes.ts';
-import { checkInPlace } from './check-in-place.ts';
-import { isInPlace, isOfLast } from './consequences.ts';
-import { type MembersFacts, presentIn } from './facts.ts';
-import { type Joining, joining } from './join.ts';
-import { leaving, removeAgain } from './leave.ts';
-import { checkServing, type Sequence, sayTolerance } from './work.ts';
+import type { ClusterStep, ClusterStepContext } from '../install/cluster/rollout.ts';
+import { withPartialProgress } from '../runner/outcomes.ts';
+import { checkInPlaceReplacement } from './check-in-place.ts';
+import { isInPlaceReplacement, replacesOnlyVoter } from './consequences.ts';
+import { type MembersFacts, outgoingMemberOf } from './facts.ts';
+import { type JoinSteps, joinSteps } from './join.ts';
+import { leaveSteps, retryRemovalAdvice } from './leave.ts';
+import { checkServing, type StepSequence, reportFaultTolerance } from './work.ts';
 
 /** The command that gives this order. */
 export function remedyFor({ change, cluster, member, begun, hosts }: MembersFacts): Remedy {
@@ -18,51 +18,54 @@ export function remedyFor({ change, cluster, member, begun, hosts }: MembersFact
   return { kind: `${change.kind}Node`, cluster: cluster.name, node: member?.name, host, folder };
 }
 
-export function adding(facts: MembersFacts): Sequence {
-  const come = joining(facts);
+export function addNodeSequence(facts: MembersFacts): StepSequence {
+  const come = joinSteps(facts);
   return {
     steps: [...asLearner(come), come.promote, checkServing(come.node)],
-    onFailure: (work, error, done) => (done ? midway(error, done, goOnJoining(work, come)) : error),
-    outcome: async (work) => `${come.node().name} on ${facts.hosts.coming} is now a voter. ${await sayTolerance(work)}`,
+    onFailure: (work, error, done) => (done ? withPartialProgress(error, done, goOnJoining(work, come)) : error),
+    outcome: async (work) =>
+      `${come.node().name} on ${facts.hosts.coming} is now a voter. ${await reportFaultTolerance(work)}`,
   };
 }
 
-export function removing(facts: MembersFacts): Sequence {
-  const { member, host } = presentIn(facts);
+export function removeNodeSequence(facts: MembersFacts): StepSequence {
+  const { member, host } = outgoingMemberOf(facts);
   const { cluster } = facts;
-  const go = leaving(facts, { ifNotCleaned: 'fail' });
+  const go = leaveSteps(facts, { ifNotCleaned: 'fail' });
   return {
     steps: [go.handOver, go.remove, checkServing(), go.clean, go.forget],
     onFailure: (_, error, done) =>
-      failureOf(error).kind === 'notCleaned' ? error : midway(error, done, removeAgain(cluster, member)),
+      failureOf(error).kind === 'notCleaned'
+        ? error
+        : withPartialProgress(error, done, retryRemovalAdvice(cluster, member)),
     outcome: async (work) =>
-      `${member.name} was removed from ${cluster.name} and deleted from ${host.name}.${go.cleaning().proof} ${await sayTolerance(work)}`,
+      `${member.name} was removed from ${cluster.name} and deleted from ${host.name}.${go.cleaning().proof} ${await reportFaultTolerance(work)}`,
   };
 }
 
-export function replacing(facts: MembersFacts): Sequence {
-  return isInPlace(facts.change, facts.member) ? replacingInPlace(facts) : replacingElsewhere(facts);
+export function replaceNodeSequence(facts: MembersFacts): StepSequence {
+  return isInPlaceReplacement(facts.change, facts.member) ? replacingInPlace(facts) : replacingElsewhere(facts);
 }
 
 /** The old node leaves before the new one votes: it may be dead, and one more voter could raise the quorum. */
-function replacingElsewhere(facts: MembersFacts): Sequence {
-  const { member, host } = presentIn(facts);
-  const come = joining(facts);
-  const go = leaving(facts, { ifNotCleaned: 'report' });
+function replacingElsewhere(facts: MembersFacts): StepSequence {
+  const { member, host } = outgoingMemberOf(facts);
+  const come = joinSteps(facts);
+  const go = leaveSteps(facts, { ifNotCleaned: 'report' });
   const promote = { ...come.promote, says: 'promote the new node to a voter' };
   return {
     steps: [
       ...asLearner(come),
-      ...(isOfLast(facts) ? [promote, go.handOver, go.remove] : [go.handOver, go.remove, promote]),
+      ...(replacesOnlyVoter(facts) ? [promote, go.handOver, go.remove] : [go.handOver, go.remove, promote]),
       checkServing(come.node),
       go.clean,
       go.forget,
     ],
-    onFailure: (work, error, done) => (done ? midway(error, done, goOnJoining(work, come)) : error),
+    onFailure: (work, error, done) => (done ? withPartialProgress(error, done, goOnJoining(work, come)) : error),
     async outcome(work) {
       const { proof, left } = go.cleaning();
       const votes = `${come.node().name} on ${facts.hosts.coming} has replaced ${member.name} as a voter.`;
-      return `${votes} ${await sayTolerance(work)} ${left ?? `${member.name} was deleted from ${host.name}.${proof}`}`;
+      return `${votes} ${await reportFaultTolerance(work)} ${left ?? `${member.name} was deleted from ${host.name}.${proof}`}`;
     },
   };
 }
@@ -71,17 +74,17 @@ function replacingElsewhere(facts: MembersFacts): Sequence {
  * For a node whose data is lost or damaged. The old node goes first, because the new one uses its ports. So the host is
  * checked before anything is removed. The store has both nodes until the end, so that the same order continues.
  */
-function replacingInPlace(facts: MembersFacts): Sequence {
-  const { member, host } = presentIn(facts);
+function replacingInPlace(facts: MembersFacts): StepSequence {
+  const { member, host } = outgoingMemberOf(facts);
   const cluster = facts.cluster.name;
-  const come = joining(facts);
-  const go = leaving(facts, { ifNotCleaned: 'report' });
+  const come = joinSteps(facts);
+  const go = leaveSteps(facts, { ifNotCleaned: 'report' });
   const oneLess = (data: string) =>
     `${member.name} was removed from ${cluster}${data}. Until ${come.node().name} is a voter, the cluster has one voter fewer.`;
   return {
     steps: [
       come.choose,
-      checkInPlace(host, member, come.node),
+      checkInPlaceReplacement(host, member, come.node),
       come.enlist,
       go.handOver,
       { ...go.remove, done: () => oneLess('') },
@@ -100,16 +103,16 @@ function replacingInPlace(facts: MembersFacts): Sequence {
       go.forget,
     ],
     onFailure: (_, error, done) =>
-      midway(error, done, advice(`Replace ${member.name} again to continue.`, remedyFor(facts))),
+      withPartialProgress(error, done, advice(`Replace ${member.name} again to continue.`, remedyFor(facts))),
     async outcome(work) {
       const votes = `${come.node().name} has replaced ${member.name} as a voter, on the same host ${host.name}.`;
-      return [votes, await sayTolerance(work), go.cleaning().left ?? []].flat().join(' ');
+      return [votes, await reportFaultTolerance(work), go.cleaning().left ?? []].flat().join(' ');
     },
   };
 }
 
 /** The steps until the new node has caught up, in a cluster that has lost no voter for it. */
-function asLearner({ node, choose, check, enlist, install, takeIn, start }: Joining): ClusterStep[] {
+function asLearner({ node, choose, check, enlist, install, takeIn, start }: JoinSteps): ClusterStep[] {
   return [
     choose,
     // Before the lock, because that is the first file that Synod creates there.
@@ -121,7 +124,7 @@ function asLearner({ node, choose, check, enlist, install, takeIn, start }: Join
   ];
 }
 
-function goOnJoining({ parts, cluster }: ClusterWork, { node }: Joining): Advice {
+function goOnJoining({ parts, cluster }: ClusterStepContext, { node }: JoinSteps): Advice {
   const { name, memberSlot } = node();
   if (parts.nodes.status(cluster.clusterId).voters.includes(memberSlot)) return 'Run this again to continue.';
   return advice('Run this again to continue, or remove the node.', {

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { MembersChange } from '../../../contract/members.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
-import { asFounder, type StoredCluster } from '../../state/store/records.ts';
+import { foundingMemberFields, type StoredCluster } from '../../state/store/records.ts';
 import { membersChanges } from './members.ts';
 
 function planOf(change: MembersChange) {
@@ -11,7 +11,7 @@ function planOf(change: MembersChange) {
     change,
     status,
     cluster: status.cluster as StoredCluster,
-    member: { ...node, ...asFounder, clusterId, dataFolder: null },
+    member: { ...node, ...foundingMemberFields, clusterId, dataFolder: null },
     begun: null,
     hosts: { coming: 'host-1', present: 'host-1' },
     unfit: [],

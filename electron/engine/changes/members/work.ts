@@ -1,29 +1,29 @@
 /** What the steps of all changes of members share. */
-import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { DEFAULT_TIMEOUTS, EtcdClient } from '../../hosts/etcd/client.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { loggedOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
-import { QUORUM, WRITE_AND_READ } from '../install/cluster/phases.ts';
-import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
+import { loggedAddressOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
+import { QUORUM_STEP, WRITE_AND_READ_STEP } from '../install/cluster/phases.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningParts } from '../install/cluster/rollout.ts';
 import { verifyServing, waitForQuorum } from '../install/host/serving.ts';
-import type { Plan } from '../runner/change.ts';
+import type { ChangePlan } from '../runner/change.ts';
 import { awaitReports } from '../runner/follow.ts';
 
 export type NamedHost = Pick<StoredHost, 'hostId' | 'name'>;
 
 /** The part of a plan that differs between the kinds of changes. */
-export type Sequence = Pick<Plan<ProvisioningParts>, 'steps' | 'outcome' | 'onFailure'>;
+export type StepSequence = Pick<ChangePlan<ProvisioningParts>, 'steps' | 'outcome' | 'onFailure'>;
 
 /**
  * Stores the member. From now on, also stores the cluster's first members, because configuration files always name
  * those.
  */
-export function putMember({ parts: { store }, cluster }: ClusterWork, member: StoredMember): void {
+export function putMember({ parts: { store }, cluster }: ClusterStepContext, member: StoredMember): void {
   const { clusterId } = cluster;
   store.transaction(() => {
     const now = store.getCluster(clusterId);
     if (now !== null && now.founders.length === 0)
-      store.putCluster({ ...now, founders: store.listMembers(clusterId).map(loggedOf) });
+      store.putCluster({ ...now, founders: store.listMembers(clusterId).map(loggedAddressOf) });
     store.putMember(member);
     const unmanaged = now?.unmanaged?.filter(({ nodeId }) => nodeId !== member.nodeId);
     if (unmanaged) store.putCluster({ ...store.cluster(clusterId), unmanaged });
@@ -31,7 +31,7 @@ export function putMember({ parts: { store }, cluster }: ClusterWork, member: St
 }
 
 /** The cluster's current record in the store. */
-export function clusterNow({ parts, cluster }: ClusterWork): StoredCluster {
+export function currentCluster({ parts, cluster }: ClusterStepContext): StoredCluster {
   return parts.store.getCluster(cluster.clusterId) ?? cluster;
 }
 
@@ -41,19 +41,19 @@ export function checkServing(including?: () => Pick<StoredMember, 'memberSlot'>)
     title: 'Check that the cluster serves',
     risk: 'none',
     says: 'check that a leader has a quorum, and that every working node reads a test write',
-    rows: [QUORUM, WRITE_AND_READ],
+    rows: [QUORUM_STEP, WRITE_AND_READ_STEP],
     async run(work) {
       const { parts, cluster, run } = work;
       const { clusterId } = cluster;
       const wanted = including === undefined ? { clusterId } : { clusterId, including: including() };
-      await run.step(QUORUM, (report) => waitForQuorum(parts.nodes, { ...wanted, report }, run.signal));
-      await run.step(WRITE_AND_READ, async () => {
+      await run.step(QUORUM_STEP, (report) => waitForQuorum(parts.nodes, { ...wanted, report }, run.signal));
+      await run.step(WRITE_AND_READ_STEP, async () => {
         const status = parts.nodes.status(clusterId);
         const members = parts.store
           .listMembers(clusterId)
           .filter(({ memberSlot }) => status.working.includes(memberSlot));
         const listening = await Promise.all(members.map((member) => atPresentAddress(work, member)));
-        return verifyServing(await parts.ways.toPorts(cluster, listening), status, run.signal);
+        return verifyServing(await parts.routes.toPorts(cluster, listening), status, run.signal);
       });
     },
   };
@@ -63,25 +63,25 @@ export function checkServing(including?: () => Pick<StoredMember, 'memberSlot'>)
  * A node keeps its former address until an apply moves it to the new address of its host. That apply may be refused
  * until a lost member is replaced, so a change of members must not depend on it.
  */
-async function atPresentAddress(work: ClusterWork, member: StoredMember): Promise<StoredMember> {
-  const cluster = clusterNow(work);
+async function atPresentAddress(work: ClusterStepContext, member: StoredMember): Promise<StoredMember> {
+  const cluster = currentCluster(work);
   if (cluster.lifecycle === 'provisioned' || member.formerAddresses === undefined) return member;
   const former = member.formerAddresses.map((clientAddress) => ({ ...member, clientAddress, listenClient: undefined }));
-  for (const way of await work.parts.ways.toPorts(cluster, [member, ...former])) {
+  for (const route of await work.parts.routes.toPorts(cluster, [member, ...former])) {
     work.run.signal.throwIfAborted();
-    const client = new EtcdClient(way, { ...DEFAULT_TIMEOUTS, isPatient: false });
+    const client = new EtcdClient(route, { ...DEFAULT_TIMEOUTS, isPatient: false });
     const answer = await client.status().catch(() => null);
     client.close();
-    if (answer !== null) return way.member;
+    if (answer !== null) return route.member;
   }
   return member;
 }
 
 /** Waits for a while until all voters work, then reports how many more may fail. */
-export async function sayTolerance({ parts: { nodes }, cluster, run }: ClusterWork): Promise<string> {
+export async function reportFaultTolerance({ parts: { nodes }, cluster, run }: ClusterStepContext): Promise<string> {
   const isWhole = (now: ClusterStatus) => now.working.length === now.voters.length;
   const { voters, working, quorumSize } = await awaitReports(nodes, { ...cluster, signal: run.signal }, isWhole);
   const spare = Math.max(0, working.length - quorumSize);
-  const failures = spare === 0 ? 'no failure' : counted(spare, 'failure');
-  return `${cluster.name} has ${counted(voters.length, 'voter')}, ${working.length} of them working: ${failures} can be tolerated.`;
+  const failures = spare === 0 ? 'no failure' : pluralize(spare, 'failure');
+  return `${cluster.name} has ${pluralize(voters.length, 'voter')}, ${working.length} of them working: ${failures} can be tolerated.`;
 }

@@ -18,14 +18,14 @@ const swap = (verdict: CheckItem['verdict'], found: string): CheckItem => ({
 
 /** The result if the commands end with this error and the last check finds `after`. */
 function outcomeOf(kind: SshErrorKind, after: CheckItem | undefined) {
-  const looks = [swap('warn', 'used'), after];
+  const inspects = [swap('warn', 'used'), after];
   const run: Pick<OperationRun, 'announce' | 'step'> = {
     announce: () => undefined,
     step: (_, action) => action({ progress: () => undefined }),
   };
-  const look = async () => looks.shift();
+  const poll = async () => inspects.shift();
   const execute = () => Promise.reject(new SshError({ kind, problem: 'cut off', host: 'alpha', nextStep: 'Look.' }));
-  return runFix(run, { request, host: 'alpha', deeds: { look, execute } });
+  return runFix(run, { request, host: 'alpha', deeds: { poll, execute } });
 }
 
 it('reads back what became of commands whose end was not seen', async () => {

@@ -9,7 +9,7 @@ import { runScript } from '../../hosts/ssh/run-script.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { OperationBody, OperationRun } from '../../state/operations/operations.ts';
-import { oneHost, preflight } from './preflight.ts';
+import { singleHostPreflight, preflight } from './preflight.ts';
 
 export interface FixRequest {
   readonly hostId: string;
@@ -24,7 +24,7 @@ export interface FixRequest {
 /** How the fix accesses the host. */
 interface FixDeeds {
   /** Repeats the check. undefined: it could not be made. */
-  readonly look: () => Promise<CheckItem | undefined>;
+  readonly poll: () => Promise<CheckItem | undefined>;
   /** Runs the commands that were shown. Throws SshError. */
   readonly execute: () => Promise<unknown>;
 }
@@ -34,8 +34,8 @@ export function beginFix(parts: HostContext, request: FixRequest): Operation {
   const { name: host } = parts.hosts.get(hostId);
   return parts.operations.begin({ kind: 'hostFix', title: `Fix on ${host}: ${check}` }, (run) => {
     const { signal } = run;
-    const look = async () => {
-      const { hosts } = await preflight(parts, { ...oneHost(hostId), peerPort, clientPort }, signal);
+    const poll = async () => {
+      const { hosts } = await preflight(parts, { ...singleHostPreflight(hostId), peerPort, clientPort }, signal);
       return hosts[0]?.items.find((item) => item.check === check);
     };
     const execute = async () => {
@@ -43,7 +43,7 @@ export function beginFix(parts: HostContext, request: FixRequest): Operation {
       const shell = `set -e\n${commands.join('\n')}\n`;
       await runScript(root, { name: 'fix', effect: 'changes', shell }, { signal });
     };
-    return runFix(run, { request, host, deeds: { look, execute } });
+    return runFix(run, { request, host, deeds: { poll, execute } });
   });
 }
 
@@ -55,7 +55,7 @@ export async function runFix(
   const step = (name: string) => ({ hostId, host, step: name });
   run.announce(['Check', 'Run', 'Check again'].map(step));
   await run.step(step('Check'), async () => {
-    const found = await deeds.look();
+    const found = await deeds.poll();
     refuseOther(found?.fix ?? null, request, host);
     return { state: 'succeeded', detail: found?.found ?? null };
   });
@@ -70,7 +70,7 @@ export async function runFix(
   });
   const before = ran.state === 'unknown' ? 'The result of the commands is unknown' : 'The commands ran';
   const seen = await run.step(step('Check again'), async () => {
-    const found = await deeds.look();
+    const found = await deeds.poll();
     if (found === undefined || found.verdict === 'unknown')
       return { state: 'unknown', detail: found?.found ?? 'The check could not be run.' };
     if (found.verdict === 'pass') return { state: 'succeeded', detail: found.found };

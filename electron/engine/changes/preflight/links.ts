@@ -8,14 +8,20 @@ import { randomBytes } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { CheckLink } from '../../../contract/checks.ts';
-import { NO_INTERPRETER } from '../../hosts/registry/interpreted.ts';
+import type { LinkCheckResult } from '../../../contract/checks.ts';
+import { NO_INTERPRETER_EXIT_CODE } from '../../hosts/registry/interpreted.ts';
 import type { OwnAddress } from '../../hosts/registry/own-address.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import type { HostConnection } from '../../hosts/ssh/connection.ts';
 import type { ChannelExit, HostChannel } from '../../hosts/ssh/host-channel.ts';
-import { type Call, callCommand, LISTEN_SECONDS, listenCommand, parseCalls } from './probes/link-probe.ts';
-import { linkItem } from './pure/link-items.ts';
+import {
+  type ConnectResult,
+  connectCommand,
+  LISTEN_SECONDS,
+  listenCommand,
+  parseConnectResults,
+} from './probes/link-probe.ts';
+import { linkCheck } from './pure/link-items.ts';
 
 const READY_WITHIN_MS = 10_000;
 const END_WITHIN_MS = 2_000;
@@ -55,7 +61,7 @@ export async function checkLinks(
   hosts: readonly LinkHost[],
   signal: AbortSignal,
   heartbeatMs: number | null = null,
-): Promise<CheckLink[]> {
+): Promise<LinkCheckResult[]> {
   if (hosts.length < 2) return [];
   const word = randomBytes(8).toString('hex');
   const machines = [...Map.groupBy(hosts, ({ machineId }) => machineId).values()];
@@ -125,14 +131,14 @@ async function listen(
 
 function whyEnded({ exitCode, signal, error }: ChannelExit): string {
   if (error) return `its listener was disconnected: ${error.problem}`;
-  if (exitCode === NO_INTERPRETER) return noInterpreter;
+  if (exitCode === NO_INTERPRETER_EXIT_CODE) return noInterpreter;
   return `its listener exited immediately (${exitCode === null ? `by ${signal}` : `exit code ${exitCode}`})`;
 }
 
 interface Called {
   readonly logins: readonly LinkHost[];
   /** Results by address and port. */
-  readonly calls: ReadonlyMap<string, Call>;
+  readonly calls: ReadonlyMap<string, ConnectResult>;
   /** Why there are no results. null: there are. */
   readonly why: string | null;
 }
@@ -154,13 +160,13 @@ async function callFrom(of: {
   if (first === undefined) throw new RangeError('a machine must have at least one login');
   if (targets.length === 0) return { logins, calls: new Map(), why: null };
   try {
-    const { stdout, exitCode } = await first.connection.exec(callCommand(word, targets), {
-      expectedExitCodes: [0, NO_INTERPRETER],
+    const { stdout, exitCode } = await first.connection.exec(connectCommand(word, targets), {
+      expectedExitCodes: [0, NO_INTERPRETER_EXIT_CODE],
       timeoutMs: (LISTEN_SECONDS - 5) * 1000,
       signal,
     });
-    const calls = new Map(parseCalls(stdout).map((call) => [placeOf(call), call]));
-    return { logins, calls, why: exitCode === NO_INTERPRETER ? noInterpreter : null };
+    const calls = new Map(parseConnectResults(stdout).map((call) => [placeOf(call), call]));
+    return { logins, calls, why: exitCode === NO_INTERPRETER_EXIT_CODE ? noInterpreter : null };
   } catch (error) {
     // The error's message would contain the whole command, with the program and all addresses.
     const why = error instanceof SshError ? error.problem : (error as Error).message;
@@ -172,10 +178,10 @@ function linksFrom(of: {
   from: LinkHost;
   hosts: readonly LinkHost[];
   listeners: ReadonlyMap<LinkPort, Listening>;
-  calls: ReadonlyMap<string, Call>;
+  calls: ReadonlyMap<string, ConnectResult>;
   why: string | null;
   heartbeatMs: number | null;
-}): CheckLink[] {
+}): LinkCheckResult[] {
   return of.hosts
     .filter((to) => to !== of.from)
     .flatMap((to) =>
@@ -183,7 +189,7 @@ function linksFrom(of: {
         const { port, address, own, isOnlyForClients = false } = target;
         const at = of.listeners.get(target);
         const taken = at?.taken.get(port) ?? null;
-        return linkItem({
+        return linkCheck({
           fromHostId: of.from.hostId,
           toHostId: to.hostId,
           port,

@@ -11,7 +11,7 @@ const WITHIN_MS = 30_000;
  * One sentence for each path that is closed. Hosts that do not answer are left out. `gathered`: facts that were asked
  * for with the wanted addresses.
  */
-export async function closedPathsTo(
+export async function blockedPathsTo(
   { hosts, store }: HostContext,
   wanted: StoredHost,
   gathered: GatheredFacts,

@@ -8,27 +8,27 @@ import {
   DEFAULT_ELECTION_TIMEOUT_MS,
   DEFAULT_HEARTBEAT_MS,
 } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import type { CheckItem, CheckLink } from '../../../contract/checks.ts';
+import type { CheckItem, LinkCheckResult } from '../../../contract/checks.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { PreflightRequest } from '../../../contract/preflight.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
-import { type GatheredFacts, listeningIn } from '../../hosts/registry/facts.ts';
+import { type GatheredFacts, listenersOf } from '../../hosts/registry/facts.ts';
 import { runScript } from '../../hosts/ssh/run-script.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import type { HostConnection } from '../../hosts/ssh/connection.ts';
-import { elevated } from '../../hosts/ssh/elevation.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { elevatedExecutor } from '../../hosts/ssh/elevation.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import { plannedHost } from '../install/host/planned-host.ts';
 import type { PlannedHost } from '../install/plan/cluster-plan.ts';
 import { checkLinks, type LinkHost } from './links.ts';
 import { type DiskSync, diskSyncScript, parseDiskSync } from './probes/disk-sync.ts';
 import { type HostProbe, parseProbe, probeScript } from './probes/probe.ts';
 import { type ClockReading, medianOffset } from './pure/clock-items.ts';
-import { checkItems, silentItems, unreachableItems } from './pure/host-items.ts';
+import { hostChecks, unresponsiveHostChecks, unreachableHostChecks } from './pure/host-items.ts';
 
 export interface PreflightReport {
   readonly hosts: { readonly hostId: string; readonly items: CheckItem[] }[];
-  readonly links: CheckLink[];
+  readonly links: LinkCheckResult[];
 }
 
 interface Seen {
@@ -40,7 +40,7 @@ interface Seen {
   readonly sync: DiskSync | null;
 }
 
-export const oneHost = (hostId: string): PreflightRequest => ({
+export const singleHostPreflight = (hostId: string): PreflightRequest => ({
   hostIds: [hostId],
   dataDir: null,
   peerPort: null,
@@ -58,15 +58,18 @@ export async function preflight(
   const hostIds = [...new Set(request.hostIds)];
   for (const hostId of hostIds) parts.hosts.get(hostId);
   const machines: Machines = new Map();
-  const looks = await Promise.all(hostIds.map((hostId) => lookAt(parts, { hostId, request, signal, machines })));
-  const seen = looks.flatMap((look) => (Array.isArray(look) ? [] : [look]));
+  const inspections = await Promise.all(hostIds.map((hostId) => inspect(parts, { hostId, request, signal, machines })));
+  const seen = inspections.flatMap((inspection) => (Array.isArray(inspection) ? [] : [inspection]));
   const links = await checkLinks(seen.map(asLinkHost), signal, request.heartbeatMs);
   const median = medianOffset(hostIds.map((hostId) => parts.hosts.view(hostId).clockOffsetMs));
   const hosts = await Promise.all(
-    looks.map(async (look, at) => {
+    inspections.map(async (inspection, at) => {
       const hostId = hostIds[at] as string;
       const clock: ClockReading = { ...median, offsetMs: parts.hosts.view(hostId).clockOffsetMs };
-      return { hostId, items: Array.isArray(look) ? look : await itemsOf(parts, { ...look, request, clock }) };
+      return {
+        hostId,
+        items: Array.isArray(inspection) ? inspection : await itemsOf(parts, { ...inspection, request, clock }),
+      };
     }),
   );
   return { hosts, links };
@@ -84,7 +87,7 @@ interface Machine {
  */
 type Machines = Map<string, Promise<Machine | null>>;
 
-interface LookAt {
+interface InspectOptions {
   readonly machines: Machines;
   readonly hostId: string;
   readonly request: PreflightRequest;
@@ -92,17 +95,17 @@ interface LookAt {
 }
 
 /** The findings, or the final results if the host could not be examined. */
-async function lookAt(parts: HostContext, at: LookAt): Promise<Seen | CheckItem[]> {
+async function inspect(parts: HostContext, at: InspectOptions): Promise<Seen | CheckItem[]> {
   try {
-    return await look(parts, at);
+    return await inspection(parts, at);
   } catch (error) {
     if (!(error instanceof SshError) || at.signal.aborted) throw error;
     const view = parts.hosts.view(at.hostId);
-    return view.reachability.state === 'reachable' ? silentItems(view, error) : unreachableItems(view);
+    return view.reachability.state === 'reachable' ? unresponsiveHostChecks(view, error) : unreachableHostChecks(view);
   }
 }
 
-async function look(parts: HostContext, { hostId, request, signal, machines }: LookAt): Promise<Seen> {
+async function inspection(parts: HostContext, { hostId, request, signal, machines }: InspectOptions): Promise<Seen> {
   const { hosts } = parts;
   const gathered = await hosts.gather(hostId, signal);
   const connection = await hosts.connection(hostId, signal);
@@ -117,13 +120,13 @@ async function look(parts: HostContext, { hostId, request, signal, machines }: L
   };
   const key = [machineOf(gathered), gathered.place.homeDevice, gathered.facts.privilege].join(' ');
   const known = machines.get(key);
-  const looking = known ?? whole();
+  const inspecting = known ?? whole();
   if (known === undefined)
     machines.set(
       key,
-      looking.catch(() => null),
+      inspecting.catch(() => null),
     );
-  const first = await looking;
+  const first = await inspecting;
   const machine = first ?? (await whole());
   const probed = known === undefined || first === null ? machine.probed : `${machine.probed}\n${await ask(true)}`;
   const planned = await plannedHost(parts, hostId, request);
@@ -132,7 +135,7 @@ async function look(parts: HostContext, { hostId, request, signal, machines }: L
 
 function asLinkHost({ hostId, planned, connection, gathered }: Seen): LinkHost {
   const node = nodeAddressesOf(planned.view);
-  const { peer, client } = listeningIn(gathered);
+  const { peer, client } = listenersOf(gathered);
   const isOnlyForClients = clientAddressOf(node) !== node.address || node.listenClient !== undefined;
   const ports = [
     { port: planned.peerPort, address: node.address, own: peer },
@@ -154,9 +157,9 @@ async function measureSync(
 ): Promise<DiskSync | null> {
   const script = { name: 'disk sync', effect: 'reads', shell: diskSyncScript(data.at) } as const;
   const elevation = { kind: 'sudo', password: null, needsTerminal: false } as const;
-  const executor = rights === 'sudo' ? elevated(connection, elevation) : connection;
+  const executor = rights === 'sudo' ? elevatedExecutor(connection, elevation) : connection;
   try {
-    return parseDiskSync(await runScript(executor, script, { patienceMs: limitMs.doubtfulDisk, signal }));
+    return parseDiskSync(await runScript(executor, script, { patienceMs: timeoutsMs.doubtfulDisk, signal }));
   } catch (error) {
     if (error instanceof SshError && error.kind === 'commandFailed') return null;
     throw error;
@@ -169,7 +172,7 @@ async function itemsOf(
 ): Promise<CheckItem[]> {
   const { request } = of;
   const others = parts.store.listHosts().filter((other) => other.hostId !== of.hostId);
-  return checkItems({
+  return hostChecks({
     host: of.planned,
     gathered: of.gathered,
     dataDir: request.dataDir,

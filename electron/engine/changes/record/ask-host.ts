@@ -7,17 +7,17 @@ import type { CommandLog } from '../../state/audit/command-log.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
-import { placeOf } from '../install/host/look.ts';
+import { hostPathsOf } from '../install/host/look.ts';
 import {
-  lookScript,
-  NO_FLOCK,
-  type RecordPlace,
-  recordScript,
-  releaseScript,
-  renewScript,
-  takeScript,
+  readRecordScript,
+  NO_FLOCK_EXIT_CODE,
+  type RecordLocation,
+  writeRecordScript,
+  releaseLockScript,
+  renewLockScript,
+  takeLockScript,
 } from './host-scripts.ts';
-import { LOCK_SECONDS, type LockOwner, ownerIn } from './lock-file.ts';
+import { LOCK_TTL_SECONDS, type LockOwner, parseLockOwner } from './lock-file.ts';
 
 export interface MemberHost {
   readonly cluster: Pick<StoredCluster, 'clusterId' | 'name' | 'place'>;
@@ -39,7 +39,7 @@ export interface LockAndRecord {
   readonly recordText: string | null;
 }
 
-export interface HostAnswer {
+export interface HostRecordReply {
   /** What is on the host. null: the request succeeded, and the host reported nothing else. */
   readonly kept: LockAndRecord | null;
   /** Folders that were created. */
@@ -48,30 +48,30 @@ export interface HostAnswer {
   readonly done: 'taken' | 'renewed' | 'written' | 'released' | null;
 }
 
-/** `lines`: output of `lockLines`. `made`: folders that are removed if they are empty. See `host-scripts.ts`. */
+/** `lines`: output of `lockFileLines`. `made`: folders that are removed if they are empty. See `host-scripts.ts`. */
 export type RecordChange =
   | { readonly kind: 'take' | 'renew'; readonly lines: string; readonly ttlSeconds: number }
   | { readonly kind: 'write'; readonly text: string; readonly sequence: number }
   | { readonly kind: 'release'; readonly made: readonly string[] };
 
-const limits = { patienceMs: LOCK_SECONDS * 1000 };
+const limits = { patienceMs: LOCK_TTL_SECONDS * 1000 };
 
-export const readRecord: ReadingScript<RecordPlace, HostAnswer> = {
+export const readRecord: ReadingScript<RecordLocation, HostRecordReply> = {
   name: 'readRecord',
   effect: 'reads',
   limits,
-  shell: lookScript,
+  shell: readRecordScript,
   read: parseAnswer,
 };
 
-export const changeRecord: Script<RecordPlace & { readonly change: RecordChange }, HostAnswer> = {
+export const changeRecord: Script<RecordLocation & { readonly change: RecordChange }, HostRecordReply> = {
   name: 'changeRecord',
   effect: 'changes',
   limits,
   shell: ({ change, ...at }) => {
-    if (change.kind === 'write') return recordScript(at, change);
-    if (change.kind === 'release') return releaseScript(at, change.made);
-    return change.kind === 'take' ? takeScript(at, change) : renewScript(at, change);
+    if (change.kind === 'write') return writeRecordScript(at, change);
+    if (change.kind === 'release') return releaseLockScript(at, change.made);
+    return change.kind === 'take' ? takeLockScript(at, change) : renewLockScript(at, change);
   },
   read: parseAnswer,
 };
@@ -82,7 +82,7 @@ interface HostRead {
   readonly log: CommandLog | null;
 }
 
-export interface HostAsk extends HostRead {
+export interface HostRecordRequest extends HostRead {
   /** Description for the audit log. */
   readonly what: string;
   readonly change: RecordChange;
@@ -90,11 +90,11 @@ export interface HostAsk extends HostRead {
 }
 
 /** Throws SshError, FailureError. */
-export async function readHost(
+export async function readHostRecord(
   parts: ClusterContext,
   at: MemberHost,
   { holder, signal, log }: HostRead,
-): Promise<HostAnswer> {
+): Promise<HostRecordReply> {
   const what = 'read the lock and the record';
   const input = { ...(await whereOn(parts, at, signal)), holder, token: '' };
   return parts.port
@@ -103,7 +103,11 @@ export async function readHost(
 }
 
 /** Throws SshError, FailureError. */
-export async function askHost(parts: ApplyContext, at: MemberHost, ask: HostAsk): Promise<HostAnswer> {
+export async function changeHostRecord(
+  parts: ApplyContext,
+  at: MemberHost,
+  ask: HostRecordRequest,
+): Promise<HostRecordReply> {
   const { holder, token, change, what, signal, log } = ask;
   const input = { ...(await whereOn(parts, at, signal)), holder, token, change };
   return parts.port
@@ -113,12 +117,12 @@ export async function askHost(parts: ApplyContext, at: MemberHost, ask: HostAsk)
 
 async function whereOn({ port }: ClusterContext, { cluster, host }: MemberHost, signal: AbortSignal) {
   const { home } = host.facts ?? (await port.gather(host.hostId, signal)).facts;
-  return { place: placeOf(cluster, home), clusterId: cluster.clusterId };
+  return { place: hostPathsOf(cluster, home), clusterId: cluster.clusterId };
 }
 
 const lockStateSchema = z.enum(['free', 'own', 'held', 'expired', 'foreign']);
 
-function parseAnswer(stdout: string): HostAnswer {
+function parseAnswer(stdout: string): HostRecordReply {
   const lines = stdout.split('\n').map((line) => line.split('\t'));
   const of = (key: string) => lines.filter((fields) => fields[0] === key);
   const lock = of('lock').at(-1);
@@ -136,7 +140,7 @@ function keptOf([, state = '', left = '', lock = '']: string[], [, record = '']:
   return {
     lock: lockStateSchema.parse(state),
     leftSeconds: Math.max(0, Number(left)),
-    owner: lock === '' ? null : ownerIn(text(lock)),
+    owner: lock === '' ? null : parseLockOwner(text(lock)),
     recordText: record === '' ? null : text(record),
   };
 }
@@ -144,7 +148,7 @@ function keptOf([, state = '', left = '', lock = '']: string[], [, record = '']:
 function scriptFailure(error: unknown, { host, what }: { host: string; what: string }): unknown {
   if (!(error instanceof SshError) || error.kind !== 'commandFailed') return error;
   const said = (error.stderr ?? '').trim().split('\n').at(-1) ?? '';
-  const hasNoFlock = error.exitCode === NO_FLOCK;
+  const hasNoFlock = error.exitCode === NO_FLOCK_EXIT_CODE;
   return new FailureError(
     {
       kind: hasNoFlock ? 'noFlock' : 'recordFailed',

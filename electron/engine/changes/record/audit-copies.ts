@@ -8,21 +8,25 @@ import * as z from 'zod';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
 import { MAX_LOG_BYTES } from '../../state/audit/pure/cluster-log.ts';
-import { type KeptEntry, type SharedEntry, sharedEntrySchema } from '../../state/audit/pure/shared-entry.ts';
-import { attempt, jsonAs } from '../../state/basics/attempt.ts';
+import {
+  type LocalAuditEntry,
+  type SharedAuditEntry,
+  sharedAuditEntrySchema,
+} from '../../state/audit/pure/shared-entry.ts';
+import { tryOrNull, parseJsonAs } from '../../state/basics/attempt.ts';
 import type { KeyPair } from '../../state/certificates/certificates.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { ApplyContext } from '../install/host/context.ts';
-import { placeOf } from '../install/host/look.ts';
+import { hostPathsOf } from '../install/host/look.ts';
 import {
   changeAuditLog,
-  type LogAnswer,
-  type LogChange,
-  logStateSchema,
+  type AuditLogReply,
+  type AuditLogChange,
+  auditLogStateSchema,
   readAuditLog,
   stateOfLog,
 } from './audit-script.ts';
-import { digestOf } from './cluster-record.ts';
+import { recordDigestOf } from './cluster-record.ts';
 import { signatureOf, verifierOf } from './signature.ts';
 
 /** A document for each cluster: what this console last saw on the hosts. */
@@ -31,7 +35,7 @@ const MAX_LINE_BYTES = 32 * 1024;
 const objectSchema = z.record(z.string(), z.unknown());
 
 const copySchema = z.object({
-  state: logStateSchema,
+  state: auditLogStateSchema,
   /** The `idOf` each of its lines. */
   lines: z.array(z.string()),
 });
@@ -201,7 +205,7 @@ export class AuditCopies {
       for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
         if (how === 'write' && patience.aborted) return;
         const copy = this.#copies(cluster.clusterId).nodes[nodeId] ?? EMPTY;
-        const at = { place: placeOf(cluster, home), nodeId, known: copy.state };
+        const at = { place: hostPathsOf(cluster, home), nodeId, known: copy.state };
         const change = how === 'write' ? this.#changeFor(cluster.clusterId, copy) : null;
         if (how === 'write' && change === null) return;
         const answer = await (change
@@ -220,7 +224,7 @@ export class AuditCopies {
   }
 
   /** null: the host has every entry. */
-  #changeFor(clusterId: string, copy: Copy): LogChange | null {
+  #changeFor(clusterId: string, copy: Copy): AuditLogChange | null {
     const wanted = this.#parts.audit.logs.retained(clusterId).flatMap(({ sealed }) => sealed?.line ?? []);
     const present = new Set(copy.lines);
     const missing = wanted.filter((line) => !present.has(idOf(line)));
@@ -233,14 +237,14 @@ export class AuditCopies {
 
   async #take(
     { cluster: { clusterId }, member }: Target,
-    { copy, change, answer }: { copy: Copy; change: LogChange | null; answer: NonNullable<LogAnswer> },
+    { copy, change, answer }: { copy: Copy; change: AuditLogChange | null; answer: NonNullable<AuditLogReply> },
   ): Promise<void> {
     const { store, audit, keysOf } = this.#parts;
     if (answer.kind === 'added' && answer.text === '') return;
     const written = answer.kind === 'written' ? change : null;
     const lines = (written ?? answer).text.split('\n').filter((line) => line.startsWith('{'));
     if (written === null) {
-      const open = lineOpener(clusterId, (await keysOf(clusterId).authorityHere()).certificates);
+      const open = auditLineVerifier(clusterId, (await keysOf(clusterId).authorityHere()).certificates);
       const known = new Set(audit.logs.entries(clusterId).map(({ sealed }) => sealed?.line));
       audit.logs.merge(
         clusterId,
@@ -258,10 +262,10 @@ export class AuditCopies {
   async #judgeAndSeal(clusterId: string, how: 'read' | 'write'): Promise<void> {
     const { store, audit, keysOf } = this.#parts;
     const { certificates, pair } = await keysOf(clusterId).authorityHere();
-    const trust = digestOf(certificates.toSorted().join());
+    const trust = recordDigestOf(certificates.toSorted().join());
     const entries = audit.logs.entries(clusterId);
     if (this.#copies(clusterId).trust !== trust) {
-      const open = lineOpener(clusterId, certificates);
+      const open = auditLineVerifier(clusterId, certificates);
       store.transaction(() => {
         for (const kept of entries) {
           if (kept.sealed === null) continue;
@@ -274,7 +278,7 @@ export class AuditCopies {
     }
     const unsealed = how === 'write' ? entries.filter(({ sealed }) => sealed === null) : [];
     if (unsealed.length > 0)
-      store.transaction(() => unsealed.forEach((kept) => audit.logs.seal(kept, sealEntry(kept.entry, pair))));
+      store.transaction(() => unsealed.forEach((kept) => audit.logs.seal(kept, signAuditEntry(kept.entry, pair))));
   }
 
   #copies(clusterId: string): Copies {
@@ -291,11 +295,11 @@ export class AuditCopies {
   }
 }
 
-const idOf = (line: string) => digestOf(line).slice(0, 16);
+const idOf = (line: string) => recordDigestOf(line).slice(0, 16);
 
-type Sealed = NonNullable<KeptEntry['sealed']>;
-interface OpenedLine {
-  readonly entry: SharedEntry;
+type Sealed = NonNullable<LocalAuditEntry['sealed']>;
+interface VerifiedAuditLine {
+  readonly entry: SharedAuditEntry;
   readonly sealed: Sealed;
 }
 
@@ -303,7 +307,7 @@ interface OpenedLine {
  * A line of a cluster's audit log on a host: one JSON object for each version of an entry, signed like the record.
  * `authority` null: this console does not have the CA key.
  */
-function sealEntry(entry: SharedEntry, authority: KeyPair | null): Sealed {
+function signAuditEntry(entry: SharedAuditEntry, authority: KeyPair | null): Sealed {
   if (authority === null) return { line: JSON.stringify(entry), signature: 'unsigned' };
   return { line: JSON.stringify({ ...entry, signature: signatureOf(entry, authority) }), signature: 'signed' };
 }
@@ -312,13 +316,16 @@ function sealEntry(entry: SharedEntry, authority: KeyPair | null): Sealed {
  * `authorities`: the trusted certificates as PEM. The function returns null for a line that is damaged, belongs to
  * another cluster, or names a trusted CA that has not signed it.
  */
-function lineOpener(clusterId: string, authorities: readonly string[]): (line: string) => OpenedLine | null {
+function auditLineVerifier(
+  clusterId: string,
+  authorities: readonly string[],
+): (line: string) => VerifiedAuditLine | null {
   const verify = verifierOf(authorities);
   return (line) => {
-    const fields = Buffer.byteLength(line) > MAX_LINE_BYTES ? null : jsonAs(objectSchema, line);
-    const entry = sharedEntrySchema.safeParse(fields).data;
+    const fields = Buffer.byteLength(line) > MAX_LINE_BYTES ? null : parseJsonAs(objectSchema, line);
+    const entry = sharedAuditEntrySchema.safeParse(fields).data;
     if (fields === null || entry?.clusterId !== clusterId) return null;
-    const verdict = attempt(() => verify(fields).kind) ?? 'mismatch';
+    const verdict = tryOrNull(() => verify(fields).kind) ?? 'mismatch';
     if (verdict === 'mismatch') return null;
     const signature = ({ valid: 'signed', none: 'unsigned', otherAuthority: 'unverified' } as const)[verdict];
     return { entry, sealed: { line, signature } };

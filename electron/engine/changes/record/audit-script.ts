@@ -7,30 +7,30 @@
  */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { auditLogOf, type HostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { auditLogPathOf, type HostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ReadingScript, Script } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { MAX_LOG_BYTES } from '../../state/audit/pure/cluster-log.ts';
 
 /** Identifies the contents of a file, up to `MAX_LOG_BYTES`. A missing file counts as empty. */
-export const logStateSchema = z.object({
+export const auditLogStateSchema = z.object({
   bytes: z.number().int().min(0).max(MAX_LOG_BYTES),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
 });
-export type LogState = z.infer<typeof logStateSchema>;
+export type AuditLogState = z.infer<typeof auditLogStateSchema>;
 
-export const stateOfLog = (text: string): LogState => ({
+export const stateOfLog = (text: string): AuditLogState => ({
   bytes: Buffer.byteLength(text),
   sha256: createHash('sha256').update(text).digest('hex'),
 });
 
-export interface LogPlace {
-  readonly place: HostPlace;
+export interface AuditLogLocation {
+  readonly place: HostPaths;
   readonly nodeId: string;
-  readonly known: LogState;
+  readonly known: AuditLogState;
 }
 
-export interface LogChange {
+export interface AuditLogChange {
   readonly kind: 'append' | 'replace';
   /** Whole lines. */
   readonly text: string;
@@ -40,15 +40,15 @@ export interface LogChange {
  * `written`: the change was made. `added`: `text` follows what the console knew. `other`: `text` is the whole file.
  * null: the node is not installed there.
  */
-export type LogAnswer = {
+export type AuditLogReply = {
   readonly kind: 'written' | 'added' | 'other';
-  readonly state: LogState;
+  readonly state: AuditLogState;
   readonly text: string;
 } | null;
 
 const limits = { timeoutMs: 30_000, maxOutputBytes: 2 * MAX_LOG_BYTES };
 
-export const readAuditLog: ReadingScript<LogPlace, LogAnswer> = {
+export const readAuditLog: ReadingScript<AuditLogLocation, AuditLogReply> = {
   name: 'readAuditLog',
   effect: 'reads',
   limits,
@@ -56,7 +56,7 @@ export const readAuditLog: ReadingScript<LogPlace, LogAnswer> = {
   read: parseAnswer,
 };
 
-export const changeAuditLog: Script<LogPlace & { readonly change: LogChange }, LogAnswer> = {
+export const changeAuditLog: Script<AuditLogLocation & { readonly change: AuditLogChange }, AuditLogReply> = {
   name: 'changeAuditLog',
   effect: 'changes',
   limits,
@@ -65,13 +65,13 @@ export const changeAuditLog: Script<LogPlace & { readonly change: LogChange }, L
 };
 
 /** It holds the flock of the scripts that execute a plan, so it never writes into a folder that is being removed. */
-function script({ place, nodeId, known }: LogPlace, change: LogChange | null): string {
+function script({ place, nodeId, known }: AuditLogLocation, change: AuditLogChange | null): string {
   return `set -eu
 umask 077
 LC_ALL=C; export LC_ALL
 exec 9<${place.name === 'home' ? '"$HOME"' : '/'}
 flock ${change ? '' : '-s '}-w 10 9
-log=${shellQuote(auditLogOf(place.node(nodeId)))}
+log=${shellQuote(auditLogPathOf(place.node(nodeId)))}
 [ -f ${shellQuote(place.node(nodeId).config)} ] || { echo absent; exit 0; }
 [ ! -L "$log" ] && { [ -f "$log" ] || [ ! -e "$log" ]; } || { echo "$log is not a plain file" >&2; exit 1; }
 first() { [ ! -f "$log" ] || head -c "$1" "$log"; }
@@ -90,20 +90,20 @@ echo
 }
 
 /** Nothing waits for the disk after an append: what a power cut takes is still on other hosts, and is sent again. */
-function writeLines({ kind, text }: LogChange): string {
+function writeLines({ kind, text }: AuditLogChange): string {
   const print = `printf %s ${shellQuote(Buffer.from(text).toString('base64'))} | base64 -d`;
   if (kind === 'append') return `${print} >> "$log"`;
   return `new=$log.synod-new; trap 'rm -f -- "$new"' EXIT; rm -f -- "$new"
   ${print} > "$new"; sync "$new"; mv -f -- "$new" "$log"`;
 }
 
-function parseAnswer(stdout: string): LogAnswer {
+function parseAnswer(stdout: string): AuditLogReply {
   // A login shell may print before the script does.
   const [kind, bytes, sha256, text = ''] = (stdout.trimEnd().split('\n').at(-1) ?? '').split('\t');
   if (kind === 'absent') return null;
   return {
     kind: z.enum(['written', 'added', 'other']).parse(kind),
-    state: logStateSchema.parse({ bytes: Number(bytes), sha256 }),
+    state: auditLogStateSchema.parse({ bytes: Number(bytes), sha256 }),
     text: Buffer.from(text, 'base64').toString('utf8'),
   };
 }

@@ -3,36 +3,42 @@
  * after the last one. The record on the hosts says that the operation is running, and later how it ended.
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { HostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { HostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
-import { consoleIdOf, holderOf, loginHere } from '../../state/audit/this-console.ts';
-import { dutiesOf } from '../../state/certificates/duty-secrets.ts';
-import { readNotes } from '../../state/certificates/key-notes.ts';
+import { consoleIdOf, lockHolderOf, localUserAtHost } from '../../state/audit/this-console.ts';
+import { loadDuties } from '../../state/certificates/duty-secrets.ts';
+import { readKeyMetadata } from '../../state/certificates/key-notes.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import { keepKnownRecord, knownRecord } from '../../state/store/known-records.ts';
+import { saveKnownRecord, knownRecord } from '../../state/store/known-records.ts';
 import { withSharedSettings } from '../../state/store/pure/pending-settings.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import { unfinishedChangesOf } from '../../state/store/unfinished-change.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
 import type { LockFence } from '../install/host/lock-fence.ts';
-import type { ClaimPlace, ClaimRequest, Lock } from '../runner/change.ts';
+import type { ClaimContext, ClaimRequest, ClusterLock } from '../runner/change.ts';
 import { isSameChange } from '../runner/progress.ts';
-import { askHost, type MemberHost } from './ask-host.ts';
+import { changeHostRecord, type MemberHost } from './ask-host.ts';
 import {
   claimedSequence,
   claimsStamps,
-  digestOf,
+  recordDigestOf,
   digestOfDuties,
-  nodesOf,
+  recordedNodesOf,
   type RecordedOperation,
   type RecordedProgress,
-  recordOf,
+  clusterRecordOf,
   signRecord,
 } from './cluster-record.ts';
-import { type Judging, refuseOthersRecords, type SeenOn } from './judge.ts';
-import { askedHostsOf, hostsOf, judgingOf, lookAtRecord, seenIn } from './look-at-record.ts';
+import { type RecordCheckContext, refuseForeignRecords, type RecordOnHost } from './judge.ts';
+import {
+  hostsToQuery,
+  memberHostsOf,
+  recordCheckContextOf,
+  checkHostRecords,
+  recordsInReply,
+} from './look-at-record.ts';
 import { OperationLock } from './operation-lock.ts';
 
 /** A console that reaches only former members may go on writing records there. They must never count as the newer ones. */
@@ -41,7 +47,7 @@ const RECORDS_PER_GENERATION = 1_000_000;
 const SKIPPED_AFTER_LOSS = 10_000;
 const WHOLE = { hostId: null, host: null };
 
-export class Claim implements Lock {
+export class ClusterClaim implements ClusterLock {
   /** Like the operation's own `run`, but its signal also aborts when the lock is lost. */
   readonly run: OperationRun;
   readonly #parts: ApplyContext;
@@ -55,7 +61,7 @@ export class Claim implements Lock {
   #hasStamps = false;
   #state: 'free' | 'taken' | 'recorded' = 'free';
 
-  constructor(parts: ApplyContext, request: ClaimRequest, at: ClaimPlace) {
+  constructor(parts: ApplyContext, request: ClaimRequest, at: ClaimContext) {
     this.#parts = parts;
     this.#request = request;
     this.#log = at.log;
@@ -81,28 +87,28 @@ export class Claim implements Lock {
   }
 
   /** For scripts that change a host. */
-  readonly fence = (place: HostPlace): LockFence => this.#fence(place, this.#mayVanish);
+  readonly fence = (place: HostPaths): LockFence => this.#fence(place, this.#mayVanish);
 
   /** For scripts that remove a node from its host together with the lock. */
-  readonly fenceOfLeaving = (place: HostPlace): LockFence => this.#fence(place, true);
+  readonly fenceOfLeaving = (place: HostPaths): LockFence => this.#fence(place, true);
 
   /** Like `fence`, but null on a host that was not locked, such as that of a node which a recovery leaves out. */
-  guardOn({ host, place }: { host: { hostId: string }; place: HostPlace }): LockFence | null {
+  guardOn({ host, place }: { host: { hostId: string }; place: HostPaths }): LockFence | null {
     return this.#lock.hosts.held.some(({ at }) => at.host.hostId === host.hostId) ? this.fence(place) : null;
   }
 
-  #fence(place: HostPlace, mayVanish: boolean): LockFence {
+  #fence(place: HostPaths, mayVanish: boolean): LockFence {
     const { clusterId } = this.#request.cluster;
     return { path: place.operationLock(clusterId), token: this.#lock.token, mayVanish };
   }
 
-  /** See `lookAtRecord`. */
-  look(): Promise<boolean> {
-    return lookAtRecord(this.#parts, this.#request.cluster, { signal: this.run.signal, log: this.#log });
+  /** See `checkHostRecords`. */
+  poll(): Promise<boolean> {
+    return checkHostRecords(this.#parts, this.#request.cluster, { signal: this.run.signal, log: this.#log });
   }
 
   /**
-   * Takes the lock and records that the operation is running. Throws FailureError `lockedByOther`, `behind`,
+   * Takes the lock and records that the operation is running. Throws FailureError `lockedByOtherError`, `behind`,
    * `recordNotOurs`, `noMajority`. Then nothing was changed.
    */
   async take(): Promise<void> {
@@ -110,7 +116,7 @@ export class Claim implements Lock {
     await this.run.step({ ...WHOLE, step: 'Lock' }, async () => {
       this.#state = 'taken';
       const { needs } = this.#request;
-      const hosts = askedHostsOf(this.#parts, this.#request.cluster).filter(
+      const hosts = hostsToQuery(this.#parts, this.#request.cluster).filter(
         ({ member }) => typeof needs === 'string' || needs.nodeIds.includes(member.nodeId),
       );
       const { said, unreached } = await this.#lock.hosts.take(hosts);
@@ -127,7 +133,7 @@ export class Claim implements Lock {
       if (needs === 'some' && held === 0) throw this.#noMajority(lasting.size, held, unreached);
       await this.#write('inProgress', null);
       this.#state = 'recorded';
-      const over = said.filter(({ kept }) => kept.lock === 'expired').map(sayTakenOver);
+      const over = said.filter(({ kept }) => kept.lock === 'expired').map(describeTakenOver);
       const away = unreached.map((one) => `not on ${one}`);
       return {
         state: said.length === 0 ? 'skipped' : 'succeeded',
@@ -154,8 +160,8 @@ export class Claim implements Lock {
   }
 
   /** Hosts take only a record with a higher number than theirs, even if theirs is superseded. */
-  async #checkRecords(said: readonly SeenOn[]): Promise<void> {
-    refuseOthersRecords(said, await this.#judging());
+  async #checkRecords(said: readonly RecordOnHost[]): Promise<void> {
+    refuseForeignRecords(said, await this.#judging());
     const numbers = said.map(({ kept }) => claimedSequence(kept.recordText ?? '') ?? 0);
     this.#leastSequence = Math.max(this.#leastSequence, ...numbers);
     this.#hasStamps ||= said.some(({ kept }) => claimsStamps(kept.recordText ?? ''));
@@ -182,7 +188,7 @@ export class Claim implements Lock {
     await this.recordProgress();
   }
 
-  /** Records the success on the hosts, then releases the lock. Throws FailureError `notRecorded`, `behind`. */
+  /** Records the success on the hosts, then releases the lock. Throws FailureError `notRecordedError`, `behind`. */
   async succeed(outcome: string): Promise<void> {
     if (this.#state === 'free') return;
     const members = this.#hosts().filter(({ member }) => !member.isLeaving).length;
@@ -210,7 +216,7 @@ export class Claim implements Lock {
     const { log } = this.#parts;
     if (this.#state === 'free') return;
     try {
-      const signal = AbortSignal.timeout(limitMs.parting);
+      const signal = AbortSignal.timeout(timeoutsMs.parting);
       // A stopped operation is unfinished, like that of a killed console.
       const result = isStopped ? 'inProgress' : 'failed';
       if (this.#state === 'recorded' && this.loss === null) await this.#write(result, reason, signal);
@@ -249,28 +255,28 @@ export class Claim implements Lock {
       progress,
       hasStamps,
     };
-    const record = recordOf(parts);
+    const record = clusterRecordOf(parts);
     const text = signRecord(record, pair);
     // Uses up the number even if writing fails, so that two records of a console never have the same one.
-    keepKnownRecord(store, clusterId, {
+    saveKnownRecord(store, clusterId, {
       sequence,
-      digest: digestOf(text),
-      nodes: nodesOf(record),
+      digest: recordDigestOf(text),
+      nodes: recordedNodesOf(record),
       unread: known?.unread,
     });
     const change = { kind: 'write', text, sequence } as const;
-    const ask = { what: 'write the record', change, holder: holderOf(store), token: this.#lock.token, signal };
+    const ask = { what: 'write the record', change, holder: lockHolderOf(store), token: this.#lock.token, signal };
     const answers = await Promise.allSettled(
       this.#lock.hosts.held.map(async ({ at, made }) => {
-        const answer = await askHost(this.#parts, at, { ...ask, log: this.#log });
+        const answer = await changeHostRecord(this.#parts, at, { ...ask, log: this.#log });
         for (const path of answer.made) made.add(path);
         // A recovery may have made a former member a member again since its host was locked.
         const isMember = !at.member.isLeaving || store.getMember(at.member.nodeId)?.isLeaving === false;
-        return { isWritten: answer.done === 'written' && isMember, seen: seenIn(at, answer) };
+        return { isWritten: answer.done === 'written' && isMember, seen: recordsInReply(at, answer) };
       }),
     );
     const heard = answers.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
-    refuseOthersRecords(
+    refuseForeignRecords(
       heard.flatMap(({ seen }) => seen),
       await this.#judging(),
     );
@@ -284,7 +290,7 @@ export class Claim implements Lock {
       operationId: this.run.operationId,
       kind,
       title,
-      who: loginHere(),
+      who: localUserAtHost(),
       consoleId: consoleIdOf(store),
       startedAtUnixMs: this.#startedAtUnixMs,
       endedAtUnixMs: result === 'inProgress' ? null : clock(),
@@ -294,11 +300,11 @@ export class Claim implements Lock {
   }
 
   #hosts(): MemberHost[] {
-    return hostsOf(this.#parts, this.#request.cluster);
+    return memberHostsOf(this.#parts, this.#request.cluster);
   }
 
-  #judging(): Promise<Judging> {
-    return judgingOf(this.#parts, this.#request.cluster);
+  #judging(): Promise<RecordCheckContext> {
+    return recordCheckContextOf(this.#parts, this.#request.cluster);
   }
 }
 
@@ -310,7 +316,7 @@ function notLocked(unreached: readonly string[]): FailureError {
   });
 }
 
-function sayTakenOver({ host, kept }: SeenOn): string {
+function describeTakenOver({ host, kept }: RecordOnHost): string {
   const by = kept.owner === null ? 'another console' : `${kept.owner.who} ("${kept.owner.title}")`;
   return `taken over on ${host} from ${by}, whose lock had expired`;
 }
@@ -327,7 +333,7 @@ async function progressOf(
 ): Promise<RecordedProgress> {
   const { lifecycle, wasProvisioned, clusterId } = cluster;
   // Damaged secrets must not keep an unrelated change from being recorded.
-  const duties = await dutiesOf(keysOf(clusterId).dir, cluster).catch(() => null);
+  const duties = await loadDuties(keysOf(clusterId).dir, cluster).catch(() => null);
   const stored = unfinishedChangesOf(store, clusterId, clock());
   const others = stored.filter((one) => change === undefined || !isSameChange(one, change));
   const unfinished = {
@@ -335,7 +341,7 @@ async function progressOf(
     work: stored,
     success: endsOrder ? [] : others.filter(({ skipsDone }) => !skipsDone),
   }[at];
-  const { leftOut } = readNotes(keysOf(clusterId).dir);
+  const { leftOut } = readKeyMetadata(keysOf(clusterId).dir);
   return {
     lifecycle,
     ...(wasProvisioned && { wasProvisioned }),

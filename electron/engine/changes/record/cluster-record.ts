@@ -17,7 +17,7 @@ import {
   settingNames,
   settingTexts,
 } from '../../../contract/settings.ts';
-import { jsonAs } from '../../state/basics/attempt.ts';
+import { parseJsonAs } from '../../state/basics/attempt.ts';
 import type { KeyPair } from '../../state/certificates/certificates.ts';
 import {
   type StoredCluster,
@@ -108,7 +108,7 @@ export interface RecordParts {
   readonly hasStamps: boolean;
 }
 
-export function recordOf({ cluster, members, issuer, hasStamps, ...rest }: RecordParts): ClusterRecord {
+export function clusterRecordOf({ cluster, members, issuer, hasStamps, ...rest }: RecordParts): ClusterRecord {
   // Removes fields that are not in the schema.
   return clusterRecordSchema.parse({
     formatVersion: hasStamps
@@ -167,7 +167,7 @@ export class NewerFormatError extends RangeError {
 
 /** `authorities`: certificates as PEM. Throws RangeError with the reason if the record is not valid. */
 export function verifyRecord(text: string, authorities: readonly string[]): SignedRecord {
-  const fields = jsonAs(objectSchema, text);
+  const fields = parseJsonAs(objectSchema, text);
   if (fields === null) throw new RangeError('it is not a record');
   const verdict = verifierOf(authorities)(fields);
   if (verdict.kind === 'none') throw new RangeError('it is not signed');
@@ -177,35 +177,35 @@ export function verifyRecord(text: string, authorities: readonly string[]): Sign
   const record = clusterRecordSchema.safeParse(fields);
   if (!record.success)
     throw new NewerFormatError(releasedSchema.safeParse(fields).data?.cluster.releaseVersion ?? null);
-  return { record: record.data, digest: digestOf(text), authority };
+  return { record: record.data, digest: recordDigestOf(text), authority };
 }
 
 /** The number in a record, without verifying it. null: none. */
 export function claimedSequence(text: string): number | null {
-  return jsonAs(numberedSchema, text)?.sequence ?? null;
+  return parseJsonAs(numberedSchema, text)?.sequence ?? null;
 }
 
 /** Whether a record says that the nodes may hold stamps, without verifying it. */
 export function claimsStamps(text: string): boolean {
-  return jsonAs(stampedSchema, text) !== null;
+  return parseJsonAs(stampedSchema, text) !== null;
 }
 
 /** The authority that the file claims as its signer, unverified. null: none. */
 export function claimedAuthority(text: string): string | null {
-  return jsonAs(signedSchema, text)?.signature.authority ?? null;
+  return parseJsonAs(signedSchema, text)?.signature.authority ?? null;
 }
 
-export function digestOf(text: string): string {
+export function recordDigestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
 /** Covers the secrets too. Whoever can read the record on a host can read them there. */
 export function digestOfDuties({ duties, secrets }: DutiesFile): string {
-  return digestOf(canonicalJson({ duties, secrets }));
+  return recordDigestOf(canonicalJson({ duties, secrets }));
 }
 
 /** For `KnownRecord.nodes`. */
-export function nodesOf({ members }: ClusterRecord) {
+export function recordedNodesOf({ members }: ClusterRecord) {
   return Object.fromEntries(
     members.map(({ nodeId, host }) => [nodeId, { address: host.address, labels: host.labels }]),
   );

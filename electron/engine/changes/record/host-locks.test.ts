@@ -6,7 +6,7 @@ import pino from 'pino';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { HostAnswer, LockAndRecord, MemberHost } from './ask-host.ts';
+import type { HostRecordReply, LockAndRecord, MemberHost } from './ask-host.ts';
 import { HostLocks } from './host-locks.ts';
 
 const TTL_SECONDS = 90;
@@ -28,7 +28,7 @@ beforeEach(() => {
   lockedUntilMs = new Map();
   hanging = new Set();
   locks = new HostLocks({
-    ask: async ({ host: { name } }, what): Promise<HostAnswer> => {
+    ask: async ({ host: { name } }, what): Promise<HostRecordReply> => {
       if (hanging.has(name)) await new Promise((resolve) => setTimeout(resolve, TTL_SECONDS * 1000));
       if (what.startsWith('release')) lockedUntilMs.delete(name);
       else lockedUntilMs.set(name, Date.now() + TTL_SECONDS * 1000);

@@ -6,10 +6,10 @@
 import type { Logger } from 'pino';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { HostAnswer, MemberHost, RecordChange } from './ask-host.ts';
-import { lockedByOther, lockLost, type SeenOn } from './judge.ts';
+import type { HostRecordReply, MemberHost, RecordChange } from './ask-host.ts';
+import { lockedByOtherError, lockLostError, type RecordOnHost } from './judge.ts';
 
 interface AskOptions {
   readonly signal?: AbortSignal;
@@ -18,7 +18,7 @@ interface AskOptions {
 }
 
 export interface LocksOptions {
-  readonly ask: (at: MemberHost, what: string, change: RecordChange, options?: AskOptions) => Promise<HostAnswer>;
+  readonly ask: (at: MemberHost, what: string, change: RecordChange, options?: AskOptions) => Promise<HostRecordReply>;
   readonly lock: { readonly lines: string; readonly ttlSeconds: number };
   readonly store: FleetStore;
   readonly log: Logger;
@@ -33,9 +33,9 @@ interface Held {
   readonly made: Set<string>;
 }
 
-export interface Taken {
+export interface TakenLocks {
   /** What was on each locked host before. */
-  readonly said: readonly SeenOn[];
+  readonly said: readonly RecordOnHost[];
   /** Host with the reason. */
   readonly unreached: readonly string[];
 }
@@ -61,11 +61,11 @@ export class HostLocks {
   }
 
   /**
-   * Throws FailureError `lockedByOther`, `foreignFiles`, `noFlock`. Then the caller must still release the locks that
+   * Throws FailureError `lockedByOtherError`, `foreignFiles`, `noFlock`. Then the caller must still release the locks that
    * were taken.
    */
-  async take(all: readonly MemberHost[]): Promise<Taken> {
-    const said: SeenOn[] = [];
+  async take(all: readonly MemberHost[]): Promise<TakenLocks> {
+    const said: RecordOnHost[] = [];
     const unreached: string[] = [];
     const takeOn = async (at: MemberHost) => {
       try {
@@ -86,7 +86,7 @@ export class HostLocks {
     return { said, unreached };
   }
 
-  async #takeOn(at: MemberHost): Promise<SeenOn> {
+  async #takeOn(at: MemberHost): Promise<RecordOnHost> {
     const { ask, lock } = this.#options;
     const host = at.host.name;
     const { done, made, kept } = await ask(at, 'take the operation lock', { kind: 'take', ...lock });
@@ -97,7 +97,7 @@ export class HostLocks {
         message: `The response from ${host} about the operation lock cannot be parsed.`,
         nextStep: 'Run it again; if it fails again, check that base64 and flock work there.',
       });
-    if (done !== 'taken') throw lockedByOther({ host, kept }, at.cluster);
+    if (done !== 'taken') throw lockedByOtherError({ host, kept }, at.cluster);
     // An earlier part of the operation may have locked it.
     const before = this.#held.find((one) => one.at.member.nodeId === at.member.nodeId);
     if (before === undefined) this.#held.push({ at, made: new Set(made) });
@@ -107,12 +107,12 @@ export class HostLocks {
 
   /** Renews each host's lock separately, so that one slow host does not delay the others. */
   #renewer(): () => void {
-    const underWay = new Set<Held>();
+    const inFlight = new Set<Held>();
     return () => {
       for (const held of this.held) {
-        if (underWay.has(held)) continue;
-        underWay.add(held);
-        void this.#renewOn(held).finally(() => underWay.delete(held));
+        if (inFlight.has(held)) continue;
+        inFlight.add(held);
+        void this.#renewOn(held).finally(() => inFlight.delete(held));
       }
     };
   }
@@ -125,7 +125,7 @@ export class HostLocks {
       const { kept } = await ask(at, 'renew the operation lock', { kind: 'renew', ...lock }, { isLogged: false });
       const isExpected = mayVanish || this.#options.store.getMember(at.member.nodeId)?.isLeaving === true;
       const isLost = kept !== null && (kept.lock !== 'free' || !isExpected);
-      if (isLost && this.#isMember(held)) onLost(lockLost({ host: at.host.name, kept }, at.cluster));
+      if (isLost && this.#isMember(held)) onLost(lockLostError({ host: at.host.name, kept }, at.cluster));
     } catch (error) {
       log.info({ host: at.host.name, failure: failureOf(error).message }, 'operation lock not renewed yet');
     }
@@ -137,7 +137,7 @@ export class HostLocks {
     if (this.#renewing !== null) clearInterval(this.#renewing);
     // On hosts that the cluster has left, the lock was deleted with the other files.
     const left = [...this.held, ...this.#unsure.filter((one) => this.#isMember(one))];
-    const signal = AbortSignal.timeout(limitMs.parting);
+    const signal = AbortSignal.timeout(timeoutsMs.parting);
     await Promise.all(
       left.map(async ({ at, made }) => {
         try {

@@ -17,10 +17,16 @@ import { tmpdir, uptime } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { fenceLines, LOCK_LOST } from '../install/host/lock-fence.ts';
-import { lookScript, recordScript, releaseScript, renewScript, takeScript } from './host-scripts.ts';
-import { lockLines, ownerIn } from './lock-file.ts';
+import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { lockFenceScript, LOCK_LOST_EXIT_CODE } from '../install/host/lock-fence.ts';
+import {
+  readRecordScript,
+  writeRecordScript,
+  releaseLockScript,
+  renewLockScript,
+  takeLockScript,
+} from './host-scripts.ts';
+import { lockFileLines, parseLockOwner } from './lock-file.ts';
 
 const run = promisify(execFile);
 
@@ -32,7 +38,7 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
   afterEach(() => rmSync(home, { recursive: true }));
 
   const clusterId = 'c-0000test';
-  const at = (holder: string, token: string) => ({ place: hostPlace('home', home), clusterId, holder, token });
+  const at = (holder: string, token: string) => ({ place: hostPaths('home', home), clusterId, holder, token });
   const lockOf = (holder: string, token: string, ttlSeconds = 60) => {
     const owner = {
       who: 'ops@laptop',
@@ -41,7 +47,7 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
       title: `Work of "${token}"`,
       sinceUnixMs: 1,
     };
-    return { ttlSeconds, lines: lockLines({ ttlSeconds, holder, token, owner }) };
+    return { ttlSeconds, lines: lockFileLines({ ttlSeconds, holder, token, owner }) };
   };
   const shell = async (script: string) => {
     const child = run('/bin/sh', ['-s'], { env: { ...process.env, HOME: home } });
@@ -49,15 +55,19 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
     return (await child).stdout;
   };
   const take = (holder: string, token: string, ttlSeconds?: number) =>
-    shell(takeScript(at(holder, token), lockOf(holder, token, ttlSeconds)));
+    shell(takeLockScript(at(holder, token), lockOf(holder, token, ttlSeconds)));
   const lockFile = () => join(home, '.synod/locks', `${clusterId}.json`);
   const recordFile = () => join(home, '.synod/clusters', `${clusterId}.json`);
   const put = (token: string, sequence: number) =>
     shell(
-      recordScript(at('k-1/a', token), { text: `{\n  "formatVersion": 1,\n  "sequence": ${sequence},\n}\n`, sequence }),
+      writeRecordScript(at('k-1/a', token), {
+        text: `{\n  "formatVersion": 1,\n  "sequence": ${sequence},\n}\n`,
+        sequence,
+      }),
     );
   const states = /^lock\t(\w+)\t(-?\d+)/m;
-  const stateFor = async (holder: string) => states.exec(await shell(lookScript(at(holder, 'o-look'))))?.slice(1, 3);
+  const stateFor = async (holder: string) =>
+    states.exec(await shell(readRecordScript(at(holder, 'o-look'))))?.slice(1, 3);
   const editLock = (field: string, value: string) => {
     const text = readFileSync(lockFile(), 'utf8');
     writeFileSync(lockFile(), text.replace(new RegExp(`"${field}": [^,]*,`), `"${field}": ${value},`));
@@ -67,7 +77,7 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
     const answers = await Promise.all(Array.from({ length: 12 }, (_, at) => take(`k-${at}/a`, `o-${at}`)));
     const winners = answers.flatMap((answer, at) => (answer.includes('taken') ? [at] : []));
     expect(winners).toHaveLength(1);
-    expect(ownerIn(readFileSync(lockFile(), 'utf8'))).toMatchObject({
+    expect(parseLockOwner(readFileSync(lockFile(), 'utf8'))).toMatchObject({
       operationId: `o-${winners[0]}`,
       title: `Work of "o-${winners[0]}"`,
     });
@@ -82,13 +92,13 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
     expect(Number(leftSeconds)).toBeGreaterThanOrEqual(60 - passedSeconds);
     expect(Number(leftSeconds)).toBeLessThanOrEqual(60);
     editLock('expiresUptimeSeconds', '1');
-    expect(await shell(renewScript(at('k-1/a', 'o-1'), lockOf('k-1/a', 'o-1')))).toContain('renewed');
+    expect(await shell(renewLockScript(at('k-1/a', 'o-1'), lockOf('k-1/a', 'o-1')))).toContain('renewed');
     expect((await stateFor('k-2/b'))?.[0]).toBe('held');
-    await shell(releaseScript(at('k-2/b', 'o-2'), []));
+    await shell(releaseLockScript(at('k-2/b', 'o-2'), []));
     expect(existsSync(lockFile())).toBe(true);
-    await shell(releaseScript(at('k-1/a', 'o-1'), [`${home}/.synod`, `${home}/.synod/locks`]));
+    await shell(releaseLockScript(at('k-1/a', 'o-1'), [`${home}/.synod`, `${home}/.synod/locks`]));
     expect(readdirSync(home)).toEqual([]);
-    expect(await shell(renewScript(at('k-1/a', 'o-1'), lockOf('k-1/a', 'o-1')))).not.toContain('renewed');
+    expect(await shell(renewLockScript(at('k-1/a', 'o-1'), lockOf('k-1/a', 'o-1')))).not.toContain('renewed');
     expect(readdirSync(home)).toEqual([]);
   });
 
@@ -100,7 +110,7 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
     // The value is an uptime in seconds, so 1 is in the past.
     editLock('expiresUptimeSeconds', '1');
     expect(await take('k-2/b', 'o-4')).toMatch(/lock\texpired[^]*taken/);
-    expect(await shell(renewScript(at('k-1/a', 'o-3'), lockOf('k-1/a', 'o-3')))).toMatch(/lock\theld/);
+    expect(await shell(renewLockScript(at('k-1/a', 'o-3'), lockOf('k-1/a', 'o-3')))).toMatch(/lock\theld/);
   });
 
   it('holds for its time after a restart of the host, whose clock begins anew', async () => {
@@ -140,13 +150,13 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
   it('keeps the scripts of an operation that has lost it from changing the host', async () => {
     const lockOf = ({ place, clusterId }: ReturnType<typeof at>) => place.operationLock(clusterId);
     const fenced = (token: string, mayVanish = false) =>
-      shell(`${fenceLines({ path: lockOf(at('k-1/a', token)), token, mayVanish })}\necho changed`);
-    await expect(fenced('o-1')).rejects.toMatchObject({ code: LOCK_LOST, stdout: '' });
+      shell(`${lockFenceScript({ path: lockOf(at('k-1/a', token)), token, mayVanish })}\necho changed`);
+    await expect(fenced('o-1')).rejects.toMatchObject({ code: LOCK_LOST_EXIT_CODE, stdout: '' });
     expect(await fenced('o-1', true)).toBe('changed\n');
     await take('k-1/a', 'o-1');
     for (const mayVanish of [false, true]) {
       expect(await fenced('o-1', mayVanish)).toBe('changed\n');
-      await expect(fenced('o-2', mayVanish)).rejects.toMatchObject({ code: LOCK_LOST, stdout: '' });
+      await expect(fenced('o-2', mayVanish)).rejects.toMatchObject({ code: LOCK_LOST_EXIT_CODE, stdout: '' });
     }
   });
 });

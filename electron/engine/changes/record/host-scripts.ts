@@ -3,16 +3,16 @@
  * step, while it holds the same lock (flock) as scripts that execute a plan. So two consoles take turns.
  */
 
-import type { HostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { HostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { AT_WORK, NOT_OURS } from '../install/host/step-script.ts';
+import { SCRIPT_BUSY_MESSAGE, FOREIGN_FILE_EXIT_CODE } from '../install/host/step-script.ts';
 import { parentOf } from '../install/plan/observed-host.ts';
 
 /** Exit code if flock(1) is missing, because comparing and changing in one step needs it. */
-export const NO_FLOCK = 76;
+export const NO_FLOCK_EXIT_CODE = 76;
 
-export interface RecordPlace {
-  readonly place: HostPlace;
+export interface RecordLocation {
+  readonly place: HostPaths;
   readonly clusterId: string;
   /** The asking console. See `lock-file.ts`. */
   readonly holder: string;
@@ -20,15 +20,15 @@ export interface RecordPlace {
 }
 
 /** Prints lock and record. Changes nothing. */
-export function lookScript(at: RecordPlace): string {
+export function readRecordScript(at: RecordLocation): string {
   return script(at, 'lock_state; say');
 }
 
 /**
- * Takes the lock unless another console holds it, then prints lock and record. `lines`: output of `lockLines`. Prints
+ * Takes the lock unless another console holds it, then prints lock and record. `lines`: output of `lockFileLines`. Prints
  * `taken` on success, and `made` with each created folder.
  */
-export function takeScript(at: RecordPlace, lock: { lines: string; ttlSeconds: number }): string {
+export function takeLockScript(at: RecordLocation, lock: { lines: string; ttlSeconds: number }): string {
   const folders = foldersOf(at.place, at.place.operationLock(at.clusterId));
   return script(
     at,
@@ -44,7 +44,7 @@ printf 'taken\\n'`,
  * Prints `renewed`, or the present lock if it belongs to another console. Never creates a lock again after it was
  * removed.
  */
-export function renewScript(at: RecordPlace, lock: { lines: string; ttlSeconds: number }): string {
+export function renewLockScript(at: RecordLocation, lock: { lines: string; ttlSeconds: number }): string {
   return script(
     at,
     `lock_state
@@ -56,7 +56,7 @@ if is_mine; then put_lock ${base64(lock.lines)} ${lock.ttlSeconds}; printf 'rene
  * Writes the record if this operation holds the lock and the existing record has a lower number. Prints `written`, or
  * what is there.
  */
-export function recordScript(at: RecordPlace, record: { text: string; sequence: number }): string {
+export function writeRecordScript(at: RecordLocation, record: { text: string; sequence: number }): string {
   const path = at.place.clusterRecord(at.clusterId);
   return script(
     at,
@@ -70,7 +70,7 @@ else say; fi`,
 }
 
 /** Removes this operation's lock, and the empty folders of `made`. Prints `released`. */
-export function releaseScript(at: RecordPlace, made: readonly string[]): string {
+export function releaseLockScript(at: RecordLocation, made: readonly string[]): string {
   const folders = made.toSorted((a, b) => b.length - a.length).map((path) => shellQuote(path));
   return script(
     at,
@@ -86,21 +86,21 @@ function base64(text: string): string {
 }
 
 /** The file's folder and its parent, which is the place's own folder. */
-function foldersOf(place: HostPlace, path: string): string {
+function foldersOf(place: HostPaths, path: string): string {
   const folder = parentOf(path);
   return `folder ${shellQuote(parentOf(folder))} ${place.name === 'home' ? '0700' : '0755'}
 folder ${shellQuote(folder)} 0700`;
 }
 
-function script({ place, clusterId, holder, token }: RecordPlace, body: string): string {
+function script({ place, clusterId, holder, token }: RecordLocation, body: string): string {
   return `set -eu
 umask 077
 LC_ALL=C; export LC_ALL
 pending=
 trap '[ -z "$pending" ] || rm -f -- "$pending"' EXIT
-command -v flock >/dev/null 2>&1 || { echo 'flock (util-linux) is not installed' >&2; exit ${NO_FLOCK}; }
+command -v flock >/dev/null 2>&1 || { echo 'flock (util-linux) is not installed' >&2; exit ${NO_FLOCK_EXIT_CODE}; }
 exec 9<${place.name === 'home' ? '"$HOME"' : '/'}
-flock -w 60 9 || { echo '${AT_WORK}' >&2; exit 1; }
+flock -w 60 9 || { echo '${SCRIPT_BUSY_MESSAGE}' >&2; exit 1; }
 lock=${shellQuote(place.operationLock(clusterId))}
 record=${shellQuote(place.clusterRecord(clusterId))}
 holder=${shellQuote(holder)}
@@ -110,7 +110,7 @@ ${body}
 `;
 }
 
-const functions = `in_the_way() { echo "$1" >&2; exit ${NOT_OURS}; }
+const functions = `in_the_way() { echo "$1" >&2; exit ${FOREIGN_FILE_EXIT_CODE}; }
 is_plain() { [ -f "$1" ] && [ ! -L "$1" ]; }
 field() { # file, name: sets value to that on a line of its own; to nothing where it cannot be read. No process is started for it.
   value=

@@ -1,11 +1,23 @@
 /** Tests with signed records which of them are valid, and which prevent a console from changing a cluster. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { createAuthority, type KeyPair } from '../../state/certificates/certificates.ts';
-import { fingerprintOf } from '../../state/certificates/validity.ts';
+import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { asFounder } from '../../state/store/records.ts';
-import { type ClusterRecord, digestOf, type RecordedOperation, signRecord, verifyRecord } from './cluster-record.ts';
-import { isSettled, type Judging, lockedByOther, refuseOthersRecords, type SeenOn } from './judge.ts';
+import { foundingMemberFields } from '../../state/store/records.ts';
+import {
+  type ClusterRecord,
+  recordDigestOf,
+  type RecordedOperation,
+  signRecord,
+  verifyRecord,
+} from './cluster-record.ts';
+import {
+  areRecordsInSync,
+  type RecordCheckContext,
+  lockedByOtherError,
+  refuseForeignRecords,
+  type RecordOnHost,
+} from './judge.ts';
 
 const cluster = { name: 'orders', clusterId: 'c-0000test', place: 'home' } as const;
 
@@ -30,7 +42,7 @@ function record(sequence: number, operation: Partial<RecordedOperation> = {}): C
         memberSlot: 1,
         name: 'node-1',
         dataFolder: null,
-        ...asFounder,
+        ...foundingMemberFields,
         host: {
           name: 'db1',
           address: '192.0.2.1',
@@ -66,11 +78,11 @@ describe('what hosts show to a console', () => {
     )) as [KeyPair, KeyPair];
   });
 
-  const on = (host: string, recordText: string | null): SeenOn => ({
+  const on = (host: string, recordText: string | null): RecordOnHost => ({
     host,
     kept: { lock: 'free', leftSeconds: 0, owner: null, recordText },
   });
-  const judging = (text: string | null): Judging => {
+  const judging = (text: string | null): RecordCheckContext => {
     const known = text === null ? null : verifyRecord(text, [authority.certificate]);
     return {
       cluster,
@@ -78,9 +90,9 @@ describe('what hosts show to a console', () => {
       known: known && { sequence: known.record.sequence, digest: known.digest },
     };
   };
-  const refusal = (seen: SeenOn[], at: Judging) => {
+  const refusal = (seen: RecordOnHost[], at: RecordCheckContext) => {
     try {
-      refuseOthersRecords(seen, at);
+      refuseForeignRecords(seen, at);
       return null;
     } catch (error) {
       return error instanceof FailureError ? error.failure : error;
@@ -89,9 +101,9 @@ describe('what hosts show to a console', () => {
 
   it('goes on beside another record of the same number only after an adoption has passed it over', () => {
     const [own = '', rival = '', unseen = ''] = ['a', 'b', 'c'].map((who) => signRecord(record(4, { who }), authority));
-    const known = { sequence: 4, digest: digestOf(own), rivals: [digestOf(rival)] };
+    const known = { sequence: 4, digest: recordDigestOf(own), rivals: [recordDigestOf(rival)] };
     const beside = (text: string) => () =>
-      refuseOthersRecords([on('db1', own), on('db2', text)], { cluster, known, authorities: [authority.certificate] });
+      refuseForeignRecords([on('db1', own), on('db2', text)], { cluster, known, authorities: [authority.certificate] });
     expect(beside(rival)).not.toThrow();
     expect(beside(unseen)).toThrow('Another console changed');
   });
@@ -100,8 +112,8 @@ describe('what hosts show to a console', () => {
     const text = signRecord(record(3), authority);
     expect(verifyRecord(text, [other.certificate, authority.certificate])).toEqual({
       record: record(3),
-      digest: digestOf(text),
-      authority: fingerprintOf(authority.certificate),
+      digest: recordDigestOf(text),
+      authority: certificateFingerprint(authority.certificate),
     });
     // The order of fields and spaces between them do not matter.
     const { signature, ...rest } = JSON.parse(text) as Record<string, unknown>;
@@ -122,11 +134,11 @@ describe('what hosts show to a console', () => {
     const known = signRecord(record(5), authority);
     const older = signRecord(record(4, { title: 'Apply to orders' }), authority);
     expect(refusal([on('db1', older), on('db2', null), on('db3', known)], judging(known))).toBeNull();
-    expect(isSettled([on('db1', known), on('db2', older)], judging(known))).toBe(false);
-    expect(isSettled([on('db1', known), on('db2', known)], judging(known))).toBe(true);
+    expect(areRecordsInSync([on('db1', known), on('db2', older)], judging(known))).toBe(false);
+    expect(areRecordsInSync([on('db1', known), on('db2', known)], judging(known))).toBe(true);
     expect(refusal([on('db1', signRecord(record(4), other))], judging(known))).toBeNull();
     const begun = signRecord(record(6, { result: 'inProgress', endedAtUnixMs: null }), authority);
-    expect(isSettled([on('db1', begun)], judging(begun))).toBe(false);
+    expect(areRecordsInSync([on('db1', begun)], judging(begun))).toBe(false);
   });
 
   it('keeps a console that is behind from changing anything, also where another one wrote the same number', () => {
@@ -148,14 +160,14 @@ describe('what hosts show to a console', () => {
     const replaced = signRecord(record(6), other);
     expect(refusal([on('db1', replaced)], judging(known))).toMatchObject({
       nextStep: expect.stringContaining('\nOtherwise'),
-      remedies: [{ kind: 'adoptCluster', host: 'db1', authority: fingerprintOf(other.certificate) }],
+      remedies: [{ kind: 'adoptCluster', host: 'db1', authority: certificateFingerprint(other.certificate) }],
     });
   });
 
   it('tells who holds the lock, since when, for how long, and what to do', () => {
     const owner = { who: 'ops@laptop', consoleId: 'k-1', operationId: 'o-1', title: 'Apply to orders', sinceUnixMs: 0 };
     const kept = { lock: 'held', leftSeconds: 42, owner, recordText: null } as const;
-    expect(lockedByOther({ host: 'db1', kept }, cluster).failure).toMatchObject({
+    expect(lockedByOtherError({ host: 'db1', kept }, cluster).failure).toMatchObject({
       kind: 'lockedByOther',
       host: 'db1',
       message: `orders is being worked on by ops@laptop (console k-1): "Apply to orders", o-1, since 1970-01-01T00:00:00.000Z according to that console's clock. The lock on db1 expires in 42 s unless it is renewed. Nothing was changed.`,

@@ -1,7 +1,7 @@
 /** Judges whether a console may change a cluster, from the records and locks on its hosts. */
 import { upperFirst } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { fingerprintOf } from '../../state/certificates/validity.ts';
+import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import type { KnownRecord } from '../../state/store/known-records.ts';
@@ -10,18 +10,18 @@ import type { LockAndRecord } from './ask-host.ts';
 import {
   claimedAuthority,
   claimedSequence,
-  digestOf,
+  recordDigestOf,
   NewerFormatError,
   type SignedRecord,
   verifyRecord,
 } from './cluster-record.ts';
 
-export interface SeenOn {
+export interface RecordOnHost {
   readonly host: string;
   readonly kept: LockAndRecord;
 }
 
-export interface Judging {
+export interface RecordCheckContext {
   readonly cluster: Pick<StoredCluster, 'name' | 'clusterId' | 'place' | 'beginnings'>;
   /** null: this console has not written a record yet. */
   readonly known: KnownRecord | null;
@@ -30,28 +30,28 @@ export interface Judging {
 }
 
 /** True if all hosts have the record that this console knows, and its operation succeeded. */
-export function isSettled(seen: readonly SeenOn[], { known, authorities }: Judging): boolean {
+export function areRecordsInSync(seen: readonly RecordOnHost[], { known, authorities }: RecordCheckContext): boolean {
   return seen.every(({ kept: { recordText } }) => {
-    if (recordText === null || known === null || digestOf(recordText) !== known.digest) return false;
+    if (recordText === null || known === null || recordDigestOf(recordText) !== known.digest) return false;
     if (!isOfKnownAuthority(recordText, authorities)) return false;
     return verifyRecord(recordText, authorities).record.lastOperation.result === 'succeeded';
   });
 }
 
 /** Throws FailureError `recordNotOurs`, `behind`. */
-export function refuseOthersRecords(seen: readonly SeenOn[], judging: Judging): void {
+export function refuseForeignRecords(seen: readonly RecordOnHost[], judging: RecordCheckContext): void {
   const { known } = judging;
   for (const { host, kept } of seen) {
     if (kept.recordText === null || isOutdated(kept.recordText, judging)) continue;
     // This console's own record may be signed by an authority that it has abandoned since.
-    if (digestOf(kept.recordText) === known?.digest) continue;
+    if (recordDigestOf(kept.recordText) === known?.digest) continue;
     const found = verified(host, kept.recordText, judging);
-    if (isAhead(found, judging)) throw behind(host, found, judging);
+    if (isNewerRecord(found, judging)) throw behind(host, found, judging);
   }
 }
 
 /** True for a record that this console has not seen, and that is not older than its own. */
-export function isAhead(found: SignedRecord, { known, cluster }: Judging): boolean {
+export function isNewerRecord(found: SignedRecord, { known, cluster }: RecordCheckContext): boolean {
   if (found.digest === known?.digest || known?.rivals?.includes(found.digest)) return false;
   return !isSuperseded(found, cluster) && found.record.sequence >= (known?.sequence ?? 0);
 }
@@ -65,17 +65,17 @@ export function isSuperseded(
 }
 
 /** True for an older record. It will be replaced anyway, and a previous authority may have signed it. */
-function isOutdated(text: string, { known }: Judging): boolean {
+function isOutdated(text: string, { known }: RecordCheckContext): boolean {
   const sequence = claimedSequence(text);
   return known !== null && sequence !== null && sequence < known.sequence;
 }
 
 function isOfKnownAuthority(text: string, authorities: readonly string[]): boolean {
-  return authorities.some((one) => fingerprintOf(one) === claimedAuthority(text));
+  return authorities.some((one) => certificateFingerprint(one) === claimedAuthority(text));
 }
 
 /** Advice for a record that an unknown authority has signed. Only a person can decide to trust it. null: it is known. */
-export function wayToNewAuthority(host: string, text: string, authorities: readonly string[]): Advice | null {
+export function newAuthorityAdvice(host: string, text: string, authorities: readonly string[]): Advice | null {
   const authority = claimedAuthority(text);
   if (authority === null || isOfKnownAuthority(text, authorities)) return null;
   return advice(
@@ -84,34 +84,34 @@ export function wayToNewAuthority(host: string, text: string, authorities: reado
   );
 }
 
-/** A next step with `way`, if there is one, and `other` as the alternative. `other` starts in lower case. */
-export function orElse(way: Advice | null, other: string) {
-  return way === null ? asNextStep(upperFirst(other)) : asNextStep(way, `Otherwise ${other}`);
+/** A next step with `remedy`, if there is one, and `other` as the alternative. `other` starts in lower case. */
+export function withAlternative(remedy: Advice | null, other: string) {
+  return remedy === null ? asNextStep(upperFirst(other)) : asNextStep(remedy, `Otherwise ${other}`);
 }
 
-function verified(host: string, text: string, { cluster, authorities }: Judging): SignedRecord {
-  const path = hostPlace(cluster.place, '~').clusterRecord(cluster.clusterId);
+function verified(host: string, text: string, { cluster, authorities }: RecordCheckContext): SignedRecord {
+  const path = hostPaths(cluster.place, '~').clusterRecord(cluster.clusterId);
   try {
     return verifyRecord(text, authorities);
   } catch (cause) {
-    if (cause instanceof NewerFormatError) throw newerFormat(host, cluster.name, cause);
-    const way = wayToNewAuthority(host, text, authorities);
+    if (cause instanceof NewerFormatError) throw newerFormatFailure(host, cluster.name, cause);
+    const remedy = newAuthorityAdvice(host, text, authorities);
     throw new FailureError(
       {
         kind: 'recordNotOurs',
         host,
         message:
-          way === null
+          remedy === null
             ? `The record of ${cluster.name} on ${host} cannot be trusted: ${(cause as Error).message}.`
             : `This console is behind, or the record of ${cluster.name} on ${host} cannot be trusted: ${(cause as Error).message}.`,
-        ...orElse(way, `find out who changed ${path} there, and remove it.`),
+        ...withAlternative(remedy, `find out who changed ${path} there, and remove it.`),
       },
       { cause },
     );
   }
 }
 
-export function newerFormat(host: string, cluster: string, cause: NewerFormatError): FailureError {
+export function newerFormatFailure(host: string, cluster: string, cause: NewerFormatError): FailureError {
   const release = cause.releaseVersion === null ? '' : ` Its nodes run ${cause.releaseVersion}.`;
   return new FailureError(
     {
@@ -124,7 +124,7 @@ export function newerFormat(host: string, cluster: string, cause: NewerFormatErr
   );
 }
 
-function behind(host: string, { record }: SignedRecord, { cluster, known }: Judging): FailureError {
+function behind(host: string, { record }: SignedRecord, { cluster, known }: RecordCheckContext): FailureError {
   const { title, who, startedAtUnixMs } = record.lastOperation;
   return new FailureError({
     kind: 'behind',
@@ -135,9 +135,9 @@ function behind(host: string, { record }: SignedRecord, { cluster, known }: Judg
 }
 
 /** The failure if another console holds the lock. */
-export function lockedByOther({ host, kept }: SeenOn, cluster: Judging['cluster']): FailureError {
+export function lockedByOtherError({ host, kept }: RecordOnHost, cluster: RecordCheckContext['cluster']): FailureError {
   const { owner, leftSeconds } = kept;
-  const path = hostPlace(cluster.place, '~').operationLock(cluster.clusterId);
+  const path = hostPaths(cluster.place, '~').operationLock(cluster.clusterId);
   if (kept.lock === 'foreign')
     return new FailureError({
       kind: 'foreignFiles',
@@ -146,7 +146,8 @@ export function lockedByOther({ host, kept }: SeenOn, cluster: Judging['cluster'
       nextStep: 'Inspect it, remove it if it is not needed, then run this again.',
     });
   const by = owner === null ? 'an unknown console' : `${owner.who} (console ${owner.consoleId})`;
-  const what = owner === null ? '' : `: "${owner.title}", ${owner.operationId}, since ${sayTime(owner.sinceUnixMs)}`;
+  const what =
+    owner === null ? '' : `: "${owner.title}", ${owner.operationId}, since ${describeTime(owner.sinceUnixMs)}`;
   return new FailureError({
     kind: 'lockedByOther',
     host,
@@ -156,7 +157,7 @@ export function lockedByOther({ host, kept }: SeenOn, cluster: Judging['cluster'
 }
 
 /** The failure if the lock was lost while the operation was running. */
-export function lockLost({ host, kept }: SeenOn, cluster: Pick<StoredCluster, 'name'>): FailureError {
+export function lockLostError({ host, kept }: RecordOnHost, cluster: Pick<StoredCluster, 'name'>): FailureError {
   const by = kept.owner === null ? '' : ` by ${kept.owner.who}: "${kept.owner.title}"`;
   const now = kept.lock === 'free' ? 'the lock has since been released' : `the lock is now held${by}`;
   return new FailureError({
@@ -167,6 +168,6 @@ export function lockLost({ host, kept }: SeenOn, cluster: Pick<StoredCluster, 'n
   });
 }
 
-function sayTime(unixMs: number): string {
+function describeTime(unixMs: number): string {
   return `${new Date(unixMs).toISOString()} according to that console's clock`;
 }

@@ -4,12 +4,12 @@
  * read and written by the host's shell (`host-scripts.ts`), so each of these fields is on its own line.
  */
 import * as z from 'zod';
-import { jsonAs } from '../../state/basics/attempt.ts';
+import { parseJsonAs } from '../../state/basics/attempt.ts';
 
 /**
  * Seconds until the lock expires, unless it is renewed. Long enough for a laptop that sleeps briefly, or a slow host.
  */
-export const LOCK_SECONDS = 90;
+export const LOCK_TTL_SECONDS = 90;
 
 export const lockOwnerSchema = z.object({
   who: z.string(),
@@ -27,7 +27,7 @@ const lockFileSchema = z.object({
   bootId: z.string(),
   expiresUptimeSeconds: z.number(),
   ttlSeconds: z.number(),
-  /** Result of `holderOf` for the console. It may take over its own lock at any time. */
+  /** Result of `lockHolderOf` for the console. It may take over its own lock at any time. */
   holder: z.string(),
   /** Identifies the operation that holds the lock. Only this one can renew or release it. */
   token: z.string(),
@@ -36,11 +36,11 @@ const lockFileSchema = z.object({
 type LockFile = z.infer<typeof lockFileSchema>;
 
 /** The part that the console provides. It follows the host's lines. */
-export function lockLines(lock: Omit<LockFile, 'formatVersion' | 'bootId' | 'expiresUptimeSeconds'>): string {
+export function lockFileLines(lock: Omit<LockFile, 'formatVersion' | 'bootId' | 'expiresUptimeSeconds'>): string {
   return `${JSON.stringify(lock, null, 2).split('\n').slice(1).join('\n')}\n`;
 }
 
 /** null: not a lock of Synod. */
-export function ownerIn(text: string): LockOwner | null {
-  return jsonAs(lockFileSchema, text)?.owner ?? null;
+export function parseLockOwner(text: string): LockOwner | null {
+  return parseJsonAs(lockFileSchema, text)?.owner ?? null;
 }

@@ -2,14 +2,14 @@
  * Reads record and lock from all hosts of a cluster and compares them with what this console knows. Changes nothing.
  */
 import type { CommandLog } from '../../state/audit/command-log.ts';
-import { holderOf } from '../../state/audit/this-console.ts';
+import { lockHolderOf } from '../../state/audit/this-console.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { type HostAnswer, type MemberHost, readHost } from './ask-host.ts';
-import { isSettled, type Judging, refuseOthersRecords, type SeenOn } from './judge.ts';
+import { type HostRecordReply, type MemberHost, readHostRecord } from './ask-host.ts';
+import { areRecordsInSync, type RecordCheckContext, refuseForeignRecords, type RecordOnHost } from './judge.ts';
 import { knownRecord } from '../../state/store/known-records.ts';
 
-export interface Asking {
+export interface RecordReadOptions {
   readonly signal: AbortSignal;
   readonly log: CommandLog | null;
   /** Only the hosts of these nodes are asked. Missing: all hosts. */
@@ -20,32 +20,38 @@ export interface Asking {
  * True if all hosts have the record that this console knows, and its operation succeeded. A host that does not answer
  * counts as one without it. Throws FailureError `behind`, `recordNotOurs`.
  */
-export async function lookAtRecord(parts: ClusterContext, cluster: StoredCluster, asking: Asking): Promise<boolean> {
-  const judging = await judgingOf(parts, cluster);
-  const { seen, hosts } = await seeRecords(parts, cluster, asking);
+export async function checkHostRecords(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  asking: RecordReadOptions,
+): Promise<boolean> {
+  const judging = await recordCheckContextOf(parts, cluster);
+  const { seen, hosts } = await readHostRecords(parts, cluster, asking);
   // Without keys, the cluster has no valid record yet.
   if (judging.authorities.length === 0) return false;
-  refuseOthersRecords(seen, judging);
-  return seen.length === hosts.length && isSettled(seen, judging);
+  refuseForeignRecords(seen, judging);
+  return seen.length === hosts.length && areRecordsInSync(seen, judging);
 }
 
-export interface SeenRecords {
-  readonly seen: readonly SeenOn[];
+export interface HostRecords {
+  readonly seen: readonly RecordOnHost[];
   readonly hosts: readonly MemberHost[];
   /** Hosts that did not answer, with the reason. */
   readonly unreached: readonly { readonly host: string; readonly error: unknown }[];
 }
 
 /** Asks the hosts of the cluster in parallel. Never throws. */
-export async function seeRecords(
+export async function readHostRecords(
   parts: ClusterContext,
   cluster: StoredCluster,
-  { signal, log, nodeIds }: Asking,
-): Promise<SeenRecords> {
-  const hosts = askedHostsOf(parts, cluster).filter(({ member }) => nodeIds?.includes(member.nodeId) ?? true);
-  const holder = holderOf(parts.store);
+  { signal, log, nodeIds }: RecordReadOptions,
+): Promise<HostRecords> {
+  const hosts = hostsToQuery(parts, cluster).filter(({ member }) => nodeIds?.includes(member.nodeId) ?? true);
+  const holder = lockHolderOf(parts.store);
   const ask = { holder, signal, log };
-  const answers = await Promise.allSettled(hosts.map(async (at) => seenIn(at, await readHost(parts, at, ask))));
+  const answers = await Promise.allSettled(
+    hosts.map(async (at) => recordsInReply(at, await readHostRecord(parts, at, ask))),
+  );
   return {
     hosts,
     seen: answers.flatMap((one) => (one.status === 'fulfilled' ? one.value : [])),
@@ -56,7 +62,7 @@ export async function seeRecords(
 }
 
 /** In the order of the members' slots. */
-export function hostsOf({ store, hosts }: ClusterContext, cluster: StoredCluster): MemberHost[] {
+export function memberHostsOf({ store, hosts }: ClusterContext, cluster: StoredCluster): MemberHost[] {
   const { clusterId } = cluster;
   // Removed members come last. They do not count for a majority.
   const members = store.listNodes(clusterId);
@@ -64,15 +70,15 @@ export function hostsOf({ store, hosts }: ClusterContext, cluster: StoredCluster
 }
 
 /** The host of a former member is often gone for good, and waiting for it would delay every operation. */
-export function askedHostsOf(parts: ClusterContext, cluster: StoredCluster): MemberHost[] {
-  return hostsOf(parts, cluster).filter(({ member }) => !member.former || parts.hosts.isReachable(member.hostId));
+export function hostsToQuery(parts: ClusterContext, cluster: StoredCluster): MemberHost[] {
+  return memberHostsOf(parts, cluster).filter(({ member }) => !member.former || parts.hosts.isReachable(member.hostId));
 }
 
-export async function judgingOf(parts: ClusterContext, cluster: StoredCluster): Promise<Judging> {
+export async function recordCheckContextOf(parts: ClusterContext, cluster: StoredCluster): Promise<RecordCheckContext> {
   const { certificates } = await parts.keysOf(cluster.clusterId).authorityHere();
   return { cluster, known: knownRecord(parts.store, cluster.clusterId), authorities: certificates };
 }
 
-export function seenIn({ host }: MemberHost, { kept }: HostAnswer): SeenOn[] {
+export function recordsInReply({ host }: MemberHost, { kept }: HostRecordReply): RecordOnHost[] {
   return kept === null ? [] : [{ host: host.name, kept }];
 }

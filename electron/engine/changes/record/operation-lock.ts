@@ -1,11 +1,11 @@
 /** An operation's lock on the hosts of one cluster: whose it is, where it is held, and whether it was lost. */
-import { consoleIdOf, holderOf, loginHere } from '../../state/audit/this-console.ts';
+import { consoleIdOf, lockHolderOf, localUserAtHost } from '../../state/audit/this-console.ts';
 import type { FailureError } from '../../state/failures/failure.ts';
 import type { ApplyContext } from '../install/host/context.ts';
-import type { ClaimPlace, OuterLock } from '../runner/change.ts';
-import { askHost } from './ask-host.ts';
+import type { ClaimContext, OuterLock } from '../runner/change.ts';
+import { changeHostRecord } from './ask-host.ts';
 import { HostLocks } from './host-locks.ts';
-import { lockLines } from './lock-file.ts';
+import { lockFileLines } from './lock-file.ts';
 
 export class OperationLock implements OuterLock {
   readonly token: string;
@@ -17,21 +17,21 @@ export class OperationLock implements OuterLock {
   constructor(
     parts: ApplyContext,
     { title, mayVanish }: { title: string; mayVanish: boolean },
-    { run, log }: ClaimPlace,
+    { run, log }: ClaimContext,
   ) {
     const { store, lockSeconds: ttlSeconds } = parts;
     const { operationId: token } = run;
-    const holder = holderOf(store);
+    const holder = lockHolderOf(store);
     const sinceUnixMs = parts.clock();
-    const owner = { who: loginHere(), consoleId: consoleIdOf(store), operationId: token, title, sinceUnixMs };
+    const owner = { who: localUserAtHost(), consoleId: consoleIdOf(store), operationId: token, title, sinceUnixMs };
     const stopped = AbortSignal.any([run.signal, this.lost]);
     this.token = token;
     this.hosts = new HostLocks({
       store,
       log: parts.log,
-      lock: { lines: lockLines({ ttlSeconds, holder, token, owner }), ttlSeconds },
+      lock: { lines: lockFileLines({ ttlSeconds, holder, token, owner }), ttlSeconds },
       ask: (at, what, change, { signal = stopped, isLogged = true } = {}) =>
-        askHost(parts, at, { what, change, holder, token, signal, log: isLogged ? log : null }),
+        changeHostRecord(parts, at, { what, change, holder, token, signal, log: isLogged ? log : null }),
       mayVanish,
       onLost: (failure) => {
         this.#loss ??= failure;

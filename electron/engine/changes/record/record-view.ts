@@ -1,15 +1,15 @@
 /** Converts lock and record to the console's view. */
-import type { SharedRecord } from '../../../contract/adoption.ts';
+import type { SharedClusterRecord } from '../../../contract/adoption.ts';
 import type { Failure } from '../../../contract/model.ts';
-import { attempt } from '../../state/basics/attempt.ts';
+import { tryOrNull } from '../../state/basics/attempt.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { verifyRecord } from './cluster-record.ts';
-import { type Judging, refuseOthersRecords, type SeenOn } from './judge.ts';
-import type { SeenRecords } from './look-at-record.ts';
+import { type RecordCheckContext, refuseForeignRecords, type RecordOnHost } from './judge.ts';
+import type { HostRecords } from './look-at-record.ts';
 
-export function recordView({ seen, hosts, unreached }: SeenRecords, judging: Judging): SharedRecord {
+export function recordView({ seen, hosts, unreached }: HostRecords, judging: RecordCheckContext): SharedClusterRecord {
   return {
-    behind: whyBehind(seen, judging),
+    behind: staleRecordFailure(seen, judging),
     lock: lockIn(seen),
     record: newestIn(seen, judging),
     hosts: hosts.length,
@@ -17,11 +17,11 @@ export function recordView({ seen, hosts, unreached }: SeenRecords, judging: Jud
   };
 }
 
-export function whyBehind(seen: readonly SeenOn[], judging: Judging): Failure | null {
+export function staleRecordFailure(seen: readonly RecordOnHost[], judging: RecordCheckContext): Failure | null {
   // Without keys, the cluster has no valid record yet.
   if (judging.authorities.length === 0) return null;
   try {
-    refuseOthersRecords(seen, judging);
+    refuseForeignRecords(seen, judging);
     return null;
   } catch (error) {
     return failureOf(error);
@@ -31,7 +31,7 @@ export function whyBehind(seen: readonly SeenOn[], judging: Judging): Failure | 
 /** The lock of another console is more important than an expired one. */
 const weight = { held: 0, foreign: 1, own: 2, expired: 3 } as const;
 
-function lockIn(seen: readonly SeenOn[]): SharedRecord['lock'] {
+function lockIn(seen: readonly RecordOnHost[]): SharedClusterRecord['lock'] {
   const locks = seen.flatMap(({ host, kept: { lock: state, leftSeconds, owner } }) =>
     state === 'free' ? [] : [{ host, state, leftSeconds, owner: owner && ownerOf(owner) }],
   );
@@ -42,10 +42,10 @@ function ownerOf({ who, title, sinceUnixMs }: { who: string; title: string; sinc
   return { who, title, sinceUnixMs };
 }
 
-function newestIn(seen: readonly SeenOn[], { authorities }: Judging): SharedRecord['record'] {
-  // `whyBehind` reports an invalid record.
+function newestIn(seen: readonly RecordOnHost[], { authorities }: RecordCheckContext): SharedClusterRecord['record'] {
+  // `staleRecordFailure` reports an invalid record.
   const records = seen.flatMap(
-    ({ kept }) => attempt(() => verifyRecord(kept.recordText ?? '', authorities).record) ?? [],
+    ({ kept }) => tryOrNull(() => verifyRecord(kept.recordText ?? '', authorities).record) ?? [],
   );
   const newest = records.toSorted((a, b) => b.sequence - a.sequence)[0];
   if (newest === undefined) return null;

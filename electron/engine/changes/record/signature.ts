@@ -2,7 +2,7 @@
 import { createPrivateKey, sign, verify, X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import type { KeyPair } from '../../state/certificates/certificates.ts';
-import { fingerprintOf } from '../../state/certificates/validity.ts';
+import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
 
 export const signatureSchema = z.object({
@@ -15,7 +15,7 @@ export const signatureSchema = z.object({
 
 export function signatureOf(fields: object, authority: KeyPair): z.infer<typeof signatureSchema> {
   const value = sign('sha256', signedBytes(fields), createPrivateKey(authority.key)).toString('base64');
-  return { algorithm: 'ecdsa-p256-sha256', authority: fingerprintOf(authority.certificate), value };
+  return { algorithm: 'ecdsa-p256-sha256', authority: certificateFingerprint(authority.certificate), value };
 }
 
 /** `authority`: the one that the signature names. */
@@ -23,7 +23,7 @@ type Verdict = { kind: 'none' } | { kind: 'valid' | 'otherAuthority' | 'mismatch
 
 /** `authorities`: certificates as PEM. The whole content is verified, including fields that this version does not know. */
 export function verifierOf(authorities: readonly string[]): (fields: Record<string, unknown>) => Verdict {
-  const keys = new Map(authorities.map((one) => [fingerprintOf(one), new X509Certificate(one).publicKey]));
+  const keys = new Map(authorities.map((one) => [certificateFingerprint(one), new X509Certificate(one).publicKey]));
   return ({ signature: found, ...signed }) => {
     const signature = signatureSchema.safeParse(found);
     if (!signature.success) return { kind: 'none' };

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { NOW } from '../../monitoring/status/observed-under-test.ts';
 import { factsOf, said, survey } from './facts-under-test.ts';
-import { previewOf } from './recovery.ts';
+import { recoveryPreviewOf } from './recovery.ts';
 
 describe('the account of the loss', () => {
   it('says what is chosen, what was accepted, and from when nothing is known', () => {
@@ -11,18 +11,18 @@ describe('the account of the loss', () => {
       'Possibly acknowledged: 2 later slots were accepted and may have been acknowledged. They are kept.',
       expect.stringMatching(/^Unknown: Everything after 2023-11-14T22:12:20Z \(60 s ago\)/),
     ]);
-    expect(previewOf(facts).account?.entries[1]?.details).toEqual(['slot 101: put "jobs/7"', 'and 1 more']);
+    expect(recoveryPreviewOf(facts).account?.entries[1]?.details).toEqual(['slot 101: put "jobs/7"', 'and 1 more']);
   });
 
   it('counts what a lost node was last seen to have decided', () => {
     const facts = factsOf([{}, null, null], { ageMs: 60_000, sample: { decidedUpTo: 130, peers: [] } });
-    expect(previewOf(facts).account?.lostSlots).toBe(28);
+    expect(recoveryPreviewOf(facts).account?.lostSlots).toBe(28);
     expect(said(facts)?.[2]).toMatch(/^Possibly lost: .* may still be on db2 and db3/);
   });
 
   it('goes back in time with a log that ends at a lost value', () => {
     const chosen = [{ from: 1, upTo: 50 }];
-    expect(previewOf(factsOf([{ chosen }, null, null])).account).toMatchObject({
+    expect(recoveryPreviewOf(factsOf([{ chosen }, null, null])).account).toMatchObject({
       chosenUpTo: 50,
       acceptedSlots: 0,
       lostSlots: 50,
@@ -32,7 +32,7 @@ describe('the account of the loss', () => {
 
   it('names no time that rests on a value that was only accepted', () => {
     const caughtUp = [{ atUnixMs: NOW - 1000, decidedUpTo: 102 }, ...survey.caughtUp];
-    expect(previewOf(factsOf([{ caughtUp }, null, null])).account?.knownUntilUnixMs).toBe(NOW - 60_000);
+    expect(recoveryPreviewOf(factsOf([{ caughtUp }, null, null])).account?.knownUntilUnixMs).toBe(NOW - 60_000);
   });
 
   it('names no time after the beginning of a generation that is lost', () => {
@@ -44,12 +44,12 @@ describe('the account of the loss', () => {
       generation: { number: 2, startedAtUnixMs: NOW - 90_000, nextMemberSlot: 4 },
       beginnings: [{ ...beginning, beganAtUnixMs: NOW - 90_000 }],
     };
-    expect(previewOf({ ...facts, cluster }).account?.knownUntilUnixMs).toBe(NOW - 90_000);
+    expect(recoveryPreviewOf({ ...facts, cluster }).account?.knownUntilUnixMs).toBe(NOW - 90_000);
   });
 
   it('says so if it cannot date the loss', () => {
     const facts = factsOf([{ caughtUp: [] }, null, null]);
-    expect(previewOf(facts).account?.knownUntilUnixMs).toBeNull();
+    expect(recoveryPreviewOf(facts).account?.knownUntilUnixMs).toBeNull();
     expect(said(facts)?.at(-1)).toContain('may be of any age');
   });
 

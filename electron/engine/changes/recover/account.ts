@@ -1,28 +1,28 @@
 /** The account of the loss: what a recovery certainly keeps, what it may keep, and what nobody can know. Pure. */
-import type { ShownOperation, ShownValue } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import type { DisplayOperation, DisplayValue } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
 import {
-  counted,
+  pluralize,
   formatDuration,
-  listed,
-  roughly,
+  formatList,
+  roundDuration,
   utcTime,
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { LossAccount } from '../../../contract/recovery.ts';
+import type { DataLossReport } from '../../../contract/recovery.ts';
 import { generationOf } from '../../state/store/records.ts';
 import { countSlots } from '../install/plan/salvage-plan.ts';
-import { type Remains, rivalSince } from './remains.ts';
+import { type SurvivingData, rivalGenerationSince } from './remains.ts';
 
-type Facts = Pick<Remains, 'cluster' | 'nodes' | 'status' | 'generation' | 'disks' | 'plan'>;
-type Figures = Omit<LossAccount, 'entries'>;
+type Facts = Pick<SurvivingData, 'cluster' | 'nodes' | 'status' | 'generation' | 'disks' | 'plan'>;
+type Figures = Omit<DataLossReport, 'entries'>;
 
-const LISTED_AT_MOST = 10;
+const MAX_LISTED = 10;
 const OTHER_SIDE =
   'The logs of the nodes differ, and only one side is kept. Writes that only the other side acknowledged are lost, and they may be of any age.';
 
-export function accountOf(facts: Facts): LossAccount {
+export function dataLossReportOf(facts: Facts): DataLossReport {
   const { generation, plan } = facts;
   const { chosenUpTo, upTo } = plan;
-  const isComplete = plan.isComplete && rivalSince(facts) === null;
+  const isComplete = plan.isComplete && rivalGenerationSince(facts) === null;
   const emptySlots = countSlots(plan.empty);
   const waiting = facts.nodes.flatMap((node) => (node.unread ? node.host : []));
   const figures: Figures = {
@@ -38,22 +38,28 @@ export function accountOf(facts: Facts): LossAccount {
   const entry = (label: string, text: string, details: string[] = []) => ({ label, text, details });
   const unread = facts.nodes.flatMap(({ trouble, host }) => (trouble === null ? [] : host));
   const lostLabel = unread.length === 0 ? 'Certainly lost' : 'Possibly lost';
-  const notRead = `The data on ${listed(waiting)}. The recovery first installs a runtime there, then reads that data and uses it too. Until then, it is unknown which writes are kept.`;
+  const notRead = `The data on ${formatList(waiting)}. The recovery first installs a runtime there, then reads that data and uses it too. Until then, it is unknown which writes are kept.`;
   if (waiting.length > 0) {
-    const read = chosenUpTo === 0 ? [] : [entry('Certainly chosen', sayChosen(facts))];
+    const read = chosenUpTo === 0 ? [] : [entry('Certainly chosen', describeChosen(facts))];
     return { ...figures, entries: [...read, entry('Not read yet', notRead)] };
   }
   const entries = [
-    entry('Certainly chosen', sayChosen(facts)),
-    entry('Possibly acknowledged', sayAccepted(figures), acceptedWrites(facts, figures)),
-    ...(figures.lostSlots > 0 ? [entry(lostLabel, sayLost(figures, upTo, unread))] : []),
-    entry('Unknown', plan.isOneSide ? OTHER_SIDE : sayUnknown(figures, facts.status.nowUnixMs)),
+    entry('Certainly chosen', describeChosen(facts)),
+    entry('Possibly acknowledged', describeAccepted(figures), acceptedWrites(facts, figures)),
+    ...(figures.lostSlots > 0 ? [entry(lostLabel, describeLost(figures, upTo, unread))] : []),
+    entry('Unknown', plan.isOneSide ? OTHER_SIDE : describeUnknown(figures, facts.status.nowUnixMs)),
   ];
   return { ...figures, entries };
 }
 
 /** For the operation's record. */
-export function inShort({ chosenUpTo, acceptedSlots, lostSlots, isComplete, knownUntilUnixMs }: LossAccount): string {
+export function summarizeDataLoss({
+  chosenUpTo,
+  acceptedSlots,
+  lostSlots,
+  isComplete,
+  knownUntilUnixMs,
+}: DataLossReport): string {
   const since = knownUntilUnixMs === null ? 'that' : utcTime(knownUntilUnixMs);
   const lost = lostSlots === 0 ? '' : `, at least ${lostSlots} lost`;
   return `chosen up to slot ${chosenUpTo}, ${acceptedSlots} more accepted${lost}; ${isComplete ? 'nothing is missing' : `unknown after ${since}`}`;
@@ -78,35 +84,35 @@ function knownUntil({ cluster, nodes, generation, disks, plan, status }: Facts):
   if (kept.length === 0 || latestUnixMs === undefined) return null;
   return Math.min(
     latestUnixMs,
-    rivalSince({ cluster, nodes }) ?? latestUnixMs,
+    rivalGenerationSince({ cluster, nodes }) ?? latestUnixMs,
     Math.max(...kept.map(({ atUnixMs }) => atUnixMs)),
   );
 }
 
-function sayChosen({ plan: { chosenUpTo, isOneSide }, status }: Facts): string {
+function describeChosen({ plan: { chosenUpTo, isOneSide }, status }: Facts): string {
   if (chosenUpTo === 0) return 'The disks that were read contain no data.';
   const there = status.members.find(({ sample }) => sample?.appliedUpTo === chosenUpTo)?.sample;
-  const content = there && !isOneSide ? ` (revision ${there.revision}, ${counted(there.keys, 'key')})` : '';
+  const content = there && !isOneSide ? ` (revision ${there.revision}, ${pluralize(there.keys, 'key')})` : '';
   return `Everything up to slot ${chosenUpTo}${content}. It is kept.`;
 }
 
-function sayAccepted({ acceptedSlots, emptySlots }: Figures): string {
+function describeAccepted({ acceptedSlots, emptySlots }: Figures): string {
   if (acceptedSlots === 0) return 'Nothing more.';
   const [were, they] = acceptedSlots === 1 ? ['was', 'It is'] : ['were', 'They are'];
-  const gaps = emptySlots === 0 ? '' : ` No disk has a valid value for ${counted(emptySlots, 'slot')} in between.`;
-  return `${counted(acceptedSlots, 'later slot')} ${were} accepted and may have been acknowledged. ${they} kept.${gaps}`;
+  const gaps = emptySlots === 0 ? '' : ` No disk has a valid value for ${pluralize(emptySlots, 'slot')} in between.`;
+  return `${pluralize(acceptedSlots, 'later slot')} ${were} accepted and may have been acknowledged. ${they} kept.${gaps}`;
 }
 
-function sayLost({ lostSlots }: Figures, upTo: number, unread: readonly string[]): string {
-  const elsewhere = unread.length === 0 ? '' : ` It may still be on ${listed(unread)}, which could not be read.`;
-  return `At least ${counted(lostSlots, 'slot')} after slot ${upTo}: chosen, but the disks that were read lack the next value.${elsewhere}`;
+function describeLost({ lostSlots }: Figures, upTo: number, unread: readonly string[]): string {
+  const elsewhere = unread.length === 0 ? '' : ` It may still be on ${formatList(unread)}, which could not be read.`;
+  return `At least ${pluralize(lostSlots, 'slot')} after slot ${upTo}: chosen, but the disks that were read lack the next value.${elsewhere}`;
 }
 
-function sayUnknown({ isComplete, knownUntilUnixMs }: Figures, nowUnixMs: number): string {
+function describeUnknown({ isComplete, knownUntilUnixMs }: Figures, nowUnixMs: number): string {
   if (isComplete) return 'Nothing: the disks that were read form a quorum, so no acknowledged write is lost.';
   if (knownUntilUnixMs === null)
     return 'Any writes that the other nodes acknowledged after that are lost, and they may be of any age: no flight record shows when a node with this data had every acknowledged write. Earlier releases do not record that.';
-  const ago = formatDuration(Math.max(1000, roughly(nowUnixMs - knownUntilUnixMs)));
+  const ago = formatDuration(Math.max(1000, roundDuration(nowUnixMs - knownUntilUnixMs)));
   return `Everything after ${utcTime(knownUntilUnixMs)} (${ago} ago). All writes that were acknowledged before then are kept. Later writes that reached only the other nodes are lost.`;
 }
 
@@ -116,22 +122,22 @@ function acceptedWrites({ plan }: Facts, { acceptedSlots }: Figures): string[] {
   );
   const lines = taken
     .toSorted((a, b) => a.slot - b.slot)
-    .slice(0, LISTED_AT_MOST)
-    .map(({ slot, value }) => `slot ${slot}: ${sayValue(value)}`);
+    .slice(0, MAX_LISTED)
+    .map(({ slot, value }) => `slot ${slot}: ${describeValue(value)}`);
   return lines.length < acceptedSlots && lines.length > 0
     ? [...lines, `and ${acceptedSlots - lines.length} more`]
     : lines;
 }
 
-function sayValue(value: ShownValue): string {
+function describeValue(value: DisplayValue): string {
   if (value.kind === 'noOp') return 'no-op';
   if (value.kind === 'stopEntry') return 'a membership change, which the recovery replaces';
   if (value.kind === 'unreadable') return 'unreadable';
-  const operations = value.operations.map(({ operation }) => sayOperation(operation)).join(', ');
+  const operations = value.operations.map(({ operation }) => describeOperation(operation)).join(', ');
   return value.condition === null ? operations : `transaction: ${operations}`;
 }
 
-function sayOperation(operation: ShownOperation): string {
+function describeOperation(operation: DisplayOperation): string {
   if (operation.kind === 'other') return operation.name;
   return operation.kind === 'compact' ? 'compact' : `${operation.kind} ${JSON.stringify(operation.key.text)}`;
 }

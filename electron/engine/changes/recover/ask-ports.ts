@@ -3,16 +3,16 @@
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { ConsoleTls } from '../../state/certificates/cluster-keys.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import { endpointOf, type StoredMember } from '../../state/store/records.ts';
 import { failedInTls } from '../install/host/not-serving.ts';
 
 /** Long enough for one lost packet while connecting. */
 const TIMEOUTS = { callMs: 2000, connectMs: 2500, isPatient: true };
 /** For a port that accepted the connection, and was slow with the handshake. */
-const SLOW_TIMEOUTS = { ...TIMEOUTS, connectMs: limitMs.reports };
+const SLOW_TIMEOUTS = { ...TIMEOUTS, connectMs: timeoutsMs.reports };
 
-export interface PortAnswers {
+export interface PortProbeResults {
   /** Names of the nodes that answered a linearizable read. */
   readonly serving: readonly string[];
   /** Names of the nodes whose port is open, and that a certificate kept from being asked. Open connections outlast it. */
@@ -22,7 +22,7 @@ export interface PortAnswers {
 type Asked = Pick<StoredMember, 'name' | 'address' | 'clientPort'>;
 
 /** Never throws. */
-export async function askPorts(members: readonly Asked[], tls: ConsoleTls): Promise<PortAnswers> {
+export async function probeClientPorts(members: readonly Asked[], tls: ConsoleTls): Promise<PortProbeResults> {
   const ask = async (member: Asked, timeouts = TIMEOUTS) => {
     const client = new EtcdClient({ endpoint: endpointOf(member), tls }, timeouts);
     await client.get('synod/verify/').finally(() => client.close());

@@ -1,10 +1,10 @@
 /** What the operator accepts with a recovery, and whether it still holds. Pure. */
 import { consentToData, type DataConsent } from '../../../contract/consent.ts';
-import { accountOf } from './account.ts';
-import type { Remains } from './remains.ts';
+import { dataLossReportOf } from './account.ts';
+import type { SurvivingData } from './remains.ts';
 
-export function consentOf(remains: Remains, continues: boolean): DataConsent {
-  const { generation, lostSlots, isComplete } = accountOf(remains);
+export function recoveryConsentOf(remains: SurvivingData, continues: boolean): DataConsent {
+  const { generation, lostSlots, isComplete } = dataLossReportOf(remains);
   const away = remains.nodes.filter(({ trouble }) => trouble?.kind === 'away').map(({ member }) => member.nodeId);
   const unused = remains.plan.unused.map(({ disk }) => disk.memberSlot).toSorted((a, b) => a - b);
   const kept = { keptUpTo: remains.plan.upTo, lostSlots, isComplete, ...(unused.length > 0 && { unused }) };

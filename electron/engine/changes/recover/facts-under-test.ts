@@ -7,7 +7,7 @@ import { storedClusterSchema, storedMemberSchema } from '../../state/store/recor
 import { planSalvage } from '../install/plan/salvage-plan.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { FoundNode } from './find-disks.ts';
-import { previewOf } from './recovery.ts';
+import { recoveryPreviewOf } from './recovery.ts';
 
 const text = (word: string) => ({ text: word, form: 'text', byteCount: word.length }) as const;
 const operation = { kind: 'put', key: text('jobs/7'), value: text('a secret') } as const;
@@ -77,4 +77,4 @@ export function factsOf(
 }
 
 export const said = (facts: RecoveryFacts) =>
-  previewOf(facts).account?.entries.map(({ label, text: words }) => `${label}: ${words}`);
+  recoveryPreviewOf(facts).account?.entries.map(({ label, text: words }) => `${label}: ${words}`);

@@ -2,16 +2,16 @@
 
 import { existsSync } from 'node:fs';
 import { isServing } from '../../monitoring/status/cluster-status.ts';
-import { isUnproven, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { isUnprovenGeneration, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import type { FailureError } from '../../state/failures/failure.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { refusalBy, refusedBy } from '../runner/admission.ts';
-import { askPorts, type PortAnswers } from './ask-ports.ts';
-import { candidatesOf, findRemains, type Look, type Remains } from './remains.ts';
+import { catchRefusal, refusalError } from '../runner/admission.ts';
+import { probeClientPorts, type PortProbeResults } from './ask-ports.ts';
+import { recoveryCandidatesOf, findSurvivingData, type SurvivorSearch, type SurvivingData } from './remains.ts';
 
-export interface RecoveryFacts extends Remains, PortAnswers {
+export interface RecoveryFacts extends SurvivingData, PortProbeResults {
   /** Ids of nodes that must not survive. */
   readonly without: readonly string[];
   /** Ids of the nodes whose certificates have expired. */
@@ -26,10 +26,14 @@ export interface RecoveryFacts extends Remains, PortAnswers {
   readonly releaseVersion: string;
 }
 
-export async function findFacts(parts: ClusterContext, cluster: StoredCluster, look: Look): Promise<RecoveryFacts> {
-  const { without = [] } = look;
+export async function findRecoveryFacts(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  scan: SurvivorSearch,
+): Promise<RecoveryFacts> {
+  const { without = [] } = scan;
   const [remains, ports, expired] = await Promise.all([
-    findRemains(parts, cluster, look),
+    findSurvivingData(parts, cluster, scan),
     portsOf(parts, cluster),
     expiredOf(parts, cluster),
   ]);
@@ -47,24 +51,24 @@ export async function findFacts(parts: ClusterContext, cluster: StoredCluster, l
     without,
     expired,
     isBegun,
-    missingKey: await refusalBy(refuseWithoutKey({ parts, cluster })),
+    missingKey: await catchRefusal(refuseWithoutKey({ parts, cluster })),
     releaseVersion: parts.resources.nodeBundleVersion,
   };
 }
 
-/** Throws FailureError `noAuthorityKey`, `refused`. */
+/** Throws FailureError `noAuthorityKeyError`, `refused`. */
 export async function refuseWithoutKey(at: { parts: ClusterContext; cluster: StoredCluster }) {
   const [keys, cluster] = [at.parts.keysOf(at.cluster.clusterId), at.cluster.name];
   if ((await keys.authorityHere()).certificates.length > 0) return keys.refuseWithoutKey(cluster);
   const text = `This console has no CA for ${cluster}. If its creation did not finish, there is nothing to recover: apply the plan. Otherwise import its keys.`;
-  throw refusedBy({ refusals: [text], remedies: [{ kind: 'applyPlan', cluster }] });
+  throw refusalError({ refusals: [text], remedies: [{ kind: 'applyPlan', cluster }] });
 }
 
 /** Asks only those of whom the status cannot tell. Without the authority's key nobody can be asked, and no recovery begins. */
-async function portsOf({ nodes, store, keysOf }: ClusterContext, cluster: StoredCluster): Promise<PortAnswers> {
+async function portsOf({ nodes, store, keysOf }: ClusterContext, cluster: StoredCluster): Promise<PortProbeResults> {
   const { clusterId } = cluster;
   const members = isServing(nodes.status(clusterId)) === null ? store.listMembers(clusterId) : [];
-  const former = isUnproven(cluster)
+  const former = isUnprovenGeneration(cluster)
     ? store.listLeaving(clusterId).filter((one) => one.former?.hasStoodDown === false)
     : [];
   const asked = [...members, ...former];
@@ -74,13 +78,13 @@ async function portsOf({ nodes, store, keysOf }: ClusterContext, cluster: Stored
           .consoleTls()
           .catch(() => null)
       : null;
-  return tls === null ? { serving: [], unasked: [] } : askPorts(asked, tls);
+  return tls === null ? { serving: [], unasked: [] } : probeClientPorts(asked, tls);
 }
 
 async function expiredOf(parts: ClusterContext, cluster: StoredCluster): Promise<string[]> {
   const keys = parts.keysOf(cluster.clusterId);
   const expired: string[] = [];
-  for (const member of candidatesOf(parts, cluster)) {
+  for (const member of recoveryCandidatesOf(parts, cluster)) {
     const { isExpired, hasKey, validAuthority } = await keys.condition([member]);
     if (isExpired || (hasKey && validAuthority === null)) expired.push(member.nodeId);
   }

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { hasFolder } from '../../hosts/port/probes.ts';
 import { cluster, nodes } from '../install/cluster/nodes-under-test.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { findNode, type Search } from './find-disks.ts';
+import { findNodeDisks, type DiskSearch } from './find-disks.ts';
 
 it.for([
   ['/srv', false, 'unreadable'],
@@ -16,8 +16,8 @@ it.for([
     const facts = { home: '/home/ops' };
     const port = { connect() {}, read, gather: async () => ({ facts }) };
     const parts = { hosts: { get: () => ({ ...host, facts }) }, port };
-    const search = { cluster, signal: new AbortController().signal, withSetAside: false } as Search;
-    const found = await findNode(parts as unknown as ClusterContext, { ...member, dataFolder }, search);
+    const search = { cluster, signal: new AbortController().signal, withSetAside: false } as DiskSearch;
+    const found = await findNodeDisks(parts as unknown as ClusterContext, { ...member, dataFolder }, search);
     expect(found.trouble?.kind).toBe(trouble);
   },
 );
@@ -35,8 +35,8 @@ it('finds the data in a home folder that has moved since the console last asked'
     }),
   };
   const parts = { hosts: { get: () => ({ ...host, facts }) }, port } as unknown as ClusterContext;
-  const search = { cluster, signal: new AbortController().signal, withSetAside: false } as Search;
-  expect((await findNode(parts, { ...member, dataFolder: null }, search)).unread).toEqual({
+  const search = { cluster, signal: new AbortController().signal, withSetAside: false } as DiskSearch;
+  expect((await findNodeDisks(parts, { ...member, dataFolder: null }, search)).unread).toEqual({
     generationId: member.clusterId,
   });
 });

@@ -1,15 +1,21 @@
 /** Asks the hosts of a cluster what is left of each node. Changes nothing. */
 import { generationIdOf, parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { setAsideFolder } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { hasFolder } from '../../hosts/port/probes.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
-import { type Folder, type NodeOnHost, type Reading, reachNode, surveyFolder } from '../data-folders/read-folder.ts';
-import type { Disk } from '../data-folders/salvage.ts';
+import {
+  type RemoteFolder,
+  type ConnectedNode,
+  type RemoteReadOptions,
+  connectToNodeHost,
+  surveyFolder,
+} from '../data-folders/read-folder.ts';
+import type { SurveyedDisk } from '../data-folders/salvage.ts';
 import { listDataFolders } from '../data-folders/salvage-scripts.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { belongsTo } from '../install/plan/data-owner.ts';
-import { sayGiveBack } from '../install/plan/obstacles.ts';
+import { dataBelongsTo } from '../install/plan/data-owner.ts';
+import { chownAdvice } from '../install/plan/obstacles.ts';
 import { configuredDataDir } from '../members/move-scripts.ts';
 
 export interface FoundNode {
@@ -24,39 +30,44 @@ export interface FoundNode {
   readonly isEmptied?: boolean;
   /** The id of the generation for which its data was fenced. */
   readonly supersededBy?: string | undefined;
-  readonly disks: readonly Disk[];
+  readonly disks: readonly SurveyedDisk[];
 }
 
-export interface Search extends Reading {
+export interface DiskSearch extends RemoteReadOptions {
   readonly cluster: StoredCluster;
   /** Also reads the set-aside data of other generations. That of the present generation is always read. */
   readonly withSetAside: boolean;
   readonly isRepeated?: true;
 }
 
-type FolderDisk = Disk & { readonly source: Folder };
+type FolderDisk = SurveyedDisk & { readonly source: RemoteFolder };
 
 /** Throws only if the search is aborted. */
-export async function findNode(parts: ClusterContext, member: StoredMember, search: Search): Promise<FoundNode> {
+export async function findNodeDisks(
+  parts: ClusterContext,
+  member: StoredMember,
+  search: DiskSearch,
+): Promise<FoundNode> {
   const { cluster, signal, withSetAside } = search;
-  let on: NodeOnHost | null = null;
+  let on: ConnectedNode | null = null;
   try {
-    on = await reachNode(parts, { cluster, member }, signal);
+    on = await connectToNodeHost(parts, { cluster, member }, signal);
     const { place, dataDir, login } = on;
     const { paths, isWritable, supersededBy, closed, withoutRuntime } = await parts.port.read(
       listDataFolders,
       { place, dataDir, generation: generationOf(cluster), withSetAside },
       { login, signal },
     );
-    const unreadable = (text: string) => notRead(parts, member, { kind: 'unreadable', text });
+    const unreadable = (text: string) => unreadableNode(parts, member, { kind: 'unreadable', text });
     if (closed !== undefined) {
       const { user } = on.host;
-      return unreadable(`${user} cannot enter ${closed}. ${sayGiveBack(user, [closed]).slice(0, -1)}`);
+      return unreadable(`${user} cannot enter ${closed}. ${chownAdvice(user, [closed]).slice(0, -1)}`);
     }
     if (paths.length === 0 && place.name === 'home' && !search.isRepeated) {
       // The home folder may have moved since this console last asked for it.
       const { facts } = await parts.port.gather(member.hostId, signal, { again: true });
-      if (facts.home !== (on.host.facts ?? facts).home) return findNode(parts, member, { ...search, isRepeated: true });
+      if (facts.home !== (on.host.facts ?? facts).home)
+        return findNodeDisks(parts, member, { ...search, isRepeated: true });
     }
     const { dataFolder } = member;
     if (paths.length === 0 && dataFolder !== null && !(await parts.port.read(hasFolder, dataFolder, { login, signal })))
@@ -64,7 +75,7 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
     const ofOthers = `${dataDir} holds another node's data`;
     if (paths.length > 0 && withoutRuntime !== null) {
       const { owner } = withoutRuntime;
-      if (owner !== null && !belongsTo(owner, member)) return unreadable(ofOthers);
+      if (owner !== null && !dataBelongsTo(owner, member)) return unreadable(ofOthers);
       const unread = { generationId: owner?.clusterId ?? null };
       return { member, host: on.host.name, trouble: null, isWritable, supersededBy, unread, disks: [] };
     }
@@ -94,12 +105,16 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
     const kind = on !== null && parts.hosts.isReachable(member.hostId) ? 'unreadable' : 'away';
     // The connection may have died in an outage from which the host is back. Only a new one can tell.
     if (on !== null && kind === 'away' && !search.isRepeated)
-      return findNode(parts, member, { ...search, isRepeated: true });
-    return notRead(parts, member, { kind, text: stderr?.trim().split('\n').at(-1) || message });
+      return findNodeDisks(parts, member, { ...search, isRepeated: true });
+    return unreadableNode(parts, member, { kind, text: stderr?.trim().split('\n').at(-1) || message });
   }
 }
 
-export function notRead({ hosts }: ClusterContext, member: StoredMember, trouble: FoundNode['trouble']): FoundNode {
+export function unreadableNode(
+  { hosts }: ClusterContext,
+  member: StoredMember,
+  trouble: FoundNode['trouble'],
+): FoundNode {
   return { member, host: hosts.get(member.hostId).name, trouble, isWritable: false, disks: [] };
 }
 
@@ -107,18 +122,18 @@ export function notRead({ hosts }: ClusterContext, member: StoredMember, trouble
  * While data is set aside or put back, it is split between the data directory and a folder that ends with ".part".
  * After an interruption, the half with the log may lack the superblock. The other half then names its generation.
  */
-function withGeneration(disk: FolderDisk, disks: readonly FolderDisk[]): Disk {
+function withGeneration(disk: FolderDisk, disks: readonly FolderDisk[]): SurveyedDisk {
   if (disk.survey.generationId !== null) return disk;
   const { dataDir } = disk.source.on;
   const otherHalf = disks.find(({ source, survey: { generationId } }) => {
     if (generationId === null) return false;
-    const halves = new Set([dataDir, `${setAsideIn(dataDir, parseGenerationId(generationId).number)}.part`]);
+    const halves = new Set([dataDir, `${setAsideFolder(dataDir, parseGenerationId(generationId).number)}.part`]);
     return halves.has(source.path) && halves.has(disk.source.path);
   });
   return { ...disk, survey: { ...disk.survey, generationId: otherHalf?.survey.generationId ?? null } };
 }
 
-function isOwn({ nodeId, generationId }: Disk['survey'], member: StoredMember): boolean {
+function isOwn({ nodeId, generationId }: SurveyedDisk['survey'], member: StoredMember): boolean {
   const { clusterId } = parseGenerationId(generationId ?? member.clusterId);
   return clusterId === member.clusterId && (nodeId ?? member.nodeId) === member.nodeId;
 }

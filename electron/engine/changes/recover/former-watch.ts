@@ -5,33 +5,33 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Operation } from '../../../contract/model.ts';
-import { newestServed, sayRival } from '../../monitoring/status/generations.ts';
-import { isUnproven } from '../../monitoring/status/unfinished-order.ts';
+import { newestServedGeneration, describeRivalGeneration } from '../../monitoring/status/generations.ts';
+import { isUnprovenGeneration } from '../../monitoring/status/unfinished-order.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
-import type { Follower } from '../adoption/follower.ts';
-import { isOutdated, type Outdated, standDown } from '../generations/stand-down.ts';
+import type { RecordSyncer } from '../adoption/follower.ts';
+import { isOutdated, type OutdatedNode, fenceOutdatedNode } from '../generations/stand-down.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { conflictOf, isConflict } from '../runner/conflicts.ts';
 
 const AGAIN_AFTER_MS = 10_000;
 const ignore = () => undefined;
 
-export class FormerWatch {
+export class FormerMemberMonitor {
   readonly #parts: ProvisioningParts;
-  readonly #follower: Follower;
+  readonly #follower: RecordSyncer;
   readonly #closed = new AbortController();
   readonly #stops: readonly (() => void)[];
   /** Both are keyed by node id. */
-  readonly #underWay = new Map<string, Promise<void>>();
+  readonly #inFlight = new Map<string, Promise<void>>();
   readonly #notBeforeUnixMs = new Map<string, number>();
 
-  constructor(parts: ProvisioningParts, follower: Follower) {
+  constructor(parts: ProvisioningParts, follower: RecordSyncer) {
     this.#follower = follower;
     this.#parts = parts;
     this.#stops = [
-      parts.hosts.onChange((hostId) => this.#look(hostId)),
-      parts.agents.listen({ onSample: ({ hostId }) => this.#look(hostId), onNodeEvents: ignore, onState: ignore }),
+      parts.hosts.onChange((hostId) => this.#inspect(hostId)),
+      parts.agents.listen({ onSample: ({ hostId }) => this.#inspect(hostId), onNodeEvents: ignore, onState: ignore }),
     ];
   }
 
@@ -39,25 +39,25 @@ export class FormerWatch {
   async close(patienceMs: number): Promise<void> {
     for (const stop of this.#stops) stop();
     const late = setTimeout(() => this.#closed.abort(), patienceMs);
-    await Promise.all(this.#underWay.values());
+    await Promise.all(this.#inFlight.values());
     clearTimeout(late);
   }
 
-  #look(hostId: string): void {
+  #inspect(hostId: string): void {
     const { store, hosts, clock } = this.#parts;
     if (!hosts.isReachable(hostId)) return;
     for (const member of store.listMembersOnHost(hostId)) {
       const { nodeId, clusterId } = member;
       const cluster = store.getCluster(clusterId);
-      if (cluster === null || this.#underWay.has(nodeId) || clock() < (this.#notBeforeUnixMs.get(nodeId) ?? 0))
+      if (cluster === null || this.#inFlight.has(nodeId) || clock() < (this.#notBeforeUnixMs.get(nodeId) ?? 0))
         continue;
       const outdated = { cluster, member, generation: this.#servedOf(cluster) };
       if (!this.#mustStandDown(outdated)) continue;
       const work = this.#standDown(outdated).finally(() => {
-        this.#underWay.delete(nodeId);
+        this.#inFlight.delete(nodeId);
         this.#notBeforeUnixMs.set(nodeId, clock() + AGAIN_AFTER_MS);
       });
-      this.#underWay.set(nodeId, work);
+      this.#inFlight.set(nodeId, work);
     }
   }
 
@@ -69,7 +69,7 @@ export class FormerWatch {
     const cluster = store.getCluster(clusterId);
     if (cluster === null || !isDeepStrictEqual(cluster.generation, generation)) return;
     if (this.#follower.otherConsoles(clusterId).behind || conflictOf(operations, { cluster })) return;
-    if (isUnproven(cluster)) await seeds.planted(clusterId, { isEverywhere: false });
+    if (isUnprovenGeneration(cluster)) await seeds.planted(clusterId, { isEverywhere: false });
   }
 
   #servedOf(cluster: StoredCluster): number {
@@ -77,15 +77,15 @@ export class FormerWatch {
     const samples = store
       .listMembers(cluster.clusterId)
       .flatMap(({ nodeId }) => nodes.observations.node(nodeId)?.sample ?? []);
-    const generation = newestServed(cluster, samples);
-    if (isUnproven(cluster) && generation === generationOf(cluster))
+    const generation = newestServedGeneration(cluster, samples);
+    if (isUnprovenGeneration(cluster) && generation === generationOf(cluster))
       this.#noteServed(cluster).catch((err: unknown) =>
         log.warn({ err }, 'could not record that the generation has served clients'),
       );
     return generation;
   }
 
-  #mustStandDown(outdated: Outdated): boolean {
+  #mustStandDown(outdated: OutdatedNode): boolean {
     const { nodes, operations } = this.#parts;
     const { cluster, member } = outdated;
     if (!isOutdated(outdated, nodes.observations.node(member.nodeId)?.sample ?? null)) return false;
@@ -94,16 +94,17 @@ export class FormerWatch {
     return !operations.running().some((other) => isConflict({ cluster }, other) && conflictsWith(other));
   }
 
-  async #standDown(outdated: Outdated): Promise<void> {
+  async #standDown(outdated: OutdatedNode): Promise<void> {
     const { store, log } = this.#parts;
     const { clusterId, hostId, nodeId, name: subject, former } = outdated.member;
     const { name } = outdated.cluster;
     const about = { clusterId, hostId, nodeId, subject };
     try {
-      const done = await standDown(this.#parts, outdated, { signal: this.#closed.signal });
+      const done = await fenceOutdatedNode(this.#parts, outdated, { signal: this.#closed.signal });
       const text = `was permanently stopped: ${name} is in generation ${outdated.generation} without it. Its data is kept`;
       if (done === 'stopped') store.appendEvent({ ...about, level: 'warn', text });
-      if (done === 'rival' && !former?.isRival) store.appendEvent({ ...about, level: 'bad', text: sayRival(name) });
+      if (done === 'rival' && !former?.isRival)
+        store.appendEvent({ ...about, level: 'bad', text: describeRivalGeneration(name) });
     } catch (error) {
       // The status tells of it for as long as it lasts.
       log.info({ node: subject, failure: failureOf(error).message }, 'a former member has not stopped yet');

@@ -1,38 +1,38 @@
 /** A recovery is accepted for a majority that is lost. It may come back at any moment, so each step asks again. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
-import { answer } from '../../hosts/port/probes.ts';
+import { pingHost } from '../../hosts/port/probes.ts';
 import { isServing } from '../../monitoring/status/cluster-status.ts';
-import { isUnproven, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { isUnprovenGeneration, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
-import type { ClusterWork } from '../install/cluster/rollout.ts';
+import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { lookAgain } from '../runner/data-consent.ts';
-import { askPorts } from './ask-ports.ts';
+import { previewAgainAdvice } from '../runner/data-consent.ts';
+import { probeClientPorts } from './ask-ports.ts';
 
 /** A host that takes longer is still seen at its client port. */
 const ANSWERS_WITHIN_MS = 3000;
 
-/** `lost`: the nodes whose hosts did not answer when the recovery was accepted. Throws FailureError `consentOutdated`. */
-export async function refuseReturned(
-  { parts, cluster: { clusterId }, run }: ClusterWork,
+/** `lost`: the nodes whose hosts did not answer when the recovery was accepted. Throws FailureError `consentOutdatedError`. */
+export async function refuseIfMajorityReturned(
+  { parts, cluster: { clusterId }, run }: ClusterStepContext,
   lost: readonly StoredMember[],
 ): Promise<void> {
   const cluster = parts.store.cluster(clusterId);
   const stage = unfinishedReseed(cluster)?.stage;
   const isBegun = cluster.lifecycle === 'provisioning' && stage !== 'stopping';
   const { members } = parts.nodes.status(clusterId);
-  if (isBegun && (!isUnproven(cluster) || members.some(({ sample }) => sample?.hasServed))) return;
+  if (isBegun && (!isUnprovenGeneration(cluster) || members.some(({ sample }) => sample?.hasServed))) return;
   const signs = await signsOfLife(parts, cluster, { lost, signal: run.signal });
   const isRunning = cluster.lifecycle !== 'provisioning';
   if (isRunning && isServing(parts.nodes.status(clusterId)) === true) signs.push(`${cluster.name} has a quorum again`);
   if (signs.length === 0) return;
   throw new FailureError({
     kind: 'consentOutdated',
-    message: `The recovery was accepted without ${listed(lost.map(({ name }) => name)) || 'a quorum'}, but ${listed(signs)}. ${isBegun ? 'The recovered data has received no writes.' : 'No data was changed.'}`,
-    ...asNextStep(isBegun ? abandonRecovery(cluster.name) : lookAgain(cluster.name)),
+    message: `The recovery was accepted without ${formatList(lost.map(({ name }) => name)) || 'a quorum'}, but ${formatList(signs)}. ${isBegun ? 'The recovered data has received no writes.' : 'No data was changed.'}`,
+    ...asNextStep(isBegun ? abandonRecovery(cluster.name) : previewAgainAdvice(cluster.name)),
   });
 }
 
@@ -50,10 +50,10 @@ async function signsOfLife(
   const { hosts, keysOf } = parts;
   const within = AbortSignal.any([signal, AbortSignal.timeout(ANSWERS_WITHIN_MS)]);
   const ask = (member: StoredMember) =>
-    parts.port.read(answer, null, { login: loginFor(cluster, member), signal: within });
+    parts.port.read(pingHost, null, { login: loginFor(cluster, member), signal: within });
   const [connections, { serving }] = await Promise.all([
     Promise.allSettled(lost.map(ask)),
-    askPorts(lost, await keysOf(cluster.clusterId).consoleTls()),
+    probeClientPorts(lost, await keysOf(cluster.clusterId).consoleTls()),
   ]);
   signal.throwIfAborted();
   const back = lost.filter((_, at) => connections[at]?.status === 'fulfilled');

@@ -3,59 +3,59 @@
  * that, running it again does what is left.
  */
 import { rm } from 'node:fs/promises';
-import type { Salvaged } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { counted, formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { USUAL_REVISION_BUMP } from '../../../contract/backup.ts';
-import { sayRival } from '../../monitoring/status/generations.ts';
-import { certificatesIn } from '../../state/certificates/certificates.ts';
+import type { SalvagedSnapshot } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { pluralize, formatBytes, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { DEFAULT_REVISION_BUMP } from '../../../contract/backup.ts';
+import { describeRivalGeneration } from '../../monitoring/status/generations.ts';
+import { splitPemCertificates } from '../../state/certificates/certificates.ts';
 import type { NodeKeys } from '../../state/certificates/node-keys.ts';
 import { isSignedBy } from '../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { StepReport, StepResult } from '../../state/operations/operations.ts';
 import { generationOf, type StoredMember } from '../../state/store/records.ts';
 import { takeBackup } from '../backup/take-backup.ts';
-import { writeSalvaged } from '../data-folders/salvage.ts';
-import { sayHostsLeftOut } from '../generations/left-out.ts';
+import { writeSalvagedSnapshot } from '../data-folders/salvage.ts';
+import { describeSkippedRolloutHosts } from '../generations/left-out.ts';
 import {
   continueGeneration,
   generationSteps,
-  markAs,
+  setLifecycleStep,
   type NextGeneration,
   nextSeedPath,
   startGeneration,
 } from '../generations/phases.ts';
-import { raisedAbove } from '../generations/revision.ts';
-import { standDown } from '../generations/stand-down.ts';
+import { bumpSeedRevision } from '../generations/revision.ts';
+import { fenceOutdatedNode } from '../generations/stand-down.ts';
 import { withVersions } from '../install/cluster/planning.ts';
 import {
   type ClusterStep,
-  type ClusterWork,
+  type ClusterStepContext,
   onAllHosts,
   type ProvisioningParts,
   type Rollout,
   type RolloutStep,
-  WHOLE,
+  CLUSTER_WIDE_STEP,
 } from '../install/cluster/rollout.ts';
 import { stepName } from '../install/host/host-apply.ts';
-import { LEASES_END } from '../install/plan/lease-words.ts';
-import { handedOn, type Plan } from '../runner/change.ts';
-import { dataChangedSince, outdated } from '../runner/data-consent.ts';
-import { accountOf, inShort } from './account.ts';
-import { consentOf } from './consent.ts';
+import { LEASES_END_WARNING } from '../install/plan/lease-words.ts';
+import { sharedStepValue, type ChangePlan } from '../runner/change.ts';
+import { dataChangedSince, outdatedPreviewError } from '../runner/data-consent.ts';
+import { dataLossReportOf, summarizeDataLoss } from './account.ts';
+import { recoveryConsentOf } from './consent.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { FoundNode } from './find-disks.ts';
-import { findRemains, type Remains, rescuePath } from './remains.ts';
+import { findSurvivingData, type SurvivingData, rescuePath } from './remains.ts';
 
-const READ_AGAIN = { ...WHOLE, step: 'Read the disks again' };
-const BUILD = { ...WHOLE, step: 'Build the snapshot' };
+const READ_AGAIN = { ...CLUSTER_WIDE_STEP, step: 'Read the disks again' };
+const BUILD = { ...CLUSTER_WIDE_STEP, step: 'Build the snapshot' };
 
-type Steps = Pick<Plan<ProvisioningParts>, 'steps' | 'outcome'>;
+type Steps = Pick<ChangePlan<ProvisioningParts>, 'steps' | 'outcome'>;
 
 /** Lets the hosts be checked and get their programs before there is a seed. It is never stored. */
 const NO_SEED = { slot: 0, sha256: '0'.repeat(64), bytes: 0, revisionBump: 0, isPlanted: true };
 
 /** `facts`: as found while the nodes still ran. */
-export function beginningSteps(
+export function newRecoverySteps(
   facts: RecoveryFacts,
   { survivors, acceptLoss }: { survivors: readonly FoundNode[]; acceptLoss: boolean },
 ): Steps {
@@ -64,8 +64,8 @@ export function beginningSteps(
   const nodeIds = survivors.map(({ member }) => member.nodeId);
   let next: NextGeneration = { nodeIds, seed: NO_SEED, revision: 0 };
   let isAllSaved = true;
-  const [remains, setRemains] = handedOn<Remains>();
-  const [kept, setKept] = handedOn<string>();
+  const [remains, setRemains] = sharedStepValue<SurvivingData>();
+  const [kept, setKept] = sharedStepValue<string>();
   const { aim, check, upload, fence, begin } = generationSteps({
     command: { kind: 'recover', without: [...facts.without] },
     hosts: survivors.map(({ member, host }) => ({ hostId: member.hostId, name: host })),
@@ -98,9 +98,9 @@ export function beginningSteps(
       risk: 'none',
       async run(work) {
         const salvaged = await buildSeed(work, remains());
-        next = { nodeIds, isComplete: remains().plan.isComplete, ...seedOf(salvaged, facts) };
+        next = { nodeIds, isComplete: remains().plan.isComplete, ...recoverySeedOf(salvaged, facts) };
         setKept(
-          ` It has ${counted(salvaged.keys, 'key')} as of revision ${salvaged.revision}, and continues from revision ${next.revision}.`,
+          ` It has ${pluralize(salvaged.keys, 'key')} as of revision ${salvaged.revision}, and continues from revision ${next.revision}.`,
         );
       },
     },
@@ -108,28 +108,28 @@ export function beginningSteps(
     ...startGeneration({
       setAside: 'Set the current data aside on the hosts. Nothing is deleted.',
       start: `Start ${names} as the whole cluster, with the same endpoints and certificates.`,
-      serve: `The revision increases by ${USUAL_REVISION_BUMP.toLocaleString('en-US')}, so that watchers resynchronize. ${sayLeases(facts)}`,
+      serve: `The revision increases by ${DEFAULT_REVISION_BUMP.toLocaleString('en-US')}, so that watchers resynchronize. ${describeLeases(facts)}`,
     }),
     ...lastSteps(generationOf(cluster)),
   ]);
   return { steps, outcome: () => outcomeOf(rollout(), kept()) };
 }
 
-export function continuingSteps({ cluster, nodes }: RecoveryFacts, survivors: readonly FoundNode[]): Steps {
+export function resumedRecoverySteps({ cluster, nodes }: RecoveryFacts, survivors: readonly FoundNode[]): Steps {
   const members = nodes.filter(({ member }) => !member.isLeaving);
   const says = `Set the old data aside and start ${namesOf(survivors)} with the recovered data, on the hosts where this has not been done yet.`;
   const { steps, rollout } = workOn(members, [...continueGeneration(says), ...lastSteps(generationOf(cluster) - 1)]);
   return { steps, outcome: () => outcomeOf(rollout(), '') };
 }
 
-function sayLeases({ plan, nodes }: RecoveryFacts): string {
+function describeLeases({ plan, nodes }: RecoveryFacts): string {
   if (plan.isComplete) return 'Lease TTLs restart.';
   const doubt = nodes.some(({ unread }) => unread) ? 'If the disks form a quorum, lease TTLs restart. Otherwise: ' : '';
-  return `${doubt}${LEASES_END}`;
+  return `${doubt}${LEASES_END_WARNING}`;
 }
 
 function namesOf(nodes: readonly FoundNode[]): string {
-  return listed(nodes.map(({ member }) => member.name));
+  return formatList(nodes.map(({ member }) => member.name));
 }
 
 /** Its host answers, and its node may still run in this cluster. */
@@ -146,7 +146,7 @@ function workOn(survivors: readonly FoundNode[], steps: readonly RolloutStep[]) 
 function lastSteps(replaced: number): ClusterStep[] {
   return [
     { title: 'Stop the former members whose hosts respond', risk: 'changesHost', run: stopFormer },
-    markAs('provisioned'),
+    setLifecycleStep('provisioned'),
     {
       title: "Delete the copy of a node's memory",
       risk: 'none',
@@ -156,10 +156,10 @@ function lastSteps(replaced: number): ClusterStep[] {
 }
 
 /** Returns false if it failed and the loss is accepted. */
-async function rescueMemory({ parts, cluster, run }: ClusterWork, toRescue: StoredMember, acceptLoss: boolean) {
+async function rescueMemory({ parts, cluster, run }: ClusterStepContext, toRescue: StoredMember, acceptLoss: boolean) {
   const save = async (report: StepReport) => {
-    const ways = await parts.ways.asConsole(cluster, [toRescue]);
-    const request = { cluster, ways, path: rescuePath(parts, cluster), nowUnixMs: parts.clock() };
+    const routes = await parts.routes.asConsole(cluster, [toRescue]);
+    const request = { cluster, routes, path: rescuePath(parts, cluster), nowUnixMs: parts.clock() };
     return takeBackup({ ...request, force: true, isKnownOnly: true }, { signal: run.signal, report });
   };
   const { state } = await run.step(stepName(parts.hosts.get(toRescue.hostId), 'Save the state in memory'), (report) =>
@@ -185,64 +185,72 @@ async function rescueMemory({ parts, cluster, run }: ClusterWork, toRescue: Stor
 
 /** The stopped nodes accept nothing more, so this reading is final. */
 async function readAgain(
-  { parts, run, log }: ClusterWork,
+  { parts, run, log }: ClusterStepContext,
   before: RecoveryFacts,
   isAllSaved: boolean,
-): Promise<Remains> {
+): Promise<SurvivingData> {
   const { without } = before;
   const read = new Set(before.nodes.filter(({ trouble }) => trouble === null).map(({ member }) => member.nodeId));
-  const look = { signal: run.signal, log, isStopped: true, asks: ({ nodeId }: StoredMember) => read.has(nodeId) };
+  const scan = { signal: run.signal, log, isStopped: true, asks: ({ nodeId }: StoredMember) => read.has(nodeId) };
   const { remains } = await run.step(READ_AGAIN, async () => {
-    const found = await findRemains(parts, before.cluster, { ...look, without });
+    const found = await findSurvivingData(parts, before.cluster, { ...scan, without });
     // The stop has replaced the notes on the disks with its own.
     const now = {
       ...found,
       nodes: found.nodes.map((node, at) => ({ ...node, supersededBy: before.nodes[at]?.supersededBy })),
     };
-    const [accepted, left] = [consentOf(before, false), consentOf(now, false)];
+    const [accepted, left] = [recoveryConsentOf(before, false), recoveryConsentOf(now, false)];
     // Hosts that could not be read were not asked again.
     const change = dataChangedSince(accepted, { ...left, data: { ...left.data, away: accepted.data.away } });
-    if (isAllSaved && change !== null) throw outdated('recovery', before.cluster.name, change);
-    return { state: 'succeeded', detail: inShort(accountOf(now)), remains: now };
+    if (isAllSaved && change !== null) throw outdatedPreviewError('recovery', before.cluster.name, change);
+    return { state: 'succeeded', detail: summarizeDataLoss(dataLossReportOf(now)), remains: now };
   });
   return remains;
 }
 
-async function buildSeed(work: ClusterWork, { plan }: Remains): Promise<Salvaged> {
+async function buildSeed(work: ClusterStepContext, { plan }: SurvivingData): Promise<SalvagedSnapshot> {
   const { parts, run, log } = work;
   const { salvaged } = await run.step(BUILD, async (report) => {
-    const made = await writeSalvaged(parts, { plan, to: nextSeedPath(work) }, { signal: run.signal, log, report });
+    const made = await writeSalvagedSnapshot(
+      parts,
+      { plan, to: nextSeedPath(work) },
+      { signal: run.signal, log, report },
+    );
     return { state: 'succeeded', detail: `up to slot ${made.slot}, ${formatBytes(made.bytes)}`, salvaged: made };
   });
   return salvaged;
 }
 
 /** Goes above the highest revision that this console knows clients may have seen. The bump covers the others. */
-export function seedOf(
-  { slot, sha256, bytes, revision }: Pick<Salvaged, 'slot' | 'sha256' | 'bytes' | 'revision'>,
-  { cluster, status }: Remains,
+export function recoverySeedOf(
+  { slot, sha256, bytes, revision }: Pick<SalvagedSnapshot, 'slot' | 'sha256' | 'bytes' | 'revision'>,
+  { cluster, status }: SurvivingData,
 ): Pick<NextGeneration, 'seed' | 'revision'> {
   const seen = status.members.map(({ observation }) => observation?.sample?.revision ?? 0);
   const highest = Math.max(cluster.beginnings?.at(-1)?.revision ?? 0, ...seen);
-  return raisedAbove(
+  return bumpSeedRevision(
     { seed: { slot, sha256, bytes, isPlanted: false }, revision },
-    { highest, bump: USUAL_REVISION_BUMP },
+    { highest, bump: DEFAULT_REVISION_BUMP },
   );
 }
 
-/** Comes when the generation has served. After a failure, the survivors refuse the node and `FormerWatch` tries again. */
-async function stopFormer({ parts, run, log, cluster: { clusterId } }: ClusterWork): Promise<void> {
+/** Comes when the generation has served. After a failure, the survivors refuse the node and `FormerMemberMonitor` tries again. */
+async function stopFormer({ parts, run, log, cluster: { clusterId } }: ClusterStepContext): Promise<void> {
   const cluster = parts.store.cluster(clusterId);
   const reached = parts.store
     .listLeaving(clusterId)
     .filter(({ former, hostId }) => former && parts.hosts.isReachable(hostId));
   const stop = (member: StoredMember) =>
     run.step(stepName(parts.hosts.get(member.hostId), 'Stop former member'), () =>
-      standDown(parts, { cluster, member, generation: generationOf(cluster) }, { signal: run.signal, log }).then(
+      fenceOutdatedNode(
+        parts,
+        { cluster, member, generation: generationOf(cluster) },
+        { signal: run.signal, log },
+      ).then(
         (done): StepResult =>
           done === 'stopped'
             ? { state: 'succeeded', detail: `${member.name} is permanently stopped` }
-            : { state: 'skipped', detail: `${member.name} ${sayRival(cluster.name)}` },
+            : { state: 'skipped', detail: `${member.name} ${describeRivalGeneration(cluster.name)}` },
         (error: unknown): StepResult => ({ state: 'skipped', detail: failureOf(error).message }),
       ),
     );
@@ -261,11 +269,11 @@ function outcomeOf(rollout: Rollout, kept: string): string {
   const former =
     unreached.length === 0
       ? ''
-      : ` ${listed(unreached.map((member) => member.name))} could not be stopped: block client access there until the status shows "permanently stopped".`;
+      : ` ${formatList(unreached.map((member) => member.name))} could not be stopped: block client access there until the status shows "permanently stopped".`;
   if (isSmall) run.recommend([{ kind: 'addNode', cluster: name }]);
   const margin = isSmall ? ' It tolerates no failure until you add nodes.' : '';
-  const nodes = listed(hosts.map(({ desired }) => desired.member.name));
-  return `${name} is serving again on ${nodes}, ${sayKeptAccess(hosts.map(({ desired }) => desired))}${kept}${margin}${former}${sayHostsLeftOut(rollout)}`;
+  const nodes = formatList(hosts.map(({ desired }) => desired.member.name));
+  return `${name} is serving again on ${nodes}, ${describeRemainingAccess(hosts.map(({ desired }) => desired))}${kept}${margin}${former}${describeSkippedRolloutHosts(rollout)}`;
 }
 
 interface Recovered {
@@ -277,14 +285,14 @@ interface Recovered {
  * Says whether clients can go on with their files after a recovery. Pure.
  * Ends a sentence. If the authority's key is lost, a node on an emptied host gets certificates of the new authority.
  */
-export function sayKeptAccess(nodes: readonly Recovered[]): string {
+export function describeRemainingAccess(nodes: readonly Recovered[]): string {
   const names = nodes.filter(isUnderNewAuthority).map(({ member }) => member.name);
   if (names.length === 0) return 'with the same endpoints and certificates.';
-  return `with the same endpoints. The certificates of ${listed(names)} are from the new CA: clients need their new files to connect there.`;
+  return `with the same endpoints. The certificates of ${formatList(names)} are from the new CA: clients need their new files to connect there.`;
 }
 
 function isUnderNewAuthority({ keys }: Recovered): boolean {
   if (keys === null) return false;
-  const [, ...later] = certificatesIn(keys.authority);
+  const [, ...later] = splitPemCertificates(keys.authority);
   return later.some((authority) => isSignedBy(keys.client.certificate, authority));
 }

@@ -2,36 +2,36 @@ import { describe, expect, it } from 'vitest';
 import { firstConfiguration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { generationIdOf } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { fromRecoveryConsent, type RecoveryConsent } from '../../../contract/consent.ts';
-import type { RecoveryOrder } from '../../../contract/recovery.ts';
+import type { RecoveryRequest } from '../../../contract/recovery.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { type StoredCluster } from '../../state/store/records.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
-import type { ClusterWork } from '../install/cluster/rollout.ts';
+import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import { planSalvage } from '../install/plan/salvage-plan.ts';
 import { REPLACES_DATA } from '../runner/conflicts.ts';
 import { callFailure } from '../runner/fleet-under-test.ts';
 import type { RecoveryFacts } from './facts.ts';
 import { factsOf, said } from './facts-under-test.ts';
 import type { FoundNode } from './find-disks.ts';
-import { previewOf, recovery } from './recovery.ts';
-import { seedOf } from './recovery-steps.ts';
+import { recoveryPreviewOf, recoveryChange } from './recovery.ts';
+import { recoverySeedOf } from './recovery-steps.ts';
 
 describe('the preview of a recovery', () => {
   it('warns of a second cluster only if the hosts that do not answer are a quorum', () => {
-    const warnings = (facts: RecoveryFacts) => previewOf(facts).warnings.join(' ');
+    const warnings = (facts: RecoveryFacts) => recoveryPreviewOf(facts).warnings.join(' ');
     expect(warnings(factsOf([{}, null, null]))).toMatch(/can form a quorum.*also stops automatically/);
     expect(warnings(factsOf([{}, {}, null]))).toMatch(/can serve serializable reads/);
     expect(warnings({ ...factsOf([{}, null, null]), releaseVersion: 'later' })).toMatch(/does not stop automatically/);
   });
 
   it('says that leases end, unless no write is lost', () => {
-    expect(previewOf(factsOf([{}, null, null])).runs.join()).toContain('Existing leases cannot be renewed');
-    expect(previewOf(factsOf([{}, {}, null])).runs.join()).toContain('Lease TTLs restart');
+    expect(recoveryPreviewOf(factsOf([{}, null, null])).runs.join()).toContain('Existing leases cannot be renewed');
+    expect(recoveryPreviewOf(factsOf([{}, {}, null])).runs.join()).toContain('Lease TTLs restart');
   });
 
   it('reads the disk of a node that is left out', () => {
-    const { nodes, account } = previewOf({
+    const { nodes, account } = recoveryPreviewOf({
       ...factsOf([{}, { chosenUpTo: 200, chosen: [{ from: 1, upTo: 200 }] }, null]),
       without: [nodeIdOf(2)],
     });
@@ -40,7 +40,7 @@ describe('the preview of a recovery', () => {
 
   it('refuses while a node serves clients, after another console, and without a survivor', () => {
     const facts = factsOf([{}, null, null]);
-    const refusal = (more: Partial<RecoveryFacts>) => previewOf({ ...facts, ...more }).refusals.join();
+    const refusal = (more: Partial<RecoveryFacts>) => recoveryPreviewOf({ ...facts, ...more }).refusals.join();
     expect(refusal({})).toBe('');
     expect(refusal({ serving: ['node-2'] })).toMatch(/not lost.*node-2 serves clients/);
     expect(refusal({ isBehind: true })).toMatch(/^Another console/);
@@ -49,7 +49,7 @@ describe('the preview of a recovery', () => {
 
   it('refuses if a survivor has expired certificates, or a lost node runs and cannot be asked', () => {
     const facts = factsOf([{}, null, null]);
-    const refusal = (more: Partial<RecoveryFacts>) => previewOf({ ...facts, ...more }).refusals.join();
+    const refusal = (more: Partial<RecoveryFacts>) => recoveryPreviewOf({ ...facts, ...more }).refusals.join();
     expect(refusal({ expired: [nodeIdOf(1)] })).toMatch(/have expired.*Renew them first/);
     expect(refusal({ unasked: ['node-1', 'node-2'] })).toMatch(/may not be lost: the client port on db2 is open/);
     expect(refusal({ expired: [nodeIdOf(2)], unasked: ['node-1'] })).toBe('');
@@ -58,7 +58,7 @@ describe('the preview of a recovery', () => {
   it('does not demand a renewal that would reach no member', () => {
     const facts = factsOf([{}, null, null]);
     const nodes = facts.nodes.map((node, at) => ({ ...node, member: { ...node.member, isLeaving: at === 0 } }));
-    const { refusals, warnings } = previewOf({ ...facts, nodes, expired: [nodeIdOf(1)] });
+    const { refusals, warnings } = recoveryPreviewOf({ ...facts, nodes, expired: [nodeIdOf(1)] });
     expect([refusals, warnings.at(-1)]).toEqual([[], expect.stringContaining('Renew them afterwards')]);
   });
 
@@ -75,7 +75,7 @@ describe('the preview of a recovery', () => {
       membersBefore: 3,
     } as const;
     const losesAll = (hasServed: boolean, more: RecoveryFacts['disks'] = []) =>
-      previewOf({
+      recoveryPreviewOf({
         ...facts,
         disks: [...disks, ...more],
         cluster: { ...facts.cluster, beginnings: [{ ...beginning, hasServed }] },
@@ -86,7 +86,7 @@ describe('the preview of a recovery', () => {
   it('names the loss if another console has fenced the disks for a later generation', () => {
     const facts = factsOf([{}, {}, null]);
     const fencedFor = (supersededBy: string) =>
-      previewOf({ ...facts, nodes: facts.nodes.map((node) => ({ ...node, supersededBy })) });
+      recoveryPreviewOf({ ...facts, nodes: facts.nodes.map((node) => ({ ...node, supersededBy })) });
     const later = fencedFor(
       generationIdOf({ ...facts.cluster, generation: { number: 2, startedAtUnixMs: 5, nextMemberSlot: 4 } }),
     );
@@ -96,8 +96,8 @@ describe('the preview of a recovery', () => {
   });
 
   it('asks for more than the name if nothing is left', () => {
-    expect(previewOf(factsOf([{}, null, null])).losesAll).toBe(false);
-    expect(previewOf(factsOf([{ chosen: [] }, null, null])).losesAll).toBe(true);
+    expect(recoveryPreviewOf(factsOf([{}, null, null])).losesAll).toBe(false);
+    expect(recoveryPreviewOf(factsOf([{ chosen: [] }, null, null])).losesAll).toBe(true);
   });
 });
 
@@ -129,11 +129,17 @@ describe('the verdict on a recovery', () => {
     [/A restore/, withCluster({ lifecycle: 'incomplete', order: restoring })],
     [/have expired/, { ...two, expired: [nodeIdOf(2)] }],
   ])('refuses: %s (%#)', (why, facts) => {
-    expect(previewOf(facts)).toMatchObject({ refusals: [expect.stringMatching(why)], warnings: [], account: null });
+    expect(recoveryPreviewOf(facts)).toMatchObject({
+      refusals: [expect.stringMatching(why)],
+      warnings: [],
+      account: null,
+    });
   });
 
   it('goes on with a former member that serves, if no member is left', () => {
-    expect(previewOf({ ...withFirst(alone, {}, { isLeaving: true }), serving: ['node-1'] }).refusals).toEqual([]);
+    expect(recoveryPreviewOf({ ...withFirst(alone, {}, { isLeaving: true }), serving: ['node-1'] }).refusals).toEqual(
+      [],
+    );
   });
 
   it.each<[string, RecoveryFacts]>([
@@ -145,7 +151,7 @@ describe('the verdict on a recovery', () => {
     ],
     ['chosen up to slot 100, accepted up to 102', withFirst(two, {}, { isLeaving: true })],
   ])('leaves out a node that is unfit or no member: %s', (found, facts) => {
-    expect(previewOf(facts).nodes).toMatchObject([
+    expect(recoveryPreviewOf(facts).nodes).toMatchObject([
       { survives: false, found },
       { survives: true, disk: 'read' },
       { survives: false, found: 'its host does not respond' },
@@ -163,20 +169,23 @@ describe('the verdict on a recovery', () => {
     ['also upgraded', { ...alone, releaseVersion: 'later' }],
     ['tolerates no failure', two],
   ])('warns: %s', (warning, facts) => {
-    expect(previewOf(facts).warnings.join()).toContain(warning);
+    expect(recoveryPreviewOf(facts).warnings.join()).toContain(warning);
   });
 
   it('says that a recovery may be needless only if a quorum of the disks is intact', () => {
-    expect(previewOf(all).warnings).toEqual([expect.stringContaining('no recovery is needed')]);
-    expect(previewOf(alone).warnings.join()).not.toContain('no recovery is needed');
+    expect(recoveryPreviewOf(all).warnings).toEqual([expect.stringContaining('no recovery is needed')]);
+    expect(recoveryPreviewOf(alone).warnings.join()).not.toContain('no recovery is needed');
   });
 
   it('counts it as a total loss if an interrupted recovery may have taken writes that nobody can read', () => {
-    expect([two, all].map((facts) => previewOf({ ...facts, isOvertaken: true }).losesAll)).toEqual([true, false]);
+    expect([two, all].map((facts) => recoveryPreviewOf({ ...facts, isOvertaken: true }).losesAll)).toEqual([
+      true,
+      false,
+    ]);
   });
 
   it('finishes an interrupted recovery only if all its nodes can go on', () => {
-    const previews = [{ ...all, isBegun: true }, { ...two, isBegun: true }, all].map(previewOf);
+    const previews = [{ ...all, isBegun: true }, { ...two, isBegun: true }, all].map(recoveryPreviewOf);
     expect(previews.map(({ consent }) => consent?.continues)).toEqual([true, false, false]);
     expect(previews[0]).toMatchObject({
       title: 'Finish the recovery of orders',
@@ -190,7 +199,7 @@ describe('the verdict on a recovery', () => {
 describe('logs that differ', () => {
   it('names the disk that is not used, and does not say that nothing is lost', () => {
     const facts = factsOf([{ differsAt: 40 }, {}, null]);
-    const { nodes, warnings, account, consent } = previewOf(facts);
+    const { nodes, warnings, account, consent } = recoveryPreviewOf(facts);
     expect(nodes[0]?.found).toMatch(/not used: its log differs from the majority's$/);
     expect(warnings[0]).toMatch(/^The disk of node-1 is not used/);
     expect(account).toMatchObject({ isComplete: false, knownUntilUnixMs: null });
@@ -200,17 +209,19 @@ describe('logs that differ', () => {
 
   it('refuses while no side is chosen, and goes on as the refusal says', () => {
     const facts = factsOf([{ differsFrom: [2] }, { differsFrom: [1] }, null]);
-    expect(previewOf(facts).refusals).toEqual([expect.stringMatching(/^The logs of node-1 and node-2 .*--without/)]);
+    expect(recoveryPreviewOf(facts).refusals).toEqual([
+      expect.stringMatching(/^The logs of node-1 and node-2 .*--without/),
+    ]);
     const plan = planSalvage(facts.disks, firstConfiguration(facts.status.members), { without: [1] });
-    const { refusals, nodes } = previewOf({ ...facts, plan, without: [nodeIdOf(1)] });
+    const { refusals, nodes } = recoveryPreviewOf({ ...facts, plan, without: [nodeIdOf(1)] });
     expect([refusals, nodes[0]?.found]).toEqual([[], expect.stringContaining('not used')]);
   });
 });
 
 describe('the plan of a recovery', () => {
   const alone = factsOf([{}, null, null]);
-  const planOf = (facts: RecoveryFacts, agreed: Partial<RecoveryOrder> = {}) =>
-    recovery.plan(
+  const planOf = (facts: RecoveryFacts, agreed: Partial<RecoveryRequest> = {}) =>
+    recoveryChange.plan(
       {
         clusterId: facts.cluster.clusterId,
         without: [],
@@ -246,7 +257,7 @@ describe('the plan of a recovery', () => {
   });
 
   it('stops if the loss is greater than in the preview, even with any loss accepted', () => {
-    const agreed = { consent: previewOf(alone).consent, acceptLoss: true };
+    const agreed = { consent: recoveryPreviewOf(alone).consent, acceptLoss: true };
     const less = factsOf([{ chosen: [{ from: 1, upTo: 50 }] }, null, null]);
     expect([obstacleOf(alone, agreed), obstacleOf(less, agreed)]).toEqual([null, 'consentOutdated']);
     expect(obstacleOf(factsOf([{ chosen: [] }, null, null]), { consent: agreed.consent })).toBe('consentOutdated');
@@ -254,13 +265,15 @@ describe('the plan of a recovery', () => {
 
   it('stops if a lost host answers again, even if its node is left out', () => {
     const back = { ...factsOf([{}, {}, null]), without: [nodeIdOf(2)] };
-    expect(callFailure(planOf(back), sent(previewOf(alone).consent))?.message).toContain('host-2 is responding again');
+    expect(callFailure(planOf(back), sent(recoveryPreviewOf(alone).consent))?.message).toContain(
+      'host-2 is responding again',
+    );
   });
 
   it('is admitted with the name and the lock of the survivors, before the disks are read', () => {
-    const parts = { store: { cluster: () => alone.cluster } } as unknown as ClusterWork['parts'];
+    const parts = { store: { cluster: () => alone.cluster } } as unknown as ClusterStepContext['parts'];
     const agreed = { survivors: [nodeIdOf(1)], acceptLoss: false };
-    expect(recovery.planLater?.outline(parts, { clusterId: 'c-00000001', without: [], agreed })).toMatchObject({
+    expect(recoveryChange.planLater?.outline(parts, { clusterId: 'c-00000001', without: [], agreed })).toMatchObject({
       confirms: { name: 'orders' },
       lock: { nodeIds: agreed.survivors },
       steps: [{ title: expect.stringContaining('CA key') }, { title: expect.stringContaining('runtime') }],
@@ -284,7 +297,7 @@ describe('the plan of a recovery', () => {
       const keysOf = () => ({ consoleTls: () => Promise.resolve({}) });
       const parts = { store: { cluster: () => facts.cluster }, nodes: { status: () => status }, keysOf };
       const work = { parts, cluster: facts.cluster, run: { signal: new AbortController().signal } };
-      return checkConsent?.(work as unknown as ClusterWork);
+      return checkConsent?.(work as unknown as ClusterStepContext);
     };
     await expect(check(facts.status)).resolves.toBeUndefined();
     await expect(check(clusterStatusOf(observedExample({ voters: 3 })))).rejects.toMatchObject({
@@ -300,15 +313,15 @@ describe('the plan of a recovery', () => {
     // Without a certificate the check ends before it connects to a client port.
     const keysOf = () => ({ consoleTls: () => Promise.reject(new Error('no certificate')) });
     const parts = { store: { cluster: () => cluster }, nodes: { status: () => status }, port: { read }, keysOf };
-    const work = { parts, cluster, run: { signal: new AbortController().signal } } as unknown as ClusterWork;
+    const work = { parts, cluster, run: { signal: new AbortController().signal } } as unknown as ClusterStepContext;
     const { checkConsent } = planOf(alone).steps.find((step) => step.checkConsent)!;
     await expect(checkConsent?.(work)).rejects.toThrow('no certificate');
     expect(asked).toEqual(['h-00000002', 'h-00000003']);
   });
 
   it('saves the memory of a node before it stops that node', () => {
-    const { runs, savesMemory } = previewOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null });
-    expect([savesMemory, previewOf(alone).savesMemory]).toEqual([true, false]);
+    const { runs, savesMemory } = recoveryPreviewOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null });
+    expect([savesMemory, recoveryPreviewOf(alone).savesMemory]).toEqual([true, false]);
     expect(runs.slice(0, 2)).toEqual([
       expect.stringMatching(/^Save the state of node-1/),
       expect.stringMatching(/^Stop node-1/),
@@ -316,8 +329,8 @@ describe('the plan of a recovery', () => {
   });
 
   it('goes on without that memory only if the loss is accepted', async () => {
-    const step: ClusterWork['run']['step'] = (_, action) => action({ progress: () => undefined });
-    const parts = { hosts: { get: () => ({}) }, ways: { asConsole: () => Promise.reject(new Error('no answer')) } };
+    const step: ClusterStepContext['run']['step'] = (_, action) => action({ progress: () => undefined });
+    const parts = { hosts: { get: () => ({}) }, routes: { asConsole: () => Promise.reject(new Error('no answer')) } };
     const hosts = {
       resources: {},
       store: { listMembers: () => [] },
@@ -330,7 +343,7 @@ describe('the plan of a recovery', () => {
       cluster: alone.cluster,
       claim: {},
       run: { step, signal: new AbortController().signal },
-    } as unknown as ClusterWork;
+    } as unknown as ClusterStepContext;
     const save = async (acceptLoss: boolean) => {
       const { steps } = planOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null }, { acceptLoss });
       await steps[0]?.run(work);
@@ -342,7 +355,7 @@ describe('the plan of a recovery', () => {
 
   it('goes on above the revision that a lost node was last seen at', () => {
     const facts = factsOf([{}, null, null], { ageMs: 60_000, sample: { revision: 900 } });
-    const made = (revision: number) => seedOf({ slot: 100, sha256: '', bytes: 1, revision }, facts);
+    const made = (revision: number) => recoverySeedOf({ slot: 100, sha256: '', bytes: 1, revision }, facts);
     expect(made(70)).toMatchObject({ revision: 1_000_000_900, seed: { revisionBump: 1_000_000_830 } });
     expect(made(2000).revision).toBe(1_000_002_000);
   });

@@ -1,32 +1,32 @@
 /** Recovers a cluster from a lost majority, with the nodes and disks that are left. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { asRecoveryConsent } from '../../../contract/consent.ts';
 import { downgradeTo } from '../../../contract/downgrade.ts';
-import type { RecoveryChoice, RecoveryOrder, RecoveryPreview } from '../../../contract/recovery.ts';
+import type { RecoveryChoice, RecoveryRequest, RecoveryPreview } from '../../../contract/recovery.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { asNextStep } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { installRuntime } from '../data-folders/install-runtime.ts';
-import { reachNode } from '../data-folders/read-folder.ts';
+import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { listDataFolders } from '../data-folders/salvage-scripts.ts';
-import { abandonWithin, keepsOrder } from '../generations/stored-order.ts';
-import { allHosts } from '../install/cluster/all-hosts.ts';
-import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
-import { whyBehind } from '../record/shared-record.ts';
+import { abandonUnderLock, reseedPlanDefaults } from '../generations/stored-order.ts';
+import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningParts } from '../install/cluster/rollout.ts';
+import { staleRecordAdvice } from '../record/shared-record.ts';
 import { previewOfPlan } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
-import { lookAgain } from '../runner/data-consent.ts';
-import { accountOf } from './account.ts';
-import { consentOf } from './consent.ts';
-import { findFacts, type RecoveryFacts, refuseWithoutKey } from './facts.ts';
-import { refuseReturned } from './majority-lost.ts';
-import { beginningSteps, continuingSteps } from './recovery-steps.ts';
-import { candidatesOf } from './remains.ts';
-import { sayOvertaken } from './unfinished.ts';
-import { type Verdict, verdictOf } from './verdict.ts';
+import { previewAgainAdvice } from '../runner/data-consent.ts';
+import { dataLossReportOf } from './account.ts';
+import { recoveryConsentOf } from './consent.ts';
+import { findRecoveryFacts, type RecoveryFacts, refuseWithoutKey } from './facts.ts';
+import { refuseIfMajorityReturned } from './majority-lost.ts';
+import { newRecoverySteps, resumedRecoverySteps } from './recovery-steps.ts';
+import { recoveryCandidatesOf } from './remains.ts';
+import { describeSupersededRecovery } from './unfinished.ts';
+import { type RecoveryVerdict, recoveryVerdictOf } from './verdict.ts';
 
-type Agreed = Pick<RecoveryOrder, 'survivors' | 'acceptLoss'>;
+type Agreed = Pick<RecoveryRequest, 'survivors' | 'acceptLoss'>;
 
 interface Order extends RecoveryChoice {
   /** Missing: a preview. */
@@ -35,7 +35,7 @@ interface Order extends RecoveryChoice {
   readonly signal?: AbortSignal | undefined;
 }
 
-export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
+export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningParts> = {
   name: 'recover',
   planLater: {
     outline: ({ store }, { clusterId, agreed }) => ({
@@ -50,7 +50,7 @@ export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
       step: 'Read the disks',
       detail({ nodes }) {
         const read = nodes.filter(({ disks }) => disks.length > 0).map(({ member }) => member.name);
-        return read.length === 0 ? 'no disk has data' : `read from ${listed(read)}`;
+        return read.length === 0 ? 'no disk has data' : `read from ${formatList(read)}`;
       },
     },
   },
@@ -58,15 +58,15 @@ export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
     // The preview has waited for the other hosts. One that has come back since is connected by now.
     const asks = ({ nodeId, hostId }: StoredMember) =>
       agreed === undefined || agreed.survivors.includes(nodeId) || parts.hosts.isReachable(hostId);
-    const look = { signal: work?.run.signal ?? signal, log: work?.log, asks, without };
-    const facts = await findFacts(parts, parts.store.cluster(clusterId), look);
+    const scan = { signal: work?.run.signal ?? signal, log: work?.log, asks, without };
+    const facts = await findRecoveryFacts(parts, parts.store.cluster(clusterId), scan);
     if (agreed !== undefined) return facts;
     // Another console may have moved or replaced the data, and the disks would then seem to have lost it.
-    const nodeIds = verdictOf(facts).nodes.flatMap(({ nodeId, survives }) => (survives ? nodeId : []));
-    return { ...facts, behind: await whyBehind(parts, facts.cluster, { signal, nodeIds }) };
+    const nodeIds = recoveryVerdictOf(facts).nodes.flatMap(({ nodeId, survives }) => (survives ? nodeId : []));
+    return { ...facts, behind: await staleRecordAdvice(parts, facts.cluster, { signal, nodeIds }) };
   },
   plan({ agreed }, facts) {
-    const verdict = verdictOf(facts);
+    const verdict = recoveryVerdictOf(facts);
     const { continues, refusals, warnings } = verdict;
     const survivors = facts.nodes.filter((_, at) => verdict.nodes[at]?.survives);
     const lost = facts.nodes
@@ -74,9 +74,9 @@ export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
       .map(({ member }) => member);
     const acceptLoss = agreed?.acceptLoss === true;
     const { steps, outcome } = continues
-      ? continuingSteps(facts, survivors)
-      : beginningSteps(facts, { survivors, acceptLoss });
-    const checkConsent = (work: ClusterWork) => refuseReturned(work, lost);
+      ? resumedRecoverySteps(facts, survivors)
+      : newRecoverySteps(facts, { survivors, acceptLoss });
+    const checkConsent = (work: ClusterStepContext) => refuseIfMajorityReturned(work, lost);
     const command = { kind: 'recover' as const, without: [...facts.without] };
     const obstacle = facts.missingKey ?? (agreed && refusals.length === 0 && whatIsNotAgreed(facts, verdict, agreed));
     return {
@@ -88,27 +88,27 @@ export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
       refusals: [...refusals, ...(obstacle ? [obstacle] : [])],
       warnings: facts.missingKey ? [] : warnings,
       resume: { order: { kind: 'continueChange', cluster: facts.cluster.name, command } },
-      consent: consentOf(facts, continues),
+      consent: recoveryConsentOf(facts, continues),
       downgrade: downgradeTo(facts.releaseVersion, [facts.cluster.releaseVersion]),
       steps: steps.map((step) =>
         ['stopsVoter', 'touchesData'].includes(step.risk) ? { ...step, checkConsent } : step,
       ),
       outcome,
-      onFailure: async (work, error) => abandonIfReturned(work, await keepsOrder.onFailure(work, error)),
+      onFailure: async (work, error) => abandonIfReturned(work, await reseedPlanDefaults.onFailure(work, error)),
     };
   },
 };
 
-export function previewOf(facts: RecoveryFacts): RecoveryPreview {
-  const { continues, nodes, refusals, losesAll } = verdictOf(facts);
+export function recoveryPreviewOf(facts: RecoveryFacts): RecoveryPreview {
+  const { continues, nodes, refusals, losesAll } = recoveryVerdictOf(facts);
   const order = { clusterId: facts.cluster.clusterId, without: [...facts.without] };
   return {
-    ...previewOfPlan(recovery.plan(order, facts)),
+    ...previewOfPlan(recoveryChange.plan(order, facts)),
     nodes,
-    account: continues || refusals.length > 0 ? null : accountOf(facts),
+    account: continues || refusals.length > 0 ? null : dataLossReportOf(facts),
     losesAll,
     savesMemory: !continues && facts.toRescue !== null,
-    consent: asRecoveryConsent(consentOf(facts, continues)),
+    consent: asRecoveryConsent(recoveryConsentOf(facts, continues)),
   };
 }
 
@@ -123,15 +123,15 @@ function headOf(cluster: StoredCluster, survivors: readonly string[]) {
       refusal: `Recovering ${name} may lose acknowledged writes. The cluster name was not entered as confirmation.`,
     },
     lock: { nodeIds: survivors },
-    unfinished: keepsOrder.unfinished,
-    touches: keepsOrder.touches,
+    unfinished: reseedPlanDefaults.unfinished,
+    touches: reseedPlanDefaults.touches,
   } as const;
 }
 
 /** null: it is the recovery that the operator has accepted. */
 function whatIsNotAgreed(
   facts: RecoveryFacts,
-  { nodes, losesAll }: Verdict,
+  { nodes, losesAll }: RecoveryVerdict,
   { survivors, acceptLoss }: Agreed,
 ): FailureError | null {
   const cluster = facts.cluster.name;
@@ -139,7 +139,7 @@ function whatIsNotAgreed(
   if (now.length !== new Set(survivors).size || now.some(({ nodeId }) => !survivors.includes(nodeId)))
     return new FailureError({
       kind: 'stale',
-      message: `The nodes that can be recovered are now ${listed(now.map(({ name }) => name))}, which differs from the preview. Nothing was changed.`,
+      message: `The nodes that can be recovered are now ${formatList(now.map(({ name }) => name))}, which differs from the preview. Nothing was changed.`,
       nextStep: 'Review the data loss report again.',
       remedies: [{ kind: 'recoverCluster', cluster }],
     });
@@ -147,29 +147,29 @@ function whatIsNotAgreed(
   if (unread.length > 0)
     return new FailureError({
       kind: 'stale',
-      message: `The data on ${listed(unread)} could not be read, because there is no runtime. No data was changed.`,
+      message: `The data on ${formatList(unread)} could not be read, because there is no runtime. No data was changed.`,
       nextStep: 'Run this again, which installs the runtime.',
       remedies: [{ kind: 'recoverCluster', cluster }],
     });
   if (losesAll && !acceptLoss)
     return new FailureError({
       kind: 'lossNotAccepted',
-      message: `${facts.isOvertaken ? sayOvertaken(facts) : `Nothing is left of the current data of ${cluster}.`} Nothing was changed.`,
+      message: `${facts.isOvertaken ? describeSupersededRecovery(facts) : `Nothing is left of the current data of ${cluster}.`} Nothing was changed.`,
       nextStep: `Bring back a disk that has the data, or accept the loss${facts.isOvertaken ? '' : ' and restore a backup afterwards'}.`,
     });
   return null;
 }
 
 /** If the majority returns, one write to the recovered nodes would supersede it. So they are not left running. */
-async function abandonIfReturned(work: ClusterWork, cause: unknown): Promise<unknown> {
+async function abandonIfReturned(work: ClusterStepContext, cause: unknown): Promise<unknown> {
   const cluster = work.parts.store.cluster(work.cluster.clusterId);
   const failure = failureOf(cause);
   if (failure.kind !== 'consentOutdated' || !cluster.order || unfinishedReseed(cluster)?.stage !== 'begun')
     return cause;
-  const outcome = await abandonWithin(work, cluster.order).catch(() => null);
+  const outcome = await abandonUnderLock(work, cluster.order).catch(() => null);
   if (outcome === null) return cause;
   const message = `${failure.message} ${outcome}`;
-  return new FailureError({ ...failure, message, ...asNextStep(lookAgain(cluster.name)) }, { cause });
+  return new FailureError({ ...failure, message, ...asNextStep(previewAgainAdvice(cluster.name)) }, { cause });
 }
 
 /**
@@ -184,21 +184,24 @@ const installMissingRuntimes = (survivors: readonly string[]): ClusterStep => ({
     const { parts, cluster, claim } = work;
     const { members } = parts.nodes.status(cluster.clusterId);
     const reporting = new Set(members.flatMap(({ fresh, nodeId }) => (fresh ? nodeId : [])));
-    const reached = candidatesOf(parts, cluster).filter(
+    const reached = recoveryCandidatesOf(parts, cluster).filter(
       ({ nodeId, hostId }) => !reporting.has(nodeId) && (survivors.includes(nodeId) || parts.hosts.isReachable(hostId)),
     );
     const needs = await Promise.all(reached.map((member) => needsRuntime(work, member)));
     const waiting = reached.filter((_, at) => needs[at]);
     if (waiting.length === 0) return;
     await claim.take();
-    await allHosts(waiting, async (member) => void (await installRuntime(work, member)));
+    await mapHostsInParallel(waiting, async (member) => void (await installRuntime(work, member)));
   },
 });
 
 /** A failure is reported when the disks are read. */
-async function needsRuntime({ parts, cluster, run: { signal } }: ClusterWork, member: StoredMember): Promise<boolean> {
+async function needsRuntime(
+  { parts, cluster, run: { signal } }: ClusterStepContext,
+  member: StoredMember,
+): Promise<boolean> {
   try {
-    const { place, dataDir, login } = await reachNode(parts, { cluster, member }, signal);
+    const { place, dataDir, login } = await connectToNodeHost(parts, { cluster, member }, signal);
     const input = { place, dataDir, generation: generationOf(cluster), withSetAside: true };
     const { paths, withoutRuntime } = await parts.port.read(listDataFolders, input, { login, signal });
     return paths.length > 0 && withoutRuntime !== null;

@@ -4,31 +4,31 @@ import { dirname, join } from 'node:path';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import {
   generationIdOf,
-  hasServed,
+  generationHasServed,
   parseGenerationId,
-  supersedes,
+  isLaterGeneration,
 } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { isUnproven } from '../../monitoring/status/unfinished-order.ts';
+import { isUnprovenGeneration } from '../../monitoring/status/unfinished-order.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { readBackup } from '../backup/backup-file.ts';
-import type { Reading } from '../data-folders/read-folder.ts';
-import { type Disk, planOf } from '../data-folders/salvage.ts';
+import type { RemoteReadOptions } from '../data-folders/read-folder.ts';
+import { type SurveyedDisk, salvagePlanOf } from '../data-folders/salvage.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import type { Choice, SalvagePlan } from '../install/plan/salvage-plan.ts';
+import type { SalvageOptions, SalvagePlan } from '../install/plan/salvage-plan.ts';
 import { awaitReports } from '../runner/follow.ts';
-import { type FoundNode, findNode, notRead } from './find-disks.ts';
+import { type FoundNode, findNodeDisks, unreadableNode } from './find-disks.ts';
 
-export interface Remains {
+export interface SurvivingData {
   readonly cluster: StoredCluster;
   /** Members and former members. */
   readonly nodes: readonly FoundNode[];
   readonly status: ClusterStatus;
   /** The newest generation of which anything is left, and its disks. */
   readonly generation: number;
-  readonly disks: readonly Disk[];
-  readonly plan: SalvagePlan<Disk>;
+  readonly disks: readonly SurveyedDisk[];
+  readonly plan: SalvagePlan<SurveyedDisk>;
   /** A running node whose memory has more than the disks. The plan counts on a backup of it at `rescuePath`. */
   readonly toRescue: StoredMember | null;
   /** An interrupted recovery has taken no write as far as known, so the data of its former members is used. */
@@ -37,7 +37,7 @@ export interface Remains {
   readonly isBehind: boolean;
 }
 
-export interface Look extends Reading {
+export interface SurvivorSearch extends RemoteReadOptions {
   /** Whether to ask this member's host. One that does not answer takes seconds. */
   readonly asks: (member: StoredMember) => boolean;
   /** The nodes were just stopped, so their last samples say nothing about what they hold. */
@@ -55,18 +55,22 @@ export function rescuePath(
   return join(dirname(seeds.pathOf(cluster.clusterId)), `rescued-${generation}.backup`);
 }
 
-export function candidatesOf({ store }: ClusterContext, { clusterId }: StoredCluster): StoredMember[] {
+export function recoveryCandidatesOf({ store }: ClusterContext, { clusterId }: StoredCluster): StoredMember[] {
   const former = store.listLeaving(clusterId).filter((member) => member.former !== undefined);
   return [...store.listMembers(clusterId), ...former].toSorted((a, b) => a.memberSlot - b.memberSlot);
 }
 
-export async function findRemains(parts: ClusterContext, cluster: StoredCluster, look: Look): Promise<Remains> {
-  const search = (asks: Look['asks'], withSetAside: boolean) =>
+export async function findSurvivingData(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  look: SurvivorSearch,
+): Promise<SurvivingData> {
+  const search = (asks: SurvivorSearch['asks'], withSetAside: boolean) =>
     Promise.all(
-      candidatesOf(parts, cluster).map(async (member) =>
+      recoveryCandidatesOf(parts, cluster).map(async (member) =>
         asks(member)
-          ? findNode(parts, member, { ...look, cluster, withSetAside })
-          : notRead(parts, member, { kind: 'away', text: 'no response' }),
+          ? findNodeDisks(parts, member, { ...look, cluster, withSetAside })
+          : unreadableNode(parts, member, { kind: 'away', text: 'no response' }),
       ),
     );
   let nodes = await search(look.asks, false);
@@ -81,44 +85,45 @@ export async function findRemains(parts: ClusterContext, cluster: StoredCluster,
   const isOvertaken = isGenerationUnused(cluster, nodes) && hasFormerGoneOn(cluster, nodes);
   const hasData =
     !isOvertaken &&
-    (present.plan.upTo > 0 || generationOf(cluster) === 1 || unreadOfPresent({ cluster, nodes }).length > 0);
+    (present.plan.upTo > 0 || generationOf(cluster) === 1 || unreadCurrentNodes({ cluster, nodes }).length > 0);
   if (!hasData) {
     const again = await search(({ nodeId }) => answered.has(nodeId), true);
     nodes = nodes.map((node, at) => (answered.has(node.member.nodeId) ? (again[at] ?? node) : node));
   }
   const ids = [...new Set(nodes.flatMap(({ disks }) => disks.flatMap(({ survey }) => survey.generationId ?? [])))];
   const unreadIds = nodes.flatMap(({ unread }) => unread?.generationId ?? []);
-  const isBehind = [...ids, ...unreadIds].some((id) => supersedes(id, generationIdOf(cluster)));
+  const isBehind = [...ids, ...unreadIds].some((id) => isLaterGeneration(id, generationIdOf(cluster)));
   const found = { cluster, nodes, status, isBehind, generation: generationOf(cluster), ...present };
   const others = ids.filter((id) => !isOvertaken || id !== generationIdOf(cluster));
-  for (const id of hasData ? [] : others.toSorted((a, b) => (supersedes(a, b) ? -1 : 1))) {
+  for (const id of hasData ? [] : others.toSorted((a, b) => (isLaterGeneration(a, b) ? -1 : 1))) {
     const disks = disksOf(nodes, id);
-    const plan = { ...planOf(parts, cluster, disks, { without }), isComplete: false };
+    const plan = { ...salvagePlanOf(parts, cluster, disks, { without }), isComplete: false };
     if (plan.upTo > 0) return { ...found, generation: parseGenerationId(id).number, disks, plan, isOvertaken };
   }
   return found;
 }
 
 /** The nodes whose data is of the present generation according to its superblock, and was not read yet. */
-export function unreadOfPresent({ cluster, nodes }: Pick<Remains, 'cluster' | 'nodes'>): FoundNode[] {
+export function unreadCurrentNodes({ cluster, nodes }: Pick<SurvivingData, 'cluster' | 'nodes'>): FoundNode[] {
   return nodes.filter(({ unread }) => unread?.generationId === generationIdOf(cluster));
 }
 
 /** When another console began a generation for which it has fenced these disks. null: none is known to have. */
-export function rivalSince({ cluster, nodes }: Pick<Remains, 'cluster' | 'nodes'>): number | null {
+export function rivalGenerationSince({ cluster, nodes }: Pick<SurvivingData, 'cluster' | 'nodes'>): number | null {
   // This console's own order fences them too.
   if (cluster.order !== undefined) return null;
   const later = nodes
     .flatMap((node) => node.supersededBy ?? [])
-    .filter((id) => supersedes(id, generationIdOf(cluster)));
+    .filter((id) => isLaterGeneration(id, generationIdOf(cluster)));
   return later.length === 0 ? null : Math.min(...later.map((id) => parseGenerationId(id).startedAtUnixMs));
 }
 
 /** True if the present generation is not known to have served, and no disk that was read has a write of it. */
 export function isGenerationUnused(cluster: StoredCluster, nodes: readonly FoundNode[]): boolean {
   const seed = cluster.beginnings?.at(-1)?.seed;
-  const isUsed = ({ survey }: Disk) => hasServed(survey.chosenUpTo, seed) || survey.accepted.length > 0;
-  return isUnproven(cluster) && !disksOf(nodes, generationIdOf(cluster)).some(isUsed);
+  const isUsed = ({ survey }: SurveyedDisk) =>
+    generationHasServed(survey.chosenUpTo, seed) || survey.accepted.length > 0;
+  return isUnprovenGeneration(cluster) && !disksOf(nodes, generationIdOf(cluster)).some(isUsed);
 }
 
 /** True if the members that an interrupted recovery left behind have more than its seed, or are a quorum and so have all. */
@@ -131,13 +136,13 @@ function hasFormerGoneOn({ beginnings, generation }: StoredCluster, nodes: reado
       ({ generationId }) => generationId !== null && parseGenerationId(generationId).number + 1 === generation?.number,
     );
   return (
-    former.some(({ chosenUpTo }) => hasServed(chosenUpTo, seed)) ||
+    former.some(({ chosenUpTo }) => generationHasServed(chosenUpTo, seed)) ||
     isMajority(former.filter(({ isWhole }) => isWhole).length, membersBefore)
   );
 }
 
 /** A log that names no generation may be of any, so it is used only while there was never another than the first. */
-function disksOf(nodes: readonly FoundNode[], generationId: string): Disk[] {
+function disksOf(nodes: readonly FoundNode[], generationId: string): SurveyedDisk[] {
   return nodes.flatMap(({ disks }) =>
     disks.filter(({ survey, source }) => {
       const isOnlyOne = 'on' in source && source.on.cluster.generation === undefined;
@@ -147,7 +152,7 @@ function disksOf(nodes: readonly FoundNode[], generationId: string): Disk[] {
 }
 
 /** Until a node has started with it, the seed may be the only copy of what a lost disk gave to an interrupted recovery. */
-async function seedOf({ seeds }: ClusterContext, cluster: StoredCluster): Promise<Disk[]> {
+async function seedOf({ seeds }: ClusterContext, cluster: StoredCluster): Promise<SurveyedDisk[]> {
   const seed = await seeds.here(cluster);
   return seed === null ? [] : [snapshotOnly({ seed: seed.path, revisionBump: seed.revisionBump }, seed.slot)];
 }
@@ -160,22 +165,22 @@ async function withMemory(
     running,
     disks: all,
     choice,
-  }: { cluster: StoredCluster; running: readonly NodeSample[]; disks: readonly Disk[]; choice: Choice },
-): Promise<Pick<Remains, 'disks' | 'plan' | 'toRescue'>> {
-  const { unused, isOneSide } = planOf(parts, cluster, all, choice);
+  }: { cluster: StoredCluster; running: readonly NodeSample[]; disks: readonly SurveyedDisk[]; choice: SalvageOptions },
+): Promise<Pick<SurvivingData, 'disks' | 'plan' | 'toRescue'>> {
+  const { unused, isOneSide } = salvagePlanOf(parts, cluster, all, choice);
   const found = all.filter((disk) => !unused.some((one) => one.disk === disk));
   const backup = rescuePath(parts, cluster);
   // The memory of a node is of the same side as its disk.
   const sided = found.flatMap((disk) => ('on' in disk.source ? [{ disk, member: disk.source.on.member }] : []));
-  const memoryOf = (slot: number, isOf: (member: StoredMember) => boolean): Disk[] => {
+  const memoryOf = (slot: number, isOf: (member: StoredMember) => boolean): SurveyedDisk[] => {
     const own = sided.find(({ member }) => isOf(member))?.disk.survey;
     if (isOneSide && own === undefined) return [];
     const memory = snapshotOnly({ backup }, slot);
     return [{ ...memory, survey: { ...memory.survey, differsAt: own?.differsAt } }];
   };
-  const planWith = (memory: readonly Disk[]) => {
+  const planWith = (memory: readonly SurveyedDisk[]) => {
     const disks = [...found, ...memory];
-    const plan = planOf(parts, cluster, disks, choice);
+    const plan = salvagePlanOf(parts, cluster, disks, choice);
     return { disks, plan: { ...plan, unused, isOneSide, isComplete: plan.isComplete && !isOneSide } };
   };
   const saved = existsSync(backup) ? await readBackup(backup) : null;
@@ -191,7 +196,7 @@ async function withMemory(
   return { ...planWith(furthest.memory), toRescue: parts.store.getMember(furthest.nodeId) };
 }
 
-function snapshotOnly(source: Disk['source'], slot: number): Disk {
+function snapshotOnly(source: SurveyedDisk['source'], slot: number): SurveyedDisk {
   const nothing = { chosen: [], accepted: [], damaged: [], configurations: [], shown: [], caughtUp: [], troubles: [] };
   const survey = { ...nothing, generationId: null, nodeId: null, chosenUpTo: slot, isWhole: false, nowUnixMs: 0 };
   return { memberSlot: 0, source, survey: { ...survey, snapshot: { slot, file: '' } } };

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { FoundNode } from './find-disks.ts';
-import { laterWrites, orderRefusals, unreadMembers } from './unfinished.ts';
+import { laterWritesWarnings, unfinishedOrderRefusals, unreadMembers } from './unfinished.ts';
 
 const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 6 };
 const beginnings = [{ kind: 'recover', generation: 2, hasServed: false, beganAtUnixMs: 1, seed: { slot: 40 } }];
@@ -39,11 +39,11 @@ function nodesIn({ answer, emptied, formerUpTo = 40, hasStoodDown = false }: Sit
 }
 
 /** The ways on that the refusal names. null: it may run. */
-function waysOf(situation: Situation) {
+function routesOf(situation: Situation) {
   const { cluster = begun, answer, serving = [], without = [] } = situation;
   const nodes = nodesIn(situation);
   const continues = [1, 2].every((slot) => answer.includes(slot) && !without.includes(`n-${slot}`));
-  const refusals = orderRefusals({ cluster: cluster as StoredCluster, nodes, serving, without }, continues);
+  const refusals = unfinishedOrderRefusals({ cluster: cluster as StoredCluster, nodes, serving, without }, continues);
   return (
     remediesOf(refusals).remedies?.map(({ kind, command }) => (command?.kind === 'recover' ? command.without : kind)) ??
     null
@@ -52,37 +52,37 @@ function waysOf(situation: Situation) {
 
 describe('a recovery beside an interrupted one', () => {
   it('finishes it while the others are still lost', () => {
-    expect(waysOf({ answer: [1, 2] })).toBeNull();
+    expect(routesOf({ answer: [1, 2] })).toBeNull();
   });
 
   it('is refused with other arguments', () => {
-    expect(waysOf({ answer: [1, 2], without: ['n-2'] })).toEqual([[], 'abandonChange']);
+    expect(routesOf({ answer: [1, 2], without: ['n-2'] })).toEqual([[], 'abandonChange']);
   });
 
   it('is to be abandoned once a lost host answers, or its node serves', () => {
-    expect(waysOf({ answer: [1, 2, 3] })).toEqual(['abandonChange']);
-    expect(waysOf({ answer: [1, 2], serving: ['node-3'] })).toEqual(['abandonChange']);
+    expect(routesOf({ answer: [1, 2, 3] })).toEqual(['abandonChange']);
+    expect(routesOf({ answer: [1, 2], serving: ['node-3'] })).toEqual(['abandonChange']);
   });
 
   it('goes on with the returned majority if one of its own nodes is lost', () => {
     const back = { answer: [1, 3, 4, 5], serving: ['node-3'] };
-    expect(waysOf(back)).toEqual([['n-1', 'n-2']]);
-    expect(waysOf({ ...back, without: ['n-1', 'n-2'] })).toBeNull();
+    expect(routesOf(back)).toEqual([['n-1', 'n-2']]);
+    expect(routesOf({ ...back, without: ['n-1', 'n-2'] })).toBeNull();
   });
 
   it('goes on with the returned majority if the host of one of its own nodes was emptied', () => {
     const back = { answer: [1, 2, 3, 4, 5], emptied: 2 };
-    expect(waysOf(back)).toEqual(['abandonChange', ['n-1', 'n-2']]);
-    expect(waysOf({ ...back, without: ['n-1', 'n-2'] })).toBeNull();
+    expect(routesOf(back)).toEqual(['abandonChange', ['n-1', 'n-2']]);
+    expect(routesOf({ ...back, without: ['n-1', 'n-2'] })).toBeNull();
   });
 
   it('goes on without a lost node of its own while no former member serves', () => {
-    expect(waysOf({ answer: [1, 3], serving: ['node-1'] })).toBeNull();
+    expect(routesOf({ answer: [1, 3], serving: ['node-1'] })).toBeNull();
   });
 
   it('is refused while the first is being abandoned, also without one of its nodes', () => {
     const cluster = { ...begun, order: { ...order, abandon: 'abandoning' } };
-    for (const answer of [[1, 2], [1], [3]]) expect(waysOf({ cluster, answer })).toEqual(['abandonChange']);
+    for (const answer of [[1, 2], [1], [3]]) expect(routesOf({ cluster, answer })).toEqual(['abandonChange']);
   });
 
   it.each([
@@ -90,25 +90,25 @@ describe('a recovery beside an interrupted one', () => {
     ['was no member before', { order: { ...order, before: { nodes: before.nodes.slice(0, 2) } } }],
     ['is back only after the first write', { beginnings: [{ ...beginnings[0], hasServed: true }] }],
   ])('finishes it beside a node that %s', (_, changed) => {
-    expect(waysOf({ cluster: { ...begun, ...changed }, answer: [1, 2, 3] })).toBeNull();
+    expect(routesOf({ cluster: { ...begun, ...changed }, answer: [1, 2, 3] })).toBeNull();
   });
 
   it('is not held up by a former member that has stood down', () => {
-    expect(waysOf({ answer: [1, 2, 3], hasStoodDown: true })).toBeNull();
+    expect(routesOf({ answer: [1, 2, 3], hasStoodDown: true })).toBeNull();
   });
 
   it('of an earlier release is not finished over later writes of former members', () => {
     const cluster = { ...begun, order: undefined };
-    expect(waysOf({ cluster, answer: [1, 2, 3] })).toBeNull();
-    expect(waysOf({ cluster, answer: [1, 2, 3], formerUpTo: 41 })).toEqual([['n-1', 'n-2']]);
+    expect(routesOf({ cluster, answer: [1, 2, 3] })).toBeNull();
+    expect(routesOf({ cluster, answer: [1, 2, 3], formerUpTo: 41 })).toEqual([['n-1', 'n-2']]);
   });
 
   it('names later writes that finishing gives up', () => {
     const said = (formerUpTo: number) =>
-      laterWrites({
+      laterWritesWarnings({
         cluster: begun as unknown as StoredCluster,
         nodes: nodesIn({ answer: [1, 2, 3], formerUpTo }),
-      }).map(textOf);
+      }).map(adviceText);
     expect([said(40), said(41)]).toEqual([[], [expect.stringContaining('later writes on node-3')]]);
   });
 
@@ -118,6 +118,6 @@ describe('a recovery beside an interrupted one', () => {
 
   it('waits for data that an abandoned one can still put back', () => {
     const cluster = { name: 'orders', lifecycle: 'provisioned', order: { ...order, abandon: 'abandoned' } };
-    expect([waysOf({ cluster, answer: [1] }), waysOf({ cluster, answer: [3] })]).toEqual([['abandonChange'], null]);
+    expect([routesOf({ cluster, answer: [1] }), routesOf({ cluster, answer: [3] })]).toEqual([['abandonChange'], null]);
   });
 });

@@ -1,42 +1,42 @@
 /** Judges a recovery beside an unfinished restore or recovery. Pure. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isSameCommand } from '../../../contract/reseed-command.ts';
 import {
-  sayUnfinishedReseed,
+  describeUnfinishedReseed,
   unfinishedGeneration,
   unfinishedReseed,
   waitingForAbandon,
 } from '../../monitoring/status/unfinished-order.ts';
-import { type Advice, advice, joined } from '../../state/failures/pure/advice.ts';
-import type { PortAnswers } from './ask-ports.ts';
+import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';
+import type { PortProbeResults } from './ask-ports.ts';
 import type { FoundNode } from './find-disks.ts';
 import { abandonRecovery } from './majority-lost.ts';
-import { isGenerationUnused, type Remains } from './remains.ts';
+import { isGenerationUnused, type SurvivingData } from './remains.ts';
 
-type Facts = Pick<Remains, 'cluster' | 'nodes'> &
-  Pick<PortAnswers, 'serving'> & { readonly without: readonly string[] };
+type Facts = Pick<SurvivingData, 'cluster' | 'nodes'> &
+  Pick<PortProbeResults, 'serving'> & { readonly without: readonly string[] };
 
 /** `continues`: it would only finish an interrupted recovery. Empty: it may run. */
-export function orderRefusals(facts: Facts, continues: boolean): Advice[] {
+export function unfinishedOrderRefusals(facts: Facts, continues: boolean): Advice[] {
   const { cluster, nodes, without } = facts;
   const { command, stage } = unfinishedReseed(cluster) ?? {};
-  const inTheWay = command ? unfinishedGeneration(cluster) : null;
-  if (command && inTheWay !== null) {
+  const blocking = command ? unfinishedGeneration(cluster) : null;
+  if (command && blocking !== null) {
     const isSame = isSameCommand(command, { kind: 'recover', without: [...without] }) && stage !== 'abandoning';
     // Without one of its nodes, a begun generation cannot be abandoned, and perhaps not be finished either.
     const hasLostNode = nodes.some((node) => !node.member.isLeaving && (isUnread(node) || !node.isWritable));
-    if (!isSame && !(stage === 'begun' && hasLostNode)) return [inTheWay];
+    if (!isSame && !(stage === 'begun' && hasLostNode)) return [blocking];
   }
   const canBePutBack = ({ member, trouble, isWritable }: FoundNode) =>
     waitingForAbandon(cluster).includes(member.nodeId) && trouble === null && isWritable;
-  if (nodes.some(canBePutBack)) return [sayUnfinishedReseed(cluster) ?? []].flat();
+  if (nodes.some(canBePutBack)) return [describeUnfinishedReseed(cluster) ?? []].flat();
   if (!isGenerationUnused(cluster, nodes)) return [];
   if (continues) return returned(facts);
   // It cannot be abandoned without its lost node, and its other nodes must not take the place of a cluster that serves.
   const goesOn = ({ member, trouble, isWritable }: FoundNode) =>
     !member.isLeaving && !trouble && isWritable && !without.includes(member.nodeId);
   const back = nodes.filter(({ member }) => member.former && facts.serving.includes(member.name));
-  return back.length > 0 && nodes.some(goesOn) ? [joined([sayBack(back), withoutMembers(facts)])] : [];
+  return back.length > 0 && nodes.some(goesOn) ? [joinAdvice([describeBack(back), withoutMembers(facts)])] : [];
 }
 
 /** Finishing the recovery would give up what former members have done since, or could still give. */
@@ -53,27 +53,27 @@ function returned(facts: Facts): Advice[] {
     return wasMember && wasAway && trouble?.kind !== 'away';
   });
   if (back.length === 0) return [];
-  if (order === undefined) return [joined([sayBack(back), withoutMembers(facts)])];
+  if (order === undefined) return [joinAdvice([describeBack(back), withoutMembers(facts)])];
   const unread = unreadMembers(facts);
   const otherwise =
     unread.length === 0
       ? []
       : [
-          `Abandoning may fail, because no data from ${listed(unread)} was found. In that case, there is one alternative.`,
+          `Abandoning may fail, because no data from ${formatList(unread)} was found. In that case, there is one alternative.`,
           withoutMembers(facts),
         ];
-  return [joined([sayBack(back), abandonRecovery(name), ...otherwise])];
+  return [joinAdvice([describeBack(back), abandonRecovery(name), ...otherwise])];
 }
 
-function sayBack(back: readonly FoundNode[]): string {
-  const names = listed(back.map(({ member }) => member.name));
+function describeBack(back: readonly FoundNode[]): string {
+  const names = formatList(back.map(({ member }) => member.name));
   return `${names} ${back.length === 1 ? 'is' : 'are'} back, and may have writes that this recovery would lose.`;
 }
 
 function withoutMembers({ cluster, nodes }: Facts): Advice {
   const members = nodes.filter(({ member }) => !member.isLeaving).map(({ member }) => member);
   return advice(
-    `Recover again without ${listed(members.map(({ name }) => name))}: this uses the data of the nodes that are back.`,
+    `Recover again without ${formatList(members.map(({ name }) => name))}: this uses the data of the nodes that are back.`,
     {
       kind: 'continueChange',
       cluster: cluster.name,
@@ -83,7 +83,7 @@ function withoutMembers({ cluster, nodes }: Facts): Advice {
 }
 
 /** What finishing gives up at nodes that were left out on purpose. Their disks may have had less when they were read. */
-export function laterWrites({ cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>): Advice[] {
+export function laterWritesWarnings({ cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>): Advice[] {
   if (!isGenerationUnused(cluster, nodes)) return [];
   const seedSlot = cluster.beginnings?.at(-1)?.seed.slot ?? 0;
   const further = nodes.filter(
@@ -91,9 +91,9 @@ export function laterWrites({ cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>
       member.former?.hasStoodDown === false && disks.some(({ survey }) => survey.chosenUpTo > seedSlot),
   );
   if (further.length === 0) return [];
-  const names = listed(further.map(({ member }) => member.name));
+  const names = formatList(further.map(({ member }) => member.name));
   const text = `The recovered data ends at slot ${seedSlot}, and there are later writes on ${names}. Finishing the recovery loses these writes.`;
-  return [joined([text, abandonRecovery(cluster.name)])];
+  return [joinAdvice([text, abandonRecovery(cluster.name)])];
 }
 
 /** Names of the present generation's nodes whose disks cannot show whether it has served. */
@@ -106,11 +106,11 @@ function isUnread({ trouble, disks }: FoundNode): boolean {
   return trouble !== null || disks.length === 0;
 }
 
-export function sayOvertaken(facts: Pick<Facts, 'nodes'>): string {
+export function describeSupersededRecovery(facts: Pick<Facts, 'nodes'>): string {
   const unread = unreadMembers(facts);
   const doubt =
     unread.length === 0
       ? 'That recovery has received no writes.'
-      : `If ${listed(unread)} accepted writes after that recovery, those writes are lost: the data there cannot be checked.`;
+      : `If ${formatList(unread)} accepted writes after that recovery, those writes are lost: the data there cannot be checked.`;
   return `This continues with the data of the nodes that have come back, and replaces the interrupted recovery. ${doubt}`;
 }

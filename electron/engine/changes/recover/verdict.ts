@@ -2,22 +2,27 @@
 
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { wayToRenew } from '../../../contract/certificates.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { renewalRemedy } from '../../../contract/certificates.ts';
 import type { RecoveredNode } from '../../../contract/recovery.ts';
 import { isServing } from '../../monitoring/status/cluster-status.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
-import { type Advice, advice, joined } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';
 import { generationOf, sharesPort } from '../../state/store/records.ts';
-import { settingLosses } from '../install/cluster/new-settings.ts';
-import { differ, sayUnused } from '../install/plan/one-side.ts';
-import { sayOtherRelease } from '../runner/downgrade.ts';
+import { settingLossWarnings } from '../install/cluster/new-settings.ts';
+import { logsDiffer, describeUnusedDisk } from '../install/plan/one-side.ts';
+import { describeOtherRelease } from '../runner/downgrade.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { FoundNode } from './find-disks.ts';
-import { rivalSince, unreadOfPresent } from './remains.ts';
-import { laterWrites, orderRefusals, sayOvertaken, unreadMembers } from './unfinished.ts';
+import { rivalGenerationSince, unreadCurrentNodes } from './remains.ts';
+import {
+  laterWritesWarnings,
+  unfinishedOrderRefusals,
+  describeSupersededRecovery,
+  unreadMembers,
+} from './unfinished.ts';
 
-export interface Verdict {
+export interface RecoveryVerdict {
   /** It only finishes an interrupted recovery. */
   readonly continues: boolean;
   readonly nodes: RecoveredNode[];
@@ -27,16 +32,16 @@ export interface Verdict {
   readonly losesAll: boolean;
 }
 
-export function verdictOf(facts: RecoveryFacts): Verdict {
+export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
   const { cluster, plan, generation } = facts;
   const continues = isContinued(facts);
   const nodes = facts.nodes.map((node) => nodeOf(node, facts));
   const survivors = nodes.filter(({ survives }) => survives);
-  const ofOrder = orderRefusals(facts, continues);
+  const ofOrder = unfinishedOrderRefusals(facts, continues);
   const behind = facts.behind ? [facts.behind] : [];
   if (continues) {
     const former = nodes.filter((_, at) => facts.nodes[at]?.member.isLeaving);
-    const warnings = ofOrder.length === 0 ? [...laterWrites(facts), ...formerWarnings(facts, former)] : [];
+    const warnings = ofOrder.length === 0 ? [...laterWritesWarnings(facts), ...formerWarnings(facts, former)] : [];
     const shown = nodes.map((node, at) => {
       const isLeftOut = !former.includes(node) && (!node.survives || facts.nodes[at]?.isEmptied);
       return isLeftOut ? { ...node, survives: false, staysMember: true } : node;
@@ -44,10 +49,10 @@ export function verdictOf(facts: RecoveryFacts): Verdict {
     return { continues, nodes: shown, refusals: [...behind, ...ofOrder], warnings, losesAll: false };
   }
   const refusals = [ofOrder, refusalsOf(facts, survivors), behind].find(({ length }) => length > 0) ?? [];
-  const hasNothing = (plan.upTo === 0 || hasOnlyItsSeed(facts)) && unreadOfPresent(facts).length === 0;
+  const hasNothing = (plan.upTo === 0 || hasOnlyItsSeed(facts)) && unreadCurrentNodes(facts).length === 0;
   const losesAll = facts.isOvertaken
     ? unreadMembers(facts).length > 0
-    : generation < generationOf(cluster) || hasNothing || rivalSince(facts) !== null;
+    : generation < generationOf(cluster) || hasNothing || rivalGenerationSince(facts) !== null;
   const warnings = [
     ...restoreWarnings(facts),
     ...reinstalledWarnings(facts),
@@ -91,10 +96,13 @@ function nodeOf(node: FoundNode, facts: RecoveryFacts): RecoveredNode {
   const disk = trouble?.kind ?? (unread ? 'unreadable' : disks.length === 0 ? 'empty' : 'read');
   // A node and the one that was to replace it on its host cannot both run.
   const survives = facts.nodes.find((one) => sharesPort(one.member, member) && mayGoOn(one, facts)) === node;
-  return { nodeId: member.nodeId, name: member.name, host, disk, found: sayFound(node, facts), survives };
+  return { nodeId: member.nodeId, name: member.name, host, disk, found: describeFound(node, facts), survives };
 }
 
-function sayFound({ member, trouble, disks, isWritable, unread }: FoundNode, { cluster, plan }: RecoveryFacts): string {
+function describeFound(
+  { member, trouble, disks, isWritable, unread }: FoundNode,
+  { cluster, plan }: RecoveryFacts,
+): string {
   if (trouble !== null)
     return trouble.kind === 'away' ? 'its host does not respond' : `cannot be read: ${trouble.text}`;
   const held = disks.map(({ survey: { generationId, chosenUpTo, accepted, troubles } }) => {
@@ -106,14 +114,16 @@ function sayFound({ member, trouble, disks, isWritable, unread }: FoundNode, { c
   const unfit = [
     ...plan.unused
       .filter(({ disk, why }) => why !== 'undecided' && disks.includes(disk))
-      .map(({ why }) => `not used: ${sayUnused(why)}`),
+      .map(({ why }) => `not used: ${describeUnusedDisk(why)}`),
     ...(isWritable ? [] : ['its disk is read-only']),
     ...(member.moving ? ['its data is only partly moved'] : []),
   ];
-  return [...(held.length === 0 ? [unread ? sayUnread(unread.generationId) : 'no data'] : held), ...unfit].join('; ');
+  return [...(held.length === 0 ? [unread ? describeUnread(unread.generationId) : 'no data'] : held), ...unfit].join(
+    '; ',
+  );
 }
 
-function sayUnread(generationId: string | null): string {
+function describeUnread(generationId: string | null): string {
   const what =
     generationId === null
       ? 'data without a superblock'
@@ -134,7 +144,7 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
   if (isServing(status) === true) {
     const replace = advice('Replace the nodes that are lost.', { kind: 'replaceNode', cluster: name });
     const isWhole = status.working.length === status.voters.length;
-    return [joined([`${name} has a quorum, so there is nothing to recover.`, ...(isWhole ? [] : [replace])])];
+    return [joinAdvice([`${name} has a quorum, so there is nothing to recover.`, ...(isWhole ? [] : [replace])])];
   }
   const isReturning = (node: string) =>
     survivors.some((one) => one.name === node) && nodes.some(({ member }) => member.name === node && member.isLeaving);
@@ -147,19 +157,20 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
   if (signs.length > 0)
     return [
       advice(
-        `The majority of ${name} is not lost, although this console cannot reach it: ${listed(signs)}. A recovery would create a second cluster alongside it. Restore connectivity to the hosts.`,
+        `The majority of ${name} is not lost, although this console cannot reach it: ${formatList(signs)}. A recovery would create a second cluster alongside it. Restore connectivity to the hosts.`,
         { kind: 'checkHosts', hosts: nodes.filter(({ trouble }) => trouble !== null).map(({ host }) => host) },
       ),
     ];
   if (survivors.length > 0) return [...splitRefusals(facts), ...certificateRefusals(facts, survivors)];
   const why = nodes.map(
-    (node) => `${node.member.name}: ${facts.without.includes(node.member.nodeId) ? 'left out' : sayFound(node, facts)}`,
+    (node) =>
+      `${node.member.name}: ${facts.without.includes(node.member.nodeId) ? 'left out' : describeFound(node, facts)}`,
   );
-  const way = nodes.some(({ trouble }) => trouble?.kind === 'unreadable')
+  const remedy = nodes.some(({ trouble }) => trouble?.kind === 'unreadable')
     ? 'Make the data readable, then run this again. If it is lost,'
     : 'Bring back a host with a writable disk, or';
   return [
-    advice(`No node of ${name} can be recovered (${why.join('; ')}). ${way} restore a backup as a new cluster.`, {
+    advice(`No node of ${name} can be recovered (${why.join('; ')}). ${remedy} restore a backup as a new cluster.`, {
       kind: 'restoreBackup',
     }),
   ];
@@ -170,8 +181,8 @@ function splitRefusals({ nodes, plan }: RecoveryFacts): Advice[] {
   const undecided = plan.unused.filter(({ why }) => why === 'undecided');
   if (undecided.length === 0) return [];
   const isParty = ({ disks }: FoundNode) =>
-    disks.some((own) => undecided.some(({ disk }) => disk === own || differ(disk, own)));
-  const names = listed(nodes.filter(isParty).map(({ member }) => member.name));
+    disks.some((own) => undecided.some(({ disk }) => disk === own || logsDiffer(disk, own)));
+  const names = formatList(nodes.filter(isParty).map(({ member }) => member.name));
   const text = `The logs of ${names} differ, and neither side has a majority, so they cannot be combined. Back up each side. Then choose the side to discard, and specify only its nodes with --without: their disks are not used.`;
   return [advice(text, { kind: 'readRunbook', runbook: 'replicas-differ' })];
 }
@@ -184,7 +195,7 @@ function certificateRefusals(facts: RecoveryFacts, survivors: readonly Recovered
   const running = nodes.filter(({ member, trouble }) => trouble?.kind === 'away' && unasked.includes(member.name));
   if (running.length === 0) return refusals;
   const hosts = running.map(({ host }) => host);
-  const text = `The majority of ${cluster.name} may not be lost: the client port on ${listed(hosts)} is open, but presents a certificate that has expired or is not trusted. Clients that are still connected may be served. Restore connectivity to the hosts, turn them off, or block that port.`;
+  const text = `The majority of ${cluster.name} may not be lost: the client port on ${formatList(hosts)} is open, but presents a certificate that has expired or is not trusted. Clients that are still connected may be served. Restore connectivity to the hosts, turn them off, or block that port.`;
   return [...refusals, advice(text, { kind: 'checkHosts', hosts })];
 }
 
@@ -194,7 +205,7 @@ function hasExpired({ expired }: RecoveryFacts, survivors: readonly RecoveredNod
 
 function renewal({ cluster: { name }, status }: RecoveryFacts, when: 'first' | 'afterwards'): Advice {
   const text = `Certificates of ${name} have expired, so the recovered nodes could not serve any client. Renew them ${when}; renewal does not need a majority.`;
-  return advice(text, wayToRenew(name, status.keys));
+  return advice(text, renewalRemedy(name, status.keys));
 }
 
 function restoreWarnings({ cluster, generation }: RecoveryFacts): Advice[] {
@@ -207,10 +218,10 @@ function restoreWarnings({ cluster, generation }: RecoveryFacts): Advice[] {
 /** An apply keeps the members, the revision and the leases, so it is the better way if it can bring a quorum back. */
 function reinstalledWarnings(facts: RecoveryFacts): Advice[] {
   const { cluster, nodes, status } = facts;
-  const unread = unreadOfPresent(facts);
+  const unread = unreadCurrentNodes(facts);
   const withData = nodes.filter((node) => !node.member.isLeaving && (unread.includes(node) || node.disks.length > 0));
   if (unread.length === 0 || withData.length < status.quorumSize || nodes.some(({ isEmptied }) => isEmptied)) return [];
-  const text = `A quorum of the nodes still has its data, so a recovery may not be needed. Apply the plan first, which reinstalls ${listed(unread.map(({ member }) => member.name))} with that data.`;
+  const text = `A quorum of the nodes still has its data, so a recovery may not be needed. Apply the plan first, which reinstalls ${formatList(unread.map(({ member }) => member.name))} with that data.`;
   return [advice(text, { kind: 'applyPlan', cluster: cluster.name })];
 }
 
@@ -220,8 +231,8 @@ function lossWarnings(facts: RecoveryFacts, losesAll: boolean): Advice[] {
   const unread = nodes.filter(({ trouble }) => trouble?.kind === 'unreadable').map(({ member }) => member.name);
   const stopped = status.members.filter(({ service }) => service?.state === 'stopped');
   const warnings: Advice[] = [];
-  if (facts.isOvertaken) warnings.push(sayOvertaken(facts));
-  else if (rivalSince(facts) !== null) {
+  if (facts.isOvertaken) warnings.push(describeSupersededRecovery(facts));
+  else if (rivalGenerationSince(facts) !== null) {
     const text = `Another console has started to recover or restore ${name}, and these disks have only the earlier data. All writes since then would be lost. If the host of one of its nodes can be reached, adopt ${name} from that host instead.`;
     warnings.push(advice(text, { kind: 'adoptCluster' }));
   } else if (losesAll && nodes.some((node) => node.unread))
@@ -236,19 +247,19 @@ function lossWarnings(facts: RecoveryFacts, losesAll: boolean): Advice[] {
   }
   if (unread.length > 0)
     warnings.push(
-      `The data of ${listed(unread)} cannot be read, and may have later writes. If you can repair that, do so first.`,
+      `The data of ${formatList(unread)} cannot be read, and may have later writes. If you can repair that, do so first.`,
     );
   for (const { member, disks } of nodes) {
     const why = plan.unused.find(({ disk }) => disks.includes(disk))?.why;
     if (why === 'odd' || why === 'leftOut')
       warnings.push(
         advice(
-          `The disk of ${member.name} is not used: ${sayUnused(why)}. It may have the only copy of acknowledged writes. Its data is kept on its host.`,
+          `The disk of ${member.name} is not used: ${describeUnusedDisk(why)}. It may have the only copy of acknowledged writes. Its data is kept on its host.`,
           { kind: 'readRunbook', runbook: 'replicas-differ' },
         ),
       );
   }
-  if (plan.isComplete && rivalSince(facts) === null)
+  if (plan.isComplete && rivalGenerationSince(facts) === null)
     warnings.push(
       advice(
         'A quorum of the disks is intact. If their nodes can be started and reach each other, no recovery is needed.',
@@ -264,13 +275,13 @@ function formerWarnings(
 ): Advice[] {
   const former = nodes.filter(({ survives }) => !survives);
   if (former.length === 0) return [];
-  const names = listed(former.map(({ name }) => name));
+  const names = formatList(former.map(({ name }) => name));
   const warnings: Advice[] = [
     `${names} will be ${former.length === 1 ? 'a former member' : 'former members'}: rejected by the recovered nodes, and permanently stopped once the recovered nodes have served clients and this console reaches ${former.length === 1 ? 'its host' : 'their hosts'}. The data there is kept.`,
   ];
   const away = former.filter(({ disk }) => disk === 'away');
   if (away.length === 0) return warnings;
-  const hosts = listed(away.map(({ host }) => host));
+  const hosts = formatList(away.map(({ host }) => host));
   const [is, its] = away.length === 1 ? ['is', 'its node'] : ['are', 'their nodes'];
   const can =
     isBegun || away.length >= status.quorumSize
@@ -288,10 +299,12 @@ function formerWarnings(
 
 function otherWarnings({ cluster, releaseVersion }: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
-  const warnings = settingLosses(cluster);
+  const warnings = settingLossWarnings(cluster);
   if (unmanaged.length > 0)
-    warnings.push(`No console has installed ${listed(unmanaged)}: stop each such node manually. Its disk is not read.`);
-  warnings.push(...sayOtherRelease(cluster, releaseVersion));
+    warnings.push(
+      `No console has installed ${formatList(unmanaged)}: stop each such node manually. Its disk is not read.`,
+    );
+  warnings.push(...describeOtherRelease(cluster, releaseVersion));
   if (survivors.length < 3) warnings.push(`Afterwards ${cluster.name} tolerates no failure until you add nodes.`);
   return warnings;
 }

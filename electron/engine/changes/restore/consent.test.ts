@@ -3,7 +3,7 @@ import { asRestoreConsent, fromRestoreConsent, type RestoreConsent } from '../..
 import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { dataChangedSince } from '../runner/data-consent.ts';
-import { judgeCommand, orderedGeneration, type RestoreCommand, whoKeepsOldData } from './consent.ts';
+import { judgeRestoreCommand, pendingUndoGeneration, type RestoreCommand, whoKeepsOldData } from './consent.ts';
 
 const generation = { number: 3, startedAtUnixMs: 1, nextMemberSlot: 4 };
 const restore = { kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump: 1 } as const;
@@ -23,7 +23,7 @@ function interrupted(command: RestoreCommand | null, hasServed: boolean | null):
 }
 
 function judged(cluster: StoredCluster, command: RestoreCommand): string {
-  const { continues, isAnother } = judgeCommand(cluster, command);
+  const { continues, isAnother } = judgeRestoreCommand(cluster, command);
   return isAnother && unfinishedGeneration(cluster) ? 'refused' : continues ? 'continues' : 'begins';
 }
 
@@ -48,7 +48,7 @@ describe('a restore beside an unfinished one', () => {
       return { ...cluster, order: cluster.order && { ...cluster.order, abandon } };
     };
     expect(judged(givenUp('abandoning'), undo)).toBe('refused');
-    expect(orderedGeneration(givenUp('abandoned'))).toBeNull();
+    expect(pendingUndoGeneration(givenUp('abandoned'))).toBeNull();
   });
 
   it("continues an earlier release's restore that has served, until the cluster was whole again", () => {
@@ -68,10 +68,9 @@ describe('a restore beside an unfinished one', () => {
   });
 
   it('goes back to the generation that was ordered, and not to what that has set aside', () => {
-    expect([orderedGeneration(interrupted(undo, true)), orderedGeneration(interrupted(restore, true))]).toEqual([
-      1,
-      null,
-    ]);
+    expect([pendingUndoGeneration(interrupted(undo, true)), pendingUndoGeneration(interrupted(restore, true))]).toEqual(
+      [1, null],
+    );
   });
 });
 

@@ -1,5 +1,5 @@
 /** Whether a restore is a new order or continues one, and whether what the operator accepted still holds. Pure. */
-import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DataConsent } from '../../../contract/consent.ts';
 import { isSameCommand, type ReseedCommand } from '../../../contract/reseed-command.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
@@ -9,7 +9,7 @@ import { dataChangedSince } from '../runner/data-consent.ts';
 export type RestoreCommand = Exclude<ReseedCommand, { kind: 'recover' }>;
 
 /** `continues`: only the steps after "Begin the generation" are left. `isAnother`: it is not the unfinished order. */
-export function judgeCommand(cluster: StoredCluster, command: RestoreCommand) {
+export function judgeRestoreCommand(cluster: StoredCluster, command: RestoreCommand) {
   const unfinished = unfinishedReseed(cluster);
   if (unfinished === null) return { continues: false, isAnother: false };
   const { stage } = unfinished;
@@ -25,7 +25,7 @@ function isAsBegun({ beginnings }: StoredCluster, command: RestoreCommand): bool
 }
 
 /** The generation that an unfinished undo goes back to. Without a number, the command must not choose anew. null: none. */
-export function orderedGeneration(cluster: StoredCluster): number | null {
+export function pendingUndoGeneration(cluster: StoredCluster): number | null {
   const { command, stage } = unfinishedReseed(cluster) ?? {};
   return command?.kind === 'undoRestore' && stage !== 'abandoned' ? command.generation : null;
 }
@@ -46,6 +46,8 @@ export function whoKeepsOldData(
 ): string | null {
   const left = voters.filter((voter) => !stopped.includes(voter)).length;
   const quorum =
-    left < quorumSize ? null : `${counted(left, 'voter')} cannot be stopped, and would keep running with the old data`;
+    left < quorumSize
+      ? null
+      : `${pluralize(left, 'voter')} cannot be stopped, and would keep running with the old data`;
   return dataChangedSince(accepted, { ...accepted, data: { ...accepted.data, away: [...away] } }) ?? quorum;
 }

@@ -1,18 +1,18 @@
 import { expect, it, vi } from 'vitest';
-import type { SetAside } from '../../../contract/restore.ts';
+import type { SetAsideData } from '../../../contract/restore.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { nodes } from '../install/cluster/nodes-under-test.ts';
-import type { ClusterWork } from '../install/cluster/rollout.ts';
+import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import { callFailure } from '../runner/fleet-under-test.ts';
 import { setAsideDeletion } from './delete-set-aside.ts';
-import { deleteCopies } from './set-aside-data.ts';
+import { deleteSetAsideCopies } from './set-aside-data.ts';
 
 vi.mock('./set-aside-data.ts');
 
 const cluster = { clusterId: 'c-1', name: 'orders' } as StoredCluster;
 const copy = { node: 'node-1', host: 'db1', path: '/data/generation-1', bytes: 1024 };
 
-function planOf(copies: SetAside['generations'][number]['copies'], shown?: number[], unknownOn: string[] = []) {
+function planOf(copies: SetAsideData['generations'][number]['copies'], shown?: number[], unknownOn: string[] = []) {
   const generations = [2, 1].map((generation) => ({ generation, untilUnixMs: null, hasServed: true, copies }));
   return setAsideDeletion.plan(
     { clusterId: 'c-1', generations: shown },
@@ -38,11 +38,11 @@ it('leaves the data of former members alone', () => {
 });
 
 it('deletes only at the members that have a copy, and says what is left', async () => {
-  const work = {} as ClusterWork;
+  const work = {} as ClusterStepContext;
   const plan = planOf([copy, { ...copy, node: 'node-2', isFormer: true }], undefined, ['db3']);
-  vi.mocked(deleteCopies).mockResolvedValue();
+  vi.mocked(deleteSetAsideCopies).mockResolvedValue();
   await plan.steps[0]?.run(work);
-  expect(vi.mocked(deleteCopies).mock.calls.map(([, { name }]) => name)).toEqual(['node-1']);
+  expect(vi.mocked(deleteSetAsideCopies).mock.calls.map(([, { name }]) => name)).toEqual(['node-1']);
   expect(await plan.outcome(work)).toMatch(/deleted: 2(\.0)? KiB\. db3 did not respond.* are removed: node-2\.$/);
   expect(await planOf([]).outcome(work)).toBe('No member of orders has data set aside.');
 });

@@ -1,14 +1,14 @@
 /** Deletes the data of earlier generations at the members whose hosts answer. */
-import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { SetAside } from '../../../contract/restore.ts';
+import { formatBytes, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { SetAsideData } from '../../../contract/restore.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
-import { allHosts } from '../install/cluster/all-hosts.ts';
+import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
 import type { ClusterStep, ProvisioningParts } from '../install/cluster/rollout.ts';
 import type { Change } from '../runner/change.ts';
 import { halfAbandoned } from './facts.ts';
-import { deleteCopies, findSetAside } from './set-aside-data.ts';
+import { deleteSetAsideCopies, findSetAside } from './set-aside-data.ts';
 
 interface Order {
   readonly clusterId: string;
@@ -16,10 +16,10 @@ interface Order {
   readonly generations?: readonly number[] | undefined;
 }
 
-interface Facts extends SetAside {
+interface Facts extends SetAsideData {
   readonly cluster: StoredCluster;
   readonly members: readonly StoredMember[];
-  readonly inTheWay?: FailureError | null;
+  readonly blocking?: FailureError | null;
 }
 
 export const setAsideDeletion: Change<Order, Facts, ProvisioningParts> = {
@@ -32,8 +32,8 @@ export const setAsideDeletion: Change<Order, Facts, ProvisioningParts> = {
   },
   async observe(parts, { clusterId }) {
     const cluster = parts.store.cluster(clusterId);
-    const [members, inTheWay] = [parts.store.listMembers(clusterId), halfAbandoned(parts, cluster, [])];
-    return { ...(await findSetAside(parts, cluster)), cluster, members, inTheWay };
+    const [members, blocking] = [parts.store.listMembers(clusterId), halfAbandoned(parts, cluster, [])];
+    return { ...(await findSetAside(parts, cluster)), cluster, members, blocking };
   },
   plan(order, facts) {
     const { cluster, generations } = facts;
@@ -42,7 +42,7 @@ export const setAsideDeletion: Change<Order, Facts, ProvisioningParts> = {
       return {
         ...headOf(cluster),
         steps: [],
-        outcome: () => `No member of ${cluster.name} has data set aside.${sayLeft(facts)}`,
+        outcome: () => `No member of ${cluster.name} has data set aside.${describeLeft(facts)}`,
       };
     const unseen = generations
       .map(({ generation }) => generation)
@@ -52,15 +52,15 @@ export const setAsideDeletion: Change<Order, Facts, ProvisioningParts> = {
       title: 'Delete the data that was set aside',
       risk: 'touchesData',
       says: copies.map(({ host, path, bytes }) => `${host}: delete ${path} (${formatBytes(bytes)})`),
-      run: (work) => allHosts(members, (member) => deleteCopies(work, member)),
+      run: (work) => mapHostsInParallel(members, (member) => deleteSetAsideCopies(work, member)),
     };
     const bytes = copies.reduce((sum, copy) => sum + copy.bytes, 0);
     return {
       ...headOf(cluster),
-      refusals: facts.inTheWay ? [facts.inTheWay] : unseen.length === 0 ? [] : [notShown(cluster, unseen)],
+      refusals: facts.blocking ? [facts.blocking] : unseen.length === 0 ? [] : [notShown(cluster, unseen)],
       steps: [deletion],
       outcome: () =>
-        `The data that was set aside in ${cluster.name} was deleted: ${formatBytes(bytes)}.${sayLeft(facts)}`,
+        `The data that was set aside in ${cluster.name} was deleted: ${formatBytes(bytes)}.${describeLeft(facts)}`,
     };
   },
 };
@@ -76,17 +76,17 @@ function headOf(cluster: StoredCluster) {
 function notShown({ name }: StoredCluster, unseen: readonly number[]): FailureError {
   return new FailureError({
     kind: 'consentOutdated',
-    message: `Generation ${listed(unseen)} of ${name} is set aside too, and was not shown. Nothing was deleted.`,
+    message: `Generation ${formatList(unseen)} of ${name} is set aside too, and was not shown. Nothing was deleted.`,
     ...asNextStep(advice('Check the list again.', { kind: 'showSetAside', cluster: name })),
   });
 }
 
-function sayLeft({ generations, unknownOn }: SetAside): string {
+function describeLeft({ generations, unknownOn }: SetAsideData): string {
   const former = new Set(
     generations.flatMap((one) => one.copies.flatMap(({ isFormer, node }) => (isFormer ? node : []))),
   );
   return [
-    unknownOn.length === 0 ? '' : ` ${listed(unknownOn)} did not respond, and may still have data set aside.`,
-    former.size === 0 ? '' : ` Former members keep their data until they are removed: ${listed([...former])}.`,
+    unknownOn.length === 0 ? '' : ` ${formatList(unknownOn)} did not respond, and may still have data set aside.`,
+    former.size === 0 ? '' : ` Former members keep their data until they are removed: ${formatList([...former])}.`,
   ].join('');
 }

@@ -2,24 +2,28 @@
 
 import type { ClusterKeysView } from '../../../contract/certificates.ts';
 import type { KeyChanges, RestoreInPlace } from '../../../contract/restore.ts';
-import { reseedInTheWay } from '../../monitoring/status/unfinished.ts';
-import { sayUnfinishedReseed, unfinishedReseed, waitingForAbandon } from '../../monitoring/status/unfinished-order.ts';
+import { blockingReseedAdvice } from '../../monitoring/status/unfinished.ts';
+import {
+  describeUnfinishedReseed,
+  unfinishedReseed,
+  waitingForAbandon,
+} from '../../monitoring/status/unfinished-order.ts';
 import type { FailureError } from '../../state/failures/failure.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { whyBehind } from '../record/shared-record.ts';
-import { refusalBy } from '../runner/admission.ts';
-import { refuseBeside, unfinishedChange } from '../runner/conflicts.ts';
+import { staleRecordAdvice } from '../record/shared-record.ts';
+import { catchRefusal } from '../runner/admission.ts';
+import { refuseIfUnfinished, unfinishedChangeError } from '../runner/conflicts.ts';
 import { awaitReports } from '../runner/follow.ts';
 import { stoppedOnPurpose } from '../runner/stopped-nodes.ts';
-import { judgeCommand, orderedGeneration } from './consent.ts';
-import { fromBackupOrOrder } from './from-backup.ts';
-import { fromSetAside } from './from-set-aside.ts';
+import { judgeRestoreCommand, pendingUndoGeneration } from './consent.ts';
+import { sourceFromBackupOrOrder } from './from-backup.ts';
+import { sourceFromSetAside } from './from-set-aside.ts';
 import { answeringNodes, keyChanges } from './present-data.ts';
-import type { Source } from './source.ts';
+import type { ResolvedRestoreSource } from './source.ts';
 
-export interface RestoreOrder extends RestoreInPlace {
+export interface RestoreInput extends RestoreInPlace {
   /** Only a preview reads all keys to compare them. */
   readonly isPreview?: true;
 }
@@ -37,7 +41,7 @@ export interface RestoreFacts {
   /** One of its certificates has expired. */
   readonly isExpired: boolean;
   readonly certificates?: ClusterKeysView | null;
-  readonly source: Source;
+  readonly source: ResolvedRestoreSource;
   readonly keys: KeyChanges | null;
   /** The data is from a cluster that has recorded changes. */
   readonly hasStamps?: boolean;
@@ -53,19 +57,23 @@ export interface RestoreFacts {
 
 const NOT_COMPARED = { keys: null, auth: { now: null, after: null } };
 
-/** Throws FailureError `notFound`, `badBackup`, `nothingSetAside`, and `unfinishedChange` if that hides the source. */
-export async function observeRestore(parts: ClusterContext, order: RestoreOrder): Promise<RestoreFacts> {
+/** Throws FailureError `notFound`, `badBackup`, `nothingSetAside`, and `unfinishedChangeError` if that hides the source. */
+export async function observeRestore(parts: ClusterContext, order: RestoreInput): Promise<RestoreFacts> {
   const before = parts.store.cluster(order.clusterId);
   const [source, found] = await Promise.all([sourceOf(parts, before, order), circumstancesOf(parts, before)]);
   // The nodes may have been heard meanwhile, and have told that they serve.
   const cluster = parts.store.cluster(order.clusterId);
-  const { continues, isAnother } = judgeCommand(cluster, source.command(order.revisionBump));
-  const other = isAnother ? reseedInTheWay(parts.nodes.status(cluster.clusterId)) : null;
-  const missingKey = await refusalBy(parts.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name));
-  const refusal = missingKey ?? (other === null ? halfAbandoned(parts, cluster, found.away) : unfinishedChange(other));
+  const { continues, isAnother } = judgeRestoreCommand(cluster, source.command(order.revisionBump));
+  const other = isAnother ? blockingReseedAdvice(parts.nodes.status(cluster.clusterId)) : null;
+  const missingKey = await catchRefusal(parts.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name));
+  const refusal =
+    missingKey ?? (other === null ? halfAbandoned(parts, cluster, found.away) : unfinishedChangeError(other));
   const [compared, behind] =
     order.isPreview && refusal === null
-      ? await Promise.all([continues ? NOT_COMPARED : compare(parts, cluster, source), whyBehind(parts, cluster)])
+      ? await Promise.all([
+          continues ? NOT_COMPARED : compare(parts, cluster, source),
+          staleRecordAdvice(parts, cluster),
+        ])
       : [NOT_COMPARED, null];
   const releaseVersion = parts.resources.nodeBundleVersion;
   return { ...found, ...compared, cluster, generation: generationOf(before), source, behind, refusal, releaseVersion };
@@ -76,22 +84,31 @@ export function halfAbandoned({ store, hosts }: ClusterContext, cluster: StoredC
   const waiting = store
     .listMembers(cluster.clusterId)
     .filter(({ nodeId }) => waitingForAbandon(cluster).includes(nodeId));
-  const said = waiting.some(({ hostId }) => !away.includes(hosts.get(hostId).name)) && sayUnfinishedReseed(cluster);
-  return said ? unfinishedChange(said) : null;
+  const said =
+    waiting.some(({ hostId }) => !away.includes(hosts.get(hostId).name)) && describeUnfinishedReseed(cluster);
+  return said ? unfinishedChangeError(said) : null;
 }
 
-async function sourceOf(parts: ClusterContext, cluster: StoredCluster, { source }: RestoreInPlace): Promise<Source> {
-  if (source.kind === 'backup') return fromBackupOrOrder(parts, cluster, source);
+async function sourceOf(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  { source }: RestoreInPlace,
+): Promise<ResolvedRestoreSource> {
+  if (source.kind === 'backup') return sourceFromBackupOrOrder(parts, cluster, source);
   // Otherwise folders that are not set aside yet would hide the cause.
-  if (unfinishedReseed(cluster)?.kind !== 'undoRestore') refuseBeside(await stillUnfinished(parts, cluster));
-  return fromSetAside(parts, parts.store.cluster(cluster.clusterId), source.generation ?? orderedGeneration(cluster));
+  if (unfinishedReseed(cluster)?.kind !== 'undoRestore') refuseIfUnfinished(await stillUnfinished(parts, cluster));
+  return sourceFromSetAside(
+    parts,
+    parts.store.cluster(cluster.clusterId),
+    source.generation ?? pendingUndoGeneration(cluster),
+  );
 }
 
 /** An engine that has just started must first hear the nodes, which may have served since it was killed. */
 async function stillUnfinished({ nodes }: ClusterContext, cluster: StoredCluster): Promise<Advice | null> {
-  const inTheWay = () => reseedInTheWay(nodes.status(cluster.clusterId));
-  if (inTheWay() !== null) await awaitReports(nodes, cluster, ({ members }) => members.every(({ fresh }) => fresh));
-  return inTheWay();
+  const blocking = () => blockingReseedAdvice(nodes.status(cluster.clusterId));
+  if (blocking() !== null) await awaitReports(nodes, cluster, ({ members }) => members.every(({ fresh }) => fresh));
+  return blocking();
 }
 
 async function circumstancesOf({ store, audit, hosts, dates, clock, port }: ClusterContext, cluster: StoredCluster) {
@@ -110,7 +127,7 @@ async function circumstancesOf({ store, audit, hosts, dates, clock, port }: Clus
   };
 }
 
-async function compare(parts: ClusterContext, cluster: StoredCluster, source: Source) {
+async function compare(parts: ClusterContext, cluster: StoredCluster, source: ResolvedRestoreSource) {
   const [wanted, nodes] = await Promise.all([source.keys(), answeringNodes(parts, cluster)]);
   const present = wanted && (await keyChanges(nodes, wanted));
   const auth = { now: present?.isAuthEnabled ?? null, after: wanted?.isAuthEnabled ?? null };

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
-import { formatDuration, roughly, utcTime } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, roundDuration, utcTime } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { BackupContent } from '../../../contract/backup.ts';
-import { describeMoment } from '../../../contract/restore.ts';
+import { describeRestorePoint } from '../../../contract/restore.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import { transferReport } from '../../state/operations/transfer.ts';
@@ -9,8 +9,8 @@ import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import { readBackup } from '../backup/backup-file.ts';
 import { keysOfBackup } from '../backup/backup-keys.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { outdated } from '../runner/data-consent.ts';
-import type { Source } from './source.ts';
+import { outdatedPreviewError } from '../runner/data-consent.ts';
+import type { ResolvedRestoreSource } from './source.ts';
 
 interface BackupFile {
   readonly path: string;
@@ -18,14 +18,14 @@ interface BackupFile {
 }
 
 /** A restore that has begun its generation has its seed, so it can be continued after its file is gone. */
-export async function fromBackupOrOrder(
+export async function sourceFromBackupOrOrder(
   parts: ClusterContext,
   cluster: StoredCluster,
   file: BackupFile,
-): Promise<Source> {
+): Promise<ResolvedRestoreSource> {
   const { command, stage } = unfinishedReseed(cluster) ?? {};
   if (command?.kind !== 'restore' || command.file !== (file.name ?? file.path)) return fromBackup(parts, cluster, file);
-  const ordered: Source = {
+  const ordered: ResolvedRestoreSource = {
     command: (revisionBump) => ({ ...command, revisionBump }),
     ...namesOf(command, cluster),
     about: `The hosts have the ${command.revision === undefined ? 'backup' : 'data'} as it was when the restore started.`,
@@ -47,21 +47,21 @@ async function fromBackup(
   parts: ClusterContext,
   cluster: StoredCluster,
   { path, name: file = path }: BackupFile,
-): Promise<Source> {
+): Promise<ResolvedRestoreSource> {
   const backup = await readBackup(path);
   const isDated = 'createdAtUnixMs' in backup;
   const atUnixMs = isDated ? backup.createdAtUnixMs : (await stat(path)).mtimeMs;
   const ageMs = Math.max(0, parts.clock() - atUnixMs);
-  const [age, at] = [formatDuration(Math.max(1000, roughly(ageMs))), utcTime(atUnixMs)];
-  const moment = describeMoment(backup, utcTime);
-  const ordered = { file, ...(moment !== null && { revision: backup.revision }) };
+  const [age, at] = [formatDuration(Math.max(1000, roundDuration(ageMs))), utcTime(atUnixMs)];
+  const restorePoint = describeRestorePoint(backup, utcTime);
+  const ordered = { file, ...(restorePoint !== null && { revision: backup.revision }) };
   const about = isDated
     ? `The backup is ${age} old: it was taken from ${backup.clusterName} at ${at}, at revision ${backup.revision}.`
     : `The backup is at least ${age} old: it has no date, and its file was written at ${at}. It ends at revision ${backup.revision}.`;
   return {
     command: (revisionBump) => ({ kind: 'restore', ...ordered, sha256: backup.snapshotSha256, revisionBump }),
     ...namesOf(ordered, cluster),
-    about: moment === null ? about : `This rolls the data back by ${age}. ${moment}`,
+    about: restorePoint === null ? about : `This rolls the data back by ${age}. ${restorePoint}`,
     ageMs,
     backup,
     warnings: doubtsAbout(backup, cluster),
@@ -69,14 +69,15 @@ async function fromBackup(
     async makeSeed({ run }, { report }) {
       const tell = transferReport(report);
       let sentBytes = 0;
-      const onPiece = ({ length }: Uint8Array) => {
+      const onChunk = ({ length }: Uint8Array) => {
         run.signal.throwIfAborted();
         tell({ sentBytes: (sentBytes += length), totalBytes: backup.snapshotBytes });
       };
       const generation = generationOf(cluster) + 1;
       const order = { path, revisionBump: 0 };
-      const { seed, manifest } = await parts.seeds.take(cluster.clusterId, order, { generation, onPiece });
-      if (seed.sha256 !== backup.snapshotSha256) throw outdated('restore', cluster.name, `${file} was replaced`);
+      const { seed, manifest } = await parts.seeds.take(cluster.clusterId, order, { generation, onChunk });
+      if (seed.sha256 !== backup.snapshotSha256)
+        throw outdatedPreviewError('restore', cluster.name, `${file} was replaced`);
       return { seed, revision: manifest.revision };
     },
   };

@@ -1,26 +1,26 @@
 /** The data of an earlier generation as the source of a restore. It is read from the hosts like that of a recovery. */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { formatDuration, listed, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { SetAside } from '../../../contract/restore.ts';
+import { formatDuration, formatList, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { SetAsideData } from '../../../contract/restore.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { type Reading, reachNode, surveyFolder } from '../data-folders/read-folder.ts';
-import { type Disk, nodeNameOf, planOf, writeSalvaged } from '../data-folders/salvage.ts';
+import { type RemoteReadOptions, connectToNodeHost, surveyFolder } from '../data-folders/read-folder.ts';
+import { type SurveyedDisk, nodeNameOf, salvagePlanOf, writeSalvagedSnapshot } from '../data-folders/salvage.ts';
 import { nextSeedPath } from '../generations/phases.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { sayUnused } from '../install/plan/one-side.ts';
+import { describeUnusedDisk } from '../install/plan/one-side.ts';
 import type { SalvagePlan } from '../install/plan/salvage-plan.ts';
-import { candidatesOf } from '../recover/remains.ts';
+import { recoveryCandidatesOf } from '../recover/remains.ts';
 import { findSetAside } from './set-aside-data.ts';
-import type { Source } from './source.ts';
+import type { ResolvedRestoreSource } from './source.ts';
 
 /** `wanted` null: the newest generation that has served. Throws FailureError `nothingSetAside`. */
-export async function fromSetAside(
+export async function sourceFromSetAside(
   parts: ClusterContext,
   cluster: StoredCluster,
   wanted: number | null,
-): Promise<Source> {
+): Promise<ResolvedRestoreSource> {
   const all = await findSetAside(parts, cluster);
   const found = all.generations.find((one) => (wanted === null ? one.hasServed : one.generation === wanted));
   if (found === undefined) throw nothingSetAside(cluster, all, wanted);
@@ -29,24 +29,28 @@ export async function fromSetAside(
   const disks = await disksOf(parts, { ...found, cluster }, { signal: new AbortController().signal }).catch(() => []);
   const { unused } = oneSideOf(parts, { cluster, generation }, disks);
   const ageMs = untilUnixMs === null ? null : Math.max(0, parts.clock() - untilUnixMs);
-  const since = ageMs === null ? '' : ` ${formatDuration(Math.max(1000, roughly(ageMs)))} ago`;
+  const since = ageMs === null ? '' : ` ${formatDuration(Math.max(1000, roundDuration(ageMs)))} ago`;
   return {
     command: (revisionBump) => ({ kind: 'undoRestore', generation, revisionBump }),
     title: `Roll back to generation ${generation} of ${cluster.name}`,
     name: `the data of generation ${generation}`,
-    about: `Generation ${generation} was set aside${since}, on ${listed(copies.map(({ host }) => host))}. It does not include later writes.`,
+    about: `Generation ${generation} was set aside${since}, on ${formatList(copies.map(({ host }) => host))}. It does not include later writes.`,
     ageMs,
     backup: null,
     warnings: [
       ...doubtsAbout(found, cluster),
-      ...unused.map(({ disk, why }) => `The disk of ${nodeNameOf(disk)} is not used: ${sayUnused(why)}.`),
+      ...unused.map(({ disk, why }) => `The disk of ${nodeNameOf(disk)} is not used: ${describeUnusedDisk(why)}.`),
     ],
     keys: () => Promise.resolve(null),
     async makeSeed(rollout, given) {
       const at = { ...given, signal: rollout.run.signal };
       const plan = oneSideOf(parts, { cluster, generation }, await disksOf(parts, { ...found, cluster }, at));
       refuseGaps(plan, { cluster, generation });
-      const { slot, sha256, bytes, revision } = await writeSalvaged(parts, { plan, to: nextSeedPath(rollout) }, at);
+      const { slot, sha256, bytes, revision } = await writeSalvagedSnapshot(
+        parts,
+        { plan, to: nextSeedPath(rollout) },
+        at,
+      );
       return { seed: { slot, sha256, bytes, revisionBump: 0, isPlanted: false }, revision };
     },
   };
@@ -56,8 +60,8 @@ export async function fromSetAside(
 export async function planOfSetAside(
   parts: ClusterContext,
   { cluster, generation, node }: { cluster: StoredCluster; generation: number | null; node: string | null },
-  at: Reading,
-): Promise<{ plan: SalvagePlan<Disk>; nodeName: string; untilUnixMs: number | null; doubts: string[] }> {
+  at: RemoteReadOptions,
+): Promise<{ plan: SalvagePlan<SurveyedDisk>; nodeName: string; untilUnixMs: number | null; doubts: string[] }> {
   const all = await findSetAside(parts, cluster);
   const found = all.generations
     .filter((one) => generation === null || one.generation === generation)
@@ -72,8 +76,8 @@ export async function planOfSetAside(
   return {
     plan,
     doubts: [
-      ...(away.length === 0 ? [] : [`${listed(away)} did not respond, and may have later writes.`]),
-      ...(unused.size === 0 ? [] : [`The log of ${listed([...unused])} differs, and is not included.`]),
+      ...(away.length === 0 ? [] : [`${formatList(away)} did not respond, and may have later writes.`]),
+      ...(unused.size === 0 ? [] : [`The log of ${formatList([...unused])} differs, and is not included.`]),
     ],
     nodeName: found.copies.findLast((copy) => !unused.has(copy.node))?.node ?? '',
     untilUnixMs: found.untilUnixMs,
@@ -84,17 +88,17 @@ export async function planOfSetAside(
 function oneSideOf(
   parts: ClusterContext,
   { cluster, generation }: { cluster: StoredCluster; generation: number },
-  disks: readonly Disk[],
-): SalvagePlan<Disk> {
+  disks: readonly SurveyedDisk[],
+): SalvagePlan<SurveyedDisk> {
   const seedSlot = cluster.beginnings?.find((one) => one.generation === generation)?.seed.slot ?? 0;
-  const plan = planOf(parts, cluster, disks, { seedSlot });
+  const plan = salvagePlanOf(parts, cluster, disks, { seedSlot });
   if (!plan.unused.some(({ why }) => why === 'undecided')) return plan;
   const { name } = cluster;
   const nodes = disks.flatMap((disk) => nodeNameOf(disk) ?? []);
   throw new FailureError({
     kind: 'nothingSetAside',
     message: `The logs of generation ${generation} of ${name} differ, and neither side had a majority, so they cannot be combined. Nothing was changed.`,
-    nextStep: `Back up that generation from a single node (${listed(nodes)}), and restore the side to keep.`,
+    nextStep: `Back up that generation from a single node (${formatList(nodes)}), and restore the side to keep.`,
     remedies: [
       ...nodes.map((node) => ({ kind: 'backUpFromNode', cluster: name, node, generation }) as const),
       { kind: 'readRunbook', runbook: 'replicas-differ' },
@@ -102,7 +106,7 @@ function oneSideOf(
   });
 }
 
-type Generation = SetAside['generations'][number];
+type Generation = SetAsideData['generations'][number];
 
 /** A write was acknowledged by a majority, so half of the disks have it. */
 function doubtsAbout({ generation, copies }: Generation, { beginnings }: StoredCluster): string[] {
@@ -114,13 +118,13 @@ function doubtsAbout({ generation, copies }: Generation, { beginnings }: StoredC
 async function disksOf(
   parts: ClusterContext,
   { cluster, generation, copies }: Generation & { readonly cluster: StoredCluster },
-  at: Reading,
-): Promise<Disk[]> {
+  at: RemoteReadOptions,
+): Promise<SurveyedDisk[]> {
   const disks = await Promise.all(
-    candidatesOf(parts, cluster).map(async (member) => {
+    recoveryCandidatesOf(parts, cluster).map(async (member) => {
       const path = copies.find(({ node }) => node === member.name)?.path;
       if (path === undefined) return [];
-      const source = { on: await reachNode(parts, { cluster, member }, at.signal), path };
+      const source = { on: await connectToNodeHost(parts, { cluster, member }, at.signal), path };
       return [{ memberSlot: member.memberSlot, source, survey: await surveyFolder(parts, source, at) }];
     }),
   );
@@ -134,7 +138,7 @@ async function disksOf(
 
 /** Going back must not replace data that serves by damaged data. */
 function refuseGaps(
-  plan: SalvagePlan<Disk>,
+  plan: SalvagePlan<SurveyedDisk>,
   { cluster, generation }: { cluster: StoredCluster; generation: number },
 ): void {
   if (plan.upTo > 0 && plan.upTo >= plan.knownUpTo) return;
@@ -146,10 +150,10 @@ function refuseGaps(
   });
 }
 
-function nothingSetAside({ name }: StoredCluster, { generations, unknownOn }: SetAside, wanted: number | null) {
+function nothingSetAside({ name }: StoredCluster, { generations, unknownOn }: SetAsideData, wanted: number | null) {
   const numbers = generations.map(({ generation }) => generation);
-  const others = numbers.length === 0 ? '' : ` The hosts have generation ${listed(numbers)}.`;
-  const unknown = unknownOn.length === 0 ? '' : ` ${listed(unknownOn)} did not respond.`;
+  const others = numbers.length === 0 ? '' : ` The hosts have generation ${formatList(numbers)}.`;
+  const unknown = unknownOn.length === 0 ? '' : ` ${formatList(unknownOn)} did not respond.`;
   return new FailureError({
     kind: 'nothingSetAside',
     message: `${name} has no ${wanted === null ? 'earlier data' : `generation ${wanted}`} set aside to roll back to.${others}${unknown} Nothing was changed.`,
@@ -158,8 +162,8 @@ function nothingSetAside({ name }: StoredCluster, { generations, unknownOn }: Se
   });
 }
 
-function nothingToSave({ name }: StoredCluster, { unknownOn }: SetAside): FailureError {
-  const unknown = unknownOn.length === 0 ? '' : ` ${listed(unknownOn)} did not respond.`;
+function nothingToSave({ name }: StoredCluster, { unknownOn }: SetAsideData): FailureError {
+  const unknown = unknownOn.length === 0 ? '' : ` ${formatList(unknownOn)} did not respond.`;
   return new FailureError({
     kind: 'nothingSetAside',
     message: `The hosts of ${name} have no such data set aside.${unknown} No file was written.`,

@@ -1,13 +1,13 @@
 /** What speaks against a restore in place. Pure. */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { listed, formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { wayToRenew } from '../../../contract/certificates.ts';
-import { type Advice, advice, asLoss } from '../../state/failures/pure/advice.ts';
-import { settingLosses } from '../install/cluster/new-settings.ts';
-import { sayOtherRelease } from '../runner/downgrade.ts';
+import { formatList, formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { renewalRemedy } from '../../../contract/certificates.ts';
+import { type Advice, advice, asLossWarning } from '../../state/failures/pure/advice.ts';
+import { settingLossWarnings } from '../install/cluster/new-settings.ts';
+import { describeOtherRelease } from '../runner/downgrade.ts';
 import type { RestoreFacts } from './facts.ts';
 
-export function refusalsOf({ cluster, members, away, isExpired, certificates, behind }: RestoreFacts): Advice[] {
+export function restoreRefusals({ cluster, members, away, isExpired, certificates, behind }: RestoreFacts): Advice[] {
   const { name, lifecycle } = cluster;
   const refusals = members.flatMap(({ name: node, moving }) =>
     moving === null
@@ -23,7 +23,7 @@ export function refusalsOf({ cluster, members, away, isExpired, certificates, be
     refusals.push(
       advice(
         `Certificates of ${name} have expired, so its nodes would be unable to reconnect to each other. Renew them first.`,
-        wayToRenew(name, certificates),
+        renewalRemedy(name, certificates),
       ),
     );
   if (lifecycle === 'destroying')
@@ -33,7 +33,7 @@ export function refusalsOf({ cluster, members, away, isExpired, certificates, be
   if (!isMajority(members.length - away.length, members.length))
     refusals.push(
       advice(
-        `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not respond, so the nodes there could keep running with the old data. Bring a majority of the hosts back. If they are permanently lost, recover ${name} first.`,
+        `${formatList(away)} ${away.length === 1 ? 'does' : 'do'} not respond, so the nodes there could keep running with the old data. Bring a majority of the hosts back. If they are permanently lost, recover ${name} first.`,
         { kind: 'recoverCluster', cluster: name },
         { kind: 'readRunbook', runbook: 'majority-lost' },
       ),
@@ -41,7 +41,7 @@ export function refusalsOf({ cluster, members, away, isExpired, certificates, be
   return behind === null ? refusals : [behind, ...refusals];
 }
 
-function sayAuth({ now, after }: RestoreFacts['auth']): string[] {
+function describeAuth({ now, after }: RestoreFacts['auth']): string[] {
   if (after === true && now !== true)
     return [
       `Authentication is on in the backup${now === null ? '' : ', but is currently off'}. After the restore, clients that do not match a user in the backup are refused.`,
@@ -53,7 +53,7 @@ function sayAuth({ now, after }: RestoreFacts['auth']): string[] {
     : [];
 }
 
-export function warningsOf({
+export function restoreWarnings({
   cluster,
   source,
   auth,
@@ -67,19 +67,23 @@ export function warningsOf({
   const [size, limit] = formatBytesApart(bytes, quota);
   const tooLarge = `The backup holds ${size}, so every put would be refused until you raise the quota of ${limit}.`;
   return [
-    ...(bytes > quota ? [asLoss(tooLarge)] : []),
-    ...settingLosses(cluster),
+    ...(bytes > quota ? [asLossWarning(tooLarge)] : []),
+    ...settingLossWarnings(cluster),
     ...(hasStamps && !cluster.settings?.recordChanges
-      ? [asLoss('This data has recorded changes, so the cluster can then no longer be downgraded to Synod 0.3.0.')]
+      ? [
+          asLossWarning(
+            'This data has recorded changes, so the cluster can then no longer be downgraded to Synod 0.3.0.',
+          ),
+        ]
       : []),
     ...source.warnings,
-    ...sayAuth(auth),
+    ...describeAuth(auth),
     ...away.map(
       (host) =>
         `${host} does not respond. Its node gets the data when you apply the plan. Until it contacts another node, it may serve serializable reads from the old data.`,
     ),
     ...stopped.map((node) => `${node} was stopped on purpose, but will also be started.`),
-    ...(unmanaged.length === 0 ? [] : [`Members that an etcd client has added are removed: ${listed(unmanaged)}.`]),
-    ...sayOtherRelease(cluster, releaseVersion),
+    ...(unmanaged.length === 0 ? [] : [`Members that an etcd client has added are removed: ${formatList(unmanaged)}.`]),
+    ...describeOtherRelease(cluster, releaseVersion),
   ];
 }

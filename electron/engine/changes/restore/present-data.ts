@@ -1,23 +1,26 @@
 /** What a cluster holds before a restore. Each node is asked for what it knows, so no quorum is needed. */
 
 import { EtcdClient } from '../../hosts/etcd/client.ts';
-import type { ClientWay } from '../../hosts/registry/client-ways.ts';
+import type { MemberRoute } from '../../hosts/registry/client-ways.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { changesTo, type Present, type Restored } from '../backup/backup-keys.ts';
+import { restoreImpactOn, type RestoreImpact, type RestoredContent } from '../backup/backup-keys.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 
-export interface Answering {
-  readonly way: ClientWay;
+export interface AnsweringNode {
+  readonly route: MemberRoute;
   readonly revision: number;
 }
 
 /** The nodes that answer, the most advanced first. */
-export async function answeringNodes({ store, ways }: ClusterContext, cluster: StoredCluster): Promise<Answering[]> {
+export async function answeringNodes(
+  { store, routes }: ClusterContext,
+  cluster: StoredCluster,
+): Promise<AnsweringNode[]> {
   const answers = await Promise.all(
     store.listMembers(cluster.clusterId).map(async (member) => {
-      for (const way of await ways.asConsole(cluster, [member])) {
-        const status = await ask(way, (client) => client.status()).catch(() => null);
-        if (status !== null) return { way, revision: Number(status.header?.revision ?? 0n) };
+      for (const route of await routes.asConsole(cluster, [member])) {
+        const status = await ask(route, (client) => client.status()).catch(() => null);
+        if (status !== null) return { route, revision: Number(status.header?.revision ?? 0n) };
       }
       return [];
     }),
@@ -26,17 +29,20 @@ export async function answeringNodes({ store, ways }: ClusterContext, cluster: S
 }
 
 /** Compares with the first of the nodes that sends all its keys. null: none does. */
-export async function keyChanges(nodes: readonly Answering[], wanted: Restored): Promise<Present | null> {
-  for (const { way } of nodes) {
-    const compare = (client: EtcdClient) => changesTo(client.snapshot({ isKnownOnly: true }), wanted);
-    const changes = await ask(way, compare).catch(() => null);
+export async function keyChanges(
+  nodes: readonly AnsweringNode[],
+  wanted: RestoredContent,
+): Promise<RestoreImpact | null> {
+  for (const { route } of nodes) {
+    const compare = (client: EtcdClient) => restoreImpactOn(client.snapshot({ isKnownOnly: true }), wanted);
+    const changes = await ask(route, compare).catch(() => null);
     if (changes !== null) return changes;
   }
   return null;
 }
 
-async function ask<T>(way: ClientWay, question: (client: EtcdClient) => Promise<T>) {
-  const client = new EtcdClient(way);
+async function ask<T>(route: MemberRoute, question: (client: EtcdClient) => Promise<T>) {
+  const client = new EtcdClient(route);
   try {
     return await question(client);
   } finally {

@@ -1,36 +1,36 @@
 import { implement } from '@orpc/server';
 import { fromRestoreConsent } from '../../../contract/consent.ts';
 import { restoreCalls } from '../../../contract/restore.ts';
-import { failingAsCall } from '../../state/failures/failed-calls.ts';
+import { mapStreamErrors } from '../../state/failures/failed-calls.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { planChange } from '../runner/admission.ts';
 import { refuseConflict } from '../runner/conflicts.ts';
 import { beginChange } from '../runner/runner.ts';
 import { setAsideDeletion } from './delete-set-aside.ts';
-import { noteRun } from './moment/begun.ts';
+import { recordRestoreRun } from './moment/begun.ts';
 import { lastRehearsals } from './moment/last-rehearsals.ts';
-import type { Moments } from './moment/moments.ts';
-import { previewOf, restore } from './restore.ts';
+import type { PointInTimeRestores } from './moment/moments.ts';
+import { restorePreviewOf, restoreChange } from './restore.ts';
 import { findSetAside } from './set-aside-data.ts';
 
 const os = implement(restoreCalls);
 
-export function restoreHandlers(parts: ProvisioningParts, moments: Moments) {
+export function restoreHandlers(parts: ProvisioningParts, restorePoints: PointInTimeRestores) {
   return os.router({
-    replay: os.replay.handler(({ input, signal }) => failingAsCall(moments.replay(input, signal))),
-    rehearse: os.rehearse.handler(({ input, signal }) => failingAsCall(moments.rehearse(input, signal))),
+    replay: os.replay.handler(({ input, signal }) => mapStreamErrors(restorePoints.replay(input, signal))),
+    rehearse: os.rehearse.handler(({ input, signal }) => mapStreamErrors(restorePoints.rehearse(input, signal))),
     lastRehearsals: os.lastRehearsals.handler(({ input }) => lastRehearsals(parts, input.clusterId)),
     preview: os.preview.handler(async ({ input }) => {
       const order = { ...input, isPreview: true } as const;
-      return previewOf(order, (await planChange(parts, restore, { order })).facts);
+      return restorePreviewOf(order, (await planChange(parts, restoreChange, { order })).facts);
     }),
     run: os.run.handler(async ({ input: { confirmName, why, acceptDowngrade, ...order } }) => {
       // A running change would otherwise be reported by its traces, such as data that is not set aside yet.
       refuseConflict(parts.operations, { cluster: parts.store.cluster(order.clusterId) });
       const consent = order.consent && fromRestoreConsent(order.clusterId, order.consent);
-      const operation = await beginChange(parts, restore, { order, confirmName, why, consent, acceptDowngrade });
+      const operation = await beginChange(parts, restoreChange, { order, confirmName, why, consent, acceptDowngrade });
       const name = (order.source.kind === 'backup' && order.source.name) || '';
-      noteRun(parts, order.clusterId, { name, operationId: operation.operationId });
+      recordRestoreRun(parts, order.clusterId, { name, operationId: operation.operationId });
       return operation;
     }),
     setAside: os.setAside.handler(({ input }) => findSetAside(parts, parts.store.cluster(input.clusterId))),

@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import { fromRestoreConsent } from '../../../contract/consent.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import { asFounder, type StoredCluster } from '../../state/store/records.ts';
-import { type ClusterWork, type Rollout } from '../install/cluster/rollout.ts';
+import { foundingMemberFields, type StoredCluster } from '../../state/store/records.ts';
+import { type ClusterStepContext, type Rollout } from '../install/cluster/rollout.ts';
 import { REPLACES_DATA } from '../runner/conflicts.ts';
 import { callFailure } from '../runner/fleet-under-test.ts';
 import type { RestoreFacts } from './facts.ts';
-import { makeSeed, previewOf, restore } from './restore.ts';
-import type { Source } from './source.ts';
+import { makeSeed, restorePreviewOf, restoreChange } from './restore.ts';
+import type { ResolvedRestoreSource } from './source.ts';
 
 const backup = { format: 'etcd', slot: 1, revision: 7, auth: null, snapshotBytes: 512, snapshotSha256: '' } as const;
 const members = [1, 2, 3].map((slot) => ({ nodeId: `n-${slot}`, name: `node-${slot}`, moving: null }));
 const cluster = { clusterId: 'c-1', name: 'orders', lifecycle: 'provisioned', releaseVersion: '1' } as StoredCluster;
 const order = { clusterId: 'c-1', source: { kind: 'backup', path: '/night.backup' }, revisionBump: 1e9 } as const;
 const seed = { slot: 1, sha256: 'a', bytes: 512, revisionBump: 0, isPlanted: false };
-const source: Source = {
+const source: ResolvedRestoreSource = {
   command: (revisionBump) => ({ kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump }),
   title: 'Restore',
   name: 'the backup',
@@ -39,7 +39,7 @@ const facts: RestoreFacts = {
   releaseVersion: '1',
   behind: null,
 };
-const preview = (change: Partial<RestoreFacts>) => previewOf(order, { ...facts, ...change });
+const preview = (change: Partial<RestoreFacts>) => restorePreviewOf(order, { ...facts, ...change });
 
 it('counts every key that would change, and says so if that is unknown', () => {
   expect(preview({})).toMatchObject({ refusals: [], warnings: [] });
@@ -95,7 +95,7 @@ it('refuses after another console has changed the cluster, and a cluster that is
 });
 
 describe('the plan of a restore', () => {
-  const planOf = (change: Partial<RestoreFacts>) => restore.plan(order, { ...facts, ...change });
+  const planOf = (change: Partial<RestoreFacts>) => restoreChange.plan(order, { ...facts, ...change });
   const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
   const interrupted = {
     ...cluster,
@@ -133,7 +133,7 @@ describe('the plan of a restore', () => {
   });
 
   it('is accepted for one backup or generation, and for these members', () => {
-    const undo: Source = {
+    const undo: ResolvedRestoreSource = {
       ...source,
       command: (revisionBump) => ({ kind: 'undoRestore', generation: 4, revisionBump }),
     };
@@ -145,12 +145,12 @@ describe('the plan of a restore', () => {
     const check = async (risk: string, stopped: number[]) => {
       const parts = {
         nodes: { status: () => ({ voters: [1, 2, 3], quorumSize: 2 }) },
-        store: { listMembers: () => stopped.map((memberSlot) => ({ ...asFounder, memberSlot })) },
+        store: { listMembers: () => stopped.map((memberSlot) => ({ ...foundingMemberFields, memberSlot })) },
         keysOf: () => ({ dir: '/nonexistent', known: () => null }),
         hosts: { get: () => ({}) },
         seeds: { of: () => null },
       };
-      const work = { parts, cluster, claim: {} } as unknown as ClusterWork;
+      const work = { parts, cluster, claim: {} } as unknown as ClusterStepContext;
       const [open, ...steps] = planOf({}).steps;
       await open?.run(work);
       for (const step of steps) if (step.risk === risk) step.checkConsent?.(work);

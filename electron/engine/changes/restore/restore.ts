@@ -2,49 +2,49 @@
  * Restores a cluster in place, from a backup or from data that was set aside. Everything that can fail without harm
  * comes before the nodes are stopped.
  */
-import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { keyCount } from '../../../contract/change-list.ts';
+import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatKeyCount } from '../../../contract/change-list.ts';
 import { asRestoreConsent, consentToData, type DataConsent } from '../../../contract/consent.ts';
 import { downgradeTo } from '../../../contract/downgrade.ts';
 import type { KeyChanges, RestorePreview } from '../../../contract/restore.ts';
 import { generationOf, type StoredMember } from '../../state/store/records.ts';
-import { reachNode } from '../data-folders/read-folder.ts';
+import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { snapshotRevisions } from '../data-folders/salvage-scripts.ts';
-import { sayHostsLeftOut } from '../generations/left-out.ts';
+import { describeSkippedRolloutHosts } from '../generations/left-out.ts';
 import {
   continueGeneration,
   generationSteps,
-  markAs,
+  setLifecycleStep,
   type NextGeneration,
   startGeneration,
 } from '../generations/phases.ts';
-import { raisedAbove } from '../generations/revision.ts';
-import { keepsOrder } from '../generations/stored-order.ts';
-import { readRecord } from '../install/cluster/phases.ts';
+import { bumpSeedRevision } from '../generations/revision.ts';
+import { reseedPlanDefaults } from '../generations/stored-order.ts';
+import { readRecordStep } from '../install/cluster/phases.ts';
 import { withVersions } from '../install/cluster/planning.ts';
 import {
   onAllHosts,
   type ProvisioningParts,
   type Rollout,
   type RolloutStep,
-  WHOLE,
+  CLUSTER_WIDE_STEP,
 } from '../install/cluster/rollout.ts';
-import { LEASES_END } from '../install/plan/lease-words.ts';
+import { LEASES_END_WARNING } from '../install/plan/lease-words.ts';
 import { previewOfPlan } from '../runner/admission.ts';
-import { type Change, handedOn } from '../runner/change.ts';
-import { dataChangedSince, outdated } from '../runner/data-consent.ts';
-import { judgeCommand, whoKeepsOldData } from './consent.ts';
-import { observeRestore, type RestoreFacts, type RestoreOrder } from './facts.ts';
-import { refusalsOf, warningsOf } from './objections.ts';
+import { type Change, sharedStepValue } from '../runner/change.ts';
+import { dataChangedSince, outdatedPreviewError } from '../runner/data-consent.ts';
+import { judgeRestoreCommand, whoKeepsOldData } from './consent.ts';
+import { observeRestore, type RestoreFacts, type RestoreInput } from './facts.ts';
+import { restoreRefusals, restoreWarnings } from './objections.ts';
 import { answeringNodes } from './present-data.ts';
-import type { Source } from './source.ts';
+import type { ResolvedRestoreSource } from './source.ts';
 
-const READ = { ...WHOLE, step: 'Read the data to restore' };
-const FIND_HIGHEST = { ...WHOLE, step: 'Find the highest revision' };
+const READ = { ...CLUSTER_WIDE_STEP, step: 'Read the data to restore' };
+const FIND_HIGHEST = { ...CLUSTER_WIDE_STEP, step: 'Find the highest revision' };
 /** A damaged header may say anything. */
-const MOST_BELIEVED = 2 ** 51;
+const MAX_BELIEVED = 2 ** 51;
 
-export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
+export const restoreChange: Change<RestoreInput, RestoreFacts, ProvisioningParts> = {
   name: 'restore',
   observe: observeRestore,
   plan(order, facts) {
@@ -57,10 +57,10 @@ export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
       title: source.title,
       cluster,
       refusals: [
-        ...(facts.refusal ? [facts.refusal] : refusalsOf(facts)),
-        ...(change === null ? [] : [outdated('restore', cluster.name, change)]),
+        ...(facts.refusal ? [facts.refusal] : restoreRefusals(facts)),
+        ...(change === null ? [] : [outdatedPreviewError('restore', cluster.name, change)]),
       ],
-      warnings: warningsOf(facts),
+      warnings: restoreWarnings(facts),
       consent: found,
       downgrade: downgradeTo(facts.releaseVersion, [cluster.releaseVersion]),
       confirms: {
@@ -68,7 +68,7 @@ export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
         refusal: `This replaces the data of ${cluster.name}, and the cluster name was not entered as confirmation. Nothing was changed.`,
       },
       lock: 'majority',
-      ...keepsOrder,
+      ...reseedPlanDefaults,
       resume: { order: { kind: 'continueChange', cluster: cluster.name, command: source.command(order.revisionBump) } },
       steps,
       outcome: () => outcomeOf(rollout(), source),
@@ -76,15 +76,15 @@ export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
   },
 };
 
-export function previewOf(order: RestoreOrder, facts: RestoreFacts): RestorePreview {
+export function restorePreviewOf(order: RestoreInput, facts: RestoreFacts): RestorePreview {
   const { source, keys } = facts;
   const { about, backup, ageMs } = source;
-  const { title, ...planned } = previewOfPlan(restore.plan(order, facts));
+  const { title, ...planned } = previewOfPlan(restoreChange.plan(order, facts));
   const consent = consentOf(order, facts);
   const effects = [
-    ...(backup === null ? [] : [sayKeys(keys)]),
+    ...(backup === null ? [] : [describeKeys(keys)]),
     'Users and roles are restored too. The name, endpoints, certificates and settings do not change.',
-    LEASES_END,
+    LEASES_END_WARNING,
   ];
   const said = consent.data.continues
     ? {
@@ -99,11 +99,11 @@ export function previewOf(order: RestoreOrder, facts: RestoreFacts): RestorePrev
 }
 
 function consentOf(
-  { revisionBump }: RestoreOrder,
+  { revisionBump }: RestoreInput,
   { cluster, generation, source, members, away }: RestoreFacts,
 ): DataConsent {
   const command = source.command(revisionBump);
-  const { continues } = judgeCommand(cluster, command);
+  const { continues } = judgeRestoreCommand(cluster, command);
   const data = {
     away: [...away],
     continues,
@@ -117,10 +117,10 @@ function consentOf(
   });
 }
 
-function beginning({ revisionBump }: RestoreOrder, facts: RestoreFacts, accepted: DataConsent) {
+function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted: DataConsent) {
   const { cluster, source, hosts } = facts;
   const nodes = startedNodes(facts);
-  const [next, handOn] = handedOn<NextGeneration>();
+  const [next, handOn] = sharedStepValue<NextGeneration>();
   const command = source.command(revisionBump);
   const { aim, check, upload, fence, begin } = generationSteps({
     command,
@@ -136,7 +136,7 @@ function beginning({ revisionBump }: RestoreOrder, facts: RestoreFacts, accepted
     checkConsent: (rollout) => refuseOthersLeft(rollout, accepted),
   };
   return onAllHosts([
-    readRecord,
+    readRecordStep,
     {
       title: 'Create the initial snapshot',
       risk: 'none',
@@ -152,22 +152,22 @@ function beginning({ revisionBump }: RestoreOrder, facts: RestoreFacts, accepted
       setAside: 'Set the current data aside on each host. It is not deleted, and you can roll back to it.',
       start: `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers resynchronize.`,
     }),
-    markAs('provisioned'),
+    setLifecycleStep('provisioned'),
   ]);
 }
 
 /** What the nodes of the interrupted restore have acknowledged since stays. */
 function continuing(facts: RestoreFacts) {
   const says = `Set the old data aside and start ${startedNodes(facts)} with ${facts.source.name}, on the hosts where this has not been done yet.`;
-  const steps = [readRecord, ...continueGeneration(says), markAs('provisioned')];
+  const steps = [readRecordStep, ...continueGeneration(says), setLifecycleStep('provisioned')];
   return onAllHosts(steps, ({ parts, cluster }) => ({ cluster: withVersions(parts, cluster) }));
 }
 
 function startedNodes({ members, away }: RestoreFacts): string {
-  return counted(members.length - away.length, 'node');
+  return pluralize(members.length - away.length, 'node');
 }
 
-export async function makeSeed(rollout: Rollout, source: Source, bump: number): Promise<NextGeneration> {
+export async function makeSeed(rollout: Rollout, source: ResolvedRestoreSource, bump: number): Promise<NextGeneration> {
   const { run, log } = rollout;
   const made = await run.step(READ, async (report) => {
     const { seed, revision } = await source.makeSeed(rollout, { log, report });
@@ -177,7 +177,7 @@ export async function makeSeed(rollout: Rollout, source: Source, bump: number): 
     const { revision, from } = await highestRevision(rollout);
     return { state: 'succeeded', detail: `${revision}, ${from}`, revision };
   });
-  return raisedAbove(made, { highest: highest.revision, bump });
+  return bumpSeedRevision(made, { highest: highest.revision, bump });
 }
 
 function refuseOthersLeft({ parts, cluster, hosts, away }: Rollout, accepted: DataConsent): void {
@@ -189,21 +189,21 @@ function refuseOthersLeft({ parts, cluster, hosts, away }: Rollout, accepted: Da
     voters,
     quorumSize,
   });
-  if (change !== null) throw outdated('restore', cluster.name, change);
+  if (change !== null) throw outdatedPreviewError('restore', cluster.name, change);
 }
 
-function sayKeys(keys: KeyChanges | null): string {
+function describeKeys(keys: KeyChanges | null): string {
   if (keys === null) return 'The number of keys that would change is unknown: no node responds.';
   const { added, changed, removed, unchanged } = keys;
   const figure = (count: number) => count.toLocaleString('en-US');
-  return `${keyCount(added + changed + removed)} would change: ${figure(added)} added back, ${figure(changed)} with a different value, ${figure(removed)} removed; ${figure(unchanged)} unchanged.`;
+  return `${formatKeyCount(added + changed + removed)} would change: ${figure(added)} added back, ${figure(changed)} with a different value, ${figure(removed)} removed; ${figure(unchanged)} unchanged.`;
 }
 
-function outcomeOf(rollout: Rollout, source: Source): string {
+function outcomeOf(rollout: Rollout, source: ResolvedRestoreSource): string {
   const { name, beginnings } = rollout.parts.store.cluster(rollout.cluster.clusterId);
   rollout.run.recommend([{ kind: 'undoRestore', cluster: name }]);
-  const nodes = counted(rollout.hosts.length, 'node');
-  return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and certificates. The previous data is set aside on the hosts.${sayHostsLeftOut(rollout)}`;
+  const nodes = pluralize(rollout.hosts.length, 'node');
+  return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and certificates. The previous data is set aside on the hosts.${describeSkippedRolloutHosts(rollout)}`;
 }
 
 interface Found {
@@ -222,12 +222,12 @@ async function highestRevision(rollout: Rollout): Promise<Found> {
   const answering = await answeringNodes(parts, cluster);
   const silent = parts.store
     .listMembers(cluster.clusterId)
-    .filter(({ nodeId }) => !answering.some(({ way }) => way.member.nodeId === nodeId));
+    .filter(({ nodeId }) => !answering.some(({ route }) => route.member.nodeId === nodeId));
   const disks = await Promise.all(silent.map((member) => onDisk(rollout, member).catch(() => [])));
   const observed = parts.nodes.status(cluster.clusterId).members.map((one) => one.observation?.sample?.revision ?? 0);
   const first = cluster.beginnings?.at(-1)?.revision ?? parts.seeds.of(cluster)?.revisionBump ?? 0;
   const all = [
-    ...answering.map(({ way, revision }) => ({ revision, from: `reported by ${way.member.name}` })),
+    ...answering.map(({ route, revision }) => ({ revision, from: `reported by ${route.member.name}` })),
     ...disks.flat(),
     { revision: Math.max(first, ...observed), from: 'as far as this console knows' },
   ];
@@ -236,9 +236,9 @@ async function highestRevision(rollout: Rollout): Promise<Found> {
 
 async function onDisk({ parts, cluster, run }: Rollout, member: StoredMember): Promise<Found[]> {
   const { signal } = run;
-  const { login, dataDir } = await reachNode(parts, { cluster, member }, signal);
+  const { login, dataDir } = await connectToNodeHost(parts, { cluster, member }, signal);
   const revisions = await parts.port.read(snapshotRevisions, dataDir, { login, signal });
   return revisions
-    .filter((revision) => revision <= MOST_BELIEVED)
+    .filter((revision) => revision <= MAX_BELIEVED)
     .map((revision) => ({ revision, from: `in a snapshot of ${member.name}` }));
 }

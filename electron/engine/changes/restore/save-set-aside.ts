@@ -3,28 +3,28 @@ import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { FromDisks } from '../backup/backups.ts';
+import type { BackupFromDisks } from '../backup/backups.ts';
 import { writeBackup } from '../backup/take-backup.ts';
-import { writeSalvaged } from '../data-folders/salvage.ts';
+import { writeSalvagedSnapshot } from '../data-folders/salvage.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { planOfSetAside } from './from-set-aside.ts';
 
 /** Throws FailureError `nothingSetAside`, and those of writing the file. */
 export async function saveSetAside(
   parts: ClusterContext,
-  ...[request, at]: Parameters<FromDisks>
-): ReturnType<FromDisks> {
+  ...[request, at]: Parameters<BackupFromDisks>
+): ReturnType<BackupFromDisks> {
   const { cluster, generation, node } = request;
   const { plan, nodeName, untilUnixMs, doubts } = await planOfSetAside(parts, { cluster, generation, node }, at);
   // A restore or recovery may build its seed at the same time.
   const folder = join(dirname(parts.seeds.pathOf(cluster.clusterId)), `saving-${randomBytes(4).toString('hex')}`);
   try {
     const to = join(folder, 'snapshot');
-    const { slot, revision } = await writeSalvaged(parts, { plan, to }, at);
+    const { slot, revision } = await writeSalvagedSnapshot(parts, { plan, to }, at);
     // It is as old as its data, and must not pass for a fresh backup.
     const made = await writeBackup({ ...request, nowUnixMs: untilUnixMs ?? request.nowUnixMs }, async (writer) => {
-      for await (const piece of createReadStream(to, { highWaterMark: 1 << 20, signal: at.signal }))
-        await writer.add(piece as Buffer);
+      for await (const chunk of createReadStream(to, { highWaterMark: 1 << 20, signal: at.signal }))
+        await writer.add(chunk as Buffer);
       return { nodeName, slot, revision };
     });
     return { made, doubts };

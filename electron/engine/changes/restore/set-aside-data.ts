@@ -1,24 +1,24 @@
 /** Finds and deletes the data of earlier generations in the nodes' data folders. All that former members have is such data. */
 import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import {
-  type PlaceName,
+  type InstallMode,
   SET_ASIDE_PREFIX,
-  setAsideIn,
+  setAsideFolder,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { SetAside } from '../../../contract/restore.ts';
+import type { SetAsideData } from '../../../contract/restore.ts';
 import { asNodeUser } from '../../hosts/port/as-node-user.ts';
 import { noOutput, type ReadingScript, type Script } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
-import { reachNode } from '../data-folders/read-folder.ts';
+import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { configuredGeneration } from '../generations/fence.ts';
-import type { ClusterWork } from '../install/cluster/rollout.ts';
+import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { stepName } from '../install/host/host-apply.ts';
-import { fenceLines, type LockFence } from '../install/host/lock-fence.ts';
+import { lockFenceScript, type LockFence } from '../install/host/lock-fence.ts';
 import { parentOf } from '../install/plan/observed-host.ts';
-import { candidatesOf } from '../recover/remains.ts';
+import { recoveryCandidatesOf } from '../recover/remains.ts';
 
 /** The host of a former member is often gone for good. */
 const FORMER_WITHIN_MS = 8000;
@@ -30,10 +30,10 @@ const LISTED = new RegExp(`^(\\d+)\\t(${SET_ASIDE_PREFIX}|${OWN})([1-9]\\d{0,5})
  * A host that was empty has set only its fence aside, which is no copy. `config`: also lists the data folder itself, with
  * the generation of this configuration file.
  */
-export const listSetAside: ReadingScript<{ dataDir: string; config: string | null }, ListedCopy[]> = {
+export const listSetAside: ReadingScript<{ dataDir: string; config: string | null }, SetAsideCopy[]> = {
   name: 'listSetAside',
   effect: 'reads',
-  limits: { patienceMs: limitMs.doubtfulDisk },
+  limits: { patienceMs: timeoutsMs.doubtfulDisk },
   shell: ({ dataDir, config }) => `cd ${shellQuote(dataDir)} 2>/dev/null || exit 0
 for aside in ${SET_ASIDE_PREFIX}*; do
   [ "$(ls -A -- "$aside" 2>/dev/null)" = ${SUPERSEDED_FILE} ] || du -sk -- "$aside" 2>/dev/null || true
@@ -49,22 +49,22 @@ ${config === null ? '' : listOwn(config)}
 };
 
 /** Deletes the data of earlier generations in a data folder. */
-export const removeSetAside: Script<{ place: PlaceName; dataDir: string; fence: LockFence }> = {
+export const removeSetAside: Script<{ place: InstallMode; dataDir: string; fence: LockFence }> = {
   name: 'deleteSetAside',
   effect: 'changes',
   // Some file systems free large files slowly, and without the script's CPU.
   limits: { patienceMs: 600_000 },
   shell: ({ place, dataDir, fence }) => {
     const remove = `rm -rf -- ${shellQuote(`${dataDir}/${SET_ASIDE_PREFIX}`)}[1-9]*`;
-    return `set -eu\n${fenceLines(fence)}\n${asNodeUser(place, [parentOf(dataDir)], remove)}\n`;
+    return `set -eu\n${lockFenceScript(fence)}\n${asNodeUser(place, [parentOf(dataDir)], remove)}\n`;
   },
   read: noOutput,
 };
 
-export async function findSetAside(parts: ClusterContext, cluster: StoredCluster): Promise<SetAside> {
+export async function findSetAside(parts: ClusterContext, cluster: StoredCluster): Promise<SetAsideData> {
   const { beginnings = [] } = cluster;
   if (cluster.generation === undefined) return { generations: [], unknownOn: [] };
-  const members = candidatesOf(parts, cluster).filter(({ former }) => !former?.isRival);
+  const members = recoveryCandidatesOf(parts, cluster).filter(({ former }) => !former?.isRival);
   const answers = await Promise.allSettled(members.map((member) => copiesOf(parts, cluster, member)));
   const copies = answers.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
   const beginningOf = (wanted: number) => beginnings.find(({ generation }) => generation === wanted);
@@ -85,22 +85,31 @@ export async function findSetAside(parts: ClusterContext, cluster: StoredCluster
 async function copiesOf(parts: ClusterContext, cluster: StoredCluster, member: StoredMember) {
   const signal = new AbortController().signal;
   const isFormer = member.former !== undefined;
-  const on = await reachNode(parts, { cluster, member }, isFormer ? AbortSignal.timeout(FORMER_WITHIN_MS) : signal);
+  const on = await connectToNodeHost(
+    parts,
+    { cluster, member },
+    isFormer ? AbortSignal.timeout(FORMER_WITHIN_MS) : signal,
+  );
   const { host, dataDir, place, login } = on;
   const config = isFormer ? place.node(member.nodeId).config : null;
   const found = await parts.port.read(listSetAside, { dataDir, config }, { login, signal });
   return found.map(({ generation, isOwn, bytes }) => {
-    const copy = { node: member.name, host: host.name, path: isOwn ? dataDir : setAsideIn(dataDir, generation), bytes };
+    const copy = {
+      node: member.name,
+      host: host.name,
+      path: isOwn ? dataDir : setAsideFolder(dataDir, generation),
+      bytes,
+    };
     return { generation, copy: { ...copy, ...(isFormer && { isFormer }) } };
   });
 }
 
 /** Deletes all that this member has set aside. */
-export async function deleteCopies(
-  { parts, cluster, claim, run, log }: ClusterWork,
+export async function deleteSetAsideCopies(
+  { parts, cluster, claim, run, log }: ClusterStepContext,
   member: StoredMember,
 ): Promise<void> {
-  const { host, place, dataDir, login } = await reachNode(parts, { cluster, member }, run.signal);
+  const { host, place, dataDir, login } = await connectToNodeHost(parts, { cluster, member }, run.signal);
   await run.step(stepName(host, 'Delete the data that was set aside'), async () => {
     const call = { login, signal: run.signal, log, what: `delete ${dataDir}/${SET_ASIDE_PREFIX}*` };
     await parts.port.run(removeSetAside, { place: place.name, dataDir, fence: claim.fence(place) }, call);
@@ -108,7 +117,7 @@ export async function deleteCopies(
   });
 }
 
-interface ListedCopy {
+interface SetAsideCopy {
   readonly generation: number;
   /** The data folder itself, not a folder in it. */
   readonly isOwn: boolean;

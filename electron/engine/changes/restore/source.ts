@@ -3,12 +3,12 @@ import type { BackupContent } from '../../../contract/backup.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import type { StepReport } from '../../state/operations/operations.ts';
-import type { Restored } from '../backup/backup-keys.ts';
+import type { RestoredContent } from '../backup/backup-keys.ts';
 import type { Rollout } from '../install/cluster/rollout.ts';
 import type { SeedFile } from '../install/plan/desired.ts';
 import type { RestoreCommand } from './consent.ts';
 
-export interface Source {
+export interface ResolvedRestoreSource {
   /** The order that restores it. */
   readonly command: (revisionBump: number) => RestoreCommand;
   readonly title: string;
@@ -20,7 +20,7 @@ export interface Source {
   readonly backup: BackupContent | null;
   readonly warnings: readonly Advice[];
   /** null: they are not known without making the seed. */
-  readonly keys: () => Promise<Restored | null>;
+  readonly keys: () => Promise<RestoredContent | null>;
   /** Writes the seed to `nextSeedPath`. Its revision is not raised yet. */
   readonly makeSeed: (
     rollout: Rollout,

@@ -1,44 +1,52 @@
 /** Plans a change, and decides whether it may begin. */
 import type { Consent } from '../../../contract/consent.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
-import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
+import { blockingOrderAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { failureAsAdvice, objections, textOf } from '../../state/failures/pure/advice.ts';
+import { failureAsAdvice, objectionFields, adviceText } from '../../state/failures/pure/advice.ts';
 import type { RunningOperation } from '../../state/operations/operations.ts';
 import { watchKnownRecords } from '../../state/store/known-records.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { type Accepted, type AnyOutline, type Change, type Looking, type RunnerContext, type Step } from './change.ts';
-import { busy, conflictOf, isConflict, sayRunning, unfinishedChange } from './conflicts.ts';
-import { consentOf, refuseOutdated } from './consent.ts';
+import {
+  type AcceptedRisks,
+  type AnyPlanOutline,
+  type Change,
+  type ReadOnlyContext,
+  type RunnerContext,
+  type ChangeStep,
+} from './change.ts';
+import { busyError, conflictOf, isConflict, describeRunningOperation, unfinishedChangeError } from './conflicts.ts';
+import { consentOf, refuseOutdatedConsent } from './consent.ts';
 import { refuseDowngrade } from './downgrade.ts';
 import { withoutDoneSteps } from './progress.ts';
 import { takesLock } from './run-steps.ts';
 
-export interface Request<Order> extends Accepted {
+export interface ChangeRequest<Order> extends AcceptedRisks {
   readonly order: Order;
 }
 
 /** A change with its request. The runner only passes order and facts on, so it need not know their types. */
-export interface Job {
+export interface ChangeJob {
   readonly change: Change<unknown, unknown, RunnerContext, StoredCluster | null>;
-  readonly request: Request<unknown>;
+  readonly request: ChangeRequest<unknown>;
 }
 
-export const jobOf = (change: { readonly name: string }, request: Job['request']) => ({ change, request }) as Job;
+export const changeJobOf = (change: { readonly name: string }, request: ChangeJob['request']) =>
+  ({ change, request }) as ChangeJob;
 
 /** For a preview: the plan has all refusals with which the call would fail now. */
 export async function planChange<Order, Facts, Context extends RunnerContext, Cluster extends StoredCluster | null>(
-  parts: Looking<Context>,
+  parts: ReadOnlyContext<Context>,
   change: Change<Order, Facts, Context, Cluster>,
-  request: Request<Order>,
-): Promise<{ facts: Facts; plan: AnyOutline }> {
-  const job = jobOf(change, request);
+  request: ChangeRequest<Order>,
+): Promise<{ facts: Facts; plan: AnyPlanOutline }> {
+  const job = changeJobOf(change, request);
   const { facts, plan } = await observeAndPlan(parts, job);
   return { facts: facts as Facts, plan: withConflicts(parts, plan, job) };
 }
 
 /** Observes again if a conflicting operation has ended or a newer record was taken meanwhile, since the facts may be from before. */
-export async function observeAndPlan(parts: Looking<RunnerContext>, { change, request }: Job) {
+export async function observeAndPlan(parts: ReadOnlyContext<RunnerContext>, { change, request }: ChangeJob) {
   for (;;) {
     const seen = new Map<string, RunningOperation>();
     const noteRunning = () => parts.operations.running().map((one) => seen.set(one.operationId, one));
@@ -54,7 +62,11 @@ export async function observeAndPlan(parts: Looking<RunnerContext>, { change, re
 }
 
 /** Adds what is in the plan's way to its refusals: a running operation, an unfinished change, a record that this console cannot take. */
-export function withConflicts(parts: Looking<RunnerContext>, plan: AnyOutline, { change, request }: Job): AnyOutline {
+export function withConflicts(
+  parts: ReadOnlyContext<RunnerContext>,
+  plan: AnyPlanOutline,
+  { change, request }: ChangeJob,
+): AnyPlanOutline {
   const { cluster, refusals = [] } = plan;
   const behind = behindFor(parts, plan);
   // The other refusals may be about members that the cluster no longer has.
@@ -62,23 +74,26 @@ export function withConflicts(parts: Looking<RunnerContext>, plan: AnyOutline, {
   const running = conflictOf(parts.operations, { ...plan, askedBy: request.askedBy });
   // A change that still runs is stored like an unfinished one.
   const isJudged = running || plan.unfinished || cluster === null || !parts.store.getCluster(cluster.clusterId);
-  const unfinished = isJudged ? null : orderInTheWay(parts.nodes.status(cluster.clusterId), plan.kind);
+  const unfinished = isJudged ? null : blockingOrderAdvice(parts.nodes.status(cluster.clusterId), plan.kind);
   const conflicts = change.conflictsAsRefused
-    ? [running && sayRunning(running), unfinished]
-    : [running && busy(running, cluster), unfinished && unfinishedChange(unfinished)];
+    ? [running && describeRunningOperation(running), unfinished]
+    : [running && busyError(running, cluster), unfinished && unfinishedChangeError(unfinished)];
   return { ...plan, refusals: [...new Set([...conflicts.filter((one) => one !== null), ...refusals])] };
 }
 
 /** Emergency commands take no lock, and a recovery judges only the hosts that it keeps. */
-function behindFor({ store, nodes }: Looking<RunnerContext>, { cluster, lock }: AnyOutline): FailureError | null {
+function behindFor(
+  { store, nodes }: ReadOnlyContext<RunnerContext>,
+  { cluster, lock }: AnyPlanOutline,
+): FailureError | null {
   if (cluster === null || typeof lock !== 'string' || !takesLock(lock) || !store.getCluster(cluster.clusterId))
     return null;
   const { behind } = nodes.status(cluster.clusterId);
   return behind ? new FailureError(behind) : null;
 }
 
-type Shown = Pick<AnyOutline, 'title' | 'refusals' | 'warnings' | 'downgrade'> & {
-  readonly steps: readonly Step<never>[];
+type Shown = Pick<AnyPlanOutline, 'title' | 'refusals' | 'warnings' | 'downgrade'> & {
+  readonly steps: readonly ChangeStep<never>[];
 };
 
 /** The fields that all previews have. */
@@ -86,31 +101,37 @@ export function previewOfPlan(plan: Shown) {
   const { title, refusals = [], warnings = [], downgrade } = plan;
   const texts = refusals.map((one) => (one instanceof FailureError ? failureAsAdvice(one.failure) : one));
   const failure = refusals[0] instanceof FailureError && { failure: refusals[0].failure };
-  return { title, runs: runsOf(plan), ...objections(texts, warnings), ...(downgrade && { downgrade }), ...failure };
+  return {
+    title,
+    runs: previewStepsOf(plan),
+    ...objectionFields(texts, warnings),
+    ...(downgrade && { downgrade }),
+    ...failure,
+  };
 }
 
 /** A plan's steps as every preview shows them. */
-export function runsOf({ steps }: Pick<Shown, 'steps'>): string[] {
+export function previewStepsOf({ steps }: Pick<Shown, 'steps'>): string[] {
   return steps.flatMap(({ says = [], isDone }) => (isDone === true ? [] : says));
 }
 
 /**
  * Returns the consent under which nodes are stopped. Nothing may be awaited between this and the start of the operation.
- * Throws the plan's refusals, and FailureError `consentOutdated`, `notAgreed`, `downgradeNotAccepted`, `notConfirmed`.
+ * Throws the plan's refusals, and FailureError `consentOutdatedError`, `notAgreed`, `downgradeNotAccepted`, `notConfirmed`.
  * Then nothing was changed.
  */
-export function admit(parts: RunnerContext, plan: AnyOutline, accepted: Accepted): Consent | undefined {
+export function admitChange(parts: RunnerContext, plan: AnyPlanOutline, accepted: AcceptedRisks): Consent | undefined {
   const { refusals: [refusal] = [], warnings = [], consent, confirms, cluster } = plan;
   const { consent: given, acceptOutage, confirmName } = accepted;
   const status = () => parts.nodes.status(cluster?.clusterId ?? '');
   // Nobody should be asked to accept the loss of a plan that they have not seen.
   const isLossRefusal = refusal instanceof FailureError && refusal.failure.kind === 'lossNotAccepted';
-  if (consent && (refusal === undefined || isLossRefusal)) refuseOutdated(given, status(), consent);
-  if (refusal !== undefined) throw refusal instanceof FailureError ? refusal : refusedBy(previewOfPlan(plan));
+  if (consent && (refusal === undefined || isLossRefusal)) refuseOutdatedConsent(given, status(), consent);
+  if (refusal !== undefined) throw refusal instanceof FailureError ? refusal : refusalError(previewOfPlan(plan));
   if (consent?.outage && acceptOutage === false)
     throw new FailureError({
       kind: 'notAgreed',
-      message: `${warnings.map(textOf).join(' ')} Nothing was changed.`,
+      message: `${warnings.map(adviceText).join(' ')} Nothing was changed.`,
       nextStep: 'Accept that writes may stop, or bring back nodes first.',
     });
   refuseDowngrade(cluster?.name, plan.downgrade, accepted.acceptDowngrade);
@@ -127,7 +148,7 @@ export function admit(parts: RunnerContext, plan: AnyOutline, accepted: Accepted
 }
 
 /** For `observe`: the failure of a check as a fact, which the plan lists among its refusals. null: it has passed. */
-export function refusalBy(check: Promise<unknown>): Promise<FailureError | null> {
+export function catchRefusal(check: Promise<unknown>): Promise<FailureError | null> {
   return check.then(
     () => null,
     (error: unknown) => (error instanceof FailureError ? error : Promise.reject(error)),
@@ -135,7 +156,7 @@ export function refusalBy(check: Promise<unknown>): Promise<FailureError | null>
 }
 
 /** Converts the refusals of a plan or preview to one failure. */
-export function refusedBy(refused: { refusals: readonly string[]; remedies?: readonly Remedy[] | undefined }) {
+export function refusalError(refused: { refusals: readonly string[]; remedies?: readonly Remedy[] | undefined }) {
   return new FailureError({
     kind: 'refused',
     message: refused.refusals.join(' '),

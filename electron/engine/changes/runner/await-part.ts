@@ -1,10 +1,10 @@
 import type { Operation } from '../../../contract/model.ts';
 import type { StepReport } from '../../state/operations/operations.ts';
-import { type RunnerContext, type Work } from './change.ts';
+import { type RunnerContext, type StepContext } from './change.ts';
 
 /** Shows a part's progress in a row of the whole until it ends. It is stopped together with the whole. */
-export async function awaitPart(
-  { parts: { operations }, run }: Work<RunnerContext, null>,
+export async function awaitSubOperation(
+  { parts: { operations }, run }: StepContext<RunnerContext, null>,
   { operationId }: Operation,
   report: StepReport,
 ): Promise<Operation> {

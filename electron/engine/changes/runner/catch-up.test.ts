@@ -1,10 +1,10 @@
 import { expect, it, vi } from 'vitest';
-import type { NodeWork } from '../../../../cluster-node/shared/contract/common/node-work.ts';
+import type { NodeWorkProgress } from '../../../../cluster-node/shared/contract/common/node-work.ts';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { type Change, nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
 import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
-import { awaitCatchUp, type CatchUp, requireCatchUp } from './catch-up.ts';
-import { WorkWatch } from './work-watch.ts';
+import { awaitCatchUp, type CatchUpTarget, requireCatchUp } from './catch-up.ts';
+import { ProgressMonitor } from './work-watch.ts';
 
 const wanted = { clusterId: 'c-00000001', nodeId: nodeIdOf(2), head: 500, signal: new AbortController().signal };
 const at = (slot: number, more: Partial<NodeSample> = {}): Change => ({
@@ -21,7 +21,7 @@ function goingThrough(states: Change[], headAt = (_waits: number) => 500): Scrip
   });
   return cluster;
 }
-const after = (states: Change[], more: Partial<CatchUp> = {}) =>
+const after = (states: Change[], more: Partial<CatchUpTarget> = {}) =>
   awaitCatchUp(goingThrough(states), { ...wanted, ...more });
 
 it('waits as long as the node makes progress', async () => {
@@ -37,7 +37,7 @@ it('waits until the node has applied the slots that it has decided, as long as i
 
 const MIB = 1 << 20;
 const fetching = (mib: number, slot = 400) => at(0, { work: { kind: 'fetch', done: mib * MIB, total: 9 * MIB, slot } });
-const starting = (kind: NodeWork['kind'], done: number): Change => ({
+const starting = (kind: NodeWorkProgress['kind'], done: number): Change => ({
   sample: false,
   service: { work: { kind, done, total: null } },
 });
@@ -71,7 +71,7 @@ it('gives a node that does not answer more time only while it computes', () => {
     const status = goingThrough([starting('compute', cpuSeconds)]).status();
     return { ...status, nowUnixMs: status.nowUnixMs + afterMs };
   };
-  const watch = new WorkWatch(seen(1, 0));
+  const watch = new ProgressMonitor(seen(1, 0));
   const isSlow = [seen(1, 1000), seen(2, 2000), seen(2, 8000)].map((one) => !watch.hasProgressed(one) && watch.isSlow);
   expect(isSlow).toEqual([false, true, false]);
 });
@@ -79,7 +79,8 @@ it('gives a node that does not answer more time only while it computes', () => {
 it('gives a node of an earlier release more time, and says so', () => {
   const older = at(0, { behind: 'it is fetching a snapshot', work: undefined });
   const progress = vi.fn();
-  const isSlow = (state: Change) => new WorkWatch(goingThrough([state]).status(), { report: { progress } }).isSlow;
+  const isSlow = (state: Change) =>
+    new ProgressMonitor(goingThrough([state]).status(), { report: { progress } }).isSlow;
   expect([fetching(1), older].map(isSlow)).toEqual([false, true]);
   expect(progress).toHaveBeenLastCalledWith(0, expect.stringContaining('node-2 runs an earlier release'));
 });

@@ -1,6 +1,6 @@
 /**
  * Everything that changes a cluster is a `Change`: `observe` reads facts, and the pure `plan` turns order and facts into
- * a `Plan`. A preview shows that plan, and the runner (`runner.ts`) carries it out. Steps check what is already done,
+ * a `ChangePlan`. A preview shows that plan, and the runner (`runner.ts`) carries it out. Steps check what is already done,
  * so the same order continues an interrupted change.
  */
 import type { Logger } from 'pino';
@@ -9,14 +9,14 @@ import type { Downgrade } from '../../../contract/downgrade.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { HostReader } from '../../hosts/port/host-port.ts';
 import type { NodePort, NodeReader } from '../../monitoring/live/node-port.ts';
-import type { Audit } from '../../state/audit/audit.ts';
+import type { AuditLog } from '../../state/audit/audit.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import type { FailureError } from '../../state/failures/failure.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
-import type { OperationBody, OperationRun, Operations, StepName } from '../../state/operations/operations.ts';
+import type { OperationBody, OperationRun, OperationManager, StepName } from '../../state/operations/operations.ts';
 import { type StoredCluster, type UnfinishedChange } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { Touches } from './conflicts.ts';
+import type { ConflictScope } from './conflicts.ts';
 import type { PlannedStop } from './stop-obstacles.ts';
 
 /**
@@ -27,22 +27,29 @@ export interface Change<Order, Facts, Context extends RunnerContext, Cluster = S
   /** Unique among all changes: "restart". */
   readonly name: string;
   /** The only input and output of a preview. Changes nothing on a host. Gets `work` once the operation runs. */
-  observe(parts: Looking<Context>, order: Order, work?: Pick<AnyWork, 'run' | 'log'>): Facts | Promise<Facts>;
+  observe(
+    parts: ReadOnlyContext<Context>,
+    order: Order,
+    work?: Pick<AnyStepContext, 'run' | 'log'>,
+  ): Facts | Promise<Facts>;
   /** Pure. */
-  plan(order: Order, facts: Facts): Plan<Context, Cluster>;
+  plan(order: Order, facts: Facts): ChangePlan<Context, Cluster>;
   /** The call returns at once, and the change is planned within its operation, which its refusals then end. */
   readonly planLater?: {
     /** What the call is admitted by, with the steps that come before `observe`. The call waits for it. */
-    outline(parts: Looking<Context>, order: Order): Outline<Context, Cluster> | Promise<Outline<Context, Cluster>>;
+    outline(
+      parts: ReadOnlyContext<Context>,
+      order: Order,
+    ): Outline<Context, Cluster> | Promise<Outline<Context, Cluster>>;
     /** The operation's row for reading the facts. */
     readonly row?: { readonly step: string; detail(facts: Facts): string };
   };
-  /** Scripts expect its conflicts to have the kind `refused`, not `busy` or `unfinishedChange`. */
+  /** Scripts expect its conflicts to have the kind `refused`, not `busy` or `unfinishedChangeError`. */
   readonly conflictsAsRefused?: true;
 }
 
 /** A context without the means to change a host: changing scripts, agents, root's shell and the lock. */
-export type Looking<Context> = Omit<
+export type ReadOnlyContext<Context> = Omit<
   Context,
   'port' | 'nodes' | 'agents' | 'privileges' | 'ledger' | 'newClaim' | 'newLock'
 > & {
@@ -50,7 +57,7 @@ export type Looking<Context> = Omit<
   readonly nodes: NodeReader;
 };
 
-export interface Plan<Context extends RunnerContext, Cluster = StoredCluster> {
+export interface ChangePlan<Context extends RunnerContext, Cluster = StoredCluster> {
   readonly kind: Operation['kind'];
   readonly title: string;
   readonly cluster: Cluster;
@@ -67,7 +74,7 @@ export interface Plan<Context extends RunnerContext, Cluster = StoredCluster> {
   readonly downgrade?: Downgrade | undefined;
   /** Data is deleted or replaced, so `name` must be typed. `refusal` says why, if it was not. */
   readonly confirms?: { readonly name: string; readonly refusal: string } | null;
-  readonly touches?: Touches | undefined;
+  readonly touches?: ConflictScope | undefined;
   /**
    * Missing: an unfinished restore, recovery or destruction refuses the plan. `judged`: the plan has judged that itself.
    * `ends`: like `judged`, and its success finishes the restore or recovery.
@@ -79,14 +86,14 @@ export interface Plan<Context extends RunnerContext, Cluster = StoredCluster> {
    * `byStep`: a step takes the lock of a majority. `respect`: takes no lock, but fails while another console holds it.
    * `ignore`: runs in any case.
    */
-  readonly lock: LockNeeds | 'byStep' | 'respect' | 'ignore';
+  readonly lock: LockRequirement | 'byStep' | 'respect' | 'ignore';
   /** Stores the desired state once the change is admitted, before its operation begins. */
   admit?(parts: Context): void;
-  readonly steps: readonly Step<Work<Context, Cluster>>[];
+  readonly steps: readonly ChangeStep<StepContext<Context, Cluster>>[];
   /** One sentence, after the last step. */
-  outcome(work: Work<Context, Cluster>): Outcome | Promise<Outcome>;
+  outcome(work: StepContext<Context, Cluster>): ChangeOutcome | Promise<ChangeOutcome>;
   /** Called before the lock is released, with the last `done` of the steps. Returns the error to report. */
-  onFailure?(work: Work<Context, Cluster>, error: unknown, done?: string): unknown;
+  onFailure?(work: StepContext<Context, Cluster>, error: unknown, done?: string): unknown;
 }
 
 /** What the runner stores after each step, until the change has succeeded. */
@@ -95,16 +102,16 @@ interface Resume extends Partial<Pick<UnfinishedChange, 'order' | 'skipsDone' | 
   readonly key?: string;
 }
 
-type Outline<Context extends RunnerContext, Cluster> = Omit<Plan<Context, Cluster>, 'outcome'>;
-export type AnyPlan = Plan<RunnerContext, StoredCluster | null>;
-export type AnyOutline = Omit<AnyPlan, 'outcome'>;
-export type AnyWork = Work<RunnerContext, StoredCluster | null>;
-export type Outcome = Awaited<ReturnType<OperationBody>>;
+type Outline<Context extends RunnerContext, Cluster> = Omit<ChangePlan<Context, Cluster>, 'outcome'>;
+export type AnyPlan = ChangePlan<RunnerContext, StoredCluster | null>;
+export type AnyPlanOutline = Omit<AnyPlan, 'outcome'>;
+export type AnyStepContext = StepContext<RunnerContext, StoredCluster | null>;
+export type ChangeOutcome = Awaited<ReturnType<OperationBody>>;
 
 /** `none`: changes no host, so it needs no lock. */
 type Risk = 'none' | 'changesHost' | 'stopsVoter' | 'touchesData';
 
-export interface Step<Given> {
+export interface ChangeStep<Given> {
   /** Names no host or node, so that the step can be recognised in logs and simulations. */
   readonly title: string;
   readonly risk: Risk;
@@ -125,17 +132,17 @@ export interface Step<Given> {
   readonly done?: string | (() => string);
   /** Asked right before the step. Missing: always. */
   readonly applies?: (work: Given) => boolean;
-  /** For a consent that names more than stops, such as a loss. Throws FailureError `consentOutdated`. */
+  /** For a consent that names more than stops, such as a loss. Throws FailureError `consentOutdatedError`. */
   readonly checkConsent?: (work: Given) => unknown;
   /** An error ends the change. */
   readonly run: (work: Given) => unknown;
 }
 
 /** A step returns this if nobody can tell how it has ended. No step follows, and the next run repeats it. */
-export const UNKNOWN = Symbol('unknown');
+export const UNKNOWN_OUTCOME = Symbol('unknown');
 
 /** A value that one step finds for later ones. Reading it earlier throws Error. */
-export function handedOn<T>(): [get: () => T, set: (value: T) => void] {
+export function sharedStepValue<T>(): [get: () => T, set: (value: T) => void] {
   let found: { value: T } | undefined;
   const get = () => {
     if (found === undefined) throw new Error('the step that finds this has not run');
@@ -145,7 +152,7 @@ export function handedOn<T>(): [get: () => T, set: (value: T) => void] {
 }
 
 /** What the operator has sent with the order. */
-export interface Accepted {
+export interface AcceptedRisks {
   /** The consent that came with the preview. */
   readonly consent?: Consent | undefined;
   /** false: refuse a plan whose consent includes an outage. */
@@ -160,14 +167,14 @@ export interface Accepted {
 }
 
 /** What steps work with. */
-export interface Work<Context extends RunnerContext, Cluster = StoredCluster> {
+export interface StepContext<Context extends RunnerContext, Cluster = StoredCluster> {
   readonly parts: Context;
   /** The cluster as it was planned. */
   readonly cluster: Cluster;
-  readonly claim: Cluster extends null ? Lock : ReturnType<Context['newClaim']>;
+  readonly claim: Cluster extends null ? ClusterLock : ReturnType<Context['newClaim']>;
   /** In a request to `beginChange`, it makes that change a part of this one. All parts must be of one cluster. */
-  readonly asPart: Pick<Accepted, 'askedBy' | 'outer' | 'why'>;
-  readonly acceptDowngrade?: Accepted['acceptDowngrade'];
+  readonly asPart: Pick<AcceptedRisks, 'askedBy' | 'outer' | 'why'>;
+  readonly acceptDowngrade?: AcceptedRisks['acceptDowngrade'];
   /** Its signal also aborts when the lock is lost. */
   readonly run: OperationRun;
   readonly log: CommandLog;
@@ -182,13 +189,13 @@ export interface Work<Context extends RunnerContext, Cluster = StoredCluster> {
  * cluster. `nodeIds`: of the hosts of all these nodes, and asks no other, because the majority is lost. `some`: of at
  * least one, for repairs that cannot wait for a majority.
  */
-export type LockNeeds = 'majority' | 'some' | 'reachable' | { readonly nodeIds: readonly string[] };
+export type LockRequirement = 'majority' | 'some' | 'reachable' | { readonly nodeIds: readonly string[] };
 
 export interface ClaimRequest {
   readonly cluster: StoredCluster;
   readonly kind: string;
   readonly title: string;
-  readonly needs: LockNeeds;
+  readonly needs: LockRequirement;
   /** Its success finishes the cluster's stored order. */
   readonly endsOrder?: boolean;
   /** What the runner stores until it has succeeded. Missing: nothing. */
@@ -196,7 +203,7 @@ export interface ClaimRequest {
 }
 
 /** The operation lock and the record on a cluster's hosts. `record/claim.ts` implements this. */
-export interface Lock {
+export interface ClusterLock {
   readonly run: OperationRun;
   readonly isTaken: boolean;
   readonly loss: FailureError | null;
@@ -211,7 +218,7 @@ export interface OuterLock {
   release(): Promise<void>;
 }
 
-export interface ClaimPlace {
+export interface ClaimContext {
   readonly run: OperationRun;
   readonly log: CommandLog;
   readonly outer?: OuterLock | undefined;
@@ -219,15 +226,15 @@ export interface ClaimPlace {
 
 export interface RunnerContext {
   readonly store: FleetStore;
-  readonly operations: Operations;
-  readonly audit: Audit;
+  readonly operations: OperationManager;
+  readonly audit: AuditLog;
   readonly port: HostReader;
   readonly nodes: NodePort;
   readonly log: Logger;
   readonly clock: () => number;
   /** Contacts no host. */
-  readonly newClaim: (request: ClaimRequest, at: ClaimPlace) => Lock;
-  readonly newLock: (title: string, at: ClaimPlace) => OuterLock;
-  /** Throws FailureError `lockedByOther`. */
+  readonly newClaim: (request: ClaimRequest, at: ClaimContext) => ClusterLock;
+  readonly newLock: (title: string, at: ClaimContext) => OuterLock;
+  /** Throws FailureError `lockedByOtherError`. */
   readonly refuseWhileHeld: (cluster: StoredCluster) => Promise<void>;
 }

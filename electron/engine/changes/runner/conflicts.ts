@@ -5,14 +5,14 @@ import { type Advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import {
   ALL_BUT_DATA,
   type ClusterPart,
-  type Operations,
+  type OperationManager,
   type OperationSpec,
   type RunningOperation,
 } from '../../state/operations/operations.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 
 /** A change conflicts with each running operation that changes something which it needs. */
-export interface Touches extends Pick<OperationSpec, 'changes' | 'reserves'> {
+export interface ConflictScope extends Pick<OperationSpec, 'changes' | 'reserves'> {
   /** Missing: it needs the whole cluster, so every operation there is a conflict. */
   readonly needs?: readonly ClusterPart[];
   /** Operations that have reserved this host count as being on the cluster. */
@@ -20,16 +20,16 @@ export interface Touches extends Pick<OperationSpec, 'changes' | 'reserves'> {
 }
 
 export const nodePart = (nodeId: string): ClusterPart => `node ${nodeId}`;
-export const REPLACES_DATA: Touches = { changes: [...ALL_BUT_DATA, 'data'] };
+export const REPLACES_DATA: ConflictScope = { changes: [...ALL_BUT_DATA, 'data'] };
 
-export interface Claimant {
+export interface ConflictCandidate {
   readonly cluster: (Pick<StoredCluster, 'clusterId' | 'name'> & Partial<Pick<StoredCluster, 'origin'>>) | null;
-  readonly touches?: Touches | undefined;
+  readonly touches?: ConflictScope | undefined;
   /** The operation that asks. Neither it nor the one that it is a part of is a conflict. */
   readonly askedBy?: string | undefined;
 }
 
-export function isConflict({ cluster, touches = {}, askedBy }: Claimant, other: RunningOperation): boolean {
+export function isConflict({ cluster, touches = {}, askedBy }: ConflictCandidate, other: RunningOperation): boolean {
   const { needs, hostId, reserves = [] } = touches;
   const sharesPlace = [other.clusterId, ...other.reserves].some(
     (id) => id && [cluster?.clusterId, hostId, ...reserves].includes(id),
@@ -41,27 +41,30 @@ export function isConflict({ cluster, touches = {}, askedBy }: Claimant, other: 
 }
 
 /** The oldest running operation that is in the way. */
-export function conflictOf(operations: Pick<Operations, 'running'>, claimant: Claimant): Operation | null {
+export function conflictOf(
+  operations: Pick<OperationManager, 'running'>,
+  claimant: ConflictCandidate,
+): Operation | null {
   const running = operations.running();
   const whole = running.find(({ operationId }) => operationId === claimant.askedBy)?.partOf;
   return running.find((other) => other.operationId !== whole && isConflict(claimant, other)) ?? null;
 }
 
 /** For the refusals of a preview. */
-export function conflictRefusals(operations: Pick<Operations, 'running'>, claimant: Claimant): string[] {
+export function conflictRefusals(operations: Pick<OperationManager, 'running'>, claimant: ConflictCandidate): string[] {
   const other = conflictOf(operations, claimant);
-  return other === null ? [] : [sayRunning(other)];
+  return other === null ? [] : [describeRunningOperation(other)];
 }
 
-export const sayRunning = ({ title }: Operation) => `"${title}" is still running; wait for it to finish.`;
+export const describeRunningOperation = ({ title }: Operation) => `"${title}" is still running; wait for it to finish.`;
 
 /** Throws FailureError `busy`. */
-export function refuseConflict(operations: Pick<Operations, 'running'>, claimant: Claimant): void {
+export function refuseConflict(operations: Pick<OperationManager, 'running'>, claimant: ConflictCandidate): void {
   const other = conflictOf(operations, claimant);
-  if (other !== null) throw busy(other, claimant.cluster);
+  if (other !== null) throw busyError(other, claimant.cluster);
 }
 
-export function busy({ title }: Operation, cluster: Claimant['cluster']): FailureError {
+export function busyError({ title }: Operation, cluster: ConflictCandidate['cluster']): FailureError {
   return new FailureError({
     kind: 'busy',
     message: cluster
@@ -71,12 +74,12 @@ export function busy({ title }: Operation, cluster: Claimant['cluster']): Failur
   });
 }
 
-/** `unfinished`: what is in the way, with the ways on. Throws FailureError `unfinishedChange` unless it is null. */
-export function refuseBeside(unfinished: Advice | null): void {
-  if (unfinished !== null) throw unfinishedChange(unfinished);
+/** `unfinished`: what is in the way, with the ways on. Throws FailureError `unfinishedChangeError` unless it is null. */
+export function refuseIfUnfinished(unfinished: Advice | null): void {
+  if (unfinished !== null) throw unfinishedChangeError(unfinished);
 }
 
-export function unfinishedChange(unfinished: Advice): FailureError {
+export function unfinishedChangeError(unfinished: Advice): FailureError {
   return new FailureError({
     kind: 'unfinishedChange',
     message: 'Another change to the cluster is unfinished. Nothing was changed.',

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
-import { changesSince, presentFacts } from './consent.ts';
+import { changesSinceConsent, currentConsent } from './consent.ts';
 
 const status = clusterStatusOf(observedExample({ voters: 3 }));
-const now = presentFacts(status);
+const now = currentConsent(status);
 
 it.each([
   ['replaced', [1, 2, 4]],
@@ -12,14 +12,14 @@ it.each([
   ['added', [1, 2]],
 ])('a consent ends when a member is %s', (_, shown) => {
   const given = { ...now, members: shown.map(nodeIdOf) };
-  expect(changesSince(given, now, status)).toEqual([expect.stringContaining('members of orders have changed')]);
+  expect(changesSinceConsent(given, now, status)).toEqual([expect.stringContaining('members of orders have changed')]);
 });
 
 it('a consent holds for the same members in the same generation', () => {
   const given = { ...now, generation: 1, members: [3, 2, 1].map(nodeIdOf) };
-  expect(changesSince(given, now, status)).toEqual([]);
+  expect(changesSinceConsent(given, now, status)).toEqual([]);
 });
 
 it('an accepted outage covers the loss of any node', () => {
-  expect(changesSince({ ...now, outage: true }, { ...now, outage: true, serving: [] }, status)).toEqual([]);
+  expect(changesSinceConsent({ ...now, outage: true }, { ...now, outage: true, serving: [] }, status)).toEqual([]);
 });

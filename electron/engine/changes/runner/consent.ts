@@ -1,10 +1,10 @@
 /** Makes the consent that goes with a preview, and says where one no longer holds. Pure. */
 import { describeLimit } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Consent } from '../../../contract/consent.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { dataChangedSince, outdated } from './data-consent.ts';
+import { dataChangedSince, outdatedPreviewError } from './data-consent.ts';
 
 /** `serving`: member slots. */
 export function consentOf(
@@ -26,13 +26,13 @@ export function needsEveryVoter({ voters, quorumSize }: ClusterStatus): boolean 
 }
 
 /** The consent that a preview would come with now, if it stopped no node. */
-export function presentFacts(status: ClusterStatus): Consent {
+export function currentConsent(status: ClusterStatus): Consent {
   return consentOf(status, { outage: false, serving: status.working });
 }
 
 /** One sentence for each difference that makes it another cluster than the one that was shown. */
-export function otherCluster(given: Consent, status: ClusterStatus): string[] {
-  const { generation, members } = presentFacts(status);
+export function clusterIdentityChanges(given: Consent, status: ClusterStatus): string[] {
+  const { generation, members } = currentConsent(status);
   const { name } = status.cluster;
   const come = members.filter((nodeId) => !given.members.includes(nodeId));
   const isSame = come.length === 0 && members.length === given.members.length;
@@ -43,8 +43,8 @@ export function otherCluster(given: Consent, status: ClusterStatus): string[] {
 }
 
 /** One sentence for each way in which `now` is worse than what was accepted. Empty: the consent holds. */
-export function changesSince(given: Consent, now: Consent, status: ClusterStatus): string[] {
-  const other = otherCluster(given, status);
+export function changesSinceConsent(given: Consent, now: Consent, status: ClusterStatus): string[] {
+  const other = clusterIdentityChanges(given, status);
   if (given.abandons !== undefined && now.abandons !== undefined && given.abandons !== now.abandons)
     other.push('Another change would be abandoned.');
   const [shown, current] = [given.replacesLimit, now.replacesLimit];
@@ -61,7 +61,11 @@ export function changesSince(given: Consent, now: Consent, status: ClusterStatus
 }
 
 /** `done`: says how far the command has got. */
-export function consentOutdated({ cluster }: ClusterStatus, changes: readonly string[], done: string): FailureError {
+export function consentOutdatedError(
+  { cluster }: ClusterStatus,
+  changes: readonly string[],
+  done: string,
+): FailureError {
   return new FailureError({
     kind: 'consentOutdated',
     message: `${cluster.name} has changed since the preview. ${changes.join(' ')} ${done}`,
@@ -70,17 +74,21 @@ export function consentOutdated({ cluster }: ClusterStatus, changes: readonly st
   });
 }
 
-/** Before the first change. Without `now`, only generation and members count. Throws FailureError `consentOutdated`. */
-export function refuseOutdated(given: Consent | undefined, status: ClusterStatus, now?: Consent): void {
+/** Before the first change. Without `now`, only generation and members count. Throws FailureError `consentOutdatedError`. */
+export function refuseOutdatedConsent(given: Consent | undefined, status: ClusterStatus, now?: Consent): void {
   if (given === undefined) return;
   const nodes = [...status.members, ...status.leaving];
   const hostOf = (id: string) => status.hosts.get(nodes.find(({ nodeId }) => nodeId === id)?.hostId ?? '')?.name ?? id;
   const ofData = now && dataChangedSince(given, now, hostOf);
-  if (ofData) throw outdated(given.data?.kept ? 'recovery' : 'restore', status.cluster.name, ofData);
-  const changes = given.data ? [] : now ? changesSince(given, now, status) : otherCluster(given, status);
-  if (changes.length > 0) throw consentOutdated(status, changes, 'Nothing was changed.');
+  if (ofData) throw outdatedPreviewError(given.data?.kept ? 'recovery' : 'restore', status.cluster.name, ofData);
+  const changes = given.data
+    ? []
+    : now
+      ? changesSinceConsent(given, now, status)
+      : clusterIdentityChanges(given, status);
+  if (changes.length > 0) throw consentOutdatedError(status, changes, 'Nothing was changed.');
 }
 
 function namesOf({ members }: ClusterStatus, nodeIds: readonly string[]): string {
-  return listed(members.filter(({ nodeId }) => nodeIds.includes(nodeId)).map(({ name }) => name));
+  return formatList(members.filter(({ nodeId }) => nodeIds.includes(nodeId)).map(({ name }) => name));
 }

@@ -34,16 +34,16 @@ export function dataChangedSince(
 }
 
 /** `change`: what is different from the preview, as a clause. */
-export function outdated(what: 'restore' | 'recovery', cluster: string, change: string): FailureError {
+export function outdatedPreviewError(what: 'restore' | 'recovery', cluster: string, change: string): FailureError {
   const again = advice('Check the status, then run this again for a new preview.', { kind: 'showStatus', cluster });
   return new FailureError({
     kind: 'consentOutdated',
     message: `The ${what} of ${cluster} no longer matches the preview that you accepted: ${change}. No data was changed.`,
-    ...asNextStep(what === 'restore' ? again : lookAgain(cluster)),
+    ...asNextStep(what === 'restore' ? again : previewAgainAdvice(cluster)),
   });
 }
 
-export const lookAgain = (cluster: string): Advice =>
+export const previewAgainAdvice = (cluster: string): Advice =>
   advice(
     'Check whether the cluster is serving again. If not, review the data loss report again.',
     { kind: 'showStatus', cluster },

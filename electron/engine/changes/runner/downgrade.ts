@@ -32,13 +32,13 @@ export function consoleTooOld({ name, releaseVersion }: Released, release: strin
 }
 
 /** `consoleTooOld` as the refusals of a preview. */
-export function refusalsForAge(cluster: Released, release: string): Advice[] {
+export function oldConsoleRefusals(cluster: Released, release: string): Advice[] {
   const failure = consoleTooOld(cluster, release);
   return failure === null ? [] : [failureAsAdvice(failure)];
 }
 
 /** The warning of a restore or recovery, which also installs `release`. */
-export function sayOtherRelease({ releaseVersion }: Released, release: string): string[] {
+export function describeOtherRelease({ releaseVersion }: Released, release: string): string[] {
   const downgrade = downgradeTo(release, [releaseVersion]);
   if (downgrade) return [describeDowngrade(downgrade)];
   return releaseVersion === release ? [] : [`The nodes are also upgraded, from ${releaseVersion} to ${release}.`];

@@ -8,19 +8,19 @@ import type { Consent } from '../../../contract/consent.ts';
 import type { Failure } from '../../../contract/model.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
-import { Audit } from '../../state/audit/audit.ts';
+import { AuditLog } from '../../state/audit/audit.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { Operations } from '../../state/operations/operations.ts';
+import { OperationManager } from '../../state/operations/operations.ts';
 import { storedClusterSchema } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import { admit } from './admission.ts';
-import { type AnyOutline, type RunnerContext } from './change.ts';
+import { admitChange } from './admission.ts';
+import { type AnyPlanOutline, type RunnerContext } from './change.ts';
 
 export function fleetContext(clock = () => 1) {
   const dir = mkdtempSync(join(tmpdir(), 'synod-change-'));
   const services = { clock, log: pino({ enabled: false }) };
   const store = new FleetStore({ ...services, path: join(dir, 'fleet.db') });
-  const operations = new Operations({ ...services, store });
+  const operations = new OperationManager({ ...services, store });
   onTestFinished(async () => {
     await operations.close();
     store.close();
@@ -28,16 +28,19 @@ export function fleetContext(clock = () => 1) {
   });
   const newLock = () => ({ release: async () => {} });
   const unused = {} as Pick<RunnerContext, 'port' | 'nodes' | 'newClaim' | 'refuseWhileHeld'>;
-  return { ...unused, ...services, store, operations, audit: new Audit({ ...services, store }), newLock };
+  return { ...unused, ...services, store, operations, audit: new AuditLog({ ...services, store }), newLock };
 }
 
 /** How the call would fail with this consent, once the name is typed. */
-export function callFailure(plan: Pick<AnyOutline, 'refusals' | 'consent'>, consent?: Consent): Failure | undefined {
+export function callFailure(
+  plan: Pick<AnyPlanOutline, 'refusals' | 'consent'>,
+  consent?: Consent,
+): Failure | undefined {
   const parts = {
     nodes: { status: () => clusterStatusOf(observedExample({ voters: 3 })) },
   } as unknown as RunnerContext;
   try {
-    return void admit(parts, { refusals: plan.refusals, consent: plan.consent } as AnyOutline, { consent });
+    return void admitChange(parts, { refusals: plan.refusals, consent: plan.consent } as AnyPlanOutline, { consent });
   } catch (error) {
     return failureOf(error);
   }

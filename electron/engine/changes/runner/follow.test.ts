@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Change, NOW, observedExample } from '../../monitoring/status/observed-under-test.ts';
-import { headNow, isHeardSince, isLevel } from './follow.ts';
+import { catchUpTargetSlot, hasReportsSince, isInSync } from './follow.ts';
 
 const OLD = { ageMs: 500 };
 const NEW = { ageMs: 50 };
 const statusWith = (change: Record<number, Change>) => clusterStatusOf(observedExample({ voters: 3, change }));
-const isHeard = (change: Record<number, Change>) => isHeardSince(statusWith(change), NOW - 100);
+const isHeard = (change: Record<number, Change>) => hasReportsSince(statusWith(change), NOW - 100);
 
 test('a node that did not work when it was last seen is looked at once more, one that works or is silent is not waited for', () => {
   const withThird = (change: Change) => isHeard({ 1: NEW, 2: NEW, 3: { ...OLD, ...change } });
@@ -29,15 +29,15 @@ test('a leader whose last sample had not heard a follower yet is looked at once 
 });
 
 test('the slot to catch up to is the highest that any node has decided', () => {
-  expect(headNow(statusWith({ 2: { sample: { decidedUpTo: 1200 } }, 3: { sample: false } }))).toBe(1200);
+  expect(catchUpTargetSlot(statusWith({ 2: { sample: { decidedUpTo: 1200 } }, 3: { sample: false } }))).toBe(1200);
 });
 
 test('a node that has decided a slot but not applied it has not caught up', () => {
   const { members } = statusWith({ 2: { sample: { appliedUpTo: 999 } } });
-  expect(members.map((member) => isLevel(member, { head: 1000, exceptPid: null }))).toEqual([true, false, true]);
+  expect(members.map((member) => isInSync(member, { head: 1000, exceptPid: null }))).toEqual([true, false, true]);
 });
 
 test('neither an old process nor a silent node has caught up', () => {
   const { members } = statusWith({ 2: { sample: { pid: 7 } }, 3: { sample: false } });
-  expect(members.map((member) => isLevel(member, { head: 1000, exceptPid: 7 }))).toEqual([true, false, false]);
+  expect(members.map((member) => isInSync(member, { head: 1000, exceptPid: 7 }))).toEqual([true, false, false]);
 });

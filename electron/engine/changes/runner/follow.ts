@@ -4,31 +4,35 @@ import type { NodeReader } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, memberById, memberBySlot } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { LeaderChange } from '../../monitoring/telemetry/leader-changes.ts';
-import type { Wait } from '../../monitoring/telemetry/observations.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import type { StatusWait } from '../../monitoring/telemetry/observations.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 
-export type Followed = Pick<NodeReader, 'observations' | 'status'>;
+export type StatusSource = Pick<NodeReader, 'observations' | 'status'>;
 
 /**
  * Calls `probe` with each new status of the cluster until it returns a value. Returns null after the timeout, which is
  * stretched while an agent starts.
  */
-export function follow<T>(port: Followed, wait: Wait, probe: (status: ClusterStatus) => T | null): Promise<T | null> {
+export function waitForStatus<T>(
+  port: StatusSource,
+  wait: StatusWait,
+  probe: (status: ClusterStatus) => T | null,
+): Promise<T | null> {
   const isSlow = () => wait.isSlow?.() === true || hasStartingAgent(port, wait.clusterId);
   return port.observations.waitFor(() => probe(port.status(wait.clusterId)), { ...wait, isSlow });
 }
 
 /** The status once `holds` is true of it, or once all hosts have had time to report. */
 export async function awaitReports(
-  port: Followed,
+  port: StatusSource,
   { clusterId, signal = new AbortController().signal }: { clusterId: string; signal?: AbortSignal | undefined },
   holds: (status: ClusterStatus) => boolean,
 ): Promise<ClusterStatus> {
-  const wait = { clusterId, timeoutMs: limitMs.reports, signal };
-  return (await follow(port, wait, (now) => (holds(now) ? now : null))) ?? port.status(clusterId);
+  const wait = { clusterId, timeoutMs: timeoutsMs.reports, signal };
+  return (await waitForStatus(port, wait, (now) => (holds(now) ? now : null))) ?? port.status(clusterId);
 }
 
-function hasStartingAgent(port: Followed, clusterId: string): boolean {
+function hasStartingAgent(port: StatusSource, clusterId: string): boolean {
   try {
     return [...port.status(clusterId).hosts.values()].some(({ isAgentStarting }) => isAgentStarting);
   } catch {
@@ -46,7 +50,7 @@ export function memberOf(status: ClusterStatus, nodeId: string): MemberStatus {
 /**
  * The slot that a node must reach to have caught up: the highest that any reporting node has decided. 0: none reports.
  */
-export function headNow(status: ClusterStatus): number {
+export function catchUpTargetSlot(status: ClusterStatus): number {
   return Math.max(0, ...status.members.map((member) => member.sample?.decidedUpTo ?? 0));
 }
 
@@ -56,7 +60,7 @@ export function hasCaughtUp({ sample }: MemberStatus, head: number): boolean {
 }
 
 /** The node runs, reaches a quorum, and has caught up. `exceptPid`: its old process, which does not count. */
-export function isLevel(member: MemberStatus, at: { head: number; exceptPid: number | null }): boolean {
+export function isInSync(member: MemberStatus, at: { head: number; exceptPid: number | null }): boolean {
   const sample = member.sample;
   return sample !== null && sample.pid !== at.exceptPid && sample.quorumConnected && hasCaughtUp(member, at.head);
 }
@@ -66,7 +70,7 @@ export function isLevel(member: MemberStatus, at: { head: number; exceptPid: num
  * all its nodes before the samples show it. Whether a node works also depends on the leader's sample, so all nodes that
  * report must have done so after `sinceUnixMs`, unless all of them work.
  */
-export function isHeardSince({ members, working }: ClusterStatus, sinceUnixMs: number): boolean {
+export function hasReportsSince({ members, working }: ClusterStatus, sinceUnixMs: number): boolean {
   if (members.some(({ observation }) => observation === null)) return false;
   const reporting = members.filter(({ fresh }) => fresh);
   return (
@@ -81,12 +85,12 @@ export async function leaderChangeAfter(
   at: { clusterId: string; sinceUnixMs: number; signal: AbortSignal },
 ): Promise<LeaderChange | null> {
   const change = () => port.leaders.firstAfter(at.clusterId, at.sinceUnixMs);
-  const wait = { ...at, timeoutMs: limitMs.nextSample };
+  const wait = { ...at, timeoutMs: timeoutsMs.nextSample };
   return (await port.observations.waitFor(() => (change()?.isByLeader ? change() : null), wait)) ?? change();
 }
 
 /** "node-2 leads under ballot 4.2, after 212 ms without a leader."; "" when nothing changed. */
-export function sayLeaderChange(status: ClusterStatus, change: LeaderChange | null): string {
+export function describeLeaderChange(status: ClusterStatus, change: LeaderChange | null): string {
   const leader = memberBySlot(status, change?.memberSlot);
   if (!change || !leader) return '';
   const gap = change.gapMs === null ? '' : `, after ${change.gapMs} ms without a leader`;

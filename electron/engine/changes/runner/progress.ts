@@ -4,15 +4,15 @@
  * A cluster has an entry for each kind of change, and for each host that is receiving a node, because a CA rotation can
  * be paused for days while a node is replaced.
  */
-import type { Unfinished } from '../../monitoring/status/unfinished.ts';
+import type { UnfinishedWork } from '../../monitoring/status/unfinished.ts';
 import { isAbort } from '../../state/failures/failure.ts';
 import { type StoredCluster, type UnfinishedChange } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { unfinishedChangesOf } from '../../state/store/unfinished-change.ts';
-import type { AnyOutline, AnyPlan, AnyWork, Looking, RunnerContext, Step } from './change.ts';
-import { otherCluster } from './consent.ts';
+import type { AnyPlanOutline, AnyPlan, AnyStepContext, ReadOnlyContext, RunnerContext, ChangeStep } from './change.ts';
+import { clusterIdentityChanges } from './consent.ts';
 
-type AnyStep = Step<AnyWork>;
+type AnyStep = ChangeStep<AnyStepContext>;
 
 /**
  * Stored, and read back by later releases. Do not reword the steps of a `skipsDone` change, an `ifStored` step, or the
@@ -22,7 +22,7 @@ const keyOf = ({ title, says, saysOnHosts = says }: { title: string; says?: unkn
   JSON.stringify([title, saysOnHosts]);
 
 /** Marks the steps that an interrupted run has done, or leaves them out. Equal steps count one by one. */
-export function withoutDoneSteps({ store, nodes }: Looking<RunnerContext>, plan: AnyPlan): AnyPlan {
+export function withoutDoneSteps({ store, nodes }: ReadOnlyContext<RunnerContext>, plan: AnyPlan): AnyPlan {
   const { cluster, resume, title, steps, warnings = [] } = plan;
   if (!cluster || !resume || !(resume.skipsDone || steps.some(({ isDone }) => isDone === 'ifStored'))) return plan;
   const isSame = (one: UnfinishedChange) => one.title === title && one.order?.folder === resume.order?.folder;
@@ -39,7 +39,7 @@ export function withoutDoneSteps({ store, nodes }: Looking<RunnerContext>, plan:
       ...continued,
       steps: steps.map((one) => (one.isDone === 'ifStored' ? { ...one, isDone: wasDone(one) } : one)),
     };
-  if (consent && otherCluster(consent, nodes.status(cluster.clusterId)).length > 0) return plan;
+  if (consent && clusterIdentityChanges(consent, nodes.status(cluster.clusterId)).length > 0) return plan;
   return {
     ...continued,
     steps: steps.slice(steps.findIndex((one) => !wasDone(one))),
@@ -48,7 +48,7 @@ export function withoutDoneSteps({ store, nodes }: Looking<RunnerContext>, plan:
 }
 
 /** Call `begin` before the first change, and `note` with each step after it, or with the key of a part of one. */
-export function trackProgress({ parts: { store, clock }, consent: given }: AnyWork, plan: AnyOutline) {
+export function trackProgress({ parts: { store, clock }, consent: given }: AnyStepContext, plan: AnyPlanOutline) {
   const consent = given ?? plan.consent;
   const { kind, title, steps, resume: { order, skipsDone = false, progress, done: before = [] } = {} } = plan;
   const done = [...before];
@@ -85,7 +85,7 @@ export function isSameChange(stored: NamedChange, { kind, order }: NamedChange):
 /** null: the change is no longer unfinished. */
 function putChange(
   store: FleetStore,
-  { kind, cluster, resume }: Pick<AnyOutline, 'kind' | 'cluster' | 'resume'>,
+  { kind, cluster, resume }: Pick<AnyPlanOutline, 'kind' | 'cluster' | 'resume'>,
   change: UnfinishedChange | null,
 ): void {
   const key = resume && (resume.key ?? cluster?.clusterId);
@@ -95,7 +95,7 @@ function putChange(
 }
 
 /** After the change has succeeded, and the hosts have that on record. New data ends all earlier changes. */
-export function finish(store: FleetStore, plan: AnyOutline): void {
+export function markChangeFinished(store: FleetStore, plan: AnyPlanOutline): void {
   const { cluster, unfinished } = plan;
   putChange(store, plan, null);
   if (!cluster || unfinished !== 'ends') return;
@@ -104,7 +104,11 @@ export function finish(store: FleetStore, plan: AnyOutline): void {
 }
 
 /** Forgets these changes. If hosts are left for an apply, the abandonment takes the place of the unfinished apply. */
-export function noteAbandoned({ store, clock }: RunnerContext, cluster: StoredCluster, given: readonly Unfinished[]) {
+export function markAbandoned(
+  { store, clock }: RunnerContext,
+  cluster: StoredCluster,
+  given: readonly UnfinishedWork[],
+) {
   const { clusterId, name, lifecycle } = cluster;
   const isKept = (one: UnfinishedChange) => !given.some(({ stored }) => stored?.title === one.title);
   store.putUnfinishedChanges(clusterId, store.listUnfinishedChanges(clusterId).filter(isKept));

@@ -1,12 +1,12 @@
-import { type AnyOutline, type AnyPlan, type AnyWork, type Step, UNKNOWN } from './change.ts';
-import { consentOf, refuseOutdated } from './consent.ts';
+import { type AnyPlanOutline, type AnyPlan, type AnyStepContext, type ChangeStep, UNKNOWN_OUTCOME } from './change.ts';
+import { consentOf, refuseOutdatedConsent } from './consent.ts';
 import { trackProgress } from './progress.ts';
 import { stopVoter } from './stop-voter.ts';
 
 /** The one loop over steps. The simulated fleet kills consoles by its log. */
 export async function runSteps(
-  given: AnyWork,
-  { name, plan }: { name: string; plan: AnyOutline },
+  given: AnyStepContext,
+  { name, plan }: { name: string; plan: AnyPlanOutline },
   onDone?: (sentence: string) => void,
 ) {
   const progress = trackProgress(given, plan);
@@ -30,7 +30,7 @@ export async function runSteps(
       isChanging = true;
     }
     await step.checkConsent?.(work);
-    if ((await runStep(work, step).catch(progress.fail)) === UNKNOWN) return;
+    if ((await runStep(work, step).catch(progress.fail)) === UNKNOWN_OUTCOME) return;
     if (isChanging) progress.note(step);
     if (step.done) onDone?.(typeof step.done === 'function' ? step.done() : step.done);
   }
@@ -40,13 +40,13 @@ export function takesLock(lock: AnyPlan['lock']) {
   return lock !== 'respect' && lock !== 'ignore';
 }
 
-async function beforeFirstChange({ parts, cluster, consent }: AnyWork, { lock }: AnyOutline): Promise<void> {
+async function beforeFirstChange({ parts, cluster, consent }: AnyStepContext, { lock }: AnyPlanOutline): Promise<void> {
   if (cluster === null || lock === 'ignore') return;
   if (lock === 'respect') await parts.refuseWhileHeld(cluster);
-  if (consent !== undefined) refuseOutdated(consent, parts.nodes.status(cluster.clusterId));
+  if (consent !== undefined) refuseOutdatedConsent(consent, parts.nodes.status(cluster.clusterId));
 }
 
-async function runStep(work: AnyWork, step: Step<AnyWork>): Promise<unknown> {
+async function runStep(work: AnyStepContext, step: ChangeStep<AnyStepContext>): Promise<unknown> {
   const { parts, cluster, run } = work;
   if (step.stops === undefined) return step.run(work);
   if (cluster === null) throw new Error('only a change of a cluster can stop its nodes');

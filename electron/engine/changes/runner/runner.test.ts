@@ -9,18 +9,18 @@ import { type StoredCluster } from '../../state/store/records.ts';
 import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { planChange, previewOfPlan } from './admission.ts';
 import {
-  type Accepted,
+  type AcceptedRisks,
   type Change,
   type ClaimRequest,
-  type Lock,
-  type Plan,
+  type ClusterLock,
+  type ChangePlan,
   type RunnerContext,
-  type Step,
-  type Work,
+  type ChangeStep,
+  type StepContext,
 } from './change.ts';
-import { presentFacts } from './consent.ts';
+import { currentConsent } from './consent.ts';
 import { fleetContext, storedExample as stored } from './fleet-under-test.ts';
-import { midway } from './outcomes.ts';
+import { withPartialProgress } from './outcomes.ts';
 import { beginChange, runChange, runNested } from './runner.ts';
 
 const { clusterId } = stored;
@@ -51,7 +51,7 @@ beforeEach(() => {
   };
 });
 
-function lockFor(run: Lock['run']): Lock {
+function lockFor(run: ClusterLock['run']): ClusterLock {
   const lock = {
     run,
     isTaken: false,
@@ -68,11 +68,11 @@ function lockFor(run: Lock['run']): Lock {
   return lock;
 }
 
-type Part = Partial<Plan<RunnerContext>> & { conflictsAsRefused?: true };
+type Part = Partial<ChangePlan<RunnerContext>> & { conflictsAsRefused?: true };
 const step = (
   title: string,
-  risk: Step<Work<RunnerContext>>['risk'],
-  more: Partial<Step<Work<RunnerContext>>> = {},
+  risk: ChangeStep<StepContext<RunnerContext>>['risk'],
+  more: Partial<ChangeStep<StepContext<RunnerContext>>> = {},
 ) => ({
   title,
   risk,
@@ -93,7 +93,7 @@ const change: Change<Part, null, RunnerContext> = {
   }),
 };
 
-async function run(order: Part, accepted: Accepted = {}): Promise<Operation> {
+async function run(order: Part, accepted: AcceptedRisks = {}): Promise<Operation> {
   return parts.operations.settled(
     (
       await beginChange(
@@ -106,7 +106,7 @@ async function run(order: Part, accepted: Accepted = {}): Promise<Operation> {
 }
 
 /** The failure of the call. Nothing may have happened. */
-async function refusal(order: Part, accepted: Accepted = {}) {
+async function refusal(order: Part, accepted: AcceptedRisks = {}) {
   const admit = () => cluster.happened.push('admits');
   const refused = await run({ ...order, admit }, accepted).then(() => null, failureOf);
   expect(refused === null ? [] : cluster.happened).toEqual([]);
@@ -212,7 +212,7 @@ describe('the call fails, and nothing happens,', () => {
   });
 
   it('until an outage is accepted', async () => {
-    const order = { consent: { ...presentFacts(cluster.status()), outage: true }, warnings: ['Writes stop.'] };
+    const order = { consent: { ...currentConsent(cluster.status()), outage: true }, warnings: ['Writes stop.'] };
     expect(await refusal(order, { acceptOutage: false })).toMatchObject({
       kind: 'notAgreed',
       message: 'Writes stop. Nothing was changed.',
@@ -221,7 +221,7 @@ describe('the call fails, and nothing happens,', () => {
   });
 
   it('if the plan is worse than the one that was shown', async () => {
-    const consent = presentFacts(cluster.status());
+    const consent = currentConsent(cluster.status());
     expect(await refusal({ consent: { ...consent, outage: true } }, { consent })).toMatchObject({
       kind: 'consentOutdated',
     });
@@ -270,10 +270,10 @@ describe('the call fails, and nothing happens,', () => {
 
 it('facts are read again if another change has ended while they were read', async () => {
   const ending = [other(), other({ clusterId: 'c-00000009' })];
-  let looks = 0;
-  const observe = async () => (await ending[looks++]?.end(), null);
+  let inspects = 0;
+  const observe = async () => (await ending[inspects++]?.end(), null);
   await planChange(parts, { ...change, observe }, { order: {} });
-  expect(looks).toBe(2);
+  expect(inspects).toBe(2);
 });
 
 describe('the consent is checked again', () => {
@@ -283,18 +283,18 @@ describe('the consent is checked again', () => {
 
   it('before the first change', async () => {
     const steps = [becomes({ voters: 5 }), step('writes', 'changesHost')];
-    const { failure } = await run({ steps }, { consent: presentFacts(cluster.status()) });
+    const { failure } = await run({ steps }, { consent: currentConsent(cluster.status()) });
     expect([failure?.kind, cluster.happened]).toEqual(['consentOutdated', []]);
   });
 
   it('but not for a change that runs in any case', async () => {
-    const consent = { ...presentFacts(cluster.status()), generation: 2 };
+    const consent = { ...currentConsent(cluster.status()), generation: 2 };
     expect(await run({ lock: 'ignore' }, { consent })).toMatchObject({ state: 'succeeded' });
   });
 
   it('but not against the members that the change itself has changed', async () => {
     const steps = [step('adds', 'changesHost'), becomes({ voters: 5 }), step('writes', 'changesHost')];
-    expect(await run({ steps }, { consent: presentFacts(cluster.status()) })).toMatchObject({ state: 'succeeded' });
+    expect(await run({ steps }, { consent: currentConsent(cluster.status()) })).toMatchObject({ state: 'succeeded' });
   });
 
   it('before each step that has a check of its own', async () => {
@@ -309,7 +309,7 @@ describe('the consent is checked again', () => {
     expect(cluster.happened.join()).toBe('locks,takeTurn,stops,releaseTurn,records Done.');
   });
 
-  it.each<[Accepted, string | undefined]>([
+  it.each<[AcceptedRisks, string | undefined]>([
     [{}, 'wouldLoseQuorum'],
     [{ acceptOutage: false }, 'wouldLoseQuorum'],
     [{ acceptOutage: true }, undefined],
@@ -322,14 +322,14 @@ describe('the consent is checked again', () => {
 
 describe('a failure', () => {
   const fails = (error: unknown) => step('fails', 'changesHost', { run: fail(error) });
-  const wayOn = advice('Run it again.', { kind: 'applyPlan', cluster: 'orders' });
-  const saysWayOn: Part = { onFailure: (_, error, done) => midway(error, done, wayOn) };
+  const nextAction = advice('Run it again.', { kind: 'applyPlan', cluster: 'orders' });
+  const saysRouteOn: Part = { onFailure: (_, error, done) => withPartialProgress(error, done, nextAction) };
 
   it('says what was done last and how to go on, on the hosts and in the audit log too', async () => {
     const first = [step('a', 'none', { done: 'One is done.' }), step('b', 'none', { done: () => 'Two are done.' })];
     const steps = [...first, step('c', 'none'), fails(failure('noQuorum')), step('d', 'none')];
     const message = 'It is noQuorum. Two are done.';
-    expect((await run({ steps, ...saysWayOn, audit: { plan: 'abc' } }, { why: 'old' })).failure).toMatchObject({
+    expect((await run({ steps, ...saysRouteOn, audit: { plan: 'abc' } }, { why: 'old' })).failure).toMatchObject({
       kind: 'noQuorum',
       message,
       nextStep: 'Look. Run it again.',
@@ -342,7 +342,7 @@ describe('a failure', () => {
   });
 
   it('claims nothing before anything was done', async () => {
-    expect((await run({ steps: [fails(failure('noQuorum'))], ...saysWayOn })).failure).toMatchObject({
+    expect((await run({ steps: [fails(failure('noQuorum'))], ...saysRouteOn })).failure).toMatchObject({
       nextStep: 'Look.',
     });
   });
@@ -352,7 +352,7 @@ describe('a failure', () => {
       done: 'One is done.',
       run: (work) => void parts.operations.stop(work.run.operationId),
     });
-    expect(await run({ steps: [stops, step('b', 'changesHost')], ...saysWayOn })).toMatchObject({
+    expect(await run({ steps: [stops, step('b', 'changesHost')], ...saysRouteOn })).toMatchObject({
       state: 'unknown',
       failure: { kind: 'stoppedMidway', message: 'One is done.', nextStep: 'Run it again.' },
     });

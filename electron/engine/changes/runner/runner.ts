@@ -2,7 +2,7 @@
  * Runs every change: admits it, starts its operation, takes the lock before the first step that changes a host, checks
  * the consent again before each risky step, and records the result in the audit log and on the hosts.
  */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
@@ -11,24 +11,41 @@ import { asNextStep } from '../../state/failures/pure/advice.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { watchKnownRecords } from '../../state/store/known-records.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { admit, type Job, jobOf, observeAndPlan, type Request, withConflicts } from './admission.ts';
-import type { AnyOutline, AnyPlan, AnyWork, Change, Lock, Outcome, OuterLock, RunnerContext, Work } from './change.ts';
-import { resultOf } from './outcomes.ts';
-import { finish, markInterrupted, withoutDoneSteps } from './progress.ts';
+import {
+  admitChange,
+  type ChangeJob,
+  changeJobOf,
+  observeAndPlan,
+  type ChangeRequest,
+  withConflicts,
+} from './admission.ts';
+import type {
+  AnyPlanOutline,
+  AnyPlan,
+  AnyStepContext,
+  Change,
+  ClusterLock,
+  ChangeOutcome,
+  OuterLock,
+  RunnerContext,
+  StepContext,
+} from './change.ts';
+import { stepResultOf } from './outcomes.ts';
+import { markChangeFinished, markInterrupted, withoutDoneSteps } from './progress.ts';
 import { runSteps, takesLock } from './run-steps.ts';
 
-/** Returns without waiting for the operation. Throws the errors of `observe` and `admit`. */
+/** Returns without waiting for the operation. Throws the errors of `observe` and `admitChange`. */
 export async function beginChange<Order, Facts, Context extends RunnerContext, Cluster extends StoredCluster | null>(
   parts: Context,
   change: Change<Order, Facts, Context, Cluster>,
-  request: Request<Order>,
+  request: ChangeRequest<Order>,
 ): Promise<Operation> {
-  const job = jobOf(change, request);
+  const job = changeJobOf(change, request);
   const { planLater } = job.change;
   const hasNewerRecord = planLater && watchKnownRecords(parts.store);
   const plan = await (planLater?.outline(parts, request.order) ?? planOf(parts, job));
   if (plan.cluster && hasNewerRecord?.(plan.cluster.clusterId)) return beginChange(parts, change, request);
-  const consent = admit(parts, withConflicts(parts, plan, job), request);
+  const consent = admitChange(parts, withConflicts(parts, plan, job), request);
   const { kind, title, cluster, nodeId = null, touches } = plan;
   const partOf = request.outer && request.askedBy;
   const spec = { ...touches, kind, title, clusterId: cluster?.clusterId ?? null, nodeId, partOf };
@@ -39,42 +56,42 @@ export async function beginChange<Order, Facts, Context extends RunnerContext, C
 export async function runChange<Order, Facts, Context extends RunnerContext>(
   parts: Context,
   change: Change<Order, Facts, Context>,
-  { run, ...request }: Request<Order> & { readonly run: OperationRun },
-): Promise<Outcome> {
-  const job = jobOf(change, { ...request, askedBy: run.operationId });
+  { run, ...request }: ChangeRequest<Order> & { readonly run: OperationRun },
+): Promise<ChangeOutcome> {
+  const job = changeJobOf(change, { ...request, askedBy: run.operationId });
   const plan = await planOf(parts, job);
-  return underLock({ parts, run, consent: admit(parts, withConflicts(parts, plan, job), request) }, job, plan);
+  return underLock({ parts, run, consent: admitChange(parts, withConflicts(parts, plan, job), request) }, job, plan);
 }
 
 /** Runs a change as a step of another one, which has the lock and keeps other changes out. */
 export async function runNested<Order, Facts, Context extends RunnerContext>(
-  work: Work<Context>,
+  work: StepContext<Context>,
   change: Change<Order, Facts, Context>,
-  request: Request<Order>,
-): Promise<Outcome> {
-  const { plan, consent } = await planWithin(work, jobOf(change, request));
+  request: ChangeRequest<Order>,
+): Promise<ChangeOutcome> {
+  const { plan, consent } = await planWithin(work, changeJobOf(change, request));
   return carryOut({ ...work, cluster: plan.cluster, consent }, change.name, plan);
 }
 
-async function planOf(parts: RunnerContext, job: Job): Promise<AnyPlan> {
+async function planOf(parts: RunnerContext, job: ChangeJob): Promise<AnyPlan> {
   return (await observeAndPlan(parts, job)).plan;
 }
 
-async function planWithin(work: AnyWork, { change, request }: Job) {
+async function planWithin(work: AnyStepContext, { change, request }: ChangeJob) {
   const row = change.planLater?.row;
   const read = async () => {
     const facts = await change.observe(work.parts, request.order, work);
     const plan = withoutDoneSteps(work.parts, change.plan(request.order, facts));
-    const consent = admit(work.parts, plan, request);
+    const consent = admitChange(work.parts, plan, request);
     return { state: 'succeeded', detail: row?.detail(facts) ?? null, plan, consent } as const;
   };
   return row ? work.run.step({ hostId: null, host: null, step: row.step }, read) : read();
 }
 
 function underLock(
-  { parts, run, consent }: Pick<AnyWork, 'parts' | 'run' | 'consent'>,
-  job: Job,
-  admitted: AnyOutline,
+  { parts, run, consent }: Pick<AnyStepContext, 'parts' | 'run' | 'consent'>,
+  job: ChangeJob,
+  admitted: AnyPlanOutline,
 ) {
   const { cluster, lock, unfinished, resume } = admitted;
   const { operationId } = run;
@@ -85,12 +102,12 @@ function underLock(
     const needs = lock === 'byStep' || !takesLock(lock) ? 'majority' : lock;
     const { order, skipsDone = false } = resume ?? {};
     const change = resume && { kind: admitted.kind, title: admitted.title, order, skipsDone };
-    const claim: Lock & { shared?: OuterLock } = cluster
+    const claim: ClusterLock & { shared?: OuterLock } = cluster
       ? parts.newClaim({ cluster, kind, title, needs, change, endsOrder: unfinished === 'ends' }, { run, log, outer })
       : lockForParts(parts.newLock(title, { run, log }), run);
     const asPart = { askedBy: operationId, outer: claim.shared, why };
     const work = { parts, cluster, claim, run: claim.run, log, consent, acceptDowngrade, asPart };
-    const checkPuts = watchPuts(parts, admitted);
+    const checkPuts = checkPutsAfterChange(parts, admitted);
     try {
       if (planLater) await runSteps(work, { name, plan: admitted });
       const planned = planLater ? await planWithin(work, job) : { plan: admitted as AnyPlan, consent };
@@ -99,11 +116,11 @@ function underLock(
         name,
         planned.plan,
       );
-      const { detail } = resultOf(outcome);
+      const { detail } = stepResultOf(outcome);
       const stoppedPuts = checkPuts(detail);
       if (!stoppedPuts) await claim.succeed(detail).catch((error: unknown) => fail(work, planned.plan, { error }));
       // Last of all: from here on, the same command is a new order.
-      if (typeof outcome === 'string') finish(parts.store, planned.plan);
+      if (typeof outcome === 'string') markChangeFinished(parts.store, planned.plan);
       if (stoppedPuts) throw stoppedPuts;
       return outcome;
     } catch (error) {
@@ -121,7 +138,7 @@ function lockForParts(shared: OuterLock, run: OperationRun) {
   return { shared, run, isTaken: false, loss: null, take: async () => {}, succeed: release, fail: release };
 }
 
-async function carryOut(work: AnyWork, name: string, plan: AnyPlan): Promise<Outcome> {
+async function carryOut(work: AnyStepContext, name: string, plan: AnyPlan): Promise<ChangeOutcome> {
   let done: string | undefined;
   try {
     await runSteps(work, { name, plan }, (sentence) => (done = sentence));
@@ -132,7 +149,7 @@ async function carryOut(work: AnyWork, name: string, plan: AnyPlan): Promise<Out
 }
 
 async function fail(
-  work: AnyWork,
+  work: AnyStepContext,
   plan: AnyPlan,
   { error, done }: { error: unknown; done?: string | undefined },
 ): Promise<never> {
@@ -146,7 +163,7 @@ const isFull = ({ observation }: MemberStatus) =>
  * Fails a change after which the quota refuses puts. A change's test write accepts that, since it may be a repair.
  * Call it before the change, and the returned function after it. null: the change has not stopped puts.
  */
-function watchPuts({ store, nodes }: RunnerContext, { kind, cluster, touches }: AnyOutline) {
+function checkPutsAfterChange({ store, nodes }: RunnerContext, { kind, cluster, touches }: AnyPlanOutline) {
   const stored = cluster && store.getCluster(cluster.clusterId);
   if (!stored || touches?.changes?.includes('members') === false) return () => null;
   const { clusterId, name } = stored;
@@ -160,7 +177,7 @@ function watchPuts({ store, nodes }: RunnerContext, { kind, cluster, touches }: 
     if (full.length === 0) return null;
     return new FailureError({
       kind: 'notServing',
-      message: `${done} However, puts are refused on ${listed(full.map((one) => one.name))}: the keys and history of ${name} exceed the quota.`,
+      message: `${done} However, puts are refused on ${formatList(full.map((one) => one.name))}: the keys and history of ${name} exceed the quota.`,
       ...asNextStep(...nextStepsOf(nodes.status(clusterId))),
     });
   };

@@ -5,9 +5,16 @@ import { observedExample } from '../../monitoring/status/observed-under-test.ts'
 import { FailureError } from '../../state/failures/failure.ts';
 import { storedClusterSchema } from '../../state/store/records.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
-import { awaitPart } from './await-part.ts';
-import { type Change, type Lock, type Plan, type RunnerContext, type Step, type Work } from './change.ts';
-import { outdated } from './data-consent.ts';
+import { awaitSubOperation } from './await-part.ts';
+import {
+  type Change,
+  type ClusterLock,
+  type ChangePlan,
+  type RunnerContext,
+  type ChangeStep,
+  type StepContext,
+} from './change.ts';
+import { outdatedPreviewError } from './data-consent.ts';
 import { fleetContext } from './fleet-under-test.ts';
 import { beginChange, runNested } from './runner.ts';
 
@@ -18,7 +25,7 @@ const cluster = storedClusterSchema.parse({
 });
 
 type Parts = RunnerContext;
-type Actions = readonly Step<Work<Parts>>['run'][];
+type Actions = readonly ChangeStep<StepContext<Parts>>['run'][];
 
 const change: Change<Actions, null, RunnerContext> = {
   name: 'example',
@@ -33,14 +40,14 @@ const change: Change<Actions, null, RunnerContext> = {
   }),
 };
 
-const part = (...order: Actions): Step<Work<Parts, null>> => ({
+const part = (...order: Actions): ChangeStep<StepContext<Parts, null>> => ({
   title: 'Part',
   risk: 'none',
   run: async (work) =>
-    awaitPart(work, await beginChange(work.parts, change, { order, ...work.asPart }), { progress() {} }),
+    awaitSubOperation(work, await beginChange(work.parts, change, { order, ...work.asPart }), { progress() {} }),
 });
 
-const intruder: Step<Work<Parts, null>> = {
+const intruder: ChangeStep<StepContext<Parts, null>> = {
   title: 'Intrude',
   risk: 'none',
   run: ({ parts }) => beginChange(parts, change, { order: [] }),
@@ -56,7 +63,7 @@ function setUp() {
     nodes: new ScriptedCluster({ voters: 3 }),
     refuseWhileHeld: async () => {},
     newLock: () => lock,
-    newClaim: (_, { run, outer }): Lock => ({
+    newClaim: (_, { run, outer }): ClusterLock => ({
       run,
       isTaken: false,
       loss: null,
@@ -65,7 +72,7 @@ function setUp() {
       fail: async () => {},
     }),
   };
-  const sequence = async (plan: Pick<Plan<Parts, null>, 'steps' | 'refusals'> & { cluster?: typeof cluster }) => {
+  const sequence = async (plan: Pick<ChangePlan<Parts, null>, 'steps' | 'refusals'> & { cluster?: typeof cluster }) => {
     const touches = { reserves: plan.cluster ? [cluster.clusterId] : [] };
     const whole = {
       kind: 'clusterCreate',
@@ -135,24 +142,24 @@ it('does not begin with refusals', async () => {
 
 it('stops a part that begins after it was stopped', async () => {
   const { parts, sequence } = setUp();
-  const stops: Step<Work<Parts, null>> = {
+  const stops: ChangeStep<StepContext<Parts, null>> = {
     title: 'Stop',
     risk: 'none',
     run: ({ run }) => void parts.operations.stop(run.operationId),
   };
   let wasStopped = true;
-  const looks: Actions[0] = async ({ run }) => {
+  const inspects: Actions[0] = async ({ run }) => {
     await new Promise((resolve) => setImmediate(resolve));
     wasStopped = run.signal.aborted;
   };
-  await sequence({ steps: [stops, part(looks)] });
+  await sequence({ steps: [stops, part(inspects)] });
   expect(wasStopped).toBe(true);
 });
 
 it.each([
   [[], { state: 'succeeded', steps: [{ step: 'Read', detail: 'all disks' }] }, 'checks,reads,locks,writes'],
   [['No.'], { failure: { kind: 'refused' } }, 'checks,reads'],
-  [[outdated('restore', 'orders', 'other data')], { failure: { kind: 'consentOutdated' } }, 'checks,reads'],
+  [[outdatedPreviewError('restore', 'orders', 'other data')], { failure: { kind: 'consentOutdated' } }, 'checks,reads'],
 ])(
   'a change that is planned later reads its facts in its operation, before the lock (%#)',
   async (refusals, end, order) => {

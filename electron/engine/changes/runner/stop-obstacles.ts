@@ -1,14 +1,14 @@
 /** What the engine's own observations say against a planned stop of a node. Pure. */
 import type { Consent } from '../../../contract/consent.ts';
-import { wayWithout } from '../../hosts/registry/host-in-use.ts';
-import { type ClusterStatus, hostOf, isServing, memberById } from '../../monitoring/status/cluster-status.ts';
+import { lostHostAdvice } from '../../hosts/registry/host-in-use.ts';
+import { type ClusterStatus, hostNameOf, isServing, memberById } from '../../monitoring/status/cluster-status.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
-import { isCutByFault, losses } from '../../monitoring/status/node-words.ts';
+import { isCutByFault, describeFailedMembers } from '../../monitoring/status/node-words.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep, remediesOf } from '../../state/failures/pure/advice.ts';
-import { changesSince, consentOutdated, otherCluster, presentFacts } from './consent.ts';
+import { changesSinceConsent, consentOutdatedError, clusterIdentityChanges, currentConsent } from './consent.ts';
 import { memberOf } from './follow.ts';
 
 export interface PlannedStop {
@@ -20,7 +20,7 @@ export interface PlannedStop {
 }
 
 /** True if the other voters are seen to be a quorum. */
-export function canSpare(status: ClusterStatus, nodeId: string): boolean {
+export function canSpareNode(status: ClusterStatus, nodeId: string): boolean {
   const { memberSlot } = memberOf(status, nodeId);
   return status.working.filter((slot) => slot !== memberSlot).length >= status.quorumSize;
 }
@@ -31,23 +31,23 @@ export function isDownAnyway(status: ClusterStatus): boolean {
 }
 
 /** null: nothing speaks against it. */
-export function obstacleTo(stop: PlannedStop, status: ClusterStatus): FailureError | null {
+export function obstacleToStop(stop: PlannedStop, status: ClusterStatus): FailureError | null {
   const { nodeId, consent } = stop;
-  const other = otherCluster(consent, status);
-  if (other.length > 0) return consentOutdated(status, other, 'No further node was stopped.');
+  const other = clusterIdentityChanges(consent, status);
+  if (other.length > 0) return consentOutdatedError(status, other, 'No further node was stopped.');
   const { name, standing } = memberOf(status, nodeId);
   if (consent.outage || standing !== 'voter') return null;
-  const outage = !canSpare(status, nodeId) && !isDownAnyway(status);
-  const changes = changesSince(consent, { ...presentFacts(status), outage }, status);
-  if (changes.length === 0) return besideMaintenance(stop, status, maintenanceOf(status)?.nodeId);
+  const outage = !canSpareNode(status, nodeId) && !isDownAnyway(status);
+  const changes = changesSinceConsent(consent, { ...currentConsent(status), outage }, status);
+  if (changes.length === 0) return maintenanceConflict(stop, status, maintenanceOf(status)?.nodeId);
   if (consent.serving.length === 0) return wouldLoseQuorum(stop, status);
-  return consentOutdated(status, changes, `${name} was not stopped.`);
+  return consentOutdatedError(status, changes, `${name} was not stopped.`);
 }
 
 /** True if waiting for more samples would not change the verdict. */
-export function isDecided(stop: PlannedStop, status: ClusterStatus): boolean {
+export function isStopDecided(stop: PlannedStop, status: ClusterStatus): boolean {
   const { nodeId, consent, away } = stop;
-  if (consent.outage || otherCluster(consent, status).length > 0) return true;
+  if (consent.outage || clusterIdentityChanges(consent, status).length > 0) return true;
   const { memberSlot, standing } = memberOf(status, nodeId);
   if (standing !== 'voter') return true;
   const lost = status.members.filter(
@@ -55,7 +55,7 @@ export function isDecided(stop: PlannedStop, status: ClusterStatus): boolean {
   );
   if (lost.length > 0) return lost.some((one) => one.fresh && staysOut(one));
   return (
-    canSpare(status, nodeId) || status.leader === null || staysWithoutQuorum(status, { away, without: memberSlot })
+    canSpareNode(status, nodeId) || status.leader === null || staysWithoutQuorum(status, { away, without: memberSlot })
   );
 }
 
@@ -75,20 +75,20 @@ function staysOut({ service }: MemberStatus): boolean {
 }
 
 /** A node in maintenance may go down at any moment, so the quorum must not need it, unless the preview warned of it. */
-export function besideMaintenance(
+export function maintenanceConflict(
   { nodeId, verb, consent }: PlannedStop,
   status: ClusterStatus,
   holderId: string | undefined,
 ): FailureError | null {
   const holder = memberById(status, holderId);
-  if (holder === undefined || holderId === consent.maintenance || !canSpare(status, nodeId)) return null;
+  if (holder === undefined || holderId === consent.maintenance || !canSpareNode(status, nodeId)) return null;
   const member = memberOf(status, nodeId);
   const staying = status.working.filter((slot) => slot !== member.memberSlot && slot !== holder.memberSlot);
   if (!status.working.includes(member.memberSlot) || staying.length >= status.quorumSize) return null;
-  const host = hostOf(status, holder);
+  const host = hostNameOf(status, holder);
   return new FailureError({
     kind: 'wouldLoseQuorum',
-    host: hostOf(status, member),
+    host: hostNameOf(status, member),
     message: `Cannot ${verb} ${member.name} now: that could stop writes. ${host} is in maintenance, and may go down at any moment.`,
     nextStep: 'End the maintenance, then run this again.',
     remedies: [{ kind: 'endMaintenance', host }],
@@ -101,27 +101,27 @@ function wouldLoseQuorum({ nodeId, verb }: PlannedStop, status: ClusterStatus): 
   const isByFault = out.some((one) => one.pausedBy !== null || one.disabledBy.length > 0 || isCutByFault(one, status));
   return new FailureError({
     kind: 'wouldLoseQuorum',
-    host: hostOf(status, member),
-    message: `Cannot ${verb} ${member.name} now: that would leave fewer than ${status.quorumSize} nodes working. ${losses(status).join(' ')}`,
+    host: hostNameOf(status, member),
+    message: `Cannot ${verb} ${member.name} now: that would leave fewer than ${status.quorumSize} nodes working. ${describeFailedMembers(status).join(' ')}`,
     ...(isByFault
-      ? asNextStep(healFirst(status))
+      ? asNextStep(healFirstAdvice(status))
       : asNextStep(
           {
             text: 'Bring back the nodes that are not working, then run this again.',
             ...remediesOf(nextStepsOf(status)),
           },
-          ...waysWithout(status, out),
+          ...remediesWithout(status, out),
         )),
   });
 }
 
-export function healFirst({ cluster }: ClusterStatus): Advice {
+export function healFirstAdvice({ cluster }: ClusterStatus): Advice {
   return advice('Heal the fault, then run this again.', { kind: 'healFaults', cluster: cluster.name });
 }
 
 /** Advice for hosts that do not answer and may never return. */
-function waysWithout(status: ClusterStatus, out: readonly MemberStatus[]): Advice[] {
+function remediesWithout(status: ClusterStatus, out: readonly MemberStatus[]): Advice[] {
   return out
     .filter(({ alive }) => alive === null)
-    .map((one) => wayWithout({ cluster: status.cluster.name, node: one.name, host: hostOf(status, one) }));
+    .map((one) => lostHostAdvice({ cluster: status.cluster.name, node: one.name, host: hostNameOf(status, one) }));
 }

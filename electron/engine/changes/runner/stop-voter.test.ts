@@ -1,6 +1,6 @@
 /** When a stop needs the nodes' turn. `actions/stop-voter.test.ts` holds stops to their previews. */
 import { expect, it } from 'vitest';
-import { STOP_TURN_MS, type TurnResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
+import { STOP_LOCK_TTL_MS, type LockResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { type Example, nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
 import { failureOf } from '../../state/failures/failure.ts';
@@ -20,7 +20,7 @@ function stop(port: NodePort, outage = false, serving: number[] = []) {
   return stopVoter(port, planned, async () => null).catch(failureOf);
 }
 
-function answering(answer: TurnResult, example: Example = whole): ScriptedCluster {
+function answering(answer: LockResult, example: Example = whole): ScriptedCluster {
   const cluster = new ScriptedCluster(example);
   cluster.answer = () => answer;
   return cluster;
@@ -83,17 +83,17 @@ it('asks another node that works, and releases only its own turn', async () => {
   await stop({ ...cluster, agents: { call } as NodePort['agents'] });
   const about = { nodeId: nodeIdOf(3), forNodeId: nodeIdOf(2) };
   expect(requests).toMatchObject([
-    { ...about, forMs: STOP_TURN_MS, isStop: true, allowsDegraded: true },
+    { ...about, forMs: STOP_LOCK_TTL_MS, isStop: true, allowsDegraded: true },
     { ...about, turnId: 't', isForced: true },
   ]);
 });
 
 it('names the way back to a quorum that can spare the node', async () => {
-  const waysOf = async (example: Example) =>
+  const routesOf = async (example: Example) =>
     (await stop(new ScriptedCluster(example)))?.remedies?.map(({ kind }) => kind);
-  expect(await waysOf(withoutThird)).toEqual(['startNode']);
-  expect(await waysOf({ ...withoutThird, partition: [[1, 2], [3]] })).toEqual(['healFaults']);
-  expect(await waysOf({ voters: 3, change: { 3: { ageMs: 60_000 } } })).toContain('replaceNode');
+  expect(await routesOf(withoutThird)).toEqual(['startNode']);
+  expect(await routesOf({ ...withoutThird, partition: [[1, 2], [3]] })).toEqual(['healFaults']);
+  expect(await routesOf({ voters: 3, change: { 3: { ageMs: 60_000 } } })).toContain('replaceNode');
 });
 
 it('stops a learner although a voter of the preview no longer serves', async () => {

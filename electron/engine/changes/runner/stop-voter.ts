@@ -4,82 +4,84 @@
  * while the other voters are a quorum, and to one node at a time.
  */
 import {
-  STOP_TURN_MS,
-  TURN_CALL_MS,
-  type TurnRefusal,
+  STOP_LOCK_TTL_MS,
+  LOCK_CALL_TIMEOUT_MS,
+  type LockRefusal,
 } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
-import { type ClusterStatus, hostOf } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, hostNameOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
-import { askForLock } from './ask-for-lock.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
+import { requestMaintenanceLock } from './ask-for-lock.ts';
 import { needsEveryVoter } from './consent.ts';
-import { awaitReports, follow, memberOf } from './follow.ts';
+import { awaitReports, waitForStatus, memberOf } from './follow.ts';
 import {
-  besideMaintenance,
-  canSpare,
-  isDecided,
-  obstacleTo,
+  maintenanceConflict,
+  canSpareNode,
+  isStopDecided,
+  obstacleToStop,
   type PlannedStop,
   staysWithoutQuorum,
 } from './stop-obstacles.ts';
-import { followWork, WorkWatch } from './work-watch.ts';
+import { waitWhileProgressing, ProgressMonitor } from './work-watch.ts';
 
-export type Stopping = PlannedStop & { readonly signal: AbortSignal };
+export type StopRequest = PlannedStop & { readonly signal: AbortSignal };
 
 /** Outlasts the lock of a console that was killed. */
-const FREE_WITHIN_MS = STOP_TURN_MS + 5000;
+const FREE_WITHIN_MS = STOP_LOCK_TTL_MS + 5000;
 const ASK_AGAIN_MS = 250;
 const LATE_ANSWERS = 3;
 
 /**
  * Runs `work`, which must stop the node first and may then wait until it is back. Throws FailureError
- * `consentOutdated`, `wouldLoseQuorum` and `busy` without running it.
+ * `consentOutdatedError`, `wouldLoseQuorum` and `busy` without running it.
  */
-export async function stopVoter<T>(port: NodePort, stop: Stopping, work: () => Promise<T>): Promise<T> {
-  const turnId = await admit(port, stop);
+export async function stopVoter<T>(port: NodePort, stop: StopRequest, work: () => Promise<T>): Promise<T> {
+  const lockId = await admit(port, stop);
   try {
     return await work();
   } finally {
-    if (turnId !== undefined) await release(port, stop, turnId);
+    if (lockId !== undefined) await release(port, stop, lockId);
   }
 }
 
 /** The engine's part of the check. Call it before work that only a stop would need, such as a hand-over. */
-export async function checkStop(port: NodePort, stop: Stopping): Promise<ClusterStatus> {
+export async function checkStop(port: NodePort, stop: StopRequest): Promise<ClusterStatus> {
   const { clusterId } = stop.consent;
-  const wait = { clusterId, timeoutMs: limitMs.election, signal: stop.signal };
-  const status = (await followWork(port, wait, (now) => (isDecided(stop, now) ? now : null))) ?? port.status(clusterId);
-  const obstacle = obstacleTo(stop, status);
+  const wait = { clusterId, timeoutMs: timeoutsMs.election, signal: stop.signal };
+  const status =
+    (await waitWhileProgressing(port, wait, (now) => (isStopDecided(stop, now) ? now : null))) ??
+    port.status(clusterId);
+  const obstacle = obstacleToStop(stop, status);
   if (obstacle !== null) throw obstacle;
   return status;
 }
 
 /** Returns the id of the lock to release afterwards, if there is one. */
-async function admit(port: NodePort, stop: Stopping): Promise<string | undefined> {
+async function admit(port: NodePort, stop: StopRequest): Promise<string | undefined> {
   const { nodeId, consent, signal } = stop;
   const { clusterId } = consent;
-  const watch = new WorkWatch(port.status(clusterId));
+  const watch = new ProgressMonitor(port.status(clusterId));
   let sinceUnixMs = port.clock();
   for (let lateAnswers = 0; ; ) {
     const status = await checkStop(port, stop);
     const { standing, memberSlot } = memberOf(status, nodeId);
     if (standing !== 'voter' || needsEveryVoter(status) || staysWithoutQuorum(status)) return undefined;
-    if (consent.outage && !canSpare(status, nodeId)) return undefined;
+    if (consent.outage && !canSpareNode(status, nodeId)) return undefined;
     if (!grantsLocks(status)) return checkOnNews(port, stop);
     const askedAtUnixMs = port.clock();
     const result = await ask(status, nodeId, (asked) =>
       port.agents.call(asked.hostId, 'takeTurn', {
         ...about(asked, nodeId),
-        forMs: STOP_TURN_MS,
+        forMs: STOP_LOCK_TTL_MS,
         allowsDegraded: true,
         isStop: true,
       }),
     );
     if (result.kind === 'done') {
       // A console that was suspended meanwhile may no longer have it.
-      const isLate = port.clock() - askedAtUnixMs > STOP_TURN_MS / 2 && !consent.outage;
+      const isLate = port.clock() - askedAtUnixMs > STOP_LOCK_TTL_MS / 2 && !consent.outage;
       // A node in maintenance keeps its lock.
       if (!isLate) return result.isChanged ? result.turnId : undefined;
       if (++lateAnswers < LATE_ANSWERS) continue;
@@ -89,16 +91,16 @@ async function admit(port: NodePort, stop: Stopping): Promise<string | undefined
     // With too few voters, another console may have just removed one.
     if (result.kind === 'noAnswer' || result.kind === 'tooFewVoters') return checkOnNews(port, stop);
     if (result.inMaintenance !== undefined) {
-      const obstacle = besideMaintenance(stop, status, result.inMaintenance);
+      const obstacle = maintenanceConflict(stop, status, result.inMaintenance);
       if (obstacle !== null) throw obstacle;
       return undefined;
     }
     // Nodes and engine agree that the stop takes nothing from the cluster.
     if (result.isIdle && (status.leader === null || !status.working.includes(memberSlot))) return undefined;
     if (watch.hasProgressed(status)) sinceUnixMs = port.clock();
-    const patienceMs = result.kind === 'held' ? FREE_WITHIN_MS : limitMs.election;
+    const patienceMs = result.kind === 'held' ? FREE_WITHIN_MS : timeoutsMs.election;
     if (port.clock() - sinceUnixMs >= patienceMs) throw refusedByNodes(stop, await checkStop(port, stop), result);
-    await follow(port, { clusterId, timeoutMs: ASK_AGAIN_MS, signal }, () => null);
+    await waitForStatus(port, { clusterId, timeoutMs: ASK_AGAIN_MS, signal }, () => null);
   }
 }
 
@@ -108,7 +110,7 @@ function grantsLocks({ members }: ClusterStatus): boolean {
 }
 
 /** Where the nodes grant no lock, samples that were taken from now on decide. */
-async function checkOnNews(port: NodePort, stop: Stopping): Promise<undefined> {
+async function checkOnNews(port: NodePort, stop: StopRequest): Promise<undefined> {
   const { consent, signal } = stop;
   if (consent.outage) return;
   const sinceUnixMs = port.clock();
@@ -118,28 +120,28 @@ async function checkOnNews(port: NodePort, stop: Stopping): Promise<undefined> {
 }
 
 /** If this fails, the lock ends by itself. */
-async function release(port: NodePort, { nodeId, consent }: Stopping, turnId: string): Promise<void> {
+async function release(port: NodePort, { nodeId, consent }: StopRequest, turnId: string): Promise<void> {
   await ask(port.status(consent.clusterId), nodeId, (asked) =>
     port.agents.call(asked.hostId, 'releaseTurn', { ...about(asked, nodeId), isForced: true, turnId }),
   );
 }
 
 /** A node that does not answer would only let the call time out. */
-function ask(status: ClusterStatus, nodeId: string, call: Parameters<typeof askForLock>[1]) {
+function ask(status: ClusterStatus, nodeId: string, call: Parameters<typeof requestMaintenanceLock>[1]) {
   const members = status.members.filter(({ alive }) => alive);
-  return askForLock({ ...status, members }, call, (one) => one.nodeId !== nodeId);
+  return requestMaintenanceLock({ ...status, members }, call, (one) => one.nodeId !== nodeId);
 }
 
 function about(asked: MemberStatus, forNodeId: string) {
-  return { nodeId: asked.nodeId, forNodeId, timeoutMs: TURN_CALL_MS } as const;
+  return { nodeId: asked.nodeId, forNodeId, timeoutMs: LOCK_CALL_TIMEOUT_MS } as const;
 }
 
-function refusedByNodes({ nodeId, verb }: PlannedStop, status: ClusterStatus, refusal: TurnRefusal): FailureError {
+function refusedByNodes({ nodeId, verb }: PlannedStop, status: ClusterStatus, refusal: LockRefusal): FailureError {
   const member = memberOf(status, nodeId);
   const isHeld = refusal.kind === 'held';
   return new FailureError({
     kind: isHeld ? 'busy' : 'wouldLoseQuorum',
-    host: hostOf(status, member),
+    host: hostNameOf(status, member),
     message: `The nodes do not allow this console to ${verb} ${member.name} now. ${refusal.reason}`,
     nextStep: `${isHeld ? 'Wait until that operation has finished' : 'Bring back the nodes that are not working'}, then run this again.`,
     remedies: [{ kind: 'showStatus', cluster: status.cluster.name }],

@@ -1,20 +1,20 @@
 /** Waits for nodes as long as they advance: while they start, fetch or load a snapshot, or catch up. */
-import type { NodeWork } from '../../../../cluster-node/shared/contract/common/node-work.ts';
+import type { NodeWorkProgress } from '../../../../cluster-node/shared/contract/common/node-work.ts';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { isSilent, type MemberStatus } from '../../monitoring/status/member-status.ts';
-import type { Wait } from '../../monitoring/telemetry/observations.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { isSilentMember, type MemberStatus } from '../../monitoring/status/member-status.ts';
+import type { StatusWait } from '../../monitoring/telemetry/observations.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import type { StepReport } from '../../state/operations/operations.ts';
 import { transferReport } from '../../state/operations/transfer.ts';
-import { type Followed, follow, hasCaughtUp, headNow } from './follow.ts';
+import { type StatusSource, waitForStatus, hasCaughtUp, catchUpTargetSlot } from './follow.ts';
 
 /** A node that begins more snapshots than this in one wait is going in circles. */
-const MOST_SNAPSHOTS = 5;
+const MAX_SNAPSHOTS = 5;
 /** A node that does not answer counts as alive for this long after its CPU time has grown. */
 const COMPUTES_FOR_MS = 5000;
 
-const doing: Record<NodeWork['kind'], string> = {
+const doing: Record<NodeWorkProgress['kind'], string> = {
   compute: 'does not respond',
   check: 'is verifying the backup',
   import: 'is reading the backup',
@@ -24,7 +24,7 @@ const doing: Record<NodeWork['kind'], string> = {
   replay: 'is replaying its log',
 };
 
-export interface Watched {
+export interface ProgressTarget {
   /** Default: all members. */
   readonly nodeId?: string;
   /** Decided and applied slots are progress up to this one. Default: the highest at the beginning. */
@@ -32,23 +32,27 @@ export interface Watched {
   readonly report?: StepReport | undefined;
 }
 
-/** Like `follow`, but the timeout counts from the last progress of a node. */
-export function followWork<T>(port: Followed, wait: Wait & Watched, probe: (status: ClusterStatus) => T | null) {
+/** Like `waitForStatus`, but the timeout counts from the last progress of a node. */
+export function waitWhileProgressing<T>(
+  port: StatusSource,
+  wait: StatusWait & ProgressTarget,
+  probe: (status: ClusterStatus) => T | null,
+) {
   let last = port.status(wait.clusterId);
-  const watch = new WorkWatch(last, wait);
+  const watch = new ProgressMonitor(last, wait);
   // Without observations, the last one must not stretch the wait.
   let heardAtMs = performance.now();
-  const isSlow = () => watch.isSlow && performance.now() - heardAtMs < limitMs.reports;
-  return follow(port, { ...wait, isSlow, hasProgressed: () => watch.hasProgressed(last) }, (status) => {
+  const isSlow = () => watch.isSlow && performance.now() - heardAtMs < timeoutsMs.reports;
+  return waitForStatus(port, { ...wait, isSlow, hasProgressed: () => watch.hasProgressed(last) }, (status) => {
     heardAtMs = performance.now();
     return probe((last = status));
   });
 }
 
-export class WorkWatch {
+export class ProgressMonitor {
   /** A node is at work but cannot tell how far it is: it only computes, or its release reports no progress. */
   isSlow = false;
-  readonly #watched: Watched;
+  readonly #watched: ProgressTarget;
   readonly #head: number;
   /** The highest figure of each piece of work. A node that crashes and begins again does not pass it. */
   readonly #marks = new Map<string, number>();
@@ -56,9 +60,9 @@ export class WorkWatch {
   readonly #snapshots = new Set<number>();
   #shown: { readonly key: string; readonly tell: ReturnType<typeof transferReport> } | null = null;
 
-  constructor(first: ClusterStatus, watched: Watched = {}) {
+  constructor(first: ClusterStatus, watched: ProgressTarget = {}) {
     this.#watched = watched;
-    this.#head = watched.head ?? headNow(first);
+    this.#head = watched.head ?? catchUpTargetSlot(first);
     this.hasProgressed(first);
   }
 
@@ -69,7 +73,7 @@ export class WorkWatch {
     this.isSlow =
       members.some(isOlderAtWork) ||
       members.some(
-        (one) => isTooBusyToTell(one) && nowUnixMs - (one.observation?.observedAtUnixMs ?? 0) < limitMs.start,
+        (one) => isTooBusyToReport(one) && nowUnixMs - (one.observation?.observedAtUnixMs ?? 0) < timeoutsMs.start,
       ) ||
       nowUnixMs - this.#computedAtUnixMs < COMPUTES_FOR_MS;
     this.#show(members);
@@ -86,7 +90,7 @@ export class WorkWatch {
   #hasWorked(member: MemberStatus): boolean {
     const work = workOf(member);
     if (!work || work.kind === 'compute') return false;
-    if (work.slot !== undefined && this.#snapshots.add(work.slot).size > MOST_SNAPSHOTS) return false;
+    if (work.slot !== undefined && this.#snapshots.add(work.slot).size > MAX_SNAPSHOTS) return false;
     return this.#passes(keyOf(member, work), work.done);
   }
 
@@ -107,10 +111,11 @@ export class WorkWatch {
   #show(members: readonly MemberStatus[]): void {
     const { report } = this.#watched;
     if (report === undefined) return;
-    const member = members.find((one) => hasBytes(workOf(one))) ?? members.find((one) => sayWork(one) !== null);
+    const member =
+      members.find((one) => hasBytes(workOf(one))) ?? members.find((one) => describeNodeWork(one) !== null);
     if (member === undefined) return this.#showSlots(members, report);
     const work = workOf(member);
-    if (!work || !hasBytes(work)) return report.progress(0, `${member.name} ${sayWork(member)}`);
+    if (!work || !hasBytes(work)) return report.progress(0, `${member.name} ${describeNodeWork(member)}`);
     const progress: StepReport['progress'] = (ratio, figures) =>
       report.progress(ratio, `${member.name} ${doing[work.kind]}: ${figures}`);
     const key = keyOf(member, work);
@@ -130,7 +135,7 @@ export class WorkWatch {
 }
 
 /** Continues a sentence that begins with the node. null: it is not known to do long work. */
-export function sayWork(member: MemberStatus): string | null {
+export function describeNodeWork(member: MemberStatus): string | null {
   if (isOlderAtWork(member)) return 'runs an earlier release, which reports no progress, so it gets more time';
   const work = workOf(member);
   if (!work || work.kind === 'compute') return null;
@@ -139,11 +144,12 @@ export function sayWork(member: MemberStatus): string | null {
 }
 
 const workOf = ({ sample, service }: MemberStatus) => (sample ?? service)?.work;
-const keyOf = ({ nodeId }: MemberStatus, { kind, slot }: NodeWork) => `${nodeId} ${kind} ${slot}`;
-const hasBytes = (work: NodeWork | null | undefined) => !!work && work.kind !== 'compute' && work.kind !== 'replay';
+const keyOf = ({ nodeId }: MemberStatus, { kind, slot }: NodeWorkProgress) => `${nodeId} ${kind} ${slot}`;
+const hasBytes = (work: NodeWorkProgress | null | undefined) =>
+  !!work && work.kind !== 'compute' && work.kind !== 'replay';
 
 /** Its host reports, but is so short of CPU that neither node nor service manager answers in time. */
-export function isTooBusyToTell({ observation }: MemberStatus): boolean {
+export function isTooBusyToReport({ observation }: MemberStatus): boolean {
   return observation?.isHostBusy === true && observation.sample === null && observation.service.state === 'unknown';
 }
 
@@ -151,5 +157,5 @@ function isOlderAtWork(member: MemberStatus): boolean {
   const { sample, service } = member;
   if (workOf(member) !== undefined) return false;
   if (sample !== null) return sample.votes && sample.quorumConnected && sample.behind !== null;
-  return service?.state === 'running' && service.reason !== null && service.restarts === 0 && !isSilent(member);
+  return service?.state === 'running' && service.reason !== null && service.restarts === 0 && !isSilentMember(member);
 }

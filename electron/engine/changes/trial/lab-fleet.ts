@@ -5,25 +5,25 @@
  */
 import { existsSync } from 'node:fs';
 import type { z } from 'zod';
-import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { labStatusSchema } from '../../../contract/lab.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { type LabStatus, labDown, labStatus, labUp } from '../../hosts/lab/lab.ts';
 import type { LabState } from '../../hosts/lab/lab-state.ts';
-import { labResidue, type ResidueScope, settledResidue } from '../../hosts/lab/residue.ts';
-import { hostObstacle } from '../../state/computer/system.ts';
+import { labResidue, type ResidueScope, residueAfterSettling } from '../../hosts/lab/residue.ts';
+import { whyCannotHostNodes } from '../../state/computer/system.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { StoredHost } from '../../state/store/records.ts';
-import { create } from '../clusters/new-cluster.ts';
-import { apply } from '../clusters/provisioning.ts';
-import { destroy } from '../install/cluster/removal.ts';
-import { type ProvisioningParts, WHOLE } from '../install/cluster/rollout.ts';
-import { forgetLeftIn } from '../members/returned-host.ts';
+import { createClusterChange } from '../clusters/new-cluster.ts';
+import { applyChange } from '../clusters/provisioning.ts';
+import { destroyClusterChange } from '../install/cluster/removal.ts';
+import { type ProvisioningParts, CLUSTER_WIDE_STEP } from '../install/cluster/rollout.ts';
+import { forgetOrphanedNodesIn } from '../members/returned-host.ts';
 import { refuseConflict } from '../runner/conflicts.ts';
-import { resultOf } from '../runner/outcomes.ts';
+import { stepResultOf } from '../runner/outcomes.ts';
 import { runChange } from '../runner/runner.ts';
-import { placesOf } from './lab-scope.ts';
+import { labPortsOf } from './lab-scope.ts';
 
 const CLUSTER_NAME = 'demo';
 const LAB_CLUSTER = { peerPort: null, clientPort: null, place: 'home', dataFolders: {} } as const;
@@ -34,10 +34,10 @@ export interface LabParts extends ProvisioningParts {
 }
 
 export async function viewLab(parts: LabParts): Promise<z.infer<typeof labStatusSchema>> {
-  if (hostObstacle !== null) return { running: false, hosts: [], residue: [], obstacle: hostObstacle };
+  if (whyCannotHostNodes !== null) return { running: false, hosts: [], residue: [], obstacle: whyCannotHostNodes };
   const { root, store } = parts;
   const { running, state } = await labStatus(root);
-  const residue = running ? [] : await labResidue(root, { hosts: state?.hosts ?? [], ports: placesOf(store) });
+  const residue = running ? [] : await labResidue(root, { hosts: state?.hosts ?? [], ports: labPortsOf(store) });
   return {
     running,
     hosts: (state?.hosts ?? []).map((host) => ({
@@ -53,7 +53,7 @@ export async function viewLab(parts: LabParts): Promise<z.infer<typeof labStatus
 
 /** Throws FailureError `noLab` on other systems than Linux, and `busy` while an operation runs on the lab or its clusters. */
 function refuseUnlessReady(parts: LabParts): void {
-  if (hostObstacle !== null) throw new FailureError({ kind: 'noLab', ...hostObstacle });
+  if (whyCannotHostNodes !== null) throw new FailureError({ kind: 'noLab', ...whyCannotHostNodes });
   const ofLab = parts.store.listClusters().flatMap((one) => (one.origin === 'lab' ? one.clusterId : []));
   refuseConflict(parts.operations, { cluster: null, touches: { reserves: ['lab', ...ofLab] } });
 }
@@ -70,15 +70,15 @@ export function beginLabUp(parts: LabParts, hosts: number): Operation {
 /** Starts hosts and creates a cluster on them. If the lab already has a cluster, provisions that one again. */
 export function beginTrial(parts: LabParts, nodes: number): Operation {
   refuseUnlessReady(parts);
-  const title = `Try it on this computer with ${counted(nodes, 'node')}`;
+  const title = `Try it on this computer with ${pluralize(nodes, 'node')}`;
   return parts.operations.begin({ kind: 'labUp', title, reserves: ['lab'] }, async (run) => {
     const hosts = await bringUp(parts, nodes, run);
     const existing = parts.store.listClusters().find((one) => one.origin === 'lab' && one.lifecycle !== 'destroying');
     const hostIds = hosts.slice(0, nodes).map((host) => host.hostId);
     if (existing === undefined)
-      return runChange(parts, create, { order: { ...LAB_CLUSTER, name: freeName(parts), hostIds }, run });
+      return runChange(parts, createClusterChange, { order: { ...LAB_CLUSTER, name: freeName(parts), hostIds }, run });
     run.concerns(existing.clusterId);
-    return runChange(parts, apply, { order: { clusterId: existing.clusterId }, run });
+    return runChange(parts, applyChange, { order: { clusterId: existing.clusterId }, run });
   });
 }
 
@@ -99,16 +99,16 @@ async function bringUp(parts: LabParts, count: number, run: OperationRun): Promi
       nextStep: 'Add your own hosts.',
     });
   run.announce([
-    { ...WHOLE, step: 'Start hosts' },
-    { ...WHOLE, step: 'Add hosts' },
+    { ...CLUSTER_WIDE_STEP, step: 'Start hosts' },
+    { ...CLUSTER_WIDE_STEP, step: 'Add hosts' },
   ]);
-  const { lab } = await run.step({ ...WHOLE, step: 'Start hosts' }, async () => {
+  const { lab } = await run.step({ ...CLUSTER_WIDE_STEP, step: 'Start hosts' }, async () => {
     const before = await labStatus(root);
     const lab = await labUp({ root, hosts: count, server: { execPath: resources.nodeExecutable, script } });
     const isUnchanged = before.running && before.state?.hosts.length === lab.hosts.length;
     return { state: isUnchanged ? 'unchanged' : 'succeeded', detail: `${lab.hosts.length} SSH servers`, lab };
   });
-  const added = await run.step({ ...WHOLE, step: 'Add hosts' }, async () => {
+  const added = await run.step({ ...CLUSTER_WIDE_STEP, step: 'Add hosts' }, async () => {
     const hosts = await Promise.all(lab.hosts.map((host) => addHost(parts, lab, host)));
     return { state: 'succeeded', detail: hosts.map((host) => host.name).join(', '), hosts };
   });
@@ -148,20 +148,20 @@ async function takeDown(parts: LabParts, run: OperationRun): Promise<string> {
   const { root, store } = parts;
   const labHosts = store.listHosts().filter((host) => host.origin === 'lab');
   const before = await statusBeforeDown(parts);
-  const scope: ResidueScope = { hosts: before.state?.hosts ?? [], ports: placesOf(store) };
+  const scope: ResidueScope = { hosts: before.state?.hosts ?? [], ports: labPortsOf(store) };
   if (before.running) await destroyClusters(parts, labHosts, run);
-  await run.step({ ...WHOLE, step: 'Remove hosts' }, async () => {
+  await run.step({ ...CLUSTER_WIDE_STEP, step: 'Remove hosts' }, async () => {
     await Promise.all(labHosts.map((host) => parts.agents.detach(host.hostId)));
     const { processesEnded } = await labDown(root);
-    forgetLeftIn(store, before.state?.root ?? root);
+    forgetOrphanedNodesIn(store, before.state?.root ?? root);
     await forget(parts, labHosts);
     return {
       state: 'succeeded',
       detail: `${processesEnded} ${processesEnded === 1 ? 'process' : 'processes'} terminated`,
     };
   });
-  await run.step({ ...WHOLE, step: 'Verify' }, async () => {
-    const residue = await settledResidue(root, scope, run.signal);
+  await run.step({ ...CLUSTER_WIDE_STEP, step: 'Verify' }, async () => {
+    const residue = await residueAfterSettling(root, scope, run.signal);
     if (residue.length === 0) return { state: 'succeeded', detail: 'nothing is left' };
     throw new FailureError({
       kind: 'residue',
@@ -188,10 +188,10 @@ async function destroyClusters(parts: LabParts, labHosts: readonly StoredHost[],
   const ids = new Set(labHosts.flatMap((host) => store.listMembersOnHost(host.hostId).map((one) => one.clusterId)));
   for (const clusterId of ids) {
     const { name } = store.cluster(clusterId);
-    await run.step({ ...WHOLE, step: `Destroy ${name}` }, async () => {
+    await run.step({ ...CLUSTER_WIDE_STEP, step: `Destroy ${name}` }, async () => {
       try {
-        const outcome = await runChange(parts, destroy, { order: { clusterId }, confirmName: name, run });
-        return resultOf(outcome);
+        const outcome = await runChange(parts, destroyClusterChange, { order: { clusterId }, confirmName: name, run });
+        return stepResultOf(outcome);
       } catch (error) {
         run.signal.throwIfAborted();
         return { state: 'unknown', detail: failureOf(error).message };

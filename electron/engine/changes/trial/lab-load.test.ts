@@ -6,7 +6,7 @@ function partsOf(given: Partial<StoredCluster>): LoadParts {
   const cluster = { name: 'orders', lifecycle: 'provisioned', ...given } as StoredCluster;
   return {
     store: { cluster: () => cluster, getCluster: () => cluster, listMembers: () => [] },
-    ways: { toPorts: () => Promise.reject(new Error('a node was called')) },
+    routes: { toPorts: () => Promise.reject(new Error('a node was called')) },
   };
 }
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TRIAL_PREFIX } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
-import type { ClientWays } from '../../hosts/registry/client-ways.ts';
+import type { ClientRoutes } from '../../hosts/registry/client-ways.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
@@ -13,7 +13,7 @@ const TIMEOUTS = { callMs: 1500, connectMs: 1000 };
 
 export interface LoadParts {
   readonly store: Pick<FleetStore, 'cluster' | 'getCluster' | 'listMembers'>;
-  readonly ways: Pick<ClientWays, 'toPorts'>;
+  readonly routes: Pick<ClientRoutes, 'toPorts'>;
 }
 
 /** Throws FailureError `notFound`, and `noLab` for a cluster on the operator's own hosts. */
@@ -35,15 +35,15 @@ export async function* lightLoad(
 
 /** Like a real client, it stays with one node until a call fails, and then takes the next. */
 async function work(
-  { store, ways }: LoadParts,
+  { store, routes }: LoadParts,
   { clusterId, client, signal }: { clusterId: string; client: number; signal: AbortSignal | undefined },
 ): Promise<void> {
   const isWanted = () => !signal?.aborted && (store.getCluster(clusterId)?.lifecycle ?? 'destroying') !== 'destroying';
-  for (let turn = client, count = 0; isWanted(); turn++) {
-    const all = await ways.toPorts(store.cluster(clusterId), store.listMembers(clusterId));
-    const way = all[turn % all.length];
-    if (way === undefined) return;
-    const etcd = new EtcdClient(way, TIMEOUTS);
+  for (let attempt = client, count = 0; isWanted(); attempt++) {
+    const all = await routes.toPorts(store.cluster(clusterId), store.listMembers(clusterId));
+    const route = all[attempt % all.length];
+    if (route === undefined) return;
+    const etcd = new EtcdClient(route, TIMEOUTS);
     try {
       while (isWanted()) {
         const key = `${TRIAL_PREFIX}client-${client + 1}/key-${(count++ % KEYS_PER_CLIENT) + 1}`;

@@ -7,11 +7,11 @@ import type { FleetStore } from '../../state/store/store.ts';
 /** The lab's SSH servers, and the nodes on its hosts. Throws FailureError if the lab cannot be read. */
 export async function labScope(root: string, store: FleetStore): Promise<ResidueScope> {
   const { state } = await labStatus(root);
-  return { hosts: state?.hosts ?? [], ports: placesOf(store) };
+  return { hosts: state?.hosts ?? [], ports: labPortsOf(store) };
 }
 
 /** The lab's hosts in the fleet, and the ports of their nodes. */
-export function placesOf(store: FleetStore): ResidueScope['ports'] {
+export function labPortsOf(store: FleetStore): ResidueScope['ports'] {
   const labHosts = store.listHosts().filter((host) => host.origin === 'lab');
   const members = labHosts.flatMap((host) => store.listMembersOnHost(host.hostId));
   return [

@@ -1,15 +1,15 @@
 import { expect, it, vi } from 'vitest';
 import type { AppProbe } from '../file/app-probes.ts';
 import { parseDrill } from '../file/drill-file.ts';
-import { shippedDrills } from '../file/library.ts';
-import { verdictOf } from '../file/verdict.ts';
+import { builtInDrills } from '../file/library.ts';
+import { drillVerdictOf } from '../file/verdict.ts';
 import { ProbeLog } from '../probe/probe-log.ts';
-import { type Answer, AnswerLog } from './answer-log.ts';
-import { Application } from './application.ts';
+import { type AppProbeAnswer, AppProbeAnswerLog } from './answer-log.ts';
+import { ApplicationProber } from './application.ts';
 
 const drillWith = (...probes: string[]) =>
   parseDrill(`name: a\nsteps: [{wait: 1 s}]\nprobes: [{${probes.join('}, {')}}]`, 'a');
-const STATES: Record<string, Answer['state']> = { '.': 'good', x: 'bad', '?': 'unknown' };
+const STATES: Record<string, AppProbeAnswer['state']> = { '.': 'good', x: 'bad', '?': 'unknown' };
 
 // One attempt a second, which takes 100 ms. The steps begin at "|".
 it.each([
@@ -24,7 +24,7 @@ it.each([
   ['xxx', 'unknown', null, false],
 ])('judges %s as %s', (story, seen, holds, aborts) => {
   const drill = drillWith('name: db, tcp: "db:1", may fail for: 3 s, abort after: 4 s');
-  const log = new AnswerLog(drill.probes[0] as AppProbe);
+  const log = new AppProbeAnswerLog(drill.probes[0] as AppProbe);
   for (const [at, sign] of [...story].entries()) {
     const state = STATES[sign];
     if (state) log.add({ state, detail: '', fromMs: at * 1000, toMs: at * 1000 + 100 });
@@ -33,7 +33,7 @@ it.each([
   const clients = new ProbeLog(() => 0);
   const probes = [{ name: 'db', afterHealing: log.last?.state ?? null, ...log.figures() }];
   const figures = { ...clients.figures(), leaderChanges: 0, probes };
-  const { expectations, verdict } = verdictOf(drill.expect, { figures, ended: null, unhealed: [] });
+  const { expectations, verdict } = drillVerdictOf(drill.expect, { figures, ended: null, unhealed: [] });
   expect(expectations.at(-1)).toMatchObject({ name: 'probe db', seen, holds });
   expect(verdict === 'fail').toBe(holds === false);
   const vitals = {
@@ -53,7 +53,7 @@ it.each([
   ['run: x', 2000, 0, 0],
   ['promql: up, at least: 1', 15_000, 0, 15_000],
 ])('with %s, good answers after %i ms are bad for %i ms', (entries, tookMs, longestBadMs, longestNotGoodMs) => {
-  const log = new AnswerLog(drillWith(`name: db, timeout: 60 s, ${entries}`).probes[0] as AppProbe);
+  const log = new AppProbeAnswerLog(drillWith(`name: db, timeout: 60 s, ${entries}`).probes[0] as AppProbe);
   log.begin();
   for (const fromMs of [0, tookMs]) log.add({ state: 'good', detail: '', fromMs, toMs: fromMs + tookMs });
   expect(log.figures()).toMatchObject({ longestBadMs, longestNotGoodMs, totalBadMs: 2 * longestBadMs });
@@ -63,10 +63,10 @@ it('counts an attempt that still hangs, for the abort and in the report', async 
   let nowMs = 0;
   const hanging = Promise.withResolvers<void>();
   const ask = vi
-    .fn(() => new Promise<Answer>(() => hanging.resolve()))
+    .fn(() => new Promise<AppProbeAnswer>(() => hanging.resolve()))
     .mockResolvedValueOnce({ state: 'good', detail: '' });
   const { probes } = drillWith('name: db, run: x, every: 100 ms, timeout: 60 s');
-  const application = new Application(probes, { ask, nowMs: () => nowMs });
+  const application = new ApplicationProber(probes, { ask, nowMs: () => nowMs });
   await hanging.promise;
   application.tryToBegin();
   nowMs = 11_000;
@@ -101,5 +101,5 @@ it('keeps what stands in quotes', () => {
 });
 
 it('ships no drill with a probe, so none with a command', () => {
-  expect(shippedDrills.flatMap((text) => parseDrill(text, 'shipped').probes)).toEqual([]);
+  expect(builtInDrills.flatMap((text) => parseDrill(text, 'shipped').probes)).toEqual([]);
 });

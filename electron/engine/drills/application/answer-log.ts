@@ -1,32 +1,32 @@
 /** Turns the answers to one probe into outages. One lasts from the start of a failed or late attempt to the next good answer. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ProbeFigures } from '../../../contract/drills.ts';
-import { type AppProbe, USUAL_TIMEOUT_MS } from '../file/app-probes.ts';
+import type { ProbeMetrics } from '../../../contract/drills.ts';
+import { type AppProbe, DEFAULT_TIMEOUT_MS } from '../file/app-probes.ts';
 
 const MAX_OUTAGES = 100;
 const MAX_DETAIL = 200;
 
-export interface Answer {
+export interface AppProbeAnswer {
   readonly state: 'good' | 'bad' | 'unknown';
   readonly detail: string;
 }
 
-export interface TimedAnswer extends Answer {
+export interface TimedAnswer extends AppProbeAnswer {
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-type Outage = ProbeFigures['outages'][number];
+type Outage = ProbeMetrics['outages'][number];
 type Period = Pick<Outage, 'fromMs' | 'toMs'>;
 
 const lengthOf = ({ fromMs, toMs }: Period) => Math.ceil(toMs - fromMs);
 
-export function longest(outages: readonly Outage[], count: number): Outage[] {
+export function longestOutages(outages: readonly Outage[], count: number): Outage[] {
   const kept = new Set(outages.toSorted((a, b) => lengthOf(b) - lengthOf(a)).slice(0, count));
   return outages.filter((outage) => kept.has(outage));
 }
 
-export class AnswerLog {
+export class AppProbeAnswerLog {
   last: TimedAnswer | null = null;
   /** Attempts that were not good before `begin`. */
   falseStarts = 0;
@@ -41,7 +41,7 @@ export class AnswerLog {
 
   constructor({ mayFailMs, abortAfterMs, question }: AppProbe) {
     // Not the probe's own timeout: a generous one must not hide an application that hangs.
-    this.#lateMs = Math.min(USUAL_TIMEOUT_MS, mayFailMs || Infinity, abortAfterMs || Infinity);
+    this.#lateMs = Math.min(DEFAULT_TIMEOUT_MS, mayFailMs || Infinity, abortAfterMs || Infinity);
     // A slow Prometheus says nothing about the application.
     this.#lateState = question.kind === 'promql' ? 'unknown' : 'bad';
   }
@@ -94,14 +94,14 @@ export class AnswerLog {
     if (state === 'good') this.#notGoodSinceMs = null;
   }
 
-  figures(): Omit<ProbeFigures, 'name' | 'afterHealing'> {
+  figures(): Omit<ProbeMetrics, 'name' | 'afterHealing'> {
     const badMs = this.#outages.filter(({ state }) => state === 'bad').map(lengthOf);
     return {
       longestBadMs: this.#hasBegun ? Math.max(0, ...badMs) : null,
       longestNotGoodMs: this.longestNotGoodMs,
       totalBadMs: badMs.reduce((sum, ms) => sum + ms, 0),
       attempts: this.#attempts,
-      outages: longest(this.#outages, MAX_OUTAGES),
+      outages: longestOutages(this.#outages, MAX_OUTAGES),
       slowestMs: Array.from(this.#slowestMs, (ms: number | undefined) => ms ?? 0),
     };
   }

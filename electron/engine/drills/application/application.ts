@@ -1,37 +1,42 @@
 /** Asks each probe of the operator's application again and again, one attempt at a time, while a drill runs. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DrillReport, ProbeFigures } from '../../../contract/drills.ts';
+import type { DrillReport, ProbeMetrics } from '../../../contract/drills.ts';
 import type { AppProbe } from '../file/app-probes.ts';
-import { RECOVERY_MS } from '../file/moves.ts';
+import { RECOVERY_TIMEOUT_MS } from '../file/moves.ts';
 import { Ended } from '../file/verdict.ts';
-import { type Answer, AnswerLog } from './answer-log.ts';
+import { type AppProbeAnswer, AppProbeAnswerLog } from './answer-log.ts';
 
 /** A first attempt may fail because something is cold. */
 const FIRST_ATTEMPTS = 3;
 
-interface ApplicationParts {
-  readonly ask: (probe: AppProbe, stopped: AbortSignal) => Promise<Answer>;
+interface ApplicationProberParts {
+  readonly ask: (probe: AppProbe, stopped: AbortSignal) => Promise<AppProbeAnswer>;
   readonly nowMs: () => number;
 }
 
 interface Asked {
   readonly probe: AppProbe;
-  readonly log: AnswerLog;
+  readonly log: AppProbeAnswerLog;
   /** When the running attempt began. */
   askedAtMs: number | null;
-  afterHealing: ProbeFigures['afterHealing'];
+  afterHealing: ProbeMetrics['afterHealing'];
 }
 
-export class Application {
+export class ApplicationProber {
   readonly #asked: readonly Asked[];
   readonly #stopped = new AbortController();
   readonly #nowMs: () => number;
   #hasBegun = false;
 
   /** Starts asking. */
-  constructor(probes: readonly AppProbe[], parts: ApplicationParts) {
+  constructor(probes: readonly AppProbe[], parts: ApplicationProberParts) {
     this.#nowMs = parts.nowMs;
-    this.#asked = probes.map((probe) => ({ probe, log: new AnswerLog(probe), askedAtMs: null, afterHealing: null }));
+    this.#asked = probes.map((probe) => ({
+      probe,
+      log: new AppProbeAnswerLog(probe),
+      askedAtMs: null,
+      afterHealing: null,
+    }));
     for (const asked of this.#asked) void this.#keepAsking(asked, parts);
   }
 
@@ -42,7 +47,7 @@ export class Application {
   /** How long to wait for good answers after the healing. */
   get patienceMs(): number {
     const each = this.#asked.map(
-      ({ probe }) => Math.max(RECOVERY_MS, probe.mayFailMs) + probe.everyMs + probe.timeoutMs,
+      ({ probe }) => Math.max(RECOVERY_TIMEOUT_MS, probe.mayFailMs) + probe.everyMs + probe.timeoutMs,
     );
     return this.#hasBegun ? Math.max(0, ...each) : 0;
   }
@@ -83,7 +88,7 @@ export class Application {
     });
   }
 
-  figures(): ProbeFigures[] {
+  figures(): ProbeMetrics[] {
     return this.#asked.map(({ probe: { name }, log, afterHealing }) =>
       Object.assign({ name, afterHealing }, log.figures()),
     );
@@ -97,7 +102,7 @@ export class Application {
     return askedAtMs === null ? null : { fromMs: askedAtMs, toMs: this.#nowMs() };
   }
 
-  async #keepAsking(asked: Asked, { ask, nowMs }: ApplicationParts): Promise<void> {
+  async #keepAsking(asked: Asked, { ask, nowMs }: ApplicationProberParts): Promise<void> {
     const { probe, log } = asked;
     // A signal of its own, because Node warns of more than ten listeners.
     const signal = AbortSignal.any([this.#stopped.signal]);

@@ -7,9 +7,9 @@ import { formatDuration } from '../../../../cluster-node/shared/contract/common/
 import { sh } from '../../hosts/ssh/basics/shell-command.ts';
 import type { Executor } from '../../hosts/ssh/elevation.ts';
 import { PrometheusServer } from '../../monitoring/telemetry/prometheus/server.ts';
-import { runScript, type ScriptResult } from '../../state/computer/run-script.ts';
-import type { AppProbe, QuestionOf } from '../file/app-probes.ts';
-import type { Answer } from './answer-log.ts';
+import { runLocalScript, type ScriptResult } from '../../state/computer/run-script.ts';
+import type { AppProbe, AppProbeRequestOf } from '../file/app-probes.ts';
+import type { AppProbeAnswer } from './answer-log.ts';
 
 const MAX_ANSWER_LENGTH = 1 << 20;
 /** Time for SSH, beyond the command's own. */
@@ -17,23 +17,27 @@ const SSH_MS = 5000;
 /** The exit code of `timeout`. */
 const TIMED_OUT = 124;
 
-export interface AskParts {
+export interface AppProbeParts {
   readonly folder: string;
   readonly prometheusUrl: string | null;
   readonly connectTo: (host: string, signal: AbortSignal) => Promise<Executor>;
 }
 
-interface Attempt extends AskParts {
+interface Attempt extends AppProbeParts {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
-const GOOD: Answer = { state: 'good', detail: '' };
-const bad = (detail: string): Answer => ({ state: 'bad', detail });
+const GOOD: AppProbeAnswer = { state: 'good', detail: '' };
+const bad = (detail: string): AppProbeAnswer => ({ state: 'bad', detail });
 const tooLate = (ms: number) => `no response within ${formatDuration(ms)}`;
 
 /** Never rejects. */
-export async function ask({ question, timeoutMs }: AppProbe, parts: AskParts, stopped: AbortSignal): Promise<Answer> {
+export async function runAppProbe(
+  { question, timeoutMs }: AppProbe,
+  parts: AppProbeParts,
+  stopped: AbortSignal,
+): Promise<AppProbeAnswer> {
   const host = question.kind === 'run' ? question.host : null;
   const limitMs = host === null ? timeoutMs : timeoutMs + SSH_MS;
   const timeout = AbortSignal.timeout(Math.ceil(limitMs));
@@ -52,8 +56,8 @@ export async function ask({ question, timeoutMs }: AppProbe, parts: AskParts, st
   } catch (error) {
     const why = timeout.aborted ? tooLate(limitMs) : reasonOf(error);
     if (host !== null) return { state: 'unknown', detail: `SSH to ${host}: ${why}` };
-    const isOfWay = question.kind === 'promql' || (question.kind === 'run' && !timeout.aborted);
-    return { state: isOfWay ? 'unknown' : 'bad', detail: why };
+    const isOfRoute = question.kind === 'promql' || (question.kind === 'run' && !timeout.aborted);
+    return { state: isOfRoute ? 'unknown' : 'bad', detail: why };
   }
 }
 
@@ -64,7 +68,10 @@ function reasonOf(error: unknown): string {
 }
 
 /** Each attempt connects anew, because an old connection may outlive a listener that is gone. */
-async function askHttp({ url, status, contains }: QuestionOf<'http'>, { signal }: Attempt): Promise<Answer> {
+async function askHttp(
+  { url, status, contains }: AppProbeRequestOf<'http'>,
+  { signal }: Attempt,
+): Promise<AppProbeAnswer> {
   const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
     (url.startsWith('https:') ? https : http).get(url, { agent: false, signal }, resolve).on('error', reject);
   });
@@ -83,16 +90,16 @@ async function askHttp({ url, status, contains }: QuestionOf<'http'>, { signal }
   }
 }
 
-async function askTcp({ address, port }: QuestionOf<'tcp'>, { signal }: Attempt): Promise<Answer> {
+async function askTcp({ address, port }: AppProbeRequestOf<'tcp'>, { signal }: Attempt): Promise<AppProbeAnswer> {
   const socket = connect({ host: address, port });
   await once(socket, 'connect', { signal }).finally(() => socket.destroy());
   return GOOD;
 }
 
-async function askCommand(question: QuestionOf<'run'>, attempt: Attempt): Promise<Answer> {
+async function askCommand(question: AppProbeRequestOf<'run'>, attempt: Attempt): Promise<AppProbeAnswer> {
   const { command, host } = question;
   const { exitCode, stdout, stderr } = await (host === null
-    ? runScript(command, { ...attempt, maxLength: MAX_ANSWER_LENGTH })
+    ? runLocalScript(command, { ...attempt, maxLength: MAX_ANSWER_LENGTH })
     : runOn(host, command, attempt));
   if (exitCode === question.exitCode) return judgeContent(stdout, question.contains);
   if (host !== null && exitCode === TIMED_OUT) return bad(tooLate(attempt.timeoutMs));
@@ -112,9 +119,9 @@ async function runOn(host: string, command: string, { connectTo, timeoutMs, sign
 }
 
 async function askPrometheus(
-  { expression, server, atLeast, atMost }: QuestionOf<'promql'>,
+  { expression, server, atLeast, atMost }: AppProbeRequestOf<'promql'>,
   { prometheusUrl, signal }: Attempt,
-): Promise<Answer> {
+): Promise<AppProbeAnswer> {
   const url = server ?? prometheusUrl;
   if (url === null) throw new Error('no Prometheus server is set');
   const values = await new PrometheusServer(url, signal).now(expression);
@@ -125,6 +132,6 @@ async function askPrometheus(
     : GOOD;
 }
 
-function judgeContent(content: string, wanted: string | null): Answer {
+function judgeContent(content: string, wanted: string | null): AppProbeAnswer {
   return wanted === null || content.includes(wanted) ? GOOD : bad(`the response does not contain "${wanted}"`);
 }

@@ -1,7 +1,7 @@
 /** Input of the checker: the history that clients saw, and a model of a single copy of the data. */
 
 /** The behaviour of a single copy of the data. States are immutable. */
-export interface Model<State extends object, Input, Output> {
+export interface ConsistencyModel<State extends object, Input, Output> {
   readonly initial: State;
   /**
    * The state after `input` with the result `output`. null: this result is impossible in `state`. `output` undefined:
@@ -23,7 +23,7 @@ export interface Model<State extends object, Input, Output> {
 }
 
 /** A client's request and the answer. Requests that certainly had no effect must not be in a history. */
-export interface Operation<Input, Output> {
+export interface HistoryOperation<Input, Output> {
   readonly client: number;
   readonly input: Input;
   /** On a clock that all clients share. Operations that end and start at the same moment count as concurrent. */

@@ -2,7 +2,7 @@
  * The model of one key in an etcd-like store: possible answers to put, get, delete and compare-and-swap. The whole
  * store shares one revision counter. So each write increases the key's revision, but not by one.
  */
-import type { Model } from './history.ts';
+import type { ConsistencyModel } from './history.ts';
 
 /** A key's value and the revision of its last write. null: the key does not exist. */
 export interface KeyState {
@@ -34,7 +34,7 @@ interface Cell {
   readonly exact: boolean;
 }
 
-export const keyValueModel: Model<Cell, KeyValueInput, KeyValueOutput> = {
+export const keyValueModel: ConsistencyModel<Cell, KeyValueInput, KeyValueOutput> = {
   initial: { value: null, revision: 0, exact: true },
   step: (cell, input, output) => (output === undefined ? takeEffect(cell, input) : answer(cell, input, output)),
   onlyReads: (input, output) => input.kind === 'get' || output?.kind === 'notSwapped',

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import type { Model, Operation } from './history.ts';
+import type { ConsistencyModel, HistoryOperation } from './history.ts';
 import { type KeyValueInput, type KeyValueOutput, keyValueModel } from './key-value.ts';
 import { checkLinearizable } from './linearizability.ts';
 import { checkPartitions } from './partitions-under-test.ts';
 import { type RegisterInput, type RegisterOutput, registerModel } from './register.ts';
 
-type RegisterOp = Operation<RegisterInput, RegisterOutput>;
-type KeyValueOp = Operation<KeyValueInput, KeyValueOutput>;
+type RegisterOp = HistoryOperation<RegisterInput, RegisterOutput>;
+type KeyValueOp = HistoryOperation<KeyValueInput, KeyValueOutput>;
 
 let clients = 0;
 
@@ -230,8 +230,8 @@ function randomHistory(
 
 /** Tries all orders. Slow, but simple enough to trust. */
 function bruteForce<State extends object, Input, Output>(
-  model: Model<State, Input, Output>,
-  history: readonly Operation<Input, Output>[],
+  model: ConsistencyModel<State, Input, Output>,
+  history: readonly HistoryOperation<Input, Output>[],
   state = model.initial,
 ): boolean {
   if (history.every(({ returned }) => returned === null)) return true;

@@ -12,10 +12,10 @@
  *
  * Pure and synchronous, without a clock: the same history gives the same verdict after the same number of steps.
  */
-import type { Model, Operation } from './history.ts';
-import { Search } from './search.ts';
+import type { ConsistencyModel, HistoryOperation } from './history.ts';
+import { LinearizationSearch } from './search.ts';
 
-export type Verdict =
+export type LinearizabilityVerdict =
   | { readonly kind: 'ok'; readonly steps: number }
   | {
       readonly kind: 'violation';
@@ -25,7 +25,7 @@ export type Verdict =
        */
       readonly window: readonly string[];
       /** The same operations, each with its request and answer as text. */
-      readonly calls: readonly (Operation<unknown, unknown> & { readonly text: string })[];
+      readonly calls: readonly (HistoryOperation<unknown, unknown> & { readonly text: string })[];
       readonly steps: number;
     }
   /** The search was given up without a result. */
@@ -38,16 +38,16 @@ const DEFAULT_MAX_STEPS = 50_000_000;
  * Checks the operations of one partition. `maxSteps` limits the effort: it is about the number of calls to the model.
  */
 export function checkLinearizable<State extends object, Input, Output>(
-  model: Model<State, Input, Output>,
-  history: readonly Operation<Input, Output>[],
+  model: ConsistencyModel<State, Input, Output>,
+  history: readonly HistoryOperation<Input, Output>[],
   maxSteps = DEFAULT_MAX_STEPS,
-): Verdict {
-  const { verdict, steps } = new Search(model, history, maxSteps).run();
+): LinearizabilityVerdict {
+  const { verdict, steps } = new LinearizationSearch(model, history, maxSteps).run();
   if (verdict === 'ok') return { kind: 'ok', steps };
   if (verdict === 'unknown') return { kind: 'unknown', why: `no result within ${maxSteps} steps`, steps };
-  const fewest = unexplainable(model, history, 2 * steps + 1_000_000);
+  const fewest = findCounterexample(model, history, 2 * steps + 1_000_000);
   const calls = fewest.map((op) => Object.assign({ text: model.describe(op.input, op.returned?.output) }, op));
-  return { kind: 'violation', window: fewest.map((op) => lineOf(model, op)), calls, steps };
+  return { kind: 'violation', window: fewest.map((op) => formatOperation(model, op)), calls, steps };
 }
 
 /**
@@ -56,15 +56,15 @@ export function checkLinearizable<State extends object, Input, Output>(
  * Returns the operations that no order explains, sorted by call. `maxSteps` limits the effort of
  * each attempt to omit something; the total is ten times that. Operations that would take longer are kept.
  */
-function unexplainable<State extends object, Input, Output>(
-  model: Model<State, Input, Output>,
-  history: readonly Operation<Input, Output>[],
+function findCounterexample<State extends object, Input, Output>(
+  model: ConsistencyModel<State, Input, Output>,
+  history: readonly HistoryOperation<Input, Output>[],
   maxSteps: number,
-): Operation<Input, Output>[] {
-  type Op = Operation<Input, Output>;
+): HistoryOperation<Input, Output>[] {
+  type Op = HistoryOperation<Input, Output>;
   let left = 10 * maxSteps;
   const isViolation = (operations: readonly Op[]) => {
-    const { verdict, steps } = new Search(model, operations, Math.min(maxSteps, left)).run();
+    const { verdict, steps } = new LinearizationSearch(model, operations, Math.min(maxSteps, left)).run();
     left = Math.max(0, left - steps);
     return verdict === 'violation';
   };
@@ -79,9 +79,9 @@ function unexplainable<State extends object, Input, Output>(
 
 /** The history in which the results of all other operations are unknown. */
 function withOnly<Input, Output>(
-  history: readonly Operation<Input, Output>[],
-  kept: readonly Operation<Input, Output>[],
-): Operation<Input, Output>[] {
+  history: readonly HistoryOperation<Input, Output>[],
+  kept: readonly HistoryOperation<Input, Output>[],
+): HistoryOperation<Input, Output>[] {
   const known = new Set(kept);
   return history.map((op) => (known.has(op) ? op : { ...op, returned: null }));
 }
@@ -110,13 +110,13 @@ function fewest<T>(items: readonly T[], holds: (rest: readonly T[]) => boolean):
   return rest;
 }
 
-function lineOf<State extends object, Input, Output>(
-  model: Model<State, Input, Output>,
-  { client, calledAt, returned, input }: Operation<Input, Output>,
+function formatOperation<State extends object, Input, Output>(
+  model: ConsistencyModel<State, Input, Output>,
+  { client, calledAt, returned, input }: HistoryOperation<Input, Output>,
 ): string {
   return `client ${client}, ${calledAt} to ${returned?.at ?? 'the end'}: ${model.describe(input, returned?.output)}`;
 }
 
-function returnOf<Input, Output>({ returned }: Operation<Input, Output>): number {
+function returnOf<Input, Output>({ returned }: HistoryOperation<Input, Output>): number {
   return returned?.at ?? Number.POSITIVE_INFINITY;
 }

@@ -1,17 +1,17 @@
-import type { Model, Operation } from './history.ts';
-import { checkLinearizable, type Verdict } from './linearizability.ts';
+import type { ConsistencyModel, HistoryOperation } from './history.ts';
+import { checkLinearizable, type LinearizabilityVerdict } from './linearizability.ts';
 
 /**
  * Checks each partition separately, because their operations are independent. Returns the worst verdict with its
  * partition.
  */
 export function checkPartitions<State extends object, Input, Output>(
-  model: Model<State, Input, Output>,
-  history: readonly Operation<Input, Output>[],
+  model: ConsistencyModel<State, Input, Output>,
+  history: readonly HistoryOperation<Input, Output>[],
   { partitionOf, maxSteps }: { readonly partitionOf: (input: Input) => string; readonly maxSteps?: number },
-): Verdict {
+): LinearizabilityVerdict {
   let steps = 0;
-  let unknown: Verdict | null = null;
+  let unknown: LinearizabilityVerdict | null = null;
   for (const [partition, operations] of Map.groupBy(history, ({ input }) => partitionOf(input))) {
     const verdict = checkLinearizable(model, operations, maxSteps);
     steps += verdict.steps;

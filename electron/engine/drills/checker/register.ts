@@ -1,11 +1,11 @@
 /** The simplest model: one register with reads and writes. The same value may be written several times. */
-import type { Model } from './history.ts';
+import type { ConsistencyModel } from './history.ts';
 
 export type RegisterInput = { readonly kind: 'write'; readonly value: string } | { readonly kind: 'read' };
 /** Result of a read. null: nothing was written yet. Writes return null. */
 export type RegisterOutput = string | null;
 
-export const registerModel: Model<{ readonly value: RegisterOutput }, RegisterInput, RegisterOutput> = {
+export const registerModel: ConsistencyModel<{ readonly value: RegisterOutput }, RegisterInput, RegisterOutput> = {
   initial: { value: null },
   step(state, input, output) {
     if (input.kind === 'write') return { value: input.value };

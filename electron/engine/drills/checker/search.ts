@@ -2,7 +2,7 @@
  * The depth-first search of linearizability.ts. It uses its own stack, because an order may contain thousands of
  * operations.
  */
-import type { Model, Operation } from './history.ts';
+import type { ConsistencyModel, HistoryOperation } from './history.ts';
 
 /** Cost of storing a configuration, as a number of calls to the model. */
 const STEPS_PER_CONFIGURATION = 20;
@@ -31,10 +31,10 @@ interface Frame<State> {
   choices: Choice<State>[] | null;
 }
 
-export class Search<State extends object, Input, Output> {
-  readonly #model: Model<State, Input, Output>;
+export class LinearizationSearch<State extends object, Input, Output> {
+  readonly #model: ConsistencyModel<State, Input, Output>;
   readonly #maxSteps: number;
-  readonly #operations: readonly Operation<Input, Output>[];
+  readonly #operations: readonly HistoryOperation<Input, Output>[];
   readonly #completedCount: number;
   readonly #isPlaced: Uint8Array;
   readonly #open: readonly OperationIndex[];
@@ -50,7 +50,11 @@ export class Search<State extends object, Input, Output> {
   #high = 0;
   #steps = 0;
 
-  constructor(model: Model<State, Input, Output>, history: readonly Operation<Input, Output>[], maxSteps: number) {
+  constructor(
+    model: ConsistencyModel<State, Input, Output>,
+    history: readonly HistoryOperation<Input, Output>[],
+    maxSteps: number,
+  ) {
     this.#model = model;
     this.#maxSteps = maxSteps;
     const byCall = history.toSorted((a, b) => a.calledAt - b.calledAt);
@@ -221,7 +225,7 @@ export class Search<State extends object, Input, Output> {
     return place >= this.#completedCount;
   }
 
-  #operation(place: OperationIndex): Operation<Input, Output> {
-    return this.#operations[place] as Operation<Input, Output>;
+  #operation(place: OperationIndex): HistoryOperation<Input, Output> {
+    return this.#operations[place] as HistoryOperation<Input, Output>;
   }
 }

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { Operation } from './history.ts';
+import type { HistoryOperation } from './history.ts';
 import { checkLinearizable } from './linearizability.ts';
 import { type RegisterInput, type RegisterOutput, registerModel } from './register.ts';
 import { checkUniqueWrites } from './unique-writes.ts';
 
-type RegisterOperation = Operation<RegisterInput, RegisterOutput>;
+type RegisterOperation = HistoryOperation<RegisterInput, RegisterOutput>;
 
 function write(value: string, calledAt: number, returnedAt: number | null): RegisterOperation {
   const returned = returnedAt === null ? null : { at: returnedAt, output: null };

@@ -7,10 +7,10 @@
  * B if an operation of A returned before one of B was called. An order exists unless two clusters must both come
  * before each other.
  */
-import type { Operation } from './history.ts';
+import type { HistoryOperation } from './history.ts';
 import { type RegisterInput, type RegisterOutput, registerModel } from './register.ts';
 
-type RegisterOperation = Operation<RegisterInput, RegisterOutput>;
+type RegisterOperation = HistoryOperation<RegisterInput, RegisterOutput>;
 
 interface Cluster {
   /** null: the register's initial value. */
@@ -83,13 +83,13 @@ function conflict(clusters: readonly Cluster[]): readonly string[] | null {
   return null;
 }
 
-/** The last cluster whose value was certainly in the register before `moment`. */
-function lastBefore(lasting: readonly Cluster[], moment: number): Cluster | undefined {
+/** The last cluster whose value was certainly in the register before `time`. */
+function lastBefore(lasting: readonly Cluster[], time: number): Cluster | undefined {
   let from = 0;
   let end = lasting.length;
   while (from < end) {
     const middle = (from + end) >> 1;
-    if ((lasting[middle] as Cluster).firstReturn < moment) from = middle + 1;
+    if ((lasting[middle] as Cluster).firstReturn < time) from = middle + 1;
     else end = middle;
   }
   return lasting[from - 1];

@@ -2,17 +2,17 @@
 
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AppProbe } from './app-probes.ts';
-import type { Entries } from './entries.ts';
+import type { DrillEntries } from './entries.ts';
 import { MAX_LEADER_CHANGES } from './expectations.ts';
 
 /** The error rate is computed over this many recent calls, so that a long good period cannot hide a bad one. */
-export const RECENT_CALLS = 100;
+export const ERROR_RATE_WINDOW_CALLS = 100;
 const DEFAULT_GAP_MS = 30_000;
 
-export interface Vitals {
+export interface DrillVitals {
   readonly elapsedMs: number;
   readonly longestGapMs: number;
-  /** Among the last RECENT_CALLS calls. */
+  /** Among the last ERROR_RATE_WINDOW_CALLS calls. */
   readonly recentErrors: number;
   readonly leaderChanges: number;
   /** Nodes that do not answer, for whatever reason. */
@@ -24,10 +24,10 @@ export interface Vitals {
 export interface AbortCondition {
   /** "nothing was written for 30 s". */
   readonly text: string;
-  isMet(vitals: Vitals): boolean;
+  isMet(vitals: DrillVitals): boolean;
 }
 
-const above = (figure: Exclude<keyof Vitals, 'notGoodMs'>, limit: number, text: string): AbortCondition => ({
+const above = (figure: Exclude<keyof DrillVitals, 'notGoodMs'>, limit: number, text: string): AbortCondition => ({
   text,
   isMet: (vitals) => vitals[figure] > limit,
 });
@@ -39,16 +39,16 @@ export const abortKinds = {
     above(
       'recentErrors',
       // 0.29 * 100 is a little less than 29.
-      Number((given.share(key) * RECENT_CALLS).toFixed(6)),
-      `more than ${given.text(key)} of the last ${RECENT_CALLS} requests failed`,
+      Number((given.share(key) * ERROR_RATE_WINDOW_CALLS).toFixed(6)),
+      `more than ${given.text(key)} of the last ${ERROR_RATE_WINDOW_CALLS} requests failed`,
     ),
   'leader changes': (given, key) =>
     above('leaderChanges', given.count(key, 0, MAX_LEADER_CHANGES), `leader changes exceeded ${given.text(key)}`),
   'nodes down': (given, key) =>
     above('nodesDown', given.count(key, 0, 31), `more than ${given.text(key)} of the nodes did not respond`),
-} satisfies Record<string, (given: Entries, key: string) => AbortCondition>;
+} satisfies Record<string, (given: DrillEntries, key: string) => AbortCondition>;
 
-export function readAborts(file: Entries, budgetMs: number): AbortCondition[] {
+export function readAbortConditions(file: DrillEntries, budgetMs: number): AbortCondition[] {
   const given = file.map('abort', Object.keys(abortKinds));
   return [
     ...(given?.has('write gap') ? [] : [gapAbove(DEFAULT_GAP_MS)]),
@@ -57,7 +57,7 @@ export function readAborts(file: Entries, budgetMs: number): AbortCondition[] {
   ];
 }
 
-export function abortsOf({ name, abortAfterMs }: AppProbe): AbortCondition[] {
+export function abortConditionsOf({ name, abortAfterMs }: AppProbe): AbortCondition[] {
   if (abortAfterMs === null) return [];
   const text = `probe ${name} did not succeed${abortAfterMs === 0 ? '' : ` for ${formatDuration(abortAfterMs)}`}`;
   return [{ text, isMet: ({ notGoodMs }) => (notGoodMs?.get(name) ?? 0) > abortAfterMs }];

@@ -1,29 +1,29 @@
 /** The `probes` of a drill's file: questions to the operator's application, and how long their answers may be bad. */
-import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Entries } from './entries.ts';
-import type { Expected } from './expectations.ts';
-import { commandIn } from './own-fault.ts';
+import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { DrillEntries } from './entries.ts';
+import type { ExpectationRule } from './expectations.ts';
+import { readShellCommand } from './own-fault.ts';
 
 export const MAX_PROBES = 20;
-export const USUAL_TIMEOUT_MS = 2000;
+export const DEFAULT_TIMEOUT_MS = 2000;
 const MAX_NAME = 63;
 const MIN_MS = 100;
 const MAX_MS = 60_000;
 
 /** null: the file does not say. */
-export type Question =
+export type AppProbeRequest =
   | { kind: 'http'; url: string; status: number | null; contains: string | null }
   | { kind: 'tcp'; address: string; port: number }
   | { kind: 'run'; command: string; host: string | null; exitCode: number; contains: string | null }
   | { kind: 'promql'; expression: string; server: string | null; atLeast: number; atMost: number };
-export type QuestionOf<K extends Question['kind']> = Extract<Question, { kind: K }>;
+export type AppProbeRequestOf<K extends AppProbeRequest['kind']> = Extract<AppProbeRequest, { kind: K }>;
 
 export interface AppProbe {
   readonly name: string;
   readonly line: number;
   /** "tcp db1:5432, every 1 s". */
   readonly text: string;
-  readonly question: Question;
+  readonly question: AppProbeRequest;
   readonly everyMs: number;
   readonly timeoutMs: number;
   readonly mayFailMs: number;
@@ -37,13 +37,16 @@ const settingsOf = {
   run: ['on', 'exit code', 'contains'],
   promql: ['at least', 'at most', 'server'],
 } as const;
-const kinds = Object.keys(settingsOf) as Question['kind'][];
-export type ProbeEntry = (typeof common)[number] | Question['kind'] | (typeof settingsOf)[Question['kind']][number];
+const kinds = Object.keys(settingsOf) as AppProbeRequest['kind'][];
+export type ProbeEntry =
+  | (typeof common)[number]
+  | AppProbeRequest['kind']
+  | (typeof settingsOf)[AppProbeRequest['kind']][number];
 
-const optional = (given: Entries, key: string) => (given.has(key) ? given.literal(key) : null);
-const contentIn = (given: Entries) => (given.has('contains') ? given.exact('contains') : null);
+const optional = (given: DrillEntries, key: string) => (given.has(key) ? given.literal(key) : null);
+const contentIn = (given: DrillEntries) => (given.has('contains') ? given.exact('contains') : null);
 
-const readers: { [K in Question['kind']]: (given: Entries) => QuestionOf<K> } = {
+const readers: { [K in AppProbeRequest['kind']]: (given: DrillEntries) => AppProbeRequestOf<K> } = {
   http: (given) => ({
     kind: 'http',
     url: urlIn(given, 'http'),
@@ -57,7 +60,7 @@ const readers: { [K in Question['kind']]: (given: Entries) => QuestionOf<K> } = 
     return given.refuse('tcp', '"tcp" must be an address with a port, such as db1:5432 or "[fd00::1]:5432".');
   },
   run: (given) => {
-    const command = commandIn(given, 'run');
+    const command = readShellCommand(given, 'run');
     const exitCode = given.has('exit code') ? given.count('exit code', 0, 123) : 0;
     return { kind: 'run', command, host: optional(given, 'on'), exitCode, contains: contentIn(given) };
   },
@@ -72,7 +75,7 @@ const readers: { [K in Question['kind']]: (given: Entries) => QuestionOf<K> } = 
   },
 };
 
-function urlIn(given: Entries, key: string): string {
+function urlIn(given: DrillEntries, key: string): string {
   const url = URL.parse(given.literal(key));
   if (url === null || !['http:', 'https:'].includes(url.protocol))
     return given.refuse(key, `"${key}" must be a URL that starts with http:// or https://.`);
@@ -84,7 +87,7 @@ function urlIn(given: Entries, key: string): string {
   return url.href;
 }
 
-export function readProbes(file: Entries): AppProbe[] {
+export function readProbes(file: DrillEntries): AppProbe[] {
   if (!file.has('probes')) return [];
   const probes: AppProbe[] = [];
   for (const given of file.list('probes', 'a probe must have entries such as "name: shop" and "tcp: db1:5432".')) {
@@ -95,10 +98,10 @@ export function readProbes(file: Entries): AppProbe[] {
   return probes;
 }
 
-function readProbe(given: Entries): AppProbe {
+function readProbe(given: DrillEntries): AppProbe {
   const [kind, second] = kinds.filter((one) => given.has(one));
   if (kind === undefined || second)
-    return given.refuse(second ?? '', `a probe must have exactly one of ${listed(kinds)}.`);
+    return given.refuse(second ?? '', `a probe must have exactly one of ${formatList(kinds)}.`);
   given.allowOnly([kind, ...common, ...settingsOf[kind]]);
   const name = given.text('name');
   if (name === '' || name.length > MAX_NAME || /\p{C}/u.test(name))
@@ -114,13 +117,13 @@ function readProbe(given: Entries): AppProbe {
     text: [...written, `every ${formatDuration(everyMs)}`].join(', '),
     question,
     everyMs,
-    timeoutMs: ms('timeout', MIN_MS, MAX_MS) ?? USUAL_TIMEOUT_MS,
+    timeoutMs: ms('timeout', MIN_MS, MAX_MS) ?? DEFAULT_TIMEOUT_MS,
     mayFailMs: ms('may fail for') ?? 0,
     abortAfterMs: ms('abort after'),
   };
 }
 
-export function expectedOf({ name, mayFailMs }: AppProbe): Expected {
+export function probeExpectationOf({ name, mayFailMs }: AppProbe): ExpectationRule {
   return {
     name: `probe ${name}`,
     wanted: mayFailMs === 0 ? 'always good' : `bad for ${formatDuration(mayFailMs)} at most`,

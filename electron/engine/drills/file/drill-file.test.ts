@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { parseDrill } from './drill-file.ts';
-import { drawMs, parseDuration } from './duration.ts';
-import { shippedDrills } from './library.ts';
+import { randomDurationMs, parseDuration } from './duration.ts';
+import { builtInDrills } from './library.ts';
 
 const drill = (steps: string, rest = '') => `name: mine\nsteps:\n${steps}\n${rest}`;
 
@@ -73,14 +73,14 @@ describe('the file of a drill', () => {
   ])('%j is refused with the place', (text, message) => expect(refusal(text)).toContain(message));
 
   it('is right for all that are shipped', () => {
-    for (const text of shippedDrills) expect(refusal(text)).toBe('taken');
+    for (const text of builtInDrills) expect(refusal(text)).toBe('taken');
   });
 });
 
 it('draws a time by the seed', () => {
   const duration = parseDuration('1.5 – 3 s');
   const drawn = Array.from({ length: 50 }, (_, seed) =>
-    drawMs('kind' in duration ? { fromMs: 0, toMs: 0 } : duration, new Random(seed)),
+    randomDurationMs('kind' in duration ? { fromMs: 0, toMs: 0 } : duration, new Random(seed)),
   );
   expect(Math.min(...drawn)).toBeGreaterThanOrEqual(1500);
   expect(Math.max(...drawn)).toBeLessThanOrEqual(3000);

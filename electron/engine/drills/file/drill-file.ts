@@ -1,14 +1,14 @@
 /** The file of a drill (docs/operating/drills.md). It is YAML, because people write it by hand and put comments into it. */
 
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type AbortCondition, abortsOf, readAborts } from './aborts.ts';
-import { type AppProbe, expectedOf, readProbes } from './app-probes.ts';
-import { Entries } from './entries.ts';
-import { type Expected, readExpectations } from './expectations.ts';
-import { type Load, readLoad } from './load.ts';
+import { type AbortCondition, abortConditionsOf, readAbortConditions } from './aborts.ts';
+import { type AppProbe, probeExpectationOf, readProbes } from './app-probes.ts';
+import { DrillEntries } from './entries.ts';
+import { type ExpectationRule, readExpectations } from './expectations.ts';
+import { type DrillLoad, readLoad } from './load.ts';
 import type { DrillStep } from './moves.ts';
-import { abridged, readOwnCommand } from './own-fault.ts';
-import { DEFAULT_PACE, type Pace } from './pace.ts';
+import { abridgeCommand, readCustomCommand } from './own-fault.ts';
+import { DEFAULT_TIMING, type ClusterTiming } from './pace.ts';
 import { stepKinds } from './steps.ts';
 
 export interface Drill {
@@ -17,8 +17,8 @@ export interface Drill {
   /** Repetitions are expanded. */
   readonly steps: readonly DrillStep[];
   readonly probes: readonly AppProbe[];
-  readonly load: Load | null;
-  readonly expect: readonly Expected[];
+  readonly load: DrillLoad | null;
+  readonly expect: readonly ExpectationRule[];
   /** Includes the time budget. */
   readonly aborts: readonly AbortCondition[];
   readonly budgetMs: number;
@@ -26,15 +26,15 @@ export interface Drill {
   readonly usesLock: boolean;
 }
 
-export const fileEntries = ['name', 'about', 'steps', 'load', 'probes', 'expect', 'abort', 'budget'] as const;
+export const drillFileKeys = ['name', 'about', 'steps', 'load', 'probes', 'expect', 'abort', 'budget'] as const;
 
 const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const MAX_STEPS = 300;
 const DEFAULT_BUDGET_MS = 5 * 60_000;
 
 /** `source`: name of the file in error messages. `pace`: that of the cluster. Throws FailureError `drillInvalid`. */
-export function parseDrill(text: string, source: string, pace: Pace = DEFAULT_PACE): Drill {
-  const file = Entries.ofFile(text, source).allowOnly(fileEntries);
+export function parseDrill(text: string, source: string, pace: ClusterTiming = DEFAULT_TIMING): Drill {
+  const file = DrillEntries.ofFile(text, source).allowOnly(drillFileKeys);
   const name = file.text('name');
   if (!NAME.test(name))
     file.refuse('name', 'a drill needs a "name" of lower-case letters, digits and "-", such as leader-alone.');
@@ -46,8 +46,8 @@ export function parseDrill(text: string, source: string, pace: Pace = DEFAULT_PA
   const budgetMs = file.has('budget') ? file.time('budget', 1000).toMs : DEFAULT_BUDGET_MS;
   const usesLock = steps.some(({ verb }) => verb === 'pause client');
   const probes = readProbes(file);
-  const expect = [...readExpectations(file, { usesLock, pace, budgetMs }), ...probes.map(expectedOf)];
-  const aborts = [...probes.flatMap(abortsOf), ...readAborts(file, budgetMs)];
+  const expect = [...readExpectations(file, { usesLock, pace, budgetMs }), ...probes.map(probeExpectationOf)];
+  const aborts = [...probes.flatMap(abortConditionsOf), ...readAbortConditions(file, budgetMs)];
   return {
     name,
     about: file.text('about'),
@@ -66,7 +66,7 @@ interface WrittenStep extends DrillStep {
   readonly waitForEnd: DrillStep | null;
 }
 
-function readSteps(within: Entries): WrittenStep[] {
+function readSteps(within: DrillEntries): WrittenStep[] {
   const steps: WrittenStep[] = [];
   for (const given of within.list('steps', 'a step must have entries such as "wait: 2 s".')) {
     const repeats = given.has('repeat');
@@ -78,19 +78,19 @@ function readSteps(within: Entries): WrittenStep[] {
   return steps;
 }
 
-function readStep(given: Entries): WrittenStep {
+function readStep(given: DrillEntries): WrittenStep {
   const [found, second] = Object.entries(stepKinds).filter(([verb]) => given.has(verb));
   if (found === undefined) return given.allowOnly([...Object.keys(stepKinds), 'repeat']).refuse('', 'a step is empty.');
   const [verb, kind] = found;
   if (second) given.refuse(second[0], `"${verb}" and "${second[0]}" are two steps: start each step with "-".`);
   const known = kind.settings.map(({ name }) => name);
   given.allowOnly([verb, ...known]);
-  const command = verb === 'run' ? readOwnCommand(given) : null;
+  const command = verb === 'run' ? readCustomCommand(given) : null;
   const settings = known.filter((key) => given.has(key) && key !== 'undo');
   const words = settings.map((key) => `${key === 'for' ? '' : ','} ${key} ${given.text(key)}`);
   return {
     verb,
-    name: `${verb} ${command ? abridged(command.run) : given.text(verb)}${words.join('')}`,
+    name: `${verb} ${command ? abridgeCommand(command.run) : given.text(verb)}${words.join('')}`,
     ...(command && { command }),
     line: given.line,
     plan: kind.read(given, verb),
@@ -98,7 +98,7 @@ function readStep(given: Entries): WrittenStep {
   };
 }
 
-function waitForEnd(given: Entries): DrillStep | null {
+function waitForEnd(given: DrillEntries): DrillStep | null {
   if (!given.has('for')) return null;
   const ms = given.time('for', 0).toMs;
   return { verb: 'wait', name: `wait ${formatDuration(ms)}`, line: given.line, plan: () => ({ kind: 'wait', ms }) };

@@ -3,14 +3,14 @@
  * a value.
  */
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import { readDuration, type Unreadable } from '../../../contract/quantities.ts';
+import { readDuration, type ParseFailure } from '../../../contract/quantities.ts';
 
-export interface Duration {
+export interface DurationRange {
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-export function parseDuration(text: string): Duration | Unreadable {
+export function parseDuration(text: string): DurationRange | ParseFailure {
   const [, from = text, to = text] = /^(.*?[^\s-])\s*(?:to|-|–)\s*([\d.].*)$/i.exec(text) ?? [];
   // In "2 to 5 s", both numbers are seconds.
   const sharedUnit = /^[\d.]+$/.test(from) ? (/\p{L}+/u.exec(to)?.[0] ?? '') : '';
@@ -20,6 +20,6 @@ export function parseDuration(text: string): Duration | Unreadable {
   return fromMs <= toMs ? { fromMs, toMs } : { kind: 'impossible', message: 'the shorter time must come first' };
 }
 
-export function drawMs({ fromMs, toMs }: Duration, random: Random): number {
+export function randomDurationMs({ fromMs, toMs }: DurationRange, random: Random): number {
   return Math.round(random.between(fromMs, toMs));
 }

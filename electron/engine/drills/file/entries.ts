@@ -4,8 +4,14 @@ import { formatDuration } from '../../../../cluster-node/shared/contract/common/
 import { readPercent } from '../../../contract/quantities.ts';
 import { encodingProblem } from '../../../contract/text-file.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { letters, notKnown, spelledAs, textIn, writtenTree } from '../../state/yaml/written.ts';
-import { type Duration, parseDuration } from './duration.ts';
+import {
+  normalizeKeyword,
+  unknownKeywordMessage,
+  matchKeyword,
+  yamlSourceText,
+  parseLenientYaml,
+} from '../../state/yaml/written.ts';
+import { type DurationRange, parseDuration } from './duration.ts';
 
 export const HOUR_MS = 3_600_000;
 
@@ -15,13 +21,13 @@ interface DrillText {
 }
 
 /** All methods throw FailureError `drillInvalid`. */
-export class Entries {
+export class DrillEntries {
   readonly #node: Node | null;
   readonly #pairs = new Map<string, Pair<Node, Node | null>>();
   readonly #file: DrillText;
 
   /** `source`: name of the file in error messages. */
-  static ofFile(text: string, source: string): Entries {
+  static ofFile(text: string, source: string): DrillEntries {
     const lineAt = (offset = 0) => text.slice(0, offset).split('\n').length;
     const refuseAt = (offset: number | undefined, message: string): never => {
       const line = lineAt(offset);
@@ -32,9 +38,9 @@ export class Entries {
         nextStep: 'Correct the file and check it again. Nothing was changed.',
       });
     };
-    const contents = writtenTree(text, 'drill', refuseAt);
+    const contents = parseLenientYaml(text, 'drill', refuseAt);
     const hint = 'a drill needs the entries "name" and "steps", but this file has no entries.';
-    return new Entries(contents, hint, {
+    return new DrillEntries(contents, hint, {
       lineOf: (node) => lineAt(node?.range?.[0]),
       refuse: (at, message) => refuseAt(at?.range?.[0], message),
     });
@@ -47,9 +53,9 @@ export class Entries {
     this.#file = file;
 
     for (const pair of pairs) {
-      const key = textIn(pair.key);
+      const key = yamlSourceText(pair.key);
       if (this.has(key)) file.refuse(pair.key, `"${key}" is specified twice.`);
-      this.#pairs.set(letters(key), pair);
+      this.#pairs.set(normalizeKeyword(key), pair);
     }
   }
 
@@ -59,16 +65,18 @@ export class Entries {
   }
 
   has(key: string): boolean {
-    return this.#pairs.has(letters(key));
+    return this.#pairs.has(normalizeKeyword(key));
   }
 
   refuse(key: string, message: string): never {
-    return this.#file.refuse(this.#pairs.get(letters(key))?.key ?? this.#node, message);
+    return this.#file.refuse(this.#pairs.get(normalizeKeyword(key))?.key ?? this.#node, message);
   }
 
   allowOnly(known: readonly string[]): this {
-    const other = [...this.#pairs.values()].map(({ key }) => textIn(key)).find((key) => !spelledAs(key, known));
-    return other === undefined ? this : this.refuse(other, notKnown(other, known));
+    const other = [...this.#pairs.values()]
+      .map(({ key }) => yamlSourceText(key))
+      .find((key) => !matchKeyword(key, known));
+    return other === undefined ? this : this.refuse(other, unknownKeywordMessage(other, known));
   }
 
   /** "" if it is missing. A list of words is joined by commas. */
@@ -76,7 +84,7 @@ export class Entries {
     const value = this.#value(key);
     const words = isSeq<Node | null>(value) ? value.items : [value];
     if (!words.every((word) => word === null || isScalar(word))) this.#wrong(key, 'a string without nested entries');
-    const text = words.map(textIn).join(', ');
+    const text = words.map(yamlSourceText).join(', ');
     const problem = encodingProblem(text);
     return problem === null ? text : this.refuse(key, `${problem}.`);
   }
@@ -103,10 +111,10 @@ export class Entries {
 
   oneOf<T extends string>(key: string, known: readonly T[]): T {
     const text = this.text(key);
-    return spelledAs(text, known) ?? this.refuse(key, notKnown(text, known));
+    return matchKeyword(text, known) ?? this.refuse(key, unknownKeywordMessage(text, known));
   }
 
-  time(key: string, fromMs = 0, upToMs = HOUR_MS): Duration {
+  time(key: string, fromMs = 0, upToMs = HOUR_MS): DurationRange {
     const time = parseDuration(this.text(key));
     if ('kind' in time) return this.#wrong(key, `a duration with a unit; ${time.message}`);
     if (time.fromMs < fromMs) return this.#wrong(key, `at least ${formatDuration(fromMs)}`);
@@ -127,22 +135,22 @@ export class Entries {
   }
 
   /** null: it is missing, or has no value. */
-  map(key: string, known: readonly string[]): Entries | null {
+  map(key: string, known: readonly string[]): DrillEntries | null {
     const value = this.#value(key);
     if (value === null || (isScalar(value) && value.value === null)) return null;
     const hint = `"${key}" must have entries such as "${known[0]}: …".`;
-    return new Entries(value, hint, this.#file).allowOnly(known);
+    return new DrillEntries(value, hint, this.#file).allowOnly(known);
   }
 
   /** `hint`: the message for an item that is not a map. */
-  list(key: string, hint: string): Entries[] {
+  list(key: string, hint: string): DrillEntries[] {
     const value = this.#value(key);
     if (!isSeq<Node>(value) || value.items.length === 0) return this.#wrong(key, 'a list whose lines start with "-"');
-    return value.items.map((item) => new Entries(item, hint, this.#file));
+    return value.items.map((item) => new DrillEntries(item, hint, this.#file));
   }
 
   #value(key: string): Node | null {
-    return this.#pairs.get(letters(key))?.value ?? null;
+    return this.#pairs.get(normalizeKeyword(key))?.value ?? null;
   }
 
   #wrong(key: string, wanted: string): never {

@@ -1,9 +1,9 @@
 /** The expectations of a drill. Limits are set by its file; guarantees are checked in every drill. */
 
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Checked, DrillFigures, Expectation } from '../../../contract/drills.ts';
-import type { Entries } from './entries.ts';
-import { allowedGapMs, type Pace } from './pace.ts';
+import type { GuaranteeResult, DrillMetrics, DrillExpectation } from '../../../contract/drills.ts';
+import type { DrillEntries } from './entries.ts';
+import { allowedGapMs, type ClusterTiming } from './pace.ts';
 
 /** The engine remembers 200 changes of leader, so it could not see a higher limit exceeded. */
 export const MAX_LEADER_CHANGES = 199;
@@ -11,9 +11,9 @@ export const MAX_LEADER_CHANGES = 199;
 const MAX_LATENCY_MS = 1400;
 const MAX_FAILOVERS = 100;
 
-type Judge = (figures: DrillFigures) => Pick<Expectation, 'seen' | 'holds'>;
+type Judge = (figures: DrillMetrics) => Pick<DrillExpectation, 'seen' | 'holds'>;
 
-export interface Expected extends Pick<Expectation, 'name' | 'wanted'> {
+export interface ExpectationRule extends Pick<DrillExpectation, 'name' | 'wanted'> {
   /** It is judged only at the end, and fails even a drill that ended early. */
   readonly isGuarantee: boolean;
   readonly judge: Judge;
@@ -34,15 +34,15 @@ export const limitKinds = {
     ),
   'leader changes': (given, key) =>
     atMost(given.count(key, 0, MAX_LEADER_CHANGES), ({ leaderChanges }) => leaderChanges),
-} satisfies Record<string, (given: Entries, key: string) => Judge>;
+} satisfies Record<string, (given: DrillEntries, key: string) => Judge>;
 
-const guarantee = (name: string, wanted: string, judge: Judge): Expected => ({
+const guarantee = (name: string, wanted: string, judge: Judge): ExpectationRule => ({
   name,
   wanted,
   judge,
   isGuarantee: true,
 });
-const storeGuarantees: Expected[] = [
+const storeGuarantees: ExpectationRule[] = [
   guarantee(
     'lost writes',
     '0',
@@ -58,7 +58,7 @@ const lockGuarantee = guarantee(
   atMost(0, ({ staleLockWrites }) => staleLockWrites),
 );
 
-function judgeChecked(checked: Checked | undefined): ReturnType<Judge> {
+function judgeChecked(checked: GuaranteeResult | undefined): ReturnType<Judge> {
   if (checked === undefined || checked.violations === null) return { seen: 'unknown', holds: null };
   const { violations, checks, first } = checked;
   return { seen: `${violations} in ${checks} checked${first === null ? '' : ` (${first})`}`, holds: violations === 0 };
@@ -66,7 +66,7 @@ function judgeChecked(checked: Checked | undefined): ReturnType<Judge> {
 
 function atMost(
   limit: number,
-  figureOf: (figures: DrillFigures) => number | null,
+  figureOf: (figures: DrillMetrics) => number | null,
   say: (value: number) => string = String,
 ): Judge {
   return (figures) => {
@@ -77,12 +77,12 @@ function atMost(
 
 interface Setting {
   readonly usesLock: boolean;
-  readonly pace: Pace;
+  readonly pace: ClusterTiming;
   readonly budgetMs: number;
 }
 
 /** null: the limit is not a write gap in failovers. */
-function gapInFailovers(given: Entries, key: string, { pace, budgetMs }: Setting) {
+function gapInFailovers(given: DrillEntries, key: string, { pace, budgetMs }: Setting) {
   const number = /^(.*)failovers?$/i.exec(given.text(key))?.[1];
   if (key !== 'write gap' || number === undefined) return null;
   const failovers = Number(number);
@@ -92,7 +92,7 @@ function gapInFailovers(given: Entries, key: string, { pace, budgetMs }: Setting
   return { wanted: `${formatDuration(limitMs)} (${given.text(key)}) at most`, judge: gapAtMost(limitMs) };
 }
 
-export function readExpectations(file: Entries, setting: Setting): Expected[] {
+export function readExpectations(file: DrillEntries, setting: Setting): ExpectationRule[] {
   const guarantees = setting.usesLock ? [...storeGuarantees, lockGuarantee] : [...storeGuarantees];
   const given = file.map('expect', [...Object.keys(limitKinds), ...guarantees.map(({ name }) => name)]);
   if (given === null) return guarantees;
@@ -111,6 +111,6 @@ export function readExpectations(file: Entries, setting: Setting): Expected[] {
   return [...guarantees, ...limits];
 }
 
-export function judgeAll(expected: readonly Expected[], figures: DrillFigures): Expectation[] {
+export function judgeExpectations(expected: readonly ExpectationRule[], figures: DrillMetrics): DrillExpectation[] {
   return expected.map(({ name, wanted, judge }) => Object.assign({ name, wanted }, judge(figures)));
 }

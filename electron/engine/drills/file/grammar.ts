@@ -2,9 +2,9 @@
 import type { DrillEntry, DrillGrammar } from '../../../contract/drills.ts';
 import type { abortKinds } from './aborts.ts';
 import type { ProbeEntry } from './app-probes.ts';
-import type { fileEntries } from './drill-file.ts';
+import type { drillFileKeys } from './drill-file.ts';
 import type { limitKinds } from './expectations.ts';
-import type { loadEntries } from './load.ts';
+import type { loadSectionKeys } from './load.ts';
 import { stepKinds } from './steps.ts';
 
 /** The type checker demands exactly the parser's entries. */
@@ -19,7 +19,7 @@ function entries<Name extends string>(
 }
 
 export const drillGrammar: DrillGrammar = {
-  file: entries<(typeof fileEntries)[number]>({
+  file: entries<(typeof drillFileKeys)[number]>({
     name: ['lower-case letters, digits and "-"'],
     about: ['one-sentence description, shown in the library'],
     steps: ['the steps to run, in order'],
@@ -41,7 +41,7 @@ export const drillGrammar: DrillGrammar = {
     'leader changes': ['aborts if the leader changes more often than this', '10'],
     'nodes down': ['aborts if more than this many nodes do not respond', '1'],
   }),
-  load: entries<(typeof loadEntries)[number]>({
+  load: entries<(typeof loadSectionKeys)[number]>({
     rate: ['requests per second', '500'],
     'value size': ['size of each written value', '1 KiB'],
   }),

@@ -2,7 +2,7 @@
  * The drills that come with Synod: ordinary files, to run as they are or to copy and change. They wait for events, and
  * their limits follow from the cluster's pace. Two failovers allow for an election that has to be repeated.
  */
-export const shippedDrills = [
+export const builtInDrills = [
   `name: leader-alone
 about: The leader loses all its links. The others elect a new one.
 steps:

@@ -1,10 +1,10 @@
 /** The `load` of a drill's file: calls that are due by the clock. Every second one is a write. */
 import { formatBytes, formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { readSize } from '../../../contract/quantities.ts';
-import type { Entries } from './entries.ts';
-import { RECOVERY_MS } from './moves.ts';
+import type { DrillEntries } from './entries.ts';
+import { RECOVERY_TIMEOUT_MS } from './moves.ts';
 
-export const MAX_RATE = 5000;
+export const MAX_LOAD_RATE = 5000;
 const MAX_VALUE_BYTES = 1 << 20;
 /** During a stall, the console holds the values of all calls that wait. */
 const MAX_BYTES_A_SECOND = 32 << 20;
@@ -13,9 +13,9 @@ const VERSION_BYTES = 256;
 /** Taken as the room of a node that reports no quota. */
 const ASSUMED_ROOM_BYTES = 512 << 20;
 
-export const loadEntries = ['rate', 'value size'] as const;
+export const loadSectionKeys = ['rate', 'value size'] as const;
 
-export interface Load {
+export interface DrillLoad {
   /** Calls a second. */
   readonly rate: number;
   readonly valueBytes: number;
@@ -23,21 +23,21 @@ export interface Load {
   readonly lastsMs: number;
 }
 
-export function readLoad(file: Entries, budgetMs: number): Load | null {
-  const given = file.map('load', loadEntries);
+export function readLoad(file: DrillEntries, budgetMs: number): DrillLoad | null {
+  const given = file.map('load', loadSectionKeys);
   if (given === null) return null;
-  const rate = given.count('rate', 1, MAX_RATE);
+  const rate = given.count('rate', 1, MAX_LOAD_RATE);
   const valueBytes = given.has('value size') ? readSize(given.text('value size'), { max: MAX_VALUE_BYTES }) : 100;
   if (typeof valueBytes !== 'number')
     return given.refuse('value size', `"value size" must be a size; ${valueBytes.message}.`);
   if (rate * valueBytes > MAX_BYTES_A_SECOND)
     given.refuse('rate', `"rate" times "value size" must be at most ${formatBytes(MAX_BYTES_A_SECOND)}.`);
-  return { rate, valueBytes, lastsMs: budgetMs + RECOVERY_MS };
+  return { rate, valueBytes, lastsMs: budgetMs + RECOVERY_TIMEOUT_MS };
 }
 
 /** The history keeps each write, and a full quota would stop the operator's clients too. null: there is room. */
-export function lackOfRoom(
-  { rate, valueBytes, lastsMs }: Load,
+export function quotaShortfall(
+  { rate, valueBytes, lastsMs }: DrillLoad,
   stores: readonly { bytes: number; quotaBytes: number | null }[],
 ): string | null {
   const rooms = stores.flatMap(({ bytes, quotaBytes }) => (quotaBytes ? Math.max(0, quotaBytes - bytes) : []));

@@ -12,18 +12,18 @@ export type DrillEvent = (typeof drillEvents)[number];
 /** `until: no writes` waits for a write gap of this length. */
 export const NO_WRITES_MS = 1000;
 /** A refused step is tried again for this long, because the step before may have caused an election or a restart. */
-export const STEP_PATIENCE_MS = 20_000;
+export const STEP_RETRY_MS = 20_000;
 /** How long a cluster may take to recover after the last step. */
-export const RECOVERY_MS = 60_000;
+export const RECOVERY_TIMEOUT_MS = 60_000;
 
 /** As it is written in a `run` step. */
-export interface OwnCommand {
+export interface CustomCommand {
   readonly run: string;
   readonly undo: string;
   readonly on: string;
 }
 
-interface CommandMove extends OwnCommand {
+interface CommandMove extends CustomCommand {
   readonly kind: 'command';
   readonly clusterId: string;
   readonly hostId: string;
@@ -32,7 +32,7 @@ interface CommandMove extends OwnCommand {
   readonly stops: readonly DrilledNode[];
 }
 
-export type Move =
+export type DrillAction =
   | { readonly kind: 'wait'; readonly ms: number }
   | { readonly kind: 'until'; readonly event: DrillEvent }
   | { readonly kind: 'act'; readonly action: Action }
@@ -41,7 +41,7 @@ export type Move =
   | { readonly kind: 'pauseClient'; readonly ms: number; readonly isFenced: boolean }
   /** With both, the node is replaced. `comesOn` is a host's name or id. */
   | { readonly kind: 'members'; readonly leaves: DrilledNode | null; readonly comesOn: string | null };
-export type MoveOf<K extends Move['kind']> = Extract<Move, { kind: K }>;
+export type DrillActionOf<K extends DrillAction['kind']> = Extract<DrillAction, { kind: K }>;
 
 export interface DrilledNode
   extends Pick<NodeView, 'nodeId' | 'name' | 'memberSlot' | 'standing' | 'hostId' | 'labels'> {
@@ -58,7 +58,7 @@ export interface DrilledCluster {
 
 export type FleetHosts = readonly { readonly hostId: string; readonly name: string }[];
 
-export interface Moment extends DrilledCluster {
+export interface DrillStepContext extends DrilledCluster {
   /** Missing in the simulator, which has no fleet. */
   readonly hosts?: FleetHosts | undefined;
   readonly random: Random;
@@ -67,7 +67,7 @@ export interface Moment extends DrilledCluster {
 }
 
 /** Returns a sentence if the step is impossible at this moment. */
-export type Plan = (moment: Moment) => Move | string;
+export type StepPlanner = (context: DrillStepContext) => DrillAction | string;
 
 export interface DrillStep {
   readonly verb: string;
@@ -75,12 +75,12 @@ export interface DrillStep {
   readonly name: string;
   /** Its line in the file. */
   readonly line: number;
-  readonly plan: Plan;
-  readonly command?: OwnCommand;
+  readonly plan: StepPlanner;
+  readonly command?: CustomCommand;
 }
 
 /** Generates the moves of one run. Each step has its own seed, so trying it again changes no other step. */
-export class Moves {
+export class DrillActionGenerator {
   readonly #seeds: ReadonlyMap<DrillStep, number>;
   /** The nodes of the last step that named any. */
   #same: string | null = null;
@@ -92,7 +92,7 @@ export class Moves {
     this.#seeds = new Map(steps.map((step) => [step, random.integer(0, 0xffffffff)]));
   }
 
-  of(step: DrillStep, drilled: DrilledCluster): Move | string {
+  of(step: DrillStep, drilled: DrilledCluster): DrillAction | string {
     const random = new Random(this.#seeds.get(step) ?? 0);
     const picking = random.fork();
     const find = (targets: string) => {

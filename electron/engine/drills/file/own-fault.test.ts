@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
-import { previewOf } from '../library/preview.ts';
-import { drilledOf } from '../run/running.ts';
+import { drillPreviewOf } from '../library/preview.ts';
+import { drilledClusterOf } from '../run/running.ts';
 import { parseDrill } from './drill-file.ts';
-import { Moves } from './moves.ts';
+import { DrillActionGenerator } from './moves.ts';
 
 const preview = (step: string) =>
-  previewOf(parseDrill(`name: a\nsteps: [{repeat: 2, steps: [{${step}}, {heal: all}]}]`, 'a'), {
+  drillPreviewOf(parseDrill(`name: a\nsteps: [{repeat: 2, steps: [{${step}}, {heal: all}]}]`, 'a'), {
     status: clusterStatusOf(observedExample({ voters: 3 })),
     seed: 1,
     hosts: [{ hostId: 'h-admin000', name: 'admin' }],
@@ -32,7 +32,10 @@ it('shows both commands once, and knows where they can run', () => {
 it('stops the same node when a step is tried again, and not the one that holds the undo', () => {
   const text = 'name: a\nsteps: [{restart: node-2}, {run: a, undo: b, on: node-3, stops: same, for: 5 s}]';
   const { steps } = parseDrill(text, 'a');
-  const [moves, drilled] = [new Moves(steps, 1), drilledOf(clusterStatusOf(observedExample({ voters: 3 })))];
+  const [moves, drilled] = [
+    new DrillActionGenerator(steps, 1),
+    drilledClusterOf(clusterStatusOf(observedExample({ voters: 3 }))),
+  ];
   const tried = [...steps, ...steps.slice(1, 2)].map((step) => moves.of(step, drilled));
   expect(tried.at(-1)).toMatchObject({ stops: [{ name: 'node-2' }] });
 });

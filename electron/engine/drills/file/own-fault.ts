@@ -1,29 +1,29 @@
 /** The step `run`: an operator's command on a host, with the command that undoes it. */
 import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { type Action, actionSchema } from '../../../contract/actions.ts';
-import { drawMs } from './duration.ts';
-import type { Entries } from './entries.ts';
-import type { MoveOf, OwnCommand, Plan } from './moves.ts';
+import { randomDurationMs } from './duration.ts';
+import type { DrillEntries } from './entries.ts';
+import type { DrillActionOf, CustomCommand, StepPlanner } from './moves.ts';
 
 const MAX_SHOWN = 60;
 
 /** People consent to what they see. */
-export function commandIn(given: Entries, key: string): string {
+export function readShellCommand(given: DrillEntries, key: string): string {
   const command = given.literal(key);
   if (/[^\P{Cc}\n\t]|[\p{Cf}\p{Zl}\p{Zp}]/u.test(command)) given.refuse(key, 'the command has an invisible character.');
   return command;
 }
 
-export function readOwnCommand(given: Entries): OwnCommand {
-  const run = commandIn(given, 'run');
+export function readCustomCommand(given: DrillEntries): CustomCommand {
+  const run = readShellCommand(given, 'run');
   if (!given.has('undo'))
     given.refuse('run', '"run" needs an "undo". If it is enough to terminate the command, write "undo: true".');
   if (!given.has('on')) given.refuse('run', '"run" needs "on": the host that runs the command and holds its undo.');
-  return { run, undo: commandIn(given, 'undo'), on: given.literal('on') };
+  return { run, undo: readShellCommand(given, 'undo'), on: given.literal('on') };
 }
 
-export function readOwnFault(given: Entries): Plan {
-  const command = readOwnCommand(given);
+export function readCustomFault(given: DrillEntries): StepPlanner {
+  const command = readCustomCommand(given);
   const lasts = given.time('for', faultTtl.min, faultTtl.max);
   const targets = given.text('stops');
   if (given.has('stops') && targets === '') given.refuse('stops', 'specify which nodes go down, or omit "stops".');
@@ -45,19 +45,19 @@ export function readOwnFault(given: Entries): Plan {
       clusterId,
       hostId: hostId ?? command.on,
       stops,
-      ttlMs: drawMs(lasts, random),
+      ttlMs: randomDurationMs(lasts, random),
     };
   };
 }
 
 /** The built-in fault that does the same to the quorum. null: the file does not say what the command does. */
-export function standInFor({ clusterId, stops, ttlMs }: MoveOf<'command'>): Action | null {
+export function equivalentFaultFor({ clusterId, stops, ttlMs }: DrillActionOf<'command'>): Action | null {
   const nodeIds = stops.map(({ nodeId }) => nodeId);
   return stops.length === 0 ? null : actionSchema.parse({ kind: 'kill', clusterId, nodeIds, ttlMs });
 }
 
 /** A command in one short line, such as "ipmitool … power off". */
-export function abridged(command: string): string {
+export function abridgeCommand(command: string): string {
   const words = command.trim().split(/\s+/);
   const fits = words.length <= 3 || words.join(' ').length <= MAX_SHOWN;
   return (fits ? words : [words[0], '…', ...words.slice(-2)]).join(' ');

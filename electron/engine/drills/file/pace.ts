@@ -4,7 +4,7 @@ import {
   DEFAULT_HEARTBEAT_MS,
 } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 
-export interface Pace {
+export interface ClusterTiming {
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
   readonly syncMs: number;
@@ -14,12 +14,12 @@ export interface Pace {
   readonly clientRoundTripMs?: number;
 }
 
-export const DEFAULT_PACE = {
+export const DEFAULT_TIMING = {
   heartbeatMs: DEFAULT_HEARTBEAT_MS,
   electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,
   syncMs: 2,
   roundTripMs: 1,
-} satisfies Pace;
+} satisfies ClusterTiming;
 
 const THINK_MS = 120;
 /** Drills with a longer budget call less often, because all calls stay in memory until the end. */
@@ -29,7 +29,7 @@ const MAX_ROUNDS = 4000;
 export const meanThinkMs = (budgetMs: number): number => Math.max(THINK_MS, budgetMs / MAX_ROUNDS);
 
 /** The longest write gap that so many failovers explain. */
-export function allowedGapMs(failovers: number, pace: Pace, budgetMs: number): number {
+export function allowedGapMs(failovers: number, pace: ClusterTiming, budgetMs: number): number {
   const { electionTimeoutMs, heartbeatMs, roundTripMs, syncMs, clientRoundTripMs = 0 } = pace;
   // The followers miss the leader, tell each other, and draw a delay.
   const noticingMs = electionTimeoutMs + 2 * heartbeatMs;

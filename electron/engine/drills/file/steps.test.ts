@@ -5,9 +5,9 @@ import {
   faultKinds,
   faultSettings,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { bareNumber, bareUnit, faultFields } from '../../../shared/fault-forms.ts';
+import { inDefaultUnit, defaultUnitOf, faultFields } from '../../../shared/fault-forms.ts';
 import { parseDrill } from './drill-file.ts';
-import { Moves } from './moves.ts';
+import { DrillActionGenerator } from './moves.ts';
 
 const nodes = [1, 2, 3, 4, 5].map((slot) => ({
   nodeId: `n-0000000${slot}`,
@@ -21,7 +21,7 @@ const nodes = [1, 2, 3, 4, 5].map((slot) => ({
 /** The moves of steps, which are separated by semicolons, on five nodes. */
 function movesOf(written: string) {
   const { steps } = parseDrill(`name: mine\nsteps: [{${written.replaceAll(';', '}, {')}}]`, 'mine.yaml');
-  const moves = new Moves(steps, 7);
+  const moves = new DrillActionGenerator(steps, 7);
   return steps.map((step) => moves.of(step, { clusterId: 'c-00000001', nodes, leader: 2 }));
 }
 
@@ -29,7 +29,7 @@ it.each(faultKinds)('has a step for %s, with its settings', (kind) => {
   const { on, settings } = describeFault(kind);
   const entries = settings.map((name) => {
     const setting = faultSettings[name];
-    return `, ${name}: ${bareNumber(setting, setting.usual)} ${bareUnit(setting)}`;
+    return `, ${name}: ${inDefaultUnit(setting, setting.usual)} ${defaultUnitOf(setting)}`;
   });
   const [move] = movesOf(`${faultName(kind)}: ${on === 'cluster' ? 'all' : 'leader'}, for: 2 s${entries.join('')}`);
   expect(move).toMatchObject({ kind: 'act', action: { ...faultFields(kind, {}), ttlMs: 2000 } });

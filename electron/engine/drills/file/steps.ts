@@ -4,25 +4,31 @@ import { formatDuration } from '../../../../cluster-node/shared/contract/common/
 import { faultName, type Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { type FaultSetting, faultLayers } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import {
-  aboutFault,
+  faultHelpText,
   describeFault,
   type FaultKindName,
   faultKinds,
   faultSettings,
   faultTtl,
-  layersOf,
+  faultLayersOf,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { type Action, actionSchema } from '../../../contract/actions.ts';
 import type { DrillEntry } from '../../../contract/drills.ts';
 import { readBandwidth, readSize } from '../../../contract/quantities.ts';
-import { ABOUT_CLIENTS, ABOUT_LAYER, bareNumber, bareUnit, readClients } from '../../../shared/fault-forms.ts';
+import {
+  CLIENTS_HELP,
+  LAYER_HELP,
+  inDefaultUnit,
+  defaultUnitOf,
+  parseClientAddresses,
+} from '../../../shared/fault-forms.ts';
 import { namedPartition, type PartitionName, partitionNames } from '../../../shared/partitions.ts';
 import { targetRoles } from '../../../shared/targets.ts';
-import { spelledAs } from '../../state/yaml/written.ts';
-import { drawMs } from './duration.ts';
-import type { Entries } from './entries.ts';
-import { type DrilledNode, drillEvents, type Moment, type Move, type Plan } from './moves.ts';
-import { readOwnFault } from './own-fault.ts';
+import { matchKeyword } from '../../state/yaml/written.ts';
+import { randomDurationMs } from './duration.ts';
+import type { DrillEntries } from './entries.ts';
+import { type DrilledNode, drillEvents, type DrillStepContext, type DrillAction, type StepPlanner } from './moves.ts';
+import { readCustomFault } from './own-fault.ts';
 
 /** What may be written after a verb. */
 type Takes = Pick<DrillEntry, 'values' | 'names'>;
@@ -32,13 +38,13 @@ interface StepKind {
   readonly takes: Takes;
   /** The entries that the step accepts besides its verb. */
   readonly settings: readonly DrillEntry[];
-  read(given: Entries, verb: string): Plan;
+  read(given: DrillEntries, verb: string): StepPlanner;
 }
 
 interface Aim<T> {
   readonly takes: Takes;
   /** Parses a step's target. The returned function resolves it when the step begins, or says why it cannot. */
-  readonly read: (given: Entries, verb: string) => (moment: Moment) => T | string;
+  readonly read: (given: DrillEntries, verb: string) => (context: DrillStepContext) => T | string;
 }
 
 const someNodes: Aim<DrilledNode[]> = {
@@ -58,26 +64,26 @@ const oneNode = refined(
 );
 const nodeIds = refined(someNodes, (nodes) => ({ nodeIds: nodes.map((node) => node.nodeId) }));
 const nodeId = refined(oneNode, (node) => ({ nodeId: node.nodeId }));
-const around = (name: PartitionName) => refined(someNodes, (nodes, moment) => linksOf(name, moment, nodes));
-const linksOfNodes = refined(someNodes, (nodes, moment) =>
-  linksOf(moment.nodes.some((node) => node.alive && !nodes.includes(node)) ? 'isolate' : 'all', moment, nodes),
+const around = (name: PartitionName) => refined(someNodes, (nodes, context) => linksOf(name, context, nodes));
+const linksOfNodes = refined(someNodes, (nodes, context) =>
+  linksOf(context.nodes.some((node) => node.alive && !nodes.includes(node)) ? 'isolate' : 'all', context, nodes),
 );
 const theirLinks: Aim<{ links: Link[] }> = {
   takes: linksOfNodes.takes,
   read: (given, verb) => readNamedLinks(given, verb) ?? linksOfNodes.read(given, verb),
 };
-const shape = refined(word(['halves', 'leader-in-minority', 'ring', 'all']), ({ is }, moment) => linksOf(is, moment));
+const shape = refined(word(['halves', 'leader-in-minority', 'ring', 'all']), ({ is }, context) => linksOf(is, context));
 const shapeOrNodes: Aim<{ links: Link[] }> = {
   takes: { values: [...new Set([...theirLinks.takes.values, ...partitionNames])], names: 'nodes' },
   read: (given, verb) => {
-    const name = spelledAs(given.text(verb), partitionNames);
-    return name === undefined ? theirLinks.read(given, verb) : (moment) => linksOf(name, moment);
+    const name = matchKeyword(given.text(verb), partitionNames);
+    return name === undefined ? theirLinks.read(given, verb) : (context) => linksOf(name, context);
   },
 };
 const theirClients: Aim<object> = {
   takes: nodeIds.takes,
   read: (given, verb) => {
-    const clients = given.has('from') ? readClients(given.text('from')) : [];
+    const clients = given.has('from') ? parseClientAddresses(given.text('from')) : [];
     if (!Array.isArray(clients)) return given.refuse('from', `"from": ${clients.message}.`);
     const actsIn = given.has('in') ? given.oneOf('in', faultLayers) : undefined;
     return refined(nodeIds, (nodes) => ({ ...nodes, clients, actsIn })).read(given, verb);
@@ -128,7 +134,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       entryOf('for', faultTtl),
       { name: 'stops', about: 'the nodes that go down', ...someNodes.takes, isOptional: true },
     ],
-    read: readOwnFault,
+    read: readCustomFault,
   },
   heal: plain('ends all faults', word(['all']), () => ({ kind: 'heal' })),
   restart: { ...acting('nodeRestart', nodeId), about: 'restarts a node' },
@@ -149,48 +155,48 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
   },
 };
 
-function readWait(given: Entries, verb: string): Plan {
+function readWait(given: DrillEntries, verb: string): StepPlanner {
   const lasts = given.time(verb);
-  return ({ random }) => ({ kind: 'wait', ms: drawMs(lasts, random) });
+  return ({ random }) => ({ kind: 'wait', ms: randomDurationMs(lasts, random) });
 }
 
-function readClientPause(given: Entries, verb: string): Plan {
+function readClientPause(given: DrillEntries, verb: string): StepPlanner {
   given.oneOf(verb, ['lock holder']);
   const lasts = given.time('for', faultTtl.min, faultTtl.max);
   const isFenced = !given.has('fencing') || given.oneOf('fencing', ['true', 'false']) === 'true';
-  return ({ random }) => ({ kind: 'pauseClient', ms: drawMs(lasts, random), isFenced });
+  return ({ random }) => ({ kind: 'pauseClient', ms: randomDurationMs(lasts, random), isFenced });
 }
 
-function readAddition(given: Entries, verb: string): Plan {
+function readAddition(given: DrillEntries, verb: string): StepPlanner {
   const comesOn = given.text(verb) || given.refuse(verb, 'specify the host for the new node.');
   return () => ({ kind: 'members', leaves: null, comesOn });
 }
 
-function readReplacement(given: Entries, verb: string): Plan {
+function readReplacement(given: DrillEntries, verb: string): StepPlanner {
   const host = given.text('on');
   if (given.has('on') && host === '') given.refuse('on', 'specify the host for the new node, or omit "on".');
-  return refined(oneNode, (leaves): Move => ({ kind: 'members', leaves, comesOn: host || leaves.hostId })).read(
+  return refined(oneNode, (leaves): DrillAction => ({ kind: 'members', leaves, comesOn: host || leaves.hostId })).read(
     given,
     verb,
   );
 }
 
-function plain<T extends object>(about: string, aim: Aim<T>, moveOf: (found: T) => Move): StepKind {
+function plain<T extends object>(about: string, aim: Aim<T>, moveOf: (found: T) => DrillAction): StepKind {
   return { about, settings: [], ...refined(aim, moveOf) };
 }
 
 /** Faults of packets also take the shapes of a partition. */
 function aimOf(kind: FaultKindName): Aim<object> {
   const { on } = describeFault(kind);
-  return on === 'links' && layersOf(kind).includes('kernel') ? shapeOrNodes : faultAims[on];
+  return on === 'links' && faultLayersOf(kind).includes('kernel') ? shapeOrNodes : faultAims[on];
 }
 
-function injecting(kind: FaultKindName, aim = aimOf(kind), about = aboutFault(kind)): StepKind {
+function injecting(kind: FaultKindName, aim = aimOf(kind), about = faultHelpText(kind)): StepKind {
   const settings = describeFault(kind).settings.map((name) => [name, faultSettings[name]] as const);
   const step = { ...acting(kind, aim, { for: faultTtl, ...Object.fromEntries(settings) }), about };
   if (aim !== theirClients) return step;
-  const from = { name: 'from', about: ABOUT_CLIENTS, ...aHost, isOptional: true };
-  const layer = { name: 'in', about: ABOUT_LAYER, values: layersOf(kind), isOptional: true };
+  const from = { name: 'from', about: CLIENTS_HELP, ...aHost, isOptional: true };
+  const layer = { name: 'in', about: LAYER_HELP, values: faultLayersOf(kind), isOptional: true };
   return { ...step, settings: [...step.settings, from, layer] };
 }
 
@@ -204,7 +210,7 @@ function acting(
     settings: Object.entries(settings).map(([key, setting]) => entryOf(key, setting)),
     read: (given, verb) => {
       const draws = Object.entries(settings).map(([key, setting]) => readSetting(given, key, setting));
-      const moveOf = (aimed: object, { clusterId, random }: Moment): Move => {
+      const moveOf = (aimed: object, { clusterId, random }: DrillStepContext): DrillAction => {
         const fields: unknown = Object.assign({ kind, clusterId }, aimed, ...draws.map((draw) => draw(random)));
         return { kind: 'act', action: actionSchema.parse(fields) };
       };
@@ -215,15 +221,15 @@ function acting(
 
 function refined<T extends object, U extends object>(
   aim: Aim<T>,
-  refine: (found: T, moment: Moment) => U | string,
+  refine: (found: T, context: DrillStepContext) => U | string,
 ): Aim<U> {
   return {
     takes: aim.takes,
     read: (given, verb) => {
       const find = aim.read(given, verb);
-      return (moment) => {
-        const found = find(moment);
-        return typeof found === 'string' ? found : refine(found, moment);
+      return (context) => {
+        const found = find(context);
+        return typeof found === 'string' ? found : refine(found, context);
       };
     },
   };
@@ -239,7 +245,11 @@ function word<const T extends string>(known: readonly T[]): Aim<{ is: T }> {
   };
 }
 
-function linksOf(name: PartitionName, { nodes, leader }: Moment, about?: DrilledNode[]): { links: Link[] } | string {
+function linksOf(
+  name: PartitionName,
+  { nodes, leader }: DrillStepContext,
+  about?: DrilledNode[],
+): { links: Link[] } | string {
   const slotsOf = (some: readonly DrilledNode[]) => some.map(({ memberSlot }) => memberSlot);
   const links = namedPartition(name, { members: slotsOf(nodes), leader, ...(about && { targets: slotsOf(about) }) });
   return typeof links === 'string' ? links : { links };
@@ -247,28 +257,32 @@ function linksOf(name: PartitionName, { nodes, leader }: Moment, about?: Drilled
 
 function entryOf(name: string, setting: FaultSetting): DrillEntry {
   const { label, unit, usual, min, max } = setting;
-  const say = unit === 'ms' ? formatDuration : (value: number) => `${bareNumber(setting, value)} ${bareUnit(setting)}`;
+  const say =
+    unit === 'ms' ? formatDuration : (value: number) => `${inDefaultUnit(setting, value)} ${defaultUnitOf(setting)}`;
   return { name, about: `${label}: ${say(min)} to ${say(max)}`, values: [say(usual)], isOptional: usual === 0 };
 }
 
 /** Parses one entry of a step. The returned function picks the value for the action's field. */
-function readSetting(given: Entries, key: string, setting: FaultSetting) {
+function readSetting(given: DrillEntries, key: string, setting: FaultSetting) {
   const { field, unit, usual } = setting;
-  const [min, max] = [bareNumber(setting, setting.min), bareNumber(setting, setting.max)];
+  const [min, max] = [inDefaultUnit(setting, setting.min), inDefaultUnit(setting, setting.max)];
   if (usual === 0 && !given.has(key)) return () => ({ [field]: 0 });
   if (unit === 'bytes' || unit === 'bytesPerSecond') {
     const bytes = (unit === 'bytes' ? readSize : readBandwidth)(given.text(key), setting);
     return typeof bytes === 'number' ? () => ({ [field]: bytes }) : given.refuse(key, `"${key}": ${bytes.message}.`);
   }
   const value = unit === 'ms' ? given.time(key, min, max) : given.share(key, min, max);
-  return (random: Random) => ({ [field]: typeof value === 'number' ? value : drawMs(value, random) });
+  return (random: Random) => ({ [field]: typeof value === 'number' ? value : randomDurationMs(value, random) });
 }
 
 /**
  * Single directions of links as a step's target: "node-1->node-2, node-2->node-1".
  * null: the target has no arrow. The returned function finds the links when the step begins, or says why it cannot.
  */
-function readNamedLinks(given: Entries, verb: string): ((moment: Moment) => { links: Link[] } | string) | null {
+function readNamedLinks(
+  given: DrillEntries,
+  verb: string,
+): ((context: DrillStepContext) => { links: Link[] } | string) | null {
   const pairs = given
     .text(verb)
     .split(',')

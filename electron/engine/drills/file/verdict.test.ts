@@ -1,9 +1,9 @@
 /** Every limit of a drill, at its value and one step beyond: in the file, in the verdict and in the abort conditions. */
 import { describe, expect, test } from 'vitest';
-import type { DrillFigures } from '../../../contract/drills.ts';
-import type { Vitals } from './aborts.ts';
+import type { DrillMetrics } from '../../../contract/drills.ts';
+import type { DrillVitals } from './aborts.ts';
 import { parseDrill } from './drill-file.ts';
-import { Ended, verdictOf } from './verdict.ts';
+import { Ended, drillVerdictOf } from './verdict.ts';
 
 const drill = (rest: string, steps = '{wait: 1 s}') =>
   parseDrill(`name: mine\nsteps: [${steps}]\n${rest}`, 'mine.yaml');
@@ -45,7 +45,7 @@ describe('the file', () => {
 });
 
 describe('the verdict', () => {
-  const clean: DrillFigures = {
+  const clean: DrillMetrics = {
     operations: 1000,
     writes: 500,
     errors: 0,
@@ -62,8 +62,8 @@ describe('the verdict', () => {
     counterexample: [],
     seconds: [],
   };
-  const verdict = (limits: string, seen: Partial<DrillFigures>, ended: Ended | null = null, unhealed: string[] = []) =>
-    verdictOf(drill(`expect: {${limits}}`, LOCK_STEP).expect, { figures: { ...clean, ...seen }, ended, unhealed })
+  const verdict = (limits: string, seen: Partial<DrillMetrics>, ended: Ended | null = null, unhealed: string[] = []) =>
+    drillVerdictOf(drill(`expect: {${limits}}`, LOCK_STEP).expect, { figures: { ...clean, ...seen }, ended, unhealed })
       .verdict;
 
   test.for([
@@ -100,7 +100,7 @@ describe('the verdict', () => {
 });
 
 describe('an abort condition', () => {
-  const calm: Vitals = { elapsedMs: 0, longestGapMs: 0, recentErrors: 0, leaderChanges: 0, nodesDown: 0 };
+  const calm: DrillVitals = { elapsedMs: 0, longestGapMs: 0, recentErrors: 0, leaderChanges: 0, nodesDown: 0 };
 
   test.for([
     ['', 'longestGapMs', 30_000],

@@ -1,8 +1,8 @@
 /** Decides between the five outcomes of a drill, real or simulated. */
 
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type DrillFigures, type DrillOutcome, type DrillVerdict, verdictWords } from '../../../contract/drills.ts';
-import { type Expected, judgeAll } from './expectations.ts';
+import { type DrillMetrics, type DrillOutcome, type DrillVerdict, verdictLabels } from '../../../contract/drills.ts';
+import { type ExpectationRule, judgeExpectations } from './expectations.ts';
 
 /** Why a drill was not carried out as it is written. */
 export class Ended extends Error {
@@ -15,22 +15,22 @@ export class Ended extends Error {
 }
 
 interface Findings {
-  readonly figures: DrillFigures;
+  readonly figures: DrillMetrics;
   readonly ended: Ended | null;
   /** Recovery checks that could not be confirmed, as sentences. */
   readonly unhealed: readonly string[];
 }
 
-export function verdictOf(
-  expected: readonly Expected[],
+export function drillVerdictOf(
+  expected: readonly ExpectationRule[],
   { figures, ended, unhealed }: Findings,
 ): Pick<DrillOutcome, 'verdict' | 'summary' | 'expectations'> {
   const say = (verdict: DrillVerdict, why: string) => ({
     verdict,
-    summary: [`${verdictWords[verdict]}: ${why.replace(/\.$/, '')}.`, ...unhealed].join(' '),
-    expectations: judgeAll(expected, figures),
+    summary: [`${verdictLabels[verdict]}: ${why.replace(/\.$/, '')}.`, ...unhealed].join(' '),
+    expectations: judgeExpectations(expected, figures),
   });
-  const deciding = judgeAll(ended === null ? expected : expected.filter((one) => one.isGuarantee), figures);
+  const deciding = judgeExpectations(ended === null ? expected : expected.filter((one) => one.isGuarantee), figures);
   const broken = deciding.filter(({ holds }) => holds === false);
   if (broken.length > 0)
     return say('fail', broken.map(({ name, seen, wanted }) => `${name} ${seen}, wanted ${wanted}`).join('; '));

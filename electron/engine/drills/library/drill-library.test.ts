@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { FleetStore } from '../../state/store/store.ts';
-import { shipped, deleteDrill, listDrills, saveDrill } from './drill-library.ts';
+import { listBuiltInDrills, deleteDrill, listDrills, saveDrill } from './drill-library.ts';
 
 function emptyStore(): FleetStore {
   const folder = mkdtempSync(join(tmpdir(), 'synod-drills-'));
@@ -52,5 +52,5 @@ it('saves no invalid drill, and leaves the shipped ones alone', () => {
 });
 
 it('has a question for every built-in drill', () => {
-  expect(shipped().filter(({ question }) => !question?.endsWith('?'))).toEqual([]);
+  expect(listBuiltInDrills().filter(({ question }) => !question?.endsWith('?'))).toEqual([]);
 });

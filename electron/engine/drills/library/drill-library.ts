@@ -3,8 +3,8 @@ import { type LibraryDrill, libraryDrillSchema } from '../../../contract/drills.
 import { FailureError } from '../../state/failures/failure.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { parseDrill } from '../file/drill-file.ts';
-import { Entries } from '../file/entries.ts';
-import { drillQuestions, shippedDrills } from '../file/library.ts';
+import { DrillEntries } from '../file/entries.ts';
+import { drillQuestions, builtInDrills } from '../file/library.ts';
 
 const KIND = 'savedDrill';
 
@@ -12,7 +12,7 @@ const KIND = 'savedDrill';
 export function listDrills(store: FleetStore): LibraryDrill[] {
   const saved = store.listDocuments(KIND, libraryDrillSchema, Number.POSITIVE_INFINITY);
   return [
-    ...shipped().filter(({ name }) => savedDrill(store, name) === null),
+    ...listBuiltInDrills().filter(({ name }) => savedDrill(store, name) === null),
     ...saved.toSorted((a, b) => a.name.localeCompare(b.name)),
   ];
 }
@@ -34,7 +34,10 @@ export function saveDrill(
   const { name, about } = parseDrill(text, source);
   const before = listDrills(store).find((drill) => drill.name === name);
   if (before && !before.isSaved)
-    Entries.ofFile(text, source).refuse('name', `${name} is a built-in drill. Choose another name for your drill.`);
+    DrillEntries.ofFile(text, source).refuse(
+      'name',
+      `${name} is a built-in drill. Choose another name for your drill.`,
+    );
   if (before && before.text !== text && before.text !== seen && !replace)
     throw new FailureError({
       kind: 'drillExists',
@@ -62,8 +65,8 @@ function savedDrill(store: FleetStore, name: string): LibraryDrill | null {
   return store.getDocument(KIND, name, libraryDrillSchema);
 }
 
-export function shipped(): LibraryDrill[] {
-  return shippedDrills.map((text) => {
+export function listBuiltInDrills(): LibraryDrill[] {
+  return builtInDrills.map((text) => {
     const { name, about } = parseDrill(text, 'a shipped drill');
     return { name, about, text, isSaved: false, question: drillQuestions[name] };
   });

@@ -1,45 +1,45 @@
 /** The drills of a console: checks, runs and simulates them. Methods throw FailureError `drillInvalid` and `notFound`. */
 import { homedir } from 'node:os';
 import type {
-  DrillOrder,
+  DrillRequest,
   DrillPreview,
-  GivenDrill,
+  DrillInput,
   Latencies,
   LiveDrill,
-  Prediction,
-  SimulationOrder,
+  DrillPrediction,
+  SimulationRequest,
 } from '../../../contract/drills.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import type { Operation } from '../../../contract/model.ts';
-import { whole } from '../../changes/actions/node-service.ts';
+import { clusterStepName } from '../../changes/actions/node-service.ts';
 import type { ProvisioningParts } from '../../changes/install/cluster/rollout.ts';
 import { beginMembersChange } from '../../changes/members/members.ts';
-import type { Outcome } from '../../changes/runner/change.ts';
+import type { ChangeOutcome } from '../../changes/runner/change.ts';
 import { conflictRefusals } from '../../changes/runner/conflicts.ts';
 import { prometheusUrl } from '../../monitoring/telemetry/history-answers.ts';
-import { holderOf, loginHere } from '../../state/audit/this-console.ts';
+import { lockHolderOf, localUserAtHost } from '../../state/audit/this-console.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import { Application } from '../application/application.ts';
-import { type AskParts, ask } from '../application/ask.ts';
-import type { Question } from '../file/app-probes.ts';
+import { ApplicationProber } from '../application/application.ts';
+import { type AppProbeParts, runAppProbe } from '../application/ask.ts';
+import type { AppProbeRequest } from '../file/app-probes.ts';
 import { type Drill, parseDrill } from '../file/drill-file.ts';
-import { judgeAll } from '../file/expectations.ts';
-import { Probe, type ProbedNode } from '../probe/probe.ts';
+import { judgeExpectations } from '../file/expectations.ts';
+import { DrillProbe, type ProbedNode } from '../probe/probe.ts';
 import { probeCharts, writesChart } from '../report/charts.ts';
-import { keepReport } from '../report/reports.ts';
-import { changeOf } from '../run/change-members.ts';
-import { ClusterWatch } from '../run/cluster-watch.ts';
+import { saveReport } from '../report/reports.ts';
+import { membersChangeOf } from '../run/change-members.ts';
+import { ClusterMonitor } from '../run/cluster-watch.ts';
 import { diskReader } from '../run/disk-reading.ts';
-import { DiskWatch } from '../run/disk-watch.ts';
-import { Doubts } from '../run/doubts.ts';
-import { ForeignHeals } from '../run/foreign-heals.ts';
-import { OwnFaults } from '../run/own-faults.ts';
+import { DiskMonitor } from '../run/disk-watch.ts';
+import { DrillCaveats } from '../run/doubts.ts';
+import { ExternalHealDetector } from '../run/foreign-heals.ts';
+import { CustomFaults } from '../run/own-faults.ts';
 import { runDrill } from '../run/run-drill.ts';
-import { type DrillPort, type Running, waitUntil } from '../run/running.ts';
+import { type DrillPort, type RunningDrill, waitUntil } from '../run/running.ts';
 import { SharedHosts } from '../run/shared-hosts.ts';
-import { possibleCommands, previewOf } from './preview.ts';
-import { defaultModel, modelOf, predict, type SimulatorRequest } from './simulator.ts';
+import { possibleCommands, drillPreviewOf } from './preview.ts';
+import { defaultModel, clusterModelOf, predictDrills, type SimulatorRequest } from './simulator.ts';
 import { DRILL_PREFIX } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 
 /** A closing engine keeps its connections a little longer than this. */
@@ -48,19 +48,19 @@ const PARTING_MS = 1500;
 const HEALING_MS = 10_000;
 const FAILURE_KINDS = { fail: 'drillFailed', aborted: 'drillAborted', notInjected: 'drillNotInjected' } as const;
 
-type DrillsOptions = ProvisioningParts & Pick<DrillPort, 'faults'>;
+type DrillServiceOptions = ProvisioningParts & Pick<DrillPort, 'faults'>;
 
 function noStepOfDrills(): never {
   throw new Error('no step of a drill abandons a change or disarms an alarm');
 }
 
-export class Drills {
-  readonly #options: DrillsOptions;
+export class DrillService {
+  readonly #options: DrillServiceOptions;
   readonly #port: DrillPort;
-  readonly #running = new Map<string, Running>();
+  readonly #running = new Map<string, RunningDrill>();
   readonly #closed = new AbortController();
 
-  constructor(options: DrillsOptions) {
+  constructor(options: DrillServiceOptions) {
     this.#options = options;
     this.#port = {
       ...options,
@@ -79,7 +79,7 @@ export class Drills {
   }
 
   /** Also asks the hosts that the drill's commands may take down. */
-  async preview(given: GivenDrill): Promise<DrillPreview> {
+  async preview(given: DrillInput): Promise<DrillPreview> {
     const { clusterId } = given;
     const preview = this.#check(given);
     const setting = { status: this.#options.nodes.status(clusterId), hosts: this.#options.store.listHosts() };
@@ -89,16 +89,16 @@ export class Drills {
     return { ...preview, warnings: [...preview.warnings, ...shared] };
   }
 
-  #check(given: GivenDrill): DrillPreview {
+  #check(given: DrillInput): DrillPreview {
     const { clusterId, seed, latencies = this.#measure(clusterId) } = given;
     const { nodes, store, operations } = this.#options;
-    const preview = previewOf(this.#parse({ ...given, latencies }), {
+    const preview = drillPreviewOf(this.#parse({ ...given, latencies }), {
       status: nodes.status(clusterId),
       seed,
       hosts: store.listHosts(),
       flawOfProbe: (question) => this.#flawOf(question),
       flawOf: (move) => {
-        const change = changeOf(store, clusterId, move);
+        const change = membersChangeOf(store, clusterId, move);
         return typeof change === 'string' ? change : null;
       },
     });
@@ -107,22 +107,26 @@ export class Drills {
   }
 
   /** Also throws FailureError `notSimulated`. */
-  simulate({ text, source, seed, on, latencies: given }: SimulationOrder, signal?: AbortSignal): Promise<Prediction> {
+  simulate(
+    { text, source, seed, on, latencies: given }: SimulationRequest,
+    signal?: AbortSignal,
+  ): Promise<DrillPrediction> {
     const { nodes, store } = this.#options;
     parseDrill(text, source);
-    const model = 'nodes' in on ? defaultModel(on.nodes) : modelOf(nodes.status(on.clusterId), store.listHosts());
+    const model =
+      'nodes' in on ? defaultModel(on.nodes) : clusterModelOf(nodes.status(on.clusterId), store.listHosts());
     const latencies = 'nodes' in on ? undefined : (given ?? this.#measure(on.clusterId));
-    return this.predictAll([{ text, seed, model, latencies }], signal).then(([only]) => only as Prediction);
+    return this.predictAll([{ text, seed, model, latencies }], signal).then(([only]) => only as DrillPrediction);
   }
 
   /** Throws FailureError `notSimulated`. */
-  predictAll(requests: SimulatorRequest[], signal?: AbortSignal): Promise<Prediction[]> {
+  predictAll(requests: SimulatorRequest[], signal?: AbortSignal): Promise<DrillPrediction[]> {
     const stopped = AbortSignal.any([this.#closed.signal, ...(signal ? [signal] : [])]);
-    return predict(this.#options.resources, requests, stopped);
+    return predictDrills(this.#options.resources, requests, stopped);
   }
 
-  /** Also throws FailureError `refused`, `notAgreed`, `notConfirmed`, `commandsNotAllowed`, `noAuthorityKey`. */
-  async run(order: DrillOrder): Promise<Operation> {
+  /** Also throws FailureError `refused`, `notAgreed`, `notConfirmed`, `commandsNotAllowed`, `noAuthorityKeyError`. */
+  async run(order: DrillRequest): Promise<Operation> {
     const { operations, audit, store, refuseWhileHeld } = this.#options;
     const { clusterId } = order;
     const nodes = await this.#probedNodes(clusterId);
@@ -159,7 +163,7 @@ export class Drills {
       probes: running.application.figures(),
     };
     const { writes, errors, writeGapMs } = figures;
-    const expectations = judgeAll(
+    const expectations = judgeExpectations(
       drill.expect.filter(({ isGuarantee }) => !isGuarantee),
       figures,
     );
@@ -168,20 +172,20 @@ export class Drills {
     return { writes, errors, writeGapMs, gapMs: probe.log.gapMs, expectations, ...charts };
   }
 
-  #start(operationId: string, order: DrillOrder, nodes: readonly ProbedNode[]): Running {
+  #start(operationId: string, order: DrillRequest, nodes: readonly ProbedNode[]): RunningDrill {
     const port = this.#port;
     const drill = this.#parse(order);
-    const watch = new ClusterWatch(port, order.clusterId);
-    const prefix = `${DRILL_PREFIX}${holderOf(port.store)}/`;
-    const probe = new Probe({ ...drill, nodes, prefix, runId: operationId, seed: order.seed });
-    const foreignHeals = new ForeignHeals(port.faults, () => watch.status);
-    const parts: AskParts = {
+    const watch = new ClusterMonitor(port, order.clusterId);
+    const prefix = `${DRILL_PREFIX}${lockHolderOf(port.store)}/`;
+    const probe = new DrillProbe({ ...drill, nodes, prefix, runId: operationId, seed: order.seed });
+    const foreignHeals = new ExternalHealDetector(port.faults, () => watch.status);
+    const parts: AppProbeParts = {
       folder: order.folder ?? homedir(),
       prometheusUrl: prometheusUrl(this.#options),
       connectTo: (host, signal) => this.#options.hosts.connection(this.#idOfHost(host) ?? host, signal),
     };
-    const application = new Application(drill.probes, {
-      ask: (one, stopped) => ask(one, parts, stopped),
+    const application = new ApplicationProber(drill.probes, {
+      ask: (one, stopped) => runAppProbe(one, parts, stopped),
       nowMs: () => probe.log.elapsedMs,
     });
     return {
@@ -193,10 +197,10 @@ export class Drills {
       probe,
       application,
       foreignHeals,
-      doubts: new Doubts(port.faults),
-      ownFaults: new OwnFaults({ commands: port.faults.commands, store: port.store }),
+      doubts: new DrillCaveats(port.faults),
+      ownFaults: new CustomFaults({ commands: port.faults.commands, store: port.store }),
       sharedHosts: new SharedHosts(this.#options, order.clusterId),
-      disks: new DiskWatch(
+      disks: new DiskMonitor(
         {
           ...diskReader(this.#options, this.#options.store.cluster(order.clusterId)),
           glance: ({ hostId, nodeId }) => port.faults.agents.call(hostId, 'glance', { nodeId }),
@@ -206,8 +210,8 @@ export class Drills {
     };
   }
 
-  #parse({ text, source, clusterId, latencies }: GivenDrill): Drill {
-    return parseDrill(text, source, { ...modelOf(this.#options.nodes.status(clusterId)), ...latencies });
+  #parse({ text, source, clusterId, latencies }: DrillInput): Drill {
+    return parseDrill(text, source, { ...clusterModelOf(this.#options.nodes.status(clusterId)), ...latencies });
   }
 
   #measure(clusterId: string): Latencies {
@@ -215,7 +219,7 @@ export class Drills {
     const status = nodes.status(clusterId);
     // A host's clock is known to within half of the round trip to it.
     const roundTrips = status.members.map(({ hostId }) => 2 * (agents.clockDoubtMs(hostId) ?? 0));
-    const { syncMs, roundTripMs } = modelOf(status);
+    const { syncMs, roundTripMs } = clusterModelOf(status);
     return { syncMs, roundTripMs, clientRoundTripMs: Math.max(0, ...roundTrips) };
   }
 
@@ -223,7 +227,7 @@ export class Drills {
     return this.#options.store.listHosts().find(({ name, hostId }) => given === name || given === hostId)?.hostId;
   }
 
-  #flawOf(question: Question): string | null {
+  #flawOf(question: AppProbeRequest): string | null {
     if (question.kind === 'run' && question.host !== null && this.#idOfHost(question.host) === undefined)
       return `there is no host "${question.host}"; add it to the fleet first`;
     if (question.kind === 'promql' && (question.server ?? prometheusUrl(this.#options)) === null)
@@ -231,12 +235,12 @@ export class Drills {
     return null;
   }
 
-  async #carryOut(running: Running, run: OperationRun): Promise<Outcome> {
+  async #carryOut(running: RunningDrill, run: OperationRun): Promise<ChangeOutcome> {
     const { operationId, order, drill, watch } = running;
     const { text, seed, clusterId, why } = order;
     const { status: before, startedAtUnixMs } = watch;
     const outcome = await runDrill(running, run, this.#closed.signal);
-    keepReport(this.#options.store, {
+    saveReport(this.#options.store, {
       ...outcome,
       operationId,
       drill: drill.name,
@@ -245,16 +249,16 @@ export class Drills {
       seed,
       cluster: before.cluster.name,
       clusterId,
-      who: loginHere(),
+      who: localUserAtHost(),
       why,
-      clientWays: running.probe.ways,
+      clientWays: running.probe.routes,
       startedAtUnixMs,
       endedAtUnixMs: this.#options.faults.clock(),
       prediction: await this.#predictAfterwards(run, {
         text,
         seed,
         latencies: order.latencies,
-        model: modelOf(before, this.#options.store.listHosts()),
+        model: clusterModelOf(before, this.#options.store.listHosts()),
       }),
     });
     const { verdict, summary } = outcome;
@@ -269,11 +273,11 @@ export class Drills {
   }
 
   /** The simulator runs after the load, so that it takes no processor time from the clients. */
-  async #predictAfterwards(run: OperationRun, request: SimulatorRequest): Promise<Prediction | string> {
+  async #predictAfterwards(run: OperationRun, request: SimulatorRequest): Promise<DrillPrediction | string> {
     try {
-      const { prediction } = await run.step(whole('Simulate the drill for comparison'), async () => {
-        const [prediction] = await predict(this.#options.resources, [request], run.signal);
-        return { state: 'succeeded', detail: null, prediction: prediction as Prediction };
+      const { prediction } = await run.step(clusterStepName('Simulate the drill for comparison'), async () => {
+        const [prediction] = await predictDrills(this.#options.resources, [request], run.signal);
+        return { state: 'succeeded', detail: null, prediction: prediction as DrillPrediction };
       });
       return prediction;
     } catch (error) {
@@ -286,14 +290,14 @@ export class Drills {
     const cluster = store.cluster(clusterId);
     // Refuses without the authority's key, with the steps that bring it here.
     await keysOf(clusterId).handOut(cluster.name);
-    const ways = await this.#options.ways.toPorts(cluster, store.listMembers(clusterId));
-    return ways.map((way) => ({ ...way, name: way.member.name }));
+    const routes = await this.#options.routes.toPorts(cluster, store.listMembers(clusterId));
+    return routes.map((route) => ({ ...route, name: route.member.name }));
   }
 }
 
 function refuseUnlessAllowed(
   { refusals, remedies, stopsWrites, deletesData, commands = [], stepCommands = [] }: DrillPreview,
-  order: DrillOrder,
+  order: DrillRequest,
   cluster: string,
 ): void {
   const refusal = (kind: FailureKind, message: string, next: string) =>

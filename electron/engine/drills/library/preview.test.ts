@@ -2,11 +2,11 @@ import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { parseDrill } from '../file/drill-file.ts';
-import { shippedDrills } from '../file/library.ts';
-import { previewOf } from './preview.ts';
+import { builtInDrills } from '../file/library.ts';
+import { drillPreviewOf } from './preview.ts';
 
 const preview = (text: string, example: Example = { voters: 3 }) =>
-  previewOf(parseDrill(text, 'mine.yaml'), {
+  drillPreviewOf(parseDrill(text, 'mine.yaml'), {
     status: clusterStatusOf(observedExample(example)),
     seed: 1,
     flawOf: () => null,
@@ -59,7 +59,7 @@ it('recommends starting the stopped nodes of a cluster without a quorum', () => 
 });
 
 it.each([3, 5])('lets all shipped drills run on %i nodes, and only two take the quorum', (voters) => {
-  const previews = shippedDrills.map((text) => preview(text, { voters }));
+  const previews = builtInDrills.map((text) => preview(text, { voters }));
   expect(previews.flatMap(({ refusals }) => refusals)).toEqual([]);
   expect(previews.filter(({ stopsWrites }) => stopsWrites).map(({ name }) => name)).toEqual([
     'full-disks',

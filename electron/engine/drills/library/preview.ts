@@ -1,32 +1,32 @@
 /** What a drill would do to a cluster as it is now. Each step is checked again when its turn comes. */
 import {
-  counted,
+  pluralize,
   formatBytes,
   formatDuration,
-  listed,
+  formatList,
 } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { faultLayers, layerWords } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
+import { faultLayers, faultLayerLabels } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import type { DrillPreview } from '../../../contract/drills.ts';
 import { NO_CLIENT_SERVED, servesNoClient } from '../../changes/actions/faults/traffic.ts';
-import { kindOf } from '../../changes/actions/registry.ts';
+import { actionKindOf } from '../../changes/actions/registry.ts';
 import { healthOf } from '../../monitoring/status/cluster-health.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import {
   availabilityAt,
   type Connectivity,
   connectivityNow,
-  quorumFigures,
+  quorumSummary,
 } from '../../monitoring/status/connectivity.ts';
 import { maintenanceCautions } from '../../monitoring/status/maintenance.ts';
-import { holdingFaults } from '../../monitoring/status/observed-cluster.ts';
-import { waysBack } from '../../monitoring/status/ways-back.ts';
-import { type Advice, advice, joined, objections } from '../../state/failures/pure/advice.ts';
-import type { Question } from '../file/app-probes.ts';
+import { possiblyActiveFaults } from '../../monitoring/status/observed-cluster.ts';
+import { undoRemedies } from '../../monitoring/status/ways-back.ts';
+import { type Advice, advice, joinAdvice, objectionFields } from '../../state/failures/pure/advice.ts';
+import type { AppProbeRequest } from '../file/app-probes.ts';
 import type { Drill } from '../file/drill-file.ts';
-import { lackOfRoom } from '../file/load.ts';
-import { type DrilledCluster, type FleetHosts, type MoveOf, Moves } from '../file/moves.ts';
-import { standInFor } from '../file/own-fault.ts';
-import { drilledOf } from '../run/running.ts';
+import { quotaShortfall } from '../file/load.ts';
+import { type DrilledCluster, type FleetHosts, type DrillActionOf, DrillActionGenerator } from '../file/moves.ts';
+import { equivalentFaultFor } from '../file/own-fault.ts';
+import { drilledClusterOf } from '../run/running.ts';
 
 const TRIED_SEEDS = 32;
 
@@ -35,18 +35,18 @@ interface Setting {
   readonly seed: number;
   readonly hosts?: FleetHosts;
   /** Why this change of members is impossible. null: no reason is known. */
-  readonly flawOf: (move: MoveOf<'members'>) => string | null;
+  readonly flawOf: (move: DrillActionOf<'members'>) => string | null;
   /** The same for a probe of the application. */
-  readonly flawOfProbe?: (question: Question) => string | null;
+  readonly flawOfProbe?: (question: AppProbeRequest) => string | null;
 }
 
-export function previewOf(drill: Drill, setting: Setting): DrillPreview {
+export function drillPreviewOf(drill: Drill, setting: Setting): DrillPreview {
   const { status } = setting;
   const { detail } = healthOf(status);
   const hasQuorum = status.working.length >= status.quorumSize;
   const { refusals, warnings, refusedLines } = hasQuorum
     ? checkSteps(drill, setting)
-    : { refusals: [advice(detail, ...waysBack(status))], warnings: [], refusedLines: [] };
+    : { refusals: [advice(detail, ...undoRemedies(status))], warnings: [], refusedLines: [] };
   const deleting = drill.steps.find(({ verb }) => verb === 'remove' || verb === 'replace');
   return {
     name: drill.name,
@@ -54,9 +54,9 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
     steps: drill.steps.map(({ name }) => name),
     expects: drill.expect.map(({ name, wanted }) => `${name}: ${wanted}`),
     aborts: drill.aborts.map(({ text }) => text),
-    ...objections(refusals, [
+    ...objectionFields(refusals, [
       ...(hasQuorum && status.working.length < status.voters.length ? [detail] : []),
-      ...holdingFaults(status.faults).map(({ title }) => `The drill also heals the existing fault ${title}.`),
+      ...possiblyActiveFaults(status.faults).map(({ title }) => `The drill also heals the existing fault ${title}.`),
       ...maintenanceCautions(status).map(({ cause }) => cause),
       ...warnings,
       ...undosAtRisk(drill, setting),
@@ -79,9 +79,9 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
 /** A role may fall on any node by the time of its step, so this tries each leader and many seeds. */
 export function possibleCommands({ steps }: Drill, { status, hosts }: Pick<Setting, 'status' | 'hosts'>) {
   if (!steps.some(({ command }) => command)) return [];
-  const drilled = drilledOf(status);
+  const drilled = drilledClusterOf(status);
   return Array.from({ length: TRIED_SEEDS }, (_, seed) => {
-    const moves = new Moves(steps, seed, hosts);
+    const moves = new DrillActionGenerator(steps, seed, hosts);
     const leader = drilled.nodes[seed % drilled.nodes.length]?.memberSlot ?? null;
     return steps.flatMap((step) => {
       const move = moves.of(step, { ...drilled, leader });
@@ -102,40 +102,41 @@ function undosAtRisk(drill: Drill, setting: Setting): string[] {
 }
 
 function layersIn({ steps }: Drill, { status, seed }: Setting): string[] {
-  const moves = new Moves(steps, seed);
+  const moves = new DrillActionGenerator(steps, seed);
   const layers = steps.map((step) => {
-    const move = moves.of(step, drilledOf(status));
+    const move = moves.of(step, drilledClusterOf(status));
     if (typeof move === 'string' || move.kind !== 'act') return undefined;
-    return kindOf(move.action).consequence(status, move.action).actsIn;
+    return actionKindOf(move.action).consequence(status, move.action).actsIn;
   });
   return faultLayers.flatMap((layer) => {
     const numbers = layers.flatMap((one, at) => (one === layer ? String(at + 1) : []));
     if (numbers.length === 0) return [];
-    return `${numbers.length === 1 ? `Step ${listed(numbers)} acts` : `Steps ${listed(numbers)} act`} ${layerWords[layer]}.`;
+    return `${numbers.length === 1 ? `Step ${formatList(numbers)} acts` : `Steps ${formatList(numbers)} act`} ${faultLayerLabels[layer]}.`;
   });
 }
 
 /** Tries each step by itself on the present cluster. */
 function checkSteps({ steps, probes, load, budgetMs }: Drill, { status, seed, hosts, flawOf, flawOfProbe }: Setting) {
-  const moves = new Moves(steps, seed, hosts);
+  const moves = new DrillActionGenerator(steps, seed, hosts);
   const refusals: Advice[] = [];
   const warnings: Advice[] = [];
   const refusedLines: NonNullable<DrillPreview['refusedLines']> = [];
   let hasOtherMembers = false;
   let waitedMs = 0;
   for (const [at, step] of steps.entries()) {
-    const move = moves.of(step, drilledOf(status));
+    const move = moves.of(step, drilledClusterOf(status));
     const before = refusals.length;
-    const object = (flaw: Advice) => (hasOtherMembers ? warnings : refusals).push(joined([`Step ${at + 1}:`, flaw]));
+    const object = (flaw: Advice) =>
+      (hasOtherMembers ? warnings : refusals).push(joinAdvice([`Step ${at + 1}:`, flaw]));
     if (typeof move === 'string') object(`${move}.`);
     else if (move.kind === 'wait') waitedMs += move.ms;
-    else if (move.kind === 'act') kindOf(move.action).consequence(status, move.action).refusals.forEach(object);
+    else if (move.kind === 'act') actionKindOf(move.action).consequence(status, move.action).refusals.forEach(object);
     else if (move.kind === 'members') {
       const flaw = flawOf(move);
       if (flaw !== null) refusals.push(`Step ${at + 1}: ${flaw}.`);
       hasOtherMembers = true;
     }
-    for (const message of objections(refusals.slice(before), []).refusals)
+    for (const message of objectionFields(refusals.slice(before), []).refusals)
       refusedLines.push({ line: step.line, message });
   }
   for (const { name, line, question } of probes) {
@@ -147,7 +148,7 @@ function checkSteps({ steps, probes, load, budgetMs }: Drill, { status, seed, ho
   }
   const lack =
     load &&
-    lackOfRoom(
+    quotaShortfall(
       load,
       status.members.flatMap(({ sample }) => sample?.store ?? []),
     );
@@ -165,7 +166,7 @@ function checkSteps({ steps, probes, load, budgetMs }: Drill, { status, seed, ho
  */
 function forecast({ steps }: Drill, { status, seed, hosts }: Setting): Pick<DrillPreview, 'effects' | 'stopsWrites'> {
   const effects: DrillPreview['effects'] = [];
-  const moves = new Moves(steps, seed, hosts);
+  const moves = new DrillActionGenerator(steps, seed, hosts);
   const now = connectivityNow(status);
   let held: { after: Connectivity; shutsOut: readonly number[]; untilMs: number }[] = [];
   let atMs = 0;
@@ -178,11 +179,11 @@ function forecast({ steps }: Drill, { status, seed, hosts }: Setting): Pick<Dril
     if (move.kind === 'members' && (move.leaves === null || move.comesOn === null)) break;
     if (move.kind === 'wait') atMs += move.ms;
     if (move.kind === 'heal' || (move.kind === 'until' && move.event === 'healthy')) held = [];
-    const action = move.kind === 'command' ? standInFor(move) : move.kind === 'act' ? move.action : null;
+    const action = move.kind === 'command' ? equivalentFaultFor(move) : move.kind === 'act' ? move.action : null;
     if (action === null) continue;
-    const { after, shutsOut = [] } = kindOf(action).consequence(status, action);
+    const { after, shutsOut = [] } = actionKindOf(action).consequence(status, action);
     const then = combined(connectivity(), after, now);
-    const { writable, working, voters, size } = quorumFigures(then, status);
+    const { writable, working, voters, size } = quorumSummary(then, status);
     if (writable !== true)
       return {
         effects,
@@ -193,7 +194,7 @@ function forecast({ steps }: Drill, { status, seed, hosts }: Setting): Pick<Dril
     if (servesNoClient(status, { after: connectivity(), shutsOut: closed }))
       return { effects, stopsWrites: `Step "${step.name}" may stop writes: ${NO_CLIENT_SERVED}.` };
     const movesLeader = action.kind === 'failover' || drilledIn(status, then).leader !== before.leader;
-    const tolerated = working > size ? counted(working - size, 'further failure') : 'no further failure';
+    const tolerated = working > size ? pluralize(working - size, 'further failure') : 'no further failure';
     const quorum = `${working} of ${voters} voters keep working and can tolerate ${tolerated}.`;
     effects.push({
       step: step.name,
@@ -216,7 +217,7 @@ function combined(sum: Connectivity, after: Connectivity, now: Connectivity): Co
 
 function drilledIn(status: ClusterStatus, connectivity: Connectivity): DrilledCluster {
   const { leader, candidates } = availabilityAt(connectivity, status.quorumSize);
-  const drilled = drilledOf(status);
+  const drilled = drilledClusterOf(status);
   const nodes = drilled.nodes.map((member) =>
     Object.assign({}, member, { alive: connectivity.alive.includes(member.memberSlot) }),
   );

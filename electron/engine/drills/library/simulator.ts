@@ -6,14 +6,19 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import * as z from 'zod';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { latenciesSchema, MAX_SIMULATED_NODES, type Prediction, predictionSchema } from '../../../contract/drills.ts';
+import {
+  latenciesSchema,
+  MAX_SIMULATED_NODES,
+  type DrillPrediction,
+  drillPredictionSchema,
+} from '../../../contract/drills.ts';
 import { type Labelled, labelsSchema } from '../../../contract/labels.ts';
 import { median } from '../../../shared/statistics.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { holdingFaults } from '../../monitoring/status/observed-cluster.ts';
+import { possiblyActiveFaults } from '../../monitoring/status/observed-cluster.ts';
 import type { EngineResources } from '../../state/computer/resources.ts';
 import { FailureError, isAbort } from '../../state/failures/failure.ts';
-import { DEFAULT_PACE } from '../file/pace.ts';
+import { DEFAULT_TIMING } from '../file/pace.ts';
 
 const TIMEOUT_MS = 5 * 60_000;
 const MAX_OUTPUT_BYTES = 16 * 1024 * 1024;
@@ -46,11 +51,11 @@ export type SimulatorRequest = z.infer<typeof simulatorRequestSchema>;
 
 export function defaultModel(nodes: number): ClusterModel {
   const voters = Array.from({ length: nodes }, (_, at) => ({ name: `node-${at + 1}`, isDown: false, leads: at === 0 }));
-  return { ...DEFAULT_PACE, voters, leftOut: [] };
+  return { ...DEFAULT_TIMING, voters, leftOut: [] };
 }
 
 /** `fleet`: the hosts on which the drill may add nodes. */
-export function modelOf(
+export function clusterModelOf(
   { members, leader, cluster, faults, hosts }: ClusterStatus,
   fleet: readonly (Labelled & { hostId: string; name: string })[] = [],
 ): ClusterModel {
@@ -68,21 +73,21 @@ export function modelOf(
     hosts: fleet.flatMap(({ hostId, name, labels }) => (labels ? [{ hostId, name, labels }] : [])),
     heartbeatMs: cluster.heartbeatMs,
     electionTimeoutMs: cluster.electionTimeoutMs,
-    syncMs: median(samples, ({ fsyncLatency }) => fsyncLatency.p50Ms || null) ?? DEFAULT_PACE.syncMs,
-    roundTripMs: median(roundTrips, (ms) => ms || null) ?? DEFAULT_PACE.roundTripMs,
+    syncMs: median(samples, ({ fsyncLatency }) => fsyncLatency.p50Ms || null) ?? DEFAULT_TIMING.syncMs,
+    roundTripMs: median(roundTrips, (ms) => ms || null) ?? DEFAULT_TIMING.roundTripMs,
     leftOut: [
       ...members.filter(({ standing }) => standing !== 'voter').map(({ name }) => `${name}, which does not vote`),
-      ...holdingFaults(faults).map(({ title }) => `the existing fault ${title}`),
+      ...possiblyActiveFaults(faults).map(({ title }) => `the existing fault ${title}`),
     ],
   };
 }
 
 /** Predicts all in one process: starting it takes longer than most runs. Throws FailureError `notSimulated`. */
-export async function predict(
+export async function predictDrills(
   { nodeExecutable, simulatorPath }: EngineResources,
   requests: readonly SimulatorRequest[],
   signal: AbortSignal,
-): Promise<Prediction[]> {
+): Promise<DrillPrediction[]> {
   if (requests.some(({ model }) => model.voters.length > MAX_SIMULATED_NODES))
     throw new FailureError({
       kind: 'notSimulated',
@@ -99,7 +104,7 @@ export async function predict(
   ran.child.stdin?.on('error', () => undefined).end(JSON.stringify(requests));
   try {
     return z
-      .array(predictionSchema)
+      .array(drillPredictionSchema)
       .length(requests.length)
       .parse(JSON.parse((await ran).stdout));
   } catch (cause) {

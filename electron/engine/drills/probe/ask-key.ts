@@ -8,22 +8,22 @@ import type { KeyState, KeyValueInput, KeyValueOutput } from '../checker/key-val
 export type ProbeInput = Exclude<KeyValueInput, { kind: 'delete' }>;
 
 /** Each write also creates a key that nothing overwrites. So the end shows exactly which writes were lost or late. */
-export const receiptOf = (value: string): string => `receipts/${value}`;
+export const receiptKeyOf = (value: string): string => `receipts/${value}`;
 
-export async function askKey(client: EtcdClient, prefix: string, input: ProbeInput): Promise<KeyValueOutput> {
+export async function runKeyOperation(client: EtcdClient, prefix: string, input: ProbeInput): Promise<KeyValueOutput> {
   const key = prefix + input.key;
-  if (input.kind === 'get') return { kind: 'get', found: stateOf(await client.get(key)) };
+  if (input.kind === 'get') return { kind: 'get', found: keyStateOf(await client.get(key)) };
   const guard = input.kind === 'cas' ? { key, modRevision: input.expected?.modRevision ?? 0 } : null;
-  const { revision, found } = await putIf(client, guard, [
+  const { revision, found } = await putIfRevision(client, guard, [
     { key, value: input.value },
-    { key: prefix + receiptOf(input.value), value: '' },
+    { key: prefix + receiptKeyOf(input.value), value: '' },
   ]);
   if (revision === null) return { kind: 'notSwapped', found };
   return { kind: input.kind === 'put' ? 'put' : 'swapped', revision };
 }
 
 /** Writes in one transaction, if the guard's key has that revision. Otherwise `revision` is null and `found` is that key. */
-export async function putIf(
+export async function putIfRevision(
   client: EtcdClient,
   guard: { key: string; modRevision: number } | null,
   puts: readonly { key: string; value: string; lease?: bigint }[],
@@ -49,10 +49,10 @@ export async function putIf(
   const inner = responses[0]?.response;
   if (inner?.$case !== 'responseRange')
     throw new EtcdCallError('timeout', 'the response to a transaction is incomplete');
-  return { revision: null, found: stateOf(inner.value.kvs[0] ?? null) };
+  return { revision: null, found: keyStateOf(inner.value.kvs[0] ?? null) };
 }
 
-export function stateOf(found: KeyValue | null): KeyState | null {
+export function keyStateOf(found: KeyValue | null): KeyState | null {
   return found && { value: Buffer.from(found.value).toString(), modRevision: Number(found.modRevision) };
 }
 

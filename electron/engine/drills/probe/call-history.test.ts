@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { parseDrill } from '../file/drill-file.ts';
-import { Ended, verdictOf } from '../file/verdict.ts';
-import { receiptOf } from './ask-key.ts';
+import { Ended, drillVerdictOf } from '../file/verdict.ts';
+import { receiptKeyOf } from './ask-key.ts';
 import { CallHistory } from './call-history.ts';
 import { ProbeLog } from './probe-log.ts';
 
@@ -13,7 +13,7 @@ async function figuresWith(kept: readonly string[] | null) {
     const returned = { at: 10 * at + 5, output: { kind: 'put', revision: at + 2 } } as const;
     history.add({ client, input: { kind: 'put', key: 'k1', value }, calledAt: 10 * at, returned });
   }
-  const keys = new Map(kept?.map((value) => [receiptOf(value), { value: '', modRevision: 2 }]));
+  const keys = new Map(kept?.map((value) => [receiptKeyOf(value), { value: '', modRevision: 2 }]));
   keys.set('k1', { value: 'b', modRevision: 3 });
   const judged = await history.judge(kept && { calledAt: 50, returnedAt: 60, keys });
   const intact = { checks: 1, violations: 0, first: null };
@@ -41,7 +41,7 @@ it.each([
     const output = { kind: 'put', revision: revisions.b } as const;
     history.add({ client, input: put('b'), calledAt: 10, returned: { at: 15, output } });
     const keys = new Map(
-      Object.entries(revisions).map(([value, modRevision]) => [receiptOf(value), { value: '', modRevision }]),
+      Object.entries(revisions).map(([value, modRevision]) => [receiptKeyOf(value), { value: '', modRevision }]),
     );
     keys.set('k1', { value: last, modRevision: Math.max(...Object.values(revisions)) });
     const judged = await history.judge({ calledAt: 50, returnedAt: 60, keys });
@@ -59,5 +59,5 @@ it.each([
 ])('the verdict is %s with the receipts %j and %j', async (verdict, kept, more) => {
   const drill = parseDrill('{name: mine, steps: [{wait: 1 s}]}', 'mine.yaml');
   const findings = { figures: await figuresWith(kept), ended: null, unhealed: [], ...more };
-  expect(verdictOf(drill.expect, findings).verdict).toBe(verdict);
+  expect(drillVerdictOf(drill.expect, findings).verdict).toBe(verdict);
 });

@@ -1,13 +1,13 @@
 /** Records the probe's calls, and judges them at the end. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import type { DrillFigures } from '../../../contract/drills.ts';
-import type { Operation } from '../checker/history.ts';
+import type { DrillMetrics } from '../../../contract/drills.ts';
+import type { HistoryOperation } from '../checker/history.ts';
 import { type KeyState, type KeyValueOutput, keyValueModel } from '../checker/key-value.ts';
 import { countLateWrites, type SentWrite } from '../checker/late-writes.ts';
 import { checkLinearizable } from '../checker/linearizability.ts';
-import { type ProbeInput, receiptOf } from './ask-key.ts';
-import { KEYS } from './load.ts';
+import { type ProbeInput, receiptKeyOf } from './ask-key.ts';
+import { PROBE_KEY_COUNT } from './load.ts';
 
 /**
  * After this many calls, the clients switch to new keys. The checker takes one key at a time, and is fast on short
@@ -17,9 +17,9 @@ const CALLS_PER_KEY = 200;
 /** The checker's limit for each key: about half a second. */
 const MAX_CHECK_STEPS = 5_000_000;
 
-type Call = Operation<ProbeInput, KeyValueOutput>;
+type Call = HistoryOperation<ProbeInput, KeyValueOutput>;
 type WriteInput = Exclude<ProbeInput, { kind: 'get' }>;
-type Judged = Pick<DrillFigures, 'lostWrites' | 'lateWrites' | 'linearizable' | 'counterexample'>;
+type Judged = Pick<DrillMetrics, 'lostWrites' | 'lateWrites' | 'linearizable' | 'counterexample'>;
 
 /** All keys of the probe, as they were read after the load. */
 export interface FinalRead {
@@ -54,13 +54,13 @@ export class CallHistory {
   }
 
   drawKey(random: Random): string {
-    return `k${KEYS * Math.floor(this.#calls.length / (KEYS * CALLS_PER_KEY)) + random.integer(1, KEYS)}`;
+    return `k${PROBE_KEY_COUNT * Math.floor(this.#calls.length / (PROBE_KEY_COUNT * CALLS_PER_KEY)) + random.integer(1, PROBE_KEY_COUNT)}`;
   }
 
   /** `final` null: the cluster could not be read. */
   async judge(final: FinalRead | null): Promise<Judged> {
     const lost = this.#calls.flatMap(({ input, returned }) =>
-      input.kind !== 'get' && returned && isWrite(returned.output) && !final?.keys.has(receiptOf(input.value))
+      input.kind !== 'get' && returned && isWrite(returned.output) && !final?.keys.has(receiptKeyOf(input.value))
         ? [input]
         : [],
     );
@@ -68,7 +68,7 @@ export class CallHistory {
     const lateWrites = final && countLateWrites(this.#writes(final));
     const byKey = Map.groupBy(this.#calls, ({ input }) => input.key);
     // A lost write may have been overwritten before anybody read its key. Then only its receipt shows the violation.
-    if (final && lost[0]) byKey.set(receiptOf(lost[0].value), this.#writeOfReceipt(lost[0]));
+    if (final && lost[0]) byKey.set(receiptKeyOf(lost[0].value), this.#writeOfReceipt(lost[0]));
     let linearizable: boolean | null = true;
     for (const [key, calls] of byKey) {
       await nextTurn();
@@ -94,7 +94,7 @@ export class CallHistory {
         : [],
     );
     const failed = this.#failedWrites.map(({ input: { key, value }, calledAt, failedAt }) => {
-      return { key, calledAt, failedAt, position: keys.get(receiptOf(value))?.modRevision ?? null };
+      return { key, calledAt, failedAt, position: keys.get(receiptKeyOf(value))?.modRevision ?? null };
     });
     return [...succeeded, ...failed];
   }
@@ -106,7 +106,7 @@ export class CallHistory {
       at: call.returned.at,
       output: { kind: 'put', revision: call.returned.output.revision },
     } as const;
-    return [{ ...call, input: { kind: 'put', key: receiptOf(write.value), value: '""' }, returned }];
+    return [{ ...call, input: { kind: 'put', key: receiptKeyOf(write.value), value: '""' }, returned }];
   }
 }
 

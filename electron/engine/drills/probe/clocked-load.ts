@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
-import type { Load } from '../file/load.ts';
+import type { DrillLoad } from '../file/load.ts';
 import { Ended } from '../file/verdict.ts';
 import { callErrorOf } from './ask-key.ts';
 import type { ProbeLog } from './probe-log.ts';
@@ -22,31 +22,31 @@ const MIN_SENT_SHARE = 0.95;
 interface LoadParts {
   readonly prefix: string;
   readonly log: ProbeLog;
-  readonly clientAt: (turn: number) => Pick<EtcdClient, 'get' | 'put'>;
+  readonly clientAt: (attempt: number) => Pick<EtcdClient, 'get' | 'put'>;
   readonly isStopped: () => boolean;
   readonly pause?: (ms: number) => Promise<unknown>;
 }
 
 /** Resolves when the drill has stopped and all calls have ended. null: the console kept up with the rate. */
 export async function makeLoad(
-  load: Load,
+  load: DrillLoad,
   { prefix, log, clientAt, isStopped, pause = delay }: LoadParts,
 ): Promise<Ended | null> {
   const value = randomBytes(load.valueBytes);
-  const turns = new Map<number, number>();
+  const attempts = new Map<number, number>();
   const open = new Set<Promise<void>>();
   const nowMs = () => log.startedAtMs + log.elapsedMs;
   const call = async (number: number, dueMs: number) => {
     const caller = number % CALLERS;
-    const turn = turns.get(caller) ?? caller;
+    const attempt = attempts.get(caller) ?? caller;
     const key = `${prefix}${Math.floor(number / 2) % KEYS}`;
     try {
-      await (number % 2 === 0 ? clientAt(turn).put(key, value) : clientAt(turn).get(key));
+      await (number % 2 === 0 ? clientAt(attempt).put(key, value) : clientAt(attempt).get(key));
       // Only writes that are checked for loss count as writes.
       log.answered({ calledAt: dueMs, returnedAt: nowMs(), isWrite: false });
     } catch (error) {
       log.failed(callErrorOf(error), dueMs);
-      turns.set(caller, Math.max(turns.get(caller) ?? 0, turn + 1));
+      attempts.set(caller, Math.max(attempts.get(caller) ?? 0, attempt + 1));
     }
   };
   const beganMs = nowMs();

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { parseDrill } from '../file/drill-file.ts';
-import { lackOfRoom } from '../file/load.ts';
+import { quotaShortfall } from '../file/load.ts';
 import { makeLoad } from './clocked-load.ts';
 import { LeaseClients } from './lease-client.ts';
 import { ProbeLog } from './probe-log.ts';
@@ -82,6 +82,6 @@ it('refuses a load that the console or the quota cannot hold', () => {
   for (const entries of ['rate: 0', 'rate: 5001', 'rate: 1, value size: big', 'rate: 33, value size: 1 MiB'])
     expect(() => loadOf(entries)).toThrow('line 3');
   const load = loadOf('rate: 2000, value size: 1 KiB');
-  const lackAt = (bytes: number) => load && lackOfRoom(load, [{ bytes, quotaBytes: 2e9 }]);
+  const lackAt = (bytes: number) => load && quotaShortfall(load, [{ bytes, quotaBytes: 2e9 }]);
   expect([lackAt(1e9), lackAt(1.1e9)]).toEqual([null, expect.stringContaining('lower "rate"')]);
 });

@@ -4,19 +4,19 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Checked } from '../../../contract/drills.ts';
+import type { GuaranteeResult } from '../../../contract/drills.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 
 const LEASE_MS = 2000;
 const RENEW_AFTER_MS = 1500;
 /** The clocks of two computers do not run at the same speed. */
 const CLOCK_DOUBT_MS = 100;
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** While one waits for a node that is cut off, the other carries its lease through the election. */
 const HOLDERS = 2;
 
 interface LeaseParts {
-  readonly clientAt: (turn: number) => Pick<EtcdClient, 'grantLease' | 'renewLease'>;
+  readonly clientAt: (attempt: number) => Pick<EtcdClient, 'grantLease' | 'renewLease'>;
   readonly pause?: (ms: number) => Promise<unknown>;
 }
 
@@ -38,9 +38,9 @@ export class LeaseClients {
   }
 
   /** A short drill has checked no lease yet. Then this renews at once, until one is checked or `signal` aborts. */
-  async finish(signal: AbortSignal): Promise<Checked> {
+  async finish(signal: AbortSignal): Promise<GuaranteeResult> {
     this.#state = 'finishing';
-    while (this.#checks === 0 && !signal.aborted) await this.#parts.pause(LOOK_EVERY_MS);
+    while (this.#checks === 0 && !signal.aborted) await this.#parts.pause(POLL_INTERVAL_MS);
     this.close();
     const checks = this.#checks;
     return { checks, violations: checks === 0 ? null : this.#early.length, first: this.#early[0] ?? null };
@@ -51,15 +51,15 @@ export class LeaseClients {
     this.#state = 'closed';
   }
 
-  async #hold(firstTurn: number): Promise<void> {
+  async #hold(firstAttempt: number): Promise<void> {
     const { clientAt, pause } = this.#parts;
     let lease: { id: bigint; ageMs: () => number } | null = null;
-    for (let turn = firstTurn; this.#state !== 'closed'; await pause(LOOK_EVERY_MS))
+    for (let attempt = firstAttempt; this.#state !== 'closed'; await pause(POLL_INTERVAL_MS))
       try {
-        lease ??= { ageMs: stopwatch(), id: await clientAt(turn++).grantLease(LEASE_MS / 1000) };
+        lease ??= { ageMs: stopwatch(), id: await clientAt(attempt++).grantLease(LEASE_MS / 1000) };
         if (this.#state === 'holding' && lease.ageMs() < RENEW_AFTER_MS) continue;
         const sinceSent = stopwatch();
-        if (await clientAt(turn++).renewLease(lease.id)) {
+        if (await clientAt(attempt++).renewLease(lease.id)) {
           this.#checks += 1;
           lease.ageMs = sinceSent;
         } else {

@@ -2,8 +2,8 @@
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { meanThinkMs } from '../file/pace.ts';
 
-export const WRITERS = 4;
-export const KEYS = 4;
+export const WRITER_COUNT = 4;
+export const PROBE_KEY_COUNT = 4;
 export const CALL_TIMEOUT_MS = 1500;
 /** A swap is two calls: it reads first, and writes nothing if it loses. So every second round is a put. */
 const ROUNDS = ['get', 'put', 'cas', 'put'] as const;

@@ -4,17 +4,17 @@
  * revision at which the lock was taken, the holder's token.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DrillFigures, DrillOutcome, ShownCall } from '../../../contract/drills.ts';
+import type { DrillMetrics, DrillOutcome, CounterexampleCall } from '../../../contract/drills.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
-import type { MoveOf } from '../file/moves.ts';
-import { putIf } from './ask-key.ts';
+import type { DrillActionOf } from '../file/moves.ts';
+import { putIfRevision } from './ask-key.ts';
 
 export const LOCK_LEASE_SECONDS = 2;
 const ROUND_MS = 250;
 
 interface LockParts {
   readonly prefix: string;
-  readonly clientAt: (turn: number) => EtcdClient;
+  readonly clientAt: (attempt: number) => EtcdClient;
   readonly nowMs: () => number;
   readonly isStopped: () => boolean;
 }
@@ -22,7 +22,7 @@ interface LockParts {
 /** A call that took effect at this revision. */
 interface Effect {
   readonly revision: number;
-  readonly call: ShownCall;
+  readonly call: CounterexampleCall;
 }
 
 /** A period in which one client held the lock. `revision` is its token. */
@@ -45,7 +45,7 @@ export class LockClients {
   readonly #tenures: Tenure[] = [];
   readonly #pauses: Pause[] = [];
   readonly #writesAfterPause: { tenure: Tenure; write: Effect }[] = [];
-  #wanted: MoveOf<'pauseClient'> | null = null;
+  #wanted: DrillActionOf<'pauseClient'> | null = null;
 
   constructor(parts: LockParts) {
     this.#parts = parts;
@@ -68,7 +68,7 @@ export class LockClients {
   }
 
   /** The holder pauses after its next renewal. The returned function tells whether it has. */
-  pauseHolder(move: MoveOf<'pauseClient'>): () => boolean {
+  pauseHolder(move: DrillActionOf<'pauseClient'>): () => boolean {
     this.#wanted = move;
     return () => this.#wanted === null;
   }
@@ -82,16 +82,16 @@ export class LockClients {
   async compete(number: number): Promise<void> {
     const { clientAt, isStopped } = this.#parts;
     let tenure: Tenure | null = null;
-    for (let turn = number; !isStopped(); await delay(ROUND_MS))
+    for (let attempt = number; !isStopped(); await delay(ROUND_MS))
       try {
-        if (tenure === null) tenure = await this.#take(clientAt(turn), `lock client ${number}`);
-        else if (!(await this.#hold(clientAt(turn), tenure))) tenure = null;
+        if (tenure === null) tenure = await this.#take(clientAt(attempt), `lock client ${number}`);
+        else if (!(await this.#hold(clientAt(attempt), tenure))) tenure = null;
       } catch {
-        turn += 1;
+        attempt += 1;
       }
   }
 
-  judge(): Pick<DrillFigures, 'staleLockWrites' | 'counterexample'> {
+  judge(): Pick<DrillMetrics, 'staleLockWrites' | 'counterexample'> {
     const stale = this.#writesAfterPause.flatMap(({ tenure, write }) => {
       const next = this.#tenures.find(({ revision }) => revision > tenure.revision && revision < write.revision);
       return next ? [[tenure.call, next.call, write.call]] : [];
@@ -109,7 +109,7 @@ export class LockClients {
     if ((await through.get(key)) !== null) return null;
     const lease = await through.grantLease(LOCK_LEASE_SECONDS);
     const calledAtMs = this.#parts.nowMs();
-    const { revision } = await putIf(through, { key, modRevision: 0 }, [{ key, value: client, lease }]);
+    const { revision } = await putIfRevision(through, { key, modRevision: 0 }, [{ key, value: client, lease }]);
     if (revision === null) return null;
     const text = `take the lock → ok at revision ${revision}`;
     const tenure = { revision, lease, call: { client, calledAtMs, returnedAtMs: this.#parts.nowMs(), text } };
@@ -125,7 +125,7 @@ export class LockClients {
     const pause = this.#pauses.find((one) => one.tenure === tenure && one.write === null);
     if (pause && calledAtMs < pause.toMs) return true;
     const guard = pause?.isFenced === false ? null : { key: this.#key, modRevision: tenure.revision };
-    const { revision } = await putIf(through, guard, [{ key: `${prefix}guarded`, value: client }]);
+    const { revision } = await putIfRevision(through, guard, [{ key: `${prefix}guarded`, value: client }]);
     if (pause) pause.write = revision === null ? 'refused' : 'accepted';
     if (revision === null) return false;
     if (pause) {

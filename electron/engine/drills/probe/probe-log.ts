@@ -1,7 +1,7 @@
 /** Figures of a probe's calls. */
-import type { DrillFigures } from '../../../contract/drills.ts';
+import type { DrillMetrics } from '../../../contract/drills.ts';
 import type { EtcdCallError } from '../../hosts/etcd/call-error.ts';
-import { RECENT_CALLS, type Vitals } from '../file/aborts.ts';
+import { ERROR_RATE_WINDOW_CALLS, type DrillVitals } from '../file/aborts.ts';
 
 const ERROR_KINDS = 10;
 const MAX_ERROR_TEXTS = 100;
@@ -52,7 +52,7 @@ export class ProbeLog {
     return this.#clock() - this.startedAtMs;
   }
 
-  get vitals(): Omit<Vitals, 'leaderChanges' | 'nodesDown'> {
+  get vitals(): Omit<DrillVitals, 'leaderChanges' | 'nodesDown'> {
     const { elapsedMs, longestGapMs } = this;
     return { elapsedMs, longestGapMs, recentErrors: this.#recent.filter(Boolean).length };
   }
@@ -116,7 +116,7 @@ export class ProbeLog {
   }
 
   /** The figures so far. Those that need the final check are unknown. */
-  figures(): Omit<DrillFigures, 'leaderChanges'> {
+  figures(): Omit<DrillMetrics, 'leaderChanges'> {
     if (this.gapMs > 0) this.#second(this.#clock());
     const errors = [...this.#errors.values()].reduce((sum, count) => sum + count, 0);
     let calls = 0;
@@ -166,7 +166,7 @@ export class ProbeLog {
   }
 
   #remember(hasFailed: boolean): void {
-    if (this.#recent.push(hasFailed) > RECENT_CALLS) this.#recent.shift();
+    if (this.#recent.push(hasFailed) > ERROR_RATE_WINDOW_CALLS) this.#recent.shift();
   }
 
   #second(atMs: number): Second {

@@ -6,14 +6,14 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import type { DrillFigures, DrillReport } from '../../../contract/drills.ts';
+import type { DrillMetrics, DrillReport } from '../../../contract/drills.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient, rangeOfPrefix } from '../../hosts/etcd/client.ts';
-import type { EtcdEndpoint, Route } from '../../hosts/etcd/open-session.ts';
+import type { EtcdEndpoint, ConnectionRoute } from '../../hosts/etcd/open-session.ts';
 import type { KeyState, KeyValueOutput } from '../checker/key-value.ts';
 import type { Drill } from '../file/drill-file.ts';
 import type { Ended } from '../file/verdict.ts';
-import { askKey, callErrorOf, type ProbeInput, stateOf } from './ask-key.ts';
+import { runKeyOperation, callErrorOf, type ProbeInput, keyStateOf } from './ask-key.ts';
 import { CallHistory, type FinalRead, isWrite } from './call-history.ts';
 import { makeLoad } from './clocked-load.ts';
 import { LeaseClients } from './lease-client.ts';
@@ -21,7 +21,7 @@ import { CALL_TIMEOUT_MS, callsDueEveryMs, kindOfRound, thinkMs } from './load.t
 import { LockClients } from './lock-clients.ts';
 import { ProbeLog } from './probe-log.ts';
 import { WatchClient } from './watch-client.ts';
-import { type WriterTurn, WriterTurns } from './writer-turns.ts';
+import { type WriterCursor, WriterRotation } from './writer-turns.ts';
 
 const WRITER_TIMEOUTS = { callMs: CALL_TIMEOUT_MS, connectMs: CALL_TIMEOUT_MS };
 const READER_TIMEOUTS = { callMs: 30_000, connectMs: 5000 };
@@ -30,10 +30,10 @@ const RETRY_MS = 100;
 export interface ProbedNode extends EtcdEndpoint {
   readonly name: string;
   /** null: no client has connected to it. */
-  readonly routeTaken: () => Route | null;
+  readonly routeTaken: () => ConnectionRoute | null;
 }
 
-interface ProbeOptions extends Pick<Drill, 'load'> {
+interface DrillProbeOptions extends Pick<Drill, 'load'> {
   readonly nodes: readonly ProbedNode[];
   /** All keys with this prefix are deleted at the end, including those left by an interrupted run. */
   readonly prefix: string;
@@ -53,13 +53,13 @@ interface Connections {
   readonly reader: number;
 }
 
-export class Probe {
+export class DrillProbe {
   readonly log: ProbeLog;
   readonly lock: LockClients;
-  readonly #options: ProbeOptions;
+  readonly #options: DrillProbeOptions;
   readonly #keyPrefix: string;
   readonly #history = new CallHistory();
-  readonly #turns = new WriterTurns();
+  readonly #attempts = new WriterRotation();
   readonly #opened = new Map<string, Connections>();
   readonly #workers: readonly Promise<void>[];
   readonly #watch: WatchClient;
@@ -69,23 +69,23 @@ export class Probe {
   #isStopped = false;
 
   /** Starts the load. */
-  constructor(options: ProbeOptions) {
+  constructor(options: DrillProbeOptions) {
     this.#options = options;
     this.log = new ProbeLog(undefined, options.load ? undefined : callsDueEveryMs(options.budgetMs));
     this.#keyPrefix = `${options.prefix}${options.runId}/`;
     this.useNodes(options.nodes);
     this.lock = new LockClients({
       prefix: this.#keyPrefix,
-      clientAt: (turn) => this.#nodeAt(turn).writing,
+      clientAt: (attempt) => this.#nodeAt(attempt).writing,
       nowMs: () => this.log.elapsedMs,
       isStopped: () => this.#isStopped,
     });
-    this.#watch = new WatchClient(this.#keyPrefix, (turn) => this.#nodeAt(turn).node, options.budgetMs);
-    this.#leases = new LeaseClients({ clientAt: (turn) => this.#nodeAt(turn).writing });
+    this.#watch = new WatchClient(this.#keyPrefix, (attempt) => this.#nodeAt(attempt).node, options.budgetMs);
+    this.#leases = new LeaseClients({ clientAt: (attempt) => this.#nodeAt(attempt).writing });
     this.#load = this.#makeLoad();
     const random = new Random(options.seed);
     this.#workers = [
-      ...this.#turns.all.map((own, at) => this.#write(at + 1, own, random.fork())),
+      ...this.#attempts.all.map((own, at) => this.#write(at + 1, own, random.fork())),
       this.#read(random.fork()),
       ...(options.usesLock ? [this.lock.compete(1), this.lock.compete(2)] : []),
     ];
@@ -107,7 +107,7 @@ export class Probe {
   }
 
   /** How the clients have reached each node. A node that they never reached is left out. */
-  get ways(): NonNullable<DrillReport['clientWays']> {
+  get routes(): NonNullable<DrillReport['clientWays']> {
     return [...this.#opened.values()].flatMap(({ node: { name, routeTaken } }) => {
       const route = routeTaken();
       return route === null ? [] : { node: name, way: route === 'tunnel' ? 'ssh' : 'direct' };
@@ -117,7 +117,7 @@ export class Probe {
   /** Ends the load, reads and deletes its keys, and judges all answers. Tries other nodes until `signal` aborts. */
   async finish(
     signal: AbortSignal,
-  ): Promise<{ figures: Omit<DrillFigures, 'leaderChanges'>; isDeleted: boolean; shortfall: Ended | null }> {
+  ): Promise<{ figures: Omit<DrillMetrics, 'leaderChanges'>; isDeleted: boolean; shortfall: Ended | null }> {
     this.#isStopped = true;
     await Promise.all(this.#workers);
     this.log.end();
@@ -154,19 +154,19 @@ export class Probe {
     return makeLoad(load, {
       prefix: `${prefix}load/`,
       log: this.log,
-      clientAt: (turn) => this.#nodeAt(turn).loading,
+      clientAt: (attempt) => this.#nodeAt(attempt).loading,
       isStopped: () => this.#isStopped,
     });
   }
 
-  async #write(writer: number, own: WriterTurn, random: Random): Promise<void> {
+  async #write(writer: number, own: WriterCursor, random: Random): Promise<void> {
     const client = this.#history.addClient(`writer ${writer}`);
     // With a load, errors and latency are those of its calls.
     const isCounted = this.#options.load === null;
     const ask = async (input: ProbeInput) => {
       const calledAt = performance.now();
-      const output = await this.#ask(this.#nodeAt(own.turn).writing, client, input);
-      this.#turns.note(own, { isAnswered: !(output instanceof EtcdCallError), nodes: this.#nodes.length });
+      const output = await this.#ask(this.#nodeAt(own.attempt).writing, client, input);
+      this.#attempts.note(own, { isAnswered: !(output instanceof EtcdCallError), nodes: this.#nodes.length });
       if (output instanceof EtcdCallError) {
         if (isCounted) this.log.failed(output, calledAt);
       } else if (isCounted) this.log.answered({ calledAt, returnedAt: performance.now(), isWrite: isWrite(output) });
@@ -185,8 +185,8 @@ export class Probe {
   }
 
   async #read(random: Random): Promise<void> {
-    for (let turn = 0; !this.#isStopped; turn++) {
-      const { reading, reader } = this.#nodeAt(turn);
+    for (let attempt = 0; !this.#isStopped; attempt++) {
+      const { reading, reader } = this.#nodeAt(attempt);
       void this.#ask(reading, reader, { kind: 'get', key: this.#history.drawKey(random) });
       await delay(thinkMs(this.#options.budgetMs, random) / 2);
     }
@@ -195,7 +195,7 @@ export class Probe {
   async #ask(through: EtcdClient, client: number, input: ProbeInput): Promise<KeyValueOutput | EtcdCallError> {
     const calledAt = this.log.elapsedMs;
     try {
-      const output = await askKey(through, this.#keyPrefix, input);
+      const output = await runKeyOperation(through, this.#keyPrefix, input);
       this.#history.add({ client, input, calledAt, returned: { at: this.log.elapsedMs, output } });
       return output;
     } catch (thrown) {
@@ -210,20 +210,20 @@ export class Probe {
     const calledAt = this.log.elapsedMs;
     const keys = new Map<string, KeyState | null>();
     for await (const found of client.listPrefix(this.#keyPrefix))
-      keys.set(Buffer.from(found.key).toString().slice(this.#keyPrefix.length), stateOf(found));
+      keys.set(Buffer.from(found.key).toString().slice(this.#keyPrefix.length), keyStateOf(found));
     return { calledAt, returnedAt: this.log.elapsedMs, keys };
   }
 
   /** Tries at least once. null: it failed on every node. */
   async #atAnyNode<T>(work: (client: EtcdClient) => Promise<T>, signal: AbortSignal): Promise<T | null> {
-    for (let turn = 0; ; turn++) {
-      const result = await work(this.#nodeAt(turn).writing).catch(() => null);
+    for (let attempt = 0; ; attempt++) {
+      const result = await work(this.#nodeAt(attempt).writing).catch(() => null);
       if (result !== null || signal.aborted) return result;
       await delay(RETRY_MS);
     }
   }
 
-  #nodeAt(turn: number): Connections {
-    return this.#nodes[turn % this.#nodes.length] as Connections;
+  #nodeAt(attempt: number): Connections {
+    return this.#nodes[attempt % this.#nodes.length] as Connections;
   }
 }

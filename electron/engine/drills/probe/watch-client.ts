@@ -3,33 +3,33 @@
  * so the final read says exactly which events there were.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Checked } from '../../../contract/drills.ts';
+import type { GuaranteeResult } from '../../../contract/drills.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { EtcdEndpoint } from '../../hosts/etcd/open-session.ts';
 import { meanThinkMs } from '../file/pace.ts';
-import { receiptOf } from './ask-key.ts';
+import { receiptKeyOf } from './ask-key.ts';
 import type { FinalRead } from './call-history.ts';
 
 /** In rounds of a writer: about a second, and more in long drills. */
 const STAY_ROUNDS = 8;
-const LOOK_EVERY_MS = 20;
+const POLL_INTERVAL_MS = 20;
 const FIRST_ANSWER_MS = 4000;
 /** Meanwhile there are writes, which the next node must take from its history. */
 const AWAY_MS = 200;
 
-export interface Watched {
+export interface WatchedEvents {
   readonly events: { readonly key: string; readonly revision: number; readonly node: string }[];
   /** Revisions that the watch could not get: those before its start, and compacted ones. `to` is exclusive. */
   readonly excused: { readonly from: number; readonly to: number }[];
 }
 
-type NodeAt = (turn: number) => EtcdEndpoint & { readonly name: string };
+type NodeAt = (attempt: number) => EtcdEndpoint & { readonly name: string };
 
 export class WatchClient {
   readonly #prefix: string;
   readonly #nodeAt: NodeAt;
   readonly #stayMs: number;
-  readonly #watched: Watched = { events: [], excused: [] };
+  readonly #watched: WatchedEvents = { events: [], excused: [] };
   #client: EtcdClient | null = null;
   #nextRevision = 0;
   #isClosed = false;
@@ -48,12 +48,12 @@ export class WatchClient {
   }
 
   /** Waits for the last events until `signal` aborts. `final` null: the cluster could not be read. */
-  async finish(final: FinalRead | null, signal: AbortSignal): Promise<Checked> {
+  async finish(final: FinalRead | null, signal: AbortSignal): Promise<GuaranteeResult> {
     const written = new Map<number, string>();
     for (const [key, state] of final?.keys ?? [])
-      if (state && key.startsWith(receiptOf(''))) written.set(state.modRevision, key);
+      if (state && key.startsWith(receiptKeyOf(''))) written.set(state.modRevision, key);
     const last = Math.max(0, ...written.keys());
-    while (this.#nextRevision <= last && !signal.aborted) await delay(LOOK_EVERY_MS);
+    while (this.#nextRevision <= last && !signal.aborted) await delay(POLL_INTERVAL_MS);
     this.close();
     return judgeWatch(this.#watched, written);
   }
@@ -64,8 +64,8 @@ export class WatchClient {
   }
 
   async #keepWatching(): Promise<void> {
-    for (let turn = 0; !this.#isClosed; turn++) {
-      await this.#watchAt(this.#nodeAt(turn)).catch(() => undefined);
+    for (let attempt = 0; !this.#isClosed; attempt++) {
+      await this.#watchAt(this.#nodeAt(attempt)).catch(() => undefined);
       await delay(AWAY_MS);
     }
   }
@@ -76,7 +76,7 @@ export class WatchClient {
     const leaveAfter = (ms: number) => setTimeout(() => client.close(), ms).unref();
     leaveAfter(FIRST_ANSWER_MS + this.#stayMs);
     for await (const { created, compactRevision, events } of client.watch(
-      this.#prefix + receiptOf(''),
+      this.#prefix + receiptKeyOf(''),
       this.#nextRevision,
     )) {
       if (created) leaveAfter(this.#stayMs);
@@ -101,7 +101,7 @@ export class WatchClient {
 }
 
 /** `written`: the key of each revision. A watch that is only late is unknown. */
-export function judgeWatch({ events, excused }: Watched, written: ReadonlyMap<number, string>): Checked {
+export function judgeWatch({ events, excused }: WatchedEvents, written: ReadonlyMap<number, string>): GuaranteeResult {
   const lastWritten = Math.max(0, ...written.keys());
   const wrong: string[] = [];
   const seen = new Set<number>();

@@ -1,13 +1,14 @@
 import { expect, it } from 'vitest';
-import { WriterTurns } from './writer-turns.ts';
+import { WriterRotation } from './writer-turns.ts';
 
 /** The nodes in use after each of these sets of nodes has been down for a while. */
 function usedAfter(...outages: number[][]): Set<number> {
-  const turns = new WriterTurns();
+  const attempts = new WriterRotation();
   for (const down of outages)
     for (let round = 0; round < 10; round++)
-      for (const writer of turns.all) turns.note(writer, { isAnswered: !down.includes(writer.turn % 3), nodes: 3 });
-  return new Set(turns.all.map(({ turn }) => turn % 3));
+      for (const writer of attempts.all)
+        attempts.note(writer, { isAnswered: !down.includes(writer.attempt % 3), nodes: 3 });
+  return new Set(attempts.all.map(({ attempt }) => attempt % 3));
 }
 
 it('keeps the writers on two nodes through a series of faults', () => {

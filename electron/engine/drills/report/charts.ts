@@ -1,10 +1,10 @@
 /** Charts of a drill over time, with its faults shaded. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DrillFigures, DrillOutcome, DrillPicture } from '../../../contract/drills.ts';
-import { caption, element, picture, WIDTH } from './markup.ts';
+import type { DrillMetrics, DrillOutcome, DrillPicture } from '../../../contract/drills.ts';
+import { svgCaption, svgElement, svgPicture, CHART_WIDTH } from './markup.ts';
 
 const LEFT = 48;
-const RIGHT = WIDTH - 20;
+const RIGHT = CHART_WIDTH - 20;
 const TOP = 8;
 const BOTTOM = 88;
 const AXIS_HEIGHT = 20;
@@ -32,16 +32,16 @@ export function writesChart(run: Charted, title = 'Acknowledged writes per secon
     .flatMap(({ fromMs, toMs }) => {
       const place = { x: x(fromMs), width: Math.max(2, x(toMs) - x(fromMs)) };
       return [
-        element('rect', { ...place, class: 'gap', y: TOP, height: BOTTOM - TOP }),
-        element('rect', { ...place, class: 'bad', y: BOTTOM - 4, height: 8 }),
+        svgElement('rect', { ...place, class: 'gap', y: TOP, height: BOTTOM - TOP }),
+        svgElement('rect', { ...place, class: 'bad', y: BOTTOM - 4, height: 8 }),
       ];
     });
   const place = { left: x(longest.fromMs), right: x(longest.toMs), y: BOTTOM + AXIS_HEIGHT + 12 };
-  const footnote = caption(`longest time without a write: ${formatDuration(longestMs)}`, place);
+  const footnote = svgCaption(`longest time without a write: ${formatDuration(longestMs)}`, place);
   return drawBars(run, title, { values, marks, footnote });
 }
 
-export function chartsOf(run: Charted): DrillPicture[] {
+export function drillChartsOf(run: Charted): DrillPicture[] {
   return [
     ...(run.faults.length > 0 ? [faultLanes(run)] : []),
     ...probeCharts(run),
@@ -55,7 +55,7 @@ export function probeCharts(run: Charted): DrillPicture[] {
   const x = scaleOf(run);
   return (run.figures.probes ?? []).map(({ name, slowestMs, outages }) => {
     const marks = outages.map(({ state, fromMs, toMs }) =>
-      element('rect', {
+      svgElement('rect', {
         class: state,
         x: x(fromMs),
         y: TOP,
@@ -70,7 +70,7 @@ export function probeCharts(run: Charted): DrillPicture[] {
   });
 }
 
-function barChart(run: Charted, title: string, figure: keyof DrillFigures['seconds'][number]): DrillPicture {
+function barChart(run: Charted, title: string, figure: keyof DrillMetrics['seconds'][number]): DrillPicture {
   const values = run.figures.seconds.map((second) => second[figure] ?? 0);
   return drawBars(run, title, { values, isBad: figure === 'errors' });
 }
@@ -92,17 +92,18 @@ function drawBars(run: Charted, title: string, { values, isBad, marks = [], foot
   const bars = values.flatMap((value, second) => {
     const height = Math.max(1, (value / most) * (BOTTOM - TOP));
     const place = { x: x(second * 1000), y: BOTTOM - height, width: slot > 6 ? slot - 2 : slot, height };
-    return value === 0 ? [] : [element('rect', isBad ? { ...place, class: 'bad' } : place)];
+    return value === 0 ? [] : [svgElement('rect', isBad ? { ...place, class: 'bad' } : place)];
   });
   const shades = run.faults.flatMap(({ fromMs, toMs }) => {
     const place = { x: x(fromMs), y: 0, width: Math.max(2, x(toMs) - x(fromMs)) };
     return [
-      element('rect', { ...place, class: 'shade', height: BOTTOM }),
-      element('rect', { ...place, class: 'fault', height: 3 }),
+      svgElement('rect', { ...place, class: 'shade', height: BOTTOM }),
+      svgElement('rect', { ...place, class: 'fault', height: 3 }),
     ];
   });
-  const label = (value: number, y: number) => element('text', { x: LEFT - 8, y, 'text-anchor': 'end' }, String(value));
-  return picture(title, BOTTOM + AXIS_HEIGHT * (footnote ? 2 : 1), [
+  const label = (value: number, y: number) =>
+    svgElement('text', { x: LEFT - 8, y, 'text-anchor': 'end' }, String(value));
+  return svgPicture(title, BOTTOM + AXIS_HEIGHT * (footnote ? 2 : 1), [
     ...timeAxis(run, BOTTOM),
     ...shades,
     ...bars,
@@ -123,12 +124,18 @@ function faultLanes(run: Charted): DrillPicture {
     const text = title.length > MAX_TITLE ? `${title.slice(0, MAX_TITLE)}…` : title;
     return periods
       .map(({ fromMs, toMs }) =>
-        element('rect', { class: 'fault', x: x(fromMs), y: y + 4, width: Math.max(2, x(toMs) - x(fromMs)), height: 6 }),
+        svgElement('rect', {
+          class: 'fault',
+          x: x(fromMs),
+          y: y + 4,
+          width: Math.max(2, x(toMs) - x(fromMs)),
+          height: 6,
+        }),
       )
-      .concat(caption(text, { left: x(periods[0]?.fromMs ?? 0), right: x(periods.at(-1)?.toMs ?? 0), y }));
+      .concat(svgCaption(text, { left: x(periods[0]?.fromMs ?? 0), right: x(periods.at(-1)?.toMs ?? 0), y }));
   });
   const bottom = lanes.length * LANE_HEIGHT;
-  return picture('Faults, shaded in the charts below', bottom + AXIS_HEIGHT, [...timeAxis(run, bottom), ...shapes]);
+  return svgPicture('Faults, shaded in the charts below', bottom + AXIS_HEIGHT, [...timeAxis(run, bottom), ...shapes]);
 }
 
 /** Converts milliseconds to an x coordinate. */
@@ -140,12 +147,12 @@ function scaleOf({ figures }: Charted): (ms: number) => number {
 function timeAxis(run: Charted, bottom: number): string[] {
   const { length } = run.figures.seconds;
   const every = TICK_SECONDS.find((seconds) => length / seconds <= MAX_TICKS) ?? 600;
-  const shapes = [element('line', { x1: LEFT, x2: RIGHT, y1: bottom, y2: bottom })];
+  const shapes = [svgElement('line', { x1: LEFT, x2: RIGHT, y1: bottom, y2: bottom })];
   for (let second = 0; second <= length; second += every) {
     const x = scaleOf(run)(second * 1000);
     shapes.push(
-      element('line', { x1: x, x2: x, y1: bottom, y2: bottom + 4 }),
-      element(
+      svgElement('line', { x1: x, x2: x, y1: bottom, y2: bottom + 4 }),
+      svgElement(
         'text',
         { x, y: bottom + 16, 'text-anchor': 'middle' },
         every < 60 ? `${second} s` : `${second / 60} min`,

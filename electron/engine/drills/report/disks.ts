@@ -1,9 +1,9 @@
 /** What the disks of hosts that went down still held, as a guarantee and as a table. */
-import { counted, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { DiskAfterBoot, DrillFigures, DrillPage } from '../../../contract/drills.ts';
-import type { Expected } from '../file/expectations.ts';
+import { pluralize, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { DiskAfterBoot, DrillMetrics, DrillPage } from '../../../contract/drills.ts';
+import type { ExpectationRule } from '../file/expectations.ts';
 
-export const disksGuarantee: Expected = {
+export const disksGuarantee: ExpectationRule = {
   name: 'lost on disk',
   wanted: '0',
   isGuarantee: true,
@@ -16,7 +16,7 @@ export const disksGuarantee: Expected = {
   },
 };
 
-export function disksTable({ disks = [] }: Pick<DrillFigures, 'disks'>): DrillPage['disks'] {
+export function disksTable({ disks = [] }: Pick<DrillMetrics, 'disks'>): DrillPage['disks'] {
   if (disks.length === 0) return undefined;
   const upTo = (record: number | null) => (record === null ? 'unknown' : `up to record ${record}`);
   return {
@@ -47,10 +47,10 @@ function noteOf({ node, host, holds, acknowledgedUpTo }: DiskAfterBoot): string[
 function lossOf({ acknowledgedUpTo, foundUpTo, damages, holds }: DiskAfterBoot): string {
   if (holds === null || acknowledgedUpTo === null || foundUpTo === null) return 'unknown';
   const losses = [
-    ...(foundUpTo < acknowledgedUpTo ? [`at least ${counted(acknowledgedUpTo - foundUpTo, 'record')}`] : []),
-    ...(damages ? [`${counted(damages, 'place')} inside the log`] : []),
+    ...(foundUpTo < acknowledgedUpTo ? [`at least ${pluralize(acknowledgedUpTo - foundUpTo, 'record')}`] : []),
+    ...(damages ? [`${pluralize(damages, 'place')} inside the log`] : []),
   ];
-  return listed(losses) || 'nothing';
+  return formatList(losses) || 'nothing';
 }
 
 function drivesOf({ drives }: DiskAfterBoot): string {

@@ -1,13 +1,13 @@
 /** Drills as JUnit XML, which job runners display: a suite for each run, with a case for each expectation. */
 import type { DrillReport } from '../../../contract/drills.ts';
-import { safe } from './markup.ts';
+import { escapeXml } from './markup.ts';
 
 export const JUNIT_HEAD = '<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="Synod drills"';
 /** The case for a run that neither passed nor failed, so that no such run looks green. */
 const WHOLE = 'the drill is carried out';
 
 /** A drill that was ordered and has no report. */
-export interface NotRun {
+export interface SkippedDrill {
   readonly drill: string;
   readonly reason: string;
 }
@@ -18,7 +18,7 @@ interface Case {
   readonly message: string;
 }
 
-export function junitOf(runs: readonly (DrillReport | NotRun)[]): string {
+export function toJunitXml(runs: readonly (DrillReport | SkippedDrill)[]): string {
   const suites = runs.flatMap((run, at) => {
     // GitLab shows only one of several cases with the same names.
     const earlier = runs.slice(0, at).filter(({ drill }) => drill === run.drill).length;
@@ -27,7 +27,7 @@ export function junitOf(runs: readonly (DrillReport | NotRun)[]): string {
   return [`${JUNIT_HEAD} ${counts(runs.flatMap(casesOf))}>`, ...suites, '</testsuites>', ''].join('\n');
 }
 
-function casesOf(run: DrillReport | NotRun): Case[] {
+function casesOf(run: DrillReport | SkippedDrill): Case[] {
   if ('reason' in run) return [{ name: WHOLE, result: 'error', message: run.reason }];
   const { verdict, summary, expectations } = run;
   // What held without the faults proves nothing.
@@ -44,14 +44,14 @@ function casesOf(run: DrillReport | NotRun): Case[] {
     : [...cases, { name: WHOLE, result: 'error', message: summary }];
 }
 
-function suiteOf(run: DrillReport | NotRun): string[] {
+function suiteOf(run: DrillReport | SkippedDrill): string[] {
   const cases = casesOf(run);
   const head = `  <testsuite ${attributes({ name: run.drill })} ${counts(cases)}`;
   const body = cases.map(({ name, result, message }) => {
     const inner =
       result === 'passed'
-        ? `<system-out>${safe(message)}</system-out>`
-        : `<${result} ${attributes({ message })}>${safe(message)}</${result}>`;
+        ? `<system-out>${escapeXml(message)}</system-out>`
+        : `<${result} ${attributes({ message })}>${escapeXml(message)}</${result}>`;
     return `    <testcase ${attributes({ classname: run.drill, name })}>${inner}</testcase>`;
   });
   if ('reason' in run) return [`${head}>`, ...body, '  </testsuite>'];
@@ -65,7 +65,7 @@ function suiteOf(run: DrillReport | NotRun): string[] {
     `${head} ${attributes({ time, timestamp: new Date(startedAtUnixMs).toISOString().slice(0, 19) })}>`,
     `    <properties>${properties.join('')}</properties>`,
     ...body,
-    `    <system-out>${safe(story.join('\n'))}</system-out>`,
+    `    <system-out>${escapeXml(story.join('\n'))}</system-out>`,
     '  </testsuite>',
   ];
 }
@@ -82,6 +82,6 @@ function counts(cases: readonly Case[]): string {
 
 function attributes(values: Record<string, string | number>): string {
   return Object.entries(values)
-    .map(([name, value]) => `${name}="${safe(String(value))}"`)
+    .map(([name, value]) => `${name}="${escapeXml(String(value))}"`)
     .join(' ');
 }

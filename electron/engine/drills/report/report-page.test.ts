@@ -5,9 +5,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import { type DrillReport, drillReportSchema } from '../../../contract/drills.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { ProbeLog } from '../probe/probe-log.ts';
-import { junitOf } from './junit.ts';
+import { toJunitXml } from './junit.ts';
 import { reportPage } from './report-page.ts';
-import { getReport, keepReport, listReports } from './reports.ts';
+import { getReport, saveReport, listReports } from './reports.ts';
 
 const figures = {
   ...new ProbeLog(() => 0).figures(),
@@ -87,8 +87,8 @@ it('tells late writes that were counted from those that are unknown or were not 
 });
 
 it('says which way the clients took, unless the report is of an earlier release', () => {
-  const pageOf = (...ways: ('direct' | 'ssh')[]) =>
-    reportPage({ ...report, clientWays: ways.map((way, at) => ({ node: `node-${at + 1}`, way })) }).html;
+  const pageOf = (...routes: ('direct' | 'ssh')[]) =>
+    reportPage({ ...report, clientWays: routes.map((way, at) => ({ node: `node-${at + 1}`, way })) }).html;
   expect(pageOf('direct', 'direct')).toContain('The clients connected directly');
   expect(pageOf('ssh', 'direct', 'ssh')).toContain('through SSH to node-1 and node-3, and directly to node-2.');
   expect(reportPage(report).html).not.toMatch(/SSH|directly/);
@@ -123,7 +123,7 @@ it('lists a report from before there were probes, and compares a later run with 
   const outages = [{ state: 'bad' as const, fromMs: 0, toMs: 900, detail: '<script>' }];
   const times = { longestBadMs: 900, longestNotGoodMs: 900, totalBadMs: 900, slowestMs: [] };
   const probes = [{ name: 'db', ...times, attempts: 2, afterHealing: 'good' as const, outages }];
-  keepReport(store, { ...report, operationId: 'o-00000002', figures: { ...figures, probes } });
+  saveReport(store, { ...report, operationId: 'o-00000002', figures: { ...figures, probes } });
   expect(listReports(store, null)).toMatchObject([{ probes: [{ longestBadMs: 900 }] }, { writeGapMs: 400 }]);
   const { html } = reportPage(getReport(store, 'o-00000002'));
   expect(html).toContain('<td>probe db, bad for<td>900 ms<td>unknown');
@@ -131,7 +131,7 @@ it('lists a report from before there were probes, and compares a later run with 
 });
 
 it('gives each run of a drill its own name in JUnit', () => {
-  const xml = junitOf(['a', 'b', 'a', 'a'].map((drill) => ({ drill, reason: 'left out' })));
+  const xml = toJunitXml(['a', 'b', 'a', 'a'].map((drill) => ({ drill, reason: 'left out' })));
   for (const names of [/(?<=<testsuite name=")[^"]+/g, /(?<=classname=")[^"]+/g])
     expect(xml.match(names)).toEqual(['a', 'b', 'a (run 2)', 'a (run 3)']);
 });

@@ -1,35 +1,35 @@
 /** A drill's report as one HTML page that needs nothing else: no script, no network. */
-import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type DrillPage,
   type DrillPicture,
   type DrillReport,
-  holdsWord,
-  LATE_WRITES,
-  type ShownCall,
-  verdictWords,
+  expectationLabel,
+  LATE_WRITES_EXPLANATION,
+  type CounterexampleCall,
+  verdictLabels,
 } from '../../../contract/drills.ts';
-import { longest } from '../application/answer-log.ts';
-import { chartsOf, writesChart } from './charts.ts';
+import { longestOutages } from '../application/answer-log.ts';
+import { drillChartsOf, writesChart } from './charts.ts';
 import { disksTable } from './disks.ts';
-import { junitOf } from './junit.ts';
-import { COLOURS, caption, element, picture, safe, WIDTH } from './markup.ts';
+import { toJunitXml } from './junit.ts';
+import { PALETTE_CSS, svgCaption, svgElement, svgPicture, escapeXml, CHART_WIDTH } from './markup.ts';
 
 /** For each probe. */
 const LISTED_OUTAGES = 5;
 
-const STYLE = `${COLOURS}
-body { font: 15px/1.5 system-ui, sans-serif; color: var(--text); background: var(--back); max-width: ${WIDTH}px; margin: 2rem auto; padding: 0 1rem; overflow-wrap: break-word }
+const STYLE = `${PALETTE_CSS}
+body { font: 15px/1.5 system-ui, sans-serif; color: var(--text); background: var(--back); max-width: ${CHART_WIDTH}px; margin: 2rem auto; padding: 0 1rem; overflow-wrap: break-word }
 h1 { font-size: 1.5rem; margin: 0 } h2 { font-size: 1.05rem; margin: 2rem 0 .5rem } figure { margin: 1rem 0 } figcaption { margin-bottom: .3rem; font-size: .9rem }
 table { border-collapse: collapse; width: 100% } th, td { text-align: left; padding: .3rem .8rem .3rem 0; border-bottom: 1px solid var(--line); vertical-align: top } th { color: var(--soft); font-weight: 500 } td:first-child { white-space: nowrap }
 pre { border: 1px solid var(--line); padding: .8rem; white-space: pre-wrap } .soft { color: var(--soft); font-size: .9rem } .pass { color: var(--good) } .fail { color: var(--bad) } svg { width: 100%; height: auto }`;
 const LEFT = 140;
-const RIGHT = WIDTH - 40;
+const RIGHT = CHART_WIDTH - 40;
 const ROW_HEIGHT = 44;
 const MAX_LABELS = 10;
 
 const rows: Record<string, (run: Compared) => string> = {
-  verdict: ({ verdict }) => verdictWords[verdict],
+  verdict: ({ verdict }) => verdictLabels[verdict],
   'write downtime': ({ figures }) => time(figures.writeGapMs),
   'leader changes': ({ figures }) => String(figures.leaderChanges),
   'failed requests': ({ figures }) => `${figures.errors} of ${figures.operations}`,
@@ -45,7 +45,7 @@ export function reportPage(report: DrillReport): DrillPage {
   const parts = {
     pictures: [
       ...(figures.counterexample.length > 0 ? [counterexamplePicture(figures.counterexample)] : []),
-      ...chartsOf(report),
+      ...drillChartsOf(report),
       ...(typeof prediction === 'string'
         ? []
         : [writesChart(prediction, 'In the simulator: acknowledged writes per second')]),
@@ -55,12 +55,12 @@ export function reportPage(report: DrillReport): DrillPage {
     disks: disksTable(figures),
     again: `synod drill run ${report.operationId} --cluster ${report.cluster} --seed ${report.seed}`,
   };
-  return { ...parts, html: htmlOf(report, parts), junit: junitOf([report]) };
+  return { ...parts, html: htmlOf(report, parts), junit: toJunitXml([report]) };
 }
 
 function outagesOf({ figures: { probes = [] } }: DrillReport): DrillPage['outages'] {
   const rows = probes.flatMap(({ name, outages }) =>
-    longest(outages, LISTED_OUTAGES).map(({ state, fromMs, toMs, detail }) => [
+    longestOutages(outages, LISTED_OUTAGES).map(({ state, fromMs, toMs, detail }) => [
       `${name} at ${(fromMs / 1000).toFixed(1)} s`,
       `${state} for ${formatDuration(Math.ceil(toMs - fromMs))}`,
       detail,
@@ -70,13 +70,13 @@ function outagesOf({ figures: { probes = [] } }: DrillReport): DrillPage['outage
 }
 
 function htmlOf(report: DrillReport, { pictures, comparison, outages, disks, again }: Omit<DrillPage, 'html'>): string {
-  const title = safe(`${report.drill} on ${report.cluster}`);
-  const verdict = verdictWords[report.verdict];
+  const title = escapeXml(`${report.drill} on ${report.cluster}`);
+  const verdict = verdictLabels[report.verdict];
   const expectations = report.expectations.map(({ name, wanted, seen, holds }) => [
     name,
     wanted,
     seen,
-    holdsWord(holds),
+    expectationLabel(holds),
   ]);
   const errors = report.figures.errorKinds.map(({ count, text }) => [String(count), text]);
   const steps = report.steps.map(({ startedAtMs, step, outcome }) => [
@@ -88,32 +88,33 @@ function htmlOf(report: DrillReport, { pictures, comparison, outages, disks, aga
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>${verdict}: ${title}</title>
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'"><style>${STYLE}</style></head><body><main>
 <h1><span class="${report.verdict}">${verdict}</span> · ${title}</h1>
-<p>${safe(report.about)}</p><p><b>${safe(report.summary)}</b></p>
-<p class="soft">Run by ${safe(report.who)} from ${moment(report.startedAtUnixMs)} to ${moment(report.endedAtUnixMs)}. Reason: ${safe(report.why ?? 'none given')}</p>
+<p>${escapeXml(report.about)}</p><p><b>${escapeXml(report.summary)}</b></p>
+<p class="soft">Run by ${escapeXml(report.who)} from ${formatReportTime(report.startedAtUnixMs)} to ${formatReportTime(report.endedAtUnixMs)}. Reason: ${escapeXml(report.why ?? 'none given')}</p>
 <h2>Expectations</h2>
 ${table(['expectation', 'expected', 'observed', 'met'], expectations)}
-${disks ? `<h2>Disks after the power cut</h2>${table(disks.head, disks.rows)}<p>${disks.notes.map(safe).join('<br>')}</p>` : ''}
+${disks ? `<h2>Disks after the power cut</h2>${table(disks.head, disks.rows)}<p>${disks.notes.map(escapeXml).join('<br>')}</p>` : ''}
 ${outages ? `<h2>Application outages</h2>${table(outages.head, outages.rows)}` : ''}
 <h2>Client results</h2>
-${pictures.map((one) => `<figure><figcaption>${safe(one.title)}</figcaption>${one.svg}</figure>`).join('\n')}
+${pictures.map((one) => `<figure><figcaption>${escapeXml(one.title)}</figcaption>${one.svg}</figure>`).join('\n')}
 ${errors.length === 0 ? '' : table(['requests', 'error'], errors)}
 <h2>Comparison</h2>
 ${table(comparison.head, comparison.rows)}
-<p class="soft">${comparison.notes.map(safe).join('<br>')}</p>
+<p class="soft">${comparison.notes.map(escapeXml).join('<br>')}</p>
 <h2>Steps</h2>
 ${table(['at', 'step', 'result'], steps)}
 <h2>Healing</h2>
-<ul>${report.healing.map(({ text, holds }) => `<li${holds ? '' : ' class="fail"'}>${safe(text)}`).join('')}</ul>
+<ul>${report.healing.map(({ text, holds }) => `<li${holds ? '' : ' class="fail"'}>${escapeXml(text)}`).join('')}</ul>
 <h2>Run it again</h2>
-<pre>${safe(again)}</pre>
+<pre>${escapeXml(again)}</pre>
 <p class="soft">On another console, save this file and specify its name instead of ${report.operationId}:</p>
-<pre>${safe(report.text)}</pre>
+<pre>${escapeXml(report.text)}</pre>
 </main></body></html>
 `;
 }
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const row = (tag: string, cells: readonly string[]) => `<tr>${cells.map((cell) => `<${tag}>${safe(cell)}`).join('')}`;
+  const row = (tag: string, cells: readonly string[]) =>
+    `<tr>${cells.map((cell) => `<${tag}>${escapeXml(cell)}`).join('')}`;
   return `<table>${row('th', head)}${rows.map((cells) => row('td', cells)).join('')}</table>`;
 }
 
@@ -135,27 +136,27 @@ function comparisonOf(report: DrillReport): DrillPage['comparison'] {
     head: ['metric', ...columns.keys()],
     rows: Object.entries(cells).map(([name, cellOf]) => [name].concat([...columns.values()].map(cellOf))),
     notes: [
-      ...([...columns.values()].some(({ figures }) => figures.lateWrites) ? [LATE_WRITES] : []),
-      ...sayWays(report),
+      ...([...columns.values()].some(({ figures }) => figures.lateWrites) ? [LATE_WRITES_EXPLANATION] : []),
+      ...describeRoutes(report),
       previous === null
         ? 'There is no earlier report of this drill on this cluster.'
-        : `The last run was ${previous.operationId} at ${moment(previous.startedAtUnixMs)}, with seed ${previous.seed}${previous.isSameFile ? '' : ' and another version of the file'}.`,
+        : `The last run was ${previous.operationId} at ${formatReportTime(previous.startedAtUnixMs)}, with seed ${previous.seed}${previous.isSameFile ? '' : ' and another version of the file'}.`,
       ...(typeof prediction === 'string' ? [`There is no prediction. ${prediction}`] : prediction.limits),
     ],
   };
 }
 
-function sayWays({ clientWays = [] }: DrillReport): string[] {
+function describeRoutes({ clientWays = [] }: DrillReport): string[] {
   const by = (wanted: 'direct' | 'ssh') => clientWays.filter(({ way }) => way === wanted).map(({ node }) => node);
   const [direct, relayed] = [by('direct'), by('ssh')];
   if (relayed.length === 0) return direct.length === 0 ? [] : ['The clients connected directly to the client ports.'];
-  const others = direct.length === 0 ? '' : `, and directly to ${listed(direct)}`;
+  const others = direct.length === 0 ? '' : `, and directly to ${formatList(direct)}`;
   return [
-    `The clients connected through SSH to ${listed(relayed)}${others}. Their latencies include SSH, and their requests did not cross the network that your own clients use.`,
+    `The clients connected through SSH to ${formatList(relayed)}${others}. Their latencies include SSH, and their requests did not cross the network that your own clients use.`,
   ];
 }
 
-function moment(unixMs: number): string {
+function formatReportTime(unixMs: number): string {
   return `${new Date(unixMs).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
 }
 
@@ -163,26 +164,26 @@ function moment(unixMs: number): string {
  * Draws the calls of a violation, each as a bar from its request to its answer. Only their order matters, so the moments are
  * evenly spaced: a call of 2 ms stays visible beside one of 10 s.
  */
-function counterexamplePicture(calls: readonly ShownCall[]): DrillPicture {
-  const moments = [...new Set(calls.flatMap((call) => [call.calledAtMs, call.returnedAtMs]))].sort((a, b) => a - b);
-  const x = (ms: number) => LEFT + (moments.indexOf(ms) / Math.max(1, moments.length - 1)) * (RIGHT - LEFT);
+function counterexamplePicture(calls: readonly CounterexampleCall[]): DrillPicture {
+  const times = [...new Set(calls.flatMap((call) => [call.calledAtMs, call.returnedAtMs]))].sort((a, b) => a - b);
+  const x = (ms: number) => LEFT + (times.indexOf(ms) / Math.max(1, times.length - 1)) * (RIGHT - LEFT);
   const bottom = calls.length * ROW_HEIGHT + 4;
-  const axis = moments
-    .filter((_, at) => at % Math.ceil(moments.length / MAX_LABELS) === 0)
+  const axis = times
+    .filter((_, at) => at % Math.ceil(times.length / MAX_LABELS) === 0)
     .flatMap((ms) => [
-      element('line', { x1: x(ms), x2: x(ms), y1: 0, y2: bottom }),
-      element('text', { x: x(ms), y: bottom + 15, 'text-anchor': 'middle' }, `${(ms / 1000).toFixed(3)} s`),
+      svgElement('line', { x1: x(ms), x2: x(ms), y1: 0, y2: bottom }),
+      svgElement('text', { x: x(ms), y: bottom + 15, 'text-anchor': 'middle' }, `${(ms / 1000).toFixed(3)} s`),
     ]);
   const rows = calls.flatMap(({ client, calledAtMs, returnedAtMs, text }, row) => {
     const [left, right, y] = [x(calledAtMs), x(returnedAtMs), row * ROW_HEIGHT + 22];
-    const tone = returnedAtMs === moments.at(-1) ? { class: 'bad' } : {};
+    const tone = returnedAtMs === times.at(-1) ? { class: 'bad' } : {};
     return [
-      element('text', { x: 0, y: y + 11 }, client),
-      caption(text, { left: left + 4, right: right - 4, y: y - 6 }),
-      element('rect', { ...tone, x: left, y, width: Math.max(3, right - left), height: 14, rx: 3 }),
+      svgElement('text', { x: 0, y: y + 11 }, client),
+      svgCaption(text, { left: left + 4, right: right - 4, y: y - 6 }),
+      svgElement('rect', { ...tone, x: left, y, width: Math.max(3, right - left), height: 14, rx: 3 }),
     ];
   });
   const title =
     'Counterexample: the last response contradicts the requests before it. Each bar spans from request to response.';
-  return picture(title, bottom + 22, [...axis, ...rows]);
+  return svgPicture(title, bottom + 22, [...axis, ...rows]);
 }

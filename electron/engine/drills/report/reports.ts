@@ -5,7 +5,7 @@ import {
   type DrillRun,
   drillReportSchema,
   drillRunSchema,
-  probeHeadSchema,
+  probeSummarySchema,
 } from '../../../contract/drills.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { FleetStore } from '../../state/store/store.ts';
@@ -14,7 +14,7 @@ const KIND = 'drillRun';
 const MAX_REPORTS = 100;
 /** The part of a stored report that a list needs. */
 const headSchema = drillRunSchema.extend({
-  figures: z.object({ writeGapMs: z.number(), probes: z.array(probeHeadSchema).optional() }),
+  figures: z.object({ writeGapMs: z.number(), probes: z.array(probeSummarySchema).optional() }),
 });
 
 /** Newest first. */
@@ -37,7 +37,7 @@ export function getReport(store: FleetStore, operationId: string): DrillReport {
 }
 
 /** Adds the figures of the last run of the same drill, so that the comparison outlives that run's report. */
-export function keepReport(store: FleetStore, report: Omit<DrillReport, 'previous'>): void {
+export function saveReport(store: FleetStore, report: Omit<DrillReport, 'previous'>): void {
   const runs = listReports(store, null);
   const last = runs.find(({ drill, clusterId }) => drill === report.drill && clusterId === report.clusterId);
   const before = last && getReport(store, last.operationId);

@@ -5,15 +5,15 @@
 import type { MembersChange } from '../../../contract/members.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { MoveOf } from '../file/moves.ts';
+import type { DrillActionOf } from '../file/moves.ts';
 import { Ended } from '../file/verdict.ts';
-import { type Running, waitUntil } from './running.ts';
+import { type RunningDrill, waitUntil } from './running.ts';
 
 /** Returns a sentence if the host is not known. */
-export function changeOf(
+export function membersChangeOf(
   store: FleetStore,
   clusterId: string,
-  { leaves, comesOn }: MoveOf<'members'>,
+  { leaves, comesOn }: DrillActionOf<'members'>,
 ): MembersChange | string {
   if (leaves !== null && comesOn === null) return { kind: 'remove', clusterId, nodeId: leaves.nodeId };
   const host = store.listHosts().find(({ name, hostId }) => name === comesOn || hostId === comesOn);
@@ -23,10 +23,14 @@ export function changeOf(
   return { kind: 'replace', ...coming, nodeId: leaves.nodeId, keepsDisk: true };
 }
 
-export async function changeMembers(running: Running, move: MoveOf<'members'>, signal: AbortSignal): Promise<string> {
+export async function changeMembers(
+  running: RunningDrill,
+  move: DrillActionOf<'members'>,
+  signal: AbortSignal,
+): Promise<string> {
   const { port, order, drill, probe, watch } = running;
   const { leaves } = move;
-  const change = changeOf(port.store, order.clusterId, move);
+  const change = membersChangeOf(port.store, order.clusterId, move);
   if (typeof change === 'string') throw new Ended('notInjected', change);
   watch.noteLeader();
   // A change of members may restart any node.

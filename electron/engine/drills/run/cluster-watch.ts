@@ -2,12 +2,12 @@
 import type { DrillOutcome } from '../../../contract/drills.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import type { ActionPort } from '../../changes/actions/action-kind.ts';
-import { hasCaughtUp, headNow } from '../../changes/runner/follow.ts';
+import { hasCaughtUp, catchUpTargetSlot } from '../../changes/runner/follow.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { holdingFaults } from '../../monitoring/status/observed-cluster.ts';
+import { possiblyActiveFaults } from '../../monitoring/status/observed-cluster.ts';
 
-export class ClusterWatch {
+export class ClusterMonitor {
   readonly startedAtUnixMs: number;
   /** Nodes that did not run before the drill. Healing does not wait for them. */
   readonly downBefore: readonly MemberStatus[];
@@ -28,7 +28,7 @@ export class ClusterWatch {
   }
 
   get heldFaults(): FaultView[] {
-    return holdingFaults(this.#port.faults.ledger.list(this.#clusterId));
+    return possiblyActiveFaults(this.#port.faults.ledger.list(this.#clusterId));
   }
 
   get leaderChanges(): number {
@@ -62,7 +62,7 @@ export class ClusterWatch {
    */
   followRecovery(): () => string[] {
     const sinceUnixMs = this.#port.faults.clock();
-    const head = headNow(this.status);
+    const head = catchUpTargetSlot(this.status);
     return () => {
       const { members, working, leader } = this.status;
       const works = (member: MemberStatus) =>

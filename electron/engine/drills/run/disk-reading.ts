@@ -1,36 +1,36 @@
 /** Asks a node's host for its boot, for the drives under the node's data, and for the log of a node that cannot start. */
 import * as z from 'zod';
-import { dataDirOn, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { dataDirOn, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { DiskAfterBoot } from '../../../contract/drills.ts';
-import type { Hosts } from '../../hosts/registry/hosts.ts';
-import type { Privileges } from '../../hosts/registry/privileges.ts';
+import type { HostRegistry } from '../../hosts/registry/hosts.ts';
+import type { HostPrivileges } from '../../hosts/registry/privileges.ts';
 import { type ShellCommand, ShellFragment, sh } from '../../hosts/ssh/basics/shell-command.ts';
-import type { MemberDesired } from '../../monitoring/status/observed-cluster.ts';
+import type { DesiredMember } from '../../monitoring/status/observed-cluster.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 
 const ANSWER_WITHIN_MS = 20_000;
 
 /** A log as it is found after a stop. `damages`: places before its end that were synced and cannot be read. */
-export interface FoundLog {
+export interface LogAfterStop {
   readonly foundUpTo: number;
   readonly damages: number;
 }
 
 /** Nothing rejects: what cannot be read is null, or empty. */
 export interface DiskReader {
-  bootId(node: MemberDesired): Promise<string | null>;
-  drives(node: MemberDesired): Promise<DiskAfterBoot['drives']>;
-  log(node: MemberDesired): Promise<FoundLog | null>;
+  bootId(node: DesiredMember): Promise<string | null>;
+  drives(node: DesiredMember): Promise<DiskAfterBoot['drives']>;
+  log(node: DesiredMember): Promise<LogAfterStop | null>;
 }
 
 export function diskReader(
-  { hosts, privileges }: { hosts: Hosts; privileges: Privileges },
+  { hosts, privileges }: { hosts: HostRegistry; privileges: HostPrivileges },
   cluster: StoredCluster,
 ): DiskReader {
-  const place = hostPlace(cluster.place, '.');
-  const dataOf = ({ dataFolder, nodeId }: MemberDesired) =>
+  const place = hostPaths(cluster.place, '.');
+  const dataOf = ({ dataFolder, nodeId }: DesiredMember) =>
     dataFolder ? dataDirOn(dataFolder, nodeId) : place.node(nodeId).dataDir;
-  const ask = async ({ hostId }: MemberDesired, command: ShellCommand) => {
+  const ask = async ({ hostId }: DesiredMember, command: ShellCommand) => {
     const signal = AbortSignal.timeout(ANSWER_WITHIN_MS);
     const host = await (place.name === 'system' ? privileges.root(hostId, signal) : hosts.connection(hostId, signal));
     return (await host.exec(sh`cd "$HOME"; ${new ShellFragment(command)}; true`, { signal })).stdout.trim();
@@ -85,7 +85,7 @@ const inspectedSchema = z.object({
 });
 
 /** null: the folder is not a node's. A disk that was not mounted at the boot has lost nothing. */
-export function parseLog(stdout: string): FoundLog | null {
+export function parseLog(stdout: string): LogAfterStop | null {
   const { superblock, segments, damages } = inspectedSchema.parse(JSON.parse(stdout));
   if (superblock.contents === null) return null;
   return {

@@ -3,15 +3,15 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { DiskAfterBoot } from '../../../contract/drills.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import { Ended } from '../file/verdict.ts';
-import { DiskWitness, type WitnessParts } from './disk-witness.ts';
+import { DurabilityWitness, type WitnessParts } from './disk-witness.ts';
 
 /** The loss of writes that are younger than this, plus a round trip, is not seen. */
-const LOOK_EVERY_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
-export class DiskWatch {
+export class DiskMonitor {
   readonly #parts: WitnessParts;
   readonly #status: () => ClusterStatus;
-  readonly #witnesses = new Map<string, DiskWitness>();
+  readonly #witnesses = new Map<string, DurabilityWitness>();
   #isClosed = false;
 
   constructor(parts: WitnessParts, status: () => ClusterStatus) {
@@ -35,8 +35,8 @@ export class DiskWatch {
       members.map(async (node) => {
         const known = this.#witnesses.get(node.nodeId);
         if (node.sample === null || known?.knows(node.sample)) return;
-        if (known) return known.look(false);
-        const witness = new DiskWitness(node, hosts.get(node.hostId)?.name ?? node.hostId, this.#parts);
+        if (known) return known.poll(false);
+        const witness = new DurabilityWitness(node, hosts.get(node.hostId)?.name ?? node.hostId, this.#parts);
         this.#witnesses.set(node.nodeId, witness);
         await witness.prepare();
         // It rejects if the cluster is destroyed.
@@ -45,18 +45,18 @@ export class DiskWatch {
     );
   }
 
-  async #follow(witness: DiskWitness): Promise<void> {
+  async #follow(witness: DurabilityWitness): Promise<void> {
     while (!this.#isClosed) {
       const node = memberById(this.#status(), witness.node.nodeId);
-      await witness.look(node?.service?.exitReason === 'dataRefused');
-      await delay(LOOK_EVERY_MS);
+      await witness.poll(node?.service?.exitReason === 'dataRefused');
+      await delay(POLL_INTERVAL_MS);
     }
   }
 
   /** Takes a last look at each node. */
   async finish(): Promise<void> {
     this.close();
-    await Promise.all([...this.#witnesses.values()].map((witness) => witness.look(true)));
+    await Promise.all([...this.#witnesses.values()].map((witness) => witness.poll(true)));
   }
 
   close(): void {

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { disksTable } from '../report/disks.ts';
-import { type FoundLog, parseDrives, parseLog } from './disk-reading.ts';
-import { DiskWitness, type LogReport } from './disk-witness.ts';
+import { type LogAfterStop, parseDrives, parseLog } from './disk-reading.ts';
+import { DurabilityWitness, type NodeLogProgress } from './disk-witness.ts';
 
 const first = (syncedUpTo: number) => ({ startedAtUnixMs: 1, log: { syncedUpTo, foundUpTo: 0, damages: 1 } });
 /** It has caught up since its start. */
 const next = (foundUpTo: number, damages = 1) => ({ startedAtUnixMs: 2, log: { syncedUpTo: 900, foundUpTo, damages } });
 
-it.each<[string, LogReport | null, string | null, FoundLog | null, string | undefined]>([
+it.each<[string, NodeLogProgress | null, string | null, LogAfterStop | null, string | undefined]>([
   ['an honest disk', next(100), 'new', null, 'nothing'],
   ['a lost end', next(99), 'new', null, 'at least 1 record'],
   ['a hole', next(105, 3), 'new', null, '2 places inside the log'],
@@ -21,14 +21,14 @@ it.each<[string, LogReport | null, string | null, FoundLog | null, string | unde
 ])('judges %s', async (...[, after, bootId, files, lost]) => {
   const reports = [first(100), null, after, after];
   const boots = ['old', bootId];
-  const witness = new DiskWitness({ name: 'node-1', sample: first(10) } as MemberStatus, 'db1', {
+  const witness = new DurabilityWitness({ name: 'node-1', sample: first(10) } as MemberStatus, 'db1', {
     glance: async () => reports.shift() ?? Promise.reject(new Error('off')),
     bootId: async () => boots.shift() ?? null,
     drives: async () => [{ device: '/dev/sda', model: 'Fast', serial: null }],
     log: async () => files,
   });
   await witness.prepare();
-  for (const isFinal of [false, false, true, true]) await witness.look(isFinal);
+  for (const isFinal of [false, false, true, true]) await witness.poll(isFinal);
   const drive = '/dev/sda (model Fast, serial number unknown)';
   expect(disksTable({ disks: witness.found })?.rows.map((row) => row.toSpliced(2, 1))).toEqual(
     lost && [['node-1 on db1', 'up to record 100', lost, drive]],

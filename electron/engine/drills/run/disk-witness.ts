@@ -3,25 +3,25 @@
  * log are numbered, and a node acknowledges one only when the disk has reported it as synced. The witness remembers the
  * highest such number away from that disk. The next process says where the log ended before it wrote or fetched anything.
  */
-import type { NodeGlance } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import type { BriefNodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { DiskAfterBoot } from '../../../contract/drills.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import type { DiskReader, FoundLog } from './disk-reading.ts';
+import type { DiskReader, LogAfterStop } from './disk-reading.ts';
 
-export type LogReport = Pick<NodeGlance, 'startedAtUnixMs' | 'log'>;
+export type NodeLogProgress = Pick<BriefNodeSample, 'startedAtUnixMs' | 'log'>;
 
 export interface WitnessParts extends DiskReader {
-  glance(node: MemberStatus): Promise<LogReport>;
+  glance(node: MemberStatus): Promise<NodeLogProgress>;
 }
 
 /** Watches one node. Its methods never reject. */
-export class DiskWitness {
+export class DurabilityWitness {
   readonly found: DiskAfterBoot[] = [];
   readonly node: MemberStatus;
   readonly #host: string;
   readonly #parts: WitnessParts;
-  #last: LogReport | null;
-  #turn = Promise.resolve();
+  #last: NodeLogProgress | null;
+  #queue = Promise.resolve();
   #bootId: string | null = null;
   #drives: DiskAfterBoot['drives'] = [];
 
@@ -38,16 +38,16 @@ export class DiskWitness {
   }
 
   /** `isFinal`: if the node does not answer now, no answer is to be expected, so its files are read instead. */
-  look(isFinal: boolean): Promise<void> {
-    return (this.#turn = this.#turn.then(() => this.#look(isFinal)));
+  poll(isFinal: boolean): Promise<void> {
+    return (this.#queue = this.#queue.then(() => this.#poll(isFinal)));
   }
 
   /** Whether this process's start is judged already. */
-  knows({ startedAtUnixMs }: LogReport): boolean {
+  knows({ startedAtUnixMs }: NodeLogProgress): boolean {
     return this.#last?.startedAtUnixMs === startedAtUnixMs;
   }
 
-  async #look(isFinal: boolean): Promise<void> {
+  async #poll(isFinal: boolean): Promise<void> {
     const last = this.#last;
     const now = await this.#parts.glance(this.node).catch(() => null);
     if (now === null && !isFinal) return;
@@ -55,7 +55,7 @@ export class DiskWitness {
     this.#last = now;
   }
 
-  async #judge(last: LogReport, now: LogReport | null): Promise<void> {
+  async #judge(last: NodeLogProgress, now: NodeLogProgress | null): Promise<void> {
     const bootId = await this.#parts.bootId(this.node);
     // Without a boot, the page cache hides what the disk holds.
     if (bootId !== null && bootId === this.#bootId) return;
@@ -68,7 +68,7 @@ export class DiskWitness {
   }
 }
 
-function compared(before: LogReport['log'], after: FoundLog | null) {
+function compared(before: NodeLogProgress['log'], after: LogAfterStop | null) {
   const ends = { acknowledgedUpTo: before?.syncedUpTo ?? null, foundUpTo: after?.foundUpTo ?? null };
   if (!before || !after) return { ...ends, damages: null, holds: null };
   // A damaged place stays in the log after its repair.

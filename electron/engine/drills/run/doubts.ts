@@ -15,7 +15,7 @@ interface Doubt {
   asking: Promise<void> | null;
 }
 
-export class Doubts {
+export class DrillCaveats {
   readonly #port: FaultPort;
   readonly #open = new Set<Doubt>();
 

@@ -21,7 +21,7 @@ interface Hold {
   asking: Promise<void> | null;
 }
 
-export class ForeignHeals {
+export class ExternalHealDetector {
   /** The title of a fault that somebody else has healed. */
   found: string | null = null;
   readonly #port: FaultPort;
@@ -47,7 +47,7 @@ export class ForeignHeals {
   }
 
   /** Asks the nodes whose fault seems gone, because a late sample can mislead the ledger. Never rejects. */
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const { ledger, clock } = this.#port;
     const seemsGone = ({ fault, holder, lastsUntilUnixMs }: Hold) =>
       clock() < lastsUntilUnixMs &&

@@ -1,33 +1,33 @@
 /** Ends all faults of a drill's cluster, and checks that it has recovered. */
 
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DrillReport } from '../../../contract/drills.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import { healEverything } from '../../changes/actions/healing.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { innerRun, type Running, waitUntil } from './running.ts';
+import { nestedOperationRun, type RunningDrill, waitUntil } from './running.ts';
 
 /** A job runner kills a cancelled job after about ten seconds, and the report must be written before. */
 const AFTER_STOP_MS = 2000;
 
 type Proof = DrillReport['healing'][number];
 
-export function proof(holds: boolean, yes: string, no: string): Proof {
+export function recoveryCheck(holds: boolean, yes: string, no: string): Proof {
   return { holds, text: holds ? yes : no };
 }
 
 /** `holds`: every node has answered that it holds no fault. */
-export async function endFaults(running: Running, signal: AbortSignal): Promise<Proof> {
+export async function endFaults(running: RunningDrill, signal: AbortSignal): Promise<Proof> {
   running.probe.lock.wake();
   running.foreignHeals.release();
   running.ownFaults.release();
   await running.doubts.seekProofs();
-  const outcome = await healEverything(running.port.faults, innerRun(running, signal), running.order);
+  const outcome = await healEverything(running.port.faults, nestedOperationRun(running, signal), running.order);
   return typeof outcome === 'string' ? { holds: true, text: outcome } : { holds: false, text: outcome.outcome };
 }
 
 /** Waits for the recovery until `signal` aborts, and returns what was seen. */
-export async function healAndCheck(running: Running, signal: AbortSignal): Promise<Proof[]> {
+export async function healAndCheck(running: RunningDrill, signal: AbortSignal): Promise<Proof[]> {
   const { port, order, probe, watch } = running;
   const asked = await endFaults(running, signal).catch((error: unknown) => ({
     holds: false,
@@ -35,8 +35,8 @@ export async function healAndCheck(running: Running, signal: AbortSignal): Promi
   }));
   const healedAtMs = probe.log.elapsedMs;
   const unrecovered = watch.followRecovery();
-  const down = listed(watch.downBefore.map(({ name }) => name));
-  const look = (): Proof[] => {
+  const down = formatList(watch.downBefore.map(({ name }) => name));
+  const poll = (): Proof[] => {
     const held = watch.heldFaults
       .filter(({ command }) => !command)
       .map(({ title, healsAtUnixMs }) => `${title} until ${new Date(healsAtUnixMs).toISOString()}`);
@@ -45,25 +45,25 @@ export async function healAndCheck(running: Running, signal: AbortSignal): Promi
       .running()
       .filter(({ kind, clusterId }) => kind === 'membersChange' && clusterId === order.clusterId);
     return [
-      proof(
+      recoveryCheck(
         held.length === 0,
         asked.holds
           ? 'Every node was checked, and none has an active fault.'
           : 'All known faults on the nodes have ended.',
-        `Nodes may still be affected by ${listed(held)}. ${asked.text}`,
+        `Nodes may still be affected by ${formatList(held)}. ${asked.text}`,
       ),
-      proof(
+      recoveryCheck(
         missing.length === 0,
         `Every node is in contact with the leader and has caught up${down && `, except ${down} (down before the drill)`}.`,
-        `Recovery not confirmed for: ${listed(missing)}.`,
+        `Recovery not confirmed for: ${formatList(missing)}.`,
       ),
-      proof(
+      recoveryCheck(
         probe.log.hasWrittenSince(healedAtMs),
         'A write was acknowledged after healing.',
         'No write was acknowledged after healing.',
       ),
       ...probe.lock.answers.map((answer) =>
-        proof(
+        recoveryCheck(
           answer !== null,
           `The paused lock holder resumed, and its write was ${answer}.`,
           'The paused lock holder received no response to its write.',
@@ -74,7 +74,7 @@ export async function healAndCheck(running: Running, signal: AbortSignal): Promi
   };
   let proofs: Proof[] = [];
   const isHealed = () => {
-    proofs = look();
+    proofs = poll();
     // A failed undo needs the operator, so the report does not wait for it.
     const isUndoing = watch.heldFaults.some(({ command }) => command && command.failure?.kind !== 'stillHeld');
     return !isUndoing && proofs.every(({ holds }) => holds);
@@ -96,7 +96,7 @@ function notUndone({ title, command }: FaultView): Proof[] {
 
 /** Waits until the application's probes are good, or `limit` aborts. A drill that was `stopped` waits only briefly. */
 export async function checkApplication(
-  { application, probe: { log } }: Running,
+  { application, probe: { log } }: RunningDrill,
   { limit, stopped }: { limit: AbortSignal; stopped: AbortSignal },
 ): Promise<Proof[]> {
   const healedAtMs = log.elapsedMs;

@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest';
-import type { HeldCommand } from '../../monitoring/faults/command-holder.ts';
+import type { HostCommandFault } from '../../monitoring/faults/command-holder.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-under-test.ts';
-import { OwnFaults } from './own-faults.ts';
-import { drilledOf } from './running.ts';
+import { CustomFaults } from './own-faults.ts';
+import { drilledClusterOf } from './running.ts';
 
 it('holds the next fault back until a healed command is undone and its node was seen to stop', async () => {
   const before = clusterStatusOf(observedExample({ voters: 3 }));
-  const followed = { held: { run: { code: 0, said: '' }, failedUndo: null, undoneMsAgo: null } as HeldCommand };
-  const commands = { inject: async () => followed, look: async () => null };
-  const own = new OwnFaults({ commands, store: { getHost: () => null } });
-  const { clusterId, nodes } = drilledOf(before);
+  const followed = { held: { run: { code: 0, said: '' }, failedUndo: null, undoneMsAgo: null } as HostCommandFault };
+  const commands = { inject: async () => followed, poll: async () => null };
+  const own = new CustomFaults({ commands, store: { getHost: () => null } });
+  const { clusterId, nodes } = drilledClusterOf(before);
   const move = { run: 'off', undo: 'on', on: 'admin', hostId: 'admin', clusterId, ttlMs: 1000, stops: nodes.slice(2) };
   await own.begin({ kind: 'command', ...move }, before, new AbortController().signal);
   expect(own.unsettled(before)).toBeNull();
@@ -27,7 +27,7 @@ it.each([
   [true, false, undefined],
 ])('judges a command whose node ran before: %s, and afterwards: %s', async (before, after, verdict) => {
   const commands = { inject: async () => ({ held: { run: { code: 0 }, undoneMsAgo: null } }) };
-  const faults = new OwnFaults({ commands, store: { getHost: () => null } } as never);
+  const faults = new CustomFaults({ commands, store: { getHost: () => null } } as never);
   const node = { nodeId: 'n', name: 'node-1', hostId: 'h' };
   const status = (alive: boolean) => ({ members: [{ ...node, alive }] }) as never;
   const move = { run: 'a', undo: 'b', hostId: 'h', ttlMs: 1000, stops: [node] };

@@ -1,35 +1,35 @@
 /** Starts the commands of a drill's `run` steps, and notices when one fails, ends early or has no effect. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { sh } from '../../hosts/ssh/basics/shell-command.ts';
-import type { CommandFaults, FollowedCommand } from '../../monitoring/faults/command-faults.ts';
-import { sayExit } from '../../monitoring/faults/command-holder.ts';
+import type { CommandFaults, TrackedCommandFault } from '../../monitoring/faults/command-faults.ts';
+import { describeCommandExit } from '../../monitoring/faults/command-holder.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { newId } from '../../state/store/ids.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { MoveOf } from '../file/moves.ts';
-import { abridged } from '../file/own-fault.ts';
+import type { DrillActionOf } from '../file/moves.ts';
+import { abridgeCommand } from '../file/own-fault.ts';
 import { Ended } from '../file/verdict.ts';
 
 /** A command that takes longer, such as stress-ng, runs beside the next steps. */
 const EXIT_WITHIN_MS = 3000;
-const LOOK_EVERY_MS = 200;
+const POLL_INTERVAL_MS = 200;
 
 interface Begun {
   readonly title: string;
-  readonly followed: FollowedCommand;
+  readonly followed: TrackedCommandFault;
   /** The nodes that it should stop, as they were before. */
   readonly stops: readonly MemberStatus[];
   isReleased: boolean;
 }
 
 interface OwnFaultParts {
-  readonly commands: Pick<CommandFaults, 'inject' | 'look'>;
+  readonly commands: Pick<CommandFaults, 'inject' | 'poll'>;
   readonly store: Pick<FleetStore, 'getHost'>;
 }
 
-export class OwnFaults {
+export class CustomFaults {
   readonly #parts: OwnFaultParts;
   readonly #begun: Begun[] = [];
 
@@ -38,7 +38,7 @@ export class OwnFaults {
   }
 
   /** Returns the step's outcome, which has both commands for the audit. Throws Ended or FailureError. */
-  async begin(move: MoveOf<'command'>, before: ClusterStatus, signal: AbortSignal): Promise<string> {
+  async begin(move: DrillActionOf<'command'>, before: ClusterStatus, signal: AbortSignal): Promise<string> {
     const { commands, store } = this.#parts;
     const { clusterId, hostId, ttlMs } = move;
     const hostOf = (one: { hostId: string }) => store.getHost(one.hostId)?.name ?? one.hostId;
@@ -46,14 +46,14 @@ export class OwnFaults {
     const inScope = (command: string) => (hosts === '' ? command : `${sh`export SYNOD_HOST=${hosts}`}; ${command}`);
     const [run, undo] = [inScope(move.run), inScope(move.undo)];
     const faultId = newId('f');
-    const title = `"${abridged(move.run)}" on ${hostOf(move)}`;
+    const title = `"${abridgeCommand(move.run)}" on ${hostOf(move)}`;
     const followed = await commands.inject({ faultId, clusterId, title, ttlMs, undo }, { hostId, run }, signal);
     const stops = before.members.filter(({ nodeId }) => move.stops.some((one) => one.nodeId === nodeId));
     this.#begun.push({ title, followed, stops, isReleased: false });
     const goOnAtMs = performance.now() + EXIT_WITHIN_MS;
     while ((followed.held?.run ?? 'running') === 'running' && performance.now() < goOnAtMs) {
-      await delay(LOOK_EVERY_MS, undefined, { signal });
-      await commands.look(faultId);
+      await delay(POLL_INTERVAL_MS, undefined, { signal });
+      await commands.poll(faultId);
     }
     const { ended } = this;
     if (ended) throw ended;
@@ -79,7 +79,7 @@ export class OwnFaults {
       if (followed.held === null) continue;
       const { run, failedUndo, undoneMsAgo, hasExpired } = followed.held;
       if (typeof run === 'object' && run.code !== 0)
-        return new Ended('notInjected', `${title} failed with ${sayExit(run)}`);
+        return new Ended('notInjected', `${title} failed with ${describeCommandExit(run)}`);
       if (failedUndo) return new Ended('aborted', `the undo of ${title} failed`);
       if (undoneMsAgo !== null && !hasExpired && !isReleased)
         return new Ended(
@@ -106,7 +106,7 @@ export class OwnFaults {
       sample && members.some((now) => now.nodeId === nodeId && now.sample?.startedAtUnixMs === sample.startedAtUnixMs);
     for (const { title, stops } of among) {
       const spared = stops.filter(livesOn).map(({ name }) => name);
-      if (spared.length > 0) return new Ended('notInjected', `${title} did not stop ${listed(spared)}`);
+      if (spared.length > 0) return new Ended('notInjected', `${title} did not stop ${formatList(spared)}`);
     }
     return null;
   }
@@ -117,7 +117,10 @@ export class OwnFaults {
       alive !== true && members.some((now) => now.nodeId === nodeId && now.alive !== true);
     const idle = this.#begun.find(({ stops }) => stops.length > 0 && stops.every(staysDown));
     if (!idle) return null;
-    return new Ended('notInjected', `${idle.title} found ${listed(idle.stops.map(({ name }) => name))} already down`);
+    return new Ended(
+      'notInjected',
+      `${idle.title} found ${formatList(idle.stops.map(({ name }) => name))} already down`,
+    );
   }
 
   /** Synod cannot tell a command that works until it is ended from one that hangs, so the summary names it. */

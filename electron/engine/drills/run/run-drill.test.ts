@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { watchForStandstill } from './run-drill.ts';
+import { createSuspendDetector } from './run-drill.ts';
 
 it('aborts after one long pause, and not after short ones or a clock that is set back', () => {
   let nowMs = 1_000_000;
-  const check = watchForStandstill(() => nowMs);
+  const check = createSuspendDetector(() => nowMs);
   const verdicts = [250, 6000, 6000, -60_000, 40_000].map((ms) => {
     nowMs += ms;
     return check()?.verdict ?? null;

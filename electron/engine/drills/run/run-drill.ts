@@ -2,21 +2,21 @@
  * Runs a drill: executes the steps in order while clients work, always heals everything afterwards, and judges the
  * clients' calls. The nodes hold the faults, and end them at their deadlines even if this console is gone.
  */
-import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DrillOutcome, DrillReport } from '../../../contract/drills.ts';
 import type { Operation } from '../../../contract/model.ts';
-import { whole } from '../../changes/actions/node-service.ts';
+import { clusterStepName } from '../../changes/actions/node-service.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { OperationRun, StepReport, StepResult } from '../../state/operations/operations.ts';
-import { Moves, RECOVERY_MS } from '../file/moves.ts';
-import { Ended, verdictOf } from '../file/verdict.ts';
+import { DrillActionGenerator, RECOVERY_TIMEOUT_MS } from '../file/moves.ts';
+import { Ended, drillVerdictOf } from '../file/verdict.ts';
 import { disksGuarantee } from '../report/disks.ts';
-import { checkApplication, healAndCheck, proof } from './healing.ts';
+import { checkApplication, healAndCheck, recoveryCheck } from './healing.ts';
 import { runStep } from './run-step.ts';
-import { type Running, waitUntil } from './running.ts';
+import { type RunningDrill, waitUntil } from './running.ts';
 
-const GUARD_EVERY_MS = 250;
-const TELL_EVERY_MS = 1000;
+const GUARD_INTERVAL_MS = 250;
+const TELL_INTERVAL_MS = 1000;
 const FINAL_READ_MS = 30_000;
 /** A new process of a node holds no fault. */
 const RENEWING = new Set<Operation['kind']>(['nodeStart', 'nodeStop', 'nodeRestart', 'nodeKill', 'clusterRestart']);
@@ -29,24 +29,24 @@ const STANDSTILL_MS = 10_000;
 
 /** A stopped operation is still healed and judged. Only `closed` cuts that short. */
 export async function runDrill(
-  running: Running,
+  running: RunningDrill,
   run: OperationRun,
   closed: AbortSignal,
 ): Promise<DrillOutcome & Pick<DrillReport, 'healing' | 'wasAborted'>> {
   const { drill, probe, watch, application, ownFaults, disks } = running;
   const hasProbes = drill.probes.length > 0;
   run.announce(
-    [BEGIN, ...drill.steps.map(({ name }) => name), HEAL, ...(hasProbes ? [RECHECK] : []), JUDGE].map(whole),
+    [BEGIN, ...drill.steps.map(({ name }) => name), HEAL, ...(hasProbes ? [RECHECK] : []), JUDGE].map(clusterStepName),
   );
   const always = <R extends StepResult>(name: string, limitMs: number, work: (signal: AbortSignal) => Promise<R>) => {
     const limit = new AbortController();
     // If the clients never reached the cluster, no step was done and waiting would not help.
     const timer = setTimeout(() => limit.abort(), probe.log.hasWrittenSince(0) ? limitMs : 0);
     const limited = () => work(AbortSignal.any([closed, limit.signal])).finally(() => clearTimeout(timer));
-    return run.step({ ...whole(name), runsAfterStop: true }, limited);
+    return run.step({ ...clusterStepName(name), runsAfterStop: true }, limited);
   };
   const { steps, ended } = await runSteps(running, run);
-  const { proofs } = await always(HEAL, RECOVERY_MS, (signal) => healAndCheck(running, signal).then(resultOf));
+  const { proofs } = await always(HEAL, RECOVERY_TIMEOUT_MS, (signal) => healAndCheck(running, signal).then(resultOf));
   if (hasProbes) {
     const recheck = (limit: AbortSignal) => checkApplication(running, { limit, stopped: run.signal }).then(resultOf);
     proofs.push(...(await always(RECHECK, application.patienceMs, recheck)).proofs);
@@ -70,16 +70,16 @@ export async function runDrill(
   };
   const healing = [
     ...proofs,
-    proof(
+    recoveryCheck(
       judged.isDeleted,
       "The clients' keys were deleted.",
       "The clients' keys remain until this console runs its next drill.",
     ),
   ];
   const inVain = unproven.filter(({ isWhole }) => isWhole).map(({ title }) => title);
-  const idle = inVain.length === 0 ? null : new Ended('notInjected', `no effect was seen from ${listed(inVain)}`);
+  const idle = inVain.length === 0 ? null : new Ended('notInjected', `no effect was seen from ${formatList(inVain)}`);
   const unhealed = healing.filter(({ holds }) => !holds).map(({ text }) => text);
-  const verdict = verdictOf([...drill.expect, ...(hasDisks ? [disksGuarantee] : [])], {
+  const verdict = drillVerdictOf([...drill.expect, ...(hasDisks ? [disksGuarantee] : [])], {
     figures,
     ended:
       ended ??
@@ -92,16 +92,16 @@ export async function runDrill(
   });
   verdict.summary = [verdict.summary, ...ownFaults.remarks].join(' ');
   for (const { title, names, isWhole } of unproven)
-    if (!isWhole) verdict.summary += ` On ${listed(names)}, this fault showed no effect: ${title}.`;
+    if (!isWhole) verdict.summary += ` On ${formatList(names)}, this fault showed no effect: ${title}.`;
   return { ...verdict, steps, faults, figures, healing, wasAborted: ended?.verdict === 'aborted' };
 }
 
 /** Never rejects. */
-async function runSteps(running: Running, run: OperationRun) {
+async function runSteps(running: RunningDrill, run: OperationRun) {
   const { drill, order, probe, foreignHeals } = running;
   const { log } = probe;
   const steps: DrillOutcome['steps'] = [];
-  const moves = new Moves(drill.steps, order.seed, running.port.store.listHosts());
+  const moves = new DrillActionGenerator(drill.steps, order.seed, running.port.store.listHosts());
   const guard = startGuard(running);
   const signal = AbortSignal.any([run.signal, guard.signal]);
   const endedBy = (error: unknown): Ended => {
@@ -119,9 +119,9 @@ async function runSteps(running: Running, run: OperationRun) {
     return new Ended('notInjected', `step ${steps.length}${host ? ` on ${host}` : ''}: ${message} ${nextStep}`);
   };
   const record = (step: string, work: () => Promise<string>, verb?: string) =>
-    run.step({ ...whole(step), verb }, async (report) => {
+    run.step({ ...clusterStepName(step), verb }, async (report) => {
       const startedAtMs = log.elapsedMs;
-      const telling = setInterval(() => tell(running, report, steps.length), TELL_EVERY_MS);
+      const telling = setInterval(() => tell(running, report, steps.length), TELL_INTERVAL_MS);
       const result = await work().catch(endedBy);
       clearInterval(telling);
       const outcome = result instanceof Ended ? result.message : result;
@@ -140,7 +140,7 @@ async function runSteps(running: Running, run: OperationRun) {
       signal.throwIfAborted();
       await record(step.name, () => runStep(running, { step, moves }, signal), step.verb);
       // The heal itself may have ended the step, such as "until: healthy".
-      await foreignHeals.look();
+      await foreignHeals.poll();
       if (foreignHeals.found !== null) throw healedElsewhere(foreignHeals.found);
     }
     return { steps, ended: null };
@@ -152,7 +152,7 @@ async function runSteps(running: Running, run: OperationRun) {
 }
 
 /** The outcome names what the probes do, so that the audit has their commands. */
-async function begin({ drill, probe, application }: Running, signal: AbortSignal): Promise<string> {
+async function begin({ drill, probe, application }: RunningDrill, signal: AbortSignal): Promise<string> {
   await waitUntil(() => probe.log.hasWrittenSince(0) && application.tryToBegin(), signal);
   return ['writes are acknowledged', ...drill.probes.map(({ name, text }) => `probe ${name} succeeds (${text})`)].join(
     '; ',
@@ -171,7 +171,7 @@ function rootOf(error: unknown): unknown {
   return error instanceof FailureError && error.cause !== undefined ? rootOf(error.cause) : error;
 }
 
-function tell({ drill, probe: { log } }: Running, report: StepReport, doneSteps: number): void {
+function tell({ drill, probe: { log } }: RunningDrill, report: StepReport, doneSteps: number): void {
   report.progress(
     doneSteps / (drill.steps.length + 1),
     `last write ${formatDuration(log.gapMs)} ago, longest downtime ${formatDuration(log.longestGapMs)}`,
@@ -190,9 +190,9 @@ function startGuard({
   application,
   ownFaults,
   disks,
-}: Running) {
+}: RunningDrill) {
   const abort = new AbortController();
-  const standstill = watchForStandstill();
+  const standstill = createSuspendDetector();
   const check = () => {
     // First, or the cluster would be blamed for the write gap.
     const slept = standstill();
@@ -210,13 +210,13 @@ function startGuard({
       if (foreignHeals.found !== null) abort.abort(healedElsewhere(foreignHeals.found));
       for (const { ended } of [ownFaults, disks]) if (ended !== null) abort.abort(ended);
       void doubts.seekProofs();
-      void foreignHeals.look();
+      void foreignHeals.poll();
     } catch (error) {
       // The cluster may have been destroyed meanwhile.
       abort.abort(new Ended('aborted', failureOf(error).message));
     }
   };
-  const timer = setInterval(check, GUARD_EVERY_MS);
+  const timer = setInterval(check, GUARD_INTERVAL_MS);
   // Otherwise the drill would pass with shortened faults, and inject more against the operator's will.
   const unsubscribe = port.operations.onChange(({ kind, title, clusterId }) => {
     if (clusterId !== order.clusterId) return;
@@ -234,7 +234,7 @@ function startGuard({
  * Notices that the console did not run, as in a closed laptop. Its clients and probes saw nothing of that time.
  * Returns a check to call several times a second. It uses the wall clock, because the monotonic one may stop during sleep.
  */
-export function watchForStandstill(clock: () => number = Date.now): () => Ended | null {
+export function createSuspendDetector(clock: () => number = Date.now): () => Ended | null {
   let lastUnixMs = clock();
   return () => {
     const pauseMs = clock() - lastUnixMs;

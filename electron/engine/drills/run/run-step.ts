@@ -5,35 +5,35 @@ import { formatDuration } from '../../../../cluster-node/shared/contract/common/
 import type { Action } from '../../../contract/actions.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import { type Remedy } from '../../../contract/remedies.ts';
-import { alreadyThere, consequenceOf } from '../../changes/actions/consequence.ts';
+import { noOpMessage, consequenceOf } from '../../changes/actions/consequence.ts';
 import { runFailover } from '../../changes/actions/hand-over.ts';
-import { PROVE } from '../../changes/actions/prove-cut.ts';
+import { VERIFY_STEP } from '../../changes/actions/prove-cut.ts';
 import { runInDrill } from '../../changes/actions/steps.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import {
   type DrillEvent,
   type DrillStep,
-  type Move,
-  type MoveOf,
-  type Moves,
+  type DrillAction,
+  type DrillActionOf,
+  type DrillActionGenerator,
   NO_WRITES_MS,
-  STEP_PATIENCE_MS,
+  STEP_RETRY_MS,
 } from '../file/moves.ts';
-import { standInFor } from '../file/own-fault.ts';
+import { equivalentFaultFor } from '../file/own-fault.ts';
 import { Ended } from '../file/verdict.ts';
 import { LOCK_LEASE_SECONDS } from '../probe/lock-clients.ts';
 import { changeMembers } from './change-members.ts';
 import { endFaults } from './healing.ts';
-import { drilledOf, innerRun, type Running, waitUntil } from './running.ts';
+import { drilledClusterOf, nestedOperationRun, type RunningDrill, waitUntil } from './running.ts';
 
 const RETRY_MS = 250;
 const NO_QUORUM = 'it would leave no quorum, and this drill was not allowed to stop writes.';
 /** After these failures nothing has changed. */
 const RETRIED = new Set<FailureKind>(['refused', 'notLeader', 'transferFailed']);
-const DISTURBING = new Set<Move['kind']>(['act', 'command', 'members']);
+const DISTURBING = new Set<DrillAction['kind']>(['act', 'command', 'members']);
 
 /** Each entry begins to watch, and returns a function that tells whether the event has happened. */
-const events: Record<DrillEvent, (running: Running) => () => boolean> = {
+const events: Record<DrillEvent, (running: RunningDrill) => () => boolean> = {
   writes: ({ probe: { log } }) => {
     const sinceMs = log.elapsedMs;
     return () => log.hasWrittenSince(sinceMs);
@@ -49,14 +49,14 @@ const events: Record<DrillEvent, (running: Running) => () => boolean> = {
 
 /** Returns the step's outcome. Throws Ended or FailureError. */
 export async function runStep(
-  running: Running,
-  { step, moves }: { step: DrillStep; moves: Moves },
+  running: RunningDrill,
+  { step, moves }: { step: DrillStep; moves: DrillActionGenerator },
   signal: AbortSignal,
 ): Promise<string> {
-  const giveUpAtMs = performance.now() + STEP_PATIENCE_MS;
+  const giveUpAtMs = performance.now() + STEP_RETRY_MS;
   for (;;)
     try {
-      const move = moves.of(step, drilledOf(running.watch.status));
+      const move = moves.of(step, drilledClusterOf(running.watch.status));
       if (typeof move === 'string') throw refused(`${move}.`);
       const unsettled = DISTURBING.has(move.kind) ? running.ownFaults.unsettled(running.watch.status) : null;
       if (unsettled !== null) throw refused(`${unsettled}.`);
@@ -67,7 +67,7 @@ export async function runStep(
     }
 }
 
-async function make(running: Running, move: Move, signal: AbortSignal): Promise<string> {
+async function make(running: RunningDrill, move: DrillAction, signal: AbortSignal): Promise<string> {
   const { log, lock } = running.probe;
   const beganMs = log.elapsedMs;
   switch (move.kind) {
@@ -91,7 +91,7 @@ async function make(running: Running, move: Move, signal: AbortSignal): Promise<
   }
 }
 
-async function act(running: Running, action: Action, signal: AbortSignal): Promise<string> {
+async function act(running: RunningDrill, action: Action, signal: AbortSignal): Promise<string> {
   const { port, watch, doubts, foreignHeals, order } = running;
   // The action may end a process, and with it the evidence of an earlier fault.
   await doubts.seekProofs();
@@ -100,20 +100,20 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   const { refusals, remedies, after, consent } = consequenceOf(status, action);
   if (refusals.length > 0) throw refused(refusals.join(' '), remedies);
   if (!order.mayStopWrites && after.writable !== true) throw refused(NO_QUORUM);
-  const already = alreadyThere(status, action);
+  const already = noOpMessage(status, action);
   if (already !== null) return already;
   watch.noteLeader();
   if (action.kind === 'nodeRestart') foreignHeals.release([action.nodeId]);
   if ('ttlMs' in action && endsProcess(action.kind))
     foreignHeals.release('nodeIds' in action ? action.nodeIds : undefined);
   const beganAtUnixMs = port.faults.clock();
-  const inner = innerRun(running, signal);
+  const inner = nestedOperationRun(running, signal);
   // A drill's failover is no lasting choice of a leader.
   const outcome = await (action.kind === 'failover'
     ? runFailover(port.nodes, inner, action)
     : runInDrill(port, inner, { action, consent: { ...consent, serving: [], outage: order.mayStopWrites } }));
   if (typeof outcome !== 'string') throw new Ended('unknown', outcome.outcome);
-  if (inner.unknown.includes(PROVE)) doubts.addLastFault(status);
+  if (inner.unknown.includes(VERIFY_STEP)) doubts.addLastFault(status);
   const injected = port.faults.ledger
     .list(order.clusterId)
     .findLast(({ kind, injectedAtUnixMs }) => kind === action.kind && injectedAtUnixMs >= beganAtUnixMs);
@@ -121,12 +121,12 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   return outcome;
 }
 
-async function runCommand(running: Running, move: MoveOf<'command'>, signal: AbortSignal): Promise<string> {
+async function runCommand(running: RunningDrill, move: DrillActionOf<'command'>, signal: AbortSignal): Promise<string> {
   const { watch, doubts, foreignHeals, ownFaults, sharedHosts, disks, order } = running;
   await Promise.all([doubts.seekProofs(), disks.begin()]);
   if (disks.ended !== null) throw disks.ended;
   const { status } = watch;
-  const standIn = standInFor(move);
+  const standIn = equivalentFaultFor(move);
   if (standIn && !order.mayStopWrites && consequenceOf(status, standIn).after.writable !== true)
     throw refused(NO_QUORUM);
   // A host that is still shutting down looks alive to its other clusters.

@@ -1,62 +1,65 @@
 /** What the parts of a running drill share. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DrillOrder } from '../../../contract/drills.ts';
+import type { DrillRequest } from '../../../contract/drills.ts';
 import type { ActionPort } from '../../changes/actions/action-kind.ts';
 import type { MembersRequest } from '../../changes/members/members.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
-import type { OperationRun, Operations, StepName } from '../../state/operations/operations.ts';
+import type { OperationRun, OperationManager, StepName } from '../../state/operations/operations.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { Application } from '../application/application.ts';
+import type { ApplicationProber } from '../application/application.ts';
 import type { Drill } from '../file/drill-file.ts';
 import type { DrilledCluster } from '../file/moves.ts';
-import type { Probe, ProbedNode } from '../probe/probe.ts';
-import type { ClusterWatch } from './cluster-watch.ts';
-import type { DiskWatch } from './disk-watch.ts';
-import type { Doubts } from './doubts.ts';
-import type { ForeignHeals } from './foreign-heals.ts';
-import type { OwnFaults } from './own-faults.ts';
+import type { DrillProbe, ProbedNode } from '../probe/probe.ts';
+import type { ClusterMonitor } from './cluster-watch.ts';
+import type { DiskMonitor } from './disk-watch.ts';
+import type { DrillCaveats } from './doubts.ts';
+import type { ExternalHealDetector } from './foreign-heals.ts';
+import type { CustomFaults } from './own-faults.ts';
 import type { SharedHosts } from './shared-hosts.ts';
 
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 export interface DrillPort extends ActionPort {
   readonly store: FleetStore;
-  readonly operations: Operations;
+  readonly operations: OperationManager;
   readonly changeMembers: (request: MembersRequest) => Promise<{ readonly operationId: string }>;
   readonly probedNodes: (clusterId: string) => Promise<ProbedNode[]>;
 }
 
-export interface Running {
+export interface RunningDrill {
   readonly port: DrillPort;
   readonly operationId: string;
-  readonly order: DrillOrder;
+  readonly order: DrillRequest;
   readonly drill: Drill;
-  readonly probe: Probe;
-  readonly application: Application;
-  readonly watch: ClusterWatch;
-  readonly doubts: Doubts;
-  readonly foreignHeals: ForeignHeals;
-  readonly ownFaults: OwnFaults;
+  readonly probe: DrillProbe;
+  readonly application: ApplicationProber;
+  readonly watch: ClusterMonitor;
+  readonly doubts: DrillCaveats;
+  readonly foreignHeals: ExternalHealDetector;
+  readonly ownFaults: CustomFaults;
   readonly sharedHosts: SharedHosts;
-  readonly disks: DiskWatch;
+  readonly disks: DiskMonitor;
 }
 
-export function drilledOf({ members, leader, cluster, hosts }: ClusterStatus): DrilledCluster {
+export function drilledClusterOf({ members, leader, cluster, hosts }: ClusterStatus): DrilledCluster {
   const nodes = members.map((member) => Object.assign({ labels: hosts.get(member.hostId)?.labels }, member));
   return { clusterId: cluster.clusterId, nodes, leader: leader?.memberSlot ?? null };
 }
 
 /** Rejects when the signal aborts. */
 export async function waitUntil(holds: () => boolean, signal: AbortSignal): Promise<void> {
-  while (!holds()) await delay(LOOK_EVERY_MS, undefined, { signal });
+  while (!holds()) await delay(POLL_INTERVAL_MS, undefined, { signal });
 }
 
 /**
  * Runs an action inside one step of the drill. Its own steps are not shown, because there would be thousands. `unknown`
  * collects those that ended as unknown.
  */
-export function innerRun({ operationId }: Running, signal: AbortSignal): OperationRun & { unknown: StepName[] } {
+export function nestedOperationRun(
+  { operationId }: RunningDrill,
+  signal: AbortSignal,
+): OperationRun & { unknown: StepName[] } {
   const unknown: StepName[] = [];
   return {
     operationId,

@@ -1,19 +1,19 @@
 /** A command that stops nodes may take their whole hosts down, and the drill's consent covers no other cluster there. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { turnBounds } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { maintenanceBounds } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import {
   type HostNodes,
   type HostNodesParts,
-  hiddenNodes,
+  hiddenNodesError,
   nodesOnHost,
-  sayHostNodes,
+  describeHostNodes,
 } from '../../changes/maintenance/host-nodes.ts';
-import { type LockParts, MaintenanceLocks, type Waiting } from '../../changes/maintenance/maintenance-locks.ts';
+import { type LockParts, MaintenanceLocks, type LockWaitOptions } from '../../changes/maintenance/maintenance-locks.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { type MoveOf, RECOVERY_MS } from '../file/moves.ts';
+import { type DrillActionOf, RECOVERY_TIMEOUT_MS } from '../file/moves.ts';
 
 /** The step is tried again by itself. */
-const atOnce = (signal: AbortSignal): Waiting => ({ waitMs: 0, signal, report: { progress() {} } });
+const atOnce = (signal: AbortSignal): LockWaitOptions => ({ waitMs: 0, signal, report: { progress() {} } });
 
 export class SharedHosts {
   readonly #parts: HostNodesParts & LockParts;
@@ -33,20 +33,23 @@ export class SharedHosts {
         ...found.members.map(({ name, clusterId }) => `${name} of ${store.cluster(clusterId).name}`),
         ...found.unlisted.map(({ title }) => title),
       ];
-      const shared = `${found.host} also has ${listed(others)}. A command stops a node there only while every other cluster can spare the host.`;
-      return [...(others.length > 0 ? [shared] : []), ...sayHostNodes({ ...found, unlisted: [] })];
+      const shared = `${found.host} also has ${formatList(others)}. A command stops a node there only while every other cluster can spare the host.`;
+      return [...(others.length > 0 ? [shared] : []), ...describeHostNodes({ ...found, unlisted: [] })];
     });
   }
 
   /** Takes the maintenance locks of the other clusters. Throws FailureError. */
-  async reserve({ stops, ttlMs }: Pick<MoveOf<'command'>, 'stops' | 'ttlMs'>, signal: AbortSignal): Promise<void> {
-    const wish = { forMs: Math.min(ttlMs + RECOVERY_MS, turnBounds.max), allowsDegraded: true };
+  async reserve(
+    { stops, ttlMs }: Pick<DrillActionOf<'command'>, 'stops' | 'ttlMs'>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const request = { forMs: Math.min(ttlMs + RECOVERY_TIMEOUT_MS, maintenanceBounds.max), allowsDegraded: true };
     const hostIds = stops.map(({ hostId }) => hostId);
     for (const found of await this.#othersOn(hostIds, signal)) {
-      const hidden = hiddenNodes(found);
+      const hidden = hiddenNodesError(found);
       if (hidden) throw hidden;
       const locks = new MaintenanceLocks(this.#parts, found);
-      const isNew = await locks.take(wish, atOnce(signal)).catch((error: unknown) => {
+      const isNew = await locks.take(request, atOnce(signal)).catch((error: unknown) => {
         signal.throwIfAborted();
         const failure = failureOf(error);
         const message = `it may take down ${found.host}, which another cluster cannot spare. ${failure.message}`;

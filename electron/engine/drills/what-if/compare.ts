@@ -1,13 +1,13 @@
 /** Simulates one drill on a cluster and on variants of it, each with the same seeds. */
 import { timeoutBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { MAX_SIMULATED_NODES, type Prediction, seedAfter } from '../../../contract/drills.ts';
+import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { MAX_SIMULATED_NODES, type DrillPrediction, seedOfRepetition } from '../../../contract/drills.ts';
 import {
-  type Answer,
-  type Variant,
+  type VariantResult,
+  type WhatIfVariant,
   variantTitle,
-  type WhatIf,
-  type WhatIfQuestion,
+  type WhatIfResult,
+  type WhatIfRequest,
 } from '../../../contract/what-if.ts';
 import { type Drill, parseDrill } from '../file/drill-file.ts';
 import { type DrillStep, NO_WRITES_MS } from '../file/moves.ts';
@@ -18,29 +18,29 @@ import type { ClusterModel, SimulatorRequest } from '../library/simulator.ts';
 const RUNS = 3;
 const STOP_PAUSES = 4;
 /** A node refuses a shorter election timeout. */
-const FEWEST_HEARTBEATS = 3;
+const MIN_HEARTBEATS = 3;
 
 /** Throws FailureError `drillInvalid`, and what `predict` throws. */
-export async function compare(
-  { text, source, seed, speed, variants }: Omit<WhatIfQuestion, 'clusterId'>,
+export async function compareVariants(
+  { text, source, seed, speed, variants }: Omit<WhatIfRequest, 'clusterId'>,
   real: ClusterModel,
-  predict: (requests: SimulatorRequest[]) => Promise<Prediction[]>,
-): Promise<WhatIf> {
+  predict: (requests: SimulatorRequest[]) => Promise<DrillPrediction[]>,
+): Promise<WhatIfResult> {
   const drill = parseDrill(text, source);
   // The clients of a long drill call less often, which must not look like a stop.
   const stopMs = Math.max(NO_WRITES_MS, STOP_PAUSES * meanThinkMs(drill.budgetMs));
-  const seeds = Array.from({ length: RUNS }, (_, at) => seedAfter(seed, at));
-  const asked = new Map([{}, ...(variants ?? usualVariants(real, drill))].map((one) => [variantTitle(one), one]));
+  const seeds = Array.from({ length: RUNS }, (_, at) => seedOfRepetition(seed, at));
+  const asked = new Map([{}, ...(variants ?? defaultVariants(real, drill))].map((one) => [variantTitle(one), one]));
   const rows = [...asked].map(([title, variant]) => ({
     title,
     variant,
-    model: varied(real, { ...speed, ...variant }, drill),
+    model: applyVariant(real, { ...speed, ...variant }, drill),
   }));
   const requests = rows.flatMap(({ model }) =>
     typeof model === 'string' ? [] : seeds.map((one) => ({ text, seed: one, model })),
   );
   const runs = await predict(requests);
-  const answers = rows.map(({ model, ...row }): Answer => {
+  const answers = rows.map(({ model, ...row }): VariantResult => {
     const own = runs.filter((_, at) => requests[at]?.model === model);
     return Object.assign(row, typeof model === 'string' ? { figures: null, problem: model } : summed(own, stopMs));
   });
@@ -55,7 +55,7 @@ export async function compare(
   };
 }
 
-function summed(runs: readonly Prediction[], stopMs: number): Pick<Answer, 'figures' | 'problem'> {
+function summed(runs: readonly DrillPrediction[], stopMs: number): Pick<VariantResult, 'figures' | 'problem'> {
   const problem = runs.find(({ isWhole }) => !isWhole)?.summary ?? null;
   const middle = runs.toSorted((a, b) => a.figures.writeGapMs - b.figures.writeGapMs)[runs.length >> 1];
   if (middle === undefined || runs.some(({ verdict }) => verdict === 'notInjected')) return { figures: null, problem };
@@ -83,10 +83,10 @@ function openingLeader([first]: readonly DrillStep[], voters: Voters): Voters[nu
 }
 
 /** The next odd size, a shorter and a longer election timeout, a leader that the faults hit and one that they spare. */
-function usualVariants({ voters, electionTimeoutMs, heartbeatMs }: ClusterModel, { steps }: Drill): Variant[] {
+function defaultVariants({ voters, electionTimeoutMs, heartbeatMs }: ClusterModel, { steps }: Drill): WhatIfVariant[] {
   const nodes = voters.length + 1 + (voters.length % 2);
   const { min, max } = timeoutBounds.electionTimeoutMs;
-  const shorterMs = Math.max(min, FEWEST_HEARTBEATS * heartbeatMs, Math.round(electionTimeoutMs / 2));
+  const shorterMs = Math.max(min, MIN_HEARTBEATS * heartbeatMs, Math.round(electionTimeoutMs / 2));
   const leader = openingLeader(steps, voters) ?? voters.find(({ leads }) => leads);
   const others = voters.filter((voter) => voter !== leader);
   const hit = namedIn(steps, others);
@@ -100,10 +100,10 @@ function usualVariants({ voters, electionTimeoutMs, heartbeatMs }: ClusterModel,
 }
 
 /** All its nodes are up, because the real cluster may still suffer from the incident. A text says why there is no such cluster. */
-function varied(real: ClusterModel, variant: Variant, { steps }: Drill): ClusterModel | string {
+function applyVariant(real: ClusterModel, variant: WhatIfVariant, { steps }: Drill): ClusterModel | string {
   const { nodes = real.voters.length, syncMs = real.syncMs, roundTripMs = real.roundTripMs } = variant;
   const { heartbeatMs = real.heartbeatMs, electionTimeoutMs = real.electionTimeoutMs } = variant;
-  if (electionTimeoutMs < FEWEST_HEARTBEATS * heartbeatMs)
+  if (electionTimeoutMs < MIN_HEARTBEATS * heartbeatMs)
     return `The election timeout must be at least three heartbeats of ${formatDuration(heartbeatMs)}. Change both.`;
   const leader = variant.leader ?? openingLeader(steps, real.voters)?.name;
   const needed = [...real.voters.filter(({ name }) => name === leader), ...namedIn(steps, real.voters)];
@@ -111,7 +111,7 @@ function varied(real: ClusterModel, variant: Variant, { steps }: Drill): Cluster
     Object.assign({}, voter, { isDown: false, leads: leader === undefined ? voter.leads : voter.name === leader }),
   );
   if (leader !== undefined && !voters.some(({ leads }) => leads))
-    return `There is no voter ${leader}. Choose ${listed(
+    return `There is no voter ${leader}. Choose ${formatList(
       voters.map(({ name }) => name),
       'or',
     )}.`;

@@ -1,13 +1,14 @@
 import { beforeEach, expect, it } from 'vitest';
-import { pathStates } from '../../../../cluster-node/shared/contract/clients/probes.ts';
+import { probePathStates } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { caveatsOf } from '../../../contract/what-if.ts';
 import { at, calmDown, end, facts, hear, node, nothing, suffer } from '../../incidents/causes/records-under-test.ts';
 import { parseDrill } from '../file/drill-file.ts';
-import { imitate } from './imitate.ts';
+import { drillFromIncident } from './imitate.ts';
 
 beforeEach(calmDown);
 
-const written = (place: 'home' | 'system' = 'home') => imitate(facts, { name: 'incident-7', place, timeZone: 'UTC' });
+const written = (place: 'home' | 'system' = 'home') =>
+  drillFromIncident(facts, { name: 'incident-7', place, timeZone: 'UTC' });
 const steps = (place?: 'system') =>
   parseDrill(written(place).text ?? '', 'it').steps.map(({ name }) => name.replace(/^\d+\. /, ''));
 const faults = (place?: 'system') => steps(place).filter((step) => step.includes(' for '));
@@ -65,7 +66,7 @@ it.each([
   ['dropped', /^cut clients node-2/],
   ['rejected', /^reset clients node-2/],
 ] as const)('imitates clients that were %s', (state, step) => {
-  hear(2, () => ({ probe: pathStates.indexOf(state) }));
+  hear(2, () => ({ probe: probePathStates.indexOf(state) }));
   expect(faults().join()).toMatch(step);
 });
 

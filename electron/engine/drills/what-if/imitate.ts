@@ -1,20 +1,20 @@
 /** Writes the drill that imitates a period from its causes, and says where the two differ. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import type { PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { Facts } from '../../../contract/causes.ts';
+import type { InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { IncidentFacts } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
-import { type Imitation, speedSchema } from '../../../contract/what-if.ts';
-import { lengthOf, overlap, widened } from '../../../shared/periods.ts';
-import { median, usual } from '../../../shared/statistics.ts';
-import { type Named, weights } from '../../incidents/causes/cause.ts';
-import { effectsOf } from '../../incidents/causes/effect.ts';
-import { explain, findAll, withSymptomsFolded } from '../../incidents/causes/explain.ts';
+import { type IncidentDrill, speedSchema } from '../../../contract/what-if.ts';
+import { periodMs, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
+import { median, lowerQuartile } from '../../../shared/statistics.ts';
+import { type NamedCause, effectWeights } from '../../incidents/causes/cause.ts';
+import { clientEffectsOf } from '../../incidents/causes/effect.ts';
+import { explainIncident, findAllCauses, withSymptomsFolded } from '../../incidents/causes/explain.ts';
 import { type IndexedFacts, indexFacts } from '../../incidents/causes/facts.ts';
-import { clauseOf, NEAR_MS } from '../../incidents/causes/sentence.ts';
+import { causeClauseOf, SAMPLE_SKEW_MS } from '../../incidents/causes/sentence.ts';
 import { missingRecords } from '../../incidents/causes/unknowns.ts';
-import { LONGEST_PERIOD_MS, type Schedule, scheduleOf } from './schedule.ts';
-import { type StandIn, standInsFor } from './stand-ins.ts';
+import { MAX_PERIOD_MS, type FaultSchedule, faultScheduleOf } from './schedule.ts';
+import { type StandInFault, standInFaultsFor } from './stand-ins.ts';
 
 /** These need no step if another cause of that time has one. An injected fault is imitated from its recorded effects. */
 const ACCOMPANYING = new Set(['majorityGone', 'catchUp', 'faultInjected']);
@@ -30,35 +30,35 @@ const COMMENT_LINE = /\S.{0,96}(?=\s|$)|\S+/g;
 
 interface ImitationOptions {
   readonly name: string;
-  readonly place: PlaceName;
+  readonly place: InstallMode;
   readonly timeZone?: string | undefined;
 }
 
-export function imitate(given: Facts, { name, place, timeZone }: ImitationOptions): Imitation {
+export function drillFromIncident(given: IncidentFacts, { name, place, timeZone }: ImitationOptions): IncidentDrill {
   const facts = indexFacts(given, timeZone);
-  const told = (found: Named) => ({ cause: found.name, text: clauseOf(facts, { ...found, repeats: 0 }) });
+  const reported = (found: NamedCause) => ({ cause: found.name, text: causeClauseOf(facts, { ...found, repeats: 0 }) });
   const matter = facts.asked;
-  const causes = withSymptomsFolded(findAll(facts).map(keepingLongPauses))
-    .filter((found) => overlap({ ...found, toUnixMs: found.toUnixMs + NEAR_MS }, matter))
-    .map((found) => ({ found, way: standInsFor(found, { facts, place }) }));
-  const schedule = scheduleOf(
+  const causes = withSymptomsFolded(findAllCauses(facts).map(keepingLongPauses))
+    .filter((found) => periodsOverlap({ ...found, toUnixMs: found.toUnixMs + SAMPLE_SKEW_MS }, matter))
+    .map((found) => ({ found, way: standInFaultsFor(found, { facts, place }) }));
+  const schedule = faultScheduleOf(
     causes.flatMap(({ way }) => (typeof way === 'string' ? [] : way.flatMap((one) => within(matter, one)))),
   );
   const { faults } = schedule;
-  const isCovered = (found: Named) =>
-    ACCOMPANYING.has(found.name) && faults.some((one) => overlap(widened(one, NEAR_MS), found));
+  const isCovered = (found: NamedCause) =>
+    ACCOMPANYING.has(found.name) && faults.some((one) => periodsOverlap(widenPeriod(one, SAMPLE_SKEW_MS), found));
   const lacking = causes.flatMap(({ found, way }) =>
     typeof way !== 'string' || isCovered(found) ? [] : { found, why: way },
   );
   const leader = faults[0] ? leaderAt(facts, faults[0].fromUnixMs) : null;
-  const [effect] = effectsOf(facts, []);
+  const [effect] = clientEffectsOf(facts, []);
   const imitation = {
     name,
-    sentence: explain(given, timeZone).sentence,
-    stoppedMs: effect?.weight === weights.stopped ? Math.round(lengthOf(effect)) : null,
+    sentence: explainIncident(given, timeZone).sentence,
+    stoppedMs: effect?.weight === effectWeights.stopped ? Math.round(periodMs(effect)) : null,
     speed: usualSpeed(facts),
     imitated: faults.map(({ found, verb, differences }) =>
-      Object.assign(told(found), { step: verb, differences: [...differences] }),
+      Object.assign(reported(found), { step: verb, differences: [...differences] }),
     ),
     notImitated: withoutRepeats([...lacking, ...schedule.leftOut], facts),
     notes: [...missingRecords(facts), ...(faults.length > 0 ? notesOn(schedule, facts, leader) : [])],
@@ -71,32 +71,36 @@ export function imitate(given: Facts, { name, place, timeZone }: ImitationOption
 }
 
 /** An explanation counts a pause as part of a lack of CPU, but that fault never stops a node for so long. */
-function keepingLongPauses(found: Named): Named {
-  return found.name === 'paused' && lengthOf(found) >= faultTtl.min ? { ...found, symptomOf: [] } : found;
+function keepingLongPauses(found: NamedCause): NamedCause {
+  return found.name === 'paused' && periodMs(found) >= faultTtl.min ? { ...found, symptomOf: [] } : found;
 }
 
 /** Leaves out the time long before and after the incident. */
-function within(matter: Period, one: StandIn): StandIn[] {
-  const { fromUnixMs, toUnixMs } = widened(matter, AROUND_MS);
+function within(matter: Period, one: StandInFault): StandInFault[] {
+  const { fromUnixMs, toUnixMs } = widenPeriod(matter, AROUND_MS);
   if (one.fromUnixMs >= toUnixMs) return [];
   if (one.toUnixMs <= fromUnixMs) return [one];
   return [{ ...one, fromUnixMs: Math.max(fromUnixMs, one.fromUnixMs), toUnixMs: Math.min(toUnixMs, one.toUnixMs) }];
 }
 
 /** The speed at this moment may still be that of the incident, to which the drill would add its faults once more. */
-function usualSpeed({ nodes }: IndexedFacts): Imitation['speed'] {
-  const syncMs = median(nodes, ({ samples }) => usual(samples, ({ fsyncP50Ms }) => fsyncP50Ms));
-  const roundTripMs = median(nodes, ({ reports }) => usual(reports, (report) => report.roundTripMs));
+function usualSpeed({ nodes }: IndexedFacts): IncidentDrill['speed'] {
+  const syncMs = median(nodes, ({ samples }) => lowerQuartile(samples, ({ fsyncP50Ms }) => fsyncP50Ms));
+  const roundTripMs = median(nodes, ({ reports }) => lowerQuartile(reports, (report) => report.roundTripMs));
   return { ...speedSchema.safeParse({ syncMs }).data, ...speedSchema.safeParse({ roundTripMs }).data };
 }
 
-function withoutRepeats(leftOut: Schedule['leftOut'], facts: IndexedFacts): Imitation['notImitated'] {
+function withoutRepeats(leftOut: FaultSchedule['leftOut'], facts: IndexedFacts): IncidentDrill['notImitated'] {
   const groups = Map.groupBy(leftOut, ({ found, why }) =>
     [found.name, why, ...found.nodes.map(({ name }) => name)].join(),
   );
   return [...groups.values()].flatMap(([first, ...more]) =>
     first
-      ? { cause: first.found.name, text: clauseOf(facts, { ...first.found, repeats: more.length }), why: first.why }
+      ? {
+          cause: first.found.name,
+          text: causeClauseOf(facts, { ...first.found, repeats: more.length }),
+          why: first.why,
+        }
       : [],
   );
 }
@@ -109,9 +113,9 @@ function leaderAt({ nodes }: IndexedFacts, atUnixMs: number): string | null {
   return nodes.find(({ memberSlot }) => memberSlot === latest?.believedLeader)?.name ?? null;
 }
 
-function notesOn({ faults, savedMs }: Schedule, { nowUnixMs }: IndexedFacts, leader: string | null): string[] {
-  const isOngoing = faults.some(({ found }) => found.toUnixMs >= nowUnixMs - NEAR_MS);
-  const shorter = `The drill is ${formatDuration(savedMs)} shorter than the incident, so its write downtime may be shorter too: each period without a change is limited to ${formatDuration(LONGEST_PERIOD_MS)}.`;
+function notesOn({ faults, savedMs }: FaultSchedule, { nowUnixMs }: IndexedFacts, leader: string | null): string[] {
+  const isOngoing = faults.some(({ found }) => found.toUnixMs >= nowUnixMs - SAMPLE_SKEW_MS);
+  const shorter = `The drill is ${formatDuration(savedMs)} shorter than the incident, so its write downtime may be shorter too: each period without a change is limited to ${formatDuration(MAX_PERIOD_MS)}.`;
   return [
     ...(leader === null ? ['The leader at the start of the incident is unknown or is no longer a member.'] : []),
     ...(isOngoing ? ['A cause may still be active. Its fault lasts as long as the cause has lasted so far.'] : []),
@@ -130,8 +134,8 @@ function comment(text: string, indent = ''): string[] {
 
 /** The file of a drill that imitates an incident. Its comments say what each step stands for. */
 function drillText(
-  { name, sentence, imitated, notImitated, notes }: Omit<Imitation, 'text'>,
-  { faults, lastsMs, leader, electionTimeoutMs }: Schedule & { leader: string | null; electionTimeoutMs: number },
+  { name, sentence, imitated, notImitated, notes }: Omit<IncidentDrill, 'text'>,
+  { faults, lastsMs, leader, electionTimeoutMs }: FaultSchedule & { leader: string | null; electionTimeoutMs: number },
 ): string {
   const steps = faults.flatMap(({ verb, target, settings, differences, atMs, forMs }, at) =>
     [

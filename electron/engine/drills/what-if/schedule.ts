@@ -2,41 +2,41 @@
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { Period } from '../../../contract/period.ts';
-import { episodesOf, lengthOf, periodOf } from '../../../shared/periods.ts';
-import type { StandIn } from './stand-ins.ts';
+import { episodesOf, periodMs, toPeriod } from '../../../shared/periods.ts';
+import type { StandInFault } from './stand-ins.ts';
 
 /** With these two limits, no fault lasts longer than its lease may. */
-const MOST_FAULTS = 25;
-export const LONGEST_PERIOD_MS = 60_000;
+const MAX_FAULTS = 25;
+export const MAX_PERIOD_MS = 60_000;
 /** A node takes no new fault until it has reported that it is back. */
 const BACK_MS = 1000;
 const ENDS_PROCESS = new Set(['kill', 'stop', 'failing disk']);
 /** The other ends of the links hold these. */
 const NEEDS_NO_PROCESS = new Set(['isolate', 'mute', 'deafen']);
 
-export interface Schedule {
+export interface FaultSchedule {
   /** Times count from the first fault. */
-  readonly faults: readonly (StandIn & { readonly atMs: number; readonly forMs: number })[];
-  readonly leftOut: readonly (Pick<StandIn, 'found'> & { readonly why: string })[];
+  readonly faults: readonly (StandInFault & { readonly atMs: number; readonly forMs: number })[];
+  readonly leftOut: readonly (Pick<StandInFault, 'found'> & { readonly why: string })[];
   readonly lastsMs: number;
   /** The time that was cut from long periods without a change. */
   readonly savedMs: number;
 }
 
-export function scheduleOf(standIns: readonly StandIn[]): Schedule {
+export function faultScheduleOf(standIns: readonly StandInFault[]): FaultSchedule {
   const all = joined(standIns.map(longEnough)).sort(inOrder);
   const moved = all.map((one, at) => afterReturn(one, all.slice(0, at)));
-  const possible = moved.filter((one) => lengthOf(one) >= faultTtl.min).sort((a, b) => lengthOf(b) - lengthOf(a));
-  const kept = possible.slice(0, MOST_FAULTS).sort(inOrder);
+  const possible = moved.filter((one) => periodMs(one) >= faultTtl.min).sort((a, b) => periodMs(b) - periodMs(a));
+  const kept = possible.slice(0, MAX_FAULTS).sort(inOrder);
   const edges = kept.flatMap(({ fromUnixMs, toUnixMs }) => [fromUnixMs, toUnixMs]).sort((a, b) => a - b);
   const timeOf = (unixMs: number) =>
     edges
       .filter((edge) => edge <= unixMs)
-      .reduce((sum, edge, at) => sum + Math.min(LONGEST_PERIOD_MS, edge - (edges[at - 1] ?? edge)), 0);
+      .reduce((sum, edge, at) => sum + Math.min(MAX_PERIOD_MS, edge - (edges[at - 1] ?? edge)), 0);
   const [first = 0, last = 0] = [edges[0], edges.at(-1)];
-  const whyNot = (one: StandIn) =>
+  const whyNot = (one: StandInFault) =>
     possible.includes(one)
-      ? `The drill includes only the ${MOST_FAULTS} longest faults.`
+      ? `The drill includes only the ${MAX_FAULTS} longest faults.`
       : 'The node is down or paused at that time.';
   return {
     faults: kept.map((one) =>
@@ -50,27 +50,27 @@ export function scheduleOf(standIns: readonly StandIn[]): Schedule {
 
 const inOrder = (a: Period, b: Period) => a.fromUnixMs - b.fromUnixMs;
 
-function longEnough(one: StandIn): StandIn {
-  if (lengthOf(one) >= faultTtl.min) return one;
-  const told = one.verb === 'failover' ? [] : [`A fault lasts at least ${formatDuration(faultTtl.min)}.`];
-  return { ...one, toUnixMs: one.fromUnixMs + faultTtl.min, differences: [...one.differences, ...told] };
+function longEnough(one: StandInFault): StandInFault {
+  if (periodMs(one) >= faultTtl.min) return one;
+  const reported = one.verb === 'failover' ? [] : [`A fault lasts at least ${formatDuration(faultTtl.min)}.`];
+  return { ...one, toUnixMs: one.fromUnixMs + faultTtl.min, differences: [...one.differences, ...reported] };
 }
 
 /** Exits of a node that follow each other closely become one, of the longest's kind. */
-function joined(all: readonly StandIn[]): StandIn[] {
+function joined(all: readonly StandInFault[]): StandInFault[] {
   const groups = Map.groupBy(all, (one) => (ENDS_PROCESS.has(one.verb) ? one.target : one));
   return [...groups.values()]
     .flatMap((group) => episodesOf(group, BACK_MS))
     .flatMap((episode) => {
-      const [longest, ...others] = episode.parts.toSorted((a, b) => lengthOf(b) - lengthOf(a));
+      const [longest, ...others] = episode.parts.toSorted((a, b) => periodMs(b) - periodMs(a));
       if (longest === undefined || others.length === 0) return episode.parts;
-      const told = `The node stays down throughout ${episode.parts.length} consecutive exits or failed starts.`;
-      return { ...longest, ...periodOf(episode), differences: [...longest.differences, told] };
+      const reported = `The node stays down throughout ${episode.parts.length} consecutive exits or failed starts.`;
+      return { ...longest, ...toPeriod(episode), differences: [...longest.differences, reported] };
     });
 }
 
 /** A node that is down or paused takes no fault, so that begins when the node is back. */
-function afterReturn(one: StandIn, earlier: readonly StandIn[]): StandIn {
+function afterReturn(one: StandInFault, earlier: readonly StandInFault[]): StandInFault {
   if (NEEDS_NO_PROCESS.has(one.verb)) return one;
   const away = earlier.filter(
     ({ verb, target }) => target === one.target && (verb === 'pause' || ENDS_PROCESS.has(verb)),

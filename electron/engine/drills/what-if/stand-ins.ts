@@ -1,17 +1,17 @@
 /** Which fault stands in for which cause. */
 import { formatDuration, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type Link, LONGEST_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { type Link, MAX_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import {
   faultSettings,
   faultTtl,
-  type SettingName,
+  type FaultSettingName,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import type { PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { Period } from '../../../contract/period.ts';
-import { between, namedPartition } from '../../../shared/partitions.ts';
-import { endingAt, lengthOf, periodOf, sharedMs } from '../../../shared/periods.ts';
-import type { Found, Named, Silence } from '../../incidents/causes/cause.ts';
+import { linksBetween, namedPartition } from '../../../shared/partitions.ts';
+import { periodEndingAt, periodMs, toPeriod, overlapMs } from '../../../shared/periods.ts';
+import type { DetectedCause, NamedCause, LinkSilence } from '../../incidents/causes/cause.ts';
 import { leadersIn } from '../../incidents/causes/effect.ts';
 import type { IndexedFacts } from '../../incidents/causes/facts.ts';
 
@@ -20,33 +20,33 @@ const BEGIN_APART_MS = 1500;
 const SHARED_RATIO = 0.5;
 
 /** One step of the drill, at the time of the cause. */
-export interface StandIn extends Period {
-  readonly found: Named;
+export interface StandInFault extends Period {
+  readonly found: NamedCause;
   readonly verb: string;
   readonly target: string;
-  readonly settings?: Readonly<Partial<Record<SettingName, string>>>;
+  readonly settings?: Readonly<Partial<Record<FaultSettingName, string>>>;
   /** Where the fault is not like the cause, in sentences. */
   readonly differences: readonly string[];
 }
 
 interface Setting {
   readonly facts: IndexedFacts;
-  readonly place: PlaceName;
+  readonly place: InstallMode;
 }
 
 /** A text says why there is no fault. */
-type Rule = (found: Named, setting: Setting) => StandIn[] | string;
+type Rule = (found: NamedCause, setting: Setting) => StandInFault[] | string;
 
 const ASSUMED_LOSS_RATIO = 0.2;
 const NO_FAULT = 'No fault has this effect.';
 
-function step(found: Named, verb: string, more: Partial<StandIn> = {}): StandIn {
+function step(found: NamedCause, verb: string, more: Partial<StandInFault> = {}): StandInFault {
   const target = found.nodes.map(({ name }) => name).join(', ');
-  return { ...periodOf(found), found, verb, target, differences: [], ...more };
+  return { ...toPeriod(found), found, verb, target, differences: [], ...more };
 }
 
 /** The nearest value that the fault takes. */
-function strength(name: SettingName, measured: number): Pick<StandIn, 'settings' | 'differences'> {
+function strength(name: FaultSettingName, measured: number): Pick<StandInFault, 'settings' | 'differences'> {
   const { label, unit, min, max } = faultSettings[name];
   const say = (value: number) => (unit === 'ms' ? `${Math.round(value)} ms` : formatPercent(value));
   const [was, is] = [say(Math.max(0, measured)), say(Math.min(max, Math.max(min, measured)))];
@@ -77,7 +77,7 @@ const whileDown: Readonly<Partial<Record<CauseName, Rule>>> = {
   // Peers notice a killed process at once, by its closed connections. A dead host costs them the election timeout.
   hostRestarted: (found) => [
     step(found, 'isolate', { differences: ['The host stays up: its node stops responding and is killed at the end.'] }),
-    step(found, 'kill', endingAt(found.toUnixMs, faultTtl.min)),
+    step(found, 'kill', periodEndingAt(found.toUnixMs, faultTtl.min)),
   ],
 };
 const otherExit = by('kill', 'The node is down for the same length of time, but for a different reason.');
@@ -85,18 +85,18 @@ const otherExit = by('kill', 'The node is down for the same length of time, but 
 /** A cause that is missing here has no fault with the same effect. */
 const whileUp: Readonly<Partial<Record<CauseName, Rule>>> = {
   paused: (found, { place }) => {
-    const longestPauseMs = LONGEST_PAUSE_MS[place];
-    if (lengthOf(found) <= longestPauseMs) return [step(found, 'pause')];
+    const longestPauseMs = MAX_PAUSE_MS[place];
+    if (periodMs(found) <= longestPauseMs) return [step(found, 'pause')];
     const limit = `A pause can last at most ${formatDuration(longestPauseMs)} on this cluster`;
-    return lengthOf(found) <= 1.5 * longestPauseMs
+    return periodMs(found) <= 1.5 * longestPauseMs
       ? [step(found, 'pause', { ...lasting(found, longestPauseMs), differences: [`${limit}.`] })]
       : [step(found, 'isolate', { differences: [`${limit}, so the node is cut off instead.`] })];
   },
   diskFull: by('full disk'),
   slowDisk: (found) => {
-    const { delayMs, stalledMs = lengthOf(found) } = found.strength ?? {};
+    const { delayMs, stalledMs = periodMs(found) } = found.strength ?? {};
     if (delayMs !== undefined) return [step(found, 'slow disk', strength('delay', delayMs))];
-    const differences = lengthOf(found) > 2 * (stalledMs + faultTtl.min) ? ['Only the longest stall is imitated.'] : [];
+    const differences = periodMs(found) > 2 * (stalledMs + faultTtl.min) ? ['Only the longest stall is imitated.'] : [];
     return [step(found, 'stalled disk', { ...lasting(found, stalledMs), differences })];
   },
   cpuStarved: (found, { facts }) => {
@@ -106,7 +106,8 @@ const whileUp: Readonly<Partial<Record<CauseName, Rule>>> = {
     const milder = `The node was stalled for up to ${formatDuration(stalledMs)}. The fault is milder: it lets the node run every 100 ms.`;
     return [{ ...starved, differences: [...starved.differences, milder] }];
   },
-  linkCut: (found, { facts }) => cutsOf(found.strength?.silences ?? [], facts).map((cut) => step(found, cut.verb, cut)),
+  linkCut: (found, { facts }) =>
+    linkCutsOf(found.strength?.silences ?? [], facts).map((cut) => step(found, cut.verb, cut)),
   linkSlow: (found, { facts }) => [
     step(found, 'slow links', {
       target: linksAround(found, facts),
@@ -143,7 +144,7 @@ const whileUp: Readonly<Partial<Record<CauseName, Rule>>> = {
   clockStepped: () => "Drills cannot change a host's clock.",
 };
 
-function lossy(found: Named, { facts }: Setting): StandIn[] {
+function lossy(found: NamedCause, { facts }: Setting): StandInFault[] {
   const measured = found.strength?.lossRatio;
   const guess = `The percentage of bad packets is unknown. The drill drops ${formatPercent(ASSUMED_LOSS_RATIO)} of the messages.`;
   return [
@@ -156,7 +157,7 @@ function lossy(found: Named, { facts }: Setting): StandIn[] {
 }
 
 /** A text says why there is none. */
-export function standInsFor(found: Named, setting: Setting): StandIn[] | string {
+export function standInFaultsFor(found: NamedCause, setting: Setting): StandInFault[] | string {
   const rule = found.strength?.isDown ? (whileDown[found.name] ?? otherExit) : whileUp[found.name];
   const steps = rule?.(found, setting) ?? NO_FAULT;
   return typeof steps !== 'string' && steps.some(({ target }) => target === '')
@@ -172,20 +173,20 @@ const written = (links: readonly Link[], facts: Nodes) =>
   [...new Set(links.map(({ from, to }) => `${nameOf(from, facts)}->${nameOf(to, facts)}`))].sort().join(', ');
 
 /** All links of the one node that a cause names, or those between its nodes. */
-function linksAround({ nodes }: Found, facts: Nodes): string {
+function linksAround({ nodes }: DetectedCause, facts: Nodes): string {
   if (nodes.length === 1) return nodes[0]?.name ?? '';
   if (nodes.length === facts.nodes.length) return 'all';
-  return written(between(nodes.map(({ memberSlot }) => [memberSlot])), facts);
+  return written(linksBetween(nodes.map(({ memberSlot }) => [memberSlot])), facts);
 }
 
 /**
  * One cut for each set of links that were silent together. It ends when the first of them is back. A shape is preferred
  * to single links, because it also fits a larger cluster.
  */
-function cutsOf(silences: readonly Silence[], facts: Nodes): (Cut & Period)[] {
+function linkCutsOf(silences: readonly LinkSilence[], facts: Nodes): (Cut & Period)[] {
   const isTogether = (a: Period, b: Period) =>
     Math.abs(a.fromUnixMs - b.fromUnixMs) <= BEGIN_APART_MS &&
-    sharedMs(a, b) >= SHARED_RATIO * Math.max(lengthOf(a), lengthOf(b));
+    overlapMs(a, b) >= SHARED_RATIO * Math.max(periodMs(a), periodMs(b));
   const sets = Map.groupBy(silences, (one) => silences.find((other) => isTogether(one, other)));
   return [...sets.values()].map((links) =>
     Object.assign(shapeOf(links, facts), {

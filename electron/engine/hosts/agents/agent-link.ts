@@ -4,7 +4,7 @@
  */
 
 import type { Readable, Writable } from 'node:stream';
-import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
 import type { CallError } from '../../../../cluster-node/shared/contract/calls/admin.ts';
 import {
   AGENT_PROTOCOL_VERSION,
@@ -33,7 +33,7 @@ export interface AgentChannel {
   readonly measureCpu?: () => Promise<number | null>;
 }
 
-export type Hello = Extract<AgentMessage, { kind: 'hello' }>;
+export type AgentHello = Extract<AgentMessage, { kind: 'hello' }>;
 export type SamplePush = Extract<AgentMessage, { kind: 'sample' }>;
 export type NodeEventsPush = Extract<AgentMessage, { kind: 'nodeEvents' }>;
 
@@ -50,12 +50,12 @@ const HELLO_TIMEOUT_MS = 15_000;
 /** The agent sends a sample every second. After this long without data, it counts as lost. */
 const SILENCE_MS = 6000;
 /** A host may be silent for as long as it took to start the agent, up to this. A new start would only slow it further. */
-const LONGEST_SILENCE_MS = 60_000;
+const MAX_SILENCE_MS = 60_000;
 const MAX_UNSENT_BYTES = 1 << 20;
 const MAX_STDERR_BYTES = 4096;
 
 /** Calls that change something. If the answer is lost, their effect is unknown. */
-export const changingCalls: ReadonlySet<AgentCall> = new Set<AgentCall>([
+export const mutatingCalls: ReadonlySet<AgentCall> = new Set<AgentCall>([
   'start',
   'stop',
   'restart',
@@ -78,7 +78,7 @@ const longReads: ReadonlySet<AgentCall> = new Set<AgentCall>([
 ]);
 
 interface Pending {
-  readonly patience: Patience;
+  readonly patience: ProgressTimeout;
   readonly settle: (reply: { result: unknown } | { error: AgentError }) => void;
   readonly fail: (kind: AgentErrorKind, message: string) => AgentError;
   readonly refused: (error: CallError) => AgentError;
@@ -86,13 +86,13 @@ interface Pending {
 
 export class AgentLink {
   /** The agent's first line. Rejects with AgentError if none arrives, or if it has another protocol version. */
-  readonly hello: Promise<Hello>;
+  readonly hello: Promise<AgentHello>;
   /** Resolves with the reason when the connection has ended. */
   readonly ended: Promise<AgentError>;
   readonly #options: LinkOptions;
   readonly #reader = new LineReader(MAX_AGENT_LINE_BYTES);
   readonly #pending = new Map<number, Pending>();
-  readonly #greeting = Promise.withResolvers<Hello>();
+  readonly #greeting = Promise.withResolvers<AgentHello>();
   readonly #ending = Promise.withResolvers<AgentError>();
   readonly #openedAtMs = performance.now();
   #over = false;
@@ -101,7 +101,7 @@ export class AgentLink {
   #waitsForSlowWork = false;
   #nextId = 1;
   #stderr = '';
-  #watchdog: Patience;
+  #watchdog: ProgressTimeout;
 
   constructor(options: LinkOptions) {
     this.#options = options;
@@ -109,7 +109,7 @@ export class AgentLink {
     this.hello.catch(() => undefined);
     this.ended = this.#ending.promise;
     const onLate = () => this.#end('timeout', 'the agent did not send its greeting');
-    this.#watchdog = new Patience(HELLO_TIMEOUT_MS, onLate, { measure: options.channel.measureCpu });
+    this.#watchdog = new ProgressTimeout(HELLO_TIMEOUT_MS, onLate, { measure: options.channel.measureCpu });
     this.#listen(options.channel);
   }
 
@@ -154,12 +154,12 @@ export class AgentLink {
 
   #watch(): void {
     const startMs = Math.round(performance.now() - this.#openedAtMs);
-    const silenceMs = Math.min(Math.max(SILENCE_MS, startMs), LONGEST_SILENCE_MS);
+    const silenceMs = Math.min(Math.max(SILENCE_MS, startMs), MAX_SILENCE_MS);
     const onSilent = () => this.#end('silent', `nothing was received for ${formatDuration(silenceMs)}`);
     // The first sample costs many times as much as a later one.
     const measure = async () => (this.#hasSampled ? null : ((await this.#options.channel.measureCpu?.()) ?? null));
     this.#watchdog.stop();
-    this.#watchdog = new Patience(silenceMs, onSilent, { measure });
+    this.#watchdog = new ProgressTimeout(silenceMs, onSilent, { measure });
   }
 
   #dispatch(message: AgentMessage): void {
@@ -218,7 +218,7 @@ export class AgentLink {
         reject(request.fail('timeout', `no response within ${formatDuration(request.timeoutMs)}`));
       };
       const isSlow = () => this.#waitsForSlowWork || longReads.has(request.name);
-      const patience = new Patience(request.timeoutMs, onLate, { isSlow });
+      const patience = new ProgressTimeout(request.timeoutMs, onLate, { isSlow });
       this.#pending.set(id, {
         patience,
         fail: request.fail,
@@ -243,7 +243,7 @@ export class AgentLink {
       message: `${this.#options.host}: ${about.message}`,
       ...asNextStep(about.nextStep ?? nextStepFor(about.kind)),
       exitReason: about.exitReason,
-      outcomeUnknown: lost && changingCalls.has(about.name),
+      outcomeUnknown: lost && mutatingCalls.has(about.name),
     });
   }
 

@@ -6,14 +6,14 @@
 import type { Logger } from 'pino';
 import type { NodeEvent } from '../../../../cluster-node/shared/contract/calls/admin.ts';
 import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
-import type { Sample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { pause } from '../../state/basics/pause.ts';
+import type { AgentSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { abortableSleep } from '../../state/basics/pause.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { asNextStep, nextStepOf } from '../../state/failures/pure/advice.ts';
 import type { ShellCommand } from '../ssh/basics/shell-command.ts';
 import { needsOperator, SshError } from '../ssh/basics/ssh-error.ts';
 import { AgentError } from './agent-error.ts';
-import { type AgentChannel, AgentLink, type Hello, type NodeEventsPush } from './agent-link.ts';
+import { type AgentChannel, AgentLink, type AgentHello, type NodeEventsPush } from './agent-link.ts';
 import { ClockOffset } from './clock-offset.ts';
 
 export interface AgentTarget {
@@ -31,7 +31,7 @@ export type OpenAgentChannel = (target: AgentTarget, signal: AbortSignal) => Pro
 
 export interface ReceivedSample {
   readonly hostId: string;
-  readonly sample: Sample;
+  readonly sample: AgentSample;
   /** When the sample was taken, on the engine's clock. */
   readonly atUnixMs: number;
   readonly clockOffsetMs: number;
@@ -54,7 +54,7 @@ export interface AgentListener {
 
 export type AgentState =
   | { readonly kind: 'connecting' }
-  | { readonly kind: 'ready'; readonly hello: Hello }
+  | { readonly kind: 'ready'; readonly hello: AgentHello }
   | { readonly kind: 'lost'; readonly reason: unknown };
 
 export interface SessionOptions {
@@ -68,7 +68,7 @@ export interface SessionOptions {
 }
 
 const FIRST_RETRY_MS = 250;
-const LONGEST_RETRY_MS = 10_000;
+const MAX_RETRY_MS = 10_000;
 const CALL_TIMEOUT_MS = 10_000;
 /** Timeout for starting a node. The agent answers after the node has read its log. */
 const SERVICE_TIMEOUT_MS = 30_000;
@@ -113,7 +113,7 @@ export class AgentSession {
         this.#become({ kind: 'lost', reason: error });
       }
       if (signal.aborted) return;
-      await this.#pause(this.#waitsForOperator() ? null : Math.min(FIRST_RETRY_MS * 2 ** failures, LONGEST_RETRY_MS));
+      await this.#pause(this.#waitsForOperator() ? null : Math.min(FIRST_RETRY_MS * 2 ** failures, MAX_RETRY_MS));
     }
   }
 
@@ -144,7 +144,7 @@ export class AgentSession {
     }
   }
 
-  #sampled(sample: Sample): void {
+  #sampled(sample: AgentSample): void {
     const received = this.#options.clock();
     this.offset.observe(sample.capturedAtUnixMs, received);
     this.#options.listener.onSample({
@@ -206,7 +206,7 @@ export class AgentSession {
   async #pause(milliseconds: number | null): Promise<void> {
     this.#retry = new AbortController();
     const signal = AbortSignal.any([this.#retry.signal, this.#closing.signal]);
-    if (milliseconds !== null) await (this.#options.delay ?? pause)(milliseconds, signal);
+    if (milliseconds !== null) await (this.#options.delay ?? abortableSleep)(milliseconds, signal);
     else if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve));
   }
 
@@ -220,7 +220,7 @@ export class AgentSession {
   /** Throws AgentError. See its `outcomeUnknown`. */
   async call<C extends AgentCall>(name: C, params: AgentParams<C>): Promise<AgentResult<C>> {
     const link = this.#link;
-    if (link === null || this.#state.kind !== 'ready') throw notConnected(this.target.host, name, this.#state);
+    if (link === null || this.#state.kind !== 'ready') throw notConnectedError(this.target.host, name, this.#state);
     return link.call(name, params, timeoutOf(name, params));
   }
 
@@ -232,7 +232,7 @@ export class AgentSession {
   }
 }
 
-export function notConnected(host: string, call: AgentCall, state: AgentState | null): AgentError {
+export function notConnectedError(host: string, call: AgentCall, state: AgentState | null): AgentError {
   const why = state?.kind === 'lost' && state.reason instanceof Error ? ` (${failureOf(state.reason).message})` : '';
   return new AgentError(
     {

@@ -8,7 +8,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import type { AgentChannel } from './agent-link.ts';
 import type { AgentState, ReceivedNodeEvents, ReceivedSample } from './agent-session.ts';
-import { Agents, agentTarget } from './agents.ts';
+import { AgentPool, agentTarget } from './agents.ts';
 import { LineReader } from './line-reader.ts';
 
 const hostId = 'h-00000001';
@@ -90,7 +90,7 @@ function fleet(script: (FakeAgent | Error)[], clock = () => 1_000_000) {
   const heard = { wake: () => {} };
   const warnings: string[] = [];
   let opened = 0;
-  const agents = new Agents({
+  const agents = new AgentPool({
     open: async (_target, signal) => {
       const fake = script[opened++];
       if (fake instanceof Error) throw fake;
@@ -119,7 +119,7 @@ function fleet(script: (FakeAgent | Error)[], clock = () => 1_000_000) {
 }
 
 describe('a session with an agent', () => {
-  let open: Agents | null = null;
+  let open: AgentPool | null = null;
   afterEach(() => open?.close());
 
   it('drops what a cloned host says of a node that belongs elsewhere', async () => {
@@ -228,7 +228,7 @@ describe('a session with an agent', () => {
     open = agents;
     await until(() => states.length === 1);
     expect(states[0]).toMatchObject({ kind: 'lost', reason: { kind: 'authFailed' } });
-    for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
+    for (let round = 0; round < 20; round++) await new Promise(setImmediate);
     expect([states.length, waits]).toEqual([1, []]);
     expect(warnings).toEqual([]);
     await expect(agents.call(hostId, 'nodes', {})).rejects.toMatchObject({
@@ -292,7 +292,7 @@ describe('a session with an agent', () => {
     );
     const child = spawn(process.execPath, [script]);
     const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
-    const agents = new Agents({ open: async () => child, log: pino({ level: 'silent' }), clock: Date.now });
+    const agents = new AgentPool({ open: async () => child, log: pino({ level: 'silent' }), clock: Date.now });
     const ready = new Promise<void>((resolve) => {
       agents.listen({
         onSample: () => {},

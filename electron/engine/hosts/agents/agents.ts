@@ -4,14 +4,14 @@
  * most changes to them go through agents.
  */
 import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
-import { hostLayout, hostPlace, type PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostLayout, hostPaths, type InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type ShellCommand, sh } from '../ssh/basics/shell-command.ts';
 import {
   type AgentListener,
   AgentSession,
   type AgentState,
   type AgentTarget,
-  notConnected,
+  notConnectedError,
   type SessionOptions,
 } from './agent-session.ts';
 
@@ -19,7 +19,7 @@ import {
 export interface AgentVersions {
   readonly runtimeVersion: string;
   readonly releaseVersion: string;
-  readonly place: PlaceName;
+  readonly place: InstallMode;
 }
 
 /** The agent that belongs to the release of this host's nodes. */
@@ -39,22 +39,22 @@ function homeCommand({ runtimeVersion, releaseVersion }: AgentVersions): ShellCo
 }
 
 function systemCommand({ runtimeVersion, releaseVersion }: AgentVersions): ShellCommand {
-  const place = hostPlace('system');
+  const place = hostPaths('system');
   return sh`cd / && exec ${place.runtime(runtimeVersion)} ${place.release(releaseVersion)} agent --place system`;
 }
 
-export interface AgentsOptions extends Omit<SessionOptions, 'target' | 'listener'> {
+export interface AgentPoolOptions extends Omit<SessionOptions, 'target' | 'listener'> {
   /** The host that a known node belongs to. What a clone of that host says of the node is dropped. */
   readonly hostOf?: (nodeId: string) => string | undefined;
 }
 
-export class Agents {
-  readonly #options: AgentsOptions;
+export class AgentPool {
+  readonly #options: AgentPoolOptions;
   readonly #sessions = new Map<string, AgentSession>();
   readonly #listeners = new Set<AgentListener>();
   readonly #fanOut: AgentListener;
 
-  constructor(options: AgentsOptions) {
+  constructor(options: AgentPoolOptions) {
     this.#options = options;
     const isAtHome = (nodeId: string, hostId: string) => (options.hostOf?.(nodeId) ?? hostId) === hostId;
     this.#fanOut = {
@@ -122,7 +122,7 @@ export class Agents {
   /** Throws AgentError. See its `outcomeUnknown`. */
   async call<C extends AgentCall>(hostId: string, name: C, params: AgentParams<C>): Promise<AgentResult<C>> {
     const session = this.#sessions.get(hostId);
-    if (!session) throw notConnected(hostId, name, null);
+    if (!session) throw notConnectedError(hostId, name, null);
     return session.call(name, params);
   }
 

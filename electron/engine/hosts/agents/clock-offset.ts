@@ -9,7 +9,7 @@
  * The estimate is where all limits overlap (Marzullo's algorithm). Limits widen with age, because clocks drift. If
  * they no longer overlap, a clock was set, and older observations are dropped.
  */
-const MOST_BOUNDS = 60;
+const MAX_BOUNDS = 60;
 /** A sample that is this much below the estimate is not just delayed: the host's clock was set back. */
 const JUMP_MS = 2000;
 /** Typical drift of an uncorrected quartz clock: 50 parts per million. */
@@ -74,8 +74,8 @@ export class ClockOffset {
   }
 
   #add({ lower, upper }: { readonly lower: Bound; readonly upper: Bound | null }): void {
-    this.#lower = [...this.#lower, lower].slice(-MOST_BOUNDS);
-    if (upper) this.#upper = [...this.#upper, upper].slice(-MOST_BOUNDS);
+    this.#lower = [...this.#lower, lower].slice(-MAX_BOUNDS);
+    if (upper) this.#upper = [...this.#upper, upper].slice(-MAX_BOUNDS);
     this.#limits = this.#overlap();
     const { low, high } = this.#limits;
     if (low === null || high === null || low <= high) return;

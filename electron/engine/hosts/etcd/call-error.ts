@@ -34,7 +34,7 @@ export class EtcdCallError extends Error {
 }
 
 /** The next step if every node was silent. */
-export const AFTER_SILENCE =
+export const NO_RESPONSE_ADVICE =
   'The network or the hosts may be overloaded, or the nodes may be stalled. Check the cluster status to find out which.';
 
 /** The node runs a release that does not have the method. */

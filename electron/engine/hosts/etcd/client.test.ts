@@ -3,7 +3,12 @@ import { afterEach, expect, test } from 'vitest';
 import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
-import { clientApiLeaf, createAuthority, issue, operatorLeaf } from '../../state/certificates/certificates.ts';
+import {
+  clientApiLeafRequest,
+  createAuthority,
+  issueCertificate,
+  operatorLeafRequest,
+} from '../../state/certificates/certificates.ts';
 import { EtcdClient } from './client.ts';
 
 const cleanups: (() => unknown)[] = [];
@@ -82,9 +87,13 @@ test('a refused connection is notSent, and the next call connects again', async 
 
 test('a client without a certificate of the cluster is notSent; one with it comes in', async () => {
   const authority = await createAuthority('c-aaaaaaaa', Date.now());
-  const leaf = await issue(authority, clientApiLeaf('n-aaaaaaaa', '127.0.0.1'), Date.now());
-  const operator = await issue(authority, operatorLeaf(), Date.now());
-  const stranger = await issue(await createAuthority('c-bbbbbbbb', Date.now()), operatorLeaf(), Date.now());
+  const leaf = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
+  const operator = await issueCertificate(authority, operatorLeafRequest(), Date.now());
+  const stranger = await issueCertificate(
+    await createAuthority('c-bbbbbbbb', Date.now()),
+    operatorLeafRequest(),
+    Date.now(),
+  );
   const ca = authority.certificate;
   const server = createClientServer(new SingleMachinePort(), { ca, cert: leaf.certificate, key: leaf.key });
   const endpoint = `https://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}`;

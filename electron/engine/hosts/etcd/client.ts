@@ -6,21 +6,21 @@ import type { KeyValue } from '../../../../cluster-node/shared/contract/etcd/kv.
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
   type RevokedLeases,
-  type RevokeGranted,
-  revokeGrantedCall,
-  type RevokeUnchanged,
-  revokeUnchangedCall,
-  writeUnchangedCall,
+  type RevokeClientLeases,
+  revokeClientLeasesCall,
+  type RevokeIfUnchanged,
+  revokeIfUnchangedCall,
+  writeIfUnchangedCall,
   type WrittenKeys,
 } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
 import {
-  type Inspection,
+  type InspectionName,
   type InspectionAnswer,
   type InspectionRequest,
   inspectionPath,
-  inspections,
+  inspectionCalls,
 } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import { KNOWN_SNAPSHOT } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
+import { LOCAL_SNAPSHOT_METHOD } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
 import { type EtcdTimeouts, GrpcChannel } from './grpc-channel.ts';
 import type { EtcdEndpoint } from './open-session.ts';
 
@@ -127,21 +127,21 @@ export class EtcdClient {
 
   /** Writes those keys that have not changed since the revision. Refused with `notLeader`, `compacted` or `unknownMethod`. */
   async writeUnchanged(since: number, writes: pb.RequestOp[]): Promise<WrittenKeys> {
-    const { path, revisionBytes, answer } = writeUnchangedCall;
+    const { path, revisionBytes, answer } = writeIfUnchangedCall;
     const encoded = pb.TxnRequest.encode({ compare: [], success: writes, failure: [] }).finish();
     const request = Buffer.concat([Buffer.alloc(revisionBytes), encoded]);
     request.writeBigInt64BE(BigInt(since));
     return answer.parse(jsonIn(await this.#channel.unary(path, request)));
   }
 
-  async revokeGranted(request: RevokeGranted): Promise<RevokedLeases> {
-    const { path, answer } = revokeGrantedCall;
+  async revokeGranted(request: RevokeClientLeases): Promise<RevokedLeases> {
+    const { path, answer } = revokeClientLeasesCall;
     return answer.parse(jsonIn(await this.#channel.unary(path, Buffer.from(JSON.stringify(request)))));
   }
 
   /** Returns the revision after its keys were deleted. null: it stays. Refused with `notLeader` or `unknownMethod`. */
-  async revokeUnchanged(request: RevokeUnchanged): Promise<number | null> {
-    const { path, answer } = revokeUnchangedCall;
+  async revokeUnchanged(request: RevokeIfUnchanged): Promise<number | null> {
+    const { path, answer } = revokeIfUnchangedCall;
     return answer.parse(jsonIn(await this.#channel.unary(path, Buffer.from(JSON.stringify(request))))).revision;
   }
 
@@ -180,12 +180,12 @@ export class EtcdClient {
   }
 
   /** Nodes of earlier releases refuse it with `unknownMethod`. */
-  async inspect<Name extends Inspection>(
+  async inspect<Name extends InspectionName>(
     name: Name,
     request: InspectionRequest<Name>,
   ): Promise<InspectionAnswer<Name>> {
     const answer = await this.#channel.unary(inspectionPath(name), Buffer.from(JSON.stringify(request)));
-    return inspections[name].answer.parse(jsonIn(answer)) as InspectionAnswer<Name>;
+    return inspectionCalls[name].answer.parse(jsonIn(answer)) as InspectionAnswer<Name>;
   }
 
   status(): Promise<pb.StatusResponse> {
@@ -202,7 +202,7 @@ export class EtcdClient {
    */
   async *snapshot({ isKnownOnly = false } = {}): AsyncGenerator<pb.SnapshotResponse, void, void> {
     const { request, response } = methods.snapshot;
-    const path = isKnownOnly ? KNOWN_SNAPSHOT : methods.snapshot.path;
+    const path = isKnownOnly ? LOCAL_SNAPSHOT_METHOD : methods.snapshot.path;
     for await (const bytes of this.#channel.stream(path, request.encode({}).finish())) yield response.decode(bytes);
   }
 

@@ -4,8 +4,8 @@ import { type AddressInfo, connect } from 'node:net';
 import { Readable } from 'node:stream';
 import { Worker } from 'node:worker_threads';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { GrpcChannel, messagesIn } from './grpc-channel.ts';
-import { openSession, type Route } from './open-session.ts';
+import { GrpcChannel, splitGrpcMessages } from './grpc-channel.ts';
+import { openSession, type ConnectionRoute } from './open-session.ts';
 
 const NEVER_ACCEPTS = `
   const server = require('node:net').createServer().listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => {
@@ -56,7 +56,7 @@ describe.skipIf(process.platform !== 'linux')('an endpoint with a tunnel', () =>
   }
 
   /** `farPort`: where the tunnel ends. null: it cannot be opened. */
-  async function open(to: { port: number; farPort: number | null; afterMs: number; only?: Route }) {
+  async function open(to: { port: number; farPort: number | null; afterMs: number; only?: ConnectionRoute }) {
     const seen: string[] = [];
     const tunnel = {
       name: 'SSH to db1',
@@ -67,7 +67,7 @@ describe.skipIf(process.platform !== 'linux')('an endpoint with a tunnel', () =>
         return { stream: connect(to.farPort, '127.0.0.1'), needsTls: false };
       },
       onlyRoute: () => to.only ?? null,
-      onRoute: (route: Route) => void seen.push(route),
+      onRoute: (route: ConnectionRoute) => void seen.push(route),
     };
     const limits = { connectMs: NEVER_MS, signal: new AbortController().signal };
     const { session } = await openSession({ endpoint: `http://127.0.0.1:${to.port}`, tls: null, tunnel }, limits);
@@ -100,7 +100,7 @@ describe.skipIf(process.platform !== 'linux')('an endpoint with a tunnel', () =>
   });
 });
 
-describe('messagesIn', () => {
+describe('splitGrpcMessages', () => {
   const texts = ['first', '', 'a longer third', ''];
   const whole = Buffer.concat(texts.flatMap((text) => [Buffer.of(0, 0, 0, 0, text.length), Buffer.from(text)]));
 
@@ -108,7 +108,7 @@ describe('messagesIn', () => {
     const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
       bytes.subarray(at * size, (at + 1) * size),
     );
-    return Readable.from(messagesIn(Readable.from(chunks)))
+    return Readable.from(splitGrpcMessages(Readable.from(chunks)))
       .map(String)
       .toArray();
   }

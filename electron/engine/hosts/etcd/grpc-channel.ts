@@ -4,14 +4,20 @@
  * Any failure before the session is open is `notSent`.
  */
 import http2 from 'node:http2';
-import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
-import { IMPATIENT_HEADER } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { OPERATOR_HEADER, WHY_HEADER } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
+import { FAIL_FAST_HEADER } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { OPERATOR_HEADER, REASON_HEADER } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { spareFullCollections } from '../../state/computer/garbage.ts';
+import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { FIRST_WINDOW_BYTES, sendPaced } from '../ssh/basics/paced-send.ts';
 import { type EtcdCallError, errorOfStatus } from './call-error.ts';
-import { type EtcdEndpoint, errorOn, type Opened, openSession, type Route } from './open-session.ts';
+import {
+  type EtcdEndpoint,
+  endpointError,
+  type OpenedSession,
+  openSession,
+  type ConnectionRoute,
+} from './open-session.ts';
 import { growingWindow } from './receive-window.ts';
 
 /** Maximum size of a message. */
@@ -30,10 +36,10 @@ const PREFIX_BYTES = 5;
 /** A stream fails after this long without data. */
 const STREAM_SILENCE_MS = 20_000;
 /** Until a first connection has opened, each attempt after a silent one gets twice the time, up to this factor. */
-const MOST_CONNECT_FACTOR = 8;
+const MAX_CONNECT_FACTOR = 8;
 
 /** A session, and when the server last answered. That distinguishes a slow server from a lost one. */
-interface Connection extends Opened {
+interface Connection extends OpenedSession {
   /** `performance.now()` of the last answer. */
   answeredAtMs: number;
   readonly onData: (chunk: Uint8Array) => void;
@@ -46,7 +52,7 @@ export class GrpcChannel {
   #connection: Connection | null = null;
   #opening: Promise<Connection> | null = null;
   /** The route of the last session, for messages. */
-  #route: Route = 'direct';
+  #route: ConnectionRoute = 'direct';
   #hasOpened = false;
   #connectFactor = 1;
 
@@ -79,7 +85,7 @@ export class GrpcChannel {
       if (headers['grpc-status'] !== undefined) status = headers;
     });
     stream.on('trailers', (headers) => (status = headers));
-    spareFullCollections();
+    reduceFullGcs();
     let silence: EtcdCallError | undefined;
     let receivedBytes = 0;
     const patience = this.#patience(connection, STREAM_SILENCE_MS, () => {
@@ -96,7 +102,7 @@ export class GrpcChannel {
     }
     stream.end(framed(message));
     try {
-      yield* messagesIn(arriving());
+      yield* splitGrpcMessages(arriving());
     } catch (cause) {
       throw silence ?? this.#error('timeout', 'the connection was lost in the middle of the response', cause as Error);
     } finally {
@@ -125,15 +131,15 @@ export class GrpcChannel {
       ':path': path,
       'content-type': 'application/grpc',
       te: 'trailers',
-      [IMPATIENT_HEADER]: '1',
+      [FAIL_FAST_HEADER]: '1',
       ...(operator && { [OPERATOR_HEADER]: encodeURIComponent(operator.toWellFormed()) }),
-      ...(why && { [WHY_HEADER]: encodeURIComponent(why.toWellFormed()) }),
+      ...(why && { [REASON_HEADER]: encodeURIComponent(why.toWellFormed()) }),
       ...headers,
     });
   }
 
-  #patience({ session }: Connection, limitMs: number, onEnd: () => void): Patience {
-    if (!this.#timeouts.isPatient) return new Patience(limitMs, onEnd);
+  #patience({ session }: Connection, limitMs: number, onEnd: () => void): ProgressTimeout {
+    if (!this.#timeouts.isPatient) return new ProgressTimeout(limitMs, onEnd);
     let [isAsked, answeredAtMs] = [false, -Infinity];
     const ask = async () => {
       isAsked = true;
@@ -143,7 +149,7 @@ export class GrpcChannel {
       if (!isAsked) void ask();
       return performance.now() - answeredAtMs < this.#timeouts.callMs / 2;
     };
-    return new Patience(limitMs, onEnd, { isSlow });
+    return new ProgressTimeout(limitMs, onEnd, { isSlow });
   }
 
   #silence(limitMs: number, receivedBytes: number): EtcdCallError {
@@ -151,7 +157,7 @@ export class GrpcChannel {
       receivedBytes === 0
         ? `no response within ${limitMs} ms`
         : `the response stopped for ${limitMs} ms after ${formatBytes(receivedBytes)}`;
-    return errorOn({ to: this.#endpoint, route: this.#route }, { kind: 'timeout', text, isSilence: true });
+    return endpointError({ to: this.#endpoint, route: this.#route }, { kind: 'timeout', text, isSilence: true });
   }
 
   #exchange(stream: http2.ClientHttp2Stream, connection: Connection, request: Buffer): Promise<Uint8Array> {
@@ -195,7 +201,7 @@ export class GrpcChannel {
     const connectMs = this.#timeouts.connectMs * this.#connectFactor;
     const opened = await openSession(this.#endpoint, { connectMs, signal }).catch((error: EtcdCallError) => {
       if (error.isSilence && !this.#hasOpened)
-        this.#connectFactor = Math.min(MOST_CONNECT_FACTOR, 2 * this.#connectFactor);
+        this.#connectFactor = Math.min(MAX_CONNECT_FACTOR, 2 * this.#connectFactor);
       throw error;
     });
     this.#hasOpened = true;
@@ -219,7 +225,7 @@ export class GrpcChannel {
   }
 
   #error(kind: EtcdCallError['kind'], text: string, cause?: Error): EtcdCallError {
-    return errorOn({ to: this.#endpoint, route: this.#route }, { kind, text, cause });
+    return endpointError({ to: this.#endpoint, route: this.#route }, { kind, text, cause });
   }
 }
 
@@ -251,7 +257,7 @@ function unframed(chunks: readonly Buffer[]): Uint8Array {
  * Splits a stream into messages. Throws RangeError if a message is too long, compressed or incomplete, and any error of
  * the stream.
  */
-export async function* messagesIn(chunks: AsyncIterable<Buffer>): AsyncGenerator<Uint8Array, void, void> {
+export async function* splitGrpcMessages(chunks: AsyncIterable<Buffer>): AsyncGenerator<Uint8Array, void, void> {
   // Joined only when a header or a message is complete, so that a long message is copied once.
   let parts: Buffer[] = [];
   let [heldBytes, neededBytes] = [0, PREFIX_BYTES];

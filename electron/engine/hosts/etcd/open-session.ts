@@ -9,11 +9,11 @@ import http2 from 'node:http2';
 import { connect, isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
-import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
 import { EtcdCallError } from './call-error.ts';
-import { MOST_WINDOW_BYTES } from './receive-window.ts';
+import { MAX_WINDOW_BYTES } from './receive-window.ts';
 
-export type Route = 'direct' | 'tunnel';
+export type ConnectionRoute = 'direct' | 'tunnel';
 
 export interface EtcdEndpoint {
   /** "http://host:port" or "https://host:port". */
@@ -32,27 +32,27 @@ interface Tunnel {
   /** How long the port may give no reply before the tunnel starts beside it. */
   readonly afterMs: number;
   /** Resolves when the far end has accepted. Has its own timeout. The signal aborts only the opening. */
-  readonly open: (signal: AbortSignal) => Promise<Carrier>;
+  readonly open: (signal: AbortSignal) => Promise<TransportStream>;
   /** null: both routes are tried. */
-  readonly onlyRoute: () => Route | null;
+  readonly onlyRoute: () => ConnectionRoute | null;
   /** Hears which route a session took. */
-  readonly onRoute: (route: Route) => void;
+  readonly onRoute: (route: ConnectionRoute) => void;
 }
 
-export interface Carrier {
+export interface TransportStream {
   readonly stream: Duplex;
   /** It passes bytes on to the client port, so the endpoint's TLS is spoken over it. */
   readonly needsTls: boolean;
 }
 
-export interface Opened {
+export interface OpenedSession {
   readonly session: http2.ClientHttp2Session;
-  readonly route: Route;
+  readonly route: ConnectionRoute;
 }
 
-interface Way {
+interface Route {
   readonly to: EtcdEndpoint;
-  readonly route: Route;
+  readonly route: ConnectionRoute;
 }
 
 interface Limits {
@@ -63,10 +63,10 @@ interface Limits {
 
 const MAX_SESSION_MEMORY_MB = 256;
 /** A long request has one after each piece. */
-const MOST_PINGS = 1000;
+const MAX_PINGS = 1000;
 
 /** Rejects with EtcdCallError `notSent`. */
-export async function openSession(to: EtcdEndpoint, limits: Limits): Promise<Opened> {
+export async function openSession(to: EtcdEndpoint, limits: Limits): Promise<OpenedSession> {
   const { tunnel } = to;
   if (tunnel === undefined) return direct(to, limits, () => undefined);
   const only = tunnel.onlyRoute();
@@ -79,14 +79,14 @@ export async function openSession(to: EtcdEndpoint, limits: Limits): Promise<Ope
   return opened;
 }
 
-async function firstOfBoth(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Promise<Opened> {
+async function firstOfBoth(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Promise<OpenedSession> {
   const decided = new AbortController();
   const each = { ...limits, signal: AbortSignal.any([limits.signal, decided.signal]) };
-  const tunnelsTurn = Promise.withResolvers<void>();
-  const timer = setTimeout(tunnelsTurn.resolve, tunnel.afterMs);
+  const tunnelStart = Promise.withResolvers<void>();
+  const timer = setTimeout(tunnelStart.resolve, tunnel.afterMs);
   const atPort = direct(to, each, () => clearTimeout(timer));
-  atPort.catch(() => tunnelsTurn.resolve());
-  const attempts = [atPort, tunnelsTurn.promise.then(() => throughTunnel(to, tunnel, each))];
+  atPort.catch(() => tunnelStart.resolve());
+  const attempts = [atPort, tunnelStart.promise.then(() => throughTunnel(to, tunnel, each))];
   try {
     const first = await Promise.any(attempts);
     for (const attempt of attempts) attempt.then((one) => one === first || one.session.destroy()).catch(() => {});
@@ -104,18 +104,18 @@ async function firstOfBoth(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Pr
   }
 }
 
-async function direct(to: EtcdEndpoint, limits: Limits, onReply: () => void): Promise<Opened> {
+async function direct(to: EtcdEndpoint, limits: Limits, onReply: () => void): Promise<OpenedSession> {
   const { isSecure, ...place } = placeOf(to);
   const socket = isSecure ? connectTls({ ...tlsOf(to), ...place }) : connect(place);
   return handshake(socket.once('connect', onReply), { to, route: 'direct' }, limits);
 }
 
-async function throughTunnel(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Promise<Opened> {
-  const way = { to, route: 'tunnel' } as const;
+async function throughTunnel(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Promise<OpenedSession> {
+  const route = { to, route: 'tunnel' } as const;
   const { stream, needsTls } = await tunnel.open(limits.signal).catch((cause: Error) => {
-    throw notConnected(way, cause);
+    throw notConnected(route, cause);
   });
-  return handshake(needsTls ? connectTls({ ...tlsOf(to), socket: stream }) : stream, way, limits);
+  return handshake(needsTls ? connectTls({ ...tlsOf(to), socket: stream }) : stream, route, limits);
 }
 
 function placeOf({ endpoint }: EtcdEndpoint): { host: string; port: number; isSecure: boolean } {
@@ -130,12 +130,12 @@ function tlsOf(to: EtcdEndpoint): ConnectionOptions {
   return { ...to.tls, host, ...(isIP(host) === 0 && { servername: host }), ALPNProtocols: ['h2'] };
 }
 
-function handshake(socket: Duplex, way: Way, { connectMs, signal }: Limits): Promise<Opened> {
-  const session = http2.connect(way.to.endpoint, {
+function handshake(socket: Duplex, route: Route, { connectMs, signal }: Limits): Promise<OpenedSession> {
+  const session = http2.connect(route.to.endpoint, {
     createConnection: () => socket,
     maxSessionMemory: MAX_SESSION_MEMORY_MB,
-    maxOutstandingPings: MOST_PINGS,
-    settings: { initialWindowSize: MOST_WINDOW_BYTES },
+    maxOutstandingPings: MAX_PINGS,
+    settings: { initialWindowSize: MAX_WINDOW_BYTES },
   });
   return new Promise((resolve, reject) => {
     const stopWaiting = () => {
@@ -145,14 +145,16 @@ function handshake(socket: Duplex, way: Way, { connectMs, signal }: Limits): Pro
     };
     const fail = (cause?: Error, isSilence = false) => {
       stopWaiting();
-      reject(notConnected(way, cause, isSilence));
+      reject(notConnected(route, cause, isSilence));
       // A session alone would wait for a socket that is still connecting, which the system ends only after minutes.
       socket.destroy();
       session.destroy();
     };
     const onAbort = () => fail();
-    let isAccepted = way.route === 'tunnel';
-    const patience = new Patience(connectMs, () => fail(new Error(`no connection within ${connectMs} ms`), isAccepted));
+    let isAccepted = route.route === 'tunnel';
+    const patience = new ProgressTimeout(connectMs, () =>
+      fail(new Error(`no connection within ${connectMs} ms`), isAccepted),
+    );
     socket.once('connect', () => (isAccepted = true));
     socket.once('connect', patience.progress).once('secureConnect', patience.progress);
     // Streams get later errors, and reject their calls. Without a listener, an error would end the process.
@@ -160,20 +162,20 @@ function handshake(socket: Duplex, way: Way, { connectMs, signal }: Limits): Pro
     session.on('close', fail).on('error', fail);
     session.once('remoteSettings', () => {
       stopWaiting();
-      resolve({ session, route: way.route });
+      resolve({ session, route: route.route });
     });
     if (signal.aborted) fail();
     else signal.addEventListener('abort', onAbort);
   });
 }
 
-function notConnected(way: Way, cause: Error | undefined, isSilence = false): EtcdCallError {
-  return errorOn(way, { kind: 'notSent', text: 'cannot connect', cause, isSilence });
+function notConnected(route: Route, cause: Error | undefined, isSilence = false): EtcdCallError {
+  return endpointError(route, { kind: 'notSent', text: 'cannot connect', cause, isSilence });
 }
 
 /** An error that names the endpoint and the route. */
-export function errorOn(
-  { to: { endpoint, tunnel }, route }: Way,
+export function endpointError(
+  { to: { endpoint, tunnel }, route }: Route,
   {
     kind,
     text,

@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { growingWindow, MOST_WINDOW_BYTES } from './receive-window.ts';
+import { growingWindow, MAX_WINDOW_BYTES } from './receive-window.ts';
 
 it.each([
   { bytesPerMs: 100, window: 128 * 1024 },
-  { bytesPerMs: 100_000, window: MOST_WINDOW_BYTES },
+  { bytesPerMs: 100_000, window: MAX_WINDOW_BYTES },
 ])('grows to $window bytes on a line of $bytesPerMs bytes a millisecond', ({ bytesPerMs, window }) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());

@@ -6,7 +6,7 @@ import type { Http2Session } from 'node:http2';
 
 /** HTTP/2's default. */
 const FIRST_WINDOW_BYTES = 1 << 16;
-export const MOST_WINDOW_BYTES = 4 << 20;
+export const MAX_WINDOW_BYTES = 4 << 20;
 const QUICK_MS = 1000;
 
 /** Returns the function to call with each chunk that arrives. */
@@ -17,7 +17,7 @@ export function growingWindow(
   return ({ length }) => {
     if (arrivedBytes === 0) beganAtMs = performance.now();
     arrivedBytes += length;
-    if (arrivedBytes < windowBytes || windowBytes >= MOST_WINDOW_BYTES || session.destroyed) return;
+    if (arrivedBytes < windowBytes || windowBytes >= MAX_WINDOW_BYTES || session.destroyed) return;
     arrivedBytes = 0;
     if (performance.now() - beganAtMs < QUICK_MS) session.setLocalWindowSize((windowBytes *= 2));
   };

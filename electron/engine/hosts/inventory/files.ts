@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { decodeText } from '../../../contract/text-file.ts';
 import { FileNotRead, readSmallFile } from '../../state/computer/small-file.ts';
-import { refuse } from './problems.ts';
+import { refuseInventory } from './problems.ts';
 
 export const MAX_INVENTORY_BYTES = 4 * 2 ** 20;
 /** Files and folders. With MAX_FOLDER_DEPTH, this also ends links that lead in a circle. */
@@ -15,7 +15,7 @@ const MAX_FOLDER_DEPTH = 16;
 const NEXT_STEP = 'Check the path and its permissions, and import again.';
 
 /** Whether a file or folder of this name belongs to the inventory. */
-export type Belongs = (name: string, isFolder: boolean) => boolean;
+export type FileFilter = (name: string, isFolder: boolean) => boolean;
 
 /** Methods throw FailureError `badInventory`. */
 export class InventoryFiles {
@@ -32,15 +32,15 @@ export class InventoryFiles {
       error.code === 'ENOENT' || error.code === 'ENOTDIR' ? [] : unreadable(folder, error),
     );
     this.#files += names.length;
-    if (this.#files > MAX_FILES) refuse({ file: folder }, `an inventory can have at most ${MAX_FILES} files.`);
+    if (this.#files > MAX_FILES) refuseInventory({ file: folder }, `an inventory can have at most ${MAX_FILES} files.`);
     return names.sort();
   }
 
   /** The file itself, or those below the folder in the order in which Ansible reads them. Skips hidden ones and backups. */
-  async filesAt(path: string, belongs: Belongs, depth = 0): Promise<string[]> {
+  async filesAt(path: string, belongs: FileFilter, depth = 0): Promise<string[]> {
     if (!(await this.isFolder(path))) return [path];
     if (depth > MAX_FOLDER_DEPTH)
-      refuse({ file: path }, `directories can be nested at most ${MAX_FOLDER_DEPTH} levels deep.`);
+      refuseInventory({ file: path }, `directories can be nested at most ${MAX_FOLDER_DEPTH} levels deep.`);
     const found: string[][] = [];
     for (const name of await this.namesIn(path)) {
       if (name.startsWith('.') || name.endsWith('~')) continue;
@@ -66,11 +66,11 @@ function statOf(path: string): Promise<Stats> {
 
 function unreadable(file: string, { code = '' }: NodeJS.ErrnoException): never {
   if (code === 'EFBIG')
-    refuse(
+    refuseInventory(
       { file },
       `the files of an inventory can total at most ${formatBytes(MAX_INVENTORY_BYTES)}.`,
       'Import part of the inventory.',
     );
   const nextStep = code === 'EFTYPE' ? 'Save it as a file, and import that file.' : NEXT_STEP;
-  return refuse({ file }, `${new FileNotRead(code).message}.`, nextStep);
+  return refuseInventory({ file }, `${new FileNotRead(code).message}.`, nextStep);
 }

@@ -1,6 +1,6 @@
 /** Adds the hosts that a name with ranges and a port stands for, such as db[01:03].example.com:2222. Pure. */
-import { checkName, type Inventory, MAX_HOSTS, refuseHosts, type Variable } from './inventory.ts';
-import { type Origin, refuse } from './problems.ts';
+import { checkName, type Inventory, MAX_HOSTS, refuseTooManyHosts, type InventoryVariable } from './inventory.ts';
+import { type SourceLocation, refuseInventory } from './problems.ts';
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 const RANGE = /\[([^[\]]*)\]/;
@@ -8,19 +8,19 @@ const RANGE = /\[([^[\]]*)\]/;
 interface HostEntry {
   readonly pattern: string;
   readonly group: string;
-  readonly variables: readonly Variable[];
-  readonly origin: Origin;
+  readonly variables: readonly InventoryVariable[];
+  readonly origin: SourceLocation;
 }
 
 /** Throws FailureError `badInventory`. */
-export function addHosts(inventory: Inventory, { pattern, group, variables, origin }: HostEntry): void {
+export function addHostsFromPattern(inventory: Inventory, { pattern, group, variables, origin }: HostEntry): void {
   checkName(pattern, origin);
   const { name, port } = withoutPort(pattern);
-  if (/\s|[^:]:$/.test(name)) refuse(origin, 'a host name must not contain spaces or end with a colon.');
+  if (/\s|[^:]:$/.test(name)) refuseInventory(origin, 'a host name must not contain spaces or end with a colon.');
   // Text and ranges alternate.
   const parts = name.split(RANGE).map((part, at) => (at % 2 === 0 ? textOf(part, origin) : rangeOf(part, origin)));
   const count = parts.reduce((product, part) => product * part.count, 1);
-  if (count > MAX_HOSTS) refuseHosts(origin);
+  if (count > MAX_HOSTS) refuseTooManyHosts(origin);
   if (count === 0) return inventory.warn(origin, 'the range ends before it begins, so it has no hosts.');
   for (let index = 0; index < count; index++) {
     const host = nameAt(parts, index);
@@ -51,22 +51,22 @@ function nameAt(parts: readonly Part[], index: number): string {
   return name;
 }
 
-function textOf(text: string, origin: Origin): Part {
-  if (/[[\]]/.test(text)) refuse(origin, 'the brackets of a range do not match.');
+function textOf(text: string, origin: SourceLocation): Part {
+  if (/[[\]]/.test(text)) refuseInventory(origin, 'the brackets of a range do not match.');
   return { count: 1, at: () => text };
 }
 
-function rangeOf(range: string, origin: Origin): Part {
+function rangeOf(range: string, origin: SourceLocation): Part {
   const [, first, last, step = '1'] =
     /^(\d{0,15}):(\d{1,15})(?::(\d{1,9}))?$/.exec(range) ?? /^([a-z]):([a-z])(?::(\d{1,9}))?$/i.exec(range) ?? [];
   if (first === undefined || last === undefined || Number(step) === 0)
-    refuse(origin, 'write a range as [1:9], [01:20], [a:f], or with a step as [1:9:2].');
+    refuseInventory(origin, 'write a range as [1:9], [01:20], [a:f], or with a step as [1:9:2].');
   const isLetters = LETTERS.includes(last);
   const [from, to] = isLetters ? [LETTERS.indexOf(first), LETTERS.indexOf(last)] : [Number(first), Number(last)];
-  if (isLetters && from > to) refuse(origin, 'the range ends before it begins.');
+  if (isLetters && from > to) refuseInventory(origin, 'the range ends before it begins.');
   const digits = /^0\d/.test(first) ? first.length : 0;
   if (digits > 0 && last.length !== digits)
-    refuse(origin, 'with leading zeros, both ends of a range must have the same length.');
+    refuseInventory(origin, 'with leading zeros, both ends of a range must have the same length.');
   const written = (value: number) => (isLetters ? LETTERS.charAt(value) : String(value).padStart(digits, '0'));
   return {
     count: Math.max(0, Math.floor((to - from) / Number(step)) + 1),

@@ -1,7 +1,7 @@
 /** Reads an inventory in Ansible's INI format. Pure. */
-import { addHosts } from './host-pattern.ts';
-import type { Inventory, Variable } from './inventory.ts';
-import { type Origin, refuse } from './problems.ts';
+import { addHostsFromPattern } from './host-pattern.ts';
+import type { Inventory, InventoryVariable } from './inventory.ts';
+import { type SourceLocation, refuseInventory } from './problems.ts';
 import { iniValue } from './scalars.ts';
 import { shellWords } from './shell-words.ts';
 
@@ -11,13 +11,13 @@ const SECTION = /^\[([^:\]\s]+)(?::(\w+))?\]\s*(?:#.*)?$/s;
 export function readIni(inventory: Inventory, text: string, file: string): void {
   let [group, kind] = ['ungrouped', 'hosts'];
   // A group may be used before its own section.
-  const onlyVariables = new Map<string, Origin>();
-  const children: { parent: string; child: string; origin: Origin }[] = [];
+  const onlyVariables = new Map<string, SourceLocation>();
+  const children: { parent: string; child: string; origin: SourceLocation }[] = [];
   for (const [index, written] of text.split('\n').entries()) {
     const line = written.trim();
     if (line === '' || /^[#;]/.test(line)) continue;
     const origin = { file, line: index + 1 };
-    if (line.startsWith('```')) refuse(origin, 'remove the ``` that Markdown puts around code.');
+    if (line.startsWith('```')) refuseInventory(origin, 'remove the ``` that Markdown puts around code.');
     const section = SECTION.exec(line);
     if (section !== null) {
       [, group = '', kind = 'hosts'] = section;
@@ -26,41 +26,43 @@ export function readIni(inventory: Inventory, text: string, file: string): void 
       else if (!inventory.hasGroup(group)) onlyVariables.set(group, origin);
       inventory.addGroup(group, origin);
     } else if (line.startsWith('[') && line.endsWith(']')) refuseSection(origin);
-    else if (kind === 'hosts') addHosts(inventory, { ...hostLine(line, origin), group, origin });
+    else if (kind === 'hosts') addHostsFromPattern(inventory, { ...hostLine(line, origin), group, origin });
     else if (kind === 'vars') inventory.set(group, variableOf(line, origin));
     else children.push({ parent: group, child: childLine(line, origin), origin });
   }
-  for (const [name, origin] of onlyVariables) refuse(origin, `there is no section [${name}] or [${name}:children].`);
+  for (const [name, origin] of onlyVariables)
+    refuseInventory(origin, `there is no section [${name}] or [${name}:children].`);
   for (const { parent, child, origin } of children) {
     if (!inventory.hasGroup(child))
-      refuse(origin, `this child of ${parent} is not a group: it has no section of its own.`);
+      refuseInventory(origin, `this child of ${parent} is not a group: it has no section of its own.`);
     inventory.addChild(parent, child, origin);
   }
 }
 
-function refuseSection(origin: Origin): never {
-  return refuse(origin, 'write a section as [group], [group:vars] or [group:children], without spaces.');
+function refuseSection(origin: SourceLocation): never {
+  return refuseInventory(origin, 'write a section as [group], [group:vars] or [group:children], without spaces.');
 }
 
-function hostLine(line: string, origin: Origin): { pattern: string; variables: Variable[] } {
-  const [pattern = '', ...words] = shellWords(line, { comments: true }) ?? refuse(origin, 'a quote is not closed.');
+function hostLine(line: string, origin: SourceLocation): { pattern: string; variables: InventoryVariable[] } {
+  const [pattern = '', ...words] =
+    shellWords(line, { comments: true }) ?? refuseInventory(origin, 'a quote is not closed.');
   if (words.some((word) => !word.includes('=')))
-    refuse(origin, 'after a host, write variables as name=value, with quotes around a value that has spaces.');
+    refuseInventory(origin, 'after a host, write variables as name=value, with quotes around a value that has spaces.');
   return { pattern, variables: words.map((word) => variableOf(word, origin)) };
 }
 
-function variableOf(text: string, origin: Origin): Variable {
+function variableOf(text: string, origin: SourceLocation): InventoryVariable {
   const at = text.indexOf('=');
-  if (at === -1) refuse(origin, 'in a :vars section, write name=value.');
+  if (at === -1) refuseInventory(origin, 'in a :vars section, write name=value.');
   const written = text.slice(at + 1).trim();
   const value = iniValue(written);
   const digits = typeof value === 'number' ? written.split(/[\s#]/, 1)[0] : undefined;
   return { name: text.slice(0, at).trim(), value, digits, origin };
 }
 
-function childLine(line: string, origin: Origin): string {
+function childLine(line: string, origin: SourceLocation): string {
   const [name = ''] = /^[^:\]\s]*/.exec(line) ?? [];
   return /^\s*(#|$)/.test(line.slice(name.length))
     ? name
-    : refuse(origin, 'in a :children section, write one group on each line.');
+    : refuseInventory(origin, 'in a :children section, write one group on each line.');
 }

@@ -5,7 +5,7 @@ import { afterAll, expect, it } from 'vitest';
 import { writeFiles } from '../../../../test/fixtures/inventories/recording.ts';
 import { networkOf } from '../../../contract/host-network.ts';
 import { type InventoryRequest, inventoryRequestSchema, inventoryViewSchema } from '../../../contract/inventory.ts';
-import { leftOut } from '../../../shared/host-import.ts';
+import { describeSkippedHosts } from '../../../shared/host-import.ts';
 import { HostTargets, type HostTargetsOptions } from '../registry/host-targets.ts';
 import { realWorld } from '../ssh/config/world.ts';
 import { inventoryView } from './inventory-view.ts';
@@ -109,7 +109,7 @@ it.for([
 it("takes the operator's user, key and jump hosts instead of what cannot be read", async () => {
   const text =
     'db[1:6]\n[all:vars]\nansible_user={{ a }}\nansible_private_key_file={{ b }}\nansible_ssh_common_args=-J {{ c }}\n';
-  expect(leftOut((await view(text)).skipped)).toMatchObject([
+  expect(describeSkippedHosts((await view(text)).skipped)).toMatchObject([
     { sentence: expect.stringMatching(/^db1, db2, db3 and 3 more are skipped: /) },
   ]);
   const { hosts, skipped } = await view(text, { user: 'root', keyFile: '/key', via: 'gate' });

@@ -13,16 +13,16 @@ import { failureOf } from '../../state/failures/failure.ts';
 import { settleEach } from '../registry/configured-hosts.ts';
 import type { HostTargets } from '../registry/host-targets.ts';
 import { expandTilde } from '../ssh/config/tokens.ts';
-import type { ConfigWorld } from '../ssh/config/world.ts';
+import type { SshConfigEnvironment } from '../ssh/config/world.ts';
 import type { ListedHost } from './inventory.ts';
 import { inventoryNetwork, unusedBastion } from './kubespray.ts';
-import { inventoryLogin, textOf, whyUnread } from './login.ts';
-import { located } from './problems.ts';
+import { inventoryLogin, variableText, whyUnreadable } from './login.ts';
+import { withSourceLocation } from './problems.ts';
 import { readInventory } from './read-inventory.ts';
 
 export interface InventoryParts {
   readonly targets: Pick<HostTargets, 'describer'>;
-  readonly world: Pick<ConfigWorld, 'home' | 'homeOf'>;
+  readonly world: Pick<SshConfigEnvironment, 'home' | 'homeOf'>;
 }
 
 /** Throws FailureError `badInventory`. */
@@ -65,7 +65,7 @@ export async function inventoryView(
       return one?.status === 'rejected' ? [{ alias: name, groups, failure: failureOf(one.reason) }] : [];
     }),
     groups: read.groups,
-    warnings: [...read.warnings, ...ofBastion, ...missingSources(read.hosts, request.labelFrom)],
+    warnings: [...read.warnings, ...ofBastion, ...missingLabelVariables(read.hosts, request.labelFrom)],
   };
 }
 
@@ -97,17 +97,21 @@ function inventoryLabels(host: ListedHost, labelFrom = ''): { labels: Labels | u
     const variable = host.variable(name);
     if (variable === undefined || variable.value === null || variable.value === '') continue;
     // As numbers, the racks 1.1 and 1.10 would be one.
-    const { data: value, error } = labelValueSchema.safeParse((variable.digits ?? textOf(variable)).toLowerCase());
-    const problem = whyUnread(variable) ?? (error && `is not valid: ${error.issues[0]?.message}`);
+    const { data: value, error } = labelValueSchema.safeParse(
+      (variable.digits ?? variableText(variable)).toLowerCase(),
+    );
+    const problem = whyUnreadable(variable) ?? (error && `is not valid: ${error.issues[0]?.message}`);
     if (problem)
-      warnings.push(located(variable.origin, `${name} ${problem}. The label ${key} is therefore not set from it.`));
+      warnings.push(
+        withSourceLocation(variable.origin, `${name} ${problem}. The label ${key} is therefore not set from it.`),
+      );
     else if (value !== undefined) found.set(key, value);
   }
   return { labels: changedLabels(undefined, Object.fromEntries(found)), warnings };
 }
 
 /** Names the variables that were asked for, but that no host has. */
-function missingSources(hosts: readonly ListedHost[], labelFrom = ''): string[] {
+function missingLabelVariables(hosts: readonly ListedHost[], labelFrom = ''): string[] {
   const usual = sourcesIn('');
   return [...sourcesIn(labelFrom)]
     .filter(([key, name]) => usual.get(key) !== name && !hosts.some((host) => host.variable(name)))

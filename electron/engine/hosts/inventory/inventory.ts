@@ -1,6 +1,6 @@
 /** The groups, hosts and variables of an inventory, and Ansible's rules for which variable counts. Pure. */
 import { encodingProblem } from '../../../contract/text-file.ts';
-import { located, type Origin, refuse } from './problems.ts';
+import { withSourceLocation, type SourceLocation, refuseInventory } from './problems.ts';
 
 export const MAX_HOSTS = 10_000;
 /** Variables, hosts in groups and groups in groups, with ranges, aliases and child groups written out. */
@@ -9,48 +9,48 @@ const MAX_NAME_CHARACTERS = 253;
 const MAX_WARNINGS = 100;
 
 /** No setting of a login is a list or a map, so their content is not kept. */
-export type Value = string | number | boolean | null | { readonly unread: 'vault' | 'collection' };
+export type InventoryValue = string | number | boolean | null | { readonly unread: 'vault' | 'collection' };
 
-export interface Variable {
+export interface InventoryVariable {
   readonly name: string;
-  readonly value: Value;
+  readonly value: InventoryValue;
   /** How a number is written, such as 1.10 for the value 1.1. */
   readonly digits?: string | undefined;
-  readonly origin: Origin;
+  readonly origin: SourceLocation;
 }
-export type Variables = ReadonlyMap<string, Variable>;
+export type InventoryVariables = ReadonlyMap<string, InventoryVariable>;
 
 /** What group_vars and host_vars of one folder hold, by the name of the group or host. */
 export interface VariableFiles {
-  readonly groups: ReadonlyMap<string, Variables>;
-  readonly hosts: ReadonlyMap<string, Variables>;
+  readonly groups: ReadonlyMap<string, InventoryVariables>;
+  readonly hosts: ReadonlyMap<string, InventoryVariables>;
 }
 
 interface Group {
   readonly name: string;
   /** With the line that makes each a parent. */
-  readonly parents: Map<Group, Origin>;
+  readonly parents: Map<Group, SourceLocation>;
   readonly children: Group[];
-  readonly variables: Map<string, Variable>;
+  readonly variables: Map<string, InventoryVariable>;
   priority: number;
   /** The longest way from `all`. Set by `hostsWith`. */
   depth: number;
 }
 
 interface Host {
-  readonly origin: Origin;
+  readonly origin: SourceLocation;
   readonly groups: Set<Group>;
-  readonly variables: Map<string, Variable>;
+  readonly variables: Map<string, InventoryVariable>;
 }
 
 /** A host as `ansible-inventory --list` shows it. */
 export interface ListedHost {
   readonly name: string;
   /** Where it is named first. */
-  readonly origin: Origin;
+  readonly origin: SourceLocation;
   /** Without `all`. A later group's variables win. */
   readonly groups: string[];
-  readonly variable: (name: string) => Variable | undefined;
+  readonly variable: (name: string) => InventoryVariable | undefined;
 }
 
 /** Methods throw FailureError `badInventory`. */
@@ -74,28 +74,28 @@ export class Inventory {
     return this.#groups.has(name);
   }
 
-  warn(origin: Origin, text: string): void {
-    if (this.warnings.length < MAX_WARNINGS) this.warnings.push(located(origin, text));
+  warn(origin: SourceLocation, text: string): void {
+    if (this.warnings.length < MAX_WARNINGS) this.warnings.push(withSourceLocation(origin, text));
     else this.warnings[MAX_WARNINGS] = 'Further warnings are not shown.';
   }
 
   /** Bounds the work, because a short file can stand for any number of entries. */
-  count(origin: Origin, entries = 1): void {
+  count(origin: SourceLocation, entries = 1): void {
     this.#entries += entries;
     if (this.#entries > MAX_ENTRIES)
-      refuse(
+      refuseInventory(
         origin,
         `with ranges, aliases and child groups expanded, an inventory can have at most ${MAX_ENTRIES} entries.`,
       );
   }
 
-  addGroup(name: string, origin: Origin): void {
+  addGroup(name: string, origin: SourceLocation): void {
     checkName(name, origin);
     this.count(origin);
     this.#group(name);
   }
 
-  addChild(parent: string, child: string, origin: Origin): void {
+  addChild(parent: string, child: string, origin: SourceLocation): void {
     const [above, below] = [this.#group(parent), this.#group(child)];
     if (below.parents.has(above)) return;
     below.parents.set(above, origin);
@@ -103,26 +103,26 @@ export class Inventory {
   }
 
   /** `port`: from "name:port". Like Ansible, takes it only where the host is named first. */
-  addHost(name: string, { group, port, origin }: { group: string; port: number | null; origin: Origin }): void {
+  addHost(name: string, { group, port, origin }: { group: string; port: number | null; origin: SourceLocation }): void {
     this.count(origin);
     const known = this.#hosts.get(name);
     const host = known ?? { origin, groups: new Set(), variables: new Map() };
     host.groups.add(this.#group(group));
     if (known) return;
-    if (this.#hosts.size === MAX_HOSTS) refuseHosts(origin);
+    if (this.#hosts.size === MAX_HOSTS) refuseTooManyHosts(origin);
     if (port) host.variables.set('ansible_port', { name: 'ansible_port', value: port, origin });
     this.#hosts.set(name, host);
   }
 
   /** Like Ansible, gives the variable to the group if a group and a host have that name. */
-  set(owner: string, variable: Variable): void {
+  set(owner: string, variable: InventoryVariable): void {
     const { name, value, origin } = variable;
     this.count(origin);
     const group = this.#groups.get(owner);
     if (group === undefined || name !== 'ansible_group_priority')
       (group ?? this.#hosts.get(owner))?.variables.set(name, variable);
     else if (typeof value !== 'object' && Number.isFinite(Number(value))) group.priority = Math.trunc(Number(value));
-    else refuse(origin, `${name} is not a number.`);
+    else refuseInventory(origin, `${name} is not a number.`);
   }
 
   /** Call it after the last file. A later folder's variables win. */
@@ -161,7 +161,7 @@ export class Inventory {
   /** Visits a group after all its parents. Those that are never visited are in or below a loop. */
   #measureDepths(): void {
     const aboveAll = this.#all.parents.values().next().value;
-    if (aboveAll) refuse(aboveAll, 'the group "all" cannot be a child of another group.');
+    if (aboveAll) refuseInventory(aboveAll, 'the group "all" cannot be a child of another group.');
     this.#all.depth = 0;
     const waiting = new Map([...this.#groups.values()].map((group) => [group, group.parents.size]));
     const ready = [...waiting.keys()].filter(({ parents }) => parents.size === 0);
@@ -177,7 +177,7 @@ export class Inventory {
     for (let group = waiting.keys().next().value; group !== undefined; ) {
       seen.add(group);
       const [parent, origin] = [...group.parents].find(([one]) => waiting.has(one)) ?? [];
-      if (parent && origin && seen.has(parent)) refuse(origin, `the group ${group.name} contains itself.`);
+      if (parent && origin && seen.has(parent)) refuseInventory(origin, `the group ${group.name} contains itself.`);
       group = parent;
     }
   }
@@ -193,15 +193,15 @@ export class Inventory {
   }
 }
 
-export function refuseHosts(origin: Origin): never {
-  return refuse(origin, `an inventory can have at most ${MAX_HOSTS} hosts.`);
+export function refuseTooManyHosts(origin: SourceLocation): never {
+  return refuseInventory(origin, `an inventory can have at most ${MAX_HOSTS} hosts.`);
 }
 
 /** Names are shown. So this also refuses a variable in the wrong place, which Ansible takes for a name. */
-export function checkName(name: string, origin: Origin): void {
+export function checkName(name: string, origin: SourceLocation): void {
   const problem = encodingProblem(name);
-  if (problem !== null) refuse(origin, `${problem}.`);
+  if (problem !== null) refuseInventory(origin, `${problem}.`);
   if (name === '' || name.length > MAX_NAME_CHARACTERS)
-    refuse(origin, `a name must have 1 to ${MAX_NAME_CHARACTERS} characters.`);
-  if (name.includes('=')) refuse(origin, 'found a variable where a host or group name is expected.');
+    refuseInventory(origin, `a name must have 1 to ${MAX_NAME_CHARACTERS} characters.`);
+  if (name.includes('=')) refuseInventory(origin, 'found a variable where a host or group name is expected.');
 }

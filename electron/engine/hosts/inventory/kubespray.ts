@@ -1,10 +1,10 @@
 /** What an inventory says about the network in Kubespray's words. It is either used, or named as unused. Pure. */
 import { isIP } from 'node:net';
-import { givenNetworkSchema, type HostNetwork } from '../../../contract/host-network.ts';
+import { networkInputSchema, type HostNetwork } from '../../../contract/host-network.ts';
 import type { InventoryHost } from '../../../contract/inventory.ts';
-import type { ListedHost, Variable } from './inventory.ts';
-import { textOf, whyUnread } from './login.ts';
-import { located } from './problems.ts';
+import type { ListedHost, InventoryVariable } from './inventory.ts';
+import { variableText, whyUnreadable } from './login.ts';
+import { withSourceLocation } from './problems.ts';
 
 const UNUSED = ['ip6', 'access_ip6', 'etcd_address', 'etcd_access_address'];
 
@@ -13,15 +13,15 @@ export function inventoryNetwork(host: ListedHost, sshAddress: string): { networ
   const given = (name: string) =>
     [host.variable(name) ?? []].flat().filter(({ value }) => value !== null && value !== '');
   const unused = UNUSED.flatMap(given).map(({ name, origin }) =>
-    located(origin, `${name} is not used. If nodes should use it, set it as the host's peer address.`),
+    withSourceLocation(origin, `${name} is not used. If nodes should use it, set it as the host's peer address.`),
   );
   const variables = ['ip', 'access_ip'].flatMap(given);
   const problems = variables.flatMap((variable) => {
     const problem =
-      whyUnread(variable) ?? (addressIn(variable) === undefined ? 'is not a valid IP address for a host' : null);
+      whyUnreadable(variable) ?? (addressIn(variable) === undefined ? 'is not a valid IP address for a host' : null);
     const effect =
       'As a result, ip and access_ip are not used: nodes listen on the SSH address unless you set a peer address for the host.';
-    return problem === null ? [] : [located(variable.origin, `${variable.name} ${problem}. ${effect}`)];
+    return problem === null ? [] : [withSourceLocation(variable.origin, `${variable.name} ${problem}. ${effect}`)];
   });
   const [listenPeer = sshAddress, peerAddress = listenPeer] = problems.length > 0 ? [] : variables.map(addressIn);
   return {
@@ -30,8 +30,8 @@ export function inventoryNetwork(host: ListedHost, sshAddress: string): { networ
   };
 }
 
-function addressIn(variable: Variable): string | undefined {
-  const { data: address = '' } = givenNetworkSchema.shape.peerAddress.safeParse(textOf(variable));
+function addressIn(variable: InventoryVariable): string | undefined {
+  const { data: address = '' } = networkInputSchema.shape.peerAddress.safeParse(variableText(variable));
   return isIP(address) ? address : undefined;
 }
 
@@ -44,7 +44,7 @@ export function unusedBastion(listed: readonly ListedHost[], hosts: readonly Inv
     const found = hosts.find(({ alias }) => alias === name);
     const address = found?.login.alias ?? found?.address ?? '';
     const jump = found ? `${found.user}@${isIP(address) === 6 ? `[${address}]` : address}:${found.port}` : 'it';
-    return located(
+    return withSourceLocation(
       origin,
       `${name} is not used as a jump host. To go through the bastion as Kubespray does, specify ${jump} as the jump host for this import.`,
     );

@@ -1,13 +1,13 @@
 /** Determines from a host's variables how Ansible would log in over SSH. What cannot be known is refused. Pure. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { addressProblem, givenAddressSchema } from '../../../contract/address.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { addressProblem, addressInputSchema } from '../../../contract/address.ts';
 import type { InventoryRequest } from '../../../contract/inventory.ts';
-import { givenJumpsSchema } from '../../../contract/login.ts';
+import { jumpHostsInputSchema } from '../../../contract/login.ts';
 import { encodingProblem } from '../../../contract/text-file.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import type { ListedHost, Variable } from './inventory.ts';
-import { located, refuse } from './problems.ts';
-import { type Setting, sshArguments } from './ssh-arguments.ts';
+import type { ListedHost, InventoryVariable } from './inventory.ts';
+import { withSourceLocation, refuseInventory } from './problems.ts';
+import { type SshSettingName, sshArguments } from './ssh-arguments.ts';
 
 const MAX_VALUE_CHARACTERS = 2000;
 
@@ -24,7 +24,7 @@ export interface InventoryLogin {
 type Instead = Pick<InventoryRequest, 'user' | 'keyFile' | 'via'>;
 
 /** The first spelling wins, even if it is a group's and the other is the host's. */
-const VARIABLES: Readonly<Record<Setting, readonly string[]>> = {
+const VARIABLES: Readonly<Record<SshSettingName, readonly string[]>> = {
   hostname: ['ansible_ssh_host', 'ansible_host'],
   port: ['ansible_ssh_port', 'ansible_port'],
   user: ['ansible_ssh_user', 'ansible_user'],
@@ -46,7 +46,7 @@ const JUMP = /^(ssh:\/\/)?([\p{L}\p{N}_.@%+-]+@)?([\p{L}\p{N}_%][\p{L}\p{N}_.%-]
 /** What to do about a value that is not read. */
 const writeOut = (other: string) => `Use a literal value in the inventory, or ${other}.`;
 const BY_HAND = writeOut('add this host by its address');
-const NEXT_STEPS: Readonly<Record<Setting, string>> = {
+const NEXT_STEPS: Readonly<Record<SshSettingName, string>> = {
   hostname: BY_HAND,
   port: BY_HAND,
   user: writeOut('specify a user for this import'),
@@ -57,14 +57,14 @@ const NEXT_STEPS: Readonly<Record<Setting, string>> = {
 /** A setting's text, and the variable that it is from. */
 interface Found {
   readonly text: string;
-  readonly variable: Variable;
+  readonly variable: InventoryVariable;
 }
 
 /** Throws FailureError `badInventory` and `notOverSsh`. */
 export function inventoryLogin(host: ListedHost, instead: Instead): InventoryLogin {
   refuseOtherConnection(host);
   const given = ARGUMENTS.map((name) => argumentsIn(host, name, instead));
-  const find = (setting: Setting): Found | undefined => {
+  const find = (setting: SshSettingName): Found | undefined => {
     const [early, ...late] = given.map((one) => {
       const text = one?.settings[setting];
       return one && text !== undefined ? { text, variable: one.variable } : undefined;
@@ -97,7 +97,7 @@ function refuseOtherConnection(host: ListedHost): void {
   if (OVER_SSH.test(plugin)) return;
   throw new FailureError({
     kind: 'notOverSsh',
-    message: located(variable.origin, 'ansible_connection is not ssh.'),
+    message: withSourceLocation(variable.origin, 'ansible_connection is not ssh.'),
     nextStep: 'If the host has an SSH server, add it by its address.',
   });
 }
@@ -106,12 +106,13 @@ function refuseOtherConnection(host: ListedHost): void {
 function argumentsIn(host: ListedHost, name: string, { via }: Instead) {
   const variable = host.variable(name);
   if (variable === undefined || variable.value === null) return undefined;
-  const warning = (text: string) => [located(variable.origin, `${name} ${text}.`)];
-  const unread = whyUnread(variable);
+  const warning = (text: string) => [withSourceLocation(variable.origin, `${name} ${text}.`)];
+  const unread = whyUnreadable(variable);
   const { settings, unused, problem } =
-    unread === null ? sshArguments(textOf(variable)) : { settings: {}, unused: [], problem: unread };
-  if (problem !== null && via === undefined) refuse(variable.origin, `${name} ${problem}.`, NEXT_STEPS.proxyjump);
-  const ignored = `has options that are not imported: ${listed(unused)}. Synod takes such options from the SSH configuration, and always verifies host keys`;
+    unread === null ? sshArguments(variableText(variable)) : { settings: {}, unused: [], problem: unread };
+  if (problem !== null && via === undefined)
+    refuseInventory(variable.origin, `${name} ${problem}.`, NEXT_STEPS.proxyjump);
+  const ignored = `has options that are not imported: ${formatList(unused)}. Synod takes such options from the SSH configuration, and always verifies host keys`;
   return {
     variable,
     settings,
@@ -123,12 +124,12 @@ function argumentsIn(host: ListedHost, name: string, { via }: Instead) {
 function first(host: ListedHost, names: readonly string[], nextStep: string): Found | undefined {
   const variable = names.map(host.variable).find((one) => one !== undefined && one.value !== null);
   if (variable === undefined || variable.value === '') return undefined;
-  const unread = whyUnread(variable);
-  if (unread !== null) refuse(variable.origin, `${variable.name} ${unread}.`, nextStep);
-  return { text: textOf(variable), variable };
+  const unread = whyUnreadable(variable);
+  if (unread !== null) refuseInventory(variable.origin, `${variable.name} ${unread}.`, nextStep);
+  return { text: variableText(variable), variable };
 }
 
-export function whyUnread({ value }: Variable): string | null {
+export function whyUnreadable({ value }: InventoryVariable): string | null {
   if (typeof value === 'boolean') return 'is read as true or false, because it has no quotes';
   if (typeof value === 'object' && value?.unread === 'collection') return 'is a list or a map';
   if (typeof value === 'object') return 'is encrypted with Ansible Vault, which Synod does not decrypt';
@@ -139,7 +140,7 @@ export function whyUnread({ value }: Variable): string | null {
   return problem === null ? null : `cannot be read: ${problem}`;
 }
 
-export function textOf({ value }: Variable): string {
+export function variableText({ value }: InventoryVariable): string {
   return typeof value === 'object' ? '' : String(value).trim();
 }
 
@@ -148,23 +149,23 @@ function checked(found: Found | undefined, what: string, isValid: (text: string)
   const comment = /\s[#;]/.test(found.text)
     ? ' Ansible treats the comment as part of the value, so move the comment to its own line.'
     : '';
-  return refuse(found.variable.origin, `${found.variable.name} is not a valid ${what}.${comment}`);
+  return refuseInventory(found.variable.origin, `${found.variable.name} is not a valid ${what}.${comment}`);
 }
 
 function addressOf({ text, variable }: Found): string {
-  const { data: address } = givenAddressSchema.safeParse(text);
+  const { data: address } = addressInputSchema.safeParse(text);
   if (address !== undefined && ADDRESS.test(address)) return address;
   const problem = addressProblem(text) ?? 'specify a host name or an IP address, without user and port';
-  return refuse(variable.origin, `${variable.name} is not a valid address: ${problem}.`);
+  return refuseInventory(variable.origin, `${variable.name} is not a valid address: ${problem}.`);
 }
 
 function isJumps(text: string): boolean {
-  return text.split(',').every((jump) => JUMP.test(jump)) && givenJumpsSchema.safeParse(text).success;
+  return text.split(',').every((jump) => JUMP.test(jump)) && jumpHostsInputSchema.safeParse(text).success;
 }
 
 function secretWarnings(host: ListedHost): string[] {
   return SECRETS.flatMap((name) => host.variable(name) ?? []).map(({ name, origin }) =>
-    located(origin, `${name} is not read. Synod asks for a password if the host requires one.`),
+    withSourceLocation(origin, `${name} is not read. Synod asks for a password if the host requires one.`),
   );
 }
 
@@ -173,6 +174,6 @@ function capitalWarnings(host: ListedHost): string[] {
   return [...Object.values(VARIABLES).flat(), ...ARGUMENTS]
     .flatMap((name) => host.variable(name.toUpperCase()) ?? [])
     .map(({ name, origin }) =>
-      located(origin, `${name} is ignored, as it is by Ansible: write ${name.toLowerCase()}.`),
+      withSourceLocation(origin, `${name} is ignored, as it is by Ansible: write ${name.toLowerCase()}.`),
     );
 }

@@ -14,13 +14,13 @@ import { refused, type Sample, samples } from '../../../../test/fixtures/invento
 import { failureOf } from '../../state/failures/failure.ts';
 import { MAX_INVENTORY_BYTES } from './files.ts';
 import { inventoryLogin } from './login.ts';
-import { type ReadInventory, readInventory } from './read-inventory.ts';
+import { type ParsedInventory, readInventory } from './read-inventory.ts';
 
 const recording = JSON.parse(readFileSync(recordingPath, 'utf8')) as Recording;
 const root = mkdtempSync(join(tmpdir(), 'sy-inventory-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
-function read(inventory: string, files: Parameters<typeof writeFiles>[1]): Promise<ReadInventory> {
+function read(inventory: string, files: Parameters<typeof writeFiles>[1]): Promise<ParsedInventory> {
   const folder = mkdtempSync(join(root, 'case-'));
   writeFiles(folder, files);
   return readInventory(join(folder, inventory), folder);
@@ -54,7 +54,7 @@ function comparable(value: unknown): unknown {
 }
 
 /** Asks for each word of the sample, so a variable that Ansible does not have is noticed too. */
-function synods({ groups, hosts }: ReadInventory, { files }: Sample) {
+function synods({ groups, hosts }: ParsedInventory, { files }: Sample) {
   const words = [...new Set(Object.values(files).join('\n').match(/\w+/g)), 'ansible_port'];
   const described = hosts.map(({ name, groups: own, variable }) => {
     const variables = words.flatMap((word) => variable(word) ?? []).map((one) => [one.name, comparable(one.value)]);

@@ -1,13 +1,19 @@
 /** Reads an inventory with the files of variables beside it, like `ansible-inventory --list`. Runs and decrypts nothing. */
 import { dirname, extname, join } from 'node:path';
 import { shellQuote } from '../ssh/basics/shell-command.ts';
-import { type Belongs, InventoryFiles } from './files.ts';
+import { type FileFilter, InventoryFiles } from './files.ts';
 import { readIni } from './ini-format.ts';
-import { Inventory, type ListedHost, type Variable, type VariableFiles, type Variables } from './inventory.ts';
-import { refuse } from './problems.ts';
+import {
+  Inventory,
+  type ListedHost,
+  type InventoryVariable,
+  type VariableFiles,
+  type InventoryVariables,
+} from './inventory.ts';
+import { refuseInventory } from './problems.ts';
 import { YamlFile } from './yaml-format.ts';
 
-export interface ReadInventory {
+export interface ParsedInventory {
   readonly hosts: ListedHost[];
   /** Without `all`. */
   readonly groups: string[];
@@ -23,19 +29,19 @@ interface Reading {
 
 /** Files of variables have these extensions. Only the first that exists counts. */
 const EXTENSIONS = ['', '.yml', '.yaml', '.json'];
-const isOfVariables: Belongs = (name, isFolder) => (isFolder ? [''] : EXTENSIONS).includes(extname(name));
-const isOfInventory: Belongs = (name) =>
+const isOfVariables: FileFilter = (name, isFolder) => (isFolder ? [''] : EXTENSIONS).includes(extname(name));
+const isOfInventory: FileFilter = (name) =>
   !/^(host_vars|group_vars|vars_plugins)$|\.(pyc|pyo|swp|bak|rpm|md|txt|rst|orig|cfg|retry)$/.test(name);
 const isEncrypted = (text: string) => text.startsWith('$ANSIBLE_VAULT;');
 
 /** Both paths are absolute and normalised. Throws FailureError `badInventory`. */
-export async function readInventory(path: string, workingFolder?: string): Promise<ReadInventory> {
+export async function readInventory(path: string, workingFolder?: string): Promise<ParsedInventory> {
   const reading = { inventory: new Inventory(), files: new InventoryFiles() };
   const { inventory, files } = reading;
   for (const file of await files.filesAt(path, isOfInventory)) {
     const unread = addFile(inventory, await files.text(file), file);
     if (unread === null) continue;
-    if (file === path) refuse({ file }, unread, writeItOut(path));
+    if (file === path) refuseInventory({ file }, unread, writeItOut(path));
     inventory.warn({ file }, `${unread} Its hosts and variables are missing.`);
   }
   const own = (await files.isFolder(path)) ? path : dirname(path);
@@ -67,7 +73,7 @@ function addFile(inventory: Inventory, text: string, file: string): string | nul
     const yaml = new YamlFile(inventory, text, file);
     if (yaml.isPlugin) return 'this file configures an inventory plugin, which Synod does not run.';
     if (yaml.isListing)
-      refuse(
+      refuseInventory(
         { file },
         'this is the JSON that ansible-inventory or a script prints, not an inventory.',
         'Import the inventory itself, or the output of ansible-inventory with --list -y.',
@@ -88,14 +94,14 @@ async function variablesIn(
   folder: string,
   owners: readonly string[],
   reading: Reading,
-): Promise<Map<string, Variables>> {
+): Promise<Map<string, InventoryVariables>> {
   const { inventory, files } = reading;
   const present = new Set(await files.namesIn(folder));
-  const found = new Map<string, Variables>();
+  const found = new Map<string, InventoryVariables>();
   for (const owner of owners) {
     const name = EXTENSIONS.map((extension) => owner + extension).find((one) => present.has(one));
     if (name === undefined) continue;
-    const variables = new Map<string, Variable>();
+    const variables = new Map<string, InventoryVariable>();
     for (const file of await files.filesAt(join(folder, name), isOfVariables)) {
       const text = await files.text(file);
       if (isEncrypted(text))

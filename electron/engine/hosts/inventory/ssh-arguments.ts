@@ -2,11 +2,11 @@
 import { shellWords } from './shell-words.ts';
 
 const SETTINGS = ['hostname', 'port', 'user', 'identityfile', 'proxyjump'] as const;
-export type Setting = (typeof SETTINGS)[number];
+export type SshSettingName = (typeof SETTINGS)[number];
 
 export interface SshArguments {
   /** As with ssh, the first value counts. */
-  readonly settings: Partial<Record<Setting, string>>;
+  readonly settings: Partial<Record<SshSettingName, string>>;
   /** Names of options that have no effect in Synod. */
   readonly unused: readonly string[];
   /** Why the way to the host is not known. null: it is. */

@@ -1,15 +1,15 @@
 /** Reads an inventory in Ansible's YAML format, and files of variables. JSON is YAML too. Pure. */
 import { type ErrorCode, isMap, isScalar, LineCounter, type Node } from 'yaml';
 import { MAX_NESTING, type YamlProblem, yamlTree } from '../../state/yaml/yaml-tree.ts';
-import { addHosts } from './host-pattern.ts';
-import { type Inventory, MAX_ENTRIES, type Value, type Variable } from './inventory.ts';
-import { type Origin, refuse } from './problems.ts';
+import { addHostsFromPattern } from './host-pattern.ts';
+import { type Inventory, MAX_ENTRIES, type InventoryValue, type InventoryVariable } from './inventory.ts';
+import { type SourceLocation, refuseInventory } from './problems.ts';
 import { yamlValue } from './scalars.ts';
 
 interface Entry {
   readonly name: string;
   readonly node: Node | null;
-  readonly origin: Origin;
+  readonly origin: SourceLocation;
 }
 
 /** The constructor and all methods throw FailureError `badInventory`. */
@@ -27,7 +27,7 @@ export class YamlFile {
     this.#root = yamlTree(text, {
       maxValues: MAX_ENTRIES,
       uniqueKeys: false,
-      refuse: (offset, problem) => refuse(this.#originAt(offset), described(problem)),
+      refuse: (offset, problem) => refuseInventory(this.#originAt(offset), described(problem)),
       visited: (values) => inventory.count({ file }, values),
     });
   }
@@ -46,7 +46,7 @@ export class YamlFile {
     for (const entry of this.#top('groups')) this.#addGroup(entry);
   }
 
-  variables(): Variable[] {
+  variables(): InventoryVariable[] {
     return this.#top('variables').map(variableOf);
   }
 
@@ -77,13 +77,13 @@ export class YamlFile {
 
   #addChild(child: Entry, parent: string): void {
     if (!this.#addGroup(child) && !this.#inventory.hasGroup(child.name))
-      refuse(child.origin, 'a group must be a map of hosts, vars and children.');
+      refuseInventory(child.origin, 'a group must be a map of hosts, vars and children.');
     this.#inventory.addChild(parent, child.name, child.origin);
   }
 
   #addHosts({ name: pattern, node, origin }: Entry, group: string): void {
     const variables = this.#entries(node, 'the variables of a host must be a map.').map(variableOf);
-    addHosts(this.#inventory, { pattern, group, variables, origin });
+    addHostsFromPattern(this.#inventory, { pattern, group, variables, origin });
   }
 
   /** A single name may stand for a map with that name. */
@@ -96,26 +96,26 @@ export class YamlFile {
   /** The last entry with a name counts. `problem`: the message if `node` is neither a map nor empty. */
   #entries(node: Node | null, problem: string): Entry[] {
     if (valueOf(node) === null) return [];
-    if (!isMap<Node | null, Node | null>(node)) refuse(this.#originAt(node?.range?.[0]), problem);
+    if (!isMap<Node | null, Node | null>(node)) refuseInventory(this.#originAt(node?.range?.[0]), problem);
     const entries = node.items.map(({ key, value }): Entry => {
       const origin = this.#originAt((key ?? node).range?.[0]);
-      if (!isScalar(key)) refuse(origin, 'a name that starts with "[" or "{" needs quotes.');
+      if (!isScalar(key)) refuseInventory(origin, 'a name that starts with "[" or "{" needs quotes.');
       return { name: key.source ?? '', node: value, origin };
     });
     return [...new Map(entries.map((entry) => [entry.name, entry])).values()];
   }
 
-  #originAt(offset = 0): Origin {
+  #originAt(offset = 0): SourceLocation {
     return { file: this.#file, line: this.#lines.linePos(offset).line };
   }
 }
 
-function variableOf({ name, node, origin }: Entry): Variable {
+function variableOf({ name, node, origin }: Entry): InventoryVariable {
   const value = valueOf(node);
   return { name, value, digits: typeof value === 'number' && isScalar(node) ? node.source : undefined, origin };
 }
 
-function valueOf(node: Node | null): Value {
+function valueOf(node: Node | null): InventoryValue {
   if (node === null) return null;
   if (node.tag?.startsWith('!vault')) return { unread: 'vault' };
   // This is how Ansible writes an encrypted value in JSON.

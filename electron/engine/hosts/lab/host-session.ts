@@ -3,7 +3,7 @@ import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child
 import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import type { Readable, Writable } from 'node:stream';
 import type { PseudoTtyInfo, ServerChannel, Session } from 'ssh2';
-import { attempt } from '../../state/basics/attempt.ts';
+import { tryOrNull } from '../../state/basics/attempt.ts';
 
 export interface HostEnvironment {
   home: string;
@@ -85,13 +85,13 @@ function attach(channel: ServerChannel, child: ChildProcessWithoutNullStreams): 
   // The process may exit or close its stdin before it has read everything.
   child.stdin.on('error', () => {});
   channel.pipe(child.stdin);
-  const turn = new WriteTurns(channel);
-  const outputs = Promise.all([turn.copy(child.stdout, channel), turn.copy(child.stderr, channel.stderr)]);
+  const queue = new WriteQueue(channel);
+  const outputs = Promise.all([queue.copy(child.stdout, channel), queue.copy(child.stderr, channel.stderr)]);
   child.on('close', () => void outputs.then(() => finish(channel, exit ?? { code: 255, signal: null })));
   channel.on('close', () => {
     if (!open) return;
     open = false;
-    turn.abandon();
+    queue.abandon();
     child.stdout.destroy();
     child.stderr.destroy();
     child.stdin.destroy();
@@ -115,7 +115,7 @@ function hangUp(group: number): void {
 
 /** false: the process group is empty. */
 function signalGroup(group: number, signal: NodeJS.Signals): boolean {
-  return attempt(() => process.kill(-group, signal)) ?? false;
+  return tryOrNull(() => process.kill(-group, signal)) ?? false;
 }
 
 /**
@@ -123,7 +123,7 @@ function signalGroup(group: number, signal: NodeJS.Signals): boolean {
  * resumes stdout when the window opens. It also does not remove a resumed chunk, and would send it again for stderr.
  * So only one stream may wait at a time, and sent chunks are cleared.
  */
-class WriteTurns {
+class WriteQueue {
   readonly #channel: ServerChannel & {
     _chunk?: unknown;
     _chunkcb?: unknown;

@@ -3,11 +3,11 @@ import { createHash } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ownUser } from '../../state/computer/own-user.ts';
-import { hostObstacle } from '../../state/computer/system.ts';
-import { LONGEST_ROOT_BYTES } from './lab-state.ts';
+import { whyCannotHostNodes } from '../../state/computer/system.ts';
+import { MAX_ROOT_BYTES } from './lab-state.ts';
 
-/** Leaves room for the longest socket path of a node. Earlier releases made labs up to LONGEST_ROOT_BYTES, which stay where they are. */
-const LONGEST_NEW_ROOT_BYTES = 48;
+/** Leaves room for the longest socket path of a node. Earlier releases made labs up to MAX_ROOT_BYTES, which stay where they are. */
+const MAX_NEW_ROOT_BYTES = 48;
 
 /**
  * Normally `lab` in the state folder. If that path is too long for the unix sockets in it, a folder in /tmp whose
@@ -17,8 +17,8 @@ const LONGEST_NEW_ROOT_BYTES = 48;
 export function labRootFor(stateDir: string): string {
   const real = existsSync(stateDir) ? realpathSync(stateDir) : resolve(stateDir);
   const inside = join(real, 'lab');
-  const longestBytes = existsSync(inside) ? LONGEST_ROOT_BYTES : LONGEST_NEW_ROOT_BYTES;
-  if (Buffer.byteLength(inside) <= longestBytes || hostObstacle !== null) return inside;
+  const longestBytes = existsSync(inside) ? MAX_ROOT_BYTES : MAX_NEW_ROOT_BYTES;
+  if (Buffer.byteLength(inside) <= longestBytes || whyCannotHostNodes !== null) return inside;
   const digest = createHash('sha256').update(real).digest('hex').slice(0, 12);
   return join(realpathSync('/tmp'), `synod-lab-${ownUser().uid}-${digest}`);
 }

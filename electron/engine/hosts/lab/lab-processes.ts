@@ -5,7 +5,7 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { LAB_HOST_VARIABLE, LAB_ROOT_VARIABLE } from './lab-state.ts';
-import { identify, type ProcessIdentity, signalProcess } from './process-identity.ts';
+import { identifyProcess, type ProcessIdentity, signalProcess } from './process-identity.ts';
 
 export interface LabProcess {
   identity: ProcessIdentity;
@@ -72,7 +72,7 @@ async function allPids(): Promise<number[]> {
 
 async function asLabProcess(pid: number, root: string): Promise<LabProcess | null> {
   // Identified first, so that no signal is sent if the process id is reused meanwhile.
-  const identity = await identify(pid);
+  const identity = await identifyProcess(pid);
   if (identity === null || !(await belongs(pid, root))) return null;
   return { identity, command: await commandOf(pid) };
 }

@@ -14,7 +14,7 @@ export const LAB_ROOT_VARIABLE = 'SYNOD_LAB_ROOT';
 export const LAB_HOST_VARIABLE = 'SYNOD_LAB_HOST';
 
 /** Maximum length of the root's path. A new lab gets a shorter one: see lab-place.ts. */
-export const LONGEST_ROOT_BYTES = 55;
+export const MAX_ROOT_BYTES = 55;
 
 const portSchema = z.number().int().min(1).max(65535);
 
@@ -65,7 +65,7 @@ export const labLayout = (root: string) =>
  * Creates the root folder with mode 0700 and the marker. Returns its path without symbolic links. Refuses a folder
  * that contains something else.
  */
-export async function makeRoot(root: string): Promise<string> {
+export async function createLabRoot(root: string): Promise<string> {
   await mkdir(root, { recursive: true, mode: 0o700 });
   await refuseForeign(root);
   await chmod(root, 0o700);

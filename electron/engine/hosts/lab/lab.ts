@@ -12,11 +12,11 @@ import { mkdir, open, readFile, realpath, rm, writeFile } from 'node:fs/promises
 import { dirname, resolve } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as delay } from 'node:timers/promises';
-import { jsonAs } from '../../state/basics/attempt.ts';
+import { parseJsonAs } from '../../state/basics/attempt.ts';
 import { ownUser } from '../../state/computer/own-user.ts';
 import { makePrivateFile, writeDurably } from '../../state/computer/private-files.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { fingerprintOf, knownHostName } from '../ssh/basics/known-hosts.ts';
+import { hostKeyFingerprint, knownHostName } from '../ssh/basics/known-hosts.ts';
 import { readIfPresent } from '../ssh/config/world.ts';
 import { newKeyPair } from '../ssh/keys/key-pair.ts';
 import { endLabProcesses, findLabServer, labRootOf } from './lab-processes.ts';
@@ -25,13 +25,13 @@ import {
   LAB_ROOT_VARIABLE,
   type LabHost,
   type LabState,
-  LONGEST_ROOT_BYTES,
+  MAX_ROOT_BYTES,
   labLayout,
-  makeRoot,
+  createLabRoot,
   readLabState,
   writeJson,
 } from './lab-state.ts';
-import { type LabNetwork, networkOf, randomPort, reserveNetwork } from './ports.ts';
+import { type LabNetwork, labNetworkOf, randomPort, reserveNetwork } from './ports.ts';
 import { isAlive, signalProcess } from './process-identity.ts';
 import { type ListeningReport, serverReportSchema } from './server-report.ts';
 
@@ -72,7 +72,7 @@ export async function labUp(options: LabUpOptions): Promise<LabState> {
     throw new RangeError(`a lab must have 1 to 99 hosts, not ${options.hosts}`);
   }
   for (;;) {
-    const root = await makeRoot(resolve(options.root));
+    const root = await createLabRoot(resolve(options.root));
     checkLength(root);
     const state = await withLabLock(labLayout(root).lock, async () => await bringUp(root, options));
     // The lab was removed while this call waited for the lock, which is gone as well.
@@ -81,18 +81,18 @@ export async function labUp(options: LabUpOptions): Promise<LabState> {
 }
 
 function checkLength(root: string): void {
-  if (Buffer.byteLength(root) > LONGEST_ROOT_BYTES) {
+  if (Buffer.byteLength(root) > MAX_ROOT_BYTES) {
     throw new Error(
-      `${root} is too long for the Unix sockets in it: specify a lab directory with a path of ${LONGEST_ROOT_BYTES} bytes or fewer`,
+      `${root} is too long for the Unix sockets in it: specify a lab directory with a path of ${MAX_ROOT_BYTES} bytes or fewer`,
     );
   }
 }
 
 async function bringUp(root: string, options: LabUpOptions): Promise<LabState> {
-  await makeRoot(root);
+  await createLabRoot(root);
   const before = await withClientKey(root, await readLabState(root));
   const [first] = before.hosts;
-  const network = first === undefined ? await reserveNetwork() : networkOf(first.address);
+  const network = first === undefined ? await reserveNetwork() : labNetworkOf(first.address);
   try {
     const hosts = [...before.hosts];
     while (hosts.length < options.hosts) hosts.push(await makeHost(root, hosts.length + 1, network));
@@ -169,7 +169,7 @@ async function makeHost(root: string, number: number, network: LabNetwork): Prom
   const hostPublicKey = await publicKeyAt(layout.hostKey(name), name);
   const wireKey = Buffer.from(hostPublicKey.split(' ')[1] ?? '', 'base64');
   const address = network.addressOf(number);
-  return { name, address, sshPort: randomPort(), home, hostKeyFingerprint: fingerprintOf(wireKey), hostPublicKey };
+  return { name, address, sshPort: randomPort(), home, hostKeyFingerprint: hostKeyFingerprint(wireKey), hostPublicKey };
 }
 
 /** The public key ("type base64") of the pair at `path`. Creates the pair if it does not exist. */
@@ -198,7 +198,7 @@ type RunningServer = Pick<ListeningReport, 'identity' | 'hosts'>;
  * hosts it serves.
  */
 async function runningServer(root: string): Promise<RunningServer | null> {
-  const report = jsonAs(serverReportSchema, await readIfPresent(labLayout(root).server));
+  const report = parseJsonAs(serverReportSchema, await readIfPresent(labLayout(root).server));
   if (report?.kind === 'listening' && (await isAlive(report.identity))) {
     // In a copy of a lab's folder, this is the server of the original.
     const owner = await labRootOf(report.identity.pid);

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { type LabNetwork, networkOf, reserveNetwork } from './ports.ts';
+import { type LabNetwork, labNetworkOf, reserveNetwork } from './ports.ts';
 
 async function reserve(candidates?: string[]): Promise<LabNetwork> {
   const network = await reserveNetwork(candidates);
@@ -27,5 +27,5 @@ it('gives all hosts one address if no network can be had', async () => {
 });
 
 it("lets an earlier release's lab grow in its network", () => {
-  expect(networkOf('127.0.0.11').addressOf(4)).toBe('127.0.0.14');
+  expect(labNetworkOf('127.0.0.11').addressOf(4)).toBe('127.0.0.14');
 });

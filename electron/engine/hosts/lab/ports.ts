@@ -32,7 +32,7 @@ export interface LabNetwork {
 const SHARED_ADDRESS = '127.0.0.1';
 
 /** The network that an address of an existing lab belongs to. */
-export function networkOf(address: string): LabNetwork {
+export function labNetworkOf(address: string): LabNetwork {
   const addressOf = (host: number) => (address === SHARED_ADDRESS ? address : `${prefixOf(address)}${10 + host}`);
   return { addressOf, release() {} };
 }
@@ -50,13 +50,13 @@ export async function reserveNetwork(candidates: readonly string[] = randomNetwo
   for (const first of candidates) {
     const reservation = await listenAt(first, RESERVATION_PORT);
     if (reservation === null) continue;
-    const isUsed = (await listeners()).some(
+    const isUsed = (await listTcpListeners()).some(
       ({ address }) => address !== first && prefixOf(address) === prefixOf(first),
     );
-    if (!isUsed) return { ...networkOf(first), release: () => void reservation.close() };
+    if (!isUsed) return { ...labNetworkOf(first), release: () => void reservation.close() };
     reservation.close();
   }
-  return networkOf(SHARED_ADDRESS);
+  return labNetworkOf(SHARED_ADDRESS);
 }
 
 /** True if this computer can listen there now. */
@@ -82,7 +82,7 @@ interface Listener {
 }
 
 /** Reads /proc/net/tcp (proc(5)): the local address is hexadecimal in host byte order, and state 0A means listening. */
-export async function listeners(): Promise<Listener[]> {
+export async function listTcpListeners(): Promise<Listener[]> {
   const lines = (await readFile('/proc/net/tcp', 'utf8').catch(() => '')).trim().split('\n').slice(1);
   return lines.flatMap((line) => {
     const columns = line.trim().split(/\s+/);

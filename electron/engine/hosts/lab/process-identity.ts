@@ -10,7 +10,7 @@ export const processIdentitySchema = z.object({
 export type ProcessIdentity = z.infer<typeof processIdentitySchema>;
 
 /** null: the process does not exist, or has ended and is a zombie. */
-export async function identify(pid: number): Promise<ProcessIdentity | null> {
+export async function identifyProcess(pid: number): Promise<ProcessIdentity | null> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
   // proc(5): the second field is the process's name in parentheses, which may contain anything. Field 3 is the state,
   // field 22 the start time.
@@ -21,7 +21,7 @@ export async function identify(pid: number): Promise<ProcessIdentity | null> {
 }
 
 export async function isAlive(identity: ProcessIdentity): Promise<boolean> {
-  return (await identify(identity.pid))?.startedAt === identity.startedAt;
+  return (await identifyProcess(identity.pid))?.startedAt === identity.startedAt;
 }
 
 /** Sends the signal only if it is still the same process. false: it has ended. */

@@ -5,9 +5,9 @@ import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { findLabProcesses, labRootOf } from './lab-processes.ts';
 import type { LabState } from './lab-state.ts';
-import { listeners } from './ports.ts';
+import { listTcpListeners } from './ports.ts';
 
-export interface Residue {
+export interface LabResidue {
   kind: 'process' | 'socket' | 'file';
   /** Text for people: process id and command, address of the socket, or path. */
   what: string;
@@ -21,34 +21,38 @@ export interface ResidueScope {
 }
 
 const SETTLES_WITHIN_MS = 5000;
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 /**
  * Looks again for a while. The kernel only closes the sockets of a killed process when its last thread has ended,
  * which may take a moment.
  */
-export async function settledResidue(root: string, scope: ResidueScope, signal?: AbortSignal): Promise<Residue[]> {
+export async function residueAfterSettling(
+  root: string,
+  scope: ResidueScope,
+  signal?: AbortSignal,
+): Promise<LabResidue[]> {
   const deadline = performance.now() + SETTLES_WITHIN_MS;
   for (;;) {
     const residue = await labResidue(root, scope);
     if (residue.length === 0 || performance.now() > deadline) return residue;
-    await delay(LOOK_EVERY_MS, undefined, { signal });
+    await delay(POLL_INTERVAL_MS, undefined, { signal });
   }
 }
 
 /** Returns [] if nothing is left. While the lab runs, returns everything that belongs to it. */
-export async function labResidue(root: string, scope: ResidueScope): Promise<Residue[]> {
+export async function labResidue(root: string, scope: ResidueScope): Promise<LabResidue[]> {
   const real = resolve(root);
   const found = await Promise.all([leftProcesses(real), leftListeners(real, scope), leftUnixSockets(real)]);
   return found.flat().concat(existsSync(real) ? { kind: 'file', what: real } : []);
 }
 
-async function leftProcesses(root: string): Promise<Residue[]> {
+async function leftProcesses(root: string): Promise<LabResidue[]> {
   const processes = await findLabProcesses(root);
   return processes.map(({ identity, command }) => ({ kind: 'process', what: `${identity.pid} ${command}` }));
 }
 
-async function leftUnixSockets(root: string): Promise<Residue[]> {
+async function leftUnixSockets(root: string): Promise<LabResidue[]> {
   // proc(5): the optional eighth column is the path.
   const lines = (await readFile('/proc/net/unix', 'utf8').catch(() => '')).split('\n').slice(1);
   const paths = lines.map((line) => line.trim().split(/\s+/).slice(7).join(' '));
@@ -60,9 +64,9 @@ async function leftUnixSockets(root: string): Promise<Residue[]> {
  * Processes of this user that listen on the lab's addresses. Labs of earlier releases share theirs. So a port that
  * another user or another lab of this user has now is not counted.
  */
-async function leftListeners(root: string, scope: ResidueScope): Promise<Residue[]> {
+async function leftListeners(root: string, scope: ResidueScope): Promise<LabResidue[]> {
   const places = [...scope.ports, ...scope.hosts.map(({ address, sshPort }) => ({ address, port: sshPort }))];
-  const suspects = (await listeners()).filter(
+  const suspects = (await listTcpListeners()).filter(
     ({ address, port, uid }) =>
       uid === process.getuid?.() && places.some((place) => place.address === address && place.port === port),
   );

@@ -15,12 +15,12 @@ import {
   writeJson,
 } from './lab-state.ts';
 import { portCandidates } from './ports.ts';
-import { identify } from './process-identity.ts';
+import { identifyProcess } from './process-identity.ts';
 import type { ListeningReport, ServerReport } from './server-report.ts';
 
 async function serve(root: string): Promise<ListeningReport> {
   const state = await readLabState(root);
-  const identity = await identify(process.pid);
+  const identity = await identifyProcess(process.pid);
   if (state === null || identity === null) throw new Error(`${root} has no lab to serve`);
   const hosts = await Promise.all(state.hosts.map(async (host) => await serveHost(state, host)));
   const report: ListeningReport = { kind: 'listening', identity, hosts };

@@ -1,6 +1,9 @@
 /** Runs parts of root's scripts, and uploads, as the node's user. cluster-node/shared/contract/host/node-user.ts says why. */
-import type { PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { AS_NODE_FUNCTION, NODE_USER_FUNCTIONS } from '../../../../cluster-node/shared/contract/host/node-user.ts';
+import type { InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import {
+  AS_NODE_SHELL_FUNCTION,
+  NODE_USER_FUNCTIONS,
+} from '../../../../cluster-node/shared/contract/host/node-user.ts';
 import { sh, shellQuote } from '../ssh/basics/shell-command.ts';
 import type { Executor } from '../ssh/elevation.ts';
 
@@ -9,7 +12,7 @@ import type { Executor } from '../ssh/elevation.ts';
  * cannot use variables or functions of the script around them, and appear in the process list.
  * `folders`: the node's folders that they work in, each a state folder or the parent of a data folder.
  */
-export function asNodeUser(place: PlaceName, folders: readonly string[], lines: string): string {
+export function asNodeUser(place: InstallMode, folders: readonly string[], lines: string): string {
   const script = `set -eu\numask 077\n${lines}\n`;
   if (place === 'home') return `(${script})`;
   // The node's user must not get root's standard input.
@@ -21,6 +24,6 @@ as_node /bin/sh -c ${shellQuote(script)}) </dev/null`;
 
 /** Runs all commands of root's executor as the node's user. */
 export function nodeUserExecutor(root: Executor): Executor {
-  const script = `${AS_NODE_FUNCTION}\ncd / && as_node /bin/sh -c "$1"`;
+  const script = `${AS_NODE_SHELL_FUNCTION}\ncd / && as_node /bin/sh -c "$1"`;
   return { label: root.label, exec: (command, options) => root.exec(sh`/bin/sh -c ${script} sh ${command}`, options) };
 }

@@ -1,14 +1,14 @@
 /** The one way from a change to a host. Previews get a `HostReader`, steps a `HostPort`. Neither shows SSH. */
 import type { Writable } from 'node:stream';
-import type { PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import type { GatheredFacts } from '../registry/facts.ts';
-import type { Hosts } from '../registry/hosts.ts';
+import type { HostRegistry } from '../registry/hosts.ts';
 import type { ReadingScript, Script, ScriptLimits } from './script.ts';
-import type { HostSession, HostTransport, Login, Upload, Uploaded } from './transport.ts';
+import type { HostSession, HostTransport, HostLogin, Upload, UploadedFile } from './transport.ts';
 
 export interface HostCall {
-  readonly login: Login;
+  readonly login: HostLogin;
   readonly signal?: AbortSignal | undefined;
   /** Records the call in the audit log, as `what`. */
   readonly log?: CommandLog | null | undefined;
@@ -23,8 +23,8 @@ export interface HostCall {
 /** Calls throw SshError: `commandFailed` with the script's exit code, `outcomeUnknown` if the answer was lost. See `runScript`. */
 export interface HostReader {
   /** Logs in, and becomes root if the login says so. Every other call does that too. */
-  connect(login: Login, signal?: AbortSignal): Promise<void>;
-  /** See `Hosts.gather`. */
+  connect(login: HostLogin, signal?: AbortSignal): Promise<void>;
+  /** See `HostRegistry.gather`. */
   gather(hostId: string, signal?: AbortSignal, options?: { again?: boolean }): Promise<GatheredFacts>;
   /** As last seen. */
   isReachable(hostId: string): boolean;
@@ -34,15 +34,21 @@ export interface HostReader {
 export interface HostPort extends HostReader {
   run<Input, Output>(script: Script<Input, Output>, input: Input, call: HostCall): Promise<Output>;
   /** Does nothing if the host has the file, and continues an interrupted upload. */
-  upload(file: Upload, call: HostCall): Promise<Uploaded>;
+  upload(file: Upload, call: HostCall): Promise<UploadedFile>;
 }
 
 /** Root for the system place, otherwise the host's user. */
-export function loginFor({ place }: { readonly place: PlaceName }, { hostId }: { readonly hostId: string }): Login {
+export function loginFor(
+  { place }: { readonly place: InstallMode },
+  { hostId }: { readonly hostId: string },
+): HostLogin {
   return { hostId, asRoot: place === 'system' };
 }
 
-export function hostPort(hosts: Pick<Hosts, 'get' | 'gather' | 'isReachable'>, transport: HostTransport): HostPort {
+export function hostPort(
+  hosts: Pick<HostRegistry, 'get' | 'gather' | 'isReachable'>,
+  transport: HostTransport,
+): HostPort {
   const logged = async <T>(call: HostCall, name: string, work: (session: HostSession) => Promise<T>): Promise<T> => {
     const { login, signal, log, what = name } = call;
     const session = await transport.open(login, signal);

@@ -3,7 +3,7 @@ import { sh } from '../ssh/basics/shell-command.ts';
 import { noOutput, type ReadingScript } from './script.ts';
 
 /** Shows that the host answers now. An open connection does not: it may be to a host that has just vanished. */
-export const answer: ReadingScript<null, void> = {
+export const pingHost: ReadingScript<null, void> = {
   name: 'answer',
   effect: 'reads',
   shell: () => ({ command: sh`true` }),

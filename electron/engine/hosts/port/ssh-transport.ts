@@ -1,15 +1,18 @@
 /** Carries the port's calls over the hosts' SSH connections. */
 import { open } from 'node:fs/promises';
 import { deflateSync } from 'node:zlib';
-import type { Hosts } from '../registry/hosts.ts';
-import type { Privileges } from '../registry/privileges.ts';
+import type { HostRegistry } from '../registry/hosts.ts';
+import type { HostPrivileges } from '../registry/privileges.ts';
 import { runScript } from '../ssh/run-script.ts';
 import type { Executor } from '../ssh/elevation.ts';
 import { upload } from '../ssh/upload.ts';
 import { nodeUserExecutor } from './as-node-user.ts';
 import type { HostSession, HostTransport } from './transport.ts';
 
-export function sshTransport(hosts: Pick<Hosts, 'connection'>, privileges: Pick<Privileges, 'root'>): HostTransport {
+export function sshTransport(
+  hosts: Pick<HostRegistry, 'connection'>,
+  privileges: Pick<HostPrivileges, 'root'>,
+): HostTransport {
   return {
     open: async ({ hostId, asRoot }, signal) =>
       sshSession(await (asRoot ? privileges.root(hostId, signal) : hosts.connection(hostId, signal))),

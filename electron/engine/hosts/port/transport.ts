@@ -2,7 +2,7 @@
 import type { Writable } from 'node:stream';
 import type { Script, ScriptLimits } from './script.ts';
 
-export interface Login {
+export interface HostLogin {
   readonly hostId: string;
   readonly asRoot: boolean;
 }
@@ -23,7 +23,7 @@ export interface Upload {
   readonly onProgress?: (progress: { sentBytes: number; totalBytes: number }) => void;
 }
 
-export interface Uploaded {
+export interface UploadedFile {
   /** While the host reports this for the file, its content is the same. null: the host had it already. */
   readonly identity: string | null;
 }
@@ -35,10 +35,10 @@ export interface RunOptions extends ScriptLimits {
 
 export interface HostSession {
   run<Input, Output>(script: Script<Input, Output>, input: Input, options: RunOptions): Promise<Output>;
-  upload(file: Upload, signal?: AbortSignal): Promise<Uploaded>;
+  upload(file: Upload, signal?: AbortSignal): Promise<UploadedFile>;
 }
 
 export interface HostTransport {
   /** Connects if necessary. Throws SshError. */
-  open(login: Login, signal?: AbortSignal): Promise<HostSession>;
+  open(login: HostLogin, signal?: AbortSignal): Promise<HostSession>;
 }

@@ -3,38 +3,38 @@
  * connection. Whoever can log in to a node's host owns its data, so the node's own socket needs no key of the cluster
  * and no valid certificate.
  */
-import { hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { localClientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { loginHere } from '../../state/audit/this-console.ts';
+import { localUserAtHost } from '../../state/audit/this-console.ts';
 import type { ClusterKeys, ConsoleTls } from '../../state/certificates/cluster-keys.ts';
 import { endpointOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
-import type { Carrier, EtcdEndpoint, Route } from '../etcd/open-session.ts';
-import type { Hosts } from './hosts.ts';
-import type { Privileges } from './privileges.ts';
+import type { TransportStream, EtcdEndpoint, ConnectionRoute } from '../etcd/open-session.ts';
+import type { HostRegistry } from './hosts.ts';
+import type { HostPrivileges } from './privileges.ts';
 import { openRelay, type RelayTarget, relayCommand } from './relay.ts';
 
-export interface ClientWay extends EtcdEndpoint {
+export interface MemberRoute extends EtcdEndpoint {
   readonly member: StoredMember;
 }
 
 /** It keeps the route of its first connection, so a node that is down later starts no relays. */
-export interface KeptWay extends ClientWay {
+export interface PinnedRoute extends MemberRoute {
   /** null: it has given no connection yet. */
-  readonly routeTaken: () => Route | null;
+  readonly routeTaken: () => ConnectionRoute | null;
 }
 
-export interface ClientWaysParts {
-  readonly hosts: Pick<Hosts, 'get' | 'view'>;
-  readonly privileges: Pick<Privileges, 'channel'>;
+export interface ClientRoutesParts {
+  readonly hosts: Pick<HostRegistry, 'get' | 'view'>;
+  readonly privileges: Pick<HostPrivileges, 'channel'>;
   readonly keysOf: (clusterId: string) => ClusterKeys;
 }
 
-interface Wish {
+interface Request {
   /** null: this console has no key. */
   readonly tls: ConsoleTls | null;
   /** Where the relay ends: at the node's own socket, which gives root's rights, or at its client port. */
   readonly end: 'socket' | 'port';
-  readonly only?: Route;
+  readonly only?: ConnectionRoute;
 }
 
 /** The head start of a client port, unless SSH was needed last time. */
@@ -42,12 +42,12 @@ const SSH_AFTER_MS = 250;
 /** A node that is down from the start makes every attempt fail, and each relay is a process on its host. */
 const RELAY_PAUSE_MS = 2000;
 
-export class ClientWays {
-  readonly #parts: ClientWaysParts;
+export class ClientRoutes {
+  readonly #parts: ClientRoutesParts;
   /** Keyed by node id. */
-  readonly #lastRoutes = new Map<string, Route>();
+  readonly #lastRoutes = new Map<string, ConnectionRoute>();
 
-  constructor(parts: ClientWaysParts) {
+  constructor(parts: ClientRoutesParts) {
     this.#parts = parts;
   }
 
@@ -55,38 +55,39 @@ export class ClientWays {
    * The ways to ask these members with root's rights: first one for each, then those that are left. A member's second
    * way is only worth trying if its first gave no connection.
    */
-  async asConsole(cluster: StoredCluster, members: readonly StoredMember[]): Promise<ClientWay[]> {
+  async asConsole(cluster: StoredCluster, members: readonly StoredMember[]): Promise<MemberRoute[]> {
     const keys = this.#parts.keysOf(cluster.clusterId);
     const tls = (await keys.authorityHere()).pair === null ? null : await keys.consoleTls();
-    const ways = members.map((member) => {
-      const way = (only?: Route) => this.#way(cluster, member, { tls, end: 'socket', ...(only && { only }) });
-      if (tls === null) return [way('tunnel')];
+    const routes = members.map((member) => {
+      const route = (only?: ConnectionRoute) =>
+        this.#route(cluster, member, { tls, end: 'socket', ...(only && { only }) });
+      if (tls === null) return [route('tunnel')];
       // If a port that has just worked falls silent, its host is probably gone, and SSH takes long to notice that.
-      return this.#lastRoutes.get(member.nodeId) === 'direct' ? [way('direct'), way('tunnel')] : [way()];
+      return this.#lastRoutes.get(member.nodeId) === 'direct' ? [route('direct'), route('tunnel')] : [route()];
     });
-    return [...ways.flatMap((all) => all.slice(0, 1)), ...ways.flatMap((all) => all.slice(1))];
+    return [...routes.flatMap((all) => all.slice(0, 1)), ...routes.flatMap((all) => all.slice(1))];
   }
 
   /** One way for each member that ends at its client port, as a client's does. */
-  async toPorts(cluster: StoredCluster, members: readonly StoredMember[]): Promise<KeptWay[]> {
+  async toPorts(cluster: StoredCluster, members: readonly StoredMember[]): Promise<PinnedRoute[]> {
     const tls = await this.#parts.keysOf(cluster.clusterId).consoleTls();
     return members.map((member) => this.toPort(cluster, member, tls));
   }
 
-  toPort(cluster: StoredCluster, member: StoredMember, tls: ConsoleTls): KeptWay {
-    return this.#way(cluster, member, { tls, end: 'port' });
+  toPort(cluster: StoredCluster, member: StoredMember, tls: ConsoleTls): PinnedRoute {
+    return this.#route(cluster, member, { tls, end: 'port' });
   }
 
   /** A connection to the member's client port from its own host. No firewall between the two is in the way. */
-  fromHost(cluster: StoredCluster, member: StoredMember, signal: AbortSignal): Promise<Carrier> {
+  fromHost(cluster: StoredCluster, member: StoredMember, signal: AbortSignal): Promise<TransportStream> {
     return this.#relay({ cluster, member, targets: [portOf(member)] }, signal);
   }
 
-  #way(cluster: StoredCluster, member: StoredMember, wish: Wish): KeptWay {
+  #route(cluster: StoredCluster, member: StoredMember, request: Request): PinnedRoute {
     const { hosts } = this.#parts;
     const { nodeId, hostId } = member;
-    const isHostLost = () => wish.tls !== null && hosts.view(hostId).reachability.state === 'unreachable';
-    let taken: Route | null = null;
+    const isHostLost = () => request.tls !== null && hosts.view(hostId).reachability.state === 'unreachable';
+    let taken: ConnectionRoute | null = null;
     let failed: { error: unknown; atMs: number } | null = null;
     const tunnel = {
       name: `SSH to ${hosts.get(hostId).name}`,
@@ -94,15 +95,15 @@ export class ClientWays {
       open: async (signal: AbortSignal) => {
         if (isHostLost()) throw new Error('the host is unreachable');
         if (taken === null && failed !== null && performance.now() - failed.atMs < RELAY_PAUSE_MS) throw failed.error;
-        return this.#relay({ cluster, member, targets: targetsOf(cluster, member, wish) }, signal).catch(
+        return this.#relay({ cluster, member, targets: targetsOf(cluster, member, request) }, signal).catch(
           (error: unknown) => {
             failed = { error, atMs: performance.now() };
             throw error;
           },
         );
       },
-      onlyRoute: () => wish.only ?? taken,
-      onRoute: (route: Route) => {
+      onlyRoute: () => request.only ?? taken,
+      onRoute: (route: ConnectionRoute) => {
         taken = route;
         // This computer may have moved to another network, so no other port is relied on either.
         if (route === 'tunnel' && this.#lastRoutes.get(nodeId) === 'direct') this.#lastRoutes.clear();
@@ -112,9 +113,9 @@ export class ClientWays {
     return {
       member,
       endpoint: endpointOf(member),
-      tls: wish.tls,
+      tls: request.tls,
       tunnel,
-      operator: loginHere(),
+      operator: localUserAtHost(),
       routeTaken: () => taken,
     };
   }
@@ -122,7 +123,7 @@ export class ClientWays {
   async #relay(
     { cluster, member, targets }: { cluster: StoredCluster; member: StoredMember; targets: readonly RelayTarget[] },
     signal: AbortSignal,
-  ): Promise<Carrier> {
+  ): Promise<TransportStream> {
     const isPlainPort = (target: RelayTarget | undefined) => target !== undefined && 'port' in target && !target.tlsDir;
     const asRoot = cluster.place === 'system' && !targets.every(isPlainPort);
     const how = { command: relayCommand(cluster, targets), asRoot };
@@ -132,9 +133,9 @@ export class ClientWays {
   }
 }
 
-function targetsOf({ place }: StoredCluster, member: StoredMember, { tls, end }: Wish): RelayTarget[] {
+function targetsOf({ place }: StoredCluster, member: StoredMember, { tls, end }: Request): RelayTarget[] {
   if (end === 'port') return [portOf(member)];
-  const node = (place === 'system' ? hostPlace('system') : hostPlace('home', '.')).node(member.nodeId);
+  const node = (place === 'system' ? hostPaths('system') : hostPaths('home', '.')).node(member.nodeId);
   // Nodes of earlier releases have no socket. They admit their own peer certificate, as a client without a user.
   return [{ path: node.apiSocket }, { ...portOf(member), ...(tls === null && { tlsDir: node.tlsDir }) }];
 }

@@ -24,7 +24,7 @@ export async function settleEach<H, R>(
 }
 
 /** If no host's configuration can be read, throws the first error. */
-export async function resolveAll(
+export async function resolveAllAliases(
   aliases: readonly string[],
   resolve: (alias: string) => Promise<ConfiguredHost>,
 ): Promise<ConfiguredHosts> {

@@ -5,17 +5,17 @@
  */
 import type { Logger } from 'pino';
 import type { HostView } from '../../../contract/model.ts';
-import type { Audit } from '../../state/audit/audit.ts';
+import type { AuditLog } from '../../state/audit/audit.ts';
 import type { CertificateDates } from '../../state/certificates/certificate-dates.ts';
 import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
-import type { KeptCas } from '../../state/certificates/kept-cas.ts';
+import type { CaStore } from '../../state/certificates/kept-cas.ts';
 import type { EngineResources } from '../../state/computer/resources.ts';
-import type { Operations } from '../../state/operations/operations.ts';
+import type { OperationManager } from '../../state/operations/operations.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { Agents } from '../agents/agents.ts';
-import type { ClientWays } from './client-ways.ts';
-import type { Hosts } from './hosts.ts';
-import type { Privileges } from './privileges.ts';
+import type { AgentPool } from '../agents/agents.ts';
+import type { ClientRoutes } from './client-ways.ts';
+import type { HostRegistry } from './hosts.ts';
+import type { HostPrivileges } from './privileges.ts';
 
 export interface HostContext {
   readonly store: FleetStore;
@@ -23,17 +23,17 @@ export interface HostContext {
   /** Milliseconds since 1970. */
   readonly clock: () => number;
   readonly resources: EngineResources;
-  readonly operations: Operations;
-  readonly audit: Audit;
+  readonly operations: OperationManager;
+  readonly audit: AuditLog;
   /** `clusters/` in the state folder. */
   readonly clustersDir: string;
   readonly keysOf: (clusterId: string) => ClusterKeys;
-  readonly cas: KeptCas;
+  readonly cas: CaStore;
   readonly dates: CertificateDates;
-  readonly agents: Agents;
-  readonly hosts: Hosts;
-  readonly privileges: Privileges;
-  readonly ways: ClientWays;
+  readonly agents: AgentPool;
+  readonly hosts: HostRegistry;
+  readonly privileges: HostPrivileges;
+  readonly routes: ClientRoutes;
   /** The host as the shells show it. */
   readonly hostView: (hostId: string) => HostView;
 }

@@ -1,7 +1,7 @@
 /** Reads the file system of a folder on a host, with `df` and /proc/mounts. Every script that needs one uses this. */
 
 /** null: the host does not report it. */
-export interface Disk {
+export interface FileSystemInfo {
   /** Without root's reserve, as in the percentage of `df`. */
   readonly totalBytes: number;
   readonly freeBytes: number;
@@ -17,7 +17,7 @@ export interface Disk {
  * free inodes, type, options and mount point. Names of devices and mount points may contain spaces, so the columns of
  * `df` are counted from the one with the percent sign. Of several mounts at one point, the last one is visible.
  */
-export const diskFunction = String.raw`disk() {
+export const diskShellFunction = String.raw`disk() {
   { df -Pk "$2" && df -Pi "$2"; } 2>/dev/null | awk -v name="$1" -v OFS='\t' '
     {for (at = 5; at < NF && $at !~ /^([0-9]+%|-)$/; at++);}
     NR == 2 {total = sprintf("%.0f", $(at - 2) + $(at - 1)); free = $(at - 1); point = $(++at); while (at < NF) point = point " " $(++at)}
@@ -29,7 +29,7 @@ export const diskFunction = String.raw`disk() {
 }`;
 
 /** The last line that `disk NAME …` has printed. null: the folder is missing, or `df` has failed. */
-export function parseDisk(stdout: string, name: string): Disk | null {
+export function parseDisk(stdout: string, name: string): FileSystemInfo | null {
   const line = stdout.split('\n').findLast((one) => one.startsWith(`disk\t${name}\t`)) ?? '';
   const [, , free = '', total = '', inodes = '', type = '', options = '', mountPoint = ''] = line.split('\t');
   if (!/^-?\d+$/.test(free)) return null;

@@ -3,15 +3,15 @@ import type { HostAddress } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 
-export function twinsOf<H extends HostAddress>(wanted: HostAddress, hosts: readonly H[]): H[] {
+export function duplicateHostsOf<H extends HostAddress>(wanted: HostAddress, hosts: readonly H[]): H[] {
   return hosts.filter((host) => host.name === wanted.name || isSamePlace(host, wanted));
 }
 
-export function isAtOneAddress(one: HostAddress, other: HostAddress): boolean {
+export function hasSameAddress(one: HostAddress, other: HostAddress): boolean {
   return one.address === other.address && one.port === other.port;
 }
 
-export function duplicateHost(wanted: HostAddress, host: StoredHost): FailureError {
+export function duplicateHostError(wanted: HostAddress, host: StoredHost): FailureError {
   const isSameLogin = isSamePlace(host, wanted);
   return new FailureError({
     kind: 'duplicateHost',
@@ -25,7 +25,7 @@ export function duplicateHost(wanted: HostAddress, host: StoredHost): FailureErr
 
 /** The same address may be two hosts if the jump hosts or the aliases differ. */
 function isSamePlace(host: HostAddress, other: HostAddress): boolean {
-  const isSameLogin = isAtOneAddress(host, other) && host.user === other.user;
+  const isSameLogin = hasSameAddress(host, other) && host.user === other.user;
   const isSameAlias = host.alias === other.alias || host.alias === null || other.alias === null;
   return isSameLogin && host.via === other.via && isSameAlias;
 }

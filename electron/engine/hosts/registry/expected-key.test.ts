@@ -1,11 +1,11 @@
 import { execSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { fingerprintOf, type KnownHostLine } from '../ssh/basics/known-hosts.ts';
+import { hostKeyFingerprint, type KnownHostLine } from '../ssh/basics/known-hosts.ts';
 import type { Executor } from '../ssh/elevation.ts';
-import { refuseOtherKey } from './expected-key.ts';
+import { checkExpectedHostKey } from './expected-key.ts';
 
 const keyOf = (name: string) => Buffer.from(`\0\0\0${name}`);
-const expected = fingerprintOf(keyOf('ed25519'));
+const expected = hostKeyFingerprint(keyOf('ed25519'));
 
 function compare({ trusted, onHost }: { trusted: string[]; onHost: string[] }): Promise<void> {
   const lines = trusted.map((name) => ({ publicKey: keyOf(name).toString('base64'), path: 'known' }) as KnownHostLine);
@@ -17,7 +17,7 @@ function compare({ trusted, onHost }: { trusted: string[]; onHost: string[] }): 
       return { exitCode: 0, stdout: execSync(command, { input, encoding: 'utf8' }), stderr: '' };
     },
   };
-  return refuseOtherKey({ name: 'db1', known: { name: 'db1', lines }, connection }, expected);
+  return checkExpectedHostKey({ name: 'db1', known: { name: 'db1', lines }, connection }, expected);
 }
 
 it.for([

@@ -1,20 +1,20 @@
 /** Compares a fingerprint that the operator expects with the keys of a host that is trusted already. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { fingerprintOf } from '../ssh/basics/known-hosts.ts';
+import { hostKeyFingerprint } from '../ssh/basics/known-hosts.ts';
 import { runScript } from '../ssh/run-script.ts';
 import type { Executor } from '../ssh/elevation.ts';
 import type { KnownKeys } from './host-targets.ts';
 
 const PUBLIC_KEYS = 'cat /etc/ssh/ssh_host_*_key.pub 2>/dev/null || true';
 
-const fingerprintOfText = (key: string) => fingerprintOf(Buffer.from(key, 'base64'));
+const fingerprintOfText = (key: string) => hostKeyFingerprint(Buffer.from(key, 'base64'));
 
 /**
  * Throws FailureError `hostKeyMismatch` if none of the host's keys is the expected one. The host may be trusted by a key
  * of another type or by a certificate, so its own list of keys counts too.
  */
-export async function refuseOtherKey(
+export async function checkExpectedHostKey(
   host: { readonly name: string; readonly known: KnownKeys; readonly connection: Executor },
   expected: string,
 ): Promise<void> {
@@ -26,7 +26,7 @@ export async function refuseOtherKey(
   throw new FailureError({
     kind: 'hostKeyMismatch',
     host: host.name,
-    message: `${host.name} is already trusted through ${listed(trusted, 'or') || 'a certificate'}, and it does not have the key ${expected}.`,
+    message: `${host.name} is already trusted through ${formatList(trusted, 'or') || 'a certificate'}, and it does not have the key ${expected}.`,
     nextStep: `If that is the right host, omit the fingerprint.${lines[0] ? ` Otherwise remove its key from ${lines[0].path}.` : ''}`,
   });
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { HostFacts } from '../../../contract/host-facts.ts';
-import { parseLoginLife } from './facts.ts';
+import { parseLingerState } from './facts.ts';
 
 const session = 'cgroup=0::/user.slice/user-1000.slice/session-4.scope\n';
 const logind = (kills: boolean) => `logind=b ${kills}\nlogind=as 0\nlogind=as 0\n`;
@@ -15,5 +15,5 @@ test.for<[string, string, HostFacts['privilege'], string, boolean]>([
   ['logind does not answer', `${session}linger=needsRoot\n`, 'sudo', 'off', false],
   ['sshd without PAM', `cgroup=0::/system.slice/ssh.service\n${logind(true)}`, 'sudo', 'off', false],
 ])('%s', ([, stdout, privilege, lingering, isKilledAtLogout]) => {
-  expect(parseLoginLife(stdout, { user: 'ops', privilege })).toEqual({ lingering, isKilledAtLogout });
+  expect(parseLingerState(stdout, { user: 'ops', privilege })).toEqual({ lingering, isKilledAtLogout });
 });

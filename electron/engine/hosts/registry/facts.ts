@@ -8,23 +8,23 @@ import {
   type NodeAddresses,
 } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { hostLayout, nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { isInSession, killsAtLogout, logindQuestion } from '../../../../cluster-node/shared/formats/logind.ts';
+import { isInSession, killsAtLogout, logindQueryArguments } from '../../../../cluster-node/shared/formats/logind.ts';
 import { type HostFacts, hostFactsSchema } from '../../../contract/host-facts.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import { shellQuote } from '../ssh/basics/shell-command.ts';
-import { type Disk, diskFunction, parseDisk } from './disk.ts';
-import { type OwnAddress, ownAddressLines, parseOwnAddress } from './own-address.ts';
-import { kibibytes, linesAfter, numberIn, parseValues } from './script-output.ts';
+import { type FileSystemInfo, diskShellFunction, parseDisk } from './disk.ts';
+import { type OwnAddress, ownAddressScript, parseOwnAddress } from './own-address.ts';
+import { parseKibibytes, linesAfterPrefix, parseNumber, parseValues } from './script-output.ts';
 
 /** Shell lines that need `$user` and `say`. They start no process on a host without systemd. */
-const lingeringLines = `if [ -d /run/systemd/system ]; then
+const lingerStateScript = `if [ -d /run/systemd/system ]; then
   manager=no
   for socket in /run/user/*/systemd/private; do [ ! -S "$socket" ] || [ ! -O "$socket" ] || manager=yes; done
   if [ $manager = yes ] && [ -e "/var/lib/systemd/linger/$user" ]; then say linger on
   else
     while IFS= read -r line; do say cgroup "$line"; done < /proc/$$/cgroup
-    timeout 5 busctl ${logindQuestion.join(' ')} </dev/null 2>/dev/null | sed 's/^/logind=/'
+    timeout 5 busctl ${logindQueryArguments.join(' ')} </dev/null 2>/dev/null | sed 's/^/logind=/'
     # That systemd reads units only in the home folder of the account.
     if [ $manager = yes ] && [ "$(getent passwd "$user" | cut -d: -f6)" -ef "$HOME" ]; then
       if timeout 5 pkcheck --action-id org.freedesktop.login1.set-self-linger --process $$ </dev/null >/dev/null 2>&1
@@ -46,8 +46,8 @@ export interface GatheredFacts {
   /** Ids of the nodes that are installed in the home folder. */
   readonly homeNodeIds?: readonly string[];
   /** null: unknown. */
-  readonly homeDisk: Disk | null;
-  readonly life: LoginLife;
+  readonly homeDisk: FileSystemInfo | null;
+  readonly life: LingerState;
   /** Where a node would listen for peers. */
   readonly ownAddress: OwnAddress;
   /** Where it would listen for clients, if that is elsewhere. */
@@ -57,7 +57,7 @@ export interface GatheredFacts {
   readonly hostUnixMs: number | null;
 }
 
-export function listeningIn(gathered: Pick<GatheredFacts, 'ownAddress' | 'ownClientAddress'>) {
+export function listenersOf(gathered: Pick<GatheredFacts, 'ownAddress' | 'ownClientAddress'>) {
   return { peer: gathered.ownAddress, client: gathered.ownClientAddress ?? gathered.ownAddress };
 }
 
@@ -93,13 +93,13 @@ first /etc/machine-id; say machineId "$line"
 first /proc/sys/kernel/random/boot_id; say bootId "$line"
 [ -w "$HOME" ] && say homeWritable yes || say homeWritable no
 for file in "$HOME"/${hostLayout.nodeDir('n-*')}/${nodeLayout.config}; do [ ! -f "$file" ] || { file=\${file%/*}; say homeNode "\${file##*/}"; }; done
-${lingeringLines}
-${ownAddressLines(peer)}
-${client === peer ? '' : `{\n${ownAddressLines(client)}\n} | sed 's/^/${OF_CLIENTS}/'`}
+${lingerStateScript}
+${ownAddressScript(peer)}
+${client === peer ? '' : `{\n${ownAddressScript(client)}\n} | sed 's/^/${OF_CLIENTS}/'`}
 [ -d /run/systemd/system ] && say serviceManager systemd || say serviceManager none
 set -- # Some awks end at a file that is not there.
 for file in /proc/net/tcp /proc/net/tcp6 /etc/os-release; do [ ! -f "$file" ] || [ ! -r "$file" ] || set -- "$@" "of=\${file##*/}" "$file"; done
-${diskFunction}
+${diskShellFunction}
 disk home "$HOME"
 [ ! -r /proc/meminfo ] || awk '
   of == "memory" && $1 == "MemTotal:" {print "memoryKib=" $2}
@@ -157,7 +157,7 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
   const [kernelName = '', hostname, kernel, architecture] = raw.uname.split(' ');
   const [homeDevice = '', homeInode = ''] = raw.homeStat.split(' ');
   const homeDisk = parseDisk(stdout, 'home');
-  const ofClients = linesAfter(stdout, OF_CLIENTS);
+  const ofClients = linesAfterPrefix(stdout, OF_CLIENTS);
   return {
     facts: hostFactsSchema.parse({
       os: shellWord(raw.os) || kernelName,
@@ -168,8 +168,8 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
       user: raw.user,
       home: raw.home,
       machineId: raw.machineId || null,
-      cpuCount: numberIn(raw.cpuCount),
-      memoryBytes: kibibytes(raw.memoryKib),
+      cpuCount: parseNumber(raw.cpuCount),
+      memoryBytes: parseKibibytes(raw.memoryKib),
       homeFreeBytes: homeDisk?.freeBytes ?? null,
       serviceManager: raw.serviceManager,
       privilege: raw.privilege,
@@ -177,12 +177,12 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
     }),
     place: { machineId: raw.machineId || null, bootId: raw.bootId || null, homeDevice, homeInode },
     homeWritable: raw.homeWritable === 'yes',
-    homeNodeIds: linesAfter(stdout, 'homeNode='),
+    homeNodeIds: linesAfterPrefix(stdout, 'homeNode='),
     homeDisk,
-    life: parseLoginLife(stdout, raw),
+    life: parseLingerState(stdout, raw),
     ownAddress: parseOwnAddress(stdout),
     ...(ofClients.length > 0 && { ownClientAddress: parseOwnAddress(ofClients.join('\n')) }),
-    listeners: linesAfter(stdout, 'listener=').map(parseListener),
+    listeners: linesAfterPrefix(stdout, 'listener=').map(parseListener),
     hostUnixMs: unixMsOf(raw.clock),
   };
 }
@@ -214,7 +214,7 @@ function shellWord(text: string): string {
   return text.replace(/^(["'])(.*)\1$/, '$2').replaceAll(/\\(.)/g, '$1');
 }
 
-interface LoginLife {
+interface LingerState {
   /**
    * `on`: the login's own systemd starts with the host, and runs while nobody is logged in. `allowed`, `bySudo`: the
    * login can turn that on. `off`: it cannot, or there is no such systemd.
@@ -225,8 +225,11 @@ interface LoginLife {
 }
 
 /** Reads whether processes of a login outlive its logout and a reboot, and whether the login can change that. */
-export function parseLoginLife(stdout: string, { user, privilege }: Pick<HostFacts, 'user' | 'privilege'>): LoginLife {
-  const said = (key: string) => linesAfter(stdout, `${key}=`).join('\n');
+export function parseLingerState(
+  stdout: string,
+  { user, privilege }: Pick<HostFacts, 'user' | 'privilege'>,
+): LingerState {
+  const said = (key: string) => linesAfterPrefix(stdout, `${key}=`).join('\n');
   const linger = said('linger');
   if (linger === 'on') return { lingering: 'on', isKilledAtLogout: false };
   const kills = killsAtLogout(said('logind'), user);

@@ -1,13 +1,13 @@
 /** Changes that operators make to the list of hosts. Each one is recorded in the audit log with its result. */
 import { isDeepStrictEqual } from 'node:util';
 import type { HostRemovalPreview } from '../../../contract/host-removal.ts';
-import { changedLabels, type LabelsChange, MOST_LABELS, showLabels } from '../../../contract/labels.ts';
+import { changedLabels, type LabelsChange, MAX_LABELS, formatLabels } from '../../../contract/labels.ts';
 import type { HostAddress, HostView, NewHost, Operation } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredHost } from '../../state/store/records.ts';
 import type { HostContext } from './context.ts';
 
-export interface HostActsParts extends HostContext {
+export interface HostActionParts extends HostContext {
   /** The running operation that is changing the cluster. */
   readonly conflictOn: (cluster: StoredCluster) => Operation | null;
   /** Forgets the nodes on a host that will never return. */
@@ -15,9 +15,9 @@ export interface HostActsParts extends HostContext {
   readonly previewRemoval: (hostId: string) => Promise<HostRemovalPreview>;
 }
 
-type Way = { readonly [K in 'transport' | 'via']?: HostAddress[K] | undefined };
+type Route = { readonly [K in 'transport' | 'via']?: HostAddress[K] | undefined };
 
-export async function addHost({ audit, hosts }: HostActsParts, host: NewHost): Promise<string> {
+export async function addHost({ audit, hosts }: HostActionParts, host: NewHost): Promise<string> {
   const act = { kind: 'hostAdd', title: `Add host ${host.name}`, host: host.name, address: host.address };
   const login = `${host.user}@${host.address}, port ${host.port}`;
   const say = ({ reachability: { state, failure } }: HostView) => {
@@ -28,7 +28,7 @@ export async function addHost({ audit, hosts }: HostActsParts, host: NewHost): P
   return (await audit.act(act, () => hosts.add(host), say)).hostId;
 }
 
-export async function trustKey({ audit, hosts }: HostActsParts, hostId: string, fingerprint: string): Promise<void> {
+export async function trustKey({ audit, hosts }: HostActionParts, hostId: string, fingerprint: string): Promise<void> {
   const { name } = hosts.get(hostId);
   const act = { kind: 'hostKeyTrust', title: `Trust the host key of ${name}`, host: name };
   await audit.act(
@@ -39,7 +39,7 @@ export async function trustKey({ audit, hosts }: HostActsParts, hostId: string, 
 }
 
 /** Omitted settings stay as they are. Throws FailureError `busy` while an operation needs the connection. */
-export async function setHostWay(parts: HostActsParts, hostId: string, given: Way): Promise<void> {
+export async function setHostRoute(parts: HostActionParts, hostId: string, given: Route): Promise<void> {
   const { audit, hosts, privileges } = parts;
   const host = hosts.get(hostId);
   refuseWhileWorkedOn(parts, host);
@@ -54,19 +54,19 @@ export async function setHostWay(parts: HostActsParts, hostId: string, given: Wa
 
 /** Throws FailureError `refused` for too many labels. */
 export async function labelHost(
-  { audit, hosts, store }: HostActsParts,
+  { audit, hosts, store }: HostActionParts,
   hostId: string,
   change: LabelsChange,
 ): Promise<void> {
   const { name, labels: before } = hosts.get(hostId);
   const labels = changedLabels(before, change);
   if (isDeepStrictEqual(labels, before)) return;
-  const shown = showLabels({ labels });
-  if (shown.length > MOST_LABELS)
+  const shown = formatLabels({ labels });
+  if (shown.length > MAX_LABELS)
     throw new FailureError({
       kind: 'refused',
       host: name,
-      message: `${name} would have ${shown.length} labels, but a host can have at most ${MOST_LABELS}.`,
+      message: `${name} would have ${shown.length} labels, but a host can have at most ${MAX_LABELS}.`,
       nextStep: 'Remove a label first.',
     });
   await audit.act(
@@ -78,7 +78,7 @@ export async function labelHost(
 
 /** `isGone`: the host will never return, so its nodes are forgotten as well. */
 export async function removeHost(
-  parts: HostActsParts,
+  parts: HostActionParts,
   hostId: string,
   { isGone, confirmName }: { isGone: boolean; confirmName: string | null },
 ): Promise<void> {
@@ -94,7 +94,7 @@ export async function removeHost(
 }
 
 /** `Hosts.remove` itself refuses a host with a node of the store. */
-async function refuseUnlisted({ store, previewRemoval }: HostActsParts, { hostId, name }: StoredHost): Promise<void> {
+async function refuseUnlisted({ store, previewRemoval }: HostActionParts, { hostId, name }: StoredHost): Promise<void> {
   if (store.listMembersOnHost(hostId).length > 0) return;
   const { unlisted, warnings } = await previewRemoval(hostId);
   if (unlisted.length === 0) return;
@@ -108,7 +108,7 @@ async function refuseUnlisted({ store, previewRemoval }: HostActsParts, { hostId
 }
 
 /** A running operation must not lose its connection. */
-function refuseWhileWorkedOn({ store, conflictOn }: HostActsParts, host: StoredHost): void {
+function refuseWhileWorkedOn({ store, conflictOn }: HostActionParts, host: StoredHost): void {
   const clusters = store.listMembersOnHost(host.hostId).map(({ clusterId }) => store.cluster(clusterId));
   const [running] = clusters.flatMap((cluster) => conflictOn(cluster) ?? []);
   if (running === undefined) return;

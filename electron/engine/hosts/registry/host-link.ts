@@ -10,7 +10,7 @@ export interface HostLink {
   watch(host: StoredHost, listener: (state: HostConnectionState) => void): () => void;
   /** Connects if necessary. Throws SshError. */
   reach(host: StoredHost, signal?: AbortSignal): Promise<ReachedHost>;
-  /** Like `logInAnew`, on a connection of its own. */
+  /** Like `tryNewLogin`, on a connection of its own. */
   tryOut(login: NewLogin): Promise<GatheredFacts>;
 }
 

@@ -29,7 +29,7 @@ async function workFor(layout: string, hosts: number): Promise<number> {
   );
   const glob = vi.fn(async (pattern: string) => (pattern.endsWith('*') ? [...files.keys()] : [pattern]));
   const listHosts = vi.fn(() => []);
-  const split = vi.spyOn(words, 'argumentsOf');
+  const split = vi.spyOn(words, 'splitArguments');
   split.mockClear();
   const world = realWorld({ home: '/home', files: [{ path: '/config', kind: 'user' }], read, glob });
   const options = { world, store: { listHosts } } as unknown as HostTargetsOptions;
@@ -58,7 +58,7 @@ it('logs in with what a command has listed, while consoles and other commands se
   onTestFinished(() => presentCallers.clear());
   for (const caller of callers.slice(0, 2)) await onBehalfOf(caller, () => targets.listConfigured());
   text = 'Host db\n Port 2\n HostKeyAlias second\n';
-  const look = async () => `${(await targets.resolve('db')).port} ${(await targets.of(host)).hostKeyAlias}`;
-  const seen = await Promise.all(callers.map((caller) => onBehalfOf(caller, look)));
+  const poll = async () => `${(await targets.resolve('db')).port} ${(await targets.of(host)).hostKeyAlias}`;
+  const seen = await Promise.all(callers.map((caller) => onBehalfOf(caller, poll)));
   expect(seen).toEqual(['1 first', '2 second', '2 second']);
 });

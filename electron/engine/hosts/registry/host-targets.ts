@@ -1,25 +1,25 @@
 /** Determines how to log in to each host, from its record and the SSH configuration. */
 import { join } from 'node:path';
 import type { ConfiguredHost } from '../../../contract/login.ts';
-import { type Caller, currentCaller } from '../../state/computer/caller.ts';
+import { type EngineCaller, currentCaller } from '../../state/computer/caller.ts';
 import { systemSshDir } from '../../state/computer/folders.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { type KnownHostLine, knownHostName, knownKeysOf } from '../ssh/basics/known-hosts.ts';
 import { type SshTarget, targetKey, targetLabel } from '../ssh/basics/target.ts';
-import { type ConfigSnapshot, snapshotOf } from '../ssh/config/config-files.ts';
-import { configuredTarget, type TargetWish } from '../ssh/config/configured-target.ts';
-import type { ConfigWorld } from '../ssh/config/world.ts';
+import { type ConfigSnapshot, configSnapshotOf } from '../ssh/config/config-files.ts';
+import { configuredTarget, type TargetRequest } from '../ssh/config/configured-target.ts';
+import type { SshConfigEnvironment } from '../ssh/config/world.ts';
 import { addKnownKeys, readKnownHosts } from '../ssh/keys/host-keys.ts';
 import { knownHostsPathsOf } from '../ssh/ssh2/connect.ts';
-import { type ConfiguredHosts, configuredHostOf, resolveAll } from './configured-hosts.ts';
+import { type ConfiguredHosts, configuredHostOf, resolveAllAliases } from './configured-hosts.ts';
 import { loginSecrets, type SecretSources } from './login-secrets.ts';
 
 export interface HostTargetsOptions {
   readonly store: FleetStore;
   readonly secretSources: SecretSources;
-  /** See `HostsOptions`. */
-  readonly world: ConfigWorld;
+  /** See `HostRegistryOptions`. */
+  readonly world: SshConfigEnvironment;
   readonly knownHostsPath: string;
   readonly labKnownHostsPath: string | null;
 }
@@ -32,7 +32,7 @@ export interface KnownKeys {
 
 export class HostTargets {
   readonly #options: HostTargetsOptions;
-  readonly #listedFor = new WeakMap<Caller, ConfigSnapshot>();
+  readonly #listedFor = new WeakMap<EngineCaller, ConfigSnapshot>();
   /** Synod's own file comes first. */
   readonly knownHostsPaths: readonly string[];
 
@@ -61,13 +61,13 @@ export class HostTargets {
    * The configuration is read for each login, so changes apply to the next one. Only a command that has listed hosts
    * keeps what it has read, or an import would read all hosts' files for each host.
    */
-  get #world(): ConfigWorld {
+  get #world(): SshConfigEnvironment {
     const caller = currentCaller();
     return (caller && this.#listedFor.get(caller)) ?? this.#options.world;
   }
 
   async #readForList(): Promise<ConfigSnapshot> {
-    const snapshot = await snapshotOf(this.#options.world);
+    const snapshot = await configSnapshotOf(this.#options.world);
     const caller = currentCaller();
     if (caller?.isConsole === false) this.#listedFor.set(caller, snapshot);
     return snapshot;
@@ -78,10 +78,10 @@ export class HostTargets {
     const { address: hostName, port, user, name, auth, via, transport } = host;
     const secrets = loginSecrets(host, sources);
     const overrides = { hostName, port, user, proxyJump: via ?? undefined };
-    const wish = { alias: host.alias ?? host.address, name, overrides, auth, transport };
+    const request = { alias: host.alias ?? host.address, name, overrides, auth, transport };
     // Lab hosts have addresses of this computer and keys that Synod created, so the SSH configuration is not for them.
     const isLab = host.origin === 'lab';
-    const target = await configuredTarget(wish, secrets, isLab ? { ...this.#options.world, files: [] } : world);
+    const target = await configuredTarget(request, secrets, isLab ? { ...this.#options.world, files: [] } : world);
     // The address always comes from the record. A later change of the configuration must not connect to a different
     // host.
     return { ...target, address: host.address, ...this.#labKnownHosts(host), ...(await this.#ownName(host)) };
@@ -151,15 +151,15 @@ export class HostTargets {
   async listConfigured(): Promise<ConfiguredHosts> {
     const snapshot = await this.#readForList();
     const resolve = this.#resolver(snapshot);
-    return await resolveAll(snapshot.aliases, (alias) => resolve(asConfigured(alias)));
+    return await resolveAllAliases(snapshot.aliases, (alias) => resolve(asConfigured(alias)));
   }
 
   /** Like `resolve`, for many hosts with settings of their own. Reads the SSH configuration once. */
-  async describer(): Promise<(wish: TargetWish) => Promise<ConfiguredHost>> {
+  async describer(): Promise<(request: TargetRequest) => Promise<ConfiguredHost>> {
     return this.#resolver(await this.#readForList());
   }
 
-  #resolver(world: ConfigWorld): (wish: TargetWish) => Promise<ConfiguredHost> {
+  #resolver(world: SshConfigEnvironment): (request: TargetRequest) => Promise<ConfiguredHost> {
     const { store, secretSources } = this.#options;
     const hosts = store.listHosts();
     const byAlias = Map.groupBy(hosts, ({ alias }) => alias);
@@ -172,10 +172,10 @@ export class HostTargets {
       }
       return null;
     };
-    return async (wish) => {
-      const { alias, overrides } = wish;
+    return async (request) => {
+      const { alias, overrides } = request;
       const secrets = loginSecrets({ hostId: '', name: alias }, secretSources);
-      const target = await configuredTarget(wish, secrets, world);
+      const target = await configuredTarget(request, secrets, world);
       // With another port, user or jump host, the same alias may be another host.
       const namesake = Object.values(overrides).some(Boolean) ? undefined : byAlias.get(alias)?.[0];
       return configuredHostOf({ alias, target, twin: namesake ?? (await reachedBy(target)) });
@@ -183,4 +183,4 @@ export class HostTargets {
   }
 }
 
-const asConfigured = (alias: string): TargetWish => ({ alias, overrides: {}, auth: { kind: 'default' } });
+const asConfigured = (alias: string): TargetRequest => ({ alias, overrides: {}, auth: { kind: 'default' } });

@@ -12,28 +12,34 @@ import type { StoredHost } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { runScript } from '../ssh/run-script.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
-import type { ConfigWorld } from '../ssh/config/world.ts';
+import type { SshConfigEnvironment } from '../ssh/config/world.ts';
 import type { HostConnection, HostConnectionState } from '../ssh/connection.ts';
 import { trustHostKey } from '../ssh/keys/host-keys.ts';
 import { SshPool } from '../ssh/pool.ts';
-import { duplicateHost, isAtOneAddress, twinsOf } from './duplicate-host.ts';
-import { refuseOtherKey } from './expected-key.ts';
+import { duplicateHostError, hasSameAddress, duplicateHostsOf } from './duplicate-host.ts';
+import { checkExpectedHostKey } from './expected-key.ts';
 import { factsScript, type GatheredFacts, parseFacts } from './facts.ts';
-import { hostInUse } from './host-in-use.ts';
+import { hostInUseError } from './host-in-use.ts';
 import type { HostLink } from './host-link.ts';
 import { HostTargets } from './host-targets.ts';
-import { type SecretSources, secretsOnTrial } from './login-secrets.ts';
-import { logInAnew, type NewLogin } from './new-login.ts';
-import type { Prompts } from './prompts.ts';
-import { nextReachability, type Reachability, reachabilityOf, unknownReachability, withDoubt } from './reachability.ts';
+import { type SecretSources, provisionalSecrets } from './login-secrets.ts';
+import { tryNewLogin, type NewLogin } from './new-login.ts';
+import type { PromptQueue } from './prompts.ts';
+import {
+  nextReachability,
+  type Reachability,
+  reachabilityOf,
+  unknownReachability,
+  markUnusable,
+} from './reachability.ts';
 import type { SecretStore } from './secrets.ts';
 
-export interface HostsOptions {
+export interface HostRegistryOptions {
   readonly store: FleetStore;
   readonly secrets: SecretStore;
-  readonly prompts: Prompts;
+  readonly prompts: PromptQueue;
   /** Where the SSH configuration is read from. */
-  readonly world: ConfigWorld;
+  readonly world: SshConfigEnvironment;
   /** Synod's known_hosts file in the state folder. */
   readonly knownHostsPath: string;
   /** The lab's known_hosts file. New labs have the same addresses with new keys. null: there is no lab. */
@@ -56,8 +62,8 @@ interface LiveHost {
   unsubscribe: () => void;
 }
 
-export class Hosts {
-  readonly #options: HostsOptions;
+export class HostRegistry {
+  readonly #options: HostRegistryOptions;
   readonly #pool: SshPool;
   readonly #link: HostLink;
   readonly #secretSources: SecretSources;
@@ -70,7 +76,7 @@ export class Hosts {
   /** Counts login trials. Each uses its own connection, which it closes at the end. */
   #trials = 0;
 
-  constructor(options: HostsOptions) {
+  constructor(options: HostRegistryOptions) {
     this.#options = options;
     this.#secretSources = { secrets: options.secrets, prompts: options.prompts, answered: new Map() };
     this.targets = new HostTargets({ ...options, secretSources: this.#secretSources });
@@ -96,8 +102,8 @@ export class Hosts {
       tryOut: async (login) => {
         const { wanted, secret } = login;
         const key = `${wanted.hostId}, trial ${++this.#trials}`;
-        const secrets = secretsOnTrial(this.#secretSources.secrets, { hostId: wanted.hostId, secret });
-        return logInAnew(login, {
+        const secrets = provisionalSecrets(this.#secretSources.secrets, { hostId: wanted.hostId, secret });
+        return tryNewLogin(login, {
           target: await this.targets.of(wanted, { ...this.#secretSources, secrets }),
           connect: (to) => this.#pool.connection(to, { key }),
           targets: this.targets,
@@ -147,11 +153,11 @@ export class Hosts {
     return true;
   }
 
-  /** Adds the host and tries to connect. It is added even if that fails. Throws FailureError `duplicateHost`. */
+  /** Adds the host and tries to connect. It is added even if that fails. Throws FailureError `duplicateHostError`. */
   async add(given: NewHost, origin: StoredHost['origin'] = 'operator'): Promise<HostView> {
     const address = hostAddressSchema.parse(given);
-    const [twin] = twinsOf(address, this.#options.store.listHosts());
-    if (twin !== undefined) throw duplicateHost(address, twin);
+    const [twin] = duplicateHostsOf(address, this.#options.store.listHosts());
+    if (twin !== undefined) throw duplicateHostError(address, twin);
     const host: StoredHost = {
       ...address,
       hostId: newId('h'),
@@ -171,9 +177,9 @@ export class Hosts {
    * different keys.
    */
   async #refuseOthersAt(wanted: HostAddress, host: StoredHost): Promise<void> {
-    for (const other of twinsOf(wanted, this.#othersThan(host)))
+    for (const other of duplicateHostsOf(wanted, this.#othersThan(host)))
       if (other.name === wanted.name || !(await this.targets.areDifferent(host, other)))
-        throw duplicateHost(wanted, other);
+        throw duplicateHostError(wanted, other);
   }
 
   #othersThan({ hostId }: StoredHost): StoredHost[] {
@@ -182,7 +188,7 @@ export class Hosts {
 
   /**
    * Changes address, port, user, jump hosts or transport, and connects. Throws FailureError `notFound`, and
-   * `duplicateHost` if the fleet has that host already. `secret`: password or passphrase for the new login. null:
+   * `duplicateHostError` if the fleet has that host already. `secret`: password or passphrase for the new login. null:
    * delete the stored one. `also`: further changes in the same transaction.
    */
   async move(
@@ -195,8 +201,8 @@ export class Hosts {
     await this.#refuseOthersAt(moved, host);
     if (secret === null) await this.#options.secrets.delete(hostId);
     else if (secret !== undefined) await this.#options.secrets.set(hostId, secret);
-    if (!isAtOneAddress(moved, host) || moved.alias !== host.alias) {
-      const others = this.#othersThan(host).filter((other) => isAtOneAddress(moved, other));
+    if (!hasSameAddress(moved, host) || moved.alias !== host.alias) {
+      const others = this.#othersThan(host).filter((other) => hasSameAddress(moved, other));
       for (const one of [host, ...others]) await this.targets.keepKeys(one);
     }
     this.#options.store.transaction(() => {
@@ -210,7 +216,7 @@ export class Hosts {
     await this.#tryGather(hostId);
   }
 
-  /** Like `logInAnew`, while the present connection stays open. Also throws FailureError `duplicateHost`. */
+  /** Like `tryNewLogin`, while the present connection stays open. Also throws FailureError `duplicateHostError`. */
   async tryOut(login: Omit<NewLogin, 'before'>): Promise<GatheredFacts> {
     const { wanted } = login;
     const before = this.get(wanted.hostId);
@@ -218,8 +224,8 @@ export class Hosts {
     try {
       return await this.#link.tryOut({ ...login, before });
     } catch (error) {
-      const [twin] = twinsOf(wanted, this.#othersThan(before));
-      throw twin !== undefined && failureOf(error).kind === 'otherMachine' ? duplicateHost(wanted, twin) : error;
+      const [twin] = duplicateHostsOf(wanted, this.#othersThan(before));
+      throw twin !== undefined && failureOf(error).kind === 'otherMachine' ? duplicateHostError(wanted, twin) : error;
     }
   }
 
@@ -231,7 +237,7 @@ export class Hosts {
     const host = this.get(hostId);
     if (this.isReachable(hostId)) {
       const [known, connection] = await Promise.all([this.targets.knownKeys(host), this.connection(hostId)]);
-      await refuseOtherKey({ name: host.name, known, connection }, fingerprint);
+      await checkExpectedHostKey({ name: host.name, known, connection }, fingerprint);
       return this.view(hostId);
     }
     const state = this.#pool.known(this.targets.bare(host), hostId).state;
@@ -276,7 +282,7 @@ export class Hosts {
       return await this.#ask(hostId, signal, options);
     } catch (error) {
       const live = this.#live.get(hostId);
-      if (live) live.reachability = withDoubt(live.reachability, failureOf(error), this.#options.clock());
+      if (live) live.reachability = markUnusable(live.reachability, failureOf(error), this.#options.clock());
       this.#listeners.tell(hostId);
       throw error;
     }
@@ -309,11 +315,11 @@ export class Hosts {
     return this.#live.get(hostId)?.gathered ?? null;
   }
 
-  /** Throws FailureError `hostInUse` if the host has a node. */
+  /** Throws FailureError `hostInUseError` if the host has a node. */
   async remove(hostId: string): Promise<void> {
     const host = this.get(hostId);
     const [member] = this.#options.store.listMembersOnHost(hostId);
-    if (member !== undefined) throw hostInUse(this.#options.store, host, member);
+    if (member !== undefined) throw hostInUseError(this.#options.store, host, member);
     this.#live.get(hostId)?.unsubscribe();
     this.#live.delete(hostId);
     this.#pool.remove(hostId);

@@ -2,15 +2,15 @@
 import { type ShellCommand, ShellFragment, sh } from '../ssh/basics/shell-command.ts';
 
 /** Exit code if the host has neither Python nor Perl. */
-export const NO_INTERPRETER = 90;
+export const NO_INTERPRETER_EXIT_CODE = 90;
 
 /** The command replaces or ends its shell. */
-export function interpreted(programs: { python: string; perl: string }, args: readonly string[]): ShellCommand {
+export function pythonOrPerlCommand(programs: { python: string; perl: string }, args: readonly string[]): ShellCommand {
   const python = new ShellFragment(sh`-c ${programs.python} ${args}`);
   const perl = new ShellFragment(sh`-e ${programs.perl} ${args}`);
   return sh`for python in python3 /usr/libexec/platform-python; do
 command -v $python >/dev/null 2>&1 && $python -c 'import sys' >/dev/null 2>&1 && exec $python ${python}
 done
 command -v perl >/dev/null 2>&1 && exec perl ${perl}
-exit ${NO_INTERPRETER}`;
+exit ${NO_INTERPRETER_EXIT_CODE}`;
 }

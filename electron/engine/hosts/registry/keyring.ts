@@ -6,7 +6,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { desktop } from '../../state/computer/system.ts';
+import { desktopConventions } from '../../state/computer/system.ts';
 import { memorySecretStore, type SecretStore } from './secrets.ts';
 
 const TOOL = 'secret-tool';
@@ -21,7 +21,7 @@ export async function keyringOrMemory(): Promise<SecretStore> {
 }
 
 async function hasKeyring(): Promise<boolean> {
-  if (!desktop.usesSecretService || !process.env['DBUS_SESSION_BUS_ADDRESS']) return false;
+  if (!desktopConventions.usesSecretService || !process.env['DBUS_SESSION_BUS_ADDRESS']) return false;
   try {
     // This finds no secret. It prints an error only if there is no keyring.
     const { stderr } = await run(['lookup', ...attributes('probe:')], { timeoutMs: PROBE_TIMEOUT_MS });

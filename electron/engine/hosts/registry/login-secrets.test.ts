@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { loginSecrets, secretsOnTrial } from './login-secrets.ts';
-import { Prompts } from './prompts.ts';
+import { loginSecrets, provisionalSecrets } from './login-secrets.ts';
+import { PromptQueue } from './prompts.ts';
 import { memorySecretStore } from './secrets.ts';
 
 it.for([['new'], [null]] as const)(
@@ -9,8 +9,8 @@ it.for([['new'], [null]] as const)(
     const host = { hostId: 'h-aaaaaaaa', name: 'db1' };
     const live = memorySecretStore();
     await live.set(host.hostId, 'old');
-    const secrets = secretsOnTrial(live, { hostId: host.hostId, secret });
-    const password = loginSecrets(host, { secrets, prompts: new Prompts(), answered: new Map() }).password(
+    const secrets = provisionalSecrets(live, { hostId: host.hostId, secret });
+    const password = loginSecrets(host, { secrets, prompts: new PromptQueue(), answered: new Map() }).password(
       'ops@db1:22',
     );
     expect(await password(false)).toBe(secret ?? 'old');

@@ -4,12 +4,12 @@
  * to the system's store for secrets, if there is one. Secrets are never in logs or errors.
  */
 import type { LoginSecrets, SecretCallback } from '../ssh/basics/target.ts';
-import type { Prompts } from './prompts.ts';
+import type { PromptQueue } from './prompts.ts';
 import type { SecretStore } from './secrets.ts';
 
 export interface SecretSources {
   readonly secrets: SecretStore;
-  readonly prompts: Prompts;
+  readonly prompts: PromptQueue;
   /** Answers by subject. All hosts share them, so that the same key is asked for only once. */
   readonly answered: Map<string, string>;
 }
@@ -18,7 +18,10 @@ export interface SecretSources {
  * For a trial login. Does not change the secret that was given for the host. `secret`: used instead of it. null: use
  * the given one.
  */
-export function secretsOnTrial(secrets: SecretStore, { hostId, secret }: { hostId: string; secret: string | null }) {
+export function provisionalSecrets(
+  secrets: SecretStore,
+  { hostId, secret }: { hostId: string; secret: string | null },
+) {
   let wasWrong = false;
   return {
     persistent: secrets.persistent,

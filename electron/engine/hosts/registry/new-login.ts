@@ -16,8 +16,8 @@ import { SshError } from '../ssh/basics/ssh-error.ts';
 import type { SshTarget } from '../ssh/basics/target.ts';
 import type { HostConnection } from '../ssh/connection.ts';
 import { addKnownKeys, trustHostKey } from '../ssh/keys/host-keys.ts';
-import { isAtOneAddress } from './duplicate-host.ts';
-import { refuseOtherKey } from './expected-key.ts';
+import { hasSameAddress } from './duplicate-host.ts';
+import { checkExpectedHostKey } from './expected-key.ts';
 import { factsScript, type GatheredFacts, parseFacts } from './facts.ts';
 import type { HostTargets, KnownKeys } from './host-targets.ts';
 
@@ -38,7 +38,7 @@ export interface NewLoginParts {
 }
 
 /** Throws SshError, FailureError `otherMachine`. */
-export async function logInAnew(login: NewLogin, parts: NewLoginParts): Promise<GatheredFacts> {
+export async function tryNewLogin(login: NewLogin, parts: NewLoginParts): Promise<GatheredFacts> {
   const { before, wanted } = login;
   const known = await parts.targets.knownKeys(before);
   const folder = await mkdtemp(join(tmpdir(), 'synod-'));
@@ -52,11 +52,11 @@ export async function logInAnew(login: NewLogin, parts: NewLoginParts): Promise<
     const stdout = await runScript(connection, { name: 'facts', effect: 'reads', shell });
     const gathered = parseFacts(stdout, { host: wanted.name, nowUnixMs: parts.clock() });
     const [was, is] = [before.facts?.machineId ?? null, gathered.facts.machineId];
-    const isSameWay = isAtOneAddress(wanted, before) && wanted.via === before.via && wanted.alias === before.alias;
-    if (!isSameWay && was !== null && is !== null && was !== is)
+    const isSameRoute = hasSameAddress(wanted, before) && wanted.via === before.via && wanted.alias === before.alias;
+    if (!isSameRoute && was !== null && is !== null && was !== is)
       throw otherMachine(login, `its machine ID is ${is}, but ${before.name} has the ID ${was}`);
     if (login.fingerprint !== null && known.lines.length > 0)
-      await refuseOtherKey({ name: before.name, known, connection }, login.fingerprint);
+      await checkExpectedHostKey({ name: before.name, known, connection }, login.fingerprint);
     return gathered;
   } finally {
     await rm(folder, { recursive: true, force: true });

@@ -3,7 +3,7 @@
  * IPv6 link-local (else the first), and binds a socket to it.
  */
 import { shellQuote } from '../ssh/basics/shell-command.ts';
-import { interpreted, NO_INTERPRETER } from './interpreted.ts';
+import { pythonOrPerlCommand, NO_INTERPRETER_EXIT_CODE } from './interpreted.ts';
 
 export interface OwnAddress {
   /**
@@ -58,7 +58,7 @@ export function isLocalOnly(address: string): boolean {
  * Shell lines that need `say`. They start no process for the address at which SSH has arrived, nor for a loopback
  * address that was given as such: those are of hosts on one machine.
  */
-export function ownAddressLines(address: string): string {
+export function ownAddressScript(address: string): string {
   if (isLocalOnly(address)) return `say bind ${shellQuote(`given ${address}`)}`;
   return `${chosenAddress}
 address=${shellQuote(address)}
@@ -66,8 +66,8 @@ set -- \${SSH_CONNECTION:-}
 say reachedAt "\${3:-}"
 if [ "\${3:-}" = "$address" ]; then say bind "given $address"
 else
-  (${interpreted({ python, perl }, [address])}) </dev/null 2>/dev/null
-  [ $? != ${NO_INTERPRETER} ] || say bind "untried $(timeout ${WITHIN_SECONDS} getent ahosts "$address" 2>/dev/null | chosen_address)"
+  (${pythonOrPerlCommand({ python, perl }, [address])}) </dev/null 2>/dev/null
+  [ $? != ${NO_INTERPRETER_EXIT_CODE} ] || say bind "untried $(timeout ${WITHIN_SECONDS} getent ahosts "$address" 2>/dev/null | chosen_address)"
   awk -v name="$address" '{sub(/#.*/, ""); for (at = 2; at <= NF; at++) if (tolower($at) == tolower(name)) print "hostsLine=" NR, $1}' /etc/hosts 2>/dev/null
 fi`;
 }
@@ -85,14 +85,14 @@ export function parseOwnAddress(stdout: string): OwnAddress {
 }
 
 /** A name that a host cannot use to reach another one. */
-export interface BadName {
+export interface UnusableHostName {
   readonly name: string;
   /** null: the name is unknown there. Otherwise it leads back to the host itself. */
   readonly resolved: string | null;
 }
 
 /** Shell lines that resolve the names among these addresses, all at once. A name without an answer in time is left out. */
-export function peerNamesLines(addresses: readonly string[]): string {
+export function resolvePeersScript(addresses: readonly string[]): string {
   const names = [...new Set(addresses)].filter((one) => !/^[\d.]+$|:/.test(one) && !isLocalOnly(one));
   if (names.length === 0) return '';
   return `${chosenAddress}
@@ -102,7 +102,7 @@ for name in ${names.map(shellQuote).join(' ')}; do (
 ) & done; wait`;
 }
 
-export function parseBadNames(stdout: string): BadName[] {
+export function parseUnusableHostNames(stdout: string): UnusableHostName[] {
   return [...stdout.matchAll(/^name\t(\S+)\t(\S*)$/gm)]
     .map(([, name = '', resolved = '']) => ({ name, resolved: resolved || null }))
     .filter(({ resolved }) => resolved === null || isLocalOnly(resolved))

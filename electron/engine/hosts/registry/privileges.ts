@@ -1,15 +1,22 @@
 /** Gets root rights on hosts. Finds out once per host how, and asks for a password if sudo needs one. */
-import { orAborted } from '../../../shared/or-aborted.ts';
+import { raceWithAbort } from '../../../shared/or-aborted.ts';
 import type { ShellCommand } from '../ssh/basics/shell-command.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
-import { type Elevation, type Executor, elevated, elevatedCommand, findRights, tryPassword } from '../ssh/elevation.ts';
+import {
+  type PrivilegeElevation,
+  type Executor,
+  elevatedExecutor,
+  elevatedCommand,
+  findRights,
+  trySudoPassword,
+} from '../ssh/elevation.ts';
 import type { HostChannel } from '../ssh/host-channel.ts';
-import type { Hosts } from './hosts.ts';
-import type { Prompts } from './prompts.ts';
+import type { HostRegistry } from './hosts.ts';
+import type { PromptQueue } from './prompts.ts';
 import type { SecretStore } from './secrets.ts';
 
 /** Number of attempts. Failed ones may lock the login. */
-const MOST_TRIES = 3;
+const MAX_TRIES = 3;
 
 /** A password to try with sudo, and what to do if it is right. */
 interface Found {
@@ -30,14 +37,14 @@ function keptSecretOf(hostId: string): string {
   return `sudo:${hostId}`;
 }
 
-export class Privileges {
-  readonly #hosts: Pick<Hosts, 'connection' | 'get'>;
+export class HostPrivileges {
+  readonly #hosts: Pick<HostRegistry, 'connection' | 'get'>;
   readonly #secrets: SecretStore;
-  readonly #prompts: Prompts;
+  readonly #prompts: PromptQueue;
   /** Keyed by host id. Several callers wait for the same result, so that nobody is asked twice. */
-  readonly #known = new Map<string, Promise<Elevation>>();
+  readonly #known = new Map<string, Promise<PrivilegeElevation>>();
 
-  constructor(parts: { hosts: Pick<Hosts, 'connection' | 'get'>; secrets: SecretStore; prompts: Prompts }) {
+  constructor(parts: { hosts: Pick<HostRegistry, 'connection' | 'get'>; secrets: SecretStore; prompts: PromptQueue }) {
     this.#hosts = parts.hosts;
     this.#secrets = parts.secrets;
     this.#prompts = parts.prompts;
@@ -47,7 +54,7 @@ export class Privileges {
   async root(hostId: string, signal?: AbortSignal): Promise<Executor> {
     const connection = await this.#hosts.connection(hostId, signal);
     const elevation = await this.elevation(hostId, signal);
-    const root = elevated(connection, elevation);
+    const root = elevatedExecutor(connection, elevation);
     if (elevation.kind === 'root') return root;
     return {
       label: root.label,
@@ -80,12 +87,12 @@ export class Privileges {
   }
 
   /** How commands get root rights. Otherwise like `root`. */
-  async elevation(hostId: string, signal?: AbortSignal): Promise<Elevation> {
+  async elevation(hostId: string, signal?: AbortSignal): Promise<PrivilegeElevation> {
     const found = this.#known.get(hostId) ?? this.#begin(hostId);
-    return await orAborted(found, signal);
+    return await raceWithAbort(found, signal);
   }
 
-  #begin(hostId: string): Promise<Elevation> {
+  #begin(hostId: string): Promise<PrivilegeElevation> {
     const found = this.#find(hostId);
     this.#known.set(hostId, found);
     found.catch(() => this.#known.get(hostId) === found && this.#known.delete(hostId));
@@ -98,18 +105,18 @@ export class Privileges {
     this.#known.delete(hostId);
   }
 
-  async #find(hostId: string): Promise<Elevation> {
+  async #find(hostId: string): Promise<PrivilegeElevation> {
     const connection = await this.#hosts.connection(hostId);
     const rights = await findRights(connection);
     if (rights.kind === 'root') return rights;
     if (rights.kind === 'none') throw this.#refused(hostId, rights.said);
     if (rights.kind === 'sudo') return { kind: 'sudo', password: null, needsTerminal: rights.needsTerminal };
     let wasWrong = false;
-    for (let triesLeft = MOST_TRIES; triesLeft > 0; triesLeft -= 1) {
+    for (let triesLeft = MAX_TRIES; triesLeft > 0; triesLeft -= 1) {
       const found = (wasWrong ? null : await this.#given(hostId)) ?? (await this.#asked(hostId, wasWrong));
       if (found === null) break;
       const elevation = { kind: 'sudo', password: found.password, needsTerminal: rights.needsTerminal } as const;
-      const answer = await tryPassword(connection, elevation);
+      const answer = await trySudoPassword(connection, elevation);
       if (answer === 'taken') {
         await found.serves();
         return elevation;

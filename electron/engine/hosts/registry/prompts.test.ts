@@ -1,25 +1,25 @@
 import { afterEach, expect, it } from 'vitest';
-import { type Caller, onBehalfOf, presentCallers } from '../../state/computer/caller.ts';
-import { Prompts } from './prompts.ts';
+import { type EngineCaller, onBehalfOf, presentCallers } from '../../state/computer/caller.ts';
+import { PromptQueue } from './prompts.ts';
 
 afterEach(() => presentCallers.clear());
 
-function arrives(traits: Partial<Caller> = {}): Caller {
+function arrives(traits: Partial<EngineCaller> = {}): EngineCaller {
   const caller = { isConsole: false, canAnswer: true, environment: {}, ...traits };
   presentCallers.add(caller);
   return caller;
 }
 
-const ask = (prompts: Prompts, about: string) =>
+const ask = (prompts: PromptQueue, about: string) =>
   prompts.ask({ kind: 'sudo', about, host: 'db1', title: '', fields: [], wasWrong: false, canKeep: false });
 
-async function seenBy(prompts: Prompts, caller: Caller): Promise<string[]> {
+async function seenBy(prompts: PromptQueue, caller: EngineCaller): Promise<string[]> {
   for await (const open of onBehalfOf(caller, () => prompts.watch(undefined))) return open.map(({ about }) => about);
   return [];
 }
 
 it("shows a command its own questions and the engine's, and a console all of them", async () => {
-  const prompts = new Prompts();
+  const prompts = new PromptQueue();
   const [one, other, console] = [arrives(), arrives(), arrives({ isConsole: true })];
   void onBehalfOf(one, () => ask(prompts, 'one'));
   void ask(prompts, 'engine');
@@ -31,13 +31,13 @@ it("shows a command its own questions and the engine's, and a console all of the
 
 it("does not let a script wait for an answer at another command's terminal", async () => {
   arrives();
-  expect(await onBehalfOf(arrives({ canAnswer: false }), () => ask(new Prompts(), 'cron'))).toBeNull();
+  expect(await onBehalfOf(arrives({ canAnswer: false }), () => ask(new PromptQueue(), 'cron'))).toBeNull();
 });
 
 it('passes on the question of a command that leaves, and declines it after the last one', async () => {
-  const prompts = new Prompts();
+  const prompts = new PromptQueue();
   const [one, other] = [arrives(), arrives()];
-  const leave = (caller: Caller) => presentCallers.delete(caller) && prompts.dismiss(caller);
+  const leave = (caller: EngineCaller) => presentCallers.delete(caller) && prompts.dismiss(caller);
   const answer = onBehalfOf(one, () => ask(prompts, 'one'));
   leave(one);
   expect(await seenBy(prompts, other)).toEqual(['one']);

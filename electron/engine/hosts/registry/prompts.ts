@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Prompt } from '../../../contract/login.ts';
 import { latest } from '../../state/basics/latest.ts';
-import { type Caller, currentCaller, presentCallers } from '../../state/computer/caller.ts';
+import { type EngineCaller, currentCaller, presentCallers } from '../../state/computer/caller.ts';
 
 export type PromptQuestion = Omit<Prompt, 'promptId'>;
 
@@ -23,16 +23,16 @@ const PATIENCE_MS = 180_000;
 interface Open {
   readonly prompt: Prompt;
   /** null: anybody may answer. */
-  asker: Caller | null;
+  asker: EngineCaller | null;
   readonly answer: PromiseWithResolvers<PromptAnswer | null>;
 }
 
-const sees = (watcher: Caller | null, asker: Caller | null): boolean =>
+const sees = (watcher: EngineCaller | null, asker: EngineCaller | null): boolean =>
   asker === null || watcher === null || watcher === asker || watcher.isConsole;
 
-export class Prompts {
+export class PromptQueue {
   readonly #open = new Map<string, Open>();
-  readonly #watchers = new Map<() => void, Caller | null>();
+  readonly #watchers = new Map<() => void, EngineCaller | null>();
   #isClosed = false;
 
   /** null: declined, nobody to ask, or no answer in time. If the same question is already open, shares its answer. */
@@ -89,7 +89,7 @@ export class Prompts {
   }
 
   /** The caller has left. Others may wait for the same login, so its questions go to them. */
-  dismiss(caller: Caller): void {
+  dismiss(caller: EngineCaller): void {
     for (const [watcher, of] of this.#watchers) if (of === caller) this.#watchers.delete(watcher);
     for (const open of this.#open.values()) if (open.asker === caller) open.asker = null;
     this.#declineUnheard();
@@ -97,7 +97,7 @@ export class Prompts {
   }
 
   /** A caller who can answer counts before it watches, because logins begin when it arrives. */
-  #isHeard(asker: Caller | null): boolean {
+  #isHeard(asker: EngineCaller | null): boolean {
     const listeners = [...this.#watchers.values(), ...[...presentCallers].filter(({ canAnswer }) => canAnswer)];
     return listeners.some((listener) => sees(listener, asker));
   }

@@ -4,8 +4,8 @@
  * every release.
  */
 import { Duplex, PassThrough } from 'node:stream';
-import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
-import { hostLayout, hostPlace, type PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
+import { hostLayout, hostPaths, type InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { type ShellCommand, sh } from '../ssh/basics/shell-command.ts';
 import type { HostChannel } from '../ssh/host-channel.ts';
@@ -37,15 +37,15 @@ const end = (error) => { if (error) console.error(error.message); process.stdin.
 
 /** For the login, and again for a relay that starts without using the CPU. */
 const OPEN_WITHIN_MS = 15_000;
-const SAID_AT_MOST = 500;
+const MAX_STDERR = 500;
 
 export function relayCommand(
-  { place, runtimeVersion }: { readonly place: PlaceName; readonly runtimeVersion: string },
+  { place, runtimeVersion }: { readonly place: InstallMode; readonly runtimeVersion: string },
   targets: readonly RelayTarget[],
 ): ShellCommand {
   const words = ['-e', RELAY, JSON.stringify(targets)];
   return place === 'system'
-    ? sh`cd / && exec ${hostPlace('system').runtime(runtimeVersion)} ${words}`
+    ? sh`cd / && exec ${hostPaths('system').runtime(runtimeVersion)} ${words}`
     : sh`cd "$HOME" && exec ${hostLayout.runtime(runtimeVersion)} ${words}`;
 }
 
@@ -65,7 +65,7 @@ export function openRelay(start: (signal: AbortSignal) => Promise<HostChannel>, 
   const giveUp = () => stream.destroy(new Error('the attempt was cancelled'));
   let measureCpu: HostChannel['measureCpu'];
   const onLate = () => stream.destroy(new Error(`no connection within ${OPEN_WITHIN_MS} ms`));
-  const patience = new Patience(OPEN_WITHIN_MS, onLate, { measure: async () => (await measureCpu?.()) ?? null });
+  const patience = new ProgressTimeout(OPEN_WITHIN_MS, onLate, { measure: async () => (await measureCpu?.()) ?? null });
   const stopWaiting = () => {
     patience.stop();
     signal.removeEventListener('abort', giveUp);
@@ -84,7 +84,7 @@ export function openRelay(start: (signal: AbortSignal) => Promise<HostChannel>, 
     stream.on('close', () => channel.close());
     let said = '';
     let isOpen = false;
-    channel.stderr.on('data', (chunk: Buffer) => (said = `${said}${chunk.toString()}`.slice(-SAID_AT_MOST)));
+    channel.stderr.on('data', (chunk: Buffer) => (said = `${said}${chunk.toString()}`.slice(-MAX_STDERR)));
     for (const one of [channel.stdin, channel.stdout]) one.on('error', (error: Error) => stream.destroy(error));
     sent.pipe(channel.stdin);
     channel.stdout.once('data', (first: Buffer) => {

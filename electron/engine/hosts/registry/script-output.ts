@@ -2,7 +2,7 @@
 import type * as z from 'zod';
 
 /** The values of all lines that begin with `prefix`, such as "zone=". */
-export function linesAfter(stdout: string, prefix: string): string[] {
+export function linesAfterPrefix(stdout: string, prefix: string): string[] {
   return stdout.split('\n').flatMap((line) => (line.startsWith(prefix) ? [line.slice(prefix.length)] : []));
 }
 
@@ -13,12 +13,12 @@ export function parseValues<T>(schema: z.ZodType<T>, stdout: string): z.ZodSafeP
 }
 
 /** null: the text is no number. */
-export function numberIn(text: string): number | null {
+export function parseNumber(text: string): number | null {
   return /^\d+(\.\d+)?$/.test(text) ? Number(text) : null;
 }
 
 /** In bytes. */
-export function kibibytes(text: string): number | null {
-  const size = numberIn(text);
+export function parseKibibytes(text: string): number | null {
+  const size = parseNumber(text);
   return size === null ? null : size * 1024;
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { keepingOnlyAnswers, memorySecretStore } from './secrets.ts';
+import { layeredSecretStore, memorySecretStore } from './secrets.ts';
 
 it('remembers what the keyring refuses, and says why', async () => {
   const locked = {
@@ -10,7 +10,7 @@ it('remembers what the keyring refuses, and says why', async () => {
     },
   };
   const refusals: string[] = [];
-  const secrets = keepingOnlyAnswers(locked, (reason) => refusals.push(reason));
+  const secrets = layeredSecretStore(locked, (reason) => refusals.push(reason));
   await secrets.set('password:ops@db1', 'correct horse');
   expect(await secrets.get('password:ops@db1')).toBe('correct horse');
   expect(refusals).toEqual(['the keyring is locked']);
@@ -20,7 +20,7 @@ it('remembers what the keyring refuses, and says why', async () => {
 
 it('gives to the keyring only what was answered with "keep it"', async () => {
   const keyring = memorySecretStore();
-  const secrets = keepingOnlyAnswers(keyring, () => {});
+  const secrets = layeredSecretStore(keyring, () => {});
   await secrets.set('h-aaaaaaaa', 'for this run');
   await secrets.set('password:ops@db1', 'kept');
   expect(await keyring.get('h-aaaaaaaa')).toBeNull();

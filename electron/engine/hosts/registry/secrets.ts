@@ -21,7 +21,7 @@ const isKept = (key: string): boolean => /^(passphrase|password|sudo):/.test(key
  * keyring is locked), it is kept in memory, and `onRefusal` gets the reason. A login must not fail because its
  * password could not be stored.
  */
-export function keepingOnlyAnswers(store: SecretStore, onRefusal: (reason: string) => void): SecretStore {
+export function layeredSecretStore(store: SecretStore, onRefusal: (reason: string) => void): SecretStore {
   const memory = memorySecretStore();
   return {
     persistent: store.persistent,

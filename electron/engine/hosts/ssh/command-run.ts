@@ -3,11 +3,11 @@
  * ended.
  */
 import type { Readable, Writable } from 'node:stream';
-import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
 import { formatBytes, formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import type { CommandExit, RunningCommand } from './basics/link.ts';
-import { hasOwnPart, ownOutput, ownPart } from './basics/own-output.ts';
+import { hasOutputMarker, streamAfterMarker, outputAfterMarker } from './basics/own-output.ts';
 import { FIRST_WINDOW_BYTES, sendPaced } from './basics/paced-send.ts';
 import type { ShellCommand } from './basics/shell-command.ts';
 import { SshError, type SshErrorDetails } from './basics/ssh-error.ts';
@@ -21,7 +21,7 @@ export interface ExecOptions {
   stdoutTo?: Writable | undefined;
   /** Hears how many bytes of `stdin` have reached the host, if that is a stream or long. */
   onArrived?: ((bytes: number) => void) | undefined;
-  /** How long the command may go without input, output and use of the CPU. Default: `limitMs.script`. */
+  /** How long the command may go without input, output and use of the CPU. Default: `timeoutsMs.script`. */
   patienceMs?: number | undefined;
   /** Instead of `patienceMs`, where the time itself is judged: a limit for all of it, including the connection. */
   timeoutMs?: number | undefined;
@@ -52,7 +52,7 @@ export class CommandRun {
   readonly #place: { host: string; command: ShellCommand };
   readonly #options: ExecOptions;
   readonly #output = { stdout: new BoundedBytes(), stderr: new BoundedBytes() };
-  #patience: Patience | undefined;
+  #patience: ProgressTimeout | undefined;
   #sentBytes = 0;
   #receivedBytes = 0;
 
@@ -62,7 +62,7 @@ export class CommandRun {
   }
 
   async on(running: RunningCommand, parts: RunParts): Promise<ExecResult> {
-    const { signal, timeoutMs, patienceMs = limitMs.script } = this.#options;
+    const { signal, timeoutMs, patienceMs = timeoutsMs.script } = this.#options;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const stop = (error: SshError): void => {
       reject(error);
@@ -71,8 +71,8 @@ export class CommandRun {
     const onAbort = (): void => stop(this.#aborted());
     this.#patience =
       timeoutMs === undefined
-        ? new Patience(patienceMs, () => stop(this.#stalled(patienceMs)), { measure: parts.measureCpu })
-        : new Patience(timeoutMs, () => stop(this.#timedOut(timeoutMs)));
+        ? new ProgressTimeout(patienceMs, () => stop(this.#stalled(patienceMs)), { measure: parts.measureCpu })
+        : new ProgressTimeout(timeoutMs, () => stop(this.#timedOut(timeoutMs)));
     signal?.addEventListener('abort', onAbort, { once: true });
     try {
       this.#collect(running, stop);
@@ -107,7 +107,7 @@ export class CommandRun {
     const nextStep = 'Free some disk space on this computer, and run the step again.';
     const fail = (cause: Error) =>
       stop(this.#error('localFile', `the output could not be stored: ${cause.message}`, { nextStep, cause }));
-    ownOutput(running.stdout).on('error', fail).pipe(stdoutTo).on('error', fail);
+    streamAfterMarker(running.stdout).on('error', fail).pipe(stdoutTo).on('error', fail);
   }
 
   #feed(running: RunningCommand, stop: (error: SshError) => void): void {
@@ -154,11 +154,11 @@ export class CommandRun {
     if (exit.code === null)
       throw this.#error('commandFailed', `the command was terminated by ${exit.signal ?? 'a signal'}`);
     if (!expected.includes(exit.code)) {
-      if (!hasOwnPart(this.#output.stdout.bytes())) throw this.#notBegun();
+      if (!hasOutputMarker(this.#output.stdout.bytes())) throw this.#notBegun();
       throw this.#error('commandFailed', `the command failed with exit code ${exit.code}`, { exitCode: exit.code });
     }
     const { stdout, stderr } = this.#output;
-    return { exitCode: exit.code, stdout: ownPart(stdout.bytes()).toString('utf8'), stderr: stderr.text() };
+    return { exitCode: exit.code, stdout: outputAfterMarker(stdout.bytes()).toString('utf8'), stderr: stderr.text() };
   }
 
   /** The host answered and ended without starting the command: the password has expired, or the login has no shell. */

@@ -10,7 +10,7 @@ export const BLOCK_BYTES = 1 << 20;
 /** A block is forgotten this long after it was made, so that the engine does not hold 40 MB for good. */
 const KEPT_MS = 60_000;
 /** Enough for a whole runtime. A large backup passes through. */
-const MOST_KEPT = 128;
+const MAX_KEPT = 128;
 
 /** Programs that a host may have, the best first: zstd takes a third of gzip's time on both sides. */
 export const CODECS = ['zstd', 'gzip'] as const;
@@ -80,7 +80,7 @@ function blockOf(source: BlockSource, codec: Codec, fromByte: number, endByte: n
     .then((chunks: Uint8Array[]) => compress[codec](Buffer.concat(chunks)));
   blocks.set(key, block);
   const [oldest = ''] = blocks.keys();
-  if (blocks.size > MOST_KEPT) blocks.delete(oldest);
+  if (blocks.size > MAX_KEPT) blocks.delete(oldest);
   const forget = () => void blocks.delete(key);
   block.then(() => setTimeout(forget, KEPT_MS).unref(), forget);
   return block;

@@ -6,25 +6,25 @@
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import pLimit, { type LimitFunction } from 'p-limit';
-import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
-import { orAborted } from '../../../shared/or-aborted.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
+import { raceWithAbort } from '../../../shared/or-aborted.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
-import { limitMs } from '../../state/failures/limits.ts';
-import { enter } from './basics/concurrency-limit.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
+import { acquireSlot } from './basics/concurrency-limit.ts';
 import {
-  givenUp,
+  abortedError,
   isSessionShortage,
-  type Link,
+  type SshLink,
   LOGIN_SHELL,
-  noSessionFree,
-  type Opening,
-  type OpenWay,
+  noSessionFreeError,
+  type ChannelOpener,
+  type OpenProxyStream,
   type RunningCommand,
   type TerminalSize,
-  toOpenShell,
-  toStart,
+  shellOpener,
+  commandOpener,
 } from './basics/link.ts';
-import { ownOutput } from './basics/own-output.ts';
+import { streamAfterMarker } from './basics/own-output.ts';
 import { type ShellCommand, sh } from './basics/shell-command.ts';
 import { needsOperator, SshError } from './basics/ssh-error.ts';
 import { hostLabel, type SshTarget, targetLabel } from './basics/target.ts';
@@ -56,9 +56,9 @@ export interface SshPoolOptions {
 }
 
 /** Shared by all connections of a pool. */
-export interface SharedByHosts {
+export interface SshPoolShared {
   connects: LimitFunction;
-  openWay: OpenWay;
+  openProxy: OpenProxyStream;
   /** Aborts when the pool has ended. */
   ended: AbortSignal;
 }
@@ -68,7 +68,7 @@ export interface WaitOptions {
 }
 
 const FIRST_BACKOFF_MS = 250;
-const LONGEST_BACKOFF_MS = 15_000;
+const MAX_BACKOFF_MS = 15_000;
 /** Less than sshd's MaxSessions of 10, to leave room for the agent's channel. */
 const CONCURRENT_COMMANDS = 8;
 const SESSION_RETRY_MS = 100;
@@ -83,17 +83,17 @@ export class HostConnection {
   readonly label: string;
   #target: SshTarget;
   readonly #options: SshPoolOptions;
-  readonly #shared: SharedByHosts;
+  readonly #shared: SshPoolShared;
   readonly #commands = pLimit(CONCURRENT_COMMANDS);
   readonly #listeners = new Listeners<HostConnectionState>();
   /** Calls the listener after each change of the state. */
   readonly onState = this.#listeners.add;
   #state: HostConnectionState = { kind: 'idle' };
-  #link: Link | null = null;
-  #connecting: Promise<Link> | null = null;
+  #link: SshLink | null = null;
+  #connecting: Promise<SshLink> | null = null;
   /** Failed attempts since the last success. */
   #failures = 0;
-  readonly #losses = new WeakMap<Link, SshError>();
+  readonly #losses = new WeakMap<SshLink, SshError>();
   #closed = new AbortController();
   #woken = Promise.withResolvers<void>();
   /** Number of long-lived channels, such as the agent's. */
@@ -101,7 +101,7 @@ export class HostConnection {
   /** A second connection for hosts that allow only one session per connection (MaxSessions 1). */
   #beside: HostConnection | null = null;
 
-  constructor(target: SshTarget, options: SshPoolOptions, shared: SharedByHosts) {
+  constructor(target: SshTarget, options: SshPoolOptions, shared: SshPoolShared) {
     this.label = hostLabel(target);
     this.#target = target;
     this.#options = options;
@@ -127,17 +127,20 @@ export class HostConnection {
 
   /** Runs `command` with /bin/sh in the home folder and waits for its end. Throws SshError. */
   async exec(command: ShellCommand, options: ExecOptions = {}): Promise<ExecResult> {
-    const { signal, timeoutMs, patienceMs = limitMs.script } = options;
+    const { signal, timeoutMs, patienceMs = timeoutsMs.script } = options;
     const beganAtMs = performance.now();
     const withTimeLeft = (): ExecOptions =>
       timeoutMs === undefined
         ? options
         : { ...options, timeoutMs: Math.max(1, Math.ceil(beganAtMs + timeoutMs - performance.now())) };
-    const here = this.#withChannel(toStart(command), { signal, timeoutMs: timeoutMs ?? patienceMs }, (link, running) =>
-      new CommandRun({ host: this.label, command }, withTimeLeft()).on(running, {
-        lost: () => this.#losses.get(link) ?? null,
-        measureCpu: this.#cpuMeasure(running),
-      }),
+    const here = this.#withChannel(
+      commandOpener(command),
+      { signal, timeoutMs: timeoutMs ?? patienceMs },
+      (link, running) =>
+        new CommandRun({ host: this.label, command }, withTimeLeft()).on(running, {
+          lost: () => this.#losses.get(link) ?? null,
+          measureCpu: this.#cpuMeasure(running),
+        }),
     );
     return await this.#orBeside(here, (beside) => beside.exec(command, withTimeLeft()));
   }
@@ -146,7 +149,7 @@ export class HostConnection {
     return cpuMeasure(stdout, (command) => {
       const ended = new AbortController();
       void closed.then(() => ended.abort());
-      return this.exec(command, { timeoutMs: limitMs.script, signal: ended.signal });
+      return this.exec(command, { timeoutMs: timeoutsMs.script, signal: ended.signal });
     });
   }
 
@@ -155,18 +158,18 @@ export class HostConnection {
    * for the start.
    */
   async channel(command: ShellCommand, options: WaitOptions & { timeoutMs?: number } = {}): Promise<HostChannel> {
-    const waits = { signal: options.signal, timeoutMs: options.timeoutMs ?? limitMs.script };
-    const here = this.#withChannel(toStart(command), waits, async (link, running) => {
+    const waits = { signal: options.signal, timeoutMs: options.timeoutMs ?? timeoutsMs.script };
+    const here = this.#withChannel(commandOpener(command), waits, async (link, running) => {
       const kept = this.#kept(link, running, command);
-      return { ...kept, stdout: ownOutput(kept.stdout), measureCpu: this.#cpuMeasure(running) };
+      return { ...kept, stdout: streamAfterMarker(kept.stdout), measureCpu: this.#cpuMeasure(running) };
     });
     return await this.#orBeside(here, (beside) => beside.channel(command, options));
   }
 
   /** Starts the login's shell in a terminal. It lives as long as the connection. Throws SshError. */
   async shell(size: TerminalSize, options: WaitOptions = {}): Promise<HostShell> {
-    const waits = { signal: options.signal, timeoutMs: limitMs.script };
-    const here = this.#withChannel(toOpenShell(size), waits, async (link, running) => ({
+    const waits = { signal: options.signal, timeoutMs: timeoutsMs.script };
+    const here = this.#withChannel(shellOpener(size), waits, async (link, running) => ({
       ...this.#kept(link, running, LOGIN_SHELL),
       resize: running.resize,
     }));
@@ -174,7 +177,7 @@ export class HostConnection {
   }
 
   /** Wraps a long-lived channel. */
-  #kept(link: Link, running: RunningCommand, command: ShellCommand): HostChannel {
+  #kept(link: SshLink, running: RunningCommand, command: ShellCommand): HostChannel {
     const channel = hostChannel(running, { host: this.label, command, lost: () => this.#losses.get(link) ?? null });
     this.#channels += 1;
     void channel.exited.then(() => (this.#channels -= 1));
@@ -240,16 +243,18 @@ export class HostConnection {
 
   /** Waits for a free channel, opens it and passes it to `use`. Frees it afterwards. */
   async #withChannel<R extends RunningCommand, T>(
-    opening: Opening<R>,
+    opening: ChannelOpener<R>,
     waits: { signal: AbortSignal | undefined; timeoutMs: number },
-    use: (link: Link, running: R) => Promise<T>,
+    use: (link: SshLink, running: R) => Promise<T>,
   ): Promise<T> {
     const late = new AbortController();
-    const patience = new Patience(waits.timeoutMs, () => late.abort(new DOMException('no channel', 'TimeoutError')));
+    const patience = new ProgressTimeout(waits.timeoutMs, () =>
+      late.abort(new DOMException('no channel', 'TimeoutError')),
+    );
     const signal = waits.signal === undefined ? late.signal : AbortSignal.any([late.signal, waits.signal]);
     let release = (): void => {};
     try {
-      release = await this.#orGiveUp(enter(this.#commands, signal), signal);
+      release = await this.#orGiveUp(acquireSlot(this.#commands, signal), signal);
       const { link, running } = await this.#started(opening, { signal, timeoutMs: waits.timeoutMs });
       patience.stop();
       return await use(link, running);
@@ -261,9 +266,9 @@ export class HostConnection {
 
   /** Starts the command as soon as the host has a free session. An abandoned channel may still use one. */
   async #started<R extends RunningCommand>(
-    { command, start }: Opening<R>,
+    { command, start }: ChannelOpener<R>,
     waits: { signal: AbortSignal; timeoutMs: number },
-  ): Promise<{ link: Link; running: R }> {
+  ): Promise<{ link: SshLink; running: R }> {
     for (;;) {
       const link = await this.#ready(waits.signal, waits.timeoutMs);
       const opening = start(link);
@@ -275,14 +280,14 @@ export class HostConnection {
         if (!isSessionShortage(error)) throw error;
         if (this.#channels > 0) throw new SessionsHeldError();
         await this.#orGiveUp(delay(SESSION_RETRY_MS), waits.signal).catch((given: SshError) => {
-          throw given.kind === 'timeout' ? noSessionFree({ host: this.label, command }) : given;
+          throw given.kind === 'timeout' ? noSessionFreeError({ host: this.label, command }) : given;
         });
       }
     }
   }
 
   /** An open connection, after a delay if a retry is due later. */
-  async #ready(signal: AbortSignal, timeoutMs: number): Promise<Link> {
+  async #ready(signal: AbortSignal, timeoutMs: number): Promise<SshLink> {
     while (this.#link === null) {
       const state = this.#state;
       if (state.kind === 'lost') {
@@ -299,14 +304,14 @@ export class HostConnection {
   }
 
   /** The running attempt to connect, or a new one. All callers share it. */
-  async #attempt(): Promise<Link> {
+  async #attempt(): Promise<SshLink> {
     if (this.#link !== null) return this.#link;
-    if (this.#shared.ended.aborted) throw givenUp(this.label, this.#shared.ended);
+    if (this.#shared.ended.aborted) throw abortedError(this.label, this.#shared.ended);
     this.#connecting ??= this.#connectOnce().finally(() => (this.#connecting = null));
     return await this.#connecting;
   }
 
-  async #connectOnce(): Promise<Link> {
+  async #connectOnce(): Promise<SshLink> {
     const { signal } = this.#closed;
     const target = this.#target;
     this.#setState({ kind: 'connecting' });
@@ -316,8 +321,8 @@ export class HostConnection {
         connectTimeoutMs: this.#options.connectTimeoutMs ?? 10_000,
         keepaliveIntervalMs: this.#options.keepaliveIntervalMs ?? 5_000,
         nodePath: this.#options.nodePath ?? process.execPath,
-        openWay: async (to) => await this.#orGiveUp(this.#shared.openWay(to, signal), signal),
-        enter: async () => await this.#orGiveUp(enter(this.#shared.connects, signal), signal),
+        openProxy: async (to) => await this.#orGiveUp(this.#shared.openProxy(to, signal), signal),
+        enter: async () => await this.#orGiveUp(acquireSlot(this.#shared.connects, signal), signal),
         signal,
       });
       return this.#adopt(link);
@@ -328,7 +333,7 @@ export class HostConnection {
   }
 
   /** Throws SshError `connectionLost` if the host closed the connection right after the login. */
-  #adopt(link: Link): Link {
+  #adopt(link: SshLink): SshLink {
     const lost = (): SshError => {
       const cause = link.ending()?.cause;
       return this.#lostError(cause?.message ?? 'the host closed the connection', cause);
@@ -351,7 +356,7 @@ export class HostConnection {
   }
 
   #becomeLost(error: SshError): void {
-    const backoffMs = Math.min(LONGEST_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** this.#failures);
+    const backoffMs = Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** this.#failures);
     this.#failures += 1;
     const jittered = backoffMs * (0.5 + (this.#options.random ?? Math.random)() / 2);
     this.#setState({ kind: 'lost', error, retryAtUnixMs: needsOperator(error) ? null : Date.now() + jittered });
@@ -369,10 +374,10 @@ export class HostConnection {
 
   /** Ends a wait for a connection or a channel when the signal aborts. Then calls `abandon`. */
   #orGiveUp<T>(promise: Promise<T>, signal: AbortSignal | undefined, abandon?: () => void): Promise<T> {
-    return orAborted(promise, signal).catch((error: unknown) => {
+    return raceWithAbort(promise, signal).catch((error: unknown) => {
       if (!signal?.aborted) throw error;
       abandon?.();
-      throw givenUp(this.label, signal);
+      throw abortedError(this.label, signal);
     });
   }
 

@@ -1,6 +1,6 @@
 /** Tells a silent command that works from one that hangs, by the CPU time of its processes on the host. */
 import type { Readable } from 'node:stream';
-import { hasOwnPart, shellPidIn } from './basics/own-output.ts';
+import { hasOutputMarker, shellPidIn } from './basics/own-output.ts';
 import { type ShellCommand, sh } from './basics/shell-command.ts';
 
 const SEARCHED_BYTES = 64 << 10;
@@ -26,7 +26,7 @@ export function cpuMeasure(
   let beginning = Buffer.alloc(0);
   stdout.on('data', function collect(chunk: Buffer) {
     beginning = Buffer.concat([beginning, chunk]);
-    if (hasOwnPart(beginning) || beginning.length > SEARCHED_BYTES) stdout.off('data', collect);
+    if (hasOutputMarker(beginning) || beginning.length > SEARCHED_BYTES) stdout.off('data', collect);
   });
   return async () => {
     const pid = shellPidIn(beginning);

@@ -1,13 +1,13 @@
 /** Connects to a host, directly or through jump hosts. Limits the number of simultaneous attempts. */
-import type { Link, OpenWay } from './basics/link.ts';
+import type { SshLink, OpenProxyStream } from './basics/link.ts';
 import { SshError } from './basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from './basics/target.ts';
-import { chainOf } from './openssh/client-config.ts';
+import { jumpChainOf } from './openssh/client-config.ts';
 import { connectOpenSsh } from './openssh/openssh-connect.ts';
 import { type ConnectOptions, connectOnce } from './ssh2/connect.ts';
 
 export interface DialOptions extends Omit<ConnectOptions, 'stream'> {
-  openWay: OpenWay;
+  openProxy: OpenProxyStream;
   /** Waits until this host may connect. Returns a function that lets the next one connect. */
   enter: () => Promise<() => void>;
   /** Node executable for questions of the system's ssh. */
@@ -15,8 +15,8 @@ export interface DialOptions extends Omit<ConnectOptions, 'stream'> {
 }
 
 /** Throws SshError. */
-export async function dial(target: SshTarget, options: DialOptions): Promise<Link> {
-  const forbidden = chainOf(target).find(({ refusal }) => refusal !== undefined);
+export async function dial(target: SshTarget, options: DialOptions): Promise<SshLink> {
+  const forbidden = jumpChainOf(target).find(({ refusal }) => refusal !== undefined);
   if (forbidden !== undefined) throw refused(forbidden);
   try {
     return await dialAllowed(target, options);
@@ -43,14 +43,14 @@ function withPassedOver(target: SshTarget, error: SshError): SshError {
   return new SshError({ kind, host, problem, nextStep, remedies, offeredKey: offeredKey ?? undefined, cause: error });
 }
 
-async function dialAllowed(target: SshTarget, options: DialOptions): Promise<Link> {
+async function dialAllowed(target: SshTarget, options: DialOptions): Promise<SshLink> {
   if (target.openSsh !== undefined) {
     // The system's ssh connects to jump hosts itself.
     const leave = await options.enter();
     return await connectOpenSsh(target, options).finally(leave);
   }
   // Opened before this host takes its turn, because the jump host needs one as well.
-  const stream = target.via === undefined ? undefined : await options.openWay(target, options.signal);
+  const stream = target.via === undefined ? undefined : await options.openProxy(target, options.signal);
   let leave = (): void => {};
   try {
     leave = await options.enter();

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { SshError } from './basics/ssh-error.ts';
-import { type Executor, findRights, tryPassword } from './elevation.ts';
+import { type Executor, findRights, trySudoPassword } from './elevation.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'synod-sudo-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -47,6 +47,6 @@ it.each([
   ['sudo 1.9.13p3, Debian 12', 'sudo: no password was provided', false],
   ['sudo-rs 0.2.5, Debian 13', 'sudo-rs: Maximum 3 incorrect authentication attempts', false],
 ])('%s says to a password: %s', async (_program, said, isRefusal) => {
-  const answer = await tryPassword(loginWhere(said), { kind: 'sudo', password: 'x', needsTerminal: false });
+  const answer = await trySudoPassword(loginWhere(said), { kind: 'sudo', password: 'x', needsTerminal: false });
   expect(answer).toEqual(isRefusal ? { refusal: said.replace(/\.$/, '') } : 'wrong');
 });

@@ -13,13 +13,13 @@ import { runScript } from './run-script.ts';
 /** Runs commands on a host, as the login or as root. */
 export type Executor = Pick<HostConnection, 'label' | 'exec'>;
 
-export type Elevation =
+export type PrivilegeElevation =
   | { readonly kind: 'root' }
   /** `password`: null if sudo needs none. */
   | { readonly kind: 'sudo'; readonly password: string | null; readonly needsTerminal: boolean };
 
 /** The login's rights on the host. */
-export type Rights =
+export type LoginRights =
   | { readonly kind: 'root' }
   | { readonly kind: 'sudo' | 'password'; readonly needsTerminal: boolean }
   /** `said`: sudo's message, or that there is no sudo. */
@@ -46,7 +46,7 @@ esac
 `;
 
 /** Asks the host and changes nothing. Throws SshError. */
-export async function findRights(connection: Executor): Promise<Rights> {
+export async function findRights(connection: Executor): Promise<LoginRights> {
   const stdout = await runScript(connection, { name: 'rights', effect: 'reads', shell: rightsScript });
   const [kind = '', ...rest] = (stdout.trim().split('\n').at(-1) ?? '').split(' ');
   if (kind === 'root') return { kind };
@@ -58,9 +58,9 @@ export async function findRights(connection: Executor): Promise<Rights> {
 export type SudoAnswer = 'taken' | 'wrong' | { readonly refusal: string };
 
 /** Tries the password only once, because failures may lock the login. Throws SshError. */
-export async function tryPassword(
+export async function trySudoPassword(
   connection: Executor,
-  elevation: Extract<Elevation, { kind: 'sudo' }>,
+  elevation: Extract<PrivilegeElevation, { kind: 'sudo' }>,
 ): Promise<SudoAnswer> {
   const command = sh`LC_ALL=C; export LC_ALL; ${fragment(sudoCommand(sh`true`, elevation))}`;
   const options = { stdin: `${elevation.password}\n`, expectedExitCodes: [0, 1] };
@@ -82,7 +82,7 @@ const FILLER = '#'.repeat(8192);
  */
 export function elevatedCommand(
   command: ShellCommand,
-  elevation: Elevation,
+  elevation: PrivilegeElevation,
 ): { command: ShellCommand; prelude: string } {
   if (elevation.kind === 'root') return { command, prelude: '' };
   if (elevation.password === null) return { command: sudoCommand(command, elevation), prelude: '' };
@@ -93,7 +93,7 @@ export function elevatedCommand(
 
 function sudoCommand(
   command: ShellCommand,
-  { password, needsTerminal }: Extract<Elevation, { kind: 'sudo' }>,
+  { password, needsTerminal }: Extract<PrivilegeElevation, { kind: 'sudo' }>,
 ): ShellCommand {
   const inner = fragment(posixShell(command));
   // -k ignores a recently entered password, so that sudo always reads this one.
@@ -107,7 +107,7 @@ function fragment(command: ShellCommand): ShellFragment {
 }
 
 /** Runs the connection's commands as root. */
-export function elevated(connection: Executor, elevation: Elevation): Executor {
+export function elevatedExecutor(connection: Executor, elevation: PrivilegeElevation): Executor {
   if (elevation.kind === 'root') return connection;
   return {
     label: connection.label,

@@ -2,12 +2,12 @@
 import { Duplex } from 'node:stream';
 import pLimit from 'p-limit';
 import { startInShell } from '../../state/computer/programs.ts';
-import { atTheHop } from './basics/hop-failure.ts';
-import type { OpenWay } from './basics/link.ts';
+import { jumpHostError } from './basics/hop-failure.ts';
+import type { OpenProxyStream } from './basics/link.ts';
 import { SshError } from './basics/ssh-error.ts';
 import { hostLabel, type SshTarget, targetKey } from './basics/target.ts';
-import { HostConnection, type SharedByHosts, type SshPoolOptions, type WaitOptions } from './connection.ts';
-import { WAKE_LOOK_MS, WakeWatch } from './wake.ts';
+import { HostConnection, type SshPoolShared, type SshPoolOptions, type WaitOptions } from './connection.ts';
+import { WAKE_POLL_MS, WakeMonitor } from './wake.ts';
 
 /** By default, sshd refuses more than 10 simultaneous attempts. */
 const CONCURRENT_CONNECTS = 6;
@@ -17,18 +17,18 @@ export class SshPool {
   readonly #connections = new Map<string, HostConnection>();
   readonly #hops = new Map<string, HostConnection>();
   readonly #options: SshPoolOptions;
-  readonly #shared: SharedByHosts;
+  readonly #shared: SshPoolShared;
   readonly #ended = new AbortController();
 
   readonly #wakeTimer: NodeJS.Timeout;
 
   constructor(options: SshPoolOptions) {
     this.#options = options;
-    const watch = new WakeWatch();
-    this.#wakeTimer = setInterval(() => watch.look() && this.wake(), WAKE_LOOK_MS).unref();
+    const watch = new WakeMonitor();
+    this.#wakeTimer = setInterval(() => watch.poll() && this.wake(), WAKE_POLL_MS).unref();
     this.#shared = {
       connects: pLimit(CONCURRENT_CONNECTS),
-      openWay: openWayOver((hop) => this.#hop(hop)),
+      openProxy: proxyStreamOpener((hop) => this.#hop(hop)),
       ended: this.#ended.signal,
     };
   }
@@ -95,7 +95,7 @@ export class SshPool {
  * Connects to hosts that are not reached directly: through a jump host (ProxyJump) or a command (ProxyCommand).
  * `hop` returns the pool's connection to a jump host, which all hosts behind it share.
  */
-function openWayOver(hop: (target: SshTarget) => HostConnection): OpenWay {
+function proxyStreamOpener(hop: (target: SshTarget) => HostConnection): OpenProxyStream {
   return async (target, signal) => {
     const { via } = target;
     if (via === undefined) throw new TypeError(`${hostLabel(target)} is reached directly`);
@@ -104,7 +104,7 @@ function openWayOver(hop: (target: SshTarget) => HostConnection): OpenWay {
     try {
       return endingAsOne(await connection.forward(target, { signal }));
     } catch (error) {
-      throw error instanceof SshError ? atTheHop(target, error) : error;
+      throw error instanceof SshError ? jumpHostError(target, error) : error;
     }
   };
 }

@@ -9,7 +9,7 @@ import { stat } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { spareFullCollections } from '../../state/computer/garbage.ts';
+import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { type ShellCommand, ShellFragment, sh } from './basics/shell-command.ts';
 import { SshError } from './basics/ssh-error.ts';
 import {
@@ -54,16 +54,16 @@ export interface UploadResult {
   totalBytes: number;
   /** Bytes that were used from an interrupted upload. */
   resumedFromBytes: number;
-  /** The file on the host just after its digest was verified, in `IDENTITY_FORMAT`. null: nothing was sent. */
+  /** The file on the host just after its digest was verified, in `STAT_IDENTITY_FORMAT`. null: nothing was sent. */
   identity: string | null;
 }
 
 /** Defines a shell function. openssl uses the processor's SHA instructions, and many builds of sha256sum do not. */
-export const DIGEST_OF_FUNCTION = sh`digest_of() { { openssl dgst -sha256 -r < "$1" 2>/dev/null || sha256sum < "$1"; } | cut -d ' ' -f 1; }`;
-const DIGEST_OF = new ShellFragment(DIGEST_OF_FUNCTION);
+export const DIGEST_SHELL_FUNCTION = sh`digest_of() { { openssl dgst -sha256 -r < "$1" 2>/dev/null || sha256sum < "$1"; } | cut -d ' ' -f 1; }`;
+const DIGEST_OF = new ShellFragment(DIGEST_SHELL_FUNCTION);
 
 /** For `stat -c`. While this stays the same, so does the file's content. */
-export const IDENTITY_FORMAT = '%d:%i:%s:%z:%y';
+export const STAT_IDENTITY_FORMAT = '%d:%i:%s:%z:%y';
 
 const READ_CHUNK_BYTES = 256 << 10;
 const LARGE_BYTES = 32 << 20;
@@ -160,7 +160,7 @@ async function send(
   const { totalBytes } = file;
   const onSent = (sentBytes: number) => request.onProgress?.({ sentBytes, totalBytes });
   onSent(fromByte);
-  if (totalBytes - fromByte > LARGE_BYTES) spareFullCollections();
+  if (totalBytes - fromByte > LARGE_BYTES) reduceFullGcs();
   const offsets = new BlockOffsets(fromByte);
   const chunks =
     codec === null ? file.read(fromByte, totalBytes) : compressedBlocks(file, codec, fromByte, offsets.add);
@@ -201,7 +201,7 @@ function receiveCommand(
   chmod ${octal(request.mode)} ${part} && sync ${part} && mv -fT -- ${part} ${path} || exit 1
 ) || { code=$?; [ -f ${path} ] && [ "$(digest_of ${path})" = ${sha256} ] || exit $code; rm -f -- ${part}; sync ${path} || exit 1; }
 sync ${posix.dirname(path)} || exit 1
-LC_ALL=C TZ=UTC stat -c ${IDENTITY_FORMAT} ${path} 2>/dev/null || true`;
+LC_ALL=C TZ=UTC stat -c ${STAT_IDENTITY_FORMAT} ${path} 2>/dev/null || true`;
 }
 
 /** If the disk is full, deletes the temporary file and throws `diskFull`. */

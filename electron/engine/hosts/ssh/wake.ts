@@ -5,11 +5,11 @@
 import { networkInterfaces } from 'node:os';
 
 /** Time between two checks, in milliseconds. */
-export const WAKE_LOOK_MS = 2000;
+export const WAKE_POLL_MS = 2000;
 /** If a check is this late on either clock, the computer slept. Even a busy engine is not that late. */
 const SLEPT_MS = 5000;
 
-export interface WakeSenses {
+export interface WakeSensors {
   /** On most systems, this clock stops while the computer sleeps. */
   monotonicMs: () => number;
   wallMs: () => number;
@@ -17,7 +17,7 @@ export interface WakeSenses {
   addresses: () => string[];
 }
 
-export const realSenses: WakeSenses = {
+export const systemWakeSensors: WakeSensors = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
   addresses: () =>
@@ -26,22 +26,22 @@ export const realSenses: WakeSenses = {
     ),
 };
 
-export class WakeWatch {
-  readonly #senses: WakeSenses;
+export class WakeMonitor {
+  readonly #senses: WakeSensors;
   #last: { monotonicMs: number; wallMs: number; addresses: string };
 
-  constructor(senses: WakeSenses = realSenses) {
+  constructor(senses: WakeSensors = systemWakeSensors) {
     this.#senses = senses;
     this.#last = this.#now();
   }
 
-  /** Returns true if the computer slept or its addresses changed since the last call. Call it every `WAKE_LOOK_MS`. */
-  look(): boolean {
+  /** Returns true if the computer slept or its addresses changed since the last call. Call it every `WAKE_POLL_MS`. */
+  poll(): boolean {
     const before = this.#last;
     const now = this.#now();
     this.#last = now;
     const passedMs = Math.max(now.monotonicMs - before.monotonicMs, now.wallMs - before.wallMs);
-    return passedMs > WAKE_LOOK_MS + SLEPT_MS || now.addresses !== before.addresses;
+    return passedMs > WAKE_POLL_MS + SLEPT_MS || now.addresses !== before.addresses;
   }
 
   #now() {

@@ -7,7 +7,7 @@ import type {
   TerminalInput,
   TerminalRequest,
   TerminalResize,
-  TerminalTaken,
+  TerminalAck,
 } from '../../../contract/terminal.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
@@ -23,7 +23,7 @@ const CHARACTERS_AHEAD = 128 * 1024;
 
 interface OpenTerminal {
   readonly shell: HostShell;
-  readonly allowance: OutputAllowance;
+  readonly allowance: OutputFlowControl;
 }
 
 export class Terminals {
@@ -54,7 +54,7 @@ export class Terminals {
         const connection = await this.#parts.hosts.connection(request.hostId, signal);
         return connection.shell(request, { signal });
       });
-      const allowance = new OutputAllowance(signal);
+      const allowance = new OutputFlowControl(signal);
       this.#open.set(terminalId, { shell, allowance });
       shell.stderr.resume();
       yield { kind: 'opened', terminalId, login: `${host.user}@${host.address}` };
@@ -82,7 +82,7 @@ export class Terminals {
   }
 
   /** The console has shown this many characters, so the terminal may send as many more. */
-  taken({ terminalId, characters }: TerminalTaken): void {
+  taken({ terminalId, characters }: TerminalAck): void {
     this.#open.get(terminalId)?.allowance.grant(characters);
   }
 
@@ -102,7 +102,7 @@ async function* textOf(shell: HostShell): AsyncGenerator<string, void, void> {
   }
 }
 
-class OutputAllowance {
+class OutputFlowControl {
   #left = CHARACTERS_AHEAD;
   #granted = Promise.withResolvers<void>();
   readonly #given: Promise<void>;

@@ -4,9 +4,9 @@ import { createGzip } from 'node:zlib';
 import { implement } from '@orpc/server';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
-  type Bundle,
+  type IncidentBundle,
   bundleCalls,
-  LONGEST_BUNDLE_MS,
+  MAX_BUNDLE_MS,
   MAX_PACKED_BYTES,
   MAX_UNPACKED_BYTES,
 } from '../../../contract/bundle.ts';
@@ -24,7 +24,7 @@ export function bundleHandlers(parts: BundleParts) {
     export: os.export.handler(async ({ input }) => {
       const toUnixMs = Math.min(input.toUnixMs, parts.clock());
       if (toUnixMs <= input.fromUnixMs) throw refusal('The period is in the future.', 'Choose an earlier period.');
-      if (toUnixMs - input.fromUnixMs > LONGEST_BUNDLE_MS) throw refusal('A bundle can cover at most 24 hours.');
+      if (toUnixMs - input.fromUnixMs > MAX_BUNDLE_MS) throw refusal('A bundle can cover at most 24 hours.');
       const bundle = await gatherBundle(parts, { ...input, toUnixMs });
       const packed = await packBundle(bundle);
       if (packed === null)
@@ -44,14 +44,14 @@ function refusal(message: string, nextStep = 'Choose a shorter period.'): Failur
  * Compresses a bundle while serializing it, so that its JSON is never in memory as a whole.
  * null: it exceeds one of the size limits.
  */
-async function packBundle(bundle: Bundle): Promise<Buffer | null> {
+async function packBundle(bundle: IncidentBundle): Promise<Buffer | null> {
   let unpackedBytes = 0;
   function* chunks() {
     let chunk = '';
-    for (const piece of jsonPieces(bundle, STREAMED_LEVELS)) {
-      unpackedBytes += Buffer.byteLength(piece);
+    for (const part of jsonChunks(bundle, STREAMED_LEVELS)) {
+      unpackedBytes += Buffer.byteLength(part);
       if (unpackedBytes > MAX_UNPACKED_BYTES) return;
-      chunk += piece;
+      chunk += part;
       if (chunk.length < CHUNK_LENGTH) continue;
       yield chunk;
       chunk = '';
@@ -65,7 +65,7 @@ async function packBundle(bundle: Bundle): Promise<Buffer | null> {
 
 const isObject = (value: unknown) => typeof value === 'object' && value !== null;
 
-function* jsonPieces(value: unknown, levels: number): Generator<string> {
+function* jsonChunks(value: unknown, levels: number): Generator<string> {
   if (levels === 0 || !isObject(value) || !Object.values(value).some(isObject)) {
     yield JSON.stringify(value ?? null);
     return;
@@ -75,7 +75,7 @@ function* jsonPieces(value: unknown, levels: number): Generator<string> {
   for (const [key, item] of Object.entries(value)) {
     if (item === undefined && !isList) continue;
     yield isList ? separator : `${separator}${JSON.stringify(key)}:`;
-    yield* jsonPieces(item, levels - 1);
+    yield* jsonChunks(item, levels - 1);
     separator = ',';
   }
   yield isList ? ']' : '}';

@@ -1,19 +1,19 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { troubleOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
+import { healthProblemOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
 import type { AuditEntry } from '../../../contract/audit.ts';
-import { BUNDLE_FORMAT, type Bundle, MAX_PACKED_BYTES, readBundle } from '../../../contract/bundle.ts';
+import { BUNDLE_FORMAT, type IncidentBundle, MAX_PACKED_BYTES, readBundle } from '../../../contract/bundle.ts';
 import { facts, node } from '../causes/records-under-test.ts';
-import { addressReplacer, machinesIn } from './pure/addresses.ts';
+import { addressReplacer, machineNamesIn } from './pure/addresses.ts';
 import { withoutCertificateName, withoutClientNames } from './pure/client-names.ts';
 import { withoutKeyNames } from './pure/key-names.ts';
-import { explain } from '../causes/explain.ts';
-import type { Author } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
-import { scrubbed } from './pure/scrub.ts';
+import { explainIncident } from '../causes/explain.ts';
+import type { RevisionAuthor } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
+import { redactBundle } from './pure/scrub.ts';
 
 const period = { fromUnixMs: 1000, toUnixMs: 2000 };
 const clusterId = 'c-orders01';
-const bundle: Bundle = {
+const bundle: IncidentBundle = {
   ...BUNDLE_FORMAT,
   ...period,
   madeAtUnixMs: 3000,
@@ -35,7 +35,7 @@ const bundle: Bundle = {
 };
 
 describe('what leaves the computer', () => {
-  const clean = (changes: Partial<Bundle>) => scrubbed({ ...bundle, ...changes }, (text) => text);
+  const clean = (changes: Partial<IncidentBundle>) => redactBundle({ ...bundle, ...changes }, (text) => text);
   const line = (sourceId: string, identifier: string | null, line: string) => ({
     sourceId,
     identifier,
@@ -95,7 +95,7 @@ describe('what leaves the computer', () => {
     expect(JSON.stringify(clean({ actions }).actions)).not.toContain('config/db');
   });
 
-  it.for<Author>([
+  it.for<RevisionAuthor>([
     { kind: 'client', address: '10.0.0.7', certificate: 'web1', user: 'ann' },
     { kind: 'console', address: '10.0.0.7', operator: 'ann@web1', why: null },
   ])('names neither the $kind that deleted many keys, nor their folder', (author) => {
@@ -103,7 +103,9 @@ describe('what leaves the computer', () => {
     const deletion = { keys: 500, isAtLeast: false, prefix: 'config/', fromRevision: 7, toRevision: 7, stamp };
     const nodes = [{ ...node(1), events: [{ atUnixMs: stamp.atUnixMs, kind: 'massDeletion', text: '', deletion }] }];
     const hidden = withoutClientNames(withoutKeyNames({ ...facts, nodes }));
-    const text = addressReplacer([])(JSON.stringify([hidden.nodes[0]?.events, explain(hidden).report?.timeline]));
+    const text = addressReplacer([])(
+      JSON.stringify([hidden.nodes[0]?.events, explainIncident(hidden).report?.timeline]),
+    );
     expect(text).toMatch(/500 keys under prefix-1\/ were deleted in revision 7 by client-1 .*address-1/);
     expect(text).not.toMatch(/config|web1|\bann|10\.0/);
   });
@@ -111,7 +113,7 @@ describe('what leaves the computer', () => {
   it('has no name of a host that has left the fleet', () => {
     const entry: Partial<AuditEntry> = { kind: 'hostAdd', host: 'db3', who: 'ann@desk', steps: [], commands: [] };
     const added = { ...entry, outcome: 'ops@rack7.example.org, port 22' } as AuditEntry;
-    const replace = addressReplacer(machinesIn(added));
+    const replace = addressReplacer(machineNamesIn(added));
     expect(replace('db3 is rack7.example.org, says ann@desk')).toBe('address-1 is address-2, says ann@address-3');
   });
 
@@ -129,8 +131,8 @@ describe('what leaves the computer', () => {
 
   it('does not name a client whose certificate expires', () => {
     const cluster = { id: 'c-aaaaaaaa', clusterId: 'c-aaaaaaaa', name: 'orders', hostId: null };
-    const ofClient = troubleOf('clientCertificateExpiring', cluster, { text: ['web1', ''], part: 'web1' });
-    const ofNodes = { ...troubleOf('certificatesExpiring', cluster, { text: ['', ''] }), incidentId: 2 };
+    const ofClient = healthProblemOf('clientCertificateExpiring', cluster, { text: ['web1', ''], part: 'web1' });
+    const ofNodes = { ...healthProblemOf('certificatesExpiring', cluster, { text: ['', ''] }), incidentId: 2 };
     const { key, title, text } = withoutCertificateName({ ...ofClient, incidentId: 1 });
     expect(key + title + text).not.toContain('web1');
     expect(withoutCertificateName(ofNodes)).toBe(ofNodes);

@@ -3,30 +3,36 @@ import { hostname } from 'node:os';
 import { isWildcard } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { dataDirOn, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { BUNDLE_FORMAT, type Bundle, type BundleRequest, MOST_EXPLANATIONS } from '../../../contract/bundle.ts';
-import type { Facts } from '../../../contract/causes.ts';
+import { dataDirOn, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { BUNDLE_FORMAT, type IncidentBundle, type BundleRequest, MAX_EXPLANATIONS } from '../../../contract/bundle.ts';
+import type { IncidentFacts } from '../../../contract/causes.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
 import { networkOf } from '../../../contract/host-network.ts';
-import { type ClusterPeriod, type Happenings, hasCause, MARGIN_MS, periodAround } from '../../../contract/incidents.ts';
+import {
+  type ClusterPeriod,
+  type PeriodActivity,
+  hasCause,
+  INCIDENT_MARGIN_MS,
+  periodAround,
+} from '../../../contract/incidents.ts';
 import { previewApply } from '../../changes/clusters/provisioning.ts';
 import type { ClusterContext } from '../../changes/install/host/context.ts';
-import type { Hosts } from '../../hosts/registry/hosts.ts';
-import type { Privileges } from '../../hosts/registry/privileges.ts';
+import type { HostRegistry } from '../../hosts/registry/hosts.ts';
+import type { HostPrivileges } from '../../hosts/registry/privileges.ts';
 import { sh } from '../../hosts/ssh/basics/shell-command.ts';
-import { answerHistory, type HistoryParts, historyCatalogue } from '../../monitoring/telemetry/history-answers.ts';
+import { answerHistoryQuery, type HistoryParts, historyCatalogue } from '../../monitoring/telemetry/history-answers.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { gatherFacts } from '../causes/causes.ts';
-import { explain } from '../causes/explain.ts';
-import { AFTER_MS, BEFORE_MS } from '../causes/facts.ts';
-import { happeningsIn, SEARCHED_ACTIONS } from '../tracking/happenings.ts';
+import { explainIncident } from '../causes/explain.ts';
+import { TRAILING_MARGIN_MS, BASELINE_PERIOD_MS } from '../causes/facts.ts';
+import { readPeriodActivity, MAX_SEARCHED_ACTIONS } from '../tracking/happenings.ts';
 import type { IncidentCallParts } from '../tracking/incident-calls.ts';
 import { periodJournal } from '../tracking/period-journal.ts';
-import { addressReplacer, machinesIn } from './pure/addresses.ts';
+import { addressReplacer, machineNamesIn } from './pure/addresses.ts';
 import { withoutCertificateName, withoutClientNames } from './pure/client-names.ts';
 import { withoutKeyNames } from './pure/key-names.ts';
-import { scrubbed } from './pure/scrub.ts';
+import { redactBundle } from './pure/scrub.ts';
 
 const MAX_WAIT_MS = 60_000;
 /** `inspect` reports a damaged folder with these exit codes, too. */
@@ -37,12 +43,12 @@ const SECONDS_A_QUESTION = 540;
 const MAX_DETAILED_MS = 2 * 3_600_000;
 const COARSE_ROWS = 18;
 
-export interface BundleParts extends IncidentCallParts, Pick<ClusterContext, 'shipping' | 'seeds'> {
+export interface BundleParts extends IncidentCallParts, Pick<ClusterContext, 'uploader' | 'seeds'> {
   readonly fleet: { snapshot(): FleetSnapshot };
 }
 
 /** Throws FailureError `notFound`. */
-export async function gatherBundle(parts: BundleParts, request: BundleRequest): Promise<Bundle> {
+export async function gatherBundle(parts: BundleParts, request: BundleRequest): Promise<IncidentBundle> {
   const { clusterId, ...asked } = request;
   const { fromUnixMs, toUnixMs } = asked;
   const period = { clusterId, fromUnixMs, toUnixMs };
@@ -52,9 +58,9 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
   const found = await gatherFacts(parts, period);
   const named = request.keyNames ? found : withoutKeyNames(found);
   const facts = request.replaceAddresses ? withoutClientNames(named) : named;
-  const happenings = happeningsIn(parts, period);
+  const happenings = readPeriodActivity(parts, period);
   const [figures, journal, state] = await Promise.all([
-    wholeHistory(parts, happenings, period),
+    readBundleHistory(parts, happenings, period),
     periodJournal(parts, period),
     presentState(parts, clusterId),
   ]);
@@ -63,7 +69,7 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
     period,
     ...incidents.filter(hasCause).map((incident) => periodAround(incident, toUnixMs, incidents)),
   ];
-  const bundle: Bundle = {
+  const bundle: IncidentBundle = {
     ...BUNDLE_FORMAT,
     madeAtUnixMs: parts.clock(),
     ...asked,
@@ -84,9 +90,9 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
       .filter((one) => one.fromUnixMs <= toUnixMs && (one.toUnixMs ?? toUnixMs) >= fromUnixMs),
     journal: journal.entries,
     explanations: explained
-      .slice(0, MOST_EXPLANATIONS)
+      .slice(0, MAX_EXPLANATIONS)
       .map((part) =>
-        explain(
+        explainIncident(
           narrowed({ ...facts, incidents, fromUnixMs: Math.max(fromUnixMs, part.fromUnixMs), toUnixMs: part.toUnixMs }),
           'UTC',
         ),
@@ -96,13 +102,13 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
       ...facts.nodes.map((content) => ({ name: `Recording of ${content.name}`, content })),
     ],
   };
-  return scrubbed(bundle, request.replaceAddresses ? addressReplacer(machineNames(parts, bundle)) : (text) => text);
+  return redactBundle(bundle, request.replaceAddresses ? addressReplacer(machineNames(parts, bundle)) : (text) => text);
 }
 
 /** Leaves out the samples that a read of only this period would not have. */
-function narrowed(facts: Facts): Facts {
+function narrowed(facts: IncidentFacts): IncidentFacts {
   const isNear = ({ atUnixMs, spanMs }: { atUnixMs: number; spanMs: number }) =>
-    atUnixMs >= facts.fromUnixMs - BEFORE_MS && atUnixMs - spanMs <= facts.toUnixMs + AFTER_MS;
+    atUnixMs >= facts.fromUnixMs - BASELINE_PERIOD_MS && atUnixMs - spanMs <= facts.toUnixMs + TRAILING_MARGIN_MS;
   const nodes = facts.nodes.map((node) => ({
     ...node,
     samples: node.samples.filter(isNear),
@@ -143,7 +149,7 @@ function versionsIn({ engineVersion, clusters, hosts }: FleetSnapshot, clusterId
 }
 
 /** All names by which the fleet's machines and the operators' computers are or were known. */
-function machineNames({ store, audit }: BundleParts, { outline, notes }: Bundle): string[] {
+function machineNames({ store, audit }: BundleParts, { outline, notes }: IncidentBundle): string[] {
   const { clusterId } = outline;
   const proxy = store.cluster(clusterId).duties?.proxy;
   const jumpHosts = (via: string | null) =>
@@ -153,7 +159,7 @@ function machineNames({ store, audit }: BundleParts, { outline, notes }: Bundle)
   return [
     hostname(),
     ...outline.members.map(({ hostName }) => hostName),
-    ...audit.list({ limit: SEARCHED_ACTIONS }).flatMap(machinesIn),
+    ...audit.list({ limit: MAX_SEARCHED_ACTIONS }).flatMap(machineNamesIn),
     ...notes.map(({ who }) => who.split('@').at(-1)),
     ...store
       .listHosts()
@@ -199,11 +205,11 @@ export async function readAttachments(wanted: ReadonlyMap<string, () => Promise<
  * Each function resolves with JSON, or rejects with the reason why it could not be read.
  */
 function nodeFiles(
-  { hosts, privileges }: { readonly hosts: Hosts; readonly privileges: Privileges },
+  { hosts, privileges }: { readonly hosts: HostRegistry; readonly privileges: HostPrivileges },
   cluster: StoredCluster,
   { hostId, nodeId, dataFolder }: StoredMember,
 ) {
-  const place = hostPlace(cluster.place, '.');
+  const place = hostPaths(cluster.place, '.');
   const node = place.node(nodeId);
   const run = async (words: readonly string[], expectedExitCodes: readonly number[]): Promise<unknown> => {
     const isSystem = cluster.place === 'system';
@@ -225,9 +231,9 @@ function nodeFiles(
 }
 
 /** Reads every stored figure of a cluster, its nodes, hosts and disks in a period. */
-async function wholeHistory(parts: HistoryParts, { outline, incidents }: Happenings, period: ClusterPeriod) {
+async function readBundleHistory(parts: HistoryParts, { outline, incidents }: PeriodActivity, period: ClusterPeriod) {
   const { clusterId, members } = outline;
-  const edges = incidents.slice(0, MOST_EXPLANATIONS).flatMap((one) => [one.beganAtUnixMs, one.seenAtUnixMs]);
+  const edges = incidents.slice(0, MAX_EXPLANATIONS).flatMap((one) => [one.beganAtUnixMs, one.seenAtUnixMs]);
   const ids = new Set([clusterId, ...members.flatMap(({ nodeId, hostId }) => [nodeId, hostId])]);
   const { subjects, metrics } = await historyCatalogue(parts);
   const keys = subjects
@@ -235,15 +241,15 @@ async function wholeHistory(parts: HistoryParts, { outline, incidents }: Happeni
     .flatMap(({ subject, kind }) =>
       metrics.filter((one) => one.kind === kind).map(({ metric }) => `${subject}/${metric}`),
     );
-  const history: Bundle['history'] = { atUnixMs: [], series: Object.fromEntries(keys.map((key) => [key, []])) };
+  const history: IncidentBundle['history'] = { atUnixMs: [], series: Object.fromEntries(keys.map((key) => [key, []])) };
   const missing = new Set<string>();
   let { fromUnixMs } = period;
   while (fromUnixMs < period.toUnixMs) {
     const toUnixMs = Math.min(period.toUnixMs, fromUnixMs + SECONDS_A_QUESTION * 1000);
     const isDetailed =
       period.toUnixMs - period.fromUnixMs <= MAX_DETAILED_MS ||
-      edges.some((edge) => edge >= fromUnixMs - MARGIN_MS && edge <= toUnixMs + MARGIN_MS);
-    const batch = await answerHistory(parts, {
+      edges.some((edge) => edge >= fromUnixMs - INCIDENT_MARGIN_MS && edge <= toUnixMs + INCIDENT_MARGIN_MS);
+    const batch = await answerHistoryQuery(parts, {
       keys,
       fromUnixMs,
       toUnixMs,

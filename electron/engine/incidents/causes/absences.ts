@@ -1,20 +1,20 @@
 /** When a node did not run, and when it stands still. */
-import type { RunEnd } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { NodeRunEnd } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
-import { during, endingAt, lengthOf } from '../../../shared/periods.ts';
+import { itemsDuring, periodEndingAt, periodMs } from '../../../shared/periods.ts';
 
 /** A period in which the node had no process that served requests. */
-export type Absence = Pick<RunEnd, 'way' | 'text' | 'exitReason' | 'systemError' | 'isUnclean'> &
+export type NodeAbsence = Pick<NodeRunEnd, 'way' | 'text' | 'exitReason' | 'systemError' | 'isUnclean'> &
   Period & { readonly isOver: boolean };
 
 /** A sample reaches the disk within a second after its end. */
 export const RECORD_LAG_MS = 2000;
 /** A longer run may have served at a time that was not read. */
-const LONGEST_TRY_MS = 20_000;
+const MAX_TRY_MS = 20_000;
 
 /** Oldest first. */
-export function absencesOf({ events, samples, lastRun: last, readAtUnixMs }: NodeRecording): Absence[] {
+export function nodeAbsencesOf({ events, samples, lastRun: last, readAtUnixMs }: NodeRecording): NodeAbsence[] {
   const starts = events.filter(({ kind }) => kind === 'runBegan' || kind === 'started');
   const past = starts.flatMap(({ lastRun, atUnixMs }, at) => {
     const next = starts[at + 1];
@@ -32,21 +32,21 @@ export function absencesOf({ events, samples, lastRun: last, readAtUnixMs }: Nod
   const signsOfLife = [...starts.filter(({ kind }) => kind === 'started'), ...samples];
   return withoutFailedTries(
     all,
-    signsOfLife.map(({ atUnixMs }) => endingAt(atUnixMs, 0)).sort((a, b) => a.toUnixMs - b.toUnixMs),
+    signsOfLife.map(({ atUnixMs }) => periodEndingAt(atUnixMs, 0)).sort((a, b) => a.toUnixMs - b.toUnixMs),
   );
 }
 
 /** A run that failed before it had started does not end an absence. So a crash loop is one absence. */
-function withoutFailedTries(all: readonly Absence[], signsOfLife: readonly Period[]): Absence[] {
-  const joined: Absence[] = [];
+function withoutFailedTries(all: readonly NodeAbsence[], signsOfLife: readonly Period[]): NodeAbsence[] {
+  const joined: NodeAbsence[] = [];
   for (const one of all) {
     const before = joined.at(-1);
     const run = { fromUnixMs: before?.toUnixMs ?? 0, toUnixMs: one.fromUnixMs };
     if (
       before === undefined ||
       one.way !== 'failed' ||
-      lengthOf(run) > LONGEST_TRY_MS ||
-      during(signsOfLife, run).length > 0
+      periodMs(run) > MAX_TRY_MS ||
+      itemsDuring(signsOfLife, run).length > 0
     )
       joined.push(one);
     else if (before.exitReason === one.exitReason && before.systemError?.code === one.systemError?.code)
@@ -58,10 +58,10 @@ function withoutFailedTries(all: readonly Absence[], signsOfLife: readonly Perio
 
 /** From the first start that failed, the node is down for another reason than the one that ended its run. */
 function partsOf(
-  { agoMs, failedStart, ...how }: RunEnd,
+  { agoMs, failedStart, ...how }: NodeRunEnd,
   atUnixMs: number,
-  end: Pick<Absence, 'toUnixMs' | 'isOver'>,
-): Absence[] {
+  end: Pick<NodeAbsence, 'toUnixMs' | 'isOver'>,
+): NodeAbsence[] {
   const whole = { ...how, fromUnixMs: atUnixMs - agoMs, ...end };
   if (failedStart === undefined) return [whole];
   const fromUnixMs = Math.max(whole.fromUnixMs, atUnixMs - failedStart.agoMs);
@@ -82,15 +82,15 @@ function partsOf(
  * The time since the node's last sample, if its process is there but does nothing: it does not answer the console, or
  * no peer hears it. `reports`: what the peers measured of it.
  */
-export function standstillOf(
+export function frozenPeriodOf(
   { samples, problem, lastRun, readAtUnixMs, present, events }: NodeRecording,
   reports: readonly (Period & { readonly heartbeats: number | null })[],
 ): Period | null {
   const last = samples.at(-1);
   if (last === undefined || problem !== null || lastRun !== null || present?.isSilent === false) return null;
-  const period = endingAt(readAtUnixMs, readAtUnixMs - last.atUnixMs);
+  const period = periodEndingAt(readAtUnixMs, readAtUnixMs - last.atUnixMs);
   const isNewRun = events.some(({ kind, atUnixMs }) => kind === 'runBegan' && atUnixMs > last.atUnixMs);
-  if (lengthOf(period) < RECORD_LAG_MS || isNewRun) return null;
+  if (periodMs(period) < RECORD_LAG_MS || isNewRun) return null;
   // The process may have run for a second after its last sample.
   const since = reports.filter(
     ({ fromUnixMs, toUnixMs }) => fromUnixMs > last.atUnixMs + 1000 && toUnixMs <= readAtUnixMs,

@@ -1,18 +1,18 @@
 /** Drills and faults stop nodes and move the leader without an operation of that kind. The rules need these acts too. */
 import { describeFault } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import type { Facts } from '../../../contract/causes.ts';
+import type { IncidentFacts } from '../../../contract/causes.ts';
 import type { FaultView } from '../../../contract/model.ts';
-import { endingAt, overlap } from '../../../shared/periods.ts';
+import { periodEndingAt, periodsOverlap } from '../../../shared/periods.ts';
 import type { SharedOperation } from '../../state/audit/pure/shared-entry.ts';
 
-type Act = Facts['acts'][number];
+type Act = IncidentFacts['acts'][number];
 
 /** Keyed by the verb of a drill's step. */
 const KIND_OF_STEP = { failover: 'failover', restart: 'nodeRestart' };
 const KIND_OF_SIGNAL = { SIGTERM: 'nodeStop', SIGKILL: 'nodeKill' };
 
 /** `moves`: those of the act's operation. `faults`: all of its cluster. */
-export function actsWithin(act: Act, moves: SharedOperation['moves'], faults: readonly FaultView[]): Act[] {
+export function subActionsOf(act: Act, moves: SharedOperation['moves'], faults: readonly FaultView[]): Act[] {
   if (act.kind !== 'drillRun' && act.kind !== 'faultInject') return [];
   const ofSteps = moves.map(({ verb, startedAtUnixMs, endedAtUnixMs }) => ({
     ...act,
@@ -23,7 +23,7 @@ export function actsWithin(act: Act, moves: SharedOperation['moves'], faults: re
   const ofFaults = faults.flatMap(({ kind: faultKind, nodes, injectedAtUnixMs, endedAtUnixMs, healsAtUnixMs }) => {
     if (faultKind === 'command') return [];
     const { signal } = describeFault(faultKind);
-    if (signal === undefined || !overlap(act, endingAt(injectedAtUnixMs, 0))) return [];
+    if (signal === undefined || !periodsOverlap(act, periodEndingAt(injectedAtUnixMs, 0))) return [];
     const kind = KIND_OF_SIGNAL[signal];
     const held = { ...act, kind, fromUnixMs: injectedAtUnixMs, toUnixMs: endedAtUnixMs ?? healsAtUnixMs };
     return nodes.flatMap(({ nodeId, state }) => (state === 'failed' ? [] : { ...held, nodeId }));

@@ -3,13 +3,13 @@ import {
   BACKLOG_AFTER_MS,
   backlogMsOf,
   hasBacklog,
-  type Waits,
+  type RequestWaits,
 } from '../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Period } from '../../../contract/period.ts';
-import { during, type Episode, endingAt, episodesOf, lengthOf } from '../../../shared/periods.ts';
+import { itemsDuring, type Episode, periodEndingAt, episodesOf, periodMs } from '../../../shared/periods.ts';
 import { median } from '../../../shared/statistics.ts';
-import { withoutMajority } from './effect.ts';
-import type { IndexedFacts, NodeFacts, Sample } from './facts.ts';
+import { periodsWithoutMajority } from './effect.ts';
+import type { IndexedFacts, NodeFacts, TimedSample } from './facts.ts';
 
 /** Clients need this long after a stall to finish their pending requests. */
 const DRAIN_MS = 5000;
@@ -17,11 +17,11 @@ const DRAIN_MS = 5000;
 function stallsAt(nodes: readonly NodeFacts[], figure: 'longestSyncMs' | 'stalledMs'): Period[] {
   return nodes
     .flatMap(({ samples }) => samples)
-    .map((sample) => endingAt(sample.toUnixMs, backlogMsOf(sample[figure] ?? 0, sample.longestPauseMs ?? 0)))
-    .filter((stall) => lengthOf(stall) > 0);
+    .map((sample) => periodEndingAt(sample.toUnixMs, backlogMsOf(sample[figure] ?? 0, sample.longestPauseMs ?? 0)))
+    .filter((stall) => periodMs(stall) > 0);
 }
 
-const commitStalls = (facts: IndexedFacts) => [...stallsAt(facts.nodes, 'stalledMs'), ...withoutMajority(facts)];
+const commitStalls = (facts: IndexedFacts) => [...stallsAt(facts.nodes, 'stalledMs'), ...periodsWithoutMajority(facts)];
 
 const untilDrained = (stalls: readonly Period[]): Period[] =>
   episodesOf(stalls).map(({ fromUnixMs, toUnixMs }) => ({ fromUnixMs, toUnixMs: toUnixMs + DRAIN_MS }));
@@ -31,19 +31,19 @@ export function backlogTestFor(facts: IndexedFacts, node: NodeFacts): (period: P
   const commits = untilDrained(commitStalls(facts));
   const syncs = new Map(facts.nodes.map((one) => [one, untilDrained(stallsAt([one], 'longestSyncMs'))]));
   return (period) => {
-    const waitsAt = (one: NodeFacts): Waits => ({
-      medianSyncMs: median(during(one.samples, period), ({ fsyncP50Ms }) => fsyncP50Ms) ?? 0,
-      isSyncStalled: during(syncs.get(one) ?? [], period).length > 0,
-      areCommitsStalled: during(commits, period).length > 0,
+    const waitsAt = (one: NodeFacts): RequestWaits => ({
+      medianSyncMs: median(itemsDuring(one.samples, period), ({ fsyncP50Ms }) => fsyncP50Ms) ?? 0,
+      isSyncStalled: itemsDuring(syncs.get(one) ?? [], period).length > 0,
+      areCommitsStalled: itemsDuring(commits, period).length > 0,
     });
     return hasBacklog(waitsAt(node), facts.nodes.map(waitsAt));
   };
 }
 
 /** The traffic began after a stall had begun, and ended with the stall. */
-export function isBacklog(facts: IndexedFacts, traffic: Episode<Sample>): boolean {
+export function isBacklog(facts: IndexedFacts, traffic: Episode<TimedSample>): boolean {
   const parts = new Set(traffic.parts);
-  const nodes = facts.nodes.filter(({ samples }) => during(samples, traffic).some((one) => parts.has(one)));
+  const nodes = facts.nodes.filter(({ samples }) => itemsDuring(samples, traffic).some((one) => parts.has(one)));
   return untilDrained([...stallsAt(nodes, 'longestSyncMs'), ...commitStalls(facts)]).some(
     ({ fromUnixMs, toUnixMs }) => fromUnixMs + BACKLOG_AFTER_MS <= traffic.fromUnixMs && traffic.toUnixMs <= toUnixMs,
   );

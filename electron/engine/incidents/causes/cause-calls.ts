@@ -1,7 +1,7 @@
 import { implement } from '@orpc/server';
 import { causeCalls, type PostMortem } from '../../../contract/causes.ts';
 import { type CausesParts, gatherFacts } from './causes.ts';
-import { explain } from './explain.ts';
+import { explainIncident } from './explain.ts';
 
 const os = implement(causeCalls);
 
@@ -15,7 +15,7 @@ export function causeHandlers(parts: CauseCallParts, settled: (clusterId: string
     postMortem: os.postMortem.handler(({ input }) => parts.postMortems.get(input.incidentId, input.timeZone)),
     explain: os.explain.handler(async ({ input }) => {
       await settled(input.clusterId);
-      return explain(await gatherFacts(parts, input), input.timeZone);
+      return explainIncident(await gatherFacts(parts, input), input.timeZone);
     }),
   });
 }

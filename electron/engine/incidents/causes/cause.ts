@@ -2,20 +2,27 @@
 import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { CauseDescription } from '../../../../cluster-node/shared/judgement/causes/description.ts';
-import type { Sign } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
-import type { Evidence, Facts } from '../../../contract/causes.ts';
+import type { CauseSign } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import type { CauseEvidence, IncidentFacts } from '../../../contract/causes.ts';
 import type { FaultPeriod } from '../../../contract/history.ts';
 import type { metrics } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
-import { periodOf } from '../../../shared/periods.ts';
+import { toPeriod } from '../../../shared/periods.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
 
 /** How much a second of an effect counts when the worst one of a period is chosen. */
-export const weights = { stopped: 100, allClients: 20, oneNode: 10, someClients: 2, slow: 1, oneClient: 0.5 } as const;
+export const effectWeights = {
+  stopped: 100,
+  allClients: 20,
+  oneNode: 10,
+  someClients: 2,
+  slow: 1,
+  oneClient: 0.5,
+} as const;
 
 /** A direction in which nothing arrived, between member slots. */
-export type Silence = Link & Period;
+export type LinkSilence = Link & Period;
 
 /** How strong a cause was, as far as that was measured. A drill imitates it from this. */
 interface Strength {
@@ -30,10 +37,10 @@ interface Strength {
   readonly cpuRatio?: number;
   /** Connections were refused or closed, and not left without an answer. */
   readonly isRejected?: boolean;
-  readonly silences?: readonly Silence[];
+  readonly silences?: readonly LinkSilence[];
 }
 
-export interface Found extends Period, Omit<Sign<NodeFacts>, 'name'> {
+export interface DetectedCause extends Period, Omit<CauseSign<NodeFacts>, 'name'> {
   /** A clause with what and where, but without the time. With a `subject`, the rest of that clause. */
   readonly text: string;
   /** Names the one node. `plural` replaces `text` if the same happened to several: "were frozen". */
@@ -42,7 +49,7 @@ export interface Found extends Period, Omit<Sign<NodeFacts>, 'name'> {
   readonly time?: string;
   /** Follows the time, in brackets. */
   readonly remark?: string | undefined;
-  readonly evidence: readonly Evidence[];
+  readonly evidence: readonly CauseEvidence[];
   readonly strength?: Strength;
   /** It is an injected fault. */
   readonly fault?: Pick<FaultPeriod, 'kind' | 'nodeIds'>;
@@ -60,7 +67,7 @@ export interface Found extends Period, Omit<Sign<NodeFacts>, 'name'> {
   readonly harm?: { readonly text: string; readonly weight: number };
 }
 
-export interface Cause {
+export interface CauseRule {
   /** Worth reporting, but does not explain why writes were affected. It may still explain its own `harm`. */
   readonly explainsNothing?: true;
   /** It can keep requests from reaching a node, and no node records those. */
@@ -70,7 +77,7 @@ export interface Cause {
   /** A short occurrence disappears in the averages of coarse samples, so these cannot rule it out. */
   readonly needsFineSamples?: true;
   /** Every occurrence in the records, also outside of the period. */
-  find(facts: IndexedFacts, name: CauseName): Found[];
+  find(facts: IndexedFacts, name: CauseName): DetectedCause[];
   /** Another cause may have told of it more exactly. It is then neither found nor ruled out. */
   isFoundAsAnother?(facts: IndexedFacts): boolean;
   /** A clause with a sign of the cause that was too weak for `find`. The cause is then not ruled out. */
@@ -79,9 +86,9 @@ export interface Cause {
   against(facts: IndexedFacts): string | null;
 }
 
-export type Named = Found & {
+export type NamedCause = DetectedCause & {
   readonly name: CauseName;
-  readonly cause: Cause & CauseDescription;
+  readonly cause: CauseRule & CauseDescription;
   readonly advice: Advice;
 };
 
@@ -89,15 +96,15 @@ export const nodeSeries = (nodes: readonly NodeFacts[], metric: keyof typeof met
   nodes.map(({ nodeId }) => `${nodeId}/${metric}`);
 export const hostSeries = ({ hostId }: NodeFacts, metric: keyof typeof metrics.host) => [`${hostId}/${metric}`];
 
-export function inChart(period: Period, keys: string[], text: string): Evidence {
-  return { ...periodOf(period), text, link: { kind: 'chart', keys } };
+export function chartEvidence(period: Period, keys: string[], text: string): CauseEvidence {
+  return { ...toPeriod(period), text, link: { kind: 'chart', keys } };
 }
 
-export function inJournal(period: Period, { nodeId }: NodeFacts, text: string): Evidence {
-  return { ...periodOf(period), text, link: { kind: 'journal', nodeId } };
+export function journalEvidence(period: Period, { nodeId }: NodeFacts, text: string): CauseEvidence {
+  return { ...toPeriod(period), text, link: { kind: 'journal', nodeId } };
 }
 
-export function inAudit(act: Facts['acts'][number]): Evidence {
+export function auditEvidence(act: IncidentFacts['acts'][number]): CauseEvidence {
   const text = `${act.who} ran "${act.title}"${act.why === null ? '' : ` and gave the reason "${act.why}"`}.`;
-  return { ...periodOf(act), text, link: { kind: 'audit' } };
+  return { ...toPeriod(act), text, link: { kind: 'audit' } };
 }

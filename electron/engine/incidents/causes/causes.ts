@@ -1,20 +1,20 @@
 /** Gathers the facts of a period from the hosts and from this console. */
-import { capacitiesSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { capacitySettingsSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { isCommitting } from '../../../../cluster-node/shared/judgement/signs.ts';
-import { sayAuthor } from '../../../contract/authors.ts';
-import type { ExplainQuestion, Facts, NodeRecording } from '../../../contract/causes.ts';
+import { describeAuthor } from '../../../contract/authors.ts';
+import type { ExplainRequest, IncidentFacts, NodeRecording } from '../../../contract/causes.ts';
 import { clusterKeysViewSchema } from '../../../contract/certificates.ts';
 import type { Incident } from '../../../contract/incidents.ts';
-import { overlap } from '../../../shared/periods.ts';
-import { brokenPathsOf } from '../../monitoring/health/broken-paths.ts';
+import { periodsOverlap } from '../../../shared/periods.ts';
+import { probeOutagesOf } from '../../monitoring/health/broken-paths.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import { type RecordingsRequest, readRecordings } from '../../monitoring/recordings/recordings.ts';
-import { FRESH_MS } from '../../monitoring/status/observed-cluster.ts';
-import { verdictOf } from '../../monitoring/status/verdict.ts';
+import { MAX_OBSERVATION_AGE_MS } from '../../monitoring/status/observed-cluster.ts';
+import { healthVerdictOf } from '../../monitoring/status/verdict.ts';
 import { recordsOfPeriod } from '../../monitoring/telemetry/memberships.ts';
-import { endOf } from '../../state/audit/pure/cluster-log.ts';
-import { actsWithin } from './acts.ts';
-import { AFTER_MS, BEFORE_MS } from './facts.ts';
+import { operationEndTime } from '../../state/audit/pure/cluster-log.ts';
+import { subActionsOf } from './acts.ts';
+import { TRAILING_MARGIN_MS, BASELINE_PERIOD_MS } from './facts.ts';
 
 export interface CausesParts extends LiveContext {
   readonly incidents: { list(): Incident[] };
@@ -23,9 +23,9 @@ export interface CausesParts extends LiveContext {
 /** Throws FailureError `notFound`. A record that cannot be read has a `problem`. */
 export async function gatherFacts(
   parts: CausesParts,
-  { clusterId, fromUnixMs, toUnixMs }: Omit<ExplainQuestion, 'timeZone'>,
+  { clusterId, fromUnixMs, toUnixMs }: Omit<ExplainRequest, 'timeZone'>,
   reading: Pick<RecordingsRequest, 'withTraffic' | 'withFindings' | 'problems'> = { withTraffic: true },
-): Promise<Facts> {
+): Promise<IncidentFacts> {
   const { store, ledger, incidents, dates } = parts;
   const {
     name,
@@ -35,7 +35,7 @@ export async function gatherFacts(
     settings = {},
     lastApplied,
   } = store.cluster(clusterId);
-  const wider = { clusterId, fromUnixMs: fromUnixMs - BEFORE_MS, toUnixMs: toUnixMs + AFTER_MS };
+  const wider = { clusterId, fromUnixMs: fromUnixMs - BASELINE_PERIOD_MS, toUnixMs: toUnixMs + TRAILING_MARGIN_MS };
   const [recorded] = await Promise.all([
     readRecordings(parts, { ...wider, ...reading }),
     parts.audit.refresh(clusterId),
@@ -45,13 +45,14 @@ export async function gatherFacts(
   const nodes = members.map((node) => ({
     ...node,
     present: presentState(parts, clusterId, node),
-    isHostReachable: node.readAtUnixMs - (parts.observations.host(node.hostId)?.observedAtUnixMs ?? 0) <= FRESH_MS,
+    isHostReachable:
+      node.readAtUnixMs - (parts.observations.host(node.hostId)?.observedAtUnixMs ?? 0) <= MAX_OBSERVATION_AGE_MS,
   }));
   // A node may have been stopped long before the period.
   const since = nodes
     .flatMap((node) => [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }])
     .reduce((first, { atUnixMs, lastRun }) => Math.min(first, atUnixMs - (lastRun?.agoMs ?? 0)), fromUnixMs);
-  const acts = actsDuring(parts, { ...wider, fromUnixMs: since - BEFORE_MS });
+  const acts = operatorActionsDuring(parts, { ...wider, fromUnixMs: since - BASELINE_PERIOD_MS });
   return {
     clusterId,
     clusterName: name,
@@ -60,13 +61,13 @@ export async function gatherFacts(
     keys: clusterKeysViewSchema.safeParse(dates.keysState(clusterId)).data,
     fromUnixMs,
     toUnixMs,
-    settings: capacitiesSchema.parse(lastApplied?.settings ?? settings),
+    settings: capacitySettingsSchema.parse(lastApplied?.settings ?? settings),
     heartbeatMs,
     electionTimeoutMs,
     nodes,
     acts,
     faults: ledger.recorded(wider),
-    brokenPaths: brokenPathsOf(store, clusterId).filter((path) => overlap(path, wider)),
+    brokenPaths: probeOutagesOf(store, clusterId).filter((path) => periodsOverlap(path, wider)),
     incidents: incidents.list(),
   };
 }
@@ -78,33 +79,36 @@ function presentState(
   { nodeId, hostId, readAtUnixMs }: NodeRecording,
 ): NodeRecording['present'] {
   const seen = observations.node(nodeId);
-  if (seen?.service.state !== 'running' || readAtUnixMs - seen.observedAtUnixMs > FRESH_MS) return undefined;
+  if (seen?.service.state !== 'running' || readAtUnixMs - seen.observedAtUnixMs > MAX_OBSERVATION_AGE_MS)
+    return undefined;
   const disks = observations.host(hostId)?.sample.disks.filter(({ holdsData }) => holdsData) ?? [];
   return {
     isSilent: seen.sample === null,
     shortage: seen.service.shortage,
     alarms: seen.sample?.activeAlarms ?? [],
     writePendingMs: seen.sample?.writePendingMs ?? null,
-    isCommitting: seen.sample?.writePendingMs ? isCommitting(verdictOf(nodes.status(clusterId)).situation) : undefined,
+    isCommitting: seen.sample?.writePendingMs
+      ? isCommitting(healthVerdictOf(nodes.status(clusterId)).situation)
+      : undefined,
     isDiskReadOnly: disks.length > 0 && disks.every(({ readOnly }) => readOnly),
     certificatesExpireAtUnixMs: seen.sample?.certificates?.expireAtUnixMs ?? null,
   };
 }
 
 /** The operations of all consoles that touched the cluster's nodes. */
-export function actsDuring(
+export function operatorActionsDuring(
   { store, audit, clock }: CausesParts,
-  { clusterId, ...period }: Omit<ExplainQuestion, 'timeZone'>,
-): Facts['acts'] {
+  { clusterId, ...period }: Omit<ExplainRequest, 'timeZone'>,
+): IncidentFacts['acts'] {
   const faults = store.listFaults(clusterId);
   return audit.logs
     .operations(clusterId)
     .toReversed()
     .flatMap((operation) => {
       const { kind, title, nodeId, why, moves, hasEffect, isOfHosts, startedAtUnixMs: fromUnixMs } = operation;
-      const toUnixMs = endOf(operation, clock()) ?? period.toUnixMs;
+      const toUnixMs = operationEndTime(operation, clock()) ?? period.toUnixMs;
       if (isOfHosts || !hasEffect || fromUnixMs > period.toUnixMs || toUnixMs < period.fromUnixMs) return [];
-      const act = { kind, title, nodeId, who: sayAuthor(operation), why, fromUnixMs, toUnixMs };
-      return [act, ...actsWithin(act, moves, faults)];
+      const act = { kind, title, nodeId, who: describeAuthor(operation), why, fromUnixMs, toUnixMs };
+      return [act, ...subActionsOf(act, moves, faults)];
     });
 }

@@ -1,22 +1,22 @@
 /** Ranks the signals by how far they moved from their own baseline, and from the other nodes. */
-import type { Change } from '../../../contract/causes.ts';
+import type { SignalChange } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import {
-  bestRun,
-  during,
-  endingAt,
+  maxSumRun,
+  itemsDuring,
+  periodEndingAt,
   episodesOf,
-  lengthOf,
-  overlap,
-  periodOf,
-  sharedMs,
+  periodMs,
+  periodsOverlap,
+  toPeriod,
+  overlapMs,
 } from '../../../shared/periods.ts';
 import { highest, median, quantile } from '../../../shared/statistics.ts';
-import type { Named } from './cause.ts';
-import { clientEventsIn, mainParty } from './experience.ts';
+import type { NamedCause } from './cause.ts';
+import { clientEventsIn, dominantClient } from './experience.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
-import { type Signal, signals } from './signals.ts';
-import { namesOf } from './words.ts';
+import { type MetricSignal, metricSignals } from './signals.ts';
+import { nodeNamesOf } from './words.ts';
 
 const BASELINE_MS = 120_000;
 const STEPS = { minMs: 3000, maxCount: 300, minBaseline: 3, charted: 60 };
@@ -31,8 +31,8 @@ const FREEZE_MS = 1000;
 const MAX_CHANGES = 4;
 
 /** The strongest change of one signal, on the node where it was largest. */
-export interface Shift extends Period {
-  readonly signal: Signal;
+export interface SignalShift extends Period {
+  readonly signal: MetricSignal;
   readonly node: NodeFacts;
   /** The other nodes on which it moved about as much. */
   readonly alike?: readonly NodeFacts[];
@@ -41,120 +41,120 @@ export interface Shift extends Period {
   readonly score: number;
 }
 
-function meanIn({ samples }: NodeFacts, { read }: Signal, period: Period): number | null {
+function meanIn({ samples }: NodeFacts, { read }: MetricSignal, period: Period): number | null {
   let [sum, ms] = [0, 0];
-  for (const sample of during(samples, period)) {
+  for (const sample of itemsDuring(samples, period)) {
     const value = read(sample);
     if (value === null) continue;
-    sum += value * sharedMs(sample, period);
-    ms += sharedMs(sample, period);
+    sum += value * overlapMs(sample, period);
+    ms += overlapMs(sample, period);
   }
   return ms === 0 ? null : sum / ms;
 }
 
 function stepsOf(period: Period, maxCount = STEPS.maxCount): Period[] {
-  const length = Math.min(maxCount, Math.ceil(lengthOf(period) / STEPS.minMs));
-  const stepMs = lengthOf(period) / length;
-  return Array.from({ length }, (_, at) => endingAt(period.fromUnixMs + (at + 1) * stepMs, stepMs));
+  const length = Math.min(maxCount, Math.ceil(periodMs(period) / STEPS.minMs));
+  const stepMs = periodMs(period) / length;
+  return Array.from({ length }, (_, at) => periodEndingAt(period.fromUnixMs + (at + 1) * stepMs, stepMs));
 }
 
 /** Finds the run of steps that lies furthest outside the middle half of the baseline. */
-function shiftOf(node: NodeFacts, signal: Signal, period: Period): Shift | null {
+function shiftOf(node: NodeFacts, signal: MetricSignal, period: Period): SignalShift | null {
   const measured = (whole: Period) =>
     stepsOf(whole).flatMap((step) => {
       const value = meanIn(node, signal, step);
       return value === null ? [] : { ...step, value };
     });
-  const [earlier, steps] = [measured(endingAt(period.fromUnixMs, BASELINE_MS)), measured(period)];
+  const [earlier, steps] = [measured(periodEndingAt(period.fromUnixMs, BASELINE_MS)), measured(period)];
   const baseline = earlier.length >= STEPS.minBaseline ? earlier : steps.slice(0, Math.ceil(steps.length / 4));
   const level = (share: number) => quantile(baseline, ({ value }) => value, share) ?? 0;
   let best = { sum: 0, ...period };
   for (const direction of signal.role === 'workload' ? [1, -1] : [1]) {
     const edge = level(0.5 + direction / 4) + signal.noise;
-    const run = bestRun(
+    const run = maxSumRun(
       steps,
-      (step) => (direction * Math.log2((step.value + signal.noise) / edge) - MIN_SCORE) * lengthOf(step),
+      (step) => (direction * Math.log2((step.value + signal.noise) / edge) - MIN_SCORE) * periodMs(step),
     );
     if (run && run.sum > best.sum) best = run;
   }
   const score =
-    (best.sum + MIN_SCORE * lengthOf(best)) / Math.max(lengthOf(best), Math.min(SUSTAINED_MS, lengthOf(period)));
+    (best.sum + MIN_SCORE * periodMs(best)) / Math.max(periodMs(best), Math.min(SUSTAINED_MS, periodMs(period)));
   if (best.sum <= 0 || score < MIN_SCORE) return null;
   const [compared = period] = episodesOf(baseline, Infinity);
-  return { ...periodOf(best), signal, node, score, baseline: periodOf(compared), before: level(0.5) };
+  return { ...toPeriod(best), signal, node, score, baseline: toPeriod(compared), before: level(0.5) };
 }
 
 /** The most telling first. If the effect began before the period, so does the comparison. */
-export function shiftsIn(facts: IndexedFacts, effect: Period | null): Shift[] {
+export function findSignalShifts(facts: IndexedFacts, effect: Period | null): SignalShift[] {
   const { fromUnixMs, toUnixMs } = facts.asked;
   const period = {
     fromUnixMs: Math.min(fromUnixMs, effect?.fromUnixMs ?? fromUnixMs),
     toUnixMs: Math.min(toUnixMs, facts.nowUnixMs),
   };
-  return signals
+  return metricSignals
     .flatMap((signal) => {
       const [first, ...rest] = facts.nodes
         .flatMap((node) => shiftOf(node, signal, period) ?? [])
         .sort((a, b) => b.score - a.score);
       if (first === undefined) return [];
       const similar = rest.filter(({ score }) => 2 * score >= first.score);
-      const alike = similar.filter((one) => overlap(one, first)).map(({ node }) => node);
+      const alike = similar.filter((one) => periodsOverlap(one, first)).map(({ node }) => node);
       const place = similar.length === 0 ? RANK.onOneNode : 1;
-      const time = effect === null || overlap(first, effect) ? 1 : RANK.besideEffect;
+      const time = effect === null || periodsOverlap(first, effect) ? 1 : RANK.besideEffect;
       return { ...first, alike, rank: first.score * RANK[signal.role] * place * time };
     })
     .sort((a, b) => b.rank - a.rank);
 }
 
-const isStrong = ({ score }: Pick<Shift, 'score'>) => score >= STRONG_SCORE;
+const isStrongShift = ({ score }: Pick<SignalShift, 'score'>) => score >= STRONG_SCORE;
 
 /** Compares one event with the time before it. A source is more specific than a symptom, so it may be briefer. */
-export function movesStrongly({ nodes }: IndexedFacts, signal: Signal, event: Period): boolean {
+export function hasStrongShift({ nodes }: IndexedFacts, signal: MetricSignal, event: Period): boolean {
   const sustainedMs = signal.role === 'source' ? SUSTAINED_MS / 2 : SUSTAINED_MS;
-  const weight = Math.min(1, lengthOf(event) / sustainedMs);
-  return nodes.some((node) => isStrong({ score: weight * (shiftOf(node, signal, periodOf(event))?.score ?? 0) }));
+  const weight = Math.min(1, periodMs(event) / sustainedMs);
+  return nodes.some((node) => isStrongShift({ score: weight * (shiftOf(node, signal, toPeriod(event))?.score ?? 0) }));
 }
 
 /** Only a lack of CPU is normal on some hosts. */
-export const isLasting = (one: Named) => lengthOf(one) >= SUSTAINED_MS && one.name !== 'cpuStarved';
+export const isChronicCause = (one: NamedCause) => periodMs(one) >= SUSTAINED_MS && one.name !== 'cpuStarved';
 
 /** How far the signals of a cause moved. A hard fact has no signal, and no change outweighs it. */
-export function scoreOf(one: Named, shifts: readonly Shift[]): number {
-  const indicates = ({ causes }: Signal) => causes.includes(one.name);
+export function causeScoreOf(one: NamedCause, shifts: readonly SignalShift[]): number {
+  const indicates = ({ causes }: MetricSignal) => causes.includes(one.name);
   if (one.cause.isRoutine) return 0;
-  if (one.harm || !signals.some(indicates)) return Infinity;
-  return highest(shifts, (shift) => (indicates(shift.signal) && overlap(shift, one) ? shift.score : null)) ?? 0;
+  if (one.harm || !metricSignals.some(indicates)) return Infinity;
+  return highest(shifts, (shift) => (indicates(shift.signal) && periodsOverlap(shift, one) ? shift.score : null)) ?? 0;
 }
 
 /** A change that is much stronger than all `reasons`, and for which nothing that was `found` accounts. */
-export function rivalOf(
-  shifts: readonly Shift[],
-  reasons: readonly Named[],
-  found: readonly Named[],
-): Shift | undefined {
-  const withstands = (one: Named, shift: Shift) => {
-    const score = scoreOf(one, shifts);
+export function unexplainedShift(
+  shifts: readonly SignalShift[],
+  reasons: readonly NamedCause[],
+  found: readonly NamedCause[],
+): SignalShift | undefined {
+  const withstands = (one: NamedCause, shift: SignalShift) => {
+    const score = causeScoreOf(one, shifts);
     // A cause that is part of the baseline cannot stand out from it.
-    const isOld = isLasting(one) && sharedMs(one, shift.baseline) >= lengthOf(shift.baseline) / 4;
+    const isOld = isChronicCause(one) && overlapMs(one, shift.baseline) >= periodMs(shift.baseline) / 4;
     // Only a signal that indicates another cause can put a plain one in doubt. Empty reads do not freeze a node.
-    const isPlain = isStrong({ score }) || one.name === 'paused' || (one.strength?.stalledMs ?? 0) >= FREEZE_MS;
+    const isPlain = isStrongShift({ score }) || one.name === 'paused' || (one.strength?.stalledMs ?? 0) >= FREEZE_MS;
     const isExempt = !one.cause.isRoutine && (isOld || (isPlain && shift.signal.causes.length === 0));
     return isExempt || score * MUCH_STRONGER_RATIO >= shift.score;
   };
-  const isExplained = (shift: Shift) =>
-    found.some((one) => sharedMs(one, shift) > lengthOf(shift) / 2 && withstands(one, shift));
+  const isExplained = (shift: SignalShift) =>
+    found.some((one) => overlapMs(one, shift) > periodMs(shift) / 2 && withstands(one, shift));
   return shifts.find(
     (shift) =>
       shift.signal.role === 'source' &&
-      isStrong(shift) &&
+      isStrongShift(shift) &&
       !reasons.some((one) => withstands(one, shift)) &&
-      reasons.some((one) => overlap(one, shift)) &&
+      reasons.some((one) => periodsOverlap(one, shift)) &&
       !isExplained(shift),
   );
 }
 
 /** Each change carries its chart, because the history lacks many signals, and a post-mortem outlives the record. */
-export function changesOf(facts: IndexedFacts, shifts: readonly Shift[]): Change[] {
+export function signalChangesOf(facts: IndexedFacts, shifts: readonly SignalShift[]): SignalChange[] {
   const shown = shifts.slice(0, MAX_CHANGES);
   const fromUnixMs = Math.min(facts.fromUnixMs, ...shown.map((shift) => shift.fromUnixMs));
   const toUnixMs = Math.min(facts.toUnixMs, facts.nowUnixMs);
@@ -168,12 +168,12 @@ export function changesOf(facts: IndexedFacts, shifts: readonly Shift[]): Change
     const others = (period: Period) =>
       short(median(facts.nodes, (one) => (moved.includes(one) ? null : meanIn(one, signal, period))));
     return {
-      ...periodOf(shift),
+      ...toPeriod(shift),
       signal: signal.name,
       label: signal.label,
       unit: signal.unit,
-      node: namesOf(moved),
-      client: mainParty(clientEventsIn(facts, shift).filter(({ kind }) => kind === signal.name)).client,
+      node: nodeNamesOf(moved),
+      client: dominantClient(clientEventsIn(facts, shift).filter(({ kind }) => kind === signal.name)).client,
       before: short(before) ?? 0,
       during: own(shift) ?? 0,
       others: others(shift),

@@ -1,9 +1,9 @@
 /** Tells what an injected fault has done from further causes. */
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { FaultPeriod } from '../../../contract/history.ts';
-import { contains } from '../../../shared/periods.ts';
-import type { Named } from './cause.ts';
-import { NEAR_MS } from './sentence.ts';
+import { periodContains } from '../../../shared/periods.ts';
+import type { NamedCause } from './cause.ts';
+import { SAMPLE_SKEW_MS } from './sentence.ts';
 
 /** A node needs up to this long after a fault to start, connect and catch up. */
 const AFTERMATH_MS = 15_000;
@@ -51,10 +51,11 @@ const signs: Readonly<Record<NonNullable<FaultPeriod['kind']>, readonly CauseNam
 };
 
 /** Whether `one` is what `source` does, at its nodes and in its time. */
-export function isConsequence(one: Named, source: Named): boolean {
+export function isConsequence(one: NamedCause, source: NamedCause): boolean {
   const { fault, fromUnixMs, toUnixMs } = source;
   if (fault === undefined || one.fault !== undefined) return false;
-  if (!contains({ fromUnixMs: fromUnixMs - NEAR_MS, toUnixMs: toUnixMs + AFTERMATH_MS }, one)) return false;
+  if (!periodContains({ fromUnixMs: fromUnixMs - SAMPLE_SKEW_MS, toUnixMs: toUnixMs + AFTERMATH_MS }, one))
+    return false;
   const { kind = 'command', nodeIds = [] } = fault;
   // A delay silences a link or takes the majority only at its beginning.
   if (kind === 'slowLinks' && one.name !== 'linkSlow' && !beginsAtOnce(one, source)) return false;
@@ -65,7 +66,8 @@ export function isConsequence(one: Named, source: Named): boolean {
 }
 
 /** Whether `one` shows that the fault `source` did something. Links that slow down later may do so for another reason. */
-export const provesBite = (one: Named, source: Named) =>
+export const showsFaultEffect = (one: NamedCause, source: NamedCause) =>
   isConsequence(one, source) && (source.fault?.kind !== 'slowLinks' || beginsAtOnce(one, source));
 
-const beginsAtOnce = (one: Named, source: Named) => Math.abs(one.fromUnixMs - source.fromUnixMs) <= NEAR_MS;
+const beginsAtOnce = (one: NamedCause, source: NamedCause) =>
+  Math.abs(one.fromUnixMs - source.fromUnixMs) <= SAMPLE_SKEW_MS;

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { explain } from './explain.ts';
+import { explainIncident } from './explain.ts';
 import { at, calmDown, facts, node, suffer } from './records-under-test.ts';
 
 /** Two nodes restart within a second, and writes stop for the remaining 40 s. */
@@ -20,7 +20,7 @@ beforeEach(() => {
 const outage = () => facts.nodes.flatMap(({ samples }) => samples.slice(21));
 
 test('short restarts do not explain a long outage', () => {
-  expect(explain(facts)).toMatchObject({
+  expect(explainIncident(facts)).toMatchObject({
     verdict: 'unknown',
     report: { title: 'Writes stopped: cause not known' },
     notKnown: expect.arrayContaining(['No cause is known for the last 37 s.']),
@@ -31,7 +31,7 @@ test('the cause that covers more comes first', () => {
   for (const sample of node(2).samples.slice(21, 33)) sample.isDiskFull = 1;
   for (const sample of node(3).samples.slice(24, 50)) sample.fsyncP50Ms = 900;
   expect(
-    explain(facts)
+    explainIncident(facts)
       .causes.slice(0, 3)
       .map(({ cause }) => cause),
   ).toEqual(['slowDisk', 'diskFull', 'stopped']);
@@ -46,7 +46,7 @@ test.each([
     for (const slot of [2, 3])
       for (const memberSlot of [1, 5 - slot])
         node(slot).events.push({ atUnixMs: at(second), kind: 'linkFlawed', text: '', flaw, memberSlot });
-  const { report, causes } = explain(facts);
+  const { report, causes } = explainIncident(facts);
   expect(report?.title).toBe(`Writes stopped: ${cause}`);
   expect(causes.filter(({ explains }) => explains)).toHaveLength(1);
 });
@@ -62,7 +62,7 @@ test('a series of crashes is told to its end, and a slow commit between them doe
       lastRun: { way: 'killed', text: 'was killed', agoMs: 300 },
     });
   node(1).samples[24]!.commitP99Ms = 80;
-  const { report } = explain(facts, 'UTC', { fromUnixMs: at(17), toUnixMs: at(38), crashes });
+  const { report } = explainIncident(facts, 'UTC', { fromUnixMs: at(17), toUnixMs: at(38), crashes });
   expect(report?.cause).toBe('node-2 killed');
   expect(report?.timeline.map(({ kind }) => kind).filter((kind) => kind !== 'event')).toEqual([
     'cause',
@@ -80,7 +80,7 @@ test.each([
   calmDown();
   suffer([2], figures);
   for (const second of [22, 25, 28]) node(2).events.push({ atUnixMs: at(second), kind: 'snapshotTaken', text: '', ms });
-  const { causes, sentence } = explain(facts);
+  const { causes, sentence } = explainIncident(facts);
   expect(causes.flatMap(({ cause, explains }) => (explains ? cause : [])).sort()).toEqual(expected);
   expect(sentence.includes('snapshot')).toBe(expected.includes('snapshot'));
 });

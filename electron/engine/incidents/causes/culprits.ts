@@ -1,30 +1,36 @@
 /** Names the client, the keys and the foreign program behind a problem, as far as the nodes have recorded them. */
-import { type Neighbour, neighbourInWords } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { type NeighbourProcess, describeNeighbour } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { clientName } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { mergeNodesTraffic, ranked, type Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import {
+  mergeNodesTraffic,
+  rankRows,
+  type ClientTraffic,
+} from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../contract/period.ts';
-import { during, overlap, sharedMs, widened } from '../../../shared/periods.ts';
+import { itemsDuring, periodsOverlap, overlapMs, widenPeriod } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import { eventsOf, type NodeFacts } from './facts.ts';
 
 const ROWS = 20;
 /** A node looks for the program after a shortage has begun, and that takes a moment. */
-const LOOK_MS = 3000;
+const POLL_MS = 3000;
 
-export function trafficIn(nodes: readonly NodeFacts[], period: Period): Traffic {
-  const windows = nodes.map(({ traffic }) => during(traffic, period).filter((window) => sharedMs(window, period) > 0));
+export function trafficInPeriod(nodes: readonly NodeFacts[], period: Period): ClientTraffic {
+  const windows = nodes.map(({ traffic }) =>
+    itemsDuring(traffic, period).filter((window) => overlapMs(window, period) > 0),
+  );
   return mergeNodesTraffic(windows, ROWS);
 }
 
-type Row = Traffic['clients' | 'methods' | 'prefixes'][number];
+type Row = ClientTraffic['clients' | 'methods' | 'prefixes'][number];
 
 /** The row that has more than half of the total. */
 function mostOf<One extends Row>(rows: readonly One[], by: (row: Row) => number, whole = 0): One | undefined {
-  return ranked(rows, by).find((row) => by(row) > Math.max(whole, total(rows, by)) / 2);
+  return rankRows(rows, by).find((row) => by(row) > Math.max(whole, total(rows, by)) / 2);
 }
 
 /** "api at 10.0.0.7", and ' with KV/Range under "/registry/pods/"'. A part that no one row dominates is null or empty. */
-export function culpritOf(traffic: Traffic, by: (row: Row) => number): { who: string | null; what: string } {
+export function culpritOf(traffic: ClientTraffic, by: (row: Row) => number): { who: string | null; what: string } {
   const client = mostOf(traffic.clients, by);
   const method = mostOf(traffic.methods, by)?.method;
   // Requests without a key, such as lease renewals, are missing from the list of prefixes.
@@ -36,20 +42,28 @@ export function culpritOf(traffic: Traffic, by: (row: Row) => number): { who: st
 }
 
 /** 'mostly api at 10.0.0.7 with KV/Range under "/registry/pods/"'. */
-export function mostly(who: string | null, traffic: Traffic, by: (row: Row) => number): string | undefined {
+export function describeMainClient(
+  who: string | null,
+  traffic: ClientTraffic,
+  by: (row: Row) => number,
+): string | undefined {
   const { what } = culpritOf(traffic, by);
   return who === null && what === '' ? undefined : `mostly${who === null ? '' : ` ${who}`}${what}`;
 }
 
 /** 'the unit "backup.service" wrote 80 MiB a second'. */
-export function neighbourOf(node: NodeFacts, period: Period, resource: Neighbour['resource']): string | undefined {
+export function describeBusyNeighbour(
+  node: NodeFacts,
+  period: Period,
+  resource: NeighbourProcess['resource'],
+): string | undefined {
   const [most] = eventsOf(node, 'busyNeighbour')
     .flatMap(({ neighbour, ...event }) =>
-      neighbour?.resource === resource && overlap(event, widened(period, LOOK_MS)) ? neighbour : [],
+      neighbour?.resource === resource && periodsOverlap(event, widenPeriod(period, POLL_MS)) ? neighbour : [],
     )
     .sort((a, b) => b.amount - a.amount);
-  return most && neighbourInWords(most);
+  return most && describeNeighbour(most);
 }
 
 /** One remark of those that apply. */
-export const remarks = (...all: readonly (string | undefined)[]) => all.filter(Boolean).join('; ') || undefined;
+export const joinRemarks = (...all: readonly (string | undefined)[]) => all.filter(Boolean).join('; ') || undefined;

@@ -3,12 +3,12 @@ import type { MassDeletion } from '../../../../cluster-node/shared/contract/call
 import { authorName } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import type { IndexedFacts } from './facts.ts';
 
-const MOST_DELETIONS = 3;
+const MAX_DELETIONS = 3;
 
 type Dated = MassDeletion & { readonly atUnixMs: number };
 
 /** The largest first. */
-export function deletionsIn({ nodes, fromUnixMs, toUnixMs }: IndexedFacts): Dated[] {
+export function massDeletionsIn({ nodes, fromUnixMs, toUnixMs }: IndexedFacts): Dated[] {
   const recorded = nodes
     .flatMap(({ events }) => events)
     .flatMap(({ deletion, atUnixMs, ms = 0 }) =>
@@ -19,7 +19,7 @@ export function deletionsIn({ nodes, fromUnixMs, toUnixMs }: IndexedFacts): Date
   const distinct: Dated[] = [];
   for (const one of recorded) {
     const isSame = (other: Dated) => other.fromRevision <= one.toRevision && one.fromRevision <= other.toRevision;
-    if (distinct.length < MOST_DELETIONS && !distinct.some(isSame)) distinct.push(one);
+    if (distinct.length < MAX_DELETIONS && !distinct.some(isSame)) distinct.push(one);
   }
   return distinct;
 }
@@ -27,7 +27,7 @@ export function deletionsIn({ nodes, fromUnixMs, toUnixMs }: IndexedFacts): Date
 export const deletedKeys = ({ keys, isAtLeast }: MassDeletion) =>
   `${isAtLeast ? 'At least ' : ''}${keys.toLocaleString('en-US')} keys`;
 
-export function deletionInWords(deletion: MassDeletion): string {
+export function describeDeletion(deletion: MassDeletion): string {
   const { prefix, stamp, fromRevision, toRevision } = deletion;
   const revisions =
     fromRevision === toRevision ? `revision ${toRevision}` : `revisions ${fromRevision} to ${toRevision}`;

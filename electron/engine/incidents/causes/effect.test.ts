@@ -1,10 +1,10 @@
 import { beforeEach, expect, test } from 'vitest';
-import { explain } from './explain.ts';
+import { explainIncident } from './explain.ts';
 import { calmDown, facts, hear, node, nothing, present, suffer } from './records-under-test.ts';
 
 beforeEach(calmDown);
 
-const effect = () => explain(facts, 'UTC').effect?.text;
+const effect = () => explainIncident(facts, 'UTC').effect?.text;
 
 test.for([
   [7000, 'Writes stopped for 20 s from 14:02:14.'],
@@ -49,7 +49,7 @@ test.each([50, 24])('all timeouts after a short outage count, with a node starve
     for (const sample of samples.slice(21, 25)) Object.assign(sample, { hasQuorum: 0, writes: 0, decidedUpTo: 600 });
   for (const sample of node(1).samples.slice(21, 51)) sample.timedOutCalls = 5;
   for (const sample of node(1).samples.slice(21, until + 1)) Object.assign(sample, { lateMs: 900, cpuWaitMs: 900 });
-  const { report } = explain(facts);
+  const { report } = explainIncident(facts);
   expect(report?.title).toBe('Writes stopped: node-1 starved of CPU');
   expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value: '30 s' });
 });
@@ -57,7 +57,7 @@ test.each([50, 24])('all timeouts after a short outage count, with a node starve
 test('failures at another time are reported with their own duration', () => {
   suffer([2], { hasQuorum: 0 });
   for (const sample of node(1).samples.slice(36, 40)) sample.failedWrites = 5;
-  const timeline = explain(facts).report?.timeline.map(({ text }) => text);
+  const timeline = explainIncident(facts).report?.timeline.map(({ text }) => text);
   expect(timeline).toContain('Some writes failed for 4 s.');
   expect(timeline).not.toContain('The effect on clients ended.');
 });
@@ -69,7 +69,7 @@ test('repeated outages keep their total beside longer timeouts', () => {
         Object.assign(sample, { hasQuorum: 0, writes: 0, decidedUpTo: outage[0]?.decidedUpTo });
   for (const sample of node(1).samples.slice(21, 51))
     Object.assign(sample, { timedOutCalls: 5, lateMs: 900, cpuWaitMs: 900 });
-  const figures = explain(facts).report?.figures;
+  const figures = explainIncident(facts).report?.figures;
   expect(figures?.[0]).toEqual({ label: 'Clients affected for', value: '30 s', note: '' });
   expect(figures).toContainEqual({ label: 'Longest outage', value: '5 s', note: 'and once more, 9 s in total' });
 });
@@ -82,11 +82,11 @@ test.each([
   suffer([1, 2, 3], { decidedUpTo: 600, writes: 0 });
   suffer([2], { pendingRequests: 1, longestSyncMs: 1500 });
   suffer([1], leader);
-  expect(explain(facts).report?.effect).toBe(text);
+  expect(explainIncident(facts).report?.effect).toBe(text);
 });
 
 test('the cause of a repeated outage is counted each time', () => {
   for (const second of [20, 29, 38]) Object.assign(node(2).samples[second] ?? {}, { longestPauseMs: 4000 });
   for (const sample of node(2).samples.slice(19, 22)) sample.hasQuorum = 0;
-  expect(explain(facts).causes[0]?.text).toContain('(and 2 more like it)');
+  expect(explainIncident(facts).causes[0]?.text).toContain('(and 2 more like it)');
 });

@@ -1,29 +1,36 @@
 /** What clients noticed, and who led meanwhile. */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
-import type { Evidence } from '../../../contract/causes.ts';
+import type { CauseEvidence } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import {
-  contains,
-  during,
-  endingAt,
+  periodContains,
+  itemsDuring,
+  periodEndingAt,
   episodesOf,
-  gapsIn,
-  lengthOf,
-  overlap,
-  periodOf,
-  sharedMs,
-  whenAtLeast,
-  widened,
+  uncoveredPeriods,
+  periodMs,
+  periodsOverlap,
+  toPeriod,
+  overlapMs,
+  periodsWithOverlap,
+  widenPeriod,
 } from '../../../shared/periods.ts';
-import { type Figure, highest, limitOver, total, usual } from '../../../shared/statistics.ts';
-import { type Found, type Named, nodeSeries, weights } from './cause.ts';
-import { failedCalls, lastingIn, risesIn } from './experience.ts';
-import { hangOf, hearsay, type IndexedFacts, type NodeFacts, type Sample, samplesIn } from './facts.ts';
-import { duration, namesOf } from './words.ts';
+import { type ValueGetter, highest, anomalyThreshold, total, lowerQuartile } from '../../../shared/statistics.ts';
+import { type DetectedCause, type NamedCause, nodeSeries, effectWeights } from './cause.ts';
+import { failedCalls, sustainedEpisodes, risingEpisodes } from './experience.ts';
+import {
+  diskHangOf,
+  peerReportsAbout,
+  type IndexedFacts,
+  type NodeFacts,
+  type TimedSample,
+  samplesIn,
+} from './facts.ts';
+import { durationText, nodeNamesOf } from './words.ts';
 
 export const SLOW_COMMIT_MS = { atLeast: 50, atMost: 250 };
-const SHORTEST_STOP_MS = 1000;
+const MIN_STOP_MS = 1000;
 /** Clients commonly give up on a write after this long. */
 const PATIENCE_MS = 3000;
 const RECENT_WRITES_MS = 15_000;
@@ -33,7 +40,7 @@ const HICCUP_MS = 5000;
 const WEIGHED_MS = 60_000;
 
 /** `text` is a clause without the time. */
-export interface Effect extends Evidence {
+export interface ClientEffect extends CauseEvidence {
   readonly weight: number;
   /** It is the `harm` of a cause. Otherwise writes stopped, failed or were slow. */
   readonly isHarm: boolean;
@@ -45,65 +52,65 @@ export interface Effect extends Evidence {
   readonly isSlowness?: true;
 }
 
-export const effectInWords = (facts: IndexedFacts, effect: Effect) =>
+export const describeEffect = (facts: IndexedFacts, effect: ClientEffect) =>
   `${effect.text} ${facts.when(effect)}${effect.again ? ` (${effect.again})` : ''}`;
 
 /** Whether a cause that loses requests outlasted the recorded effect, so that the end of the effect is unknown. */
-export const mayHaveLastedLonger = (effect: Effect, reasons: readonly Named[]) =>
+export const mayHaveLastedLonger = (effect: ClientEffect, reasons: readonly NamedCause[]) =>
   reasons.some(
     ({ cause, toUnixMs }) => cause.losesRequests && toUnixMs > (effect.impact ?? effect).toUnixMs + PATIENCE_MS,
   );
 
 /** What clients noticed in the period, or in its focus, and `counts` accepts. The worst comes first. */
-export function effectsOf(
+export function clientEffectsOf(
   facts: IndexedFacts,
-  found: readonly Found[],
-  counts: (effect: Effect) => boolean = () => true,
-): Effect[] {
+  found: readonly DetectedCause[],
+  counts: (effect: ClientEffect) => boolean = () => true,
+): ClientEffect[] {
   const { asked } = facts;
   const harms = [...Map.groupBy(found, ({ harm }) => harm?.text).values()].flatMap((same) =>
     episodesOf(same, 0).flatMap(({ parts: [first], ...period }) =>
       first?.harm ? { ...period, ...first.harm, isHarm: true, link: chart(facts, 'writesPerSecond') } : [],
     ),
   );
-  const all: Effect[] = [...stops(facts), ...harms, ...failures(facts), ...slowness(facts, counts)].filter(
-    (effect) => overlap(effect, asked) && counts(effect),
+  const all: ClientEffect[] = [...stops(facts), ...harms, ...failures(facts), ...slowness(facts, counts)].filter(
+    (effect) => periodsOverlap(effect, asked) && counts(effect),
   );
   const byText = Map.groupBy(all, ({ text }) => text);
   const totals = new Map(
-    [...byText].map(([text, same]) => [text, total(episodesOf(same, 0), (one) => sharedMs(one, asked))]),
+    [...byText].map(([text, same]) => [text, total(episodesOf(same, 0), (one) => overlapMs(one, asked))]),
   );
-  const isLasting = (one: Effect) =>
-    !one.isSlowness && !facts.isCut(endingAt(one.fromUnixMs, 0)) && sharedMs(one, asked) >= 3 * HICCUP_MS;
+  const isLasting = (one: ClientEffect) =>
+    !one.isSlowness && !facts.isCut(periodEndingAt(one.fromUnixMs, 0)) && overlapMs(one, asked) >= 3 * HICCUP_MS;
   const lasting = facts.focus === null ? all.filter(isLasting) : [];
-  const score = (effect: Effect) => {
+  const score = (effect: ClientEffect) => {
     const ms = totals.get(effect.text) ?? 0;
     // A short outage at the start is how the lasting problem began.
     const isHiccup =
       ms < HICCUP_MS && lasting.some((one) => Math.abs(one.fromUnixMs - effect.fromUnixMs) > PATIENCE_MS);
-    return Math.min(effect.weight, isHiccup ? weights.slow : Infinity) * Math.min(WEIGHED_MS, Math.max(1, ms));
+    return Math.min(effect.weight, isHiccup ? effectWeights.slow : Infinity) * Math.min(WEIGHED_MS, Math.max(1, ms));
   };
-  const [worst, ...rest] = all.sort((a, b) => score(b) - score(a) || sharedMs(b, asked) - sharedMs(a, asked));
+  const [worst, ...rest] = all.sort((a, b) => score(b) - score(a) || overlapMs(b, asked) - overlapMs(a, asked));
   if (worst === undefined) return [];
   const adjoining = episodesOf([worst, ...rest.filter((one) => !one.isSlowness && !one.isHarm)], PATIENCE_MS);
-  const impact = periodOf(adjoining.find(({ parts }) => parts.includes(worst)) ?? worst);
-  return [lengthOf(impact) - lengthOf(worst) > 2 * PATIENCE_MS ? { ...worst, impact } : worst, ...rest];
+  const impact = toPeriod(adjoining.find(({ parts }) => parts.includes(worst)) ?? worst);
+  return [periodMs(impact) - periodMs(worst) > 2 * PATIENCE_MS ? { ...worst, impact } : worst, ...rest];
 }
 
 const chart = ({ nodes }: IndexedFacts, metric: Parameters<typeof nodeSeries>[1]) =>
-  ({ kind: 'chart', keys: nodeSeries(nodes, metric) }) satisfies Evidence['link'];
+  ({ kind: 'chart', keys: nodeSeries(nodes, metric) }) satisfies CauseEvidence['link'];
 
 /** One sample without progress may be chance. */
-const isNoticeable = (stop: Period) => lengthOf(stop) > 1.5 * SHORTEST_STOP_MS;
+const isNoticeable = (stop: Period) => periodMs(stop) > 1.5 * MIN_STOP_MS;
 
-function stops(facts: IndexedFacts): Effect[] {
+function stops(facts: IndexedFacts): ClientEffect[] {
   const common = { isHarm: false, link: chart(facts, 'decidedUpTo') };
   const stalls = facts.nodes.flatMap((node) =>
-    episodesOf(stalledSamples(node), 100).map((stall) => ({ ...periodOf(stall), node })),
+    episodesOf(stalledSamples(node), 100).map((stall) => ({ ...toPeriod(stall), node })),
   );
   const ofAll = stalls.filter(
     (stall) =>
-      isMajorityRead(facts) &&
+      hasMajorityRecords(facts) &&
       isNoticeable(stall) &&
       decisionsIn(facts, stall).length === 0 &&
       !hadIdleMajority(facts, stall),
@@ -114,39 +121,39 @@ function stops(facts: IndexedFacts): Effect[] {
       100,
     )
       .filter(isNoticeable)
-      .map((period) => ({ ...periodOf(period), node })),
+      .map((period) => ({ ...toPeriod(period), node })),
   );
   const away = facts.nodes.flatMap((node) =>
     episodesOf(node.absences, 100)
       .filter((absence) => isNoticeable(absence) && hadWriters(node, absence))
       // Its clients are refused at once and can turn to another node, so slow commits weigh more.
-      .map((absence) => ({ ...periodOf(absence), node, weight: weights.oneClient })),
+      .map((absence) => ({ ...toPeriod(absence), node, weight: effectWeights.oneClient })),
   );
   const interruptions = new Map(
     facts.nodes.map((node) => {
       const own = [...stalls, ...cutOff].filter((one) => one.node === node);
-      const all = episodesOf([...own, ...freezesOf(node)], SHORTEST_STOP_MS);
-      return [node, all.filter((one) => isNoticeable(one) && overlap(one, facts.asked))];
+      const all = episodesOf([...own, ...freezesOf(node)], MIN_STOP_MS);
+      return [node, all.filter((one) => isNoticeable(one) && periodsOverlap(one, facts.asked))];
     }),
   );
-  const outages = untilServed(facts, episodesOf([...withoutMajority(facts), ...ofAll], 0));
+  const outages = untilServed(facts, episodesOf([...periodsWithoutMajority(facts), ...ofAll], 0));
   return [
     ...outages.map((stop) => ({
-      ...periodOf(stop),
+      ...toPeriod(stop),
       again: againOf(
         stop,
-        outages.filter((one) => overlap(one, facts.asked)),
+        outages.filter((one) => periodsOverlap(one, facts.asked)),
       ),
       ...common,
       text: 'Writes stopped',
-      weight: weights.stopped,
+      weight: effectWeights.stopped,
     })),
     ...[...stalls, ...cutOff, ...away].map(({ node, ...stall }) => ({
-      weight: weights.oneNode,
+      weight: effectWeights.oneNode,
       ...stall,
       again: againOf(stall, [
         stall,
-        ...(interruptions.get(node) ?? []).filter((one) => !overlap(one, widened(stall, PATIENCE_MS))),
+        ...(interruptions.get(node) ?? []).filter((one) => !periodsOverlap(one, widenPeriod(stall, PATIENCE_MS))),
       ]),
       ...common,
       text: `Writes through ${node.name} stopped`,
@@ -156,106 +163,110 @@ function stops(facts: IndexedFacts): Effect[] {
 
 /** If every writer waits for one follower, nothing is decided although the leader and a majority could commit. */
 function hadIdleMajority({ nodes }: IndexedFacts, stall: Period): boolean {
-  const inner = widened(stall, -SHORTEST_STOP_MS / 2);
-  const isReady = (sample: Sample) =>
+  const inner = widenPeriod(stall, -MIN_STOP_MS / 2);
+  const isReady = (sample: TimedSample) =>
     sample.hasQuorum &&
     !sample.isDiskFull &&
     !sample.undecidedSlots &&
-    Math.max(sample.longestSyncMs ?? 0, sample.longestPauseMs ?? 0) < SHORTEST_STOP_MS;
+    Math.max(sample.longestSyncMs ?? 0, sample.longestPauseMs ?? 0) < MIN_STOP_MS;
   const idle = nodes.filter((node) => {
-    const samples = during(node.samples, inner);
-    const isRecorded = samples.length > 0 && gapsIn(inner, samples).every((gap) => lengthOf(gap) < SHORTEST_STOP_MS);
+    const samples = itemsDuring(node.samples, inner);
+    const isRecorded =
+      samples.length > 0 && uncoveredPeriods(inner, samples).every((gap) => periodMs(gap) < MIN_STOP_MS);
     return isRecorded && samples.every(isReady) && stalledSamples({ ...node, samples }).length === 0;
   });
   const leads = ({ samples, memberSlot }: NodeFacts) =>
-    during(samples, inner).every(({ believedLeader }) => believedLeader === memberSlot);
+    itemsDuring(samples, inner).every(({ believedLeader }) => believedLeader === memberSlot);
   return isMajority(idle.length, nodes.length) && idle.some(leads);
 }
 
 /** A frozen node cannot record the requests that wait for it. */
 const freezesOf = (node: NodeFacts) =>
-  node.samples.map(pauseIn).filter((pause) => lengthOf(pause) >= SHORTEST_STOP_MS && hadWriters(node, pause));
+  node.samples.map(longestPauseIn).filter((pause) => periodMs(pause) >= MIN_STOP_MS && hadWriters(node, pause));
 
 /** Then every quorum has a node whose record is known, or whose disk is known to hang. */
-export const isMajorityRead = ({ nodes }: IndexedFacts) =>
-  isMajority(nodes.filter((node) => node.problem === null || hangOf(node) !== null).length, nodes.length);
+export const hasMajorityRecords = ({ nodes }: IndexedFacts) =>
+  isMajority(nodes.filter((node) => node.problem === null || diskHangOf(node) !== null).length, nodes.length);
 
 /** A decision between two stops does not end the outage, unless some write was acknowledged in time. */
 function untilServed({ nodes }: IndexedFacts, sorted: readonly Period[]): Period[] {
-  const isServed = (sample: Sample) => sample.writes && (sample.commitP50Ms ?? 0) < PATIENCE_MS;
+  const isServed = (sample: TimedSample) => sample.writes && (sample.commitP50Ms ?? 0) < PATIENCE_MS;
   const bridges = sorted
     .map((stop, at) => ({ fromUnixMs: stop.toUnixMs, toUnixMs: sorted[at + 1]?.fromUnixMs ?? stop.toUnixMs }))
-    .filter((gap) => lengthOf(gap) <= RECENT_WRITES_MS && !samplesIn({ nodes }, gap).some(isServed))
+    .filter((gap) => periodMs(gap) <= RECENT_WRITES_MS && !samplesIn({ nodes }, gap).some(isServed))
     // An idle cluster was able to serve, unless something waited.
     .filter((gap) =>
-      nodes.some(({ samples }) => during(samples, gap).length > 0 && during(samples, gap).every(isWaitedFor)),
+      nodes.some(({ samples }) => itemsDuring(samples, gap).length > 0 && itemsDuring(samples, gap).every(isWaitedFor)),
     );
   return episodesOf([...sorted, ...bridges], 0);
 }
 
-const isWaitedFor = (sample: Sample) => sample.undecidedSlots || sample.pendingRequests || failedWrites(sample);
+const isWaitedFor = (sample: TimedSample) => sample.undecidedSlots || sample.pendingRequests || failedWrites(sample);
 
 function againOf(stop: Period, all: readonly Period[]): string {
   const more = all.filter((one) => one !== stop).length;
   if (more === 0) return '';
-  return `and ${more === 1 ? 'once more' : `${more} more times`}, ${duration(total(all, lengthOf))} in total`;
+  return `and ${more === 1 ? 'once more' : `${more} more times`}, ${durationText(total(all, periodMs))} in total`;
 }
 
 /** A node that is down records nothing of the clients that try to reach it. */
 function hadWriters({ samples }: NodeFacts, { fromUnixMs }: Period): boolean {
-  return during(samples, endingAt(fromUnixMs, RECENT_WRITES_MS)).some(({ writes }) => writes);
+  return itemsDuring(samples, periodEndingAt(fromUnixMs, RECENT_WRITES_MS)).some(({ writes }) => writes);
 }
 
 /** Writes that the quota or an alarm refused are the harm of those causes. */
-const failedWrites = (sample: Sample) => (sample.isMemoryShort || sample.refusesPuts ? 0 : sample.failedWrites);
+const failedWrites = (sample: TimedSample) => (sample.isMemoryShort || sample.refusesPuts ? 0 : sample.failedWrites);
 
 /** A write that its client dropped at once is not a failure of the node. */
-const hasFailedWrites = (sample: Sample) =>
-  (failedWrites(sample) ?? 0) > ((sample.callP99Ms ?? 0) < SHORTEST_STOP_MS ? (sample.abandonedCalls ?? 0) : 0);
+const hasFailedWrites = (sample: TimedSample) =>
+  (failedWrites(sample) ?? 0) > ((sample.callP99Ms ?? 0) < MIN_STOP_MS ? (sample.abandonedCalls ?? 0) : 0);
 
-function failures(facts: IndexedFacts): Effect[] {
+function failures(facts: IndexedFacts): ClientEffect[] {
   const link = chart(facts, 'failedCallsPerSecond');
   const named = (text: string, weight: number, periods: readonly Period[]) =>
-    periods.map((period) => ({ ...periodOf(period), text, weight, isHarm: false, link }));
+    periods.map((period) => ({ ...toPeriod(period), text, weight, isHarm: false, link }));
   // A stop of the same length says more, and so does the harm of a cause.
   return [
-    ...named('Some writes failed', weights.oneNode / 2, episodesOf(facts.samples.filter(hasFailedWrites))),
+    ...named('Some writes failed', effectWeights.oneNode / 2, episodesOf(facts.samples.filter(hasFailedWrites))),
     ...named(
       'Some requests timed out',
-      weights.oneClient,
-      lastingIn(facts, ({ timedOutCalls }) => timedOutCalls),
+      effectWeights.oneClient,
+      sustainedEpisodes(facts, ({ timedOutCalls }) => timedOutCalls),
     ),
-    ...named('Some requests got no result', weights.oneClient / 4, risesIn(facts, failedCalls)),
+    ...named('Some requests got no result', effectWeights.oneClient / 4, risingEpisodes(facts, failedCalls)),
   ];
 }
 
-function slowness(facts: IndexedFacts, counts: (effect: Effect) => boolean): Effect[] {
+function slowness(facts: IndexedFacts, counts: (effect: ClientEffect) => boolean): ClientEffect[] {
   const slow = (what: string, metric: 'commitP99Ms' | 'callP99Ms', weight: number) => {
-    const tookMs = (sample: Sample) => sample[metric];
-    const limitMs = limitOver(usualIn(facts, tookMs), SLOW_COMMIT_MS);
+    const tookMs = (sample: TimedSample) => sample[metric];
+    const limitMs = anomalyThreshold(typicalValueIn(facts, tookMs), SLOW_COMMIT_MS);
     return (
       episodesOf(facts.samples.filter((sample) => (tookMs(sample) ?? 0) >= limitMs))
-        .filter((episode) => overlap(episode, facts.asked))
+        .filter((episode) => periodsOverlap(episode, facts.asked))
         .sort((a, b) => total(b.parts, tookMs) - total(a.parts, tookMs))
-        .map(({ parts, ...period }): Effect => {
-          const text = `${what} took up to ${duration(highest(parts, tookMs))}`;
+        .map(({ parts, ...period }): ClientEffect => {
+          const text = `${what} took up to ${durationText(highest(parts, tookMs))}`;
           return { ...period, text, weight, isHarm: false, isSlowness: true, link: chart(facts, metric) };
         })
         .find(counts) ?? []
     );
   };
-  return [slow('Commits', 'commitP99Ms', weights.slow), slow('Requests', 'callP99Ms', weights.slow / 10)].flat();
+  return [
+    slow('Commits', 'commitP99Ms', effectWeights.slow),
+    slow('Requests', 'callP99Ms', effectWeights.slow / 10),
+  ].flat();
 }
 
-export const commitMs = (sample: Sample) => sample.commitP99Ms;
+export const commitMs = (sample: TimedSample) => sample.commitP99Ms;
 
-export function usualIn({ nodes }: IndexedFacts, figure: Figure<Sample>): number | null {
+export function typicalValueIn({ nodes }: IndexedFacts, figure: ValueGetter<TimedSample>): number | null {
   const recorded = nodes.flatMap(({ samples }) => samples);
-  return usual(recorded, figure);
+  return lowerQuartile(recorded, figure);
 }
 
 /** Clients waited, and nothing was decided. */
-function stalledSamples({ samples }: NodeFacts): Sample[] {
+function stalledSamples({ samples }: NodeFacts): TimedSample[] {
   return samples.filter((sample, at) => {
     const before = samples[at - 1];
     const isWanted =
@@ -267,61 +278,60 @@ function stalledSamples({ samples }: NodeFacts): Sample[] {
   });
 }
 
-function decisionsIn(facts: IndexedFacts, period: Period): Sample[] {
+function decisionsIn(facts: IndexedFacts, period: Period): TimedSample[] {
   return facts.nodes.flatMap(({ samples }) =>
-    during(samples, period).filter(
-      (sample, at, all) => at > 0 && contains(period, sample) && sample.decidedUpTo !== all[at - 1]?.decidedUpTo,
+    itemsDuring(samples, period).filter(
+      (sample, at, all) => at > 0 && periodContains(period, sample) && sample.decidedUpTo !== all[at - 1]?.decidedUpTo,
     ),
   );
 }
 
 /** The time of a sample's longest pause. The node takes a sample as soon as a long pause is over. */
-export const pauseIn = (sample: Sample) => endingAt(sample.atUnixMs, sample.longestPauseMs ?? 0);
+export const longestPauseIn = (sample: TimedSample) => periodEndingAt(sample.atUnixMs, sample.longestPauseMs ?? 0);
 
 /**
  * The times without a majority, because too many nodes were down, frozen, without a working disk or cut off from a quorum.
  */
-export function withoutMajority(facts: IndexedFacts): Period[] {
+export function periodsWithoutMajority(facts: IndexedFacts): Period[] {
   const out = facts.nodes.flatMap((node) => {
     const { samples, absences, standstill } = node;
     const unable = samples.filter(({ hasQuorum, isDiskFull }) => hasQuorum === 0 || isDiskFull === 1);
-    const pauses = samples.map(pauseIn).filter((pause) => lengthOf(pause) >= SHORTEST_STOP_MS);
-    const full = hearsay(node).filter(({ isDiskFull }) => isDiskFull);
-    const lasting = [standstill ?? [], hangOf(node) ?? []].flat();
+    const pauses = samples.map(longestPauseIn).filter((pause) => periodMs(pause) >= MIN_STOP_MS);
+    const full = peerReportsAbout(node).filter(({ isDiskFull }) => isDiskFull);
+    const lasting = [standstill ?? [], diskHangOf(node) ?? []].flat();
     const hangs = [
-      ...samples.map(({ toUnixMs, longestSyncMs }) => endingAt(toUnixMs, longestSyncMs ?? 0)),
-      ...hearsay(node)
+      ...samples.map(({ toUnixMs, longestSyncMs }) => periodEndingAt(toUnixMs, longestSyncMs ?? 0)),
+      ...peerReportsAbout(node)
         .filter(({ heartbeats }) => heartbeats)
-        .map(({ toUnixMs, syncMs }) => endingAt(toUnixMs, syncMs ?? 0)),
-    ].filter((sync) => lengthOf(sync) >= DISK_HANGS_AFTER_MS);
+        .map(({ toUnixMs, syncMs }) => periodEndingAt(toUnixMs, syncMs ?? 0)),
+    ].filter((sync) => periodMs(sync) >= DISK_HANGS_AFTER_MS);
     const heard = episodesOf(node.reports.filter(({ heartbeats }) => heartbeats));
     const gone =
-      node.problem !== null && isMajorityRead(facts)
-        ? hearsay(node).filter((report) => during(heard, report).length === 0)
+      node.problem !== null && hasMajorityRecords(facts)
+        ? peerReportsAbout(node).filter((report) => itemsDuring(heard, report).length === 0)
         : [];
     return episodesOf([...hangs, ...gone, ...absences, ...unable, ...pauses, ...full, ...lasting], 100);
   });
   // Learners and chosen quorum sizes can make the count wrong. Decisions prove that a quorum was there.
-  return whenAtLeast(Math.ceil(facts.nodes.length / 2), out)
+  return periodsWithOverlap(Math.ceil(facts.nodes.length / 2), out)
     .flatMap((period) => betweenDecisions(facts, period))
     .filter(isNoticeable);
 }
 
 /** One late decision must not hide the long stop around it. */
 function betweenDecisions(facts: IndexedFacts, period: Period): Period[] {
-  const decisions = episodesOf(decisionsIn(facts, widened(period, -SHORTEST_STOP_MS / 2)), 0);
+  const decisions = episodesOf(decisionsIn(facts, widenPeriod(period, -MIN_STOP_MS / 2)), 0);
   if (decisions.length === 0) return [period];
   return [period.fromUnixMs, ...decisions.map(({ toUnixMs }) => toUnixMs)]
     .map((fromUnixMs, at) => ({ fromUnixMs, toUnixMs: decisions[at]?.fromUnixMs ?? period.toUnixMs }))
     .filter(
-      (quiet) =>
-        lengthOf(quiet) >= PATIENCE_MS && samplesIn(facts, widened(quiet, -SHORTEST_STOP_MS)).some(isWaitedFor),
+      (quiet) => periodMs(quiet) >= PATIENCE_MS && samplesIn(facts, widenPeriod(quiet, -MIN_STOP_MS)).some(isWaitedFor),
     );
 }
 
 /** Those who led in the period, in turn. */
 export function leadersIn(facts: IndexedFacts, period: Period): NodeFacts[] {
-  return samplesIn(facts, widened(period, SHORTEST_STOP_MS))
+  return samplesIn(facts, widenPeriod(period, MIN_STOP_MS))
     .sort((a, b) => (a.leaderBallot ?? 0) - (b.leaderBallot ?? 0))
     .flatMap(({ believedLeader }) => facts.nodes.find(({ memberSlot }) => memberSlot === believedLeader) ?? [])
     .filter((node, at, all) => node !== all[at - 1]);
@@ -330,13 +340,13 @@ export function leadersIn(facts: IndexedFacts, period: Period): NodeFacts[] {
 interface Lead {
   readonly leaders: readonly NodeFacts[];
   /** What was wrong at that time. */
-  readonly reasons: readonly Found[];
+  readonly reasons: readonly DetectedCause[];
   /** The sentence has already said who the first leader was. */
   readonly isNamed: boolean;
 }
 
 /** A clause on who led. null: there is nothing to add. */
-export function leadership(facts: IndexedFacts, { leaders, reasons, isNamed }: Lead): string | null {
+export function describeLeadership(facts: IndexedFacts, { leaders, reasons, isNamed }: Lead): string | null {
   const [first, second] = leaders;
   if (first === undefined) return null;
   if (leaders.length > 2) return `the leader changed ${leaders.length - 1} times`;
@@ -345,9 +355,9 @@ export function leadership(facts: IndexedFacts, { leaders, reasons, isNamed }: L
   const own = reasons.filter(({ nodes }) => nodes.length === 1);
   // Nodes that are restarted one after another take no majority away.
   const [troubled = new Set<NodeFacts>()] = own
-    .map((one) => new Set(own.flatMap((other) => (other === one || sharedMs(one, other) > 0 ? other.nodes : []))))
+    .map((one) => new Set(own.flatMap((other) => (other === one || overlapMs(one, other) > 0 ? other.nodes : []))))
     .sort((a, b) => b.size - a.size);
   if (own.some(({ nodes }) => nodes[0] === first) || troubled.size < facts.nodes.length / 2)
     return `${first.name} was the leader`;
-  return `${first.name} was the leader and had to wait, because it had no majority without ${namesOf([...troubled])}`;
+  return `${first.name} was the leader and had to wait, because it had no majority without ${nodeNamesOf([...troubled])}`;
 }

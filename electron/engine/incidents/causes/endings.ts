@@ -1,39 +1,41 @@
 /** Helpers for the causes that end a node's process, or that it raises an alarm for. */
-import type { Erred } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
+import type { ErrorDetails } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type CauseName,
-  catalog,
+  causeCatalog,
   causeOfAlarm,
   causeOfExit,
 } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
-import { during, endingAt, episodesOf, periodOf } from '../../../shared/periods.ts';
-import { adviceOnError, errorInWords, withSystemError } from '../../monitoring/status/system-errors.ts';
-import type { Absence } from './absences.ts';
-import { type Found, inAudit, inChart, inJournal, nodeSeries } from './cause.ts';
-import { actAt, type IndexedFacts, type NodeFacts } from './facts.ts';
-import { lasted } from './words.ts';
+import { itemsDuring, periodEndingAt, episodesOf, toPeriod } from '../../../shared/periods.ts';
+import { adviceOnError, describeNodeError, withSystemError } from '../../monitoring/status/system-errors.ts';
+import type { NodeAbsence } from './absences.ts';
+import { type DetectedCause, auditEvidence, chartEvidence, journalEvidence, nodeSeries } from './cause.ts';
+import { operatorActionAt, type IndexedFacts, type NodeFacts } from './facts.ts';
+import { lastedText } from './words.ts';
 
-const mendError = ({ name, hostName }: NodeFacts, erred: Erred) =>
+const mendError = ({ name, hostName }: NodeFacts, erred: ErrorDetails) =>
   adviceOnError({ node: name, host: hostName }, erred) ?? undefined;
 
-const exitOf = ({ exitReason = 'unknown' }: Absence) => catalog[causeOfExit({ exitReason })].exits?.[exitReason];
-const causeOf = (absence: Absence) => (absence.way === 'failed' ? causeOfExit(absence) : absence.way);
+const exitOf = ({ exitReason = 'unknown' }: NodeAbsence) =>
+  causeCatalog[causeOfExit({ exitReason })].exits?.[exitReason];
+const causeOf = (absence: NodeAbsence) => (absence.way === 'failed' ? causeOfExit(absence) : absence.way);
 
 /** `kinds`: the operations that end a node with this cause. */
-export function endings(facts: IndexedFacts, cause: CauseName, kinds: readonly string[] = []): Found[] {
+export function findExitCauses(facts: IndexedFacts, cause: CauseName, kinds: readonly string[] = []): DetectedCause[] {
   return facts.nodes.flatMap((node) =>
     node.absences
       .filter((absence) => causeOf(absence) === cause)
       .map((absence) => {
-        const act = actAt(facts, { kinds, node, atUnixMs: absence.fromUnixMs });
-        const what = errorInWords('could not', absence) ?? withSystemError(exitOf(absence) ?? absence.text, absence);
+        const act = operatorActionAt(facts, { kinds, node, atUnixMs: absence.fromUnixMs });
+        const what =
+          describeNodeError('could not', absence) ?? withSystemError(exitOf(absence) ?? absence.text, absence);
         const text = `${what}${act ? ` by ${act.who}` : ''}`;
-        const isBack = during(node.absences, endingAt(absence.toUnixMs, 0)).length === 1;
-        const back = absence.isOver ? `was back after ${lasted(absence)}` : 'has not started again';
+        const isBack = itemsDuring(node.absences, periodEndingAt(absence.toUnixMs, 0)).length === 1;
+        const back = absence.isOver ? `was back after ${lastedText(absence)}` : 'has not started again';
         const unasked = kinds.length > 0 && !act ? ' This console has no record of who did it.' : '';
         return {
-          ...periodOf(absence),
+          ...toPeriod(absence),
           nodes: [node],
           strength: { isDown: true },
           // A change of the whole cluster says more than the stops that it needed.
@@ -42,9 +44,17 @@ export function endings(facts: IndexedFacts, cause: CauseName, kinds: readonly s
           subject: { name: `${node.name} on ${node.hostName}`, plural: pluralOf(text) },
           time: `${facts.at(absence.fromUnixMs)}${isBack ? ` and ${back}` : ''}`,
           evidence: [
-            ...(act ? [inAudit(act)] : []),
-            inJournal(absence, node, `The flight record and the log of ${node.name} show that it ${what}.${unasked}`),
-            inChart(absence, nodeSeries(facts.nodes, 'decidedUpTo'), `${node.name} has no samples for that time.`),
+            ...(act ? [auditEvidence(act)] : []),
+            journalEvidence(
+              absence,
+              node,
+              `The flight record and the log of ${node.name} show that it ${what}.${unasked}`,
+            ),
+            chartEvidence(
+              absence,
+              nodeSeries(facts.nodes, 'decidedUpTo'),
+              `${node.name} has no samples for that time.`,
+            ),
           ],
           details: { isDown: !absence.isOver, who: act?.who },
           advice: mendError(node, absence),
@@ -60,17 +70,20 @@ export const alarmsFor = ({ alarms: spans }: NodeFacts, cause: CauseName) =>
   spans.filter((span) => causeOfAlarm(span) === cause);
 
 /** Alarms of one cause that follow each other are one finding, in the words of the first. */
-export function alarmed(facts: IndexedFacts, cause: CauseName): Found[] {
+export function findAlarmCauses(facts: IndexedFacts, cause: CauseName): DetectedCause[] {
   return facts.nodes.flatMap((node) =>
     episodesOf(alarmsFor(node, cause)).map((episode) => {
       const { kind = 'unknown', systemError } = episode.parts[0] ?? {};
-      const text = errorInWords('could not', { systemError }) ?? catalog[cause].alarms?.[kind] ?? 'had an alarm';
+      const text =
+        describeNodeError('could not', { systemError }) ?? causeCatalog[cause].alarms?.[kind] ?? 'had an alarm';
       return {
-        ...periodOf(episode),
+        ...toPeriod(episode),
         nodes: [node],
         text,
         subject: { name: `${node.name} on ${node.hostName}`, plural: pluralOf(text) },
-        evidence: episode.parts.map((span) => inJournal(span, node, asSentence(`${node.name} reported: ${span.text}`))),
+        evidence: episode.parts.map((span) =>
+          journalEvidence(span, node, asSentence(`${node.name} reported: ${span.text}`)),
+        ),
         details: { isAlarm: true },
         advice: mendError(node, { systemError }),
       };
@@ -79,20 +92,23 @@ export function alarmed(facts: IndexedFacts, cause: CauseName): Found[] {
 }
 
 export const exitsAndAlarms = (facts: IndexedFacts, cause: CauseName) => [
-  ...endings(facts, cause),
-  ...alarmed(facts, cause),
+  ...findExitCauses(facts, cause),
+  ...findAlarmCauses(facts, cause),
 ];
 
 /** `text`, unless a run of the period ended for a reason that nobody recorded. */
 export function ifExitsAreKnown(facts: IndexedFacts, text: string): string | null {
-  const isUnexplained = (node: NodeFacts, absence: Absence) =>
+  const isUnexplained = (node: NodeFacts, absence: NodeAbsence) =>
     absence.way === 'failed'
       ? exitOf(absence) === undefined
       : absence.isUnclean === true ||
-        (absence.way === 'killed' && !actAt(facts, { kinds: ['nodeKill'], node, atUnixMs: absence.fromUnixMs }));
-  return facts.nodes.some((node) => during(node.absences, facts).some((one) => isUnexplained(node, one))) ? null : text;
+        (absence.way === 'killed' &&
+          !operatorActionAt(facts, { kinds: ['nodeKill'], node, atUnixMs: absence.fromUnixMs }));
+  return facts.nodes.some((node) => itemsDuring(node.absences, facts).some((one) => isUnexplained(node, one)))
+    ? null
+    : text;
 }
 
 /** Whether a run of the period ended with an error, whichever cause tells of it. */
-export const hasFailed = (facts: IndexedFacts) =>
-  facts.nodes.some((node) => during(node.absences, facts).some(({ way }) => way === 'failed'));
+export const hasFailedRun = (facts: IndexedFacts) =>
+  facts.nodes.some((node) => itemsDuring(node.absences, facts).some(({ way }) => way === 'failed'));

@@ -1,23 +1,23 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { RecordedSample } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { FaultView } from '../../../contract/model.ts';
-import { actsWithin } from './acts.ts';
-import { explain } from './explain.ts';
+import { subActionsOf } from './acts.ts';
+import { explainIncident } from './explain.ts';
 import { at, calmDown, end, facts, hear, named, node, nothing, slots, suffer } from './records-under-test.ts';
-import { causes } from './registry.ts';
+import { causeRules } from './registry.ts';
 
 beforeEach(calmDown);
 
 test('a healthy period rules every cause out', () => {
-  const { verdict, ruledOut, notKnown } = explain(facts);
+  const { verdict, ruledOut, notKnown } = explainIncident(facts);
   expect([verdict, notKnown]).toEqual(['quiet', []]);
-  expect(ruledOut.map(({ cause }) => cause)).toEqual([...causes.keys()]);
+  expect(ruledOut.map(({ cause }) => cause)).toEqual([...causeRules.keys()]);
 });
 
 test('what is ruled out has the measured figures, also on a busy host', () => {
   for (const { samples } of facts.nodes)
     for (const sample of samples) Object.assign(sample, { longestPauseMs: 9, cpuWaitMs: 100 });
-  const texts = explain(facts)
+  const texts = explainIncident(facts)
     .ruledOut.map(({ text }) => text)
     .join(' ');
   expect(texts).toContain('pause of an event loop was 9 ms');
@@ -37,7 +37,7 @@ test('the slow disk is named, not the leader that waited for it', () => {
     fromUnixMs: at(19),
     toUnixMs: at(21),
   });
-  expect(explain(facts, 'UTC').sentence).toBe(
+  expect(explainIncident(facts, 'UTC').sentence).toBe(
     'Commits took up to 2 s for 10 s from 14:02:20: node-3 on db3 was stopped by ann@desk; ' +
       "node-2's disk on db2 took 1.9 s per sync (the device was slow); " +
       'node-1 was the leader and had to wait, because it had no majority without node-2 and node-3.',
@@ -52,8 +52,8 @@ test('a drill is named for the node that its fault killed and for its failover, 
   const steps = [{ verb: 'failover' as const, startedAtUnixMs: at(35), endedAtUnixMs: at(36) }];
   const nodes = [{ nodeId: node(2).nodeId, state: 'healed' }];
   const fault = { kind: 'kill', nodes, injectedAtUnixMs: at(20), endedAtUnixMs: at(29) } as FaultView;
-  facts.acts = actsWithin(drill, steps, [fault]);
-  expect(explain(facts, 'UTC').causes.map(({ text }) => text)).toEqual(
+  facts.acts = subActionsOf(drill, steps, [fault]);
+  expect(explainIncident(facts, 'UTC').causes.map(({ text }) => text)).toEqual(
     expect.arrayContaining([
       expect.stringContaining('node-2 on db2 was killed by ann@desk at'),
       expect.stringContaining('node-3 on db3 was killed at'),
@@ -72,11 +72,13 @@ test('the period of an incident is explained by that incident, not by something 
     toUnixMs: at(60),
     incidents: [{ clusterId: facts.clusterId, beganAtUnixMs: at(46), endedAtUnixMs: null }],
   });
-  expect(explain(facts, 'UTC').sentence).toBe(
+  expect(explainIncident(facts, 'UTC').sentence).toBe(
     'Writes through node-3 stopped for 15 s from 14:02:45 until now: node-3 on db3 was stopped; node-1 was the leader.',
   );
   expect(named()).toEqual(['stopped 3', 'killed 2', 'killed 3', 'majorityGone']);
-  expect(explain({ ...facts, fromUnixMs: at(0) }, 'UTC').sentence).toMatch(/^Writes stopped for 10 s from 14:02:20/);
+  expect(explainIncident({ ...facts, fromUnixMs: at(0) }, 'UTC').sentence).toMatch(
+    /^Writes stopped for 10 s from 14:02:20/,
+  );
 });
 
 test('of several faults, the one that held during the trouble is named first, not the longest', () => {
@@ -85,24 +87,28 @@ test('of several faults, the one that held during the trouble is named first, no
     { faultId: 'f-00000001', title: 'long', fromUnixMs: at(1), toUnixMs: at(21) },
     { faultId: 'f-00000002', title: 'timely', fromUnixMs: at(20), toUnixMs: at(30) },
   ];
-  expect(explain(facts).sentence).toMatch(/14:02:20: an operator injected the fault "timely"; .* "long" for 20 s/);
+  expect(explainIncident(facts).sentence).toMatch(
+    /14:02:20: an operator injected the fault "timely"; .* "long" for 20 s/,
+  );
 });
 
 test('the evidence of a repeated cause says when it was repeated', () => {
   for (const second of [22, 35]) Object.assign(node(2).samples[second] ?? {}, { longestPauseMs: 1000 });
-  expect(explain(facts, 'UTC').causes[0]?.evidence[1]?.text).toMatch(/^Also for 1 s from 14:02:34: node-2 paused/);
+  expect(explainIncident(facts, 'UTC').causes[0]?.evidence[1]?.text).toMatch(
+    /^Also for 1 s from 14:02:34: node-2 paused/,
+  );
 });
 
 test('a slow sync on a fast device is told apart', () => {
   suffer([2], { fsyncP50Ms: 200 });
-  expect(explain(facts).sentence).toContain('only the sync');
+  expect(explainIncident(facts).sentence).toContain('only the sync');
 });
 
 test.each(['killed', 'failed', 'outOfMemory', 'hostRestarted'] as const)(
   'the silence of a node that is %s is not blamed on its links',
-  (way) => {
-    end(2, way);
-    expect(named()).toEqual([`${way} 2`]);
+  (route) => {
+    end(2, route);
+    expect(named()).toEqual([`${route} 2`]);
   },
 );
 
@@ -111,20 +117,20 @@ test('two nodes down take the majority', () => {
   end(3, 'killed');
   suffer([1], { hasQuorum: 0, decidedUpTo: 600 });
   expect(named()).toEqual(['killed 2', 'killed 3', 'majorityGone']);
-  expect(explain(facts, 'Asia/Tokyo').effect?.text).toBe('Writes stopped for 10 s from 23:02:20.');
+  expect(explainIncident(facts, 'Asia/Tokyo').effect?.text).toBe('Writes stopped for 10 s from 23:02:20.');
 });
 
 test('writes have stopped if proposals wait, even while reads are answered', () => {
   suffer(slots, { decidedUpTo: 600, pendingRequests: 2, reads: 5, longestSyncMs: 4000 });
   suffer([1], { undecidedSlots: 3 });
-  expect(explain(facts, 'UTC').effect?.text).toBe('Writes stopped for 9 s from 14:02:21.');
+  expect(explainIncident(facts, 'UTC').effect?.text).toBe('Writes stopped for 9 s from 14:02:21.');
 });
 
 test('a starved node measures slow syncs and round trips, and neither is blamed', () => {
   suffer([2], { lateMs: 900, cpuWaitMs: 900, longestPauseMs: 95, fsyncP50Ms: 190, stolenRatio: 0.6 });
   hear(2, () => ({ roundTripMs: 180 }));
   expect(named()).toEqual(['cpuStarved 2']);
-  expect(explain(facts).sentence).toContain('the hypervisor took 60 %');
+  expect(explainIncident(facts).sentence).toContain('the hypervisor took 60 %');
 });
 
 test('a short silence that a starved node hears does not blame the other end', () => {
@@ -139,7 +145,7 @@ test('a long silence at a starved node that keeps stalling is not reported as a 
   suffer([2], { lateMs: 980, cpuWaitMs: 900, longestPauseMs: 600 });
   for (const sender of [1, 3]) hear(sender, nothing, [2]);
   expect(named()).toEqual(['cpuStarved 2']);
-  expect(explain(facts).ruledOut.map(({ cause }) => cause)).not.toContain('linkCut');
+  expect(explainIncident(facts).ruledOut.map(({ cause }) => cause)).not.toContain('linkCut');
   // The starved node does not explain a silence between the other two.
   hear(1, nothing, [3]);
   expect(named().join()).toContain('linkCut');
@@ -157,7 +163,7 @@ test('a pause is found when it is over, and while it lasts', () => {
 test('one cut link names both ends; two name the node that they share', () => {
   hear(2, nothing, [1]);
   expect(named()).toEqual(['linkCut 1 2']);
-  expect(explain(facts).sentence).toContain('nothing arrived from node-2 to node-1');
+  expect(explainIncident(facts).sentence).toContain('nothing arrived from node-2 to node-1');
   hear(2, nothing, [3]);
   expect(named()).toEqual(['linkCut 2']);
 });
@@ -200,7 +206,7 @@ test('a step of the clock, or a snapshot at another time, does not explain slow 
     { atUnixMs: at(25), kind: 'clockStepped', text: '', ms: 9000 },
     { atUnixMs: at(39), kind: 'snapshotTaken', text: '', ms: 100 },
   );
-  expect(explain(facts)).toMatchObject({
+  expect(explainIncident(facts)).toMatchObject({
     verdict: 'unknown',
     sentence: expect.stringContaining('the cause is not known'),
   });
@@ -212,18 +218,18 @@ test.each([
 ])('slow commits around a snapshot that took %i ms are %s', (ms, verdict) => {
   suffer([1], { commitP99Ms: 800 });
   node(1).events.push({ atUnixMs: at(27), kind: 'snapshotTaken', text: '', ms });
-  expect(explain(facts).verdict).toBe(verdict);
+  expect(explainIncident(facts).verdict).toBe(verdict);
 });
 
 test('a node without a record is not known, and a time without any rules nothing out', () => {
   hear(3, nothing);
   Object.assign(node(3), { samples: [], problem: 'db3 does not answer.' });
   expect(named()).toEqual(['unheard 3']);
-  expect(explain(facts)).toMatchObject({
+  expect(explainIncident(facts)).toMatchObject({
     verdict: 'unknown',
     notKnown: [expect.stringContaining('db3 does not answer'), expect.stringContaining('ruled out only')],
   });
-  expect(explain({ ...facts, fromUnixMs: at(-900), toUnixMs: at(-800) })).toMatchObject({
+  expect(explainIncident({ ...facts, fromUnixMs: at(-900), toUnixMs: at(-800) })).toMatchObject({
     verdict: 'unknown',
     ruledOut: [],
   });
@@ -235,7 +241,7 @@ test('the survivor is not blamed while the records of the silent majority are mi
     hear(slot, nothing);
     Object.assign(node(slot), { samples: [], problem: 'It timed out.' });
   }
-  const { verdict, sentence, causes } = explain(facts);
+  const { verdict, sentence, causes } = explainIncident(facts);
   expect(sentence).toMatch(/^The flight records of node-2 and node-3 could not be read\. /);
   expect(sentence).not.toContain('starved');
   expect(verdict).toBe('unknown');
@@ -245,7 +251,9 @@ test('the survivor is not blamed while the records of the silent majority are mi
 test('without any record, a known fault is not called harmless', () => {
   for (const one of facts.nodes) Object.assign(one, { samples: [], problem: 'It does not answer.' });
   facts.faults.push({ faultId: 'f-00000001', title: 'node-1 (kill)', fromUnixMs: at(20), toUnixMs: at(30) });
-  expect(explain(facts).sentence).toMatch(/^It is unknown whether writes were affected, but an operator injected/);
+  expect(explainIncident(facts).sentence).toMatch(
+    /^It is unknown whether writes were affected, but an operator injected/,
+  );
 });
 
 test('a disk that is far slower than the waits for a CPU is a cause of its own', () => {
@@ -255,7 +263,7 @@ test('a disk that is far slower than the waits for a CPU is a cause of its own',
 
 test('a member that was removed since is not known, so the period is not called quiet', () => {
   facts.nodes.pop();
-  expect(explain(facts)).toMatchObject({
+  expect(explainIncident(facts)).toMatchObject({
     verdict: 'unknown',
     notKnown: expect.arrayContaining(['Member 3 has since been removed, along with its flight record.']) as string[],
   });
@@ -263,14 +271,14 @@ test('a member that was removed since is not known, so the period is not called 
 
 test('a fault that still holds is not said to hold in the future', () => {
   facts.faults = [{ faultId: 'f-00000001', title: 'a partition', fromUnixMs: at(20), toUnixMs: null }];
-  expect(explain({ ...facts, toUnixMs: at(900) }).causes).toMatchObject([{ toUnixMs: at(60) }]);
-  expect(explain({ ...facts, fromUnixMs: at(600), toUnixMs: at(900) }).causes).toEqual([]);
+  expect(explainIncident({ ...facts, toUnixMs: at(900) }).causes).toMatchObject([{ toUnixMs: at(60) }]);
+  expect(explainIncident({ ...facts, fromUnixMs: at(600), toUnixMs: at(900) }).causes).toEqual([]);
 });
 
 describe('considered', () => {
   beforeEach(calmDown);
 
-  const ruledOut = () => explain(facts).ruledOut.map(({ cause }) => cause);
+  const ruledOut = () => explainIncident(facts).ruledOut.map(({ cause }) => cause);
 
   test.each<[string, Partial<RecordedSample>, string]>([
     ['outOfMemory', { cgroupMemoryRatio: 0.99 }, 'control group'],
@@ -289,7 +297,7 @@ describe('considered', () => {
   ])('%s is not ruled out beside %j', (cause, figures, words) => {
     Object.assign(node(2).samples[25]!, figures);
     expect(ruledOut()).not.toContain(cause);
-    expect(explain(facts).notKnown.join()).toContain(words);
+    expect(explainIncident(facts).notKnown.join()).toContain(words);
   });
 
   test.each([
@@ -316,8 +324,8 @@ describe('considered', () => {
     for (const one of facts.nodes)
       one.samples = one.samples.flatMap((sample, second) => (second % 10 === 0 ? { ...sample, spanMs: 10_000 } : []));
     expect(ruledOut().filter((cause) => /^(paused|cpuStarved|linkSlow)$/.test(cause))).toEqual(['paused']);
-    expect(explain(facts).report?.figures[0]?.value).toBe('about 10 s');
-    expect(explain(facts).report?.figures[1]?.note).toMatch(/^of about \d/);
+    expect(explainIncident(facts).report?.figures[0]?.value).toBe('about 10 s');
+    expect(explainIncident(facts).report?.figures[1]?.note).toMatch(/^of about \d/);
   });
 
   test('stalls in a full control group are blamed on memory', () => {
@@ -329,7 +337,7 @@ describe('considered', () => {
     end(2, 'failed', { exitReason: 'watchdog' });
     expect(ruledOut()).not.toContain('memoryPressure');
     node(2).samples[22]!.cgroupMemoryRatio = 0.4;
-    expect(explain(facts).notKnown.join()).toContain('node-2 has a memory limit');
+    expect(explainIncident(facts).notKnown.join()).toContain('node-2 has a memory limit');
     node(2).samples[20]!.cgroupMemoryRatio = 0.95;
     expect(named()[0]).toBe('memoryPressure 2');
   });

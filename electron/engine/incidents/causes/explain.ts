@@ -1,26 +1,38 @@
 /** Evaluates every registered cause for a period, and combines the results into one explanation. */
-import { isCoarse } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { adviceOn, diagnose, sourceOf } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
-import type { Explanation, Facts, Finding } from '../../../contract/causes.ts';
+import { isCoarseSample } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  adviceOnDiagnosis,
+  diagnose,
+  underlyingSignOf,
+} from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import type { IncidentExplanation, IncidentFacts, CauseFinding } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
-import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } from '../../../shared/periods.ts';
-import { advice, asNextStep, joined, remediesOf } from '../../state/failures/pure/advice.ts';
-import type { Named } from './cause.ts';
-import { rivalOf, shiftsIn } from './changes.ts';
-import { isConsequence, provesBite } from './consequences.ts';
-import { beginsWith, COVERED_RATIO, coverageOf } from './coverage.ts';
-import { type Effect, effectInWords, effectsOf } from './effect.ts';
+import {
+  periodContains,
+  episodesOf,
+  periodMs,
+  periodsOverlap,
+  toPeriod,
+  overlapMs,
+  widenPeriod,
+} from '../../../shared/periods.ts';
+import { advice, asNextStep, joinAdvice, remediesOf } from '../../state/failures/pure/advice.ts';
+import type { NamedCause } from './cause.ts';
+import { unexplainedShift, findSignalShifts } from './changes.ts';
+import { isConsequence, showsFaultEffect } from './consequences.ts';
+import { beginsWithEffect, COVERED_RATIO, effectCoverageOf } from './coverage.ts';
+import { type ClientEffect, describeEffect, clientEffectsOf } from './effect.ts';
 import { hasNewTimeouts } from './experience.ts';
-import { eventsOf, type IndexedFacts, indexFacts, type NodeFacts, wasAway } from './facts.ts';
-import { detailsOf } from './load-source.ts';
-import { mayLeadTo, notableAmong } from './notability.ts';
-import { causes } from './registry.ts';
-import { reportOf } from './report.ts';
-import { clauseOf, NEAR_MS, sentenceOf, type Told } from './sentence.ts';
-import { isPartlyUnrecorded, missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
+import { eventsOf, type IndexedFacts, indexFacts, type NodeFacts, wasNodeDown } from './facts.ts';
+import { causeDetailsOf } from './load-source.ts';
+import { mayLeadTo, notableCauses } from './notability.ts';
+import { causeRules } from './registry.ts';
+import { incidentReportOf } from './report.ts';
+import { causeClauseOf, SAMPLE_SKEW_MS, summarySentence, type ReportedCause } from './sentence.ts';
+import { isPartlyUnrecorded, missingRecords, futurePeriodNotes, whyEmpty } from './unknowns.ts';
 
-const MOST_EVIDENCE = 12;
+const MAX_EVIDENCE = 12;
 const MAX_OTHER_EFFECTS = 2;
 /** The holdings of a client that does read can outlast its load by two recording intervals of five seconds. */
 const STILL_FULL_MS = 12_000;
@@ -37,47 +49,53 @@ const SAME_TIME_MS = 4000;
  * `timeZone` is for the times in sentences; default: that of this process. `incident`: the times of the closed incident
  * that is explained, which the explanation then repeats.
  */
-export function explain(given: Facts, timeZone?: string, incident?: ClosedIncident): Explanation {
+export function explainIncident(
+  given: IncidentFacts,
+  timeZone?: string,
+  incident?: ClosedIncident,
+): IncidentExplanation {
   const indexed = indexFacts(given, timeZone);
-  const asked = { clusterId: given.clusterId, ...periodOf(given) };
+  const asked = { clusterId: given.clusterId, ...toPeriod(given) };
   const empty = whyEmpty(indexed);
   if (empty !== null)
     return { ...asked, verdict: 'unknown', sentence: empty, effect: null, causes: [], ruledOut: [], notKnown: [] };
-  const all = findAll(indexed);
+  const all = findAllCauses(indexed);
   const sources = withSymptomsFolded(all);
   const facts = incident ? indexed : refocused(indexed, sources);
-  const isOfIncident = (one: Effect) =>
-    incident?.crashes?.some((crash) => overlap(one, widened(crash, NEAR_MS))) ?? true;
+  const isOfIncident = (one: ClientEffect) =>
+    incident?.crashes?.some((crash) => periodsOverlap(one, widenPeriod(crash, SAMPLE_SKEW_MS))) ?? true;
   const notable = incident
-    ? { effects: effectsOf(facts, sources, isOfIncident), findings: sources }
-    : notableAmong(facts, sources);
+    ? { effects: clientEffectsOf(facts, sources, isOfIncident), findings: sources }
+    : notableCauses(facts, sources);
   const [effect = null, ...lesser] = notable.effects;
-  const shifts = shiftsIn(facts, effect);
+  const shifts = findSignalShifts(facts, effect);
   const notableByName = Map.groupBy(notable.findings, ({ name }) => name);
-  const isOrdinary = (one: Named) => !notableByName.get(one.name)?.some((other) => overlap(other, one));
+  const isOrdinary = (one: NamedCause) => !notableByName.get(one.name)?.some((other) => periodsOverlap(other, one));
   const distinct = withBurstsFolded(sources, effect);
   const matter = effect ?? facts.asked;
-  const isTimely = (one: Named) => mayLeadTo(one, matter) && !isOrdinary(one);
+  const isTimely = (one: NamedCause) => mayLeadTo(one, matter) && !isOrdinary(one);
   const suspects = suspectsOf(facts, distinct.filter(isTimely), effect);
   // What nodes that kept running have suffered meanwhile may be a mere consequence.
-  const isBystander = ({ nodes }: Named) =>
-    suspects.length > 0 && nodes.length > 0 && !nodes.some((node) => suspects.includes(node) || wasAway(node, matter));
+  const isBystander = ({ nodes }: NamedCause) =>
+    suspects.length > 0 &&
+    nodes.length > 0 &&
+    !nodes.some((node) => suspects.includes(node) || wasNodeDown(node, matter));
   const {
     explains: isCandidate,
     faultOf,
     isIdle,
   } = withFaults(distinct, matter, (one) => isTimely(one) && canExplain(one, effect) && !isBystander(one));
-  const coverage = coverageOf(facts, effect, distinct.filter(isCandidate));
+  const coverage = effectCoverageOf(facts, effect, distinct.filter(isCandidate));
   // Without an effect, a routine event is worth naming only if nothing else happened.
   const hasUnusual = distinct.some((one) => isTimely(one) && !one.cause.isRoutine);
-  const isIncidental = ({ cause }: Named) => cause.isRoutine && effect === null && hasUnusual;
-  const fits = (one: Named) => isCandidate(one) && !isIncidental(one) && coverage.accountsFor(one);
-  const rival = rivalOf(
+  const isIncidental = ({ cause }: NamedCause) => cause.isRoutine && effect === null && hasUnusual;
+  const fits = (one: NamedCause) => isCandidate(one) && !isIncidental(one) && coverage.accountsFor(one);
+  const rival = unexplainedShift(
     shifts,
     distinct.filter(fits),
     [...distinct, ...all].filter((one) => canExplain(one, null)),
   );
-  const explains = (one: Named) => rival === undefined && fits(one);
+  const explains = (one: NamedCause) => rival === undefined && fits(one);
   const found = withoutRepeats(facts, distinct, {
     rank: (one) => Number(!isOrdinary(one)) + Number(isTimely(one)) + Number(explains(one)),
     matter,
@@ -99,13 +117,13 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
       missing.length > 0 ||
       facts.samples.length === 0);
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
-  const { ruledOut, doubts } = considered(facts, all, effect ?? troubled ?? matter);
-  const shown = effect && incident && isSameTime(effect, incident) ? { ...effect, ...periodOf(incident) } : effect;
+  const { ruledOut, doubts } = consideredCauses(facts, all, effect ?? troubled ?? matter);
+  const shown = effect && incident && isSameTime(effect, incident) ? { ...effect, ...toPeriod(incident) } : effect;
   return {
     ...asked,
     verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
-    sentence: `${sayUnread(suspects)}${sentenceOf(facts, { effect: shown, reasons, beside, isOpen })}`,
-    report: reportOf(facts, {
+    sentence: `${describeUnread(suspects)}${summarySentence(facts, { effect: shown, reasons, beside, isOpen })}`,
+    report: incidentReportOf(facts, {
       effect: shown,
       otherEffects: effect ? beyond(effect, lesser) : [],
       notable,
@@ -114,12 +132,12 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
       reasons: effect === null ? [...reasons, ...beside] : reasons,
       exits: distinct.filter(
         ({ strength, name, ...period }) =>
-          strength?.isDown && name === reasons[0]?.name && overlap(period, facts.focus ?? matter),
+          strength?.isDown && name === reasons[0]?.name && periodsOverlap(period, facts.focus ?? matter),
       ),
       consequences,
       isOpen,
     }),
-    effect: shown && { ...periodOf(shown), link: shown.link, text: `${effectInWords(facts, shown)}.` },
+    effect: shown && { ...toPeriod(shown), link: shown.link, text: `${describeEffect(facts, shown)}.` },
     causes: [...withJointAdvice(facts, reasons), ...found.filter((one) => !explains(one))].map((one) => ({
       ...findingOf(facts, consequences.includes(one) ? one : creditedTo(faultOf(one), one), explains(one)),
       ...(consequences.includes(one) && { isConsequence: true }),
@@ -134,7 +152,7 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
     notKnown: [
       ...(rival ? [`No cause accounts for the change in "${rival.signal.label}" on ${rival.node.name}.`] : []),
       ...coverage.notKnown,
-      ...stillToCome(facts),
+      ...futurePeriodNotes(facts),
       ...missing,
       ...(missing.length > 0 && doubts.length === 0
         ? ['Causes are ruled out only for the recorded part of the period.']
@@ -145,21 +163,23 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
 }
 
 /** Many problems of clients open no incident. A short incident that falls within the period must not hide them. */
-function refocused(facts: IndexedFacts, found: readonly Named[]): IndexedFacts {
-  const isHidden = (one: Named) => one.harm && sharedMs(one, facts) > 2 * lengthOf(facts.asked);
-  return !facts.goesOn(facts.asked) && found.some(isHidden) ? { ...facts, focus: null, asked: periodOf(facts) } : facts;
+function refocused(facts: IndexedFacts, found: readonly NamedCause[]): IndexedFacts {
+  const isHidden = (one: NamedCause) => one.harm && overlapMs(one, facts) > 2 * periodMs(facts.asked);
+  return !facts.goesOn(facts.asked) && found.some(isHidden) ? { ...facts, focus: null, asked: toPeriod(facts) } : facts;
 }
 
-const ordinaryFields = (facts: IndexedFacts, one: Named & Told) => ({
+const ordinaryFields = (facts: IndexedFacts, one: NamedCause & ReportedCause) => ({
   isOrdinary: true,
-  text: `${clauseOf(facts, one)}${one.cause.isRoutine ? '' : ', which is within normal variation'}`,
+  text: `${causeClauseOf(facts, one)}${one.cause.isRoutine ? '' : ', which is within normal variation'}`,
 });
 
 /** The worst effects that the main effect does not cover. */
-function beyond(main: Effect, lesser: readonly Effect[]): Effect[] {
+function beyond(main: ClientEffect, lesser: readonly ClientEffect[]): ClientEffect[] {
   const shown = [main];
   for (const one of lesser) {
-    const isNew = shown.every((other) => other.text !== one.text && !contains(widened(other, SAME_TIME_MS), one));
+    const isNew = shown.every(
+      (other) => other.text !== one.text && !periodContains(widenPeriod(other, SAME_TIME_MS), one),
+    );
     if (isNew && !one.isSlowness && shown.length <= MAX_OTHER_EFFECTS) shown.push(one);
   }
   return shown.slice(1);
@@ -167,26 +187,27 @@ function beyond(main: Effect, lesser: readonly Effect[]): Effect[] {
 
 const isSameTime = (a: Period, b: Period) =>
   Math.max(Math.abs(a.fromUnixMs - b.fromUnixMs), Math.abs(a.toUnixMs - b.toUnixMs)) <=
-  Math.min(SAME_TIME_MS, lengthOf(b) / 2);
+  Math.min(SAME_TIME_MS, periodMs(b) / 2);
 
 /** A fault explains what its consequences would. Beside a fault that lasts throughout, a short hindrance explains nothing. */
-function withFaults(all: readonly Named[], matter: Period, couldExplain: (one: Named) => boolean) {
+function withFaults(all: readonly NamedCause[], matter: Period, couldExplain: (one: NamedCause) => boolean) {
   const faults = all.filter(({ fault }) => fault !== undefined);
-  const faultOf = (one: Named) => faults.find((fault) => isConsequence(one, fault));
-  const biting = faults.filter((fault) => all.some((one) => provesBite(one, fault) && couldExplain(one)));
+  const faultOf = (one: NamedCause) => faults.find((fault) => isConsequence(one, fault));
+  const biting = faults.filter((fault) => all.some((one) => showsFaultEffect(one, fault) && couldExplain(one)));
   const hasPlainCause =
     biting.length > 0 ||
     all.some((one) => couldExplain(one) && (one.strength?.isDown || one.harm || one.name === 'paused'));
   const isCovered = biting.some(
-    (fault) => beginsWith(fault, matter) && sharedMs(fault, matter) > lengthOf(matter) * COVERED_RATIO,
+    (fault) => beginsWithEffect(fault, matter) && overlapMs(fault, matter) > periodMs(matter) * COVERED_RATIO,
   );
-  const isSlight = (one: Named) => isCovered && !one.strength?.isDown && sharedMs(one, matter) < lengthOf(matter) / 2;
+  const isSlight = (one: NamedCause) =>
+    isCovered && !one.strength?.isDown && overlapMs(one, matter) < periodMs(matter) / 2;
   return {
     faultOf,
     /** It is a fault of which the records show no consequence, while they show one of another cause. */
-    isIdle: (one: Named) =>
+    isIdle: (one: NamedCause) =>
       one.fault !== undefined && !biting.some(({ fault }) => fault === one.fault) && hasPlainCause,
-    explains: (one: Named) =>
+    explains: (one: NamedCause) =>
       biting.some(({ fault }) => fault === one.fault) || (couldExplain(one) && !faultOf(one) && !isSlight(one)),
   };
 }
@@ -194,60 +215,72 @@ function withFaults(all: readonly Named[], matter: Period, couldExplain: (one: N
 const NO_REPAIR = advice(
   'An injected fault caused this. The next step applies only if it happens again without an injected fault.',
 );
-const creditedTo = (fault: Named | undefined, one: Named & Told): Named & Told =>
-  fault ? { ...one, remark: 'caused by an injected fault', advice: joined([NO_REPAIR, one.advice]) } : one;
+const creditedTo = (fault: NamedCause | undefined, one: NamedCause & ReportedCause): NamedCause & ReportedCause =>
+  fault ? { ...one, remark: 'caused by an injected fault', advice: joinAdvice([NO_REPAIR, one.advice]) } : one;
 
-function withJointAdvice(facts: IndexedFacts, reasons: readonly (Named & Told)[]): (Named & Told)[] {
+function withJointAdvice(
+  facts: IndexedFacts,
+  reasons: readonly (NamedCause & ReportedCause)[],
+): (NamedCause & ReportedCause)[] {
   return reasons.map((one) => {
     if (!one.hasJointAdvice) return one;
     const { name, details } = one;
     const alike = reasons.filter((other) => other.name === name && other.hasJointAdvice);
     const nodes = facts.nodes.filter((node) => alike.some((other) => other.nodes.includes(node)));
-    return { ...one, advice: adviceOn({ name, nodes, details }, facts.nodes) };
+    return { ...one, advice: adviceOnDiagnosis({ name, nodes, details }, facts.nodes) };
   });
 }
 
 /** Each occurrence of each cause in the period. */
-export function findAll(facts: IndexedFacts): Named[] {
-  return [...causes].flatMap(([name, cause]) => {
+export function findAllCauses(facts: IndexedFacts): NamedCause[] {
+  return [...causeRules].flatMap(([name, cause]) => {
     const all = cause.find(facts, name).map((one) => ({ ...one, name, cause }));
-    const diagnosisOf = (one: Omit<Named, 'advice'>) =>
-      diagnose({ name, nodes: one.adviceFor ?? one.nodes, details: detailsOf(facts, one) }, () =>
-        all.filter((other) => sharedMs(one, other) > lengthOf(one) / 2),
+    const diagnosisOf = (one: Omit<NamedCause, 'advice'>) =>
+      diagnose({ name, nodes: one.adviceFor ?? one.nodes, details: causeDetailsOf(facts, one) }, () =>
+        all.filter((other) => overlapMs(one, other) > periodMs(one) / 2),
       );
     return all
-      .filter((one) => overlap(one, facts))
-      .map((one) => ({ ...one, advice: one.advice ?? adviceOn(diagnosisOf(one), facts.nodes) }));
+      .filter((one) => periodsOverlap(one, facts))
+      .map((one) => ({ ...one, advice: one.advice ?? adviceOnDiagnosis(diagnosisOf(one), facts.nodes) }));
   });
 }
 
 /** The nodes without a readable record whose silence could be the cause: they took the majority, or it began with the effect. */
-function suspectsOf({ nodes: all }: IndexedFacts, found: readonly Named[], effect: Effect | null): NodeFacts[] {
+function suspectsOf(
+  { nodes: all }: IndexedFacts,
+  found: readonly NamedCause[],
+  effect: ClientEffect | null,
+): NodeFacts[] {
   const silences = found.filter(
     ({ name, nodes }) => name === 'unheard' && nodes.some(({ problem }) => problem !== null),
   );
-  const nodesIn = (some: readonly Named[]) => [...new Set(some.flatMap(({ nodes }) => nodes))];
+  const nodesIn = (some: readonly NamedCause[]) => [...new Set(some.flatMap(({ nodes }) => nodes))];
   if (2 * nodesIn(silences).length >= all.length) return nodesIn(silences);
-  return nodesIn(silences.filter((one) => effect !== null && Math.abs(one.fromUnixMs - effect.fromUnixMs) <= NEAR_MS));
+  return nodesIn(
+    silences.filter((one) => effect !== null && Math.abs(one.fromUnixMs - effect.fromUnixMs) <= SAMPLE_SKEW_MS),
+  );
 }
 
-function sayUnread(nodes: readonly NodeFacts[]): string {
+function describeUnread(nodes: readonly NodeFacts[]): string {
   if (nodes.length === 0) return '';
-  return `The flight record${nodes.length > 1 ? 's' : ''} of ${listed(nodes.map(({ name }) => name))} could not be read. `;
+  return `The flight record${nodes.length > 1 ? 's' : ''} of ${formatList(nodes.map(({ name }) => name))} could not be read. `;
 }
 
-function canExplain({ cause, harm, includesLoad }: Named, effect: Effect | null): boolean {
+function canExplain({ cause, harm, includesLoad }: NamedCause, effect: ClientEffect | null): boolean {
   const affectsWrites = includesLoad ?? !cause.explainsNothing;
   if (effect === null) return affectsWrites || harm !== undefined;
   return effect.isHarm ? harm?.text === effect.text : affectsWrites;
 }
 
-export function withSymptomsFolded(all: readonly Named[]): Named[] {
+export function withSymptomsFolded(all: readonly NamedCause[]): NamedCause[] {
   const byName = Map.groupBy(all, ({ name }) => name);
   const covers = (source: Period, one: Period) =>
-    contains(source, one) || sharedMs(source, one) > lengthOf(one) * COVERED_RATIO;
+    periodContains(source, one) || overlapMs(source, one) > periodMs(one) * COVERED_RATIO;
   const symptoms = Map.groupBy(all, (one) =>
-    sourceOf(one, (name) => byName.get(name)?.filter((source) => covers(widened(source, NEAR_MS), one)) ?? []),
+    underlyingSignOf(
+      one,
+      (name) => byName.get(name)?.filter((source) => covers(widenPeriod(source, SAMPLE_SKEW_MS), one)) ?? [],
+    ),
   );
   return (symptoms.get(undefined) ?? []).map((one) => ({
     ...one,
@@ -261,47 +294,49 @@ export function withSymptomsFolded(all: readonly Named[]): Named[] {
  */
 function withoutRepeats(
   facts: IndexedFacts,
-  all: readonly Named[],
+  all: readonly NamedCause[],
   {
     rank,
     matter,
     faultOf,
     recursIn,
   }: {
-    rank: (one: Named) => number;
+    rank: (one: NamedCause) => number;
     matter: Period;
-    faultOf: (one: Named) => Named | undefined;
+    faultOf: (one: NamedCause) => NamedCause | undefined;
     recursIn: Period | null;
   },
-): (Named & Told)[] {
+): (NamedCause & ReportedCause)[] {
   // Two clients, or two kinds of refusal, each need their own step.
-  const stepOf = (one: Named) =>
+  const stepOf = (one: NamedCause) =>
     one.cause.explainsNothing && one.nodes.length === 0 ? asNextStep(one.advice).nextStep : '';
   const groups = Map.groupBy(all, (one) =>
     [one.name, stepOf(one), (one.fault ? one : faultOf(one))?.text, ...one.nodes.map(({ nodeId }) => nodeId)].join(),
   );
   return [...groups.values()].flatMap((group) => {
     const [first, ...rest] = group.sort(
-      (a, b) => rank(b) - rank(a) || sharedMs(b, matter) - sharedMs(a, matter) || lengthOf(b) - lengthOf(a),
+      (a, b) => rank(b) - rank(a) || overlapMs(b, matter) - overlapMs(a, matter) || periodMs(b) - periodMs(a),
     );
     if (first === undefined) return [];
-    const dated = (one: Named) =>
+    const dated = (one: NamedCause) =>
       one.evidence.slice(0, 1).map((proof) => ({ ...proof, text: `Also ${facts.when(one)}: ${proof.text}` }));
-    const repeats = rest.filter((one) => rank(one) === rank(first) || (recursIn && overlap(one, recursIn))).length;
+    const repeats = rest.filter(
+      (one) => rank(one) === rank(first) || (recursIn && periodsOverlap(one, recursIn)),
+    ).length;
     return { ...first, repeats, evidence: [...first.evidence, ...rest.flatMap(dated)] };
   });
 }
 
-function findingOf(facts: IndexedFacts, one: Named & Told, explains: boolean): Finding {
+function findingOf(facts: IndexedFacts, one: NamedCause & ReportedCause, explains: boolean): CauseFinding {
   const { nextStep, remedies } = asNextStep(one.advice);
   return {
     cause: one.name,
     title: one.cause.title,
-    text: clauseOf(facts, one),
-    ...periodOf(one),
+    text: causeClauseOf(facts, one),
+    ...toPeriod(one),
     nodeIds: one.nodes.map(({ nodeId }) => nodeId),
     hostIds: [...new Set(one.nodes.map(({ hostId }) => hostId))],
-    evidence: one.evidence.slice(0, MOST_EVIDENCE),
+    evidence: one.evidence.slice(0, MAX_EVIDENCE),
     explains,
     nextStep,
     remedies: remedies?.map((remedy) => ({ cluster: facts.clusterName, ...remedy })),
@@ -312,17 +347,17 @@ function findingOf(facts: IndexedFacts, one: Named & Told, explains: boolean): F
  * A client that does not read its responses looks like a short burst of load, until its buffers are full.
  * Full buffers replace the burst that filled them. They explain only an effect that the burst would have explained.
  */
-function withBurstsFolded(all: readonly Named[], effect: Period | null): Named[] {
+function withBurstsFolded(all: readonly NamedCause[], effect: Period | null): NamedCause[] {
   const holders = all.filter(({ details }) => details?.demand?.resource === 'bufferedBytes');
-  const holderOf = (one: Named) => {
-    const reach = widened(one, NEAR_MS);
-    if (one.name !== 'clientsLoad' || (effect !== null && !contains(reach, effect))) return undefined;
+  const holderOf = (one: NamedCause) => {
+    const reach = widenPeriod(one, SAMPLE_SKEW_MS);
+    if (one.name !== 'clientsLoad' || (effect !== null && !periodContains(reach, effect))) return undefined;
     return holders.find(
       (held) =>
-        overlap(held, reach) &&
+        periodsOverlap(held, reach) &&
         one.fromUnixMs - held.fromUnixMs < STILL_FULL_MS &&
         held.toUnixMs - one.toUnixMs >= STILL_FULL_MS &&
-        (effect === null || overlap(held, effect)) &&
+        (effect === null || periodsOverlap(held, effect)) &&
         one.details?.demand?.client === held.details?.demand?.client,
     );
   };
@@ -341,16 +376,16 @@ function withBurstsFolded(all: readonly Named[], effect: Period | null): Named[]
  * Sorts the causes that were not found into those that a measurement rules out, and those that remain possible.
  * `period`: the time that matters.
  */
-function considered(facts: IndexedFacts, found: readonly Named[], period: Period) {
+function consideredCauses(facts: IndexedFacts, found: readonly NamedCause[], period: Period) {
   const hasLostLines = facts.nodes.some((node) =>
     eventsOf(node, 'recordLost').some((one) => one.atUnixMs >= period.fromUnixMs),
   );
-  const ruledOut: Explanation['ruledOut'] = [];
+  const ruledOut: IncidentExplanation['ruledOut'] = [];
   if (hasLostLines || isPartlyUnrecorded(facts, period))
     return { ruledOut, doubts: ['Causes are ruled out only if every node has a flight record for the period.'] };
-  const hasCoarseSamples = facts.samples.some((sample) => isCoarse(sample) && overlap(sample, period));
+  const hasCoarseSamples = facts.samples.some((sample) => isCoarseSample(sample) && periodsOverlap(sample, period));
   const open: { title: string; sign: string | null }[] = [];
-  for (const [cause, rule] of causes) {
+  for (const [cause, rule] of causeRules) {
     if (found.some(({ name }) => name === cause) || rule.isFoundAsAnother?.(facts)) continue;
     const sign = rule.sign?.(facts, cause) ?? null;
     const text = sign !== null || (rule.needsFineSamples && hasCoarseSamples) ? null : rule.against(facts);
@@ -360,7 +395,7 @@ function considered(facts: IndexedFacts, found: readonly Named[], period: Period
   const doubts = [...Map.groupBy(open, ({ sign }) => sign)]
     .sort(([a], [b]) => Number(a === null) - Number(b === null))
     .map(([sign, same]) => {
-      const titles = listed(same.map(({ title }) => title));
+      const titles = formatList(same.map(({ title }) => title));
       return sign === null
         ? `Not measured, and so not ruled out: ${titles}.`
         : `${titles} cannot be excluded: ${sign}.`;

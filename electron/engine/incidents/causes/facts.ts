@@ -1,38 +1,46 @@
 /** The facts, indexed for the rules. */
 import type { RecordedSample } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import type { Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import type { ClientTraffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Alarm, AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
-import type { Facts, NodeRecording } from '../../../contract/causes.ts';
-import { MARGIN_MS } from '../../../contract/incidents.ts';
+import type { IncidentFacts, NodeRecording } from '../../../contract/causes.ts';
+import { INCIDENT_MARGIN_MS } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
-import { contains, during, endingAt, episodesOf, overlap, periodOf, widened } from '../../../shared/periods.ts';
-import { type Figure, highest, lowest, median, total } from '../../../shared/statistics.ts';
-import { type Absence, absencesOf, RECORD_LAG_MS, standstillOf } from './absences.ts';
-import { type Times, timeTeller } from './words.ts';
+import {
+  periodContains,
+  itemsDuring,
+  periodEndingAt,
+  episodesOf,
+  periodsOverlap,
+  toPeriod,
+  widenPeriod,
+} from '../../../shared/periods.ts';
+import { type ValueGetter, highest, lowest, median, total } from '../../../shared/statistics.ts';
+import { type NodeAbsence, nodeAbsencesOf, RECORD_LAG_MS, frozenPeriodOf } from './absences.ts';
+import { type TimeFormatter, createTimeFormatter } from './words.ts';
 
 /** A node tells of these once, and never says that they are over. */
 const MOMENTARY: ReadonlySet<AlarmKind> = new Set(['logDamaged', 'peerMessage', 'stateDiffers']);
 
-export type Sample = RecordedSample & Period;
+export type TimedSample = RecordedSample & Period;
 /** What one node measured of another in one sample. */
-export type Report = RecordedSample['peers'][number] & Period & { readonly by: string };
+export type PeerReport = RecordedSample['peers'][number] & Period & { readonly by: string };
 
 export interface NodeFacts extends Omit<NodeRecording, 'samples' | 'traffic'> {
-  readonly traffic: readonly (Traffic & Period)[];
-  readonly samples: readonly Sample[];
+  readonly traffic: readonly (ClientTraffic & Period)[];
+  readonly samples: readonly TimedSample[];
   /** What the other nodes measured of this one. */
-  readonly reports: readonly Report[];
-  readonly absences: readonly Absence[];
+  readonly reports: readonly PeerReport[];
+  readonly absences: readonly NodeAbsence[];
   /** null: it is not frozen now. */
   readonly standstill: Period | null;
   readonly alarms: readonly AlarmPeriod[];
 }
 
-export interface IndexedFacts extends Omit<Facts, 'nodes'>, Times {
+export interface IndexedFacts extends Omit<IncidentFacts, 'nodes'>, TimeFormatter {
   readonly nodes: readonly NodeFacts[];
-  /** The samples of all nodes within the period. They are not in time order, so `during` cannot search them. */
-  readonly samples: readonly Sample[];
+  /** The samples of all nodes within the period. They are not in time order, so `itemsDuring` cannot search them. */
+  readonly samples: readonly TimedSample[];
   /** The period of the incidents that this period was chosen for. null: it was not chosen for an incident. */
   readonly focus: Period | null;
   /** The time that the explanation is about: the focus, or else the whole period. */
@@ -42,9 +50,9 @@ export interface IndexedFacts extends Omit<Facts, 'nodes'>, Times {
 }
 
 /** The time before the period provides the baseline. */
-export const BEFORE_MS = 5 * 60_000;
+export const BASELINE_PERIOD_MS = 5 * 60_000;
 /** A snapshot is recorded at its end, and a short period may contain too little of a problem to recognise it. */
-export const AFTER_MS = 30_000;
+export const TRAILING_MARGIN_MS = 30_000;
 /** A running node's last sample is younger than this. */
 const RECENT_MS = 2500;
 
@@ -56,21 +64,24 @@ const INCIDENT_DOUBT_MS = 2000;
 const STARVED_LAG_MS = 30_000;
 const STANDS_OUT_RATIO = 4;
 /** Nodes record the lists of their clients this often. */
-export const WINDOW_MS = 5000;
+export const TRAFFIC_WINDOW_MS = 5000;
 /** Clients back off between attempts, and so does TCP. */
-export const RETRY_MS = 10_000;
+export const CLIENT_RETRY_MS = 10_000;
 /** Fewer are a slip, such as a mistyped password. */
 const MIN_REPEATS = 3;
 
-export function indexFacts(facts: Facts, timeZone: string | undefined): IndexedFacts {
-  const read = { fromUnixMs: facts.fromUnixMs - BEFORE_MS, toUnixMs: facts.toUnixMs + AFTER_MS };
+export function indexFacts(facts: IncidentFacts, timeZone: string | undefined): IndexedFacts {
+  const read = { fromUnixMs: facts.fromUnixMs - BASELINE_PERIOD_MS, toUnixMs: facts.toUnixMs + TRAILING_MARGIN_MS };
   const nodes = facts.nodes.map((node): NodeFacts => {
-    const samples = node.samples.map((sample) => ({ ...sample, ...endingAt(sample.atUnixMs, sample.spanMs) }));
+    const samples = node.samples.map((sample) => ({ ...sample, ...periodEndingAt(sample.atUnixMs, sample.spanMs) }));
     const reports = facts.nodes.flatMap((other) => reportsOf(other, node.memberSlot));
-    const absences = absencesOf(node);
-    const alarms = alarmsOf(node, absences, read);
-    const traffic = (node.traffic ?? []).map((window) => ({ ...window, ...endingAt(window.atUnixMs, window.spanMs) }));
-    return { ...node, samples, traffic, reports, absences, alarms, standstill: standstillOf(node, reports) };
+    const absences = nodeAbsencesOf(node);
+    const alarms = alarmPeriodsOf(node, absences, read);
+    const traffic = (node.traffic ?? []).map((window) => ({
+      ...window,
+      ...periodEndingAt(window.atUnixMs, window.spanMs),
+    }));
+    return { ...node, samples, traffic, reports, absences, alarms, standstill: frozenPeriodOf(node, reports) };
   });
   const samples = samplesIn({ nodes }, facts);
   const nowUnixMs = highest(nodes, ({ readAtUnixMs }) => readAtUnixMs) ?? facts.toUnixMs;
@@ -79,97 +90,114 @@ export function indexFacts(facts: Facts, timeZone: string | undefined): IndexedF
     const maxLagMs = present?.shortage && standstill === null ? STARVED_LAG_MS : RECENT_MS;
     return readAtUnixMs - lastUnixMs < maxLagMs ? lastUnixMs : readAtUnixMs;
   });
-  const times = timeTeller({ whole: facts, read, latestUnixMs: latestUnixMs ?? nowUnixMs }, timeZone);
+  const times = createTimeFormatter({ whole: facts, read, latestUnixMs: latestUnixMs ?? nowUnixMs }, timeZone);
   const focus = focusOf(facts);
-  return { ...facts, ...times, nodes, samples, nowUnixMs, focus, asked: focus ?? periodOf(facts) };
+  return { ...facts, ...times, nodes, samples, nowUnixMs, focus, asked: focus ?? toPeriod(facts) };
 }
 
 /**
  * If a period consists only of incidents and their margins, the explanation is about those incidents, even if something
  * worse happened in a margin.
  */
-function focusOf({ incidents = [], ...whole }: Facts): Period | null {
+function focusOf({ incidents = [], ...whole }: IncidentFacts): Period | null {
   const held = incidents
     .filter(({ clusterId }) => clusterId === whole.clusterId)
     .map(({ beganAtUnixMs, endedAtUnixMs }) => ({
       fromUnixMs: beganAtUnixMs,
       toUnixMs: endedAtUnixMs ?? Math.max(beganAtUnixMs, whole.toUnixMs),
     }))
-    .filter((incident) => contains(widened(whole, INCIDENT_DOUBT_MS), incident));
+    .filter((incident) => periodContains(widenPeriod(whole, INCIDENT_DOUBT_MS), incident));
   const [all] = episodesOf(held, Number.POSITIVE_INFINITY);
-  if (all === undefined || !contains(widened(all, MARGIN_MS + INCIDENT_DOUBT_MS), whole)) return null;
+  if (all === undefined || !periodContains(widenPeriod(all, INCIDENT_MARGIN_MS + INCIDENT_DOUBT_MS), whole))
+    return null;
   return {
     fromUnixMs: Math.max(whole.fromUnixMs, all.fromUnixMs - INCIDENT_DOUBT_MS),
     toUnixMs: Math.min(whole.toUnixMs, all.toUnixMs + INCIDENT_DOUBT_MS),
   };
 }
 
-function reportsOf({ nodeId, samples }: NodeRecording, about: number): Report[] {
+function reportsOf({ nodeId, samples }: NodeRecording, about: number): PeerReport[] {
   return samples.flatMap(({ peers, atUnixMs, spanMs }) => {
     const peer = peers.find(({ memberSlot }) => memberSlot === about);
     return peer ? { by: nodeId, fromUnixMs: atUnixMs - spanMs, toUnixMs: atUnixMs, ...peer } : [];
   });
 }
 
-export const isUnread = ({ problem, samples }: NodeFacts) => problem !== null && samples.length === 0;
+export const isRecordUnread = ({ problem, samples }: NodeFacts) => problem !== null && samples.length === 0;
 
 /** Whether the node was down at that time, or only just back. */
-export function wasAway(node: NodeFacts, period: Period): boolean {
-  return during(node.absences, { fromUnixMs: period.fromUnixMs - WARM_UP_MS, toUnixMs: period.toUnixMs }).length > 0;
+export function wasNodeDown(node: NodeFacts, period: Period): boolean {
+  return (
+    itemsDuring(node.absences, { fromUnixMs: period.fromUnixMs - WARM_UP_MS, toUnixMs: period.toUnixMs }).length > 0
+  );
 }
 
 /** What the node's peers measured while the node has no record of its own. */
-export function hearsay(node: NodeFacts): Report[] {
-  return node.reports.filter((report) => during(node.samples, report).length === 0 && !wasAway(node, report));
+export function peerReportsAbout(node: NodeFacts): PeerReport[] {
+  return node.reports.filter((report) => itemsDuring(node.samples, report).length === 0 && !wasNodeDown(node, report));
 }
 
 /** The write to its log that the node is still waiting for. null: its disk does not hang now. */
-export function hangOf({ present, readAtUnixMs }: NodeFacts): Period | null {
+export function diskHangOf({ present, readAtUnixMs }: NodeFacts): Period | null {
   const pendingMs = present?.writePendingMs ?? 0;
-  return pendingMs >= DISK_HANGS_AFTER_MS ? endingAt(readAtUnixMs, pendingMs) : null;
+  return pendingMs >= DISK_HANGS_AFTER_MS ? periodEndingAt(readAtUnixMs, pendingMs) : null;
 }
 
 /** False if a node ran an earlier release, which measures less. */
-export const isCurrent = ({ samples }: IndexedFacts) => samples.every(({ okCalls }) => okCalls !== null);
+export const hasCurrentMetrics = ({ samples }: IndexedFacts) => samples.every(({ okCalls }) => okCalls !== null);
 
 /** `text`, if every node has counted its calls. Those of earlier releases do not. */
-export const ifCounted = (facts: IndexedFacts, text: string) => (isCurrent(facts) ? text : null);
+export const ifCallsCounted = (facts: IndexedFacts, text: string) => (hasCurrentMetrics(facts) ? text : null);
 
 /** The samples of all nodes, not in time order. */
 export const samplesIn = ({ nodes }: Pick<IndexedFacts, 'nodes'>, period: Period) =>
-  nodes.flatMap(({ samples }) => during(samples, period));
+  nodes.flatMap(({ samples }) => itemsDuring(samples, period));
 
 /** For something that may have lasted this much longer than the records show. */
-export function prolonged({ nowUnixMs }: IndexedFacts, { fromUnixMs, toUnixMs }: Period, ms = WINDOW_MS): Period {
+export function extendPeriod(
+  { nowUnixMs }: IndexedFacts,
+  { fromUnixMs, toUnixMs }: Period,
+  ms = TRAFFIC_WINDOW_MS,
+): Period {
   return { fromUnixMs, toUnixMs: Math.min(toUnixMs + ms, nowUnixMs) };
 }
 
 export function longestPauseMs(node: NodeFacts, period: Period): number {
-  return during(node.samples, period).reduce((longest, sample) => Math.max(longest, sample.longestPauseMs ?? 0), 0);
+  return itemsDuring(node.samples, period).reduce(
+    (longest, sample) => Math.max(longest, sample.longestPauseMs ?? 0),
+    0,
+  );
 }
 
 /** Whether another node did far better at the same time. */
-export function standsOut(
+export function isOutlier(
   indexed: IndexedFacts,
-  episode: Period & { parts: readonly Sample[] },
-  figure: Figure<Sample>,
+  episode: Period & { parts: readonly TimedSample[] },
+  figure: ValueGetter<TimedSample>,
 ): boolean {
-  const best = lowest(indexed.nodes, (node) => median(during(node.samples, episode), figure));
+  const best = lowest(indexed.nodes, (node) => median(itemsDuring(node.samples, episode), figure));
   return best !== null && (median(episode.parts, figure) ?? 0) > best * STANDS_OUT_RATIO;
 }
 
 /** The worst value in the period as a sentence; null: a node that ran has not recorded the figure. */
-export function atWorst(indexed: IndexedFacts, figure: Figure<Sample>, say: (value: number) => string): string | null {
+export function describeWorstValue(
+  indexed: IndexedFacts,
+  figure: ValueGetter<TimedSample>,
+  say: (value: number) => string,
+): string | null {
   const worst = highest(indexed.samples, figure);
-  const lacksIt = (samples: readonly Sample[]) => samples.length > 0 && samples.every((one) => figure(one) === null);
-  return worst === null || indexed.nodes.some(({ samples }) => lacksIt(during(samples, indexed))) ? null : say(worst);
+  const lacksIt = (samples: readonly TimedSample[]) =>
+    samples.length > 0 && samples.every((one) => figure(one) === null);
+  return worst === null || indexed.nodes.some(({ samples }) => lacksIt(itemsDuring(samples, indexed)))
+    ? null
+    : say(worst);
 }
 
 /** The node's events of one kind, each with the time that it took. */
 export function eventsOf(node: NodeFacts, kind: string) {
   return node.events
     .filter((event) => event.kind === kind)
-    .map((event) => ({ ...event, ...endingAt(event.atUnixMs, event.ms ?? 0) }));
+    .map((event) => ({ ...event, ...periodEndingAt(event.atUnixMs, event.ms ?? 0) }));
 }
 
 /** A record ends up to a second before its process does. */
@@ -178,18 +206,18 @@ const ACT_DOUBT_MS = 1500;
 /**
  * The operator's action of one of these kinds that was running at that moment, on this node or on the whole cluster.
  */
-export function actAt(
-  indexed: Pick<Facts, 'acts'>,
+export function operatorActionAt(
+  indexed: Pick<IncidentFacts, 'acts'>,
   { kinds, node, atUnixMs }: { kinds: readonly string[]; node: Pick<NodeFacts, 'nodeId'>; atUnixMs: number },
 ) {
-  const moment = widened(endingAt(atUnixMs, 0), ACT_DOUBT_MS);
+  const instant = widenPeriod(periodEndingAt(atUnixMs, 0), ACT_DOUBT_MS);
   return indexed.acts.find(
-    (act) => kinds.includes(act.kind) && (act.nodeId ?? node.nodeId) === node.nodeId && overlap(act, moment),
+    (act) => kinds.includes(act.kind) && (act.nodeId ?? node.nodeId) === node.nodeId && periodsOverlap(act, instant),
   );
 }
 
 /** The episodes in which the nodes counted something repeatedly. */
-export function repeatedIn({ nodes }: IndexedFacts, figure: Figure<Sample>, gapMs = RETRY_MS) {
+export function repeatedEpisodes({ nodes }: IndexedFacts, figure: ValueGetter<TimedSample>, gapMs = CLIENT_RETRY_MS) {
   const counting = nodes.flatMap(({ samples }) => samples.filter(figure));
   return episodesOf(counting, gapMs)
     .map((episode) => ({ ...episode, count: total(episode.parts, figure) }))
@@ -202,7 +230,7 @@ type AlarmPeriod = Alarm & Period;
  * When a node's alarms stood, from its events and from what it reports now.
  * `read`: what was read of the record. An alarm ends with the run that raised it.
  */
-function alarmsOf(node: NodeRecording, absences: readonly Absence[], read: Period): AlarmPeriod[] {
+function alarmPeriodsOf(node: NodeRecording, absences: readonly NodeAbsence[], read: Period): AlarmPeriod[] {
   const spans: (Alarm & { fromUnixMs: number; toUnixMs: number })[] = [];
   const standing = (kind: AlarmKind, memberSlot: number | undefined, atUnixMs: number) =>
     spans.findLast((span) => span.kind === kind && span.memberSlot === memberSlot && span.toUnixMs >= atUnixMs);

@@ -3,19 +3,23 @@ import {
   type Client,
   clientKey,
   clientName,
-  identityOf,
-  isConsole,
-  selectorsOf,
-  type Usage,
+  clientIdentityOf,
+  isConsoleClient,
+  clientSelectorsOf,
+  type ApiUsage,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { OTHER_ADDRESSES, rankings, type Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
-import type { Demand } from '../../../../cluster-node/shared/judgement/causes/description.ts';
+import {
+  OTHER_ADDRESSES,
+  trafficRankings,
+  type ClientTraffic,
+} from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import type { ClientDemand } from '../../../../cluster-node/shared/judgement/causes/description.ts';
 import type { Period } from '../../../contract/period.ts';
-import { endingAt, lengthOf } from '../../../shared/periods.ts';
+import { periodEndingAt, periodMs } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
-import type { Found } from './cause.ts';
-import { trafficIn } from './culprits.ts';
-import { type IndexedFacts, type NodeFacts, repeatedIn, type Sample, WINDOW_MS } from './facts.ts';
+import type { DetectedCause } from './cause.ts';
+import { trafficInPeriod } from './culprits.ts';
+import { type IndexedFacts, type NodeFacts, repeatedEpisodes, type TimedSample, TRAFFIC_WINDOW_MS } from './facts.ts';
 
 /** What a client sent in this time before a load is its usual traffic. */
 const BASELINE_MS = 60_000;
@@ -25,9 +29,9 @@ const MAX_ADVISED_RATE = 100;
 /** A client that transfers this much may overload a node with few requests. */
 export const HEAVY_BYTES_PER_SECOND = 2e6;
 
-type Row = Traffic['clients'][number];
+type Row = ClientTraffic['clients'][number];
 
-export interface Source<One extends Client = Row> {
+export interface LoadSource<One extends Client = Row> {
   /** Selects it in a limit. */
   readonly name: string;
   readonly rows: readonly One[];
@@ -37,13 +41,13 @@ export interface Source<One extends Client = Row> {
  * The application that has more than half of the total. It is named with its address if one address has nearly all.
  * Nodes record only the busiest clients, so `whole` gives the total including the others.
  */
-export function mainSource<One extends Client>(
+export function mainLoadSource<One extends Client>(
   rows: readonly One[],
   by: (row: One) => number,
   whole = 0,
-): Source<One> | null {
+): LoadSource<One> | null {
   const named = rows.filter(({ address }) => address !== '');
-  for (const [application, same] of Map.groupBy(named, identityOf)) {
+  for (const [application, same] of Map.groupBy(named, clientIdentityOf)) {
     if (total(same, by) <= Math.max(whole, total(rows, by)) / 2) continue;
     const main = same.find((row) => row.address !== OTHER_ADDRESSES && by(row) >= 0.8 * total(same, by));
     return main ? { name: clientName(main), rows: [main] } : { name: application, rows: same };
@@ -55,56 +59,58 @@ export function mainSource<One extends Client>(
 export function sourceOfRise(
   nodes: readonly NodeFacts[],
   period: Period,
-  by: (row: Usage) => number,
+  by: (row: ApiUsage) => number,
   minRiseRatio = MIN_RISE_RATIO,
-): Source | null {
+): LoadSource | null {
   // The last list before a load may already contain it.
-  const before = withUnlisted(trafficIn(nodes, endingAt(period.fromUnixMs - WINDOW_MS, BASELINE_MS)));
-  const now = withUnlisted(trafficIn(nodes, period));
+  const before = withUnlistedClients(
+    trafficInPeriod(nodes, periodEndingAt(period.fromUnixMs - TRAFFIC_WINDOW_MS, BASELINE_MS)),
+  );
+  const now = withUnlistedClients(trafficInPeriod(nodes, period));
   const rise = riseOf(before, now, by);
   if (total(now.clients, rise) < minRiseRatio * total(now.clients, by)) return null;
   const usualTotal = before.spanMs > 0 ? (total(before.methods, by) * now.spanMs) / before.spanMs : 0;
-  const source = mainSource(now.clients, rise, total(now.methods, by) - usualTotal);
+  const source = mainLoadSource(now.clients, rise, total(now.methods, by) - usualTotal);
   return source && !isRetrying(source) ? source : null;
 }
 
 /** Traffic that only moves between the addresses of one application is not an increase. */
-function riseOf(before: Traffic, now: Traffic, by: (row: Usage) => number): (row: Row) => number {
+function riseOf(before: ClientTraffic, now: ClientTraffic, by: (row: ApiUsage) => number): (row: Row) => number {
   const scaled = (row: Row) => (by(row) * now.spanMs) / before.spanMs;
   const usual = new Map(before.clients.map((row) => [clientKey(row), scaled(row)]));
   const gain = (row: Row) => Math.max(0, by(row) - (usual.get(clientKey(row)) ?? 0));
-  const [earlier, later] = [Map.groupBy(before.clients, identityOf), Map.groupBy(now.clients, identityOf)];
+  const [earlier, later] = [Map.groupBy(before.clients, clientIdentityOf), Map.groupBy(now.clients, clientIdentityOf)];
   return (row) => {
-    const rows = later.get(identityOf(row)) ?? [];
-    const net = total(rows, by) - total(earlier.get(identityOf(row)) ?? [], scaled);
+    const rows = later.get(clientIdentityOf(row)) ?? [];
+    const net = total(rows, by) - total(earlier.get(clientIdentityOf(row)) ?? [], scaled);
     return net > 0 && gain(row) > 0 ? (gain(row) * net) / total(rows, gain) : 0;
   };
 }
 
 /** Adds the totals of the clients that are not listed individually. */
-export function withUnlisted(traffic: Traffic): Traffic {
+export function withUnlistedClients(traffic: ClientTraffic): ClientTraffic {
   return { ...traffic, clients: [...traffic.clients, ...(traffic.unlisted ?? [])] };
 }
 
 /** Most of its requests failed because the cluster was unavailable, so their number is an effect. */
-function isRetrying({ rows }: Source): boolean {
+function isRetrying({ rows }: LoadSource): boolean {
   return total(rows, ({ calls }) => calls.unavailable ?? 0) > total(rows, admittedCalls) / 2;
 }
 
 /** Nodes of earlier releases count only the bytes of writes. */
-export const clientBytes = ({ requestBytes, receivedBytes, sentBytes, spanMs }: Sample) =>
+export const clientBytes = ({ requestBytes, receivedBytes, sentBytes, spanMs }: TimedSample) =>
   (((receivedBytes ?? requestBytes ?? 0) + (sentBytes ?? 0)) * 1000) / spanMs;
-export const received = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
+export const bytesReceived = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
 
 /** Requests that a limit refuses are not load. */
-export const admittedCalls = (row: Usage) => rankings.calls(row) - (row.calls.limited ?? 0);
+export const admittedCalls = (row: ApiUsage) => trafficRankings.calls(row) - (row.calls.limited ?? 0);
 
-export function sourceOfClient(client: Client, { clients }: Traffic): Source {
+export function sourceOfClient(client: Client, { clients }: ClientTraffic): LoadSource {
   return { name: clientName(client), rows: clients.filter((row) => clientKey(row) === clientKey(client)) };
 }
 
-export const requestRate = ({ rows }: Source, period: Period) =>
-  (total(rows, rankings.calls) * 1000) / lengthOf(period);
+export const requestRate = ({ rows }: LoadSource, period: Period) =>
+  (total(rows, trafficRankings.calls) * 1000) / periodMs(period);
 
 const METHOD_FIXES = new Map([
   ['Auth/Authenticate', 'make it reuse its token and wait before it retries'],
@@ -112,7 +118,7 @@ const METHOD_FIXES = new Map([
 ]);
 
 /** What to change in a client, if most of the traffic uses a method to which the general advice does not apply. */
-export function fixForMethod({ methods }: Traffic, by: (row: Usage) => number): string | undefined {
+export function fixForMethod({ methods }: ClientTraffic, by: (row: ApiUsage) => number): string | undefined {
   const main = methods.find((row) => by(row) > total(methods, by) / 2);
   const fix = main && METHOD_FIXES.get(main.method);
   const hasWrongPassword =
@@ -121,19 +127,19 @@ export function fixForMethod({ methods }: Traffic, by: (row: Usage) => number): 
 }
 
 /** The times in which an operator's limit delayed or refused requests, and whose. */
-export function limitingIn(facts: IndexedFacts) {
-  const countIn = (sample: Sample) => (sample.limitedCalls ?? 0) + (sample.delayedCalls ?? 0);
-  return repeatedIn(facts, countIn).map((episode) => {
-    const { clients, events = [] } = trafficIn(facts.nodes, episode);
+export function rateLimitedPeriods(facts: IndexedFacts) {
+  const countIn = (sample: TimedSample) => (sample.limitedCalls ?? 0) + (sample.delayedCalls ?? 0);
+  return repeatedEpisodes(facts, countIn).map((episode) => {
+    const { clients, events = [] } = trafficInPeriod(facts.nodes, episode);
     const source =
-      mainSource(clients, ({ calls }) => calls.limited ?? 0) ??
-      mainSource(events, (row) => (row.kind === 'delayedCalls' ? row.count : 0));
+      mainLoadSource(clients, ({ calls }) => calls.limited ?? 0) ??
+      mainLoadSource(events, (row) => (row.kind === 'delayedCalls' ? row.count : 0));
     return { ...episode, source };
   });
 }
 
 /** Adds what the records know about the cluster and its clients. */
-export function detailsOf(facts: IndexedFacts, found: Found): Found['details'] {
+export function causeDetailsOf(facts: IndexedFacts, found: DetectedCause): DetectedCause['details'] {
   const { details } = found;
   if (!details?.demand) return details;
   const holdings = facts.nodes.flatMap(({ traffic }) => traffic.flatMap((window) => window.holdings ?? []));
@@ -141,21 +147,21 @@ export function detailsOf(facts: IndexedFacts, found: Found): Found['details'] {
   const { client = '' } = details.demand;
   const isEndedByLimit =
     !facts.goesOn(found) &&
-    limitingIn(facts).some(
+    rateLimitedPeriods(facts).some(
       ({ fromUnixMs, source }) =>
         fromUnixMs > found.fromUnixMs &&
-        Math.abs(fromUnixMs - found.toUnixMs) <= 2 * WINDOW_MS &&
-        source?.rows.some((row) => selectorsOf(row).includes(client)),
+        Math.abs(fromUnixMs - found.toUnixMs) <= 2 * TRAFFIC_WINDOW_MS &&
+        source?.rows.some((row) => clientSelectorsOf(row).includes(client)),
     );
   return { ...details, demand: { ...details.demand, settings: facts.settings, apiServers, isEndedByLimit } };
 }
 
 /** The rate is a tenth of that at which it was served. */
-export function demandOf(source: Source | null, period: Period, fix: Demand['fix']): Demand {
+export function clientDemandOf(source: LoadSource | null, period: Period, fix: ClientDemand['fix']): ClientDemand {
   if (source === null) return { resource: 'requests', fix };
-  const servedRate = (total(source.rows, ({ calls }) => calls.ok ?? 0) * 1000) / lengthOf(period);
+  const servedRate = (total(source.rows, ({ calls }) => calls.ok ?? 0) * 1000) / periodMs(period);
   // A few costly requests are ended only by a block.
   const rate =
     requestRate(source, period) < 5 ? 0 : Math.min(MAX_ADVISED_RATE, Math.max(1, Math.round(servedRate / 10)));
-  return { resource: 'requests', client: source.name, isConsole: source.rows.some(isConsole), rate, fix };
+  return { resource: 'requests', client: source.name, isConsole: source.rows.some(isConsoleClient), rate, fix };
 }

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
-import { deletionInWords } from './deletions.ts';
-import { explain } from './explain.ts';
+import { describeDeletion } from './deletions.ts';
+import { explainIncident } from './explain.ts';
 import { at, calmDown, facts, named, node } from './records-under-test.ts';
 
 beforeEach(calmDown);
@@ -18,7 +18,7 @@ test.each([
   for (const { samples } of facts.nodes)
     for (const sample of samples.slice(21, 25)) Object.assign(sample, { hasQuorum: 0, writes: 0, decidedUpTo: 600 });
   for (const second of [24, 33, 42]) Object.assign(node(2).samples[second] ?? {}, { timedOutCalls });
-  const { report } = explain(facts);
+  const { report } = explainIncident(facts);
   expect(report?.figures[0]).toMatchObject({ value, note: 'lost requests are not recorded' });
   expect(JSON.stringify(report?.timeline)).not.toContain('effect on clients ended');
 });
@@ -36,7 +36,7 @@ test('a full disk is not dated from earlier growth that had stopped', () => {
   for (const sample of node(2).samples.slice(5)) sample.diskUsedRatio = 0.45;
   for (const sample of node(2).samples.slice(31)) sample.diskUsedRatio = 0.8;
   for (const sample of node(2).samples.slice(35)) sample.diskUsedRatio = 1;
-  expect(explain(facts).causes).toMatchObject([{ cause: 'diskFull', fromUnixMs: at(30) }]);
+  expect(explainIncident(facts).causes).toMatchObject([{ cause: 'diskFull', fromUnixMs: at(30) }]);
 });
 
 test.each([
@@ -44,7 +44,7 @@ test.each([
   [900, 'by lease expiry.'],
 ])('keys that expired in revisions 7 to %i were deleted %s', (toRevision, words) => {
   const stamp = { atUnixMs: 0, author: { kind: 'expiry', lease: '00000000000000ab' } } as const;
-  expect(deletionInWords({ keys: 900, isAtLeast: false, prefix: '', fromRevision: 7, toRevision, stamp })).toContain(
+  expect(describeDeletion({ keys: 900, isAtLeast: false, prefix: '', fromRevision: 7, toRevision, stamp })).toContain(
     words,
   );
 });

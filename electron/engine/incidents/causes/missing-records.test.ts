@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { explain } from './explain.ts';
+import { explainIncident } from './explain.ts';
 import { calmDown, facts, hear, named, node, nothing, suffer } from './records-under-test.ts';
 
 beforeEach(() => {
@@ -10,7 +10,7 @@ beforeEach(() => {
 test('late heartbeats locate a slow link without the record of its node', () => {
   hear(2, (second) => (second % 3 === 0 ? { heartbeats: 2, roundTripMs: 2000 } : nothing(0)));
   suffer([1, 3], { hasQuorum: 0, decidedUpTo: 600, writes: 0 });
-  const { report, causes } = explain(facts);
+  const { report, causes } = explainIncident(facts);
   expect(report?.title).toBe('Writes stopped: slow network or host at node-2');
   expect(causes[0]?.nextStep).toContain('network of db2');
   expect(report?.figures[0]).toMatchObject({ value: 'at least 10 s', note: 'records are incomplete' });
@@ -27,7 +27,7 @@ test('one late heartbeat after a silence is not a slow link', () => {
 
 test('the report makes no claim about writes that were not recorded', () => {
   suffer([3], { lateMs: 900, cpuWaitMs: 900 });
-  const { report } = explain(facts);
+  const { report } = explainIncident(facts);
   expect(report?.title).toBe('node-3 starved of CPU');
   expect(report?.figures).toContainEqual(expect.objectContaining({ label: 'Writes per second', value: 'at least 20' }));
 });
@@ -56,7 +56,7 @@ test('retransmissions to a dead host are not packet loss', () => {
 test('the longest of several outages is a lower bound', () => {
   suffer([3], { hasQuorum: 0 });
   Object.assign(node(3).samples[39] ?? {}, { longestPauseMs: 4000 });
-  expect(explain(facts).report?.figures[0]).toEqual({
+  expect(explainIncident(facts).report?.figures[0]).toEqual({
     label: 'Longest outage',
     value: 'at least 10 s',
     note: 'and once more, 14 s in total; records are incomplete',

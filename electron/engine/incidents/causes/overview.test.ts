@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { RecordedSample } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import { explain } from './explain.ts';
+import { explainIncident } from './explain.ts';
 import { at, calmDown, end, facts, node, suffer } from './records-under-test.ts';
 
 beforeEach(() => {
@@ -10,7 +10,7 @@ beforeEach(() => {
   suffer([3], { hasQuorum: 0, writes: 0, decidedUpTo: 600 });
 });
 
-const between = (from: number, to: number) => explain({ ...facts, fromUnixMs: at(from), toUnixMs: at(to) });
+const between = (from: number, to: number) => explainIncident({ ...facts, fromUnixMs: at(from), toUnixMs: at(to) });
 
 function set(figures: Partial<RecordedSample>, from: number, to: number): void {
   for (const sample of node(3).samples.slice(from + 1, to + 1)) Object.assign(sample, figures);

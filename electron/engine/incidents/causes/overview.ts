@@ -1,18 +1,18 @@
 /** Sums up all problems of a period, for the title and the duration of its report. */
 import type { Period } from '../../../contract/period.ts';
-import { episodesOf, lengthOf, overlap, widened } from '../../../shared/periods.ts';
+import { episodesOf, periodMs, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
-import type { Named } from './cause.ts';
-import { isLasting } from './changes.ts';
-import type { Effect } from './effect.ts';
+import type { NamedCause } from './cause.ts';
+import { isChronicCause } from './changes.ts';
+import type { ClientEffect } from './effect.ts';
 import type { IndexedFacts } from './facts.ts';
-import { NEAR_MS } from './sentence.ts';
-import { namesOf } from './words.ts';
+import { SAMPLE_SKEW_MS } from './sentence.ts';
+import { nodeNamesOf } from './words.ts';
 
 /** Events that are closer than this are one problem. */
 const SAME_PROBLEM_MS = 5000;
 
-export interface Overview {
+export interface IncidentOverview {
   /** Includes the main problem. */
   readonly count: number;
   readonly totalMs: number;
@@ -21,34 +21,34 @@ export interface Overview {
 }
 
 /** null: the main problem is the only one. */
-export function overviewOf(
+export function incidentOverviewOf(
   facts: IndexedFacts,
   main: Period,
-  notable: { readonly effects: readonly Effect[]; readonly findings: readonly Named[] },
-): Overview | null {
+  notable: { readonly effects: readonly ClientEffect[]; readonly findings: readonly NamedCause[] },
+): IncidentOverview | null {
   // The last seconds of a problem may contain no failed request.
-  const continues = (one: Period) => facts.goesOn(widened(one, NEAR_MS));
+  const continues = (one: Period) => facts.goesOn(widenPeriod(one, SAMPLE_SKEW_MS));
   const isOther = (one: Period) => !continues(main) || Math.abs(one.fromUnixMs - main.fromUnixMs) > SAME_PROBLEM_MS;
-  const effects = notable.effects.filter((one) => !one.isSlowness || lengthOf(one) > SAME_PROBLEM_MS);
+  const effects = notable.effects.filter((one) => !one.isSlowness || periodMs(one) > SAME_PROBLEM_MS);
   const failures = notable.findings.filter(
     (one) =>
-      overlap(one, facts.asked) &&
-      (one.strength?.isDown || (one.nodes.length > 0 && !one.cause.isRoutine && isLasting(one))),
+      periodsOverlap(one, facts.asked) &&
+      (one.strength?.isDown || (one.nodes.length > 0 && !one.cause.isRoutine && isChronicCause(one))),
   );
-  const ongoing = ongoingInWords(
+  const ongoing = describeOngoing(
     failures.filter((one) => facts.goesOn(one) && isOther(one)),
     effects.filter((one) => continues(one) && isOther(one) && (one.isHarm || !continues(main))),
   );
   const all = [main, ...effects, ...failures];
   const count = episodesOf(all, SAME_PROBLEM_MS).length;
-  return count === 1 && ongoing === null ? null : { count, ongoing, totalMs: total(episodesOf(all, 0), lengthOf) };
+  return count === 1 && ongoing === null ? null : { count, ongoing, totalMs: total(episodesOf(all, 0), periodMs) };
 }
 
-function ongoingInWords(failures: readonly Named[], [effect]: readonly Effect[]): string | null {
+function describeOngoing(failures: readonly NamedCause[], [effect]: readonly ClientEffect[]): string | null {
   const down = [...new Set(failures.flatMap(({ strength, nodes }) => (strength?.isDown ? nodes : [])))];
   if (down.length > 0)
-    return down.length === 1 ? `${namesOf(down)} is still down` : `${down.length} nodes are still down`;
+    return down.length === 1 ? `${nodeNamesOf(down)} is still down` : `${down.length} nodes are still down`;
   const [failure] = failures;
   if (effect) return `ongoing: ${effect.text.charAt(0).toLowerCase()}${effect.text.slice(1)}`;
-  return failure ? `ongoing: ${failure.cause.brief(namesOf(failure.nodes))}` : null;
+  return failure ? `ongoing: ${failure.cause.brief(nodeNamesOf(failure.nodes))}` : null;
 }

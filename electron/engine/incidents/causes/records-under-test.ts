@@ -1,14 +1,14 @@
 /** Flight records of three healthy nodes, and ways to put trouble into them. */
 import { clientEventKinds } from '../../../../cluster-node/shared/contract/clients/client-events.ts';
-import { pathStates } from '../../../../cluster-node/shared/contract/clients/probes.ts';
+import { probePathStates } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import {
   type RecordedSample,
-  type RunEnd,
+  type NodeRunEnd,
   recordedSampleSchema,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import { explanationSchema, type Facts, type NodeRecording } from '../../../contract/causes.ts';
+import { incidentExplanationSchema, type IncidentFacts, type NodeRecording } from '../../../contract/causes.ts';
 import { isSeriesKey } from '../../../contract/metrics.ts';
-import { explain } from './explain.ts';
+import { explainIncident } from './explain.ts';
 
 /** Records of a minute from 14:02:00. Troubles last from second 20 to second 30. */
 export const at = (second: number) => Date.UTC(2026, 2, 1, 14, 2, second);
@@ -23,7 +23,7 @@ function healthy(memberSlot: number): NodeRecording {
       silentMs: 55,
       heartbeats: 20,
       roundTripMs: 1,
-      probe: pathStates.indexOf('ok'),
+      probe: probePathStates.indexOf('ok'),
     }));
   const protocol = { believedLeader: 1, hasQuorum: 1, writes: 10, commitP99Ms: 4, fsyncP50Ms: 1, longestSyncMs: 2 };
   const process = { lateMs: 0, longestPauseMs: 1, cpuRunMs: 20, cpuWaitMs: 1 };
@@ -68,7 +68,7 @@ function healthy(memberSlot: number): NodeRecording {
   return { ...names, memberSlot, samples, events: [], readAtUnixMs: at(60), lastRun: null, problem: null };
 }
 
-function calmFacts(): Facts {
+function calmFacts(): IncidentFacts {
   const timing = { fromUnixMs: at(15), toUnixMs: at(40), heartbeatMs: 50, electionTimeoutMs: 300 };
   return { clusterId: 'c-00000001', clusterName: 'orders', ...timing, nodes: slots.map(healthy), acts: [], faults: [] };
 }
@@ -95,7 +95,7 @@ export function hear(sender: number, heard: Heard, receivers = slots): void {
       Object.assign(peers.find(({ memberSlot }) => memberSlot === sender) ?? {}, heard(second));
 }
 
-export function end(slot: number, way: RunEnd['way'], more: Partial<RunEnd> = {}): void {
+export function end(slot: number, way: NodeRunEnd['way'], more: Partial<NodeRunEnd> = {}): void {
   node(slot).samples = node(slot).samples.filter((sample) => !isInTrouble(sample));
   node(slot).events.push({
     atUnixMs: at(30),
@@ -108,7 +108,7 @@ export function end(slot: number, way: RunEnd['way'], more: Partial<RunEnd> = {}
 
 /** Each cause with the member slots that it names. Checks that each has valid charts and something to do. */
 export function named(): string[] {
-  const { causes: found } = explanationSchema.parse(explain(facts));
+  const { causes: found } = incidentExplanationSchema.parse(explainIncident(facts));
   const keys = found.flatMap(({ evidence }) =>
     evidence.flatMap(({ link }) => (link.kind === 'chart' ? link.keys : [])),
   );

@@ -4,39 +4,39 @@ import {
   callOutcomes,
   type HandshakeRefusal,
   handshakeRefusals,
-  isConsole,
+  isConsoleClient,
   totalOf,
-  type Usage,
+  type ApiUsage,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { BROKEN_AFTER_MS, type PathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
+import { PATH_BROKEN_AFTER_MS, type ProbePathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { pathStateOf } from '../../../../cluster-node/shared/contract/clients/serving.ts';
-import { rankings, type Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { trafficRankings, type ClientTraffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import {
-  type Refusal,
+  type RefusalDescription,
   type RefusalKind,
-  refusals,
-  spareHandshakes,
+  refusalDescriptions,
+  harmlessHandshakeNote,
 } from '../../../../cluster-node/shared/judgement/causes/refusals.ts';
 import type { Period } from '../../../contract/period.ts';
-import { during, lengthOf, periodOf, widened } from '../../../shared/periods.ts';
+import { itemsDuring, periodMs, toPeriod, widenPeriod } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import { isBacklog } from './backlog.ts';
-import { type Cause, type Found, inChart, nodeSeries, weights } from './cause.ts';
-import { culpritOf, trafficIn } from './culprits.ts';
-import { type IndexedFacts, type NodeFacts, repeatedIn, type Sample } from './facts.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries, effectWeights } from './cause.ts';
+import { culpritOf, trafficInPeriod } from './culprits.ts';
+import { type IndexedFacts, type NodeFacts, repeatedEpisodes, type TimedSample } from './facts.ts';
 import {
   admittedCalls,
-  demandOf,
+  clientDemandOf,
   fixForMethod,
   HEAVY_BYTES_PER_SECOND,
-  mainSource,
+  mainLoadSource,
   requestRate,
-  type Source,
+  type LoadSource,
   sourceOfRise,
-  withUnlisted,
+  withUnlistedClients,
 } from './load-source.ts';
-import { times } from './words.ts';
+import { timesText } from './words.ts';
 
 /** A refused client that sends fewer requests per second may be the victim of another. */
 const FLOOD_RATE = 50;
@@ -47,17 +47,17 @@ const SERVED_RATIO = 0.25;
 const isHandshake = (kind: RefusalKind): kind is HandshakeRefusal => kind in handshakeRefusals;
 
 function refusalsFor(cause: CauseName) {
-  const all = Object.entries(refusals) as [RefusalKind, Refusal][];
+  const all = Object.entries(refusalDescriptions) as [RefusalKind, RefusalDescription][];
   return all.filter(([, refusal]) => refusal.cause === cause);
 }
 
-function refusedIn(sample: Sample, kind: RefusalKind): number | null {
+function refusedIn(sample: TimedSample, kind: RefusalKind): number | null {
   if (kind === 'oversizedTransaction') return sample.oversizedTransactions;
   if (kind === 'rejected') return (sample.rejectedCalls ?? 0) - (sample.oversizedTransactions ?? 0);
   return isHandshake(kind) ? sample[`${kind}Handshakes`] : sample[`${kind}Calls`];
 }
 
-export const turnedAway: Cause['find'] = (facts, cause) =>
+export const findRefusedClients: CauseRule['find'] = (facts, cause) =>
   refusalsFor(cause).flatMap(([kind, refusal]) => findRefusals(facts, kind, refusal));
 
 /** `what` names what was refused. */
@@ -65,92 +65,93 @@ export function signOfRefusals({ samples }: IndexedFacts, cause: CauseName, what
   const count = total(refusalsFor(cause), ([kind, { isCommon }]) =>
     isCommon ? 0 : total(samples, (sample) => refusedIn(sample, kind)),
   );
-  return count > 0 ? `the nodes refused ${what} ${times(count)}` : null;
+  return count > 0 ? `the nodes refused ${what} ${timesText(count)}` : null;
 }
 
-function findRefusals(facts: IndexedFacts, kind: RefusalKind, refusal: Refusal): Found[] {
+function findRefusals(facts: IndexedFacts, kind: RefusalKind, refusal: RefusalDescription): DetectedCause[] {
   const { why, demand, step, flood, isCommon, symptomOf } = refusal;
   const outcome = kind === 'oversizedTransaction' ? 'rejected' : kind;
   const isCall = !isHandshake(outcome);
   const counted = isCall ? callOutcomes[outcome].text : handshakeRefusals[outcome].text;
-  const countIn = (sample: Sample) => refusedIn(sample, kind);
-  const countOf = (row: Usage & Partial<Client>) =>
+  const countIn = (sample: TimedSample) => refusedIn(sample, kind);
+  const countOf = (row: ApiUsage & Partial<Client>) =>
     (isCall ? row.calls[outcome] : row.refusedHandshakes?.[outcome]) ?? 0;
-  return repeatedIn(facts, countIn).flatMap(({ count, ...episode }) => {
-    const traffic = trafficIn(facts.nodes, episode);
+  return repeatedEpisodes(facts, countIn).flatMap(({ count, ...episode }) => {
+    const traffic = trafficInPeriod(facts.nodes, episode);
     const { who: mostRefused, what } = culpritOf(traffic, countOf);
     const isVictim = kind === 'overloaded' && isBacklog(facts, episode);
     const flooder = isCall && !isVictim ? refusedFlooder(facts, episode, outcome) : null;
     const who = flooder?.name ?? mostRefused;
     const isLasting =
-      count >= COMMON.refusals && total(episode.parts, lengthOf) >= Math.max(COMMON.ms, lengthOf(episode) / 2);
+      count >= COMMON.refusals && total(episode.parts, periodMs) >= Math.max(COMMON.ms, periodMs(episode) / 2);
     if (isCommon && (who === null || !isLasting)) return [];
     const isEveryone = !wereOthersServed(facts, episode);
     const isSpare =
       kind === 'aborted' && !isEveryone && traffic.clients.filter(countOf).every((one) => gotThrough(one, traffic));
     const fix = fixForMethod(traffic, countOf) ?? flood?.fix;
     const evidence = facts.nodes.flatMap((node) => {
-      const own = total(during(node.samples, episode), countIn);
+      const own = total(itemsDuring(node.samples, episode), countIn);
       const series = nodeSeries([node], isCall ? 'failedCallsPerSecond' : 'refusedHandshakesPerSecond');
-      return own === 0 ? [] : inChart(episode, series, `${node.name} counted "${counted}" ${times(own)}.`);
+      return own === 0 ? [] : chartEvidence(episode, series, `${node.name} counted "${counted}" ${timesText(own)}.`);
     });
-    const found = { ...periodOf(episode), nodes: [], evidence, symptomOf };
-    if (isSpare) return { ...found, ...spareHandshakes, text: `${who} aborted its handshake ${times(count)}` };
+    const found = { ...toPeriod(episode), nodes: [], evidence, symptomOf };
+    if (isSpare)
+      return { ...found, ...harmlessHandshakeNote, text: `${who} aborted its handshake ${timesText(count)}` };
     return {
       ...found,
-      text: `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${times(count)}${what}`,
+      text: `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${timesText(count)}${what}`,
       remark: why,
       harm: isEveryone
-        ? { text: 'No client was served', weight: weights.allClients }
-        : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, weight: weights.oneClient },
-      details: flooder && (fix || flood) ? { demand: demandOf(flooder, episode, fix) } : { demand, step },
+        ? { text: 'No client was served', weight: effectWeights.allClients }
+        : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, weight: effectWeights.oneClient },
+      details: flooder && (fix || flood) ? { demand: clientDemandOf(flooder, episode, fix) } : { demand, step },
     };
   });
 }
 
 /** The application that was refused most, if its own requests account for that. */
-function refusedFlooder({ nodes }: IndexedFacts, period: Period, outcome: CallOutcome): Source | null {
-  const { clients, methods } = withUnlisted(trafficIn(nodes, period));
+function refusedFlooder({ nodes }: IndexedFacts, period: Period, outcome: CallOutcome): LoadSource | null {
+  const { clients, methods } = withUnlistedClients(trafficInPeriod(nodes, period));
   const refused = ({ calls }: Client) => calls[outcome] ?? 0;
-  const rate = (rows: readonly Client[], by: (row: Client) => number) => (total(rows, by) * 1000) / lengthOf(period);
-  const busiest = mainSource(clients, admittedCalls, total(methods, admittedCalls));
+  const rate = (rows: readonly Client[], by: (row: Client) => number) => (total(rows, by) * 1000) / periodMs(period);
+  const busiest = mainLoadSource(clients, admittedCalls, total(methods, admittedCalls));
   if (busiest === null || requestRate(busiest, period) < FLOOD_RATE) return null;
   if (total(busiest.rows, refused) <= total(clients, refused) / 2) return null;
   const hasRisen = sourceOfRise(nodes, period, admittedCalls)?.name === busiest.name;
   if (outcome !== 'overloaded') return hasRisen || rate(busiest.rows, refused) >= FLOOD_RATE ? busiest : null;
-  const ownBytes = rate(busiest.rows, rankings.bytes);
-  const areOthersHeavier = rate(clients, rankings.bytes) - ownBytes > Math.max(ownBytes, HEAVY_BYTES_PER_SECOND);
+  const ownBytes = rate(busiest.rows, trafficRankings.bytes);
+  const areOthersHeavier = rate(clients, trafficRankings.bytes) - ownBytes > Math.max(ownBytes, HEAVY_BYTES_PER_SECOND);
   return hasRisen && !areOthersHeavier ? busiest : null;
 }
 
-type Client = Traffic['clients'][number];
+type Client = ClientTraffic['clients'][number];
 
-const gotThrough = ({ address }: Client, { clients }: Traffic) =>
-  clients.some((one) => one.address === address && !isConsole(one) && totalOf(one.calls) > 0);
+const gotThrough = ({ address }: Client, { clients }: ClientTraffic) =>
+  clients.some((one) => one.address === address && !isConsoleClient(one) && totalOf(one.calls) > 0);
 
 function wereOthersServed({ nodes }: IndexedFacts, period: Period): boolean {
   // The first and the last second have calls from before and after.
-  const inner = widened(period, -1000);
+  const inner = widenPeriod(period, -1000);
   return (
     inner.toUnixMs <= inner.fromUnixMs ||
     nodes.some((node) => {
-      const samples = during(node.samples, inner);
+      const samples = itemsDuring(node.samples, inner);
       return samples.filter(({ servedClients }) => servedClients).length > samples.length * SERVED_RATIO;
     })
   );
 }
 
 /** `isAll`: at every node. */
-export const cannotConnect = (isAll: boolean): NonNullable<Found['harm']> =>
+export const cannotConnectHarm = (isAll: boolean): NonNullable<DetectedCause['harm']> =>
   isAll
-    ? { text: 'Clients could not connect', weight: weights.allClients }
-    : { text: 'Some clients could not connect', weight: weights.oneNode };
+    ? { text: 'Clients could not connect', weight: effectWeights.allClients }
+    : { text: 'Some clients could not connect', weight: effectWeights.oneNode };
 
 /** What one node's probes said of a client port in one sample. */
-export type Probe = Period & { readonly state: PathState; readonly by: NodeFacts };
+export type ProbePeriod = Period & { readonly state: ProbePathState; readonly by: NodeFacts };
 
-export function probesOf({ nodes }: IndexedFacts, node: NodeFacts): Probe[] {
-  const own = node.samples.map((sample) => ({ ...periodOf(sample), probe: sample.ownProbe, by: node.nodeId }));
+export function probesOf({ nodes }: IndexedFacts, node: NodeFacts): ProbePeriod[] {
+  const own = node.samples.map((sample) => ({ ...toPeriod(sample), probe: sample.ownProbe, by: node.nodeId }));
   return [...node.reports, ...own].flatMap(({ probe, by: nodeId, fromUnixMs, toUnixMs }) => {
     const by = nodes.find((one) => one.nodeId === nodeId);
     return probe && by ? { fromUnixMs, toUnixMs, state: pathStateOf(probe), by } : [];
@@ -159,6 +160,6 @@ export function probesOf({ nodes }: IndexedFacts, node: NodeFacts): Probe[] {
 
 /** A path counts as broken only after it has failed for a while. */
 export const sinceFirstFailure = (period: Period): Period => ({
-  fromUnixMs: period.fromUnixMs - BROKEN_AFTER_MS,
+  fromUnixMs: period.fromUnixMs - PATH_BROKEN_AFTER_MS,
   toUnixMs: period.toUnixMs,
 });

@@ -2,78 +2,78 @@
  * The rule of each cause. An explanation names them in this order: injected faults, causes that take a node down, causes
  * that slow it down, causes that turn clients away.
  */
-import { catalog, type CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
-import type { Cause } from './cause.ts';
-import { alarmActivated } from './rules/alarm-activated.ts';
-import { catchUp } from './rules/catch-up.ts';
-import { certificatesExpired } from './rules/certificates-expired.ts';
-import { clientHoarding } from './rules/client-hoarding.ts';
-import { clientPortBlocked } from './rules/client-port-blocked.ts';
+import { causeCatalog, type CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
+import type { CauseRule } from './cause.ts';
+import { alarmActivatedRule } from './rules/alarm-activated.ts';
+import { catchUpRule } from './rules/catch-up.ts';
+import { certificatesExpiredRule } from './rules/certificates-expired.ts';
+import { clientHoardingRule } from './rules/client-hoarding.ts';
+import { clientPortBlockedRule } from './rules/client-port-blocked.ts';
 import { clientRules } from './rules/client-trouble.ts';
-import { clientsLoad } from './rules/clients-load.ts';
-import { clientsUnauthorized } from './rules/clients-unauthorized.ts';
-import { clockStepped } from './rules/clock-stepped.ts';
-import { connectionStorm } from './rules/connection-storm.ts';
-import { cpuStarved } from './rules/cpu-starved.ts';
-import { diskFull } from './rules/disk-full.ts';
-import { failover } from './rules/failover.ts';
-import { faultInjected } from './rules/fault-injected.ts';
-import { historyCompacted } from './rules/history-compacted.ts';
-import { largePacketsLost } from './rules/large-packets-lost.ts';
-import { leasesRevoked } from './rules/leases-revoked.ts';
-import { linkCut } from './rules/link-cut.ts';
-import { linkLossy } from './rules/link-lossy.ts';
-import { linkSlow } from './rules/link-slow.ts';
-import { lockHeld } from './rules/lock-held.ts';
-import { majorityGone } from './rules/majority-gone.ts';
-import { memoryPressure } from './rules/memory-pressure.ts';
-import { packetsCorrupted } from './rules/packets-corrupted.ts';
-import { paused } from './rules/paused.ts';
-import { peerRefused } from './rules/peer-refused.ts';
-import { quotaReached } from './rules/quota-reached.ts';
-import { addressRules, alarmRaised, exitRules } from './rules/reported.ts';
-import { requestRefused } from './rules/request-refused.ts';
-import { slowDisk } from './rules/slow-disk.ts';
-import { snapshot } from './rules/snapshot.ts';
-import { unheard } from './rules/unheard.ts';
+import { clientsLoadRule } from './rules/clients-load.ts';
+import { clientsUnauthorizedRule } from './rules/clients-unauthorized.ts';
+import { clockSteppedRule } from './rules/clock-stepped.ts';
+import { connectionStormRule } from './rules/connection-storm.ts';
+import { cpuStarvedRule } from './rules/cpu-starved.ts';
+import { diskFullRule } from './rules/disk-full.ts';
+import { failoverRule } from './rules/failover.ts';
+import { faultInjectedRule } from './rules/fault-injected.ts';
+import { historyCompactedRule } from './rules/history-compacted.ts';
+import { largePacketsLostRule } from './rules/large-packets-lost.ts';
+import { leasesRevokedRule } from './rules/leases-revoked.ts';
+import { linkCutRule } from './rules/link-cut.ts';
+import { linkLossyRule } from './rules/link-lossy.ts';
+import { linkSlowRule } from './rules/link-slow.ts';
+import { lockHeldRule } from './rules/lock-held.ts';
+import { majorityGoneRule } from './rules/majority-gone.ts';
+import { memoryPressureRule } from './rules/memory-pressure.ts';
+import { packetsCorruptedRule } from './rules/packets-corrupted.ts';
+import { pausedRule } from './rules/paused.ts';
+import { peerRefusedRule } from './rules/peer-refused.ts';
+import { quotaReachedRule } from './rules/quota-reached.ts';
+import { addressRules, alarmRaisedRule, exitRules } from './rules/reported.ts';
+import { requestRefusedRule } from './rules/request-refused.ts';
+import { slowDiskRule } from './rules/slow-disk.ts';
+import { snapshotRule } from './rules/snapshot.ts';
+import { unheardNodeRule } from './rules/unheard.ts';
 
-const rules: Readonly<Record<CauseName, Cause>> = {
-  faultInjected,
+const rules: Readonly<Record<CauseName, CauseRule>> = {
+  faultInjected: faultInjectedRule,
   ...exitRules,
-  diskFull,
-  memoryPressure,
-  paused,
-  slowDisk,
+  diskFull: diskFullRule,
+  memoryPressure: memoryPressureRule,
+  paused: pausedRule,
+  slowDisk: slowDiskRule,
   ...addressRules,
-  peerRefused,
-  packetsCorrupted,
-  largePacketsLost,
-  linkCut,
-  linkLossy,
-  linkSlow,
-  connectionStorm,
-  cpuStarved,
-  clientsLoad,
-  snapshot,
-  catchUp,
-  failover,
-  quotaReached,
-  clientHoarding,
-  historyCompacted,
-  leasesRevoked,
-  lockHeld,
+  peerRefused: peerRefusedRule,
+  packetsCorrupted: packetsCorruptedRule,
+  largePacketsLost: largePacketsLostRule,
+  linkCut: linkCutRule,
+  linkLossy: linkLossyRule,
+  linkSlow: linkSlowRule,
+  connectionStorm: connectionStormRule,
+  cpuStarved: cpuStarvedRule,
+  clientsLoad: clientsLoadRule,
+  snapshot: snapshotRule,
+  catchUp: catchUpRule,
+  failover: failoverRule,
+  quotaReached: quotaReachedRule,
+  clientHoarding: clientHoardingRule,
+  historyCompacted: historyCompactedRule,
+  leasesRevoked: leasesRevokedRule,
+  lockHeld: lockHeldRule,
   ...clientRules,
-  alarmActivated,
-  certificatesExpired,
-  clientPortBlocked,
-  clientsUnauthorized,
-  requestRefused,
-  majorityGone,
-  unheard,
-  alarmRaised,
-  clockStepped,
+  alarmActivated: alarmActivatedRule,
+  certificatesExpired: certificatesExpiredRule,
+  clientPortBlocked: clientPortBlockedRule,
+  clientsUnauthorized: clientsUnauthorizedRule,
+  requestRefused: requestRefusedRule,
+  majorityGone: majorityGoneRule,
+  unheard: unheardNodeRule,
+  alarmRaised: alarmRaisedRule,
+  clockStepped: clockSteppedRule,
 };
 
-export const causes = new Map(
-  (Object.keys(rules) as CauseName[]).map((name) => [name, { ...catalog[name], ...rules[name] }]),
+export const causeRules = new Map(
+  (Object.keys(rules) as CauseName[]).map((name) => [name, { ...causeCatalog[name], ...rules[name] }]),
 );

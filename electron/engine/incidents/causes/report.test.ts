@@ -1,10 +1,10 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { FaultPeriod } from '../../../contract/history.ts';
-import { findingsIn, markdownOf, reportIn } from '../../../shared/post-mortem.ts';
+import { findingsIn, postMortemMarkdown, reportIn } from '../../../shared/post-mortem.ts';
 import { readTime } from '../../../shared/times.ts';
-import { explain } from './explain.ts';
+import { explainIncident } from './explain.ts';
 import { at, calmDown, end, facts, hear, node, nothing, slots, suffer } from './records-under-test.ts';
-import { causes } from './registry.ts';
+import { causeRules } from './registry.ts';
 
 beforeEach(calmDown);
 
@@ -24,12 +24,14 @@ function freeze(slot: number): void {
 }
 
 const named = (part: 'reasons' | 'consequences' | 'others') =>
-  findingsIn(explain(facts))[part].map(({ cause }) => cause);
+  findingsIn(explainIncident(facts))[part].map(({ cause }) => cause);
 
 it('tells a partition in figures, from its first sign to the recovery', () => {
   inject({ kind: 'partition' });
   cutOff();
-  expect(markdownOf(explain(facts, 'UTC'), { cluster: 'orders', timeZone: 'UTC' }).join('\n')).toMatchInlineSnapshot(`
+  expect(
+    postMortemMarkdown(explainIncident(facts, 'UTC'), { cluster: 'orders', timeZone: 'UTC' }).join('\n'),
+  ).toMatchInlineSnapshot(`
     "# Writes through node-3 stopped: injected partition
 
     Cluster orders, 2026-03-01 14:02:15 (UTC) to 2026-03-01 14:02:40 (UTC).
@@ -100,7 +102,7 @@ it.each<[string, Partial<FaultPeriod>]>([
 it('has in its title what began with the effect, and not a fault that had long been there', () => {
   inject({ kind: 'slowLinks', fromUnixMs: at(1) });
   end(2, 'killed');
-  const { title, timeline } = reportIn(explain(facts));
+  const { title, timeline } = reportIn(explainIncident(facts));
   expect(title).toBe('Writes through node-2 stopped: node-2 killed');
   expect(timeline.length).toBeGreaterThanOrEqual(5);
 });
@@ -109,19 +111,19 @@ it('names the one of two faults that did something', () => {
   inject({ kind: 'slowClients', title: 'other', faultId: 'f-00000002', fromUnixMs: at(17), toUnixMs: at(35) });
   inject({ kind: 'slowDisk' });
   suffer(slots, { fsyncP50Ms: 300, longestSyncMs: 320, commitP99Ms: 600 });
-  expect(reportIn(explain(facts)).cause).toBe('Injected slow disk');
+  expect(reportIn(explainIncident(facts)).cause).toBe('Injected slow disk');
 });
 
 it('does not put a full disk down to a slow one', () => {
   inject({ kind: 'slowDisk', fromUnixMs: at(2) });
   suffer(slots, { isDiskFull: 1, failedWrites: 3 });
-  expect(reportIn(explain(facts)).cause).toBe('Full disk on 3 nodes');
+  expect(reportIn(explainIncident(facts)).cause).toBe('Full disk on 3 nodes');
 });
 
 it('blames frozen nodes, and not the slight delay that was injected just before', () => {
   inject({ kind: 'slowLinks', fromUnixMs: at(12), toUnixMs: at(50) });
   for (const slot of [2, 3]) freeze(slot);
-  expect(reportIn(explain(facts)).title).toMatch(/^Writes stopped: node-2 and node-3 /);
+  expect(reportIn(explainIncident(facts)).title).toMatch(/^Writes stopped: node-2 and node-3 /);
   expect(named('consequences')).toEqual([]);
 });
 
@@ -130,7 +132,7 @@ it('takes the pauses of one order as one fault', () => {
     inject({ kind: 'pause', faultId: `f-0000000${slot}`, nodeIds: [node(slot).nodeId] });
     freeze(slot);
   }
-  expect([reportIn(explain(facts)).title, named('others')]).toEqual(['Writes stopped: injected pause', []]);
+  expect([reportIn(explainIncident(facts)).title, named('others')]).toEqual(['Writes stopped: injected pause', []]);
 });
 
 it('says first that an earlier fault, and not the host, made a disk slow', () => {
@@ -138,7 +140,7 @@ it('says first that an earlier fault, and not the host, made a disk slow', () =>
   inject({ kind: 'slowDisk', fromUnixMs: at(3), toUnixMs: at(9) });
   for (const sample of node(1).samples.slice(3, 9)) Object.assign(sample, { fsyncP50Ms: 300, longestSyncMs: 320 });
   end(2, 'killed');
-  expect(explain(facts).causes.find(({ cause }) => cause === 'slowDisk')?.nextStep).toMatch(
+  expect(explainIncident(facts).causes.find(({ cause }) => cause === 'slowDisk')?.nextStep).toMatch(
     /^An injected fault caused this/,
   );
 });
@@ -146,7 +148,7 @@ it('says first that an earlier fault, and not the host, made a disk slow', () =>
 it('does not know how many requests failed while all nodes were dead', () => {
   for (const slot of slots) end(slot, 'killed');
   expect(
-    reportIn(explain(facts))
+    reportIn(explainIncident(facts))
       .figures.slice(1, 3)
       .map(({ value }) => value),
   ).toEqual(['unknown', 'none recorded']);
@@ -154,7 +156,7 @@ it('does not know how many requests failed while all nodes were dead', () => {
 
 it('proves a slow disk by its syncs, then by what clients met', () => {
   suffer(slots, { fsyncP50Ms: 300, longestSyncMs: 320, commitP99Ms: 600 });
-  const { title, series } = reportIn(explain(facts));
+  const { title, series } = reportIn(explainIncident(facts));
   expect(title).toBe('Commits took up to 600 ms: slow disk on 3 nodes');
   expect([...new Set(series.map((key) => key.split('/')[1]))]).toEqual([
     'fsyncP99Ms',
@@ -164,22 +166,26 @@ it('proves a slow disk by its syncs, then by what clients met', () => {
 });
 
 it('says so if it knows no cause, or found nothing', () => {
-  expect(reportIn(explain(facts))).toMatchObject({ title: 'Nothing unusual was recorded', figures: [], timeline: [] });
+  expect(reportIn(explainIncident(facts))).toMatchObject({
+    title: 'Nothing unusual was recorded',
+    figures: [],
+    timeline: [],
+  });
   suffer(slots, { commitP99Ms: 600 });
-  expect(reportIn(explain(facts)).title).toBe('Commits took up to 600 ms: cause not known');
+  expect(reportIn(explainIncident(facts)).title).toBe('Commits took up to 600 ms: cause not known');
 });
 
 it('names every cause in at most six words', () => {
-  expect([...causes.values()].map(({ brief }) => brief('node-1')).filter((text) => text.split(' ').length > 6)).toEqual(
-    [],
-  );
+  expect(
+    [...causeRules.values()].map(({ brief }) => brief('node-1')).filter((text) => text.split(' ').length > 6),
+  ).toEqual([]);
 });
 
 it.each(['UTC', 'Europe/Berlin', 'America/New_York'])('writes times in %s that mean the same in Tokyo', (timeZone) => {
   cutOff();
   // The clocks in Berlin showed this time twice.
-  const explanation = { ...explain(facts, timeZone), fromUnixMs: Date.parse('2025-10-26T00:30Z') };
-  const text = markdownOf(explanation, { cluster: 'orders', timeZone }).join('\n');
+  const explanation = { ...explainIncident(facts, timeZone), fromUnixMs: Date.parse('2025-10-26T00:30Z') };
+  const text = postMortemMarkdown(explanation, { cluster: 'orders', timeZone }).join('\n');
   const times = text.match(/\d{4}-\S+ [\d:]{8}( UTC| [+-][\d:]+)?( \(\S+\))?/g) ?? [];
   expect(times.map((time) => readTime(time, { nowUnixMs: at(60), timeZone: 'Asia/Tokyo' }))).toEqual([
     explanation.fromUnixMs,
@@ -190,7 +196,7 @@ it.each(['UTC', 'Europe/Berlin', 'America/New_York'])('writes times in %s that m
 
 it("keeps a user's words as text in a ticket", () => {
   inject({ title: '![x](http://a)\n# <b>' });
-  const text = markdownOf(explain(facts), { cluster: 'orders', timeZone: 'UTC' }).join('\n');
+  const text = postMortemMarkdown(explainIncident(facts), { cluster: 'orders', timeZone: 'UTC' }).join('\n');
   expect(text).toContain(String.raw` \# \<b\>`);
   expect(text).toMatch(/ `"?!\[x\]\(http:\/\/a\)` /);
 });
@@ -201,9 +207,9 @@ it.each([
   ['example.org/x', '`example.org/x`'],
   ['` `@ann``', '\\` ``` `@ann`` ```'],
 ])('keeps %s from becoming a link or a mention', (text, written) => {
-  expect(markdownOf({ ...explain(facts), notKnown: [text] }, { cluster: 'orders', timeZone: 'UTC' })).toContain(
-    `- ${written}`,
-  );
+  expect(
+    postMortemMarkdown({ ...explainIncident(facts), notKnown: [text] }, { cluster: 'orders', timeZone: 'UTC' }),
+  ).toContain(`- ${written}`);
 });
 
 function deleteKeys(keys: number, revision: number): void {
@@ -217,29 +223,29 @@ function deleteKeys(keys: number, revision: number): void {
 it('names a mass deletion once, at its own time, although the nodes were healthy', () => {
   deleteKeys(3000, 812);
   const text = '3,000 keys under config/ were deleted in revision 812 by api at 10.0.0.7.';
-  expect(reportIn(explain(facts))).toMatchObject({
+  expect(reportIn(explainIncident(facts))).toMatchObject({
     title: '3,000 keys were deleted',
     timeline: [{ atUnixMs: at(22), text }],
   });
-  expect(explain(facts).sentence).toMatch(
+  expect(explainIncident(facts).sentence).toMatch(
     /^3,000 keys were deleted at [\d:]+, .* can undo the deletion from the list of changes\.$/,
   );
   facts.fromUnixMs = at(23);
-  expect(reportIn(explain(facts)).timeline).toEqual([]);
+  expect(reportIn(explainIncident(facts)).timeline).toEqual([]);
 });
 
 it('puts a mass deletion into the title before a fault that no client has felt', () => {
   inject({ kind: 'partition' });
-  expect(reportIn(explain(facts)).title).toMatch(/partition/i);
+  expect(reportIn(explainIncident(facts)).title).toMatch(/partition/i);
   deleteKeys(3000, 812);
-  expect(reportIn(explain(facts)).title).toBe('3,000 keys were deleted');
+  expect(reportIn(explainIncident(facts)).title).toBe('3,000 keys were deleted');
 });
 
 it('keeps the title of an outage, and adds its three largest deletions to the timeline', () => {
   inject({ kind: 'partition' });
   cutOff();
   for (const keys of [100, 200, 300, 400]) deleteKeys(keys, keys);
-  const { title, timeline } = reportIn(explain(facts));
+  const { title, timeline } = reportIn(explainIncident(facts));
   expect(title).toContain('partition');
   expect(timeline.flatMap(({ text }) => /^\d+(?= keys)/.exec(text) ?? [])).toEqual(['400', '300', '200']);
   expect(timeline.length).toBeLessThanOrEqual(10);

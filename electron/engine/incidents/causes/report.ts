@@ -1,41 +1,45 @@
 /** An explanation in the shape of a post-mortem: title, effect in figures, timeline, and the charts that prove it. */
-import { callsIn, handshakesIn, isCoarse } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import { failuresIn, totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import type { Report } from '../../../contract/causes.ts';
+import {
+  callCountsIn,
+  handshakeCountsIn,
+  isCoarseSample,
+} from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { countFailures, totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import type { IncidentReport } from '../../../contract/causes.ts';
 import { splitSeriesKey } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
-import { contains, endingAt, episodesOf, lengthOf, widened } from '../../../shared/periods.ts';
+import { periodContains, periodEndingAt, episodesOf, periodMs, widenPeriod } from '../../../shared/periods.ts';
 import { capitalized } from '../../../shared/post-mortem.ts';
 import { highest, total } from '../../../shared/statistics.ts';
-import { type Named, nodeSeries } from './cause.ts';
-import { changesOf, type Shift } from './changes.ts';
-import { deletedKeys, deletionInWords, deletionsIn } from './deletions.ts';
-import { commitMs, type Effect, mayHaveLastedLonger, usualIn } from './effect.ts';
-import { experiencesIn, failedCalls } from './experience.ts';
-import { type IndexedFacts, type Sample, samplesIn } from './facts.ts';
-import { type Overview, overviewOf } from './overview.ts';
-import { NEAR_MS } from './sentence.ts';
-import { type Course, timelineOf } from './timeline.ts';
+import { type NamedCause, nodeSeries } from './cause.ts';
+import { signalChangesOf, type SignalShift } from './changes.ts';
+import { deletedKeys, describeDeletion, massDeletionsIn } from './deletions.ts';
+import { commitMs, type ClientEffect, mayHaveLastedLonger, typicalValueIn } from './effect.ts';
+import { clientExperiencesIn, failedCalls } from './experience.ts';
+import { type IndexedFacts, type TimedSample, samplesIn } from './facts.ts';
+import { type IncidentOverview, incidentOverviewOf } from './overview.ts';
+import { SAMPLE_SKEW_MS } from './sentence.ts';
+import { type IncidentCourse, timelineOf } from './timeline.ts';
 import { isPartlyUnrecorded } from './unknowns.ts';
-import { duration, lasted, namesOf } from './words.ts';
+import { durationText, lastedText, nodeNamesOf } from './words.ts';
 
 const TITLE_WORDS = 12;
-const MOST_CHARTS = 3;
+const MAX_CHARTS = 3;
 const EDGE_MS = 500;
 const BASELINE_MS = 10_000;
 /** These metrics have lanes on every page, and no chart. */
 const LANES = new Set(['believedLeader', 'clientService']);
 
-interface Findings extends Omit<Course, 'period'> {
+interface Findings extends Omit<IncidentCourse, 'period'> {
   /** The records do not tell. */
   readonly isOpen: boolean;
   /** Everything in the period that is not normal variation. */
-  readonly notable: Parameters<typeof overviewOf>[2];
-  readonly shifts: readonly Shift[];
+  readonly notable: Parameters<typeof incidentOverviewOf>[2];
+  readonly shifts: readonly SignalShift[];
   readonly incident?: Period | undefined;
 }
 
-export function reportOf(facts: IndexedFacts, findings: Findings): Report {
+export function incidentReportOf(facts: IndexedFacts, findings: Findings): IncidentReport {
   const { effect, reasons, isOpen } = findings;
   const same = reasons.filter(({ name }) => name === reasons[0]?.name);
   const [period = null] = effect
@@ -43,17 +47,17 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
     : episodesOf([...same, ...findings.exits], Number.POSITIVE_INFINITY);
   const causes = briefsOf(same, isOpen);
   const isUnrecorded = facts.samples.length === 0;
-  const deletions = deletionsIn(facts);
+  const deletions = massDeletionsIn(facts);
   const otherwise = isOpen ? 'What happened is not fully known' : 'Nothing unusual was recorded';
   const course = period === null ? [] : timelineOf(facts, { ...findings, period }, deletions.length);
   const deleted = deletions.map(
-    (one) => ({ kind: 'cause', atUnixMs: one.atUnixMs, text: deletionInWords(one) }) as const,
+    (one) => ({ kind: 'cause', atUnixMs: one.atUnixMs, text: describeDeletion(one) }) as const,
   );
   // An incident is shown with its duration, so only an effect of another length needs that figure.
   const hasOwnDuration =
-    !findings.incident || (effect !== null && lengthOf(impactOf(effect)) !== lengthOf(findings.incident));
+    !findings.incident || (effect !== null && periodMs(impactOf(effect)) !== periodMs(findings.incident));
   const [largest] = deletions;
-  const overview = period && !findings.incident ? overviewOf(facts, period, findings.notable) : null;
+  const overview = period && !findings.incident ? incidentOverviewOf(facts, period, findings.notable) : null;
   const titles =
     largest && !effect
       ? [`${deletedKeys(largest)} were deleted`]
@@ -67,25 +71,25 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
     figures: overview ? withTotal(figures, overview) : figures,
     timeline: [...course, ...deleted].sort((a, b) => a.atUnixMs - b.atUnixMs),
     series: proofOf(facts, findings),
-    changes: changesOf(facts, findings.shifts),
-    clients: experiencesIn(facts, facts.asked),
+    changes: signalChangesOf(facts, findings.shifts),
+    clients: clientExperiencesIn(facts, facts.asked),
   };
 }
 
-const impactOf = (effect: Effect): Period => effect.impact ?? effect;
+const impactOf = (effect: ClientEffect): Period => effect.impact ?? effect;
 
 /** The main cause in a few words, and in fewer. Empty: none is known. */
-function briefsOf(same: readonly Named[], isOpen: boolean): string[] {
+function briefsOf(same: readonly NamedCause[], isOpen: boolean): string[] {
   const [main] = same;
   if (main === undefined || isOpen) return [];
   const nodes = [...new Set(same.flatMap((one) => one.nodes))];
-  const counted = nodes.length > 1 ? `${nodes.length} nodes` : namesOf(nodes) || 'the nodes';
-  const places = nodes.length === 2 ? [namesOf(nodes), counted] : [counted];
+  const counted = nodes.length > 1 ? `${nodes.length} nodes` : nodeNamesOf(nodes) || 'the nodes';
+  const places = nodes.length === 2 ? [nodeNamesOf(nodes), counted] : [counted];
   return [...(main.briefs ?? []), ...places.map(main.cause.brief)];
 }
 
 /** The most informative first. */
-function titlesOf(effect: Effect | null, causes: readonly string[], isPartial: boolean): string[] {
+function titlesOf(effect: ClientEffect | null, causes: readonly string[], isPartial: boolean): string[] {
   return effect
     ? [
         ...(causes.length > 0 ? causes : ['cause not known']).map((cause) => `${effect.text}: ${cause}`),
@@ -95,7 +99,7 @@ function titlesOf(effect: Effect | null, causes: readonly string[], isPartial: b
     : causes.flatMap((cause) => (isPartial ? [cause] : [`${cause}; no write was slow or failed`, cause]));
 }
 
-function fittingTitle(titles: readonly string[], overview: Overview | null): string | undefined {
+function fittingTitle(titles: readonly string[], overview: IncidentOverview | null): string | undefined {
   const endings = overview?.ongoing
     ? [overview.ongoing, 'another problem continues']
     : overview
@@ -107,11 +111,11 @@ function fittingTitle(titles: readonly string[], overview: Overview | null): str
 }
 
 /** The duration of all problems takes the first place from that of the main one. */
-function withTotal([main, ...rest]: Report['figures'], overview: Overview): Report['figures'] {
+function withTotal([main, ...rest]: IncidentReport['figures'], overview: IncidentOverview): IncidentReport['figures'] {
   if (main === undefined) return [];
   const note = overview.ongoing ? `so far; ${overview.ongoing}` : `in total, on ${overview.count} occasions`;
   return [
-    { label: 'Problems lasted', value: lasted(endingAt(0, overview.totalMs)), note },
+    { label: 'Problems lasted', value: lastedText(periodEndingAt(0, overview.totalMs)), note },
     ...rest.slice(0, 1),
     { ...main, label: 'Main effect lasted' },
     ...rest.slice(1),
@@ -124,27 +128,27 @@ function figuresOf(
   facts: IndexedFacts,
   period: Period,
   { effect, otherEffects, reasons, shifts }: Findings,
-): Report['figures'] {
+): IncidentReport['figures'] {
   // A request fails or ends some time after it was sent.
-  const wide = widened(period, NEAR_MS);
+  const wide = widenPeriod(period, SAMPLE_SKEW_MS);
   const samples = samplesIn(facts, wide);
-  const before = writesPerSecond(facts, endingAt(wide.fromUnixMs, BASELINE_MS));
+  const before = writesPerSecond(facts, periodEndingAt(wide.fromUnixMs, BASELINE_MS));
   const meanwhile = writesPerSecond(facts, period);
   const slowestMs = highest(samples, commitMs);
-  const usualMs = shifts.find(({ signal }) => signal.name === 'commitP99Ms')?.before ?? usualIn(facts, commitMs);
+  const usualMs = shifts.find(({ signal }) => signal.name === 'commitP99Ms')?.before ?? typicalValueIn(facts, commitMs);
   const isPartial = isPartlyUnrecorded(facts, period);
   const hasLostRequests = effect !== null && mayHaveLastedLonger(effect, reasons);
   const caveat = isPartial ? 'records are incomplete' : hasLostRequests ? 'lost requests are not recorded' : '';
   const lasting = (label: string, one: Period, note = '') => ({
     label,
-    value: `${facts.isCut(one) ? 'over ' : caveat && 'at least '}${lasted(one)}`,
+    value: `${facts.isCut(one) ? 'over ' : caveat && 'at least '}${lastedText(one)}`,
     note: [facts.goesOn(one) ? 'so far' : note, caveat].filter(Boolean).join('; '),
   });
   const outage = effect?.again ? lasting('Longest outage', effect, effect.again) : null;
   const [whole = period] = episodesOf([period, facts.asked], Infinity);
   const counted = samplesIn(facts, whole);
-  const isAffected = (one: Sample) =>
-    failedCalls(one) || one.failedWrites || totalOf({ ...handshakesIn(one), aborted: 0 });
+  const isAffected = (one: TimedSample) =>
+    failedCalls(one) || one.failedWrites || totalOf({ ...handshakeCountsIn(one), aborted: 0 });
   const subject = otherEffects.length > 0 ? 'Main effect' : 'Effect';
   const label = samples.some(isAffected) ? 'Clients affected for' : `${subject} lasted`;
   const figures = [
@@ -158,21 +162,27 @@ function figuresOf(
     },
     ...(slowestMs === null
       ? []
-      : [{ label: 'Worst commit latency, p99', value: duration(slowestMs), note: `usually ${duration(usualMs)}` }]),
+      : [
+          {
+            label: 'Worst commit latency, p99',
+            value: durationText(slowestMs),
+            note: `usually ${durationText(usualMs)}`,
+          },
+        ]),
     ...(outage && effect?.impact ? [outage] : []),
   ];
-  const approximate = (figure: Report['figures'][number]) => ({
+  const approximate = (figure: IncidentReport['figures'][number]) => ({
     ...figure,
     value: figure.value.replace(/^(?=\d)/, 'about '),
   });
-  return samples.some(isCoarse) ? figures.map(approximate) : figures;
+  return samples.some(isCoarseSample) ? figures.map(approximate) : figures;
 }
 
 /** Samples at the edges also hold what went well before and after. They count only in a period too short for others. */
-function samplesWithin({ nodes }: IndexedFacts, period: Period): Sample[] {
+function samplesWithin({ nodes }: IndexedFacts, period: Period): TimedSample[] {
   const touching = samplesIn({ nodes }, period);
-  const inside = touching.filter((sample) => contains(widened(period, -EDGE_MS), sample));
-  const isShort = lengthOf(period) <= 2 * ((highest(touching, lengthOf) ?? 0) + EDGE_MS);
+  const inside = touching.filter((sample) => periodContains(widenPeriod(period, -EDGE_MS), sample));
+  const isShort = periodMs(period) <= 2 * ((highest(touching, periodMs) ?? 0) + EDGE_MS);
   return inside.length === 0 && isShort ? touching : inside;
 }
 
@@ -183,17 +193,21 @@ function writesPerSecond(facts: IndexedFacts, period: Period): number | null {
   const spanMs = highest(facts.nodes, (node) =>
     total(
       node.samples.filter((one) => counted.has(one)),
-      lengthOf,
+      periodMs,
     ),
   );
   return spanMs ? (total(samples, ({ writes }) => writes) * 1000) / spanMs : null;
 }
 
-function failuresOf(samples: readonly Sample[], within: readonly Sample[], failedInEffect: number): Report['figures'] {
+function failuresOf(
+  samples: readonly TimedSample[],
+  within: readonly TimedSample[],
+  failedInEffect: number,
+): IncidentReport['figures'] {
   if (within.length === 0)
     return [{ label: 'Failed requests', value: 'unknown', note: 'no node recorded this period' }];
-  const calls = samples.flatMap((sample) => callsIn(sample) ?? []);
-  const refused = total(samples, (sample) => totalOf(handshakesIn(sample) ?? {}));
+  const calls = samples.flatMap((sample) => callCountsIn(sample) ?? []);
+  const refused = total(samples, (sample) => totalOf(handshakeCountsIn(sample) ?? {}));
   const failed = total(samples, failedCalls);
   const elsewhere = failed > 2 * failedInEffect ? `; ${count(failed - failedInEffect)} failed at other times` : '';
   const answered = total(samples, ({ okCalls }) => okCalls);
@@ -205,7 +219,7 @@ function failuresOf(samples: readonly Sample[], within: readonly Sample[], faile
     {
       label: 'Failed requests',
       value: count(failed),
-      note: `of ${samples.some(isCoarse) ? 'about ' : ''}${count(failed + answered)} that reached a node${elsewhere}`,
+      note: `of ${samples.some(isCoarseSample) ? 'about ' : ''}${count(failed + answered)} that reached a node${elsewhere}`,
     },
     ...(comparisons > 0 ? [{ label: 'Failed comparisons', value: count(comparisons), note: '' }] : []),
     ...(refused > 0 ? [{ label: 'Refused connections', value: count(refused), note: '' }] : []),
@@ -214,19 +228,20 @@ function failuresOf(samples: readonly Sample[], within: readonly Sample[], faile
 
 /** The series of one chart of the cause, then those of the effect. */
 function proofOf({ nodes }: IndexedFacts, { effect, reasons, consequences }: Findings): string[] {
-  const keysOf = (links: readonly Effect['link'][]) =>
+  const keysOf = (links: readonly ClientEffect['link'][]) =>
     links.flatMap((link) => (link.kind === 'chart' ? [link.keys] : []));
   const metricOf = ([key = '']: readonly string[]) => splitSeriesKey(key).metric;
   const causes = [...consequences, ...reasons.filter(({ fault }) => fault === undefined)].filter(
     ({ name }) => name !== 'catchUp',
   );
   const ofCause = keysOf(causes.flatMap(({ evidence }) => evidence.map(({ link }) => link)));
-  const hasFailures = effect !== null && samplesIn({ nodes }, effect).some((one) => failuresIn(callsIn(one) ?? {}));
+  const hasFailures =
+    effect !== null && samplesIn({ nodes }, effect).some((one) => countFailures(callCountsIn(one) ?? {}));
   const usual = (['writesPerSecond', hasFailures ? 'failedCallsPerSecond' : 'commitP99Ms', 'decidedUpTo'] as const).map(
     (metric) => nodeSeries(nodes, metric),
   );
   const charts = [...ofCause.slice(0, 1), ...keysOf(effect ? [effect.link] : []), ...usual].filter(
     (keys) => !LANES.has(metricOf(keys)),
   );
-  return [...new Map(charts.map((keys) => [metricOf(keys), keys])).values()].slice(0, MOST_CHARTS).flat();
+  return [...new Map(charts.map((keys) => [metricOf(keys), keys])).values()].slice(0, MAX_CHARTS).flat();
 }

@@ -1,11 +1,11 @@
 import { beforeEach, expect, test } from 'vitest';
-import { explain } from './explain.ts';
+import { explainIncident } from './explain.ts';
 import { at, calmDown, end, facts, hear, named, node, nothing, present, slots, suffer } from './records-under-test.ts';
 
 beforeEach(calmDown);
 
-const sentence = () => explain(facts, 'UTC').sentence;
-const ruledOut = () => explain(facts).ruledOut.map(({ cause }) => cause);
+const sentence = () => explainIncident(facts, 'UTC').sentence;
+const ruledOut = () => explainIncident(facts).ruledOut.map(({ cause }) => cause);
 
 /** node-1 and node-2 freeze at second 20, and the records are read at second 60. */
 function freezeTwo(): void {
@@ -22,7 +22,7 @@ test('an outage that goes on is told up to now', () => {
   expect(sentence()).toBe(
     'Writes stopped for 40 s from 14:02:20 until now: node-1 (the leader) and node-2 were frozen.',
   );
-  expect(explain(facts).causes[0]?.remedies).toContainEqual({
+  expect(explainIncident(facts).causes[0]?.remedies).toContainEqual({
     kind: 'restartNode',
     host: 'db1',
     cluster: 'orders',
@@ -67,7 +67,7 @@ test('a blip is not blamed on a fault that came later, or counted with one that 
   Object.assign(node(1).samples[18] ?? {}, { commitP99Ms: 900 });
   facts.faults = [{ faultId: 'f-00000001', title: 'later', fromUnixMs: at(19), toUnixMs: at(30) }];
   expect(sentence()).toBe('Commits took up to 900 ms for 1 s from 14:02:17, and the cause is not known.');
-  expect(explain(facts).causes).toMatchObject([{ cause: 'faultInjected', explains: false }]);
+  expect(explainIncident(facts).causes).toMatchObject([{ cause: 'faultInjected', explains: false }]);
   Object.assign(node(1).samples[38] ?? {}, { commitP99Ms: 2000 });
   facts.faults.push({ faultId: 'f-00000002', title: 'timely', fromUnixMs: at(37), toUnixMs: at(38) });
   expect(sentence()).toMatch(/: an operator injected the fault "timely"; node-1 was the leader\.$/);
@@ -80,7 +80,7 @@ test('a fault ends when its nodes say so, and counts once however many hold it',
     /but node-1, node-2 and node-3 had a fault injected by another console for 15 s from 14:02:05\.$/,
   );
   facts.faults = [{ faultId: 'f-00000001', title: 'healed elsewhere', fromUnixMs: at(5), toUnixMs: null }];
-  expect(explain({ ...facts, fromUnixMs: at(25) }).causes).toEqual([]);
+  expect(explainIncident({ ...facts, fromUnixMs: at(25) }).causes).toEqual([]);
 });
 
 test('a cause that begins later has its own time, and the start stays unexplained', () => {
@@ -88,7 +88,7 @@ test('a cause that begins later has its own time, and the start stays unexplaine
   facts.fromUnixMs = at(0);
   end(3, 'killed');
   expect(sentence()).toContain('node-3 on db3 was killed at 14:02:20 and was back after 10 s');
-  expect(explain(facts).notKnown).toContain('No cause is known for the first 15 s.');
+  expect(explainIncident(facts).notKnown).toContain('No cause is known for the first 15 s.');
 });
 
 test('nothing is ruled out that a missing record, an unexplained end or an earlier release could hide', () => {
@@ -97,7 +97,7 @@ test('nothing is ruled out that a missing record, an unexplained end or an earli
   expect(ruledOut().filter((cause) => /^(failed|diskFailed|outOf.*|filesUnusable)$/.test(cause))).toEqual([]);
   for (const sample of node(3).samples) sample.okCalls = null;
   expect(ruledOut().filter((cause) => /^(clientsLoad|clientsUnauthorized|peerRefused)$/.test(cause))).toEqual([]);
-  expect(explain(facts).notKnown.join()).toMatch(/Not measured.*"Client load"/);
+  expect(explainIncident(facts).notKnown.join()).toMatch(/Not measured.*"Client load"/);
   Object.assign(node(3), { samples: [], problem: 'db3 does not answer.' });
   expect(ruledOut()).toEqual([]);
 });
@@ -108,12 +108,12 @@ test.for([
   [-120, -60, 'The period from 14:00:00 to 14:01:00 ended before the cluster was created.'],
 ] as const)('a period from second %i to %i can hold nothing, and says so', ([from, to, words]) => {
   Object.assign(facts, { fromUnixMs: at(from), toUnixMs: at(to), createdAtUnixMs: at(0) });
-  expect(explain(facts, 'UTC')).toMatchObject({ verdict: 'unknown', sentence: words, ruledOut: [] });
+  expect(explainIncident(facts, 'UTC')).toMatchObject({ verdict: 'unknown', sentence: words, ruledOut: [] });
 });
 
 test('the time before the cluster and the time to come are no gaps', () => {
   Object.assign(facts, { fromUnixMs: at(-600), toUnixMs: at(600), createdAtUnixMs: at(0) });
-  expect(explain(facts, 'UTC')).toMatchObject({
+  expect(explainIncident(facts, 'UTC')).toMatchObject({
     verdict: 'quiet',
     notKnown: ['The period ends in the future. The records were read at 14:03:00.'],
   });

@@ -1,32 +1,32 @@
 /** Puts an effect and its causes into one sentence, which says each time once. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../contract/period.ts';
-import type { Found } from './cause.ts';
-import { deletedKeys, deletionsIn } from './deletions.ts';
-import { type Effect, effectInWords, leadership, leadersIn } from './effect.ts';
+import type { DetectedCause } from './cause.ts';
+import { deletedKeys, massDeletionsIn } from './deletions.ts';
+import { type ClientEffect, describeEffect, describeLeadership, leadersIn } from './effect.ts';
 import { hasNewTimeouts } from './experience.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
 
 /** Samples of different nodes do not end at the same moment, and an effect outlasts its cause. */
-export const NEAR_MS = 2000;
+export const SAMPLE_SKEW_MS = 2000;
 const CAUSES_IN_SENTENCE = 3;
 
 /** `repeats`: further occurrences that it stands for. */
-export type Told = Found & { readonly repeats: number };
+export type ReportedCause = DetectedCause & { readonly repeats: number };
 
-export interface Story {
-  readonly effect: Effect | null;
+export interface IncidentStory {
+  readonly effect: ClientEffect | null;
   /** What accounts for the effect. */
-  readonly reasons: readonly Told[];
+  readonly reasons: readonly ReportedCause[];
   /** What else happened at that time. */
-  readonly beside: readonly Told[];
+  readonly beside: readonly ReportedCause[];
   /** The records do not tell. */
   readonly isOpen: boolean;
 }
 
-export function sentenceOf(facts: IndexedFacts, { effect, reasons, beside, isOpen }: Story): string {
+export function summarySentence(facts: IndexedFacts, { effect, reasons, beside, isOpen }: IncidentStory): string {
   if (effect === null) return withoutEffect(facts, [...reasons, ...beside], isOpen);
-  const what = effectInWords(facts, effect);
+  const what = describeEffect(facts, effect);
   const leaders = effect.isHarm ? [] : leadersIn(facts, effect);
   const clausesOf = clauseWriter(facts, effect, leaders[0]);
   if (isOpen)
@@ -38,13 +38,13 @@ export function sentenceOf(facts: IndexedFacts, { effect, reasons, beside, isOpe
   const also = beside.filter(({ nodes }) => nodes.length > 0);
   const clauses = [
     clausesOf(reasons),
-    leadership(facts, { leaders, reasons, isNamed }) ?? [],
+    describeLeadership(facts, { leaders, reasons, isNamed }) ?? [],
     also.length > 0 ? `also, ${clausesOf(also)}` : [],
   ];
   return `${what}: ${clauses.flat().join('; ')}.`;
 }
 
-function withoutEffect(facts: IndexedFacts, found: readonly Told[], isOpen: boolean): string {
+function withoutEffect(facts: IndexedFacts, found: readonly ReportedCause[], isOpen: boolean): string {
   const seen = clauseWriter(facts, null)(found);
   const when = facts.between(facts.asked);
   const isUnrecorded = facts.samples.length === 0;
@@ -53,7 +53,7 @@ function withoutEffect(facts: IndexedFacts, found: readonly Told[], isOpen: bool
     return `Some requests timed out ${when}, and the cause is not known.`;
   if (isOpen)
     return `What happened ${when} is only partly known; the records ${seen ? `show only that ${seen}` : 'that exist show nothing unusual'}.`;
-  const [deletion] = deletionsIn(facts);
+  const [deletion] = massDeletionsIn(facts);
   if (seen === '' && deletion)
     return `${deletedKeys(deletion)} were deleted ${facts.at(deletion.atUnixMs)}, while the nodes were healthy. You can undo the deletion from the list of changes.`;
   if (seen === '') return `The records show nothing unusual ${when}.`;
@@ -61,28 +61,31 @@ function withoutEffect(facts: IndexedFacts, found: readonly Told[], isOpen: bool
 }
 
 /** The whole clause, with its time. */
-export function clauseOf(facts: IndexedFacts, one: Told): string {
+export function causeClauseOf(facts: IndexedFacts, one: ReportedCause): string {
   return [one.subject?.name, one.text, one.time ?? facts.when(one), ...asides(one)].filter(Boolean).join(' ');
 }
 
-const asides = ({ remark, repeats }: Told) => [remark && `(${remark})`, repeats > 0 && `(and ${repeats} more like it)`];
+const asides = ({ remark, repeats }: ReportedCause) => [
+  remark && `(${remark})`,
+  repeats > 0 && `(and ${repeats} more like it)`,
+];
 
 /** The returned function leaves out a time that the sentence has already said, beginning with that of `effect`. */
 function clauseWriter(facts: IndexedFacts, effect: Period | null, leader?: NodeFacts) {
   const said: Period[] = effect === null ? [] : [effect];
-  const nameOf = ({ subject, nodes }: Told) =>
+  const nameOf = ({ subject, nodes }: ReportedCause) =>
     subject && `${subject.name}${nodes[0] === leader ? ' (the leader)' : ''}`;
-  const clause = (group: readonly [Told, ...Told[]]) => {
+  const clause = (group: readonly [ReportedCause, ...ReportedCause[]]) => {
     const [first] = group;
     const isSaid = said.some((period) => beginTogether(period, first));
     said.push(first);
     const isAlone = group.length === 1;
     const ownTime = isAlone ? (first.time ?? facts.when(first)) : facts.at(first.fromUnixMs);
     const time = isSaid ? effect === null && 'at the same time' : ownTime;
-    const names = listed(group.flatMap((one) => nameOf(one) ?? []));
+    const names = formatList(group.flatMap((one) => nameOf(one) ?? []));
     return [names, isAlone ? first.text : first.subject?.plural, time, ...asides(first)].filter(Boolean).join(' ');
   };
-  return (found: readonly Told[]) => {
+  return (found: readonly ReportedCause[]) => {
     const groups = groupsOf(found);
     const more = groups.slice(CAUSES_IN_SENTENCE).flat().length;
     const rest = more > 0 ? [`${more} more in the list of causes`] : [];
@@ -90,13 +93,13 @@ function clauseWriter(facts: IndexedFacts, effect: Period | null, leader?: NodeF
   };
 }
 
-const beginTogether = (a: Period, b: Period) => Math.abs(a.fromUnixMs - b.fromUnixMs) <= NEAR_MS;
+const beginTogether = (a: Period, b: Period) => Math.abs(a.fromUnixMs - b.fromUnixMs) <= SAMPLE_SKEW_MS;
 
 /** The same thing on several nodes at the same time is one clause. */
-function groupsOf(found: readonly Told[]): [Told, ...Told[]][] {
-  const groups: [Told, ...Told[]][] = [];
+function groupsOf(found: readonly ReportedCause[]): [ReportedCause, ...ReportedCause[]][] {
+  const groups: [ReportedCause, ...ReportedCause[]][] = [];
   for (const one of found) {
-    const isSame = ([first]: readonly [Told, ...Told[]]) =>
+    const isSame = ([first]: readonly [ReportedCause, ...ReportedCause[]]) =>
       first.text === one.text && asides(first).join() === asides(one).join() && beginTogether(first, one);
     const group = one.subject && groups.find(isSame);
     if (group) group.push(one);

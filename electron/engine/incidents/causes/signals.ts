@@ -1,15 +1,18 @@
 /** The recorded signals that an explanation compares with their baseline. */
-import { handshakesIn, type nodeFigures } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import {
+  handshakeCountsIn,
+  type nodeMetricAggregations,
+} from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
-import type { Change } from '../../../contract/causes.ts';
-import { type Figure, highest } from '../../../shared/statistics.ts';
+import type { SignalChange } from '../../../contract/causes.ts';
+import { type ValueGetter, highest } from '../../../shared/statistics.ts';
 import { failedCalls } from './experience.ts';
-import type { Sample } from './facts.ts';
+import type { TimedSample } from './facts.ts';
 
-export interface Signal extends Pick<Change, 'label' | 'unit'> {
+export interface MetricSignal extends Pick<SignalChange, 'label' | 'unit'> {
   readonly name: string;
-  readonly read: Figure<Sample>;
+  readonly read: ValueGetter<TimedSample>;
   /** A difference of this size is ordinary. It is added to both sides of a comparison, so that a rise from zero is finite. */
   readonly noise: number;
   /** A `source` points at a cause, and a `symptom` follows from many. A `workload` also rises and falls on a good day. */
@@ -18,31 +21,32 @@ export interface Signal extends Pick<Change, 'label' | 'unit'> {
   readonly causes: readonly CauseName[];
 }
 
-const ofPeers = (name: 'silentMs' | 'roundTripMs') => (sample: Sample) => highest(sample.peers, (peer) => peer[name]);
+const ofPeers = (name: 'silentMs' | 'roundTripMs') => (sample: TimedSample) =>
+  highest(sample.peers, (peer) => peer[name]);
 const derived = {
   peerSilenceMs: ofPeers('silentMs'),
   peerRoundTripMs: ofPeers('roundTripMs'),
   cpuWaitRatio: ({ cpuWaitMs, spanMs }) => cpuWaitMs && cpuWaitMs / spanMs,
-  refusedHandshakes: (sample) => (sample.okCalls === null ? null : totalOf(handshakesIn(sample) ?? {})),
+  refusedHandshakes: (sample) => (sample.okCalls === null ? null : totalOf(handshakeCountsIn(sample) ?? {})),
   failedCalls,
-} satisfies Record<string, Figure<Sample>>;
+} satisfies Record<string, ValueGetter<TimedSample>>;
 
-type Name = keyof typeof nodeFigures | keyof typeof derived;
-type Row = readonly [name: Name, label: string, unit: Change['unit'], noise: number, ...causes: CauseName[]];
+type Name = keyof typeof nodeMetricAggregations | keyof typeof derived;
+type Row = readonly [name: Name, label: string, unit: SignalChange['unit'], noise: number, ...causes: CauseName[]];
 const isDerived = (name: Name): name is keyof typeof derived => name in derived;
 
-const withRole = (role: Signal['role'], rows: readonly Row[]) =>
-  rows.map(([name, label, unit, noise, ...causes]): Signal => {
-    const figure: Figure<Sample> = isDerived(name) ? derived[name] : (sample) => sample[name];
+const withRole = (role: MetricSignal['role'], rows: readonly Row[]) =>
+  rows.map(([name, label, unit, noise, ...causes]): MetricSignal => {
+    const figure: ValueGetter<TimedSample> = isDerived(name) ? derived[name] : (sample) => sample[name];
     const isSum = unit === 'perSecond' || unit === 'bytesPerSecond' || unit === 'waiting';
-    const read = (sample: Sample) => {
+    const read = (sample: TimedSample) => {
       const value = figure(sample);
       return value && isSum ? (value * 1000) / sample.spanMs : value;
     };
     return { name, label, unit, noise, causes, role, read };
   });
 
-export const signals = [
+export const metricSignals = [
   ...withRole('source', [
     ['fsyncP50Ms', 'Sync latency', 'ms', 15, 'slowDisk'],
     ['longestSyncMs', 'Longest disk sync', 'ms', 150, 'slowDisk'],

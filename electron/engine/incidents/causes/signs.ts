@@ -1,18 +1,18 @@
 /** Signs that keep a cause from being ruled out. Their limits are those of the status and of the nodes' logs. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostFinding } from '../../../../cluster-node/shared/contract/host/host-report.ts';
-import { during } from '../../../shared/periods.ts';
-import { type Figure, highest } from '../../../shared/statistics.ts';
-import type { IndexedFacts, Sample } from './facts.ts';
+import { itemsDuring } from '../../../shared/periods.ts';
+import { type ValueGetter, highest } from '../../../shared/statistics.ts';
+import type { IndexedFacts, TimedSample } from './facts.ts';
 
 /** Names the node with the highest value in the period, if that reaches the limit. `say` follows the name. */
-export function signAbove(
+export function signAboveThreshold(
   facts: IndexedFacts,
-  figure: Figure<Sample>,
+  figure: ValueGetter<TimedSample>,
   { limit, say }: { readonly limit: number; readonly say: (value: number) => string },
 ): string | null {
   const [worst] = facts.nodes
-    .map(({ name, samples }) => ({ name, value: highest(during(samples, facts), figure) ?? 0 }))
+    .map(({ name, samples }) => ({ name, value: highest(itemsDuring(samples, facts), figure) ?? 0 }))
     .sort((a, b) => b.value - a.value);
   return worst && worst.value >= limit ? `${worst.name} ${say(worst.value)}` : null;
 }
@@ -26,7 +26,7 @@ export function signOnHost(facts: IndexedFacts, parts: readonly HostFinding['par
       if (kind === 'hostMended' && atUnixMs < facts.fromUnixMs) standing.delete(finding.subject);
       else standing.add(finding.subject);
     }
-    if (standing.size > 0) return `${hostName} reported a problem with ${listed([...standing])}`;
+    if (standing.size > 0) return `${hostName} reported a problem with ${formatList([...standing])}`;
   }
   return null;
 }

@@ -1,7 +1,7 @@
 /** What the records do not cover. */
-import { counted } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../contract/period.ts';
-import { gapsIn, lengthOf, periodOf, sharedMs } from '../../../shared/periods.ts';
+import { uncoveredPeriods, periodMs, toPeriod, overlapMs } from '../../../shared/periods.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
 
 /** A record lags by a second or two, and its first sample takes as long. */
@@ -21,8 +21,8 @@ export function whyEmpty(facts: IndexedFacts): string | null {
 export function missingRecords(facts: IndexedFacts): string[] {
   const ofMembers = facts.nodes.flatMap((node) => {
     if (node.problem !== null) return `The flight record of ${node.name} could not be read. ${node.problem}`;
-    const [longest, ...shorter] = gapsOf(facts, node).sort((a, b) => lengthOf(b) - lengthOf(a));
-    const more = shorter.length > 0 ? `, and ${counted(shorter.length, 'shorter gap')}` : '';
+    const [longest, ...shorter] = gapsOf(facts, node).sort((a, b) => periodMs(b) - periodMs(a));
+    const more = shorter.length > 0 ? `, and ${pluralize(shorter.length, 'shorter gap')}` : '';
     return longest ? `${node.name} has no flight record ${facts.between(longest)}${more}.` : [];
   });
   return [
@@ -33,7 +33,7 @@ export function missingRecords(facts: IndexedFacts): string[] {
 
 /** Whether a node's record of this time is missing, so that nothing can be ruled out for it. */
 export function isPartlyUnrecorded(facts: IndexedFacts, period: Period): boolean {
-  const isMissed = (gap: Period) => sharedMs(gap, period) >= Math.min(LAG_MS, lengthOf(period));
+  const isMissed = (gap: Period) => overlapMs(gap, period) >= Math.min(LAG_MS, periodMs(period));
   return (
     facts.samples.length === 0 ||
     departed(facts).length > 0 ||
@@ -41,7 +41,7 @@ export function isPartlyUnrecorded(facts: IndexedFacts, period: Period): boolean
   );
 }
 
-export function stillToCome(facts: IndexedFacts): string[] {
+export function futurePeriodNotes(facts: IndexedFacts): string[] {
   if (facts.toUnixMs <= facts.nowUnixMs + LAG_MS) return [];
   return [`The period ends in the future. The records were read ${facts.at(facts.nowUnixMs)}.`];
 }
@@ -54,18 +54,18 @@ function departed({ nodes, samples }: IndexedFacts): number[] {
 }
 
 function gapsOf({ fromUnixMs, toUnixMs, createdAtUnixMs = 0 }: IndexedFacts, node: NodeFacts): Period[] {
-  const birth = node.events.find(
+  const firstStart = node.events.find(
     ({ kind, lastRun, atUnixMs }) => kind === 'runBegan' && !lastRun && atUnixMs < createdAtUnixMs + SETUP_MS,
   );
   const past = {
-    fromUnixMs: Math.max(fromUnixMs, birth?.atUnixMs ?? createdAtUnixMs),
+    fromUnixMs: Math.max(fromUnixMs, firstStart?.atUnixMs ?? createdAtUnixMs),
     toUnixMs: Math.min(toUnixMs, node.readAtUnixMs),
   };
   // Up to one sample is missing where the ten-second samples end and the one-second samples begin.
   const covered = node.samples.map((sample) => ({
-    ...periodOf(sample),
+    ...toPeriod(sample),
     toUnixMs: sample.toUnixMs + Math.min(sample.spanMs, 10_000),
   }));
   const idle = [...node.absences, ...(node.standstill ? [node.standstill] : [])];
-  return gapsIn(past, [...covered, ...idle]).filter((gap) => lengthOf(gap) > LAG_MS);
+  return uncoveredPeriods(past, [...covered, ...idle]).filter((gap) => periodMs(gap) > LAG_MS);
 }

@@ -1,8 +1,8 @@
 /** Formats numbers and times for sentences. */
-import { formatDuration, formatPercent, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Explanation } from '../../../contract/causes.ts';
+import { formatDuration, formatPercent, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { IncidentExplanation } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
-import { lengthOf } from '../../../shared/periods.ts';
+import { periodMs } from '../../../shared/periods.ts';
 
 const HALF_DAY_MS = 12 * 3_600_000;
 /** A sample of one second is a few milliseconds longer or shorter. */
@@ -12,22 +12,22 @@ const WHOLE_SECONDS_MS = 9500;
 /** A sample ends this long before or after the edge of what was read. */
 const EDGE_MS = 1100;
 
-export const duration = (ms: number | null) => (ms === null ? 'an unknown time' : formatDuration(ms));
+export const durationText = (ms: number | null) => (ms === null ? 'an unknown time' : formatDuration(ms));
 
-export const percent = (ratio: number | null) => (ratio === null ? 'an unknown share' : formatPercent(ratio));
+export const percentText = (ratio: number | null) => (ratio === null ? 'an unknown share' : formatPercent(ratio));
 
-export const namesOf = (nodes: readonly { readonly name: string }[]) =>
-  listed([...new Set(nodes.map(({ name }) => name))].sort());
+export const nodeNamesOf = (nodes: readonly { readonly name: string }[]) =>
+  formatList([...new Set(nodes.map(({ name }) => name))].sort());
 
-export const times = (count: number) => (count === 1 ? 'once' : `${count} times`);
+export const timesText = (count: number) => (count === 1 ? 'once' : `${count} times`);
 
-export function lasted(period: Period): string {
-  const ms = lengthOf(period);
+export function lastedText(period: Period): string {
+  const ms = periodMs(period);
   const stepMs = ms < TENTHS_MS ? 1 : ms < WHOLE_SECONDS_MS ? 100 : 1000;
   return formatDuration(Math.round(ms / stepMs) * stepMs);
 }
 
-export interface Times {
+export interface TimeFormatter {
   /** "at 14:02:11". */
   readonly at: (unixMs: number) => string;
   /** "for 29 s from 14:02:11", with "until now" if it goes on. */
@@ -59,16 +59,21 @@ function clockIn(timeZone: string | undefined): (unixMs: number, withDate: boole
   return (unixMs, withDate) => (withDate ? dated : time).format(unixMs);
 }
 
-export function withLocalTimes(explanation: Explanation, timeZone: string | undefined): Explanation {
+export function withLocalTimes(explanation: IncidentExplanation, timeZone: string | undefined): IncidentExplanation {
   const clock = clockIn(timeZone);
   const fill = (_: string, form: string, seconds: string) => clock(Number(seconds) * 1000, form === 'date');
-  return JSON.parse(JSON.stringify(explanation).replaceAll(/\{\{(date|time):(\d{1,11})\}\}/g, fill)) as Explanation;
+  return JSON.parse(
+    JSON.stringify(explanation).replaceAll(/\{\{(date|time):(\d{1,11})\}\}/g, fill),
+  ) as IncidentExplanation;
 }
 
 /** Gives dates where a time of day would be ambiguous. */
-export function timeTeller({ whole, read, latestUnixMs }: Horizon, timeZone: string | undefined): Times {
+export function createTimeFormatter(
+  { whole, read, latestUnixMs }: Horizon,
+  timeZone: string | undefined,
+): TimeFormatter {
   const format = clockIn(timeZone);
-  const clock = (unixMs: number) => format(unixMs, Math.max(lengthOf(whole), whole.toUnixMs - unixMs) > HALF_DAY_MS);
+  const clock = (unixMs: number) => format(unixMs, Math.max(periodMs(whole), whole.toUnixMs - unixMs) > HALF_DAY_MS);
   const at = (unixMs: number) => `at ${clock(unixMs)}`;
   const goesOn = ({ toUnixMs }: Period) => toUnixMs >= latestUnixMs;
   const isCut = ({ fromUnixMs, toUnixMs }: Period) =>
@@ -79,9 +84,9 @@ export function timeTeller({ whole, read, latestUnixMs }: Horizon, timeZone: str
     isCut,
     when: (period) => {
       const { fromUnixMs } = period;
-      if (lengthOf(period) <= 0) return at(fromUnixMs);
+      if (periodMs(period) <= 0) return at(fromUnixMs);
       const end = goesOn(period) ? ' until now' : '';
-      return `for ${isCut(period) ? 'at least ' : ''}${lasted(period)} from ${clock(fromUnixMs)}${end}`;
+      return `for ${isCut(period) ? 'at least ' : ''}${lastedText(period)} from ${clock(fromUnixMs)}${end}`;
     },
     between: ({ fromUnixMs, toUnixMs }) =>
       clock(fromUnixMs) === clock(toUnixMs) ? at(fromUnixMs) : `from ${clock(fromUnixMs)} to ${clock(toUnixMs)}`,

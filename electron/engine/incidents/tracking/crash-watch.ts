@@ -4,17 +4,17 @@
  */
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { readRecordings } from '../../monitoring/recordings/recordings.ts';
-import { actsDuring } from '../causes/causes.ts';
+import { operatorActionsDuring } from '../causes/causes.ts';
 import type { IncidentParts } from './happenings.ts';
 import { crashesIn } from './pure/crashes.ts';
 
 const CHECK_MS = 2000;
 const RETRY_MS = 30_000;
-const LOOK_BACK_MS = 15_000;
+const LOOKBACK_MS = 15_000;
 /** A record that stays unreadable is given up after this long, because nodes of 0.1 have none. */
 const MAX_UNREAD_MS = 600_000;
 
-export class CrashWatch {
+export class CrashMonitor {
   readonly #parts: IncidentParts;
   /** Keyed by node id. `run` is the start of its process, or null while it is down after an exit. */
   readonly #seen = new Map<string, { readonly run: number | null; readonly atUnixMs: number }>();
@@ -70,14 +70,14 @@ export class CrashWatch {
     const { store, incidents, clock } = this.#parts;
     const cluster = store.getCluster(store.getMember(nodeId)?.clusterId ?? '');
     if (cluster === null || cluster.lifecycle === 'destroying') return true;
-    const period = { fromUnixMs: sinceUnixMs - LOOK_BACK_MS, toUnixMs: clock() };
+    const period = { fromUnixMs: sinceUnixMs - LOOKBACK_MS, toUnixMs: clock() };
     const asked = { clusterId: cluster.clusterId, ...period };
     const [nodes] = await Promise.all([
       readRecordings(this.#parts, asked),
       this.#parts.audit.refresh(cluster.clusterId),
     ]);
     if (this.#isStopped) return true;
-    const crashes = crashesIn({ nodes, acts: actsDuring(this.#parts, asked), ...period }, cluster);
+    const crashes = crashesIn({ nodes, acts: operatorActionsDuring(this.#parts, asked), ...period }, cluster);
     incidents.change((log) => log.merge(crashes, period.toUnixMs));
     return (
       nodes.some((node) => node.nodeId === nodeId && node.problem === null) || clock() - sinceUnixMs > MAX_UNREAD_MS

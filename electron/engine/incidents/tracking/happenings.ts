@@ -2,36 +2,36 @@
 import { isPresentIn } from '../../../contract/history.ts';
 import {
   type ClusterPeriod,
-  concerns,
-  type Happenings,
+  concernsCluster,
+  type PeriodActivity,
   MAX_OUTLINED_MEMBERS,
-  MOST_HAPPENINGS,
-  type Outline,
+  MAX_ACTIVITY_ITEMS,
+  type ClusterOutline,
 } from '../../../contract/incidents.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import { membershipsOf } from '../../monitoring/telemetry/memberships.ts';
-import type { KeptIncidents } from './kept-incidents.ts';
+import type { IncidentStore } from './kept-incidents.ts';
 import { notesIn } from './notes.ts';
 
 export interface IncidentParts extends LiveContext {
-  readonly incidents: KeptIncidents;
+  readonly incidents: IncidentStore;
 }
 
-export const SEARCHED_ACTIONS = 10_000;
+export const MAX_SEARCHED_ACTIONS = 10_000;
 
 /** Throws FailureError `notFound`. */
-export function happeningsIn(parts: IncidentParts, period: ClusterPeriod): Happenings {
+export function readPeriodActivity(parts: IncidentParts, period: ClusterPeriod): PeriodActivity {
   const { store, incidents, audit } = parts;
   const { clusterId, fromUnixMs, toUnixMs } = period;
   const outline = outlineOf(parts, period);
   const { members } = outline;
   const overlaps = (from: number, to: number) => from <= toUnixMs && to >= fromUnixMs;
   const hostIds = members.map(({ hostId }) => hostId);
-  const events = store.listEventsIn(period, hostIds, MOST_HAPPENINGS + 1);
+  const events = store.listEventsIn(period, hostIds, MAX_ACTIVITY_ITEMS + 1);
   // The audit knows clusters and hosts by name, and earlier ones may have had these names.
   const { createdAtUnixMs } = store.cluster(clusterId);
   const actions = audit
-    .list({ limit: SEARCHED_ACTIONS })
+    .list({ limit: MAX_SEARCHED_ACTIONS })
     .filter(({ startedAtUnixMs, endedAtUnixMs }) => (endedAtUnixMs ?? startedAtUnixMs) >= createdAtUnixMs)
     .filter(({ cluster, host }) =>
       cluster === null ? members.some(({ hostName }) => hostName === host) : cluster === outline.name,
@@ -39,22 +39,24 @@ export function happeningsIn(parts: IncidentParts, period: ClusterPeriod): Happe
     .filter(({ startedAtUnixMs, endedAtUnixMs }) => overlaps(startedAtUnixMs, endedAtUnixMs ?? startedAtUnixMs));
   const found = incidents
     .list()
-    .filter((one) => concerns(one, clusterId, members) && overlaps(one.beganAtUnixMs, one.endedAtUnixMs ?? toUnixMs));
+    .filter(
+      (one) => concernsCluster(one, clusterId, members) && overlaps(one.beganAtUnixMs, one.endedAtUnixMs ?? toUnixMs),
+    );
   return {
     outline,
-    incidents: found.slice(-MOST_HAPPENINGS),
+    incidents: found.slice(-MAX_ACTIVITY_ITEMS),
     notes: notesIn(store, period),
-    events: events.slice(0, MOST_HAPPENINGS),
-    actions: actions.slice(-MOST_HAPPENINGS),
+    events: events.slice(0, MAX_ACTIVITY_ITEMS),
+    actions: actions.slice(-MAX_ACTIVITY_ITEMS),
     missing: Object.entries({ incidents: found, events, actions })
-      .filter(([, { length }]) => length > MOST_HAPPENINGS)
+      .filter(([, { length }]) => length > MAX_ACTIVITY_ITEMS)
       .map(
-        ([what]) => `Only the first ${MOST_HAPPENINGS} ${what} are listed. Select a shorter period to see the rest.`,
+        ([what]) => `Only the first ${MAX_ACTIVITY_ITEMS} ${what} are listed. Select a shorter period to see the rest.`,
       ),
   };
 }
 
-function outlineOf(parts: IncidentParts, { clusterId, ...period }: ClusterPeriod): Outline {
+function outlineOf(parts: IncidentParts, { clusterId, ...period }: ClusterPeriod): ClusterOutline {
   const { store, observations } = parts;
   const present = membershipsOf(parts, clusterId).filter((member) => isPresentIn(member, period));
   const members = present.slice(-MAX_OUTLINED_MEMBERS).map((member) => {

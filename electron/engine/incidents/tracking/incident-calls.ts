@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { implement } from '@orpc/server';
-import { changesOf } from '../../../contract/changes.ts';
+import { toJsonDiffs } from '../../../contract/changes.ts';
 import { incidentCalls } from '../../../contract/incidents.ts';
-import type { GapFiller } from '../../monitoring/recordings/gap-filler.ts';
-import { happeningsIn, type IncidentParts } from './happenings.ts';
-import type { IncidentWatch } from './incident-watch.ts';
+import type { HistoryGapFiller } from '../../monitoring/recordings/gap-filler.ts';
+import { readPeriodActivity, type IncidentParts } from './happenings.ts';
+import type { IncidentMonitor } from './incident-watch.ts';
 import { addNote, removeNote } from './notes.ts';
 import { periodJournal } from './period-journal.ts';
 
@@ -15,8 +15,8 @@ const FILL_PATIENCE_MS = 3000;
 const SEARCH_PATIENCE_MS = 45_000;
 
 export interface IncidentCallParts extends IncidentParts {
-  readonly watch: IncidentWatch;
-  readonly gaps: Pick<GapFiller, 'fill'>;
+  readonly watch: IncidentMonitor;
+  readonly gaps: Pick<HistoryGapFiller, 'fill'>;
 }
 
 export function incidentHandlers(parts: IncidentCallParts) {
@@ -27,7 +27,7 @@ export function incidentHandlers(parts: IncidentCallParts) {
       return incidents.list();
     }),
     unsearched: os.unsearched.handler(() => watch.unsearched()),
-    changes: os.changes.handler(({ signal }) => changesOf(incidents.watch(signal))),
+    changes: os.changes.handler(({ signal }) => toJsonDiffs(incidents.watch(signal))),
     markRead: os.markRead.handler(({ input }) => incidents.markRead(input.upToIncidentId)),
     takeNews: os.takeNews.handler(() => incidents.takeNews()),
     thresholds: os.thresholds.handler(() => incidents.thresholds),
@@ -37,7 +37,7 @@ export function incidentHandlers(parts: IncidentCallParts) {
     happenings: os.happenings.handler(async ({ input }) => {
       await Promise.race([gaps.fill(input.clusterId, input), pause(FILL_PATIENCE_MS, undefined, { ref: false })]);
       await parts.audit.refresh(input.clusterId);
-      return happeningsIn(parts, input);
+      return readPeriodActivity(parts, input);
     }),
     journal: os.journal.handler(({ input }) => {
       store.cluster(input.clusterId);

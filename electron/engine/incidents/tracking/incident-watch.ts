@@ -4,23 +4,23 @@
  */
 import { ClusterTrend } from '../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
-import type { Unsearched } from '../../../contract/incidents.ts';
+import type { UnsearchedPeriod } from '../../../contract/incidents.ts';
 import type { ClusterView } from '../../../contract/model.ts';
-import type { HostHealths } from '../../monitoring/health/host-health.ts';
-import type { ObservedCluster, Trends } from '../../monitoring/status/observed-cluster.ts';
+import type { HostHealthMonitor } from '../../monitoring/health/host-health.ts';
+import type { ObservedCluster, IncidentTrends } from '../../monitoring/status/observed-cluster.ts';
 import type { IncidentParts } from './happenings.ts';
 import type { SymptomLog } from './pure/symptom-log.ts';
-import { judgedClusters, lookAt } from './pure/troubles.ts';
-import { overlapOf, RECORDER_LAG_MS, RecordSearch } from './record-search.ts';
-import { isFinal, SearchProgress } from './search-progress.ts';
+import { judgedClusters, currentProblems } from './pure/troubles.ts';
+import { searchOverlapMs, RECORDER_LAG_MS, FlightRecordSearch } from './record-search.ts';
+import { isFinalGap, SearchProgress } from './search-progress.ts';
 
-export interface IncidentWatchParts extends IncidentParts {
+export interface IncidentMonitorParts extends IncidentParts {
   readonly fleet: {
     snapshot(): FleetSnapshot;
     observed(clusterId: string): ObservedCluster;
-    noteTrends(clusterId: string, trends: Trends): void;
+    noteTrends(clusterId: string, trends: IncidentTrends): void;
   };
-  readonly health: Pick<HostHealths, 'list'>;
+  readonly health: Pick<HostHealthMonitor, 'list'>;
 }
 
 /** A period in which the engine has observed a cluster without interruption. */
@@ -38,16 +38,16 @@ const BREAK_MS = 5000;
 const DUE_AFTER_MS = 10_000;
 const RETRY_AFTER_MS = 120_000;
 
-export class IncidentWatch {
-  readonly #parts: IncidentWatchParts;
+export class IncidentMonitor {
+  readonly #parts: IncidentMonitorParts;
   readonly #trends = new Map<string, ClusterTrend>();
   readonly #sights = new Map<string, Sight>();
-  readonly #timer = setInterval(() => this.#look(), 1000).unref();
+  readonly #timer = setInterval(() => this.#poll(), 1000).unref();
   /** The latest search, by cluster id. The searches of a cluster run one at a time. */
   readonly #searches = new Map<string, { readonly done: Promise<void>; readonly atUnixMs: number }>();
   readonly #stopping = new AbortController();
 
-  constructor(parts: IncidentWatchParts) {
+  constructor(parts: IncidentMonitorParts) {
     this.#parts = parts;
   }
 
@@ -67,10 +67,10 @@ export class IncidentWatch {
     );
     // The watch may have started a search of the last seconds meanwhile.
     for (const { clusterId } of behind) await this.#searches.get(clusterId)?.done;
-    if (behind.length > 0 && !this.#stopping.signal.aborted) this.#look();
+    if (behind.length > 0 && !this.#stopping.signal.aborted) this.#poll();
   }
 
-  unsearched(): Unsearched[] {
+  unsearched(): UnsearchedPeriod[] {
     return this.#parts.store.listClusters().flatMap(({ clusterId }) =>
       this.#progress({ clusterId })
         .read()
@@ -78,18 +78,18 @@ export class IncidentWatch {
     );
   }
 
-  #look(): void {
+  #poll(): void {
     const { fleet, health, incidents, log } = this.#parts;
     try {
       const { thresholds } = incidents;
       const snapshot = fleet.snapshot();
-      const look = lookAt(snapshot, health.list(), {
+      const problems = currentProblems(snapshot, health.list(), {
         observedOf: ({ clusterId }) => fleet.observed(clusterId),
         trendOf: (cluster) => this.#trendOf(cluster),
         thresholds,
       });
       incidents.change((kept) => {
-        kept.take(look, thresholds.lastsSeconds * 1000);
+        kept.take(problems, thresholds.lastsSeconds * 1000);
         for (const cluster of snapshot.clusters) fleet.noteTrends(cluster.clusterId, this.#openTrends(cluster, kept));
       });
       for (const cluster of judgedClusters(snapshot))
@@ -101,7 +101,7 @@ export class IncidentWatch {
   }
 
   /** So the status is not green above an open incident. */
-  #openTrends(cluster: ClusterView, { symptoms, recurring }: SymptomLog): Trends {
+  #openTrends(cluster: ClusterView, { symptoms, recurring }: SymptomLog): IncidentTrends {
     const isOwn = ({ clusterId }: { clusterId: string | null }) => clusterId === cluster.clusterId;
     const isSlow = symptoms.some((one) => isOwn(one) && one.kind === 'slowCommits' && one.endedAtUnixMs === null);
     return {
@@ -121,7 +121,7 @@ export class IncidentWatch {
   }
 
   #hasGaps(cluster: ClusterView): boolean {
-    return !this.#progress(cluster).read().gaps.every(isFinal);
+    return !this.#progress(cluster).read().gaps.every(isFinalGap);
   }
 
   #saw(cluster: ClusterView, nowUnixMs: number): void {
@@ -153,7 +153,7 @@ export class IncidentWatch {
       await earlier;
       signal.throwIfAborted();
       const observedSinceUnixMs = sight?.sinceUnixMs ?? Infinity;
-      const trend = await new RecordSearch(this.#parts, { cluster, observedSinceUnixMs, signal }).run();
+      const trend = await new FlightRecordSearch(this.#parts, { cluster, observedSinceUnixMs, signal }).run();
       if (!isUpToNow || trend === null || trend.usualMs === null) return;
       this.#trends.set(clusterId, trend);
       this.#progress(cluster).update({ usualMs: trend.usualMs });
@@ -178,6 +178,6 @@ export class IncidentWatch {
       notedAtUnixMs: clock(),
     } as const;
     if (period.fromUnixMs < period.toUnixMs) progress.update({ upToUnixMs: period.toUnixMs, gaps: [...gaps, gap] });
-    if (sight) sight.isCaughtUp = period.toUnixMs - sight.sinceUnixMs >= overlapOf(incidents.thresholds);
+    if (sight) sight.isCaughtUp = period.toUnixMs - sight.sinceUnixMs >= searchOverlapMs(incidents.thresholds);
   }
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import * as z from 'zod';
 import { FleetStore } from '../../state/store/store.ts';
-import { KeptIncidents } from './kept-incidents.ts';
+import { IncidentStore } from './kept-incidents.ts';
 
 test('a growth incident is stored with a kind that 0.4.0 can read, and is read back unchanged', () => {
   const folder = mkdtempSync(join(tmpdir(), 'incidents-'));
@@ -13,7 +13,7 @@ test('a growth incident is stored with a kind that 0.4.0 can read, and is read b
     store.close();
     rmSync(folder, { recursive: true });
   });
-  const incidents = new KeptIncidents(store);
+  const incidents = new IncidentStore(store);
   incidents.change((log) =>
     log.put({
       incidentId: 1,
@@ -34,5 +34,5 @@ test('a growth incident is stored with a kind that 0.4.0 can read, and is read b
     }),
   );
   expect(store.listDocuments('incident', z.object({ kind: z.string() }), 9)).toEqual([{ kind: 'alarm' }]);
-  expect(new KeptIncidents(store).list()).toEqual(incidents.list());
+  expect(new IncidentStore(store).list()).toEqual(incidents.list());
 });

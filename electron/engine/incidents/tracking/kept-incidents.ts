@@ -1,34 +1,34 @@
 /** The incidents and their thresholds in the fleet file, and which notifications were sent. */
-import { type Incident, type Thresholds, thresholdsSchema } from '../../../contract/incidents.ts';
+import { type Incident, type IncidentThresholds, incidentThresholdsSchema } from '../../../contract/incidents.ts';
 import { latest } from '../../state/basics/latest.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { IncidentLog } from './pure/incident-log.ts';
-import { type KeptSymptom, storedSymptomSchema, toStored } from './pure/kept-symptom.ts';
+import { type TrackedSymptom, storedSymptomSchema, toStoredSymptom } from './pure/kept-symptom.ts';
 import type { SymptomLog } from './pure/symptom-log.ts';
 
 const INCIDENT = 'incident';
 const THRESHOLDS = ['setting', 'incidentThresholds'] as const;
 
-export class KeptIncidents {
+export class IncidentStore {
   readonly #store: FleetStore;
   readonly #log: IncidentLog;
   readonly #listeners = new Listeners();
-  #saved: readonly KeptSymptom[];
-  #thresholds: Thresholds;
+  #saved: readonly TrackedSymptom[];
+  #thresholds: IncidentThresholds;
 
   constructor(store: FleetStore) {
     this.#store = store;
     this.#saved = store.listDocuments(INCIDENT, storedSymptomSchema, Number.POSITIVE_INFINITY);
     this.#log = new IncidentLog(this.#saved);
-    this.#thresholds = store.getDocument(...THRESHOLDS, thresholdsSchema) ?? thresholdsSchema.parse({});
+    this.#thresholds = store.getDocument(...THRESHOLDS, incidentThresholdsSchema) ?? incidentThresholdsSchema.parse({});
   }
 
-  get thresholds(): Thresholds {
+  get thresholds(): IncidentThresholds {
     return this.#thresholds;
   }
 
-  setThresholds(thresholds: Thresholds): Thresholds {
+  setThresholds(thresholds: IncidentThresholds): IncidentThresholds {
     this.#store.putDocument(...THRESHOLDS, thresholds);
     this.#thresholds = thresholds;
     return thresholds;
@@ -73,7 +73,8 @@ export class KeptIncidents {
     const before = new Map(this.#saved.map((symptom) => [symptom.incidentId, symptom]));
     for (const symptom of symptoms) {
       const { incidentId } = symptom;
-      if (before.get(incidentId) !== symptom) this.#store.putDocument(INCIDENT, String(incidentId), toStored(symptom));
+      if (before.get(incidentId) !== symptom)
+        this.#store.putDocument(INCIDENT, String(incidentId), toStoredSymptom(symptom));
       before.delete(incidentId);
     }
     for (const incidentId of before.keys()) this.#store.removeDocument(INCIDENT, String(incidentId));

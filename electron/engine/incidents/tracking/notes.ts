@@ -1,15 +1,20 @@
 /** Notes that operators put on moments of a cluster. They are kept in the fleet file. */
 import { randomUUID } from 'node:crypto';
-import { type ClusterPeriod, MOST_HAPPENINGS, type Note, noteSchema } from '../../../contract/incidents.ts';
-import { loginHere } from '../../state/audit/this-console.ts';
+import {
+  type ClusterPeriod,
+  MAX_ACTIVITY_ITEMS,
+  type IncidentNote,
+  incidentNoteSchema,
+} from '../../../contract/incidents.ts';
+import { localUserAtHost } from '../../state/audit/this-console.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
 const NOTE = 'note';
 
 /** Throws FailureError `notFound`. */
-export function addNote(store: FleetStore, given: Omit<Note, 'noteId' | 'who'>): Note {
+export function addNote(store: FleetStore, given: Omit<IncidentNote, 'noteId' | 'who'>): IncidentNote {
   store.cluster(given.clusterId);
-  const note = { ...given, noteId: randomUUID(), who: loginHere() };
+  const note = { ...given, noteId: randomUUID(), who: localUserAtHost() };
   store.putDocument(NOTE, note.noteId, note);
   return note;
 }
@@ -19,9 +24,10 @@ export function removeNote(store: FleetStore, noteId: string): void {
 }
 
 /** Oldest first. */
-export function notesIn(store: FleetStore, { clusterId, fromUnixMs, toUnixMs }: ClusterPeriod): Note[] {
-  const isIn = (note: Note) => note.clusterId === clusterId && note.atUnixMs >= fromUnixMs && note.atUnixMs <= toUnixMs;
+export function notesIn(store: FleetStore, { clusterId, fromUnixMs, toUnixMs }: ClusterPeriod): IncidentNote[] {
+  const isIn = (note: IncidentNote) =>
+    note.clusterId === clusterId && note.atUnixMs >= fromUnixMs && note.atUnixMs <= toUnixMs;
   return store
-    .findDocuments({ kind: NOTE, schema: noteSchema, limit: MOST_HAPPENINGS }, isIn)
+    .findDocuments({ kind: NOTE, schema: incidentNoteSchema, limit: MAX_ACTIVITY_ITEMS }, isIn)
     .sort((a, b) => a.atUnixMs - b.atUnixMs);
 }

@@ -3,7 +3,7 @@ import { MAX_PAGE_LINES } from '../../../../cluster-node/shared/contract/calls/l
 import type { ClusterPeriod, PeriodJournal } from '../../../contract/incidents.ts';
 import type { JournalEntry } from '../../../contract/journal.ts';
 import { mergeEntries } from '../../monitoring/journal/merge.ts';
-import { type JournalParts, type LogSource, readSource, sourcesOf } from '../../monitoring/journal/source.ts';
+import { type JournalParts, type LogSource, readLogSource, logSourcesOf } from '../../monitoring/journal/source.ts';
 
 /** Most periods have few lines, so the first page is short. */
 const FIRST_LINES = 200;
@@ -14,8 +14,8 @@ export async function periodJournal(parts: JournalParts, period: ClusterPeriod):
   const members = parts.store.listMembers(clusterId);
   const hostIds = [...new Set(members.map(({ hostId }) => hostId))];
   const sources = [
-    ...sourcesOf(parts, { kind: 'cluster', clusterId }),
-    ...hostIds.flatMap((hostId) => sourcesOf(parts, { kind: 'host', hostId })),
+    ...logSourcesOf(parts, { kind: 'cluster', clusterId }),
+    ...hostIds.flatMap((hostId) => logSourcesOf(parts, { kind: 'host', hostId })),
   ];
   const read = await Promise.all(
     sources.map(async (source) => {
@@ -33,7 +33,7 @@ async function linesOf(source: LogSource, { fromUnixMs, toUnixMs }: ClusterPerio
     const last = entries.at(-1);
     const from = { atUnixMs: fromUnixMs, positions: last ? { [source.sourceId]: last.position } : {} };
     const lines = last ? Math.min(MAX_PAGE_LINES, LINES_A_SOURCE - entries.length) : FIRST_LINES;
-    const page = await readSource(source, { from, take: 'after', lines }, clock);
+    const page = await readLogSource(source, { from, take: 'after', lines }, clock);
     const within = page.entries.filter(({ atUnixMs }) => atUnixMs <= toUnixMs);
     entries.push(...within);
     if (within.length === 0 || within.length < page.entries.length)

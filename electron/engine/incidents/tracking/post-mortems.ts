@@ -4,14 +4,25 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
-import { type Explanation, type Facts, type PostMortem, postMortemSchema } from '../../../contract/causes.ts';
+import {
+  type IncidentExplanation,
+  type IncidentFacts,
+  type PostMortem,
+  postMortemSchema,
+} from '../../../contract/causes.ts';
 import { downsample } from '../../../contract/downsample.ts';
-import { type ClusterPeriod, hasCause, type Incident, MARGIN_MS, periodAround } from '../../../contract/incidents.ts';
+import {
+  type ClusterPeriod,
+  hasCause,
+  type Incident,
+  INCIDENT_MARGIN_MS,
+  periodAround,
+} from '../../../contract/incidents.ts';
 import { splitSeriesKey } from '../../../contract/metrics.ts';
-import { contains, endingAt, widened } from '../../../shared/periods.ts';
-import { framesOf } from '../../monitoring/recordings/frames.ts';
-import { layoutOf } from '../../monitoring/telemetry/rings/row-layout.ts';
-import { explain } from '../causes/explain.ts';
+import { periodContains, periodEndingAt, widenPeriod } from '../../../shared/periods.ts';
+import { metricFramesOf } from '../../monitoring/recordings/frames.ts';
+import { rowLayoutOf } from '../../monitoring/telemetry/rings/row-layout.ts';
+import { explainIncident } from '../causes/explain.ts';
 import { ANY_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
 import type { IncidentParts } from './happenings.ts';
 
@@ -42,7 +53,7 @@ const CLOSING_MS = 1500;
 
 export interface PostMortemParts extends Pick<IncidentParts, 'store' | 'clock' | 'log'> {
   readonly incidents: Pick<IncidentParts['incidents'], 'list'>;
-  readonly gather: (period: ClusterPeriod) => Promise<Facts>;
+  readonly gather: (period: ClusterPeriod) => Promise<IncidentFacts>;
   readonly isReachable: (hostId: string) => boolean;
   /** Incidents of other clusters are left for a later engine to store. Default: all are monitored. */
   readonly isMonitored?: (clusterId: string | undefined) => boolean;
@@ -108,7 +119,7 @@ export class PostMortems {
         continue;
       if (this.#parts.isMonitored?.(this.#clusterOf(incident)) === false) continue;
       // A crash loop changes its incident every few seconds.
-      if (this.#bases.has(incidentId) && clock() < endedAtUnixMs + MARGIN_MS) continue;
+      if (this.#bases.has(incidentId) && clock() < endedAtUnixMs + INCIDENT_MARGIN_MS) continue;
       await this.#renew(incident).catch((err: unknown) => this.#warn(err));
       if (this.#isDue(incident)) this.#retryAtUnixMs.set(incidentId, clock() + RETRY_MS);
     }
@@ -121,7 +132,7 @@ export class PostMortems {
   #isDue({ incidentId, beganAtUnixMs, endedAtUnixMs }: Incident): boolean {
     const basis = this.#bases.get(incidentId);
     if (basis?.fromUnixMs !== beganAtUnixMs || basis.toUnixMs !== endedAtUnixMs) return true;
-    const completeAtUnixMs = basis.toUnixMs + MARGIN_MS;
+    const completeAtUnixMs = basis.toUnixMs + INCIDENT_MARGIN_MS;
     const lacksRecovery = basis.readAtUnixMs < completeAtUnixMs && this.#parts.clock() >= completeAtUnixMs;
     return lacksRecovery || basis.unreadHostIds.some(this.#parts.isReachable);
   }
@@ -142,14 +153,14 @@ export class PostMortems {
     const gathered = await gather({ clusterId, ...periodAround(incident, readAtUnixMs, incidents.list()) });
     // Other incidents of that time have post-mortems of their own.
     const facts = { ...gathered, incidents: [incident] };
-    const explanation = explain(
+    const explanation = explainIncident(
       facts,
       ANY_TIME_ZONE,
       toUnixMs === null ? undefined : { fromUnixMs, toUnixMs, crashes: incident.crashes },
     );
     const postMortem = { explanation, history: evidenceSeries(facts, explanation) };
     if (toUnixMs === null || this.#isClosed) return postMortem;
-    const near = widened({ fromUnixMs, toUnixMs }, MARGIN_MS);
+    const near = widenPeriod({ fromUnixMs, toUnixMs }, INCIDENT_MARGIN_MS);
     const basis: Basis = {
       incidentId,
       fromUnixMs,
@@ -158,7 +169,7 @@ export class PostMortems {
       samples: Object.fromEntries(
         facts.nodes.map(({ nodeId, samples }) => [
           nodeId,
-          samples.filter(({ atUnixMs }) => contains(near, endingAt(atUnixMs, 0))).length,
+          samples.filter(({ atUnixMs }) => periodContains(near, periodEndingAt(atUnixMs, 0))).length,
         ]),
       ),
       unreadHostIds: facts.nodes.flatMap(({ problem, isRemoved, hostId }) =>
@@ -185,7 +196,9 @@ export class PostMortems {
 
 /** An incident whose times have changed a lot needs a new post-mortem, whatever that rests on. */
 function losesEvidence(before: Basis, now: Basis): boolean {
-  const isSame = contains(widened(before, MARGIN_MS), now) && contains(widened(now, MARGIN_MS), before);
+  const isSame =
+    periodContains(widenPeriod(before, INCIDENT_MARGIN_MS), now) &&
+    periodContains(widenPeriod(now, INCIDENT_MARGIN_MS), before);
   return (
     isSame &&
     Object.entries(before.samples).some(([nodeId, count]) => (now.samples[nodeId] ?? 0) < count * SAME_SAMPLES_RATIO)
@@ -193,7 +206,7 @@ function losesEvidence(before: Basis, now: Basis): boolean {
 }
 
 /** The series that an explanation's charts need. They come from the flight records, because the history thins out. */
-function evidenceSeries(facts: Facts, { report, causes }: Explanation): PostMortem['history'] {
+function evidenceSeries(facts: IncidentFacts, { report, causes }: IncidentExplanation): PostMortem['history'] {
   const { clusterId, nodes, fromUnixMs, toUnixMs } = facts;
   const linked = causes.flatMap(({ evidence }) =>
     evidence.flatMap(({ link }) => (link.kind === 'chart' ? link.keys : [])),
@@ -206,14 +219,14 @@ function evidenceSeries(facts: Facts, { report, causes }: Explanation): PostMort
   ]);
   const cluster = { clusterId, voters: nodes.map(({ memberSlot }) => memberSlot) };
   const stepMs = 1000 * Math.max(1, Math.ceil((toUnixMs - fromUnixMs) / MAX_FINE_MS));
-  const frames = [...framesOf(cluster, nodes, { stepMs })].filter(
+  const frames = [...metricFramesOf(cluster, nodes, { stepMs })].filter(
     ({ atUnixMs }) => atUnixMs >= fromUnixMs && atUnixMs <= toUnixMs,
   );
   const series = new Map<string, Float64Array>();
   for (const [at, { rows }] of frames.entries())
     for (const { subject, kind, values } of rows)
       for (const metric of wanted) {
-        const value = values[layoutOf(kind).indexOf(metric)] ?? Number.NaN;
+        const value = values[rowLayoutOf(kind).indexOf(metric)] ?? Number.NaN;
         if (Number.isNaN(value)) continue;
         const key = `${subject}/${metric}`;
         const column = series.get(key) ?? new Float64Array(frames.length).fill(Number.NaN);

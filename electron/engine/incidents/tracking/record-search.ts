@@ -3,29 +3,35 @@
  * and only the windows around those times are read and replayed. An interrupted search continues where it stopped.
  */
 import { ClusterTrend } from '../../../../cluster-node/shared/judgement/cluster-trend.ts';
-import type { Facts } from '../../../contract/causes.ts';
-import type { Thresholds } from '../../../contract/incidents.ts';
+import type { IncidentFacts } from '../../../contract/causes.ts';
+import type { IncidentThresholds } from '../../../contract/incidents.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import type { Period } from '../../../contract/period.ts';
-import { clipped, union } from '../../../shared/periods.ts';
+import { clipPeriods, mergePeriods } from '../../../shared/periods.ts';
 import { median } from '../../../shared/statistics.ts';
-import { type NodeSurvey, surveyRecords } from '../../monitoring/recordings/surveys.ts';
-import { endOf } from '../../state/audit/pure/cluster-log.ts';
+import { type NodeRecordSummary, summarizeFlightRecords } from '../../monitoring/recordings/surveys.ts';
+import { operationEndTime } from '../../state/audit/pure/cluster-log.ts';
 import { gatherFacts } from '../causes/causes.ts';
 import type { IncidentParts } from './happenings.ts';
-import { STEP_MS } from './pure/node-player.ts';
-import { deadlinesOf } from './pure/planned.ts';
-import { replay } from './pure/replay.ts';
-import { batchesOf, SETUP_MS, type Search, unrecordedIn, windowsOf } from './pure/search-plan.ts';
+import { REPLAY_STEP_MS } from './pure/node-player.ts';
+import { graceDeadlinesOf } from './pure/planned.ts';
+import { replaySymptoms } from './pure/replay.ts';
+import {
+  searchBatchesOf,
+  CLUSTER_SETUP_MS,
+  type IncidentSearch,
+  unrecordedPeriods,
+  searchWindowsOf,
+} from './pure/search-plan.ts';
 import { SymptomLog } from './pure/symptom-log.ts';
-import { isFinal, type SearchGap, SearchProgress } from './search-progress.ts';
+import { isFinalGap, type SearchGap, SearchProgress } from './search-progress.ts';
 
 /** The newest seconds are not recorded yet. */
 export const RECORDER_LAG_MS = 2000;
 const MIN_BASELINE_SAMPLES = 10;
 
 /** Searches overlap. Otherwise a problem on their boundary could be too short for an incident in either search. */
-export const overlapOf = ({ lastsSeconds }: Thresholds) => lastsSeconds * 1000 + RECORDER_LAG_MS;
+export const searchOverlapMs = ({ lastsSeconds }: IncidentThresholds) => lastsSeconds * 1000 + RECORDER_LAG_MS;
 
 interface SearchOptions {
   readonly cluster: ClusterView;
@@ -35,7 +41,7 @@ interface SearchOptions {
 }
 
 /** Use one instance for each run. */
-export class RecordSearch {
+export class FlightRecordSearch {
   readonly #parts: IncidentParts;
   readonly #options: SearchOptions;
   readonly #progress: SearchProgress;
@@ -55,8 +61,8 @@ export class RecordSearch {
   async run(): Promise<ClusterTrend | null> {
     const { store, agents } = this.#parts;
     const isAway = (nodeId = '') => agents.stateOf(store.getMember(nodeId)?.hostId ?? '')?.kind === 'lost';
-    const due = this.#progress.read().gaps.filter((gap) => !isFinal(gap) && !isAway(gap.nodeId));
-    for (const gap of union(due).reverse()) await this.#search(gap);
+    const due = this.#progress.read().gaps.filter((gap) => !isFinalGap(gap) && !isAway(gap.nodeId));
+    for (const gap of mergePeriods(due).reverse()) await this.#search(gap);
     return this.#newestTrend;
   }
 
@@ -65,23 +71,28 @@ export class RecordSearch {
     const { cluster, observedSinceUnixMs, signal } = this.#options;
     const { clusterId, createdAtUnixMs } = cluster;
     const { thresholds } = incidents;
-    const overlapMs = 2 * overlapOf(thresholds);
+    const overlapMs = 2 * searchOverlapMs(thresholds);
     const period = {
       fromUnixMs:
-        gap.fromUnixMs - overlapMs < createdAtUnixMs + SETUP_MS ? createdAtUnixMs : gap.fromUnixMs - overlapMs,
+        gap.fromUnixMs - overlapMs < createdAtUnixMs + CLUSTER_SETUP_MS ? createdAtUnixMs : gap.fromUnixMs - overlapMs,
       toUnixMs: Math.min(gap.toUnixMs + overlapMs, clock() - RECORDER_LAG_MS),
     };
-    const [surveys] = await Promise.all([surveyRecords(this.#parts, clusterId, period), audit.refresh(clusterId)]);
+    const [surveys] = await Promise.all([
+      summarizeFlightRecords(this.#parts, clusterId, period),
+      audit.refresh(clusterId),
+    ]);
     signal.throwIfAborted();
     for (const { nodeId, problem } of surveys) if (problem !== null) this.#problems.set(nodeId, problem);
-    const deadlines = audit.logs.operations(clusterId).flatMap((one) => deadlinesOf(one.kind, endOf(one, clock())));
+    const deadlines = audit.logs
+      .operations(clusterId)
+      .flatMap((one) => graceDeadlinesOf(one.kind, operationEndTime(one, clock())));
     const search = { period, surveys, createdAtUnixMs, thresholds, deadlines };
     let { toUnixMs } = gap;
-    for (const windows of batchesOf(windowsOf(search), overlapMs)) {
+    for (const windows of searchBatchesOf(searchWindowsOf(search), overlapMs)) {
       const { symptoms } = await this.#replay(windows, period);
       incidents.change((kept) => kept.merge(symptoms, Math.min(observedSinceUnixMs, period.toUnixMs)));
       const done = { fromUnixMs: Math.max(gap.fromUnixMs, windows[0]?.fromUnixMs ?? 0), toUnixMs };
-      this.#progress.noteSearched(done, clipped(this.#gapsIn(search, surveys), done));
+      this.#progress.noteSearched(done, clipPeriods(this.#gapsIn(search, surveys), done));
       toUnixMs = done.fromUnixMs;
     }
   }
@@ -95,22 +106,22 @@ export class RecordSearch {
     let trend = new ClusterTrend(this.#progress.read().usualMs);
     for (const [at, window] of windows.entries()) {
       const continues = windows[at - 1]?.toUnixMs === window.fromUnixMs;
-      const fromUnixMs = window.fromUnixMs + (continues ? STEP_MS : 0);
+      const fromUnixMs = window.fromUnixMs + (continues ? REPLAY_STEP_MS : 0);
       const facts = await gatherFacts(this.#parts, { clusterId: cluster.clusterId, ...window, fromUnixMs }, reading);
       signal.throwIfAborted();
       if (!continues && (fromUnixMs > whole.fromUnixMs || trend.usualMs === null))
         trend = new ClusterTrend(usualBefore(facts) ?? trend.usualMs);
       this.#formerMemberUnixMs = Math.max(this.#formerMemberUnixMs, lastSignOfFormerMember(facts));
-      replay({ facts, cluster, trend, thresholds, log });
+      replaySymptoms({ facts, cluster, trend, thresholds, log });
     }
     this.#newestTrend ??= trend;
     return log;
   }
 
-  #gapsIn(search: Search, surveys: readonly NodeSurvey[]): SearchGap[] {
+  #gapsIn(search: IncidentSearch, surveys: readonly NodeRecordSummary[]): SearchGap[] {
     const gapsOf = (periods: readonly Period[], why: Pick<SearchGap, 'reason' | 'text' | 'nodeId'>) =>
       periods.map((period) => ({ ...period, ...why, notedAtUnixMs: this.#parts.clock() }));
-    const unrecorded = unrecordedIn(search, this.#options.cluster.quorum.size);
+    const unrecorded = unrecordedPeriods(search, this.#options.cluster.quorum.size);
     return [
       ...surveys.flatMap((survey) => {
         const { nodeId, name } = survey;
@@ -124,7 +135,7 @@ export class RecordSearch {
           ? [{ fromUnixMs: 0, toUnixMs: survey.recorded[0]?.fromUnixMs ?? Infinity }]
           : [];
         const recorded = [...survey.recorded, ...unrecorded, ...beforeJoining];
-        return gapsOf(unrecordedIn({ ...search, surveys: [{ ...survey, recorded }] }, 1), {
+        return gapsOf(unrecordedPeriods({ ...search, surveys: [{ ...survey, recorded }] }, 1), {
           reason: 'noRecord',
           nodeId,
           text: `${name} has no flight record for this period.`,
@@ -138,7 +149,7 @@ export class RecordSearch {
         reason: 'removed',
         text: 'A node was removed before its flight record was searched. Brief crashes of that node may be missing.',
       }),
-      ...gapsOf(union(surveys.flatMap(({ summarized }) => summarized)), {
+      ...gapsOf(mergePeriods(surveys.flatMap(({ summarized }) => summarized)), {
         reason: 'summarized',
         text: 'A node noticed something unusual, but has only coarse samples left. Short incidents may be missing.',
       }),
@@ -147,7 +158,7 @@ export class RecordSearch {
 }
 
 /** 0: the records name only present members. */
-function lastSignOfFormerMember({ nodes }: Facts): number {
+function lastSignOfFormerMember({ nodes }: IncidentFacts): number {
   const isFormer = (peer: { memberSlot: number }) => !nodes.some(({ memberSlot }) => memberSlot === peer.memberSlot);
   return Math.max(
     0,
@@ -156,7 +167,7 @@ function lastSignOfFormerMember({ nodes }: Facts): number {
 }
 
 /** The usual latency of the slowest node in the minutes before the period. null: there were too few writes. */
-function usualBefore({ nodes, fromUnixMs }: Facts): number | null {
+function usualBefore({ nodes, fromUnixMs }: IncidentFacts): number | null {
   const usual = nodes.flatMap(({ samples }) => {
     const calm = samples.filter((one) => one.atUnixMs < fromUnixMs && !one.transitions && one.commitP99Ms !== null);
     return calm.length < MIN_BASELINE_SAMPLES ? [] : (median(calm, ({ commitP99Ms }) => commitP99Ms) ?? []);

@@ -1,13 +1,13 @@
 /** Stores up to when a cluster was observed or searched for incidents, and which earlier periods were left out. */
 import * as z from 'zod';
-import { unsearchedSchema } from '../../../contract/incidents.ts';
+import { unsearchedPeriodSchema } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
-import { union, without } from '../../../shared/periods.ts';
+import { mergePeriods, subtractPeriod } from '../../../shared/periods.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
 const SEARCHED = 'incidentsSearched';
 
-const gapSchema = unsearchedSchema.omit({ clusterId: true }).extend({
+const gapSchema = unsearchedPeriodSchema.omit({ clusterId: true }).extend({
   /** If one node's record is lacking. An `unreadable` period is searched again when that node's host answers. */
   nodeId: z.string().optional(),
   notedAtUnixMs: z.number(),
@@ -31,7 +31,7 @@ const REPORTED_MS = 30 * 24 * 3_600_000;
 /** If there are more gaps with the same reason, the closest are joined. */
 const MAX_SIMILAR_GAPS = 5;
 
-export const isFinal = ({ reason }: SearchGap) => reason !== 'pending' && reason !== 'unreadable';
+export const isFinalGap = ({ reason }: SearchGap) => reason !== 'pending' && reason !== 'unreadable';
 
 export class SearchProgress {
   readonly #store: Pick<FleetStore, 'getDocument' | 'putDocument' | 'getCluster'>;
@@ -59,7 +59,7 @@ export class SearchProgress {
   update(changes: Partial<Progress>): void {
     const progress = { ...this.read(), ...changes };
     const current = progress.gaps.filter(
-      (gap) => !isFinal(gap) || progress.upToUnixMs - gap.notedAtUnixMs < REPORTED_MS,
+      (gap) => !isFinalGap(gap) || progress.upToUnixMs - gap.notedAtUnixMs < REPORTED_MS,
     );
     const gaps = [...Map.groupBy(current, ({ reason, nodeId }) => `${reason} ${nodeId}`).values()]
       .flatMap((similar) => joined(similar))
@@ -69,12 +69,12 @@ export class SearchProgress {
 
   /** Replaces the gaps within a period that has just been searched. */
   noteSearched(period: Period, gaps: readonly SearchGap[]): void {
-    this.update({ gaps: [...without(this.read().gaps, period), ...gaps] });
+    this.update({ gaps: [...subtractPeriod(this.read().gaps, period), ...gaps] });
   }
 }
 
 function joined(similar: readonly SearchGap[], gapMs = 1000): SearchGap[] {
-  const periods = union(similar, gapMs);
+  const periods = mergePeriods(similar, gapMs);
   if (periods.length > MAX_SIMILAR_GAPS) return joined(similar, 2 * gapMs);
   return periods.map((period) => ({
     ...similar

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import type { HeldSlot } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
-import type { HistoryQuestion } from '../../../contract/history.ts';
+import type { StoredSlot } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import type { HistoryQuery } from '../../../contract/history.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { NodeObservation } from '../status/observed-cluster.ts';
-import { History } from '../telemetry/history.ts';
+import { MetricHistory } from '../telemetry/history.ts';
 import { queryHistory } from '../telemetry/query.ts';
-import { Frame } from '../telemetry/rings/frame.ts';
-import { type AcceptorsParts, askSlotRows, decidedWhen } from './acceptors.ts';
+import { MetricFrame } from '../telemetry/rings/frame.ts';
+import { type AcceptorsParts, fetchSlotRows, estimateDecisionTime } from './acceptors.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -36,7 +36,14 @@ function acceptors(silentForMs: number): AcceptorsParts {
     },
     slots: Array.from(
       { length: 9 },
-      (_, at): HeldSlot => ({ slot: at + 1, state: 'value', ballot: 1025, digest: at, kind: 'command', valueBytes: 3 }),
+      (_, at): StoredSlot => ({
+        slot: at + 1,
+        state: 'value',
+        ballot: 1025,
+        digest: at,
+        kind: 'command',
+        valueBytes: 3,
+      }),
     ).filter(({ slot }) => slot >= fromSlot && slot <= upToSlot),
   });
   const call = (
@@ -57,10 +64,10 @@ function acceptors(silentForMs: number): AcceptorsParts {
 }
 
 test('who hangs is unknown with the reason once the time is over, and holds nobody up for longer', async () => {
-  const asked = askSlotRows(acceptors(800), { clusterId: 'c-test0001', fromSlot: 8, count: 3 });
+  const asked = fetchSlotRows(acceptors(800), { clusterId: 'c-test0001', fromSlot: 8, count: 3 });
   await vi.advanceTimersByTimeAsync(3000);
-  const { acceptors: told, rows } = await asked;
-  expect(told.map(({ name, reason }) => [name, reason])).toEqual([
+  const { acceptors: reported, rows } = await asked;
+  expect(reported.map(({ name, reason }) => [name, reason])).toEqual([
     ['node-1', null],
     ['node-2', null],
     ['node-3', 'no response within 3 s'],
@@ -74,45 +81,45 @@ test('who hangs is unknown with the reason once the time is over, and holds nobo
 });
 
 test('the newest slots end with the last that anybody has; who was silent before is waited for only a moment', async () => {
-  const asked = askSlotRows(acceptors(4000), { clusterId: 'c-test0001', fromSlot: null, count: 4 });
+  const asked = fetchSlotRows(acceptors(4000), { clusterId: 'c-test0001', fromSlot: null, count: 4 });
   await vi.advanceTimersByTimeAsync(500);
   expect((await asked).rows.map(({ slot }) => slot)).toEqual([6, 7, 8, 9]);
 });
 
-describe('decidedWhen', () => {
+describe('estimateDecisionTime', () => {
   const nodeIds = ['n-test0001', 'n-test0002'];
   const START = 1_800_000_000_000;
 
   /** History with fifty minutes of samples. `decided` returns how far each node was at a second. null: no sample. */
   function historyOf(decided: (second: number) => readonly [number | null, number | null]) {
-    const history = new History();
+    const history = new MetricHistory();
     for (let second = 0; second < 3000; second++) {
-      const frame = new Frame(START + second * 1000);
+      const frame = new MetricFrame(START + second * 1000);
       for (const [at, decidedUpTo] of decided(second).entries()) frame.put(nodeIds[at] as string, { decidedUpTo });
       history.append(frame);
     }
-    return { query: (question: HistoryQuestion) => queryHistory(history, question, START + 3_000_000) };
+    return { query: (question: HistoryQuery) => queryHistory(history, question, START + 3_000_000) };
   }
 
   test('is found to the second in what is kept by the second', async () => {
     const log = historyOf((second) => [100 * second, second < 700 ? null : 100 * second - 30]);
-    const at = (slot: number) => decidedWhen(log, { slot, nodeIds, nowUnixMs: START + 3_000_000 });
+    const at = (slot: number) => estimateDecisionTime(log, { slot, nodeIds, nowUnixMs: START + 3_000_000 });
     expect(await at(123_450)).toEqual({ afterUnixMs: START + 1_234_000, byUnixMs: START + 1_235_000 });
     expect(await at(100)).toEqual({ afterUnixMs: START, byUnixMs: START + 1000 });
   });
 
   test('what was decided before the first sample has no lower bound; what no sample has yet came after the last', async () => {
     const log = historyOf((second) => [5000 + second, null]);
-    const at = (slot: number) => decidedWhen(log, { slot, nodeIds, nowUnixMs: START + 3_000_000 });
+    const at = (slot: number) => estimateDecisionTime(log, { slot, nodeIds, nowUnixMs: START + 3_000_000 });
     expect(await at(17)).toMatchObject({ afterUnixMs: null });
     expect(await at(9_999_999)).toEqual({ afterUnixMs: START + 2_999_000, byUnixMs: START + 3_000_000 });
     const silent = historyOf(() => [null, null]);
-    expect(await decidedWhen(silent, { slot: 17, nodeIds, nowUnixMs: START + 3_000_000 })).toBeNull();
+    expect(await estimateDecisionTime(silent, { slot: 17, nodeIds, nowUnixMs: START + 3_000_000 })).toBeNull();
   });
 
   test('a period without samples makes the answer as wide as it is', async () => {
     const log = historyOf((second) => (second > 500 && second < 900 ? [null, null] : [second, null]));
-    expect(await decidedWhen(log, { slot: 600, nodeIds, nowUnixMs: START + 3_000_000 })).toEqual({
+    expect(await estimateDecisionTime(log, { slot: 600, nodeIds, nowUnixMs: START + 3_000_000 })).toEqual({
       afterUnixMs: START + 500_000,
       byUnixMs: START + 900_000,
     });

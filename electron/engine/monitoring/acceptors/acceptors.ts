@@ -5,14 +5,14 @@
 import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
 import type { SlotWindow } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HistoryBatch, HistoryQuestion } from '../../../contract/history.ts';
+import type { HistoryBatch, HistoryQuery } from '../../../contract/history.ts';
 import type { Period } from '../../../contract/period.ts';
 import { seriesKey } from '../../../contract/series.ts';
-import type { AcceptorView, SlotDetail, SlotQuestion, SlotRow, SlotRows } from '../../../contract/slots.ts';
-import type { Agents } from '../../hosts/agents/agents.ts';
+import type { AcceptorView, SlotDetail, SlotQuery, SlotRow, SlotRows } from '../../../contract/slots.ts';
+import type { AgentPool } from '../../hosts/agents/agents.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { Observations } from '../telemetry/observations.ts';
+import type { ObservationStore } from '../telemetry/observations.ts';
 import { type AcceptorAnswer, slotRows } from './pure/slot-rows.ts';
 
 /** Timeout for a node. A healthy one answers within milliseconds. */
@@ -24,19 +24,19 @@ const PATIENCE_MS = 3000;
 const SILENT_AFTER_MS = 3000;
 const PATIENCE_WITH_SILENT_MS = 500;
 /** Most requested slots are recent, and the last hour is stored second by second. */
-const LOOKED_BACK_MS = [3600 * 1000, 14 * 24 * 3600 * 1000];
+const LOOKBACK_MS = [3600 * 1000, 14 * 24 * 3600 * 1000];
 const POINTS = 600;
 const SAMPLE_MS = 1000;
 
 export interface AcceptorsParts {
-  readonly agents: Pick<Agents, 'call'>;
+  readonly agents: Pick<AgentPool, 'call'>;
   readonly store: Pick<FleetStore, 'listMembers'>;
-  readonly observations: Pick<Observations, 'node'>;
+  readonly observations: Pick<ObservationStore, 'node'>;
   readonly history: HistorySource;
   readonly clock: () => number;
 }
 
-export async function askSlotRows(parts: AcceptorsParts, { clusterId, ...window }: SlotQuestion): Promise<SlotRows> {
+export async function fetchSlotRows(parts: AcceptorsParts, { clusterId, ...window }: SlotQuery): Promise<SlotRows> {
   const answers = await askAll(parts, clusterId, window);
   const acceptors = answers.map(({ acceptor }) => acceptor);
   // Members that are behind have already returned everything they hold of these slots.
@@ -46,16 +46,18 @@ export async function askSlotRows(parts: AcceptorsParts, { clusterId, ...window 
 }
 
 /** One slot with its value and when it was decided. The value comes from the first member that has all of it. */
-export async function askSlotDetail(
+export async function fetchSlotDetail(
   parts: AcceptorsParts,
   { clusterId, slot }: { readonly clusterId: string; readonly slot: number },
 ): Promise<SlotDetail> {
-  const { atUnixMs, acceptors, rows } = await askSlotRows(parts, { clusterId, fromSlot: slot, count: 1 });
+  const { atUnixMs, acceptors, rows } = await fetchSlotRows(parts, { clusterId, fromSlot: slot, count: 1 });
   const row = rows[0] as SlotRow;
   const nodeIds = acceptors.map(({ nodeId }) => nodeId);
   const [value, decidedBetween] = await Promise.all([
     valueIn(parts, clusterId, row),
-    row.judgement.state === 'chosen' ? decidedWhen(parts.history, { slot, nodeIds, nowUnixMs: atUnixMs }) : null,
+    row.judgement.state === 'chosen'
+      ? estimateDecisionTime(parts.history, { slot, nodeIds, nowUnixMs: atUnixMs })
+      : null,
   ]);
   return { atUnixMs, acceptors, row, ...value, decidedBetween };
 }
@@ -135,10 +137,10 @@ async function ask<C extends AgentCall>(
 }
 
 interface HistorySource {
-  readonly query: (question: HistoryQuestion) => Promise<HistoryBatch>;
+  readonly query: (question: HistoryQuery) => Promise<HistoryBatch>;
 }
 
-type DecidedBetween = NonNullable<SlotDetail['decidedBetween']>;
+type DecisionTimeRange = NonNullable<SlotDetail['decidedBetween']>;
 
 /** The highest decided slot of all nodes at each point in time. -1: no sample. */
 type HowFar = (period: Period) => Promise<readonly { readonly atUnixMs: number; readonly decidedUpTo: number }[]>;
@@ -149,10 +151,10 @@ type HowFar = (period: Period) => Promise<readonly { readonly atUnixMs: number; 
  * begins with few points over the whole history and narrows down.
  * For a slot that is already decided. null: there are no samples of these nodes.
  */
-export async function decidedWhen(
+export async function estimateDecisionTime(
   history: HistorySource,
   about: { readonly slot: number; readonly nodeIds: readonly string[]; readonly nowUnixMs: number },
-): Promise<DecidedBetween | null> {
+): Promise<DecisionTimeRange | null> {
   const { slot, nodeIds, nowUnixMs } = about;
   const keys = nodeIds.map((nodeId) => seriesKey(nodeId, 'decidedUpTo'));
   const howFar: HowFar = async (period) => {
@@ -163,16 +165,16 @@ export async function decidedWhen(
       decidedUpTo: Math.max(...keys.map((key) => series[key]?.[at] ?? -1)),
     }));
   };
-  let found: DecidedBetween | null = null;
-  for (const backMs of LOOKED_BACK_MS) {
+  let found: DecisionTimeRange | null = null;
+  for (const backMs of LOOKBACK_MS) {
     found = await closeIn(howFar, slot, { fromUnixMs: nowUnixMs - backMs, toUnixMs: nowUnixMs });
     if (found === null || found.afterUnixMs !== null) return found;
   }
   return found;
 }
 
-async function closeIn(howFar: HowFar, slot: number, whole: Period): Promise<DecidedBetween | null> {
-  let found: DecidedBetween | null = null;
+async function closeIn(howFar: HowFar, slot: number, whole: Period): Promise<DecisionTimeRange | null> {
+  let found: DecisionTimeRange | null = null;
   for (let period = whole; ; ) {
     const rows = await howFar(period);
     const at = rows.findIndex(({ decidedUpTo }) => decidedUpTo >= slot);

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { mapFigures, nodeFigures } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import type { Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { mapMetrics, nodeMetricAggregations } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { ClientTraffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
-import { firstOf, trafficTables } from '../../../shared/client-tables.ts';
+import { topTrafficRows, trafficTables } from '../../../shared/client-tables.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
-import type { Agents } from '../../hosts/agents/agents.ts';
+import type { AgentPool } from '../../hosts/agents/agents.ts';
 import { withoutKeyNames } from '../../incidents/bundles/pure/key-names.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { type ClientListsParts, clientTraffic, prefixSizes } from './client-lists.ts';
@@ -20,7 +20,7 @@ const members = [1, 2, 3].map((slot) => ({
 }));
 const client = { address: '10.0.0.7', certificate: 'api', user: null };
 
-function trafficAt(atUnixMs: number, tookMs = 5): Traffic {
+function trafficAt(atUnixMs: number, tookMs = 5): ClientTraffic {
   const usage = { calls: { ok: 10, overloaded: 2 }, receivedBytes: 100, sentBytes: 1024 };
   const about = { method: 'KV/Range', prefix: '/secret/plans/' };
   const request = { ...about, agoMs: 1000, client, outcome: 'ok', tookMs, receivedBytes: 10, sentBytes: 500 } as const;
@@ -36,8 +36,14 @@ function trafficAt(atUnixMs: number, tookMs = 5): Traffic {
   };
 }
 
-function recording(at: number, traffic: Traffic[], okCalls: number | null = 10): NodeRecording {
-  const sample = { atUnixMs: 500_000, spanMs: 1000, ...mapFigures(nodeFigures, () => null), okCalls, peers: [] };
+function recording(at: number, traffic: ClientTraffic[], okCalls: number | null = 10): NodeRecording {
+  const sample = {
+    atUnixMs: 500_000,
+    spanMs: 1000,
+    ...mapMetrics(nodeMetricAggregations, () => null),
+    okCalls,
+    peers: [],
+  };
   const member = members[at] as (typeof members)[number];
   return { ...member, samples: [sample], events: [], traffic, readAtUnixMs: NOW, lastRun: null, problem: null };
 }
@@ -48,7 +54,7 @@ function listsOf(answer: (hostId: string) => unknown, recordings: NodeRecording[
       cluster: () => ({ name: 'orders' }) as StoredCluster,
       listMembers: () => members as unknown as StoredMember[],
     },
-    agents: { call: (async (hostId: string) => answer(hostId)) as Agents['call'] },
+    agents: { call: (async (hostId: string) => answer(hostId)) as AgentPool['call'] },
     recordingsOf: async () => recordings,
     observations: { node: () => null },
     clock: () => NOW,
@@ -66,7 +72,7 @@ test('the last minute adds up the nodes whatever their clocks, and names one tha
   const report = await clientTraffic(lists, { clusterId });
   expect(report).toMatchObject({ fromUnixMs: NOW - 5000, toUnixMs: NOW, countedBy: ['node-1', 'node-2'] });
   expect(report.notKnown).toEqual([expect.stringContaining('node-3 runs an earlier release')]);
-  expect(trafficTables(firstOf(report, { by: 'errors', count: 1 }), String).clients.rows).toEqual([
+  expect(trafficTables(topTrafficRows(report, { by: 'errors', count: 1 }), String).clients.rows).toEqual([
     ['10.0.0.7', 'api', '–', '24', '200 B', '2 KiB', '4 overloaded'],
   ]);
 });

@@ -1,26 +1,26 @@
 /** Asks a cluster's nodes who calls them, and adds their lists up. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { callsIn } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { callCountsIn } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
-  LISTED_ROWS,
+  LISTED_TRAFFIC_ROWS,
   mergeNodesTraffic,
-  ranked,
-  type Traffic,
+  rankRows,
+  type ClientTraffic,
 } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
-import { formatDuration, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
-import type { SizesQuestion, SizesReport, TrafficQuestion, TrafficReport } from '../../../contract/clients.ts';
+import type { PrefixSizesQuery, PrefixSizesReport, TrafficQuery, TrafficReport } from '../../../contract/clients.ts';
 import { MINUTE_MS, type Period } from '../../../contract/period.ts';
-import { union } from '../../../shared/periods.ts';
+import { mergePeriods } from '../../../shared/periods.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
-import type { Agents } from '../../hosts/agents/agents.ts';
+import type { AgentPool } from '../../hosts/agents/agents.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { LiveContext } from '../live/context.ts';
 import { readRecordings } from '../recordings/recordings.ts';
-import type { Observations } from '../telemetry/observations.ts';
+import type { ObservationStore } from '../telemetry/observations.ts';
 
 /** A node that hangs must not hold up the lists of the others. */
 const PATIENCE_MS = 2000;
@@ -33,9 +33,9 @@ const TOO_OLD = 'runs an earlier release, which does not count requests. Apply t
 
 export interface ClientListsParts {
   readonly store: Pick<FleetStore, 'cluster' | 'listMembers'>;
-  readonly agents: Pick<Agents, 'call'>;
+  readonly agents: Pick<AgentPool, 'call'>;
   readonly recordingsOf: (period: Parameters<typeof readRecordings>[1]) => Promise<NodeRecording[]>;
-  readonly observations: Pick<Observations, 'node'>;
+  readonly observations: Pick<ObservationStore, 'node'>;
   readonly clock: () => number;
 }
 
@@ -46,14 +46,14 @@ export function clientParts(parts: LiveContext): ClientListsParts {
 /** `traffic` null: unknown. */
 interface Counted {
   readonly name: string;
-  readonly traffic: readonly Traffic[] | null;
+  readonly traffic: readonly ClientTraffic[] | null;
   readonly notKnown: readonly string[];
 }
 
 /** Throws FailureError `notFound`. */
 export async function clientTraffic(
   parts: ClientListsParts,
-  { period, ...about }: TrafficQuestion,
+  { period, ...about }: TrafficQuery,
 ): Promise<TrafficReport> {
   const members = askedMembers(parts, about);
   const counted = await (period
@@ -67,7 +67,7 @@ export async function clientTraffic(
     ...lists
   } = mergeNodesTraffic(
     counted.map(({ traffic }) => traffic ?? []),
-    LISTED_ROWS,
+    LISTED_TRAFFIC_ROWS,
   );
   const nowUnixMs = parts.clock();
   return {
@@ -87,13 +87,13 @@ function recentStarts(counted: readonly Counted[], reportedMs: number): string[]
       .filter(({ spanMs }) => spanMs < Math.min(reportedMs, MINUTE_MS) - LIST_STEP_MS)
       .map(
         ({ spanMs }) =>
-          `${name} started ${formatDuration(roughly(spanMs))} ago. To include earlier requests to it, choose a past period.`,
+          `${name} started ${formatDuration(roundDuration(spanMs))} ago. To include earlier requests to it, choose a past period.`,
       ),
   );
 }
 
 /** Throws FailureError `notFound`. */
-export async function prefixSizes(parts: ClientListsParts, question: SizesQuestion): Promise<SizesReport> {
+export async function prefixSizes(parts: ClientListsParts, question: PrefixSizesQuery): Promise<PrefixSizesReport> {
   const { agents, observations } = parts;
   const fitness = ({ nodeId }: StoredMember) => {
     const sample = observations.node(nodeId)?.sample;
@@ -102,7 +102,7 @@ export async function prefixSizes(parts: ClientListsParts, question: SizesQuesti
     return sample.role === 'leader' ? 2 : 3;
   };
   const notKnown: string[] = [];
-  for (const member of ranked(askedMembers(parts, question), fitness)) {
+  for (const member of rankRows(askedMembers(parts, question), fitness)) {
     try {
       const sizes = await agents.call(member.hostId, 'prefixSizes', { nodeId: member.nodeId, timeoutMs: SCAN_MS });
       const doubt = `These sizes come from ${member.name}, which may lack the latest changes.`;
@@ -114,7 +114,7 @@ export async function prefixSizes(parts: ClientListsParts, question: SizesQuesti
   return { sizes: null, notKnown };
 }
 
-function askedMembers({ store }: ClientListsParts, { clusterId, nodeId }: SizesQuestion): StoredMember[] {
+function askedMembers({ store }: ClientListsParts, { clusterId, nodeId }: PrefixSizesQuery): StoredMember[] {
   const { name } = store.cluster(clusterId);
   const members = store.listMembers(clusterId).filter((member) => member.nodeId === (nodeId ?? member.nodeId));
   if (nodeId === undefined || members.length > 0) return members;
@@ -157,14 +157,14 @@ function countedIn({ name, problem, ...recording }: NodeRecording, { fromUnixMs,
   const lacking = (why: string): Counted => ({ name, traffic: traffic.length > 0 ? traffic : null, notKnown: [why] });
   if (problem !== null) return lacking(`${name}: ${problem}`);
   if (samples.length === 0) return lacking(`${name} has no flight record for this period.`);
-  if (samples.some((sample) => callsIn(sample) === null))
+  if (samples.some((sample) => callCountsIn(sample) === null))
     return lacking(`${name} ran an earlier release in this period, which does not count requests.`);
-  const firstCall = samples.find((sample) => totalOf(callsIn(sample) ?? {}) > 0);
+  const firstCall = samples.find((sample) => totalOf(callCountsIn(sample) ?? {}) > 0);
   const listedFrom = recording.traffic?.[0]?.atUnixMs ?? recording.readAtUnixMs;
   if (firstCall !== undefined && listedFrom - firstCall.atUnixMs > LIST_GAP_MS)
     return lacking(`${name} no longer has client statistics for the start of this period.`);
   // For old periods, lists are kept only around problems.
-  const listed = union(
+  const listed = mergePeriods(
     traffic.map(({ atUnixMs, spanMs }) => ({ fromUnixMs: atUnixMs - spanMs, toUnixMs: atUnixMs })),
     LIST_GAP_MS,
   );
@@ -172,7 +172,7 @@ function countedIn({ name, problem, ...recording }: NodeRecording, { fromUnixMs,
     listed.some((one) => one.fromUnixMs < atUnixMs + LIST_GAP_MS && one.toUnixMs > atUnixMs - spanMs - LIST_GAP_MS);
   const isDue = ({ atUnixMs }: { atUnixMs: number }) =>
     atUnixMs < Math.min(toUnixMs, recording.readAtUnixMs) - LIST_GAP_MS;
-  if (samples.some((sample) => isDue(sample) && totalOf(callsIn(sample) ?? {}) > 0 && !isListed(sample)))
+  if (samples.some((sample) => isDue(sample) && totalOf(callCountsIn(sample) ?? {}) > 0 && !isListed(sample)))
     return lacking(`${name} has client statistics for only part of this period.`);
   return { name, traffic, notKnown: [] };
 }

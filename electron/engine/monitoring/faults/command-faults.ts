@@ -7,25 +7,31 @@ import { runScript } from '../../hosts/ssh/run-script.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import {
-  armScript,
+  armFaultScript,
   type CommandLease,
-  clearScript,
+  clearFaultScript,
   FAULTS_FOLDER,
-  type HeldCommand,
+  type HostCommandFault,
   healScript,
-  lookScript,
-  NOT_ARMED,
-  parseHeld,
-  searchScript,
-  UNDO_SECONDS,
+  faultStatusScript,
+  NOT_ARMED_EXIT_CODE,
+  parseCommandFaults,
+  listFaultsScript,
+  UNDO_TIMEOUT_SECONDS,
 } from './command-holder.ts';
-import { asHeld, type CommandView, isOpenCommand, newCommand, withState } from './command-view.ts';
+import {
+  withHostState,
+  type CommandFaultView,
+  isOpenCommand,
+  newCommandFault,
+  withFaultState,
+} from './command-view.ts';
 import type { FaultLedger } from './ledger.ts';
 
-const LOOK_EVERY_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 /** For a fault whose undo has failed or whose host is silent, which may last for days. */
-const TROUBLED_EVERY_MS = 5000;
-const HEALING_EVERY_MS = 200;
+const TROUBLED_INTERVAL_MS = 5000;
+const HEALING_INTERVAL_MS = 200;
 const ANSWER_WITHIN_MS = 15_000;
 /** A silent host that is not known to hold anything delays a list or a heal for this long. */
 const SEARCH_MS = 3000;
@@ -35,14 +41,14 @@ interface CommandParts extends Pick<HostContext, 'store' | 'hosts' | 'clock'> {
 }
 
 /** `held`: the host's last answer. */
-export interface FollowedCommand {
-  held: HeldCommand | null;
+export interface TrackedCommandFault {
+  held: HostCommandFault | null;
 }
 
 export class CommandFaults {
   readonly #parts: CommandParts;
   /** Questions about one fault take turns, so that no late answer replaces a newer one. */
-  readonly #followed = new Map<string, FollowedCommand & { turn: Promise<void> }>();
+  readonly #followed = new Map<string, TrackedCommandFault & { queue: Promise<void> }>();
   readonly #closed = new AbortController();
 
   constructor(parts: CommandParts) {
@@ -64,9 +70,9 @@ export class CommandFaults {
     await hosts.connection(hostId, signal);
     signal.throwIfAborted();
     const host = hosts.view(hostId).name;
-    ledger.putCommand(newCommand(lease, { hostId, host, isOwn: true }, clock()));
-    const followed: FollowedCommand = this.#follow(lease.faultId);
-    const view = await this.#ask(lease.faultId, armScript(lease, run));
+    ledger.putCommand(newCommandFault(lease, { hostId, host, isOwn: true }, clock()));
+    const followed: TrackedCommandFault = this.#follow(lease.faultId);
+    const view = await this.#ask(lease.faultId, armFaultScript(lease, run));
     if (view?.state !== 'notInjected') return followed;
     throw new FailureError({
       kind: 'notInjected',
@@ -76,20 +82,21 @@ export class CommandFaults {
     });
   }
 
-  look(faultId: string): Promise<FaultView | null> {
-    return this.#ask(faultId, lookScript(faultId));
+  poll(faultId: string): Promise<FaultView | null> {
+    return this.#ask(faultId, faultStatusScript(faultId));
   }
 
   /** Has the undo run now, and returns the fault as it is afterwards. */
-  async heal({ faultId, clusterId, title, command: { undo } }: CommandView, signal: AbortSignal) {
+  async heal({ faultId, clusterId, title, command: { undo } }: CommandFaultView, signal: AbortSignal) {
     let view = await this.#ask(faultId, healScript(faultId));
     const hasNoRecord = view?.state === 'unknown' && view.command?.failure?.kind === 'stillHeld';
-    if (hasNoRecord) view = await this.#ask(faultId, armScript({ faultId, clusterId, title, undo, ttlMs: 0 }, null));
-    const giveUpAtMs = performance.now() + UNDO_SECONDS * 1000 + ANSWER_WITHIN_MS;
+    if (hasNoRecord)
+      view = await this.#ask(faultId, armFaultScript({ faultId, clusterId, title, undo, ttlMs: 0 }, null));
+    const giveUpAtMs = performance.now() + UNDO_TIMEOUT_SECONDS * 1000 + ANSWER_WITHIN_MS;
     const isPending = () => view?.state === 'healing' || (view?.state === 'active' && !view.command?.failure);
     while (isPending() && performance.now() < giveUpAtMs) {
-      await delay(HEALING_EVERY_MS, undefined, { signal });
-      view = await this.look(faultId);
+      await delay(HEALING_INTERVAL_MS, undefined, { signal });
+      view = await this.poll(faultId);
     }
     return view;
   }
@@ -101,27 +108,27 @@ export class CommandFaults {
       const { state, failure } = hosts.view(hostId).reachability;
       return state === 'reachable' || (failure === null && facts !== null && auth.kind !== 'password');
     });
-    const known = [...this.#followed.keys()].map((faultId) => this.look(faultId));
+    const known = [...this.#followed.keys()].map((faultId) => this.poll(faultId));
     const found = Promise.allSettled(open.map(({ hostId, name }) => this.#searchOn(hostId, name)));
     await Promise.all([...known, Promise.race([found, delay(SEARCH_MS, undefined, { ref: false })])]);
   }
 
   async #searchOn(hostId: string, host: string): Promise<void> {
     const { store, ledger, clock } = this.#parts;
-    for (const held of await this.#run(hostId, searchScript)) {
+    for (const held of await this.#run(hostId, listFaultsScript)) {
       if (held.undoneMsAgo !== null || ledger.get(held.faultId) || !store.getCluster(held.clusterId)) continue;
-      const view = newCommand(held, { hostId, host, isOwn: false }, clock() + held.remainingMs - held.ttlMs);
-      ledger.putCommand(asHeld(view, held, clock()));
+      const view = newCommandFault(held, { hostId, host, isOwn: false }, clock() + held.remainingMs - held.ttlMs);
+      ledger.putCommand(withHostState(view, held, clock()));
       this.#follow(held.faultId);
     }
   }
 
   #follow(faultId: string) {
-    const followed = { held: null, turn: Promise.resolve() };
+    const followed = { held: null, queue: Promise.resolve() };
     this.#followed.set(faultId, followed);
     const poll = async () => {
-      for (let view = this.#parts.ledger.get(faultId); isOpenCommand(view); view = await this.look(faultId))
-        await delay(view.command.failure ? TROUBLED_EVERY_MS : LOOK_EVERY_MS, undefined, {
+      for (let view = this.#parts.ledger.get(faultId); isOpenCommand(view); view = await this.poll(faultId))
+        await delay(view.command.failure ? TROUBLED_INTERVAL_MS : POLL_INTERVAL_MS, undefined, {
           signal: this.#closed.signal,
         });
       this.#followed.delete(faultId);
@@ -133,33 +140,33 @@ export class CommandFaults {
   async #ask(faultId: string, script: ShellCommand): Promise<FaultView | null> {
     const followed = this.#followed.get(faultId);
     const ask = () => followed && this.#askNow(faultId, script, followed);
-    if (followed) await (followed.turn = followed.turn.then(ask, ask));
+    if (followed) await (followed.queue = followed.queue.then(ask, ask));
     return this.#parts.ledger.get(faultId);
   }
 
-  async #askNow(faultId: string, script: ShellCommand, followed: FollowedCommand): Promise<void> {
+  async #askNow(faultId: string, script: ShellCommand, followed: TrackedCommandFault): Promise<void> {
     const { store, ledger, clock } = this.#parts;
     const view = ledger.get(faultId);
     if (!isOpenCommand(view) || this.#closed.signal.aborted) return;
     const { hostId, isOwn } = view.command;
     if (store.getHost(hostId) === null) return ledger.giveUp(view);
     const next = await this.#run(hostId, script).then(
-      ([held = null]) => asHeld(view, (followed.held = held), clock()),
+      ([held = null]) => withHostState(view, (followed.held = held), clock()),
       (error: unknown) =>
-        view.state === 'injecting' && error instanceof SshError && error.exitCode === NOT_ARMED
-          ? { ...withState(view, 'notInjected', failureOf(error)), endedAtUnixMs: clock() }
-          : withState(view, 'unknown', failureOf(error)),
+        view.state === 'injecting' && error instanceof SshError && error.exitCode === NOT_ARMED_EXIT_CODE
+          ? { ...withFaultState(view, 'notInjected', failureOf(error)), endedAtUnixMs: clock() }
+          : withFaultState(view, 'unknown', failureOf(error)),
     );
     // The cluster may have been destroyed meanwhile.
     if (this.#closed.signal.aborted || ledger.get(faultId) === null) return;
     ledger.putCommand(next);
-    if (isOwn && next.endedAtUnixMs !== null) await this.#run(hostId, clearScript(faultId)).catch(() => undefined);
+    if (isOwn && next.endedAtUnixMs !== null) await this.#run(hostId, clearFaultScript(faultId)).catch(() => undefined);
   }
 
-  async #run(hostId: string, script: ShellCommand): Promise<HeldCommand[]> {
+  async #run(hostId: string, script: ShellCommand): Promise<HostCommandFault[]> {
     const { signal } = this.#closed;
     const connection = await this.#parts.hosts.connection(hostId, signal);
     const sent = { name: 'custom fault', effect: 'changes', shell: script } as const;
-    return parseHeld(await runScript(connection, sent, { signal, patienceMs: ANSWER_WITHIN_MS }));
+    return parseCommandFaults(await runScript(connection, sent, { signal, patienceMs: ANSWER_WITHIN_MS }));
   }
 }

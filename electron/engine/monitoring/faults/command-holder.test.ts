@@ -6,25 +6,28 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { until } from '../../../../test/fixtures/until.ts';
 import {
-  armScript,
-  clearScript,
+  armFaultScript,
+  clearFaultScript,
   FAULTS_FOLDER,
   healScript,
-  lookScript,
-  NOT_ARMED,
-  parseHeld,
-  searchScript,
+  faultStatusScript,
+  NOT_ARMED_EXIT_CODE,
+  parseCommandFaults,
+  listFaultsScript,
 } from './command-holder.ts';
-import { asHeld, newCommand } from './command-view.ts';
-import { recalledFault, settled } from './pure/fault-state.ts';
+import { withHostState, newCommandFault } from './command-view.ts';
+import { restoredFault, refreshFaultState } from './pure/fault-state.ts';
 
 const faultId = 'f-00000001';
 const lease = { faultId, clusterId: 'c-00000001', title: 'it\'s "mine"', ttlMs: 300_000, undo: 'touch undone' };
-const view = newCommand(lease, { hostId: 'h-00000001', host: 'admin', isOwn: true }, 0);
+const view = newCommandFault(lease, { hostId: 'h-00000001', host: 'admin', isOwn: true }, 0);
 
 it('calls no command healed because its deadline has passed or its record is gone', () => {
-  expect(settled(recalledFault(view, 0), 1e9, null).view).toMatchObject({ state: 'unknown', endedAtUnixMs: null });
-  expect(asHeld(view, null, 1e9)).toMatchObject({ state: 'unknown', endedAtUnixMs: null });
+  expect(refreshFaultState(restoredFault(view, 0), 1e9, null).view).toMatchObject({
+    state: 'unknown',
+    endedAtUnixMs: null,
+  });
+  expect(withHostState(view, null, 1e9)).toMatchObject({ state: 'unknown', endedAtUnixMs: null });
 });
 
 describe.skipIf(process.platform !== 'linux')('the holder of a command', { timeout: 120_000 }, () => {
@@ -32,42 +35,44 @@ describe.skipIf(process.platform !== 'linux')('the holder of a command', { timeo
   beforeEach(() => void (home = mkdtempSync(join(tmpdir(), "sy '"))));
   afterEach(() => rmSync(home, { recursive: true, force: true, maxRetries: 5 }));
   const ask = (input: string) =>
-    parseHeld(
+    parseCommandFaults(
       execFileSync('/bin/sh', { input, stdio: 'pipe', env: { ...process.env, HOME: home }, encoding: 'utf8' }),
     )[0];
-  const look = () => ask(lookScript(faultId));
+  const poll = () => ask(faultStatusScript(faultId));
   const eventually = <T>(seen: () => T) => until('the holder', seen, 60_000);
   const appears = (file: string) => eventually(() => existsSync(join(home, file)));
-  const undone = () => eventually(() => look()?.undoneMsAgo !== null).then(look);
+  const undone = () => eventually(() => poll()?.undoneMsAgo !== null).then(poll);
   const pidIn = (file: string) => eventually(() => Number(readFileSync(join(home, file), 'utf8')) || false);
 
   it('undoes at the deadline without being asked, and leaves nothing', async () => {
-    ask(armScript({ ...lease, ttlMs: 200 }, 'true'));
+    ask(armFaultScript({ ...lease, ttlMs: 200 }, 'true'));
     await appears('undone');
     expect(await undone()).toMatchObject({ title: lease.title, hasExpired: true });
-    ask(clearScript(faultId));
+    ask(clearFaultScript(faultId));
     expect(existsSync(join(home, FAULTS_FOLDER))).toBe(false);
   });
 
   it('runs nothing if the undo cannot be armed', () => {
     writeFileSync(join(home, FAULTS_FOLDER), '');
-    expect(() => ask(armScript(lease, 'touch ran'))).toThrow(expect.objectContaining({ status: NOT_ARMED }));
+    expect(() => ask(armFaultScript(lease, 'touch ran'))).toThrow(
+      expect.objectContaining({ status: NOT_ARMED_EXIT_CODE }),
+    );
     expect(existsSync(join(home, 'ran'))).toBe(false);
   });
 
   it('undoes a command that fails, and says why it failed', async () => {
-    ask(armScript(lease, 'printf "no\\troute\\n" >&2; exit 7'));
+    ask(armFaultScript(lease, 'printf "no\\troute\\n" >&2; exit 7'));
     expect(await undone()).toMatchObject({ run: { code: 7, said: 'no route' }, hasExpired: false });
   });
 
   it('undoes a command that deletes the folder', async () => {
-    ask(armScript(lease, `until [ -e go ]; do sleep 0.1; done; mv ${FAULTS_FOLDER} gone`));
+    ask(armFaultScript(lease, `until [ -e go ]; do sleep 0.1; done; mv ${FAULTS_FOLDER} gone`));
     writeFileSync(join(home, 'go'), '');
     expect(await appears('undone')).toBe(true);
   });
 
   it.each(['SIGTERM', 'SIGKILL'])('ends the command and undoes it after a %s to the holder', async (signal) => {
-    ask(armScript(lease, 'trap "" TERM; echo $$ >pid; exec sleep 200'));
+    ask(armFaultScript(lease, 'trap "" TERM; echo $$ >pid; exec sleep 200'));
     const pid = await pidIn('pid');
     const group = await pidIn(`${FAULTS_FOLDER}/${faultId}/group`);
     process.kill(Number(/PPid:\s+(\d+)/.exec(readFileSync(`/proc/${group}/status`, 'utf8'))?.[1]), signal);
@@ -77,18 +82,21 @@ describe.skipIf(process.platform !== 'linux')('the holder of a command', { timeo
   });
 
   it('stays active while the undo fails, and takes a corrected one', async () => {
-    ask(armScript({ ...lease, undo: 'echo busy >&2; false' }, 'true'));
+    ask(armFaultScript({ ...lease, undo: 'echo busy >&2; false' }, 'true'));
     ask(healScript(faultId));
-    const held = await eventually(() => [ask(searchScript)].find((one) => one?.failedUndo && !one.isUndoing));
+    const held = await eventually(() => [ask(listFaultsScript)].find((one) => one?.failedUndo && !one.isUndoing));
     const failure = { message: expect.stringContaining('on admin with exit code 1: busy') };
-    expect(asHeld(view, held ?? null, 1e9)).toMatchObject({
+    expect(withHostState(view, held ?? null, 1e9)).toMatchObject({
       state: 'active',
       endedAtUnixMs: null,
       command: { failure },
     });
-    ask(clearScript(faultId));
+    ask(clearFaultScript(faultId));
     writeFileSync(join(home, FAULTS_FOLDER, faultId, 'undo'), 'true');
     ask(healScript(faultId));
-    expect(asHeld(view, (await undone()) ?? null, 1e9)).toMatchObject({ state: 'healed', command: { failure: null } });
+    expect(withHostState(view, (await undone()) ?? null, 1e9)).toMatchObject({
+      state: 'healed',
+      command: { failure: null },
+    });
   });
 });

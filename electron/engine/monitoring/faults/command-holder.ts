@@ -16,7 +16,7 @@ import * as z from 'zod';
 import { type ShellCommand, ShellFragment, sh } from '../../hosts/ssh/basics/shell-command.ts';
 
 export const FAULTS_FOLDER = '.synod-faults';
-export const UNDO_SECONDS = 60;
+export const UNDO_TIMEOUT_SECONDS = 60;
 
 const clock = new ShellFragment(
   sh`clock() { IFS='. ' read -r whole part rest </proc/uptime; now=$((whole * 1000 + 1$part * 10 - 1000)); }`,
@@ -40,7 +40,7 @@ is_asked() { [ -n "$isTold" ] || [ -e "$dir/heal" ] || [ ! -d "$dir" ]; }
 undo=$(cat "$dir/undo") || exit
 group=$(cat "$dir/group")
 if [ "$ttl" -gt 0 ]; then
-  clock; until=$((now + ttl)) life=$((ttl / 1000 + ${UNDO_SECONDS + 10})) code=
+  clock; until=$((now + ttl)) life=$((ttl / 1000 + ${UNDO_TIMEOUT_SECONDS + 10})) code=
   setsid timeout -k 1 $life /bin/sh -c '/bin/sh "$0/run" 2>"$0/run.err"; echo $? >"$0/ran"; exec sleep $1' "$dir" $life 9>&- &
   group=$!
   echo $group >"$dir/group"; echo $until >"$dir/until"
@@ -52,7 +52,7 @@ for pause in 5 10 20 40 80 0; do
   touch "$dir/undoing"; rm -f "$dir/heal" "$dir/tired"
   newer=$(cat "$dir/undo") && undo=$newer
   errors=$dir/undo.err; echo >"$errors" || errors=/dev/null
-  printf '%s' "$undo" | timeout -k 1 ${UNDO_SECONDS} /bin/sh -c 'eval "$(cat)"' 2>"$errors" 9>&-
+  printf '%s' "$undo" | timeout -k 1 ${UNDO_TIMEOUT_SECONDS} /bin/sh -c 'eval "$(cat)"' 2>"$errors" 9>&-
   code=$?
   clock; end_command
   [ $code != 0 ] || { echo $now >"$dir/undone"; exit; }
@@ -93,34 +93,34 @@ const aboutSchema = z.object({
 });
 export type CommandLease = z.infer<typeof aboutSchema>;
 
-/** The exit code of `armScript` if nothing was started. */
-export const NOT_ARMED = 3;
+/** The exit code of `armFaultScript` if nothing was started. */
+export const NOT_ARMED_EXIT_CODE = 3;
 
 /** `run` null: only the undo runs. */
-export function armScript(lease: CommandLease, run: string | null): ShellCommand {
+export function armFaultScript(lease: CommandLease, run: string | null): ShellCommand {
   return sh`${prelude}
 dir=$root/${lease.faultId}
-for tool in flock setsid timeout; do command -v $tool >/dev/null || { echo "$tool is not installed" >&2; exit ${NOT_ARMED}; }; done
+for tool in flock setsid timeout; do command -v $tool >/dev/null || { echo "$tool is not installed" >&2; exit ${NOT_ARMED_EXIT_CODE}; }; done
 put() { printf '%s\\n' "$2" >"$dir/$1"; }
 ( umask 077; mkdir -p "$dir" ) && (
   flock -n 9 && put run ${run ?? ''} && put undo ${lease.undo} && put hold ${HOLDER} && put host "$(uname -n)" &&
     put about ${JSON.stringify(lease)} || exit
   sync "$dir"/* "$dir" "$root" "$HOME" 2>/dev/null
   hold ${run === null ? 0 : lease.ttlMs}
-) 9>"$dir/lock" || { rm -rf "$dir"; rmdir "$root" 2>/dev/null; exit ${NOT_ARMED}; }
+) 9>"$dir/lock" || { rm -rf "$dir"; rmdir "$root" 2>/dev/null; exit ${NOT_ARMED_EXIT_CODE}; }
 look`;
 }
 
-export const lookScript = (faultId: string): ShellCommand => sh`${prelude}\ndir=$root/${faultId}; look`;
+export const faultStatusScript = (faultId: string): ShellCommand => sh`${prelude}\ndir=$root/${faultId}; look`;
 
 export const healScript = (faultId: string): ShellCommand =>
   sh`${prelude}\ndir=$root/${faultId}; [ ! -d "$dir" ] || touch "$dir/heal" || exit; look`;
 
 /** Hosts may share a home folder. */
-export const searchScript = sh`${prelude}
+export const listFaultsScript = sh`${prelude}
 for dir in "$root"/f-*; do [ ! -e "$dir/host" ] || [ "$(cat "$dir/host")" != "$(uname -n)" ] || look; done`;
 
-export const clearScript = (faultId: string): ShellCommand =>
+export const clearFaultScript = (faultId: string): ShellCommand =>
   sh`${prelude}\ndir=$root/${faultId}; [ ! -e "$dir/undone" ] || { rm "$dir/about"; rm -r "$dir"; }; rmdir "$root" 2>/dev/null; true`;
 
 /** `code` null: the host could not note it. */
@@ -129,7 +129,7 @@ export interface CommandExit {
   readonly said: string;
 }
 
-export interface HeldCommand extends CommandLease {
+export interface HostCommandFault extends CommandLease {
   /** Negative after the deadline. */
   readonly remainingMs: number;
   /** `cut`: it still ran when the fault ended. */
@@ -142,11 +142,11 @@ export interface HeldCommand extends CommandLease {
 }
 
 /** Reads what the scripts print. Throws if a folder is damaged. */
-export function parseHeld(stdout: string): HeldCommand[] {
+export function parseCommandFaults(stdout: string): HostCommandFault[] {
   return stdout.split('\n').filter(Boolean).map(parseLine);
 }
 
-function parseLine(line: string): HeldCommand {
+function parseLine(line: string): HostCommandFault {
   const [about = '', heal, undoing, undone, until, ran, cut, due, failed, runSaid, undoSaid, now] = line.split('\t');
   const lease = aboutSchema.parse(JSON.parse(about));
   const numberIn = (text = '') => (/^\d+$/.test(text) ? Number(text) : null);
@@ -164,6 +164,6 @@ function parseLine(line: string): HeldCommand {
 }
 
 /** "exit code 1: no route to host". */
-export function sayExit({ code, said }: CommandExit): string {
+export function describeCommandExit({ code, said }: CommandExit): string {
   return `exit code ${code ?? 'unknown'}${code === 124 ? ' (timed out)' : ''}${said && `: ${said.replace(/\.$/, '')}`}`;
 }

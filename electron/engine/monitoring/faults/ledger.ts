@@ -6,21 +6,21 @@
  */
 import type { AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
 import { type ActiveFault, type Fault, faultTitle } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { FaultPeriod, FaultPeriodsQuestion } from '../../../contract/history.ts';
+import type { FaultPeriod, FaultPeriodsQuery } from '../../../contract/history.ts';
 import type { Failure, FaultView } from '../../../contract/model.ts';
 import { type ReceivedNodeEvents, type ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import {
-  type FaultNature,
+  type FaultTraits,
   type KnownFault,
   type NewFault,
-  type NodeNews,
-  type NodeTime,
+  type NodeFaultReport,
+  type NodeFaultEvent,
   newFault,
-  notInjected,
-  recalledFault,
-  settled,
-  withNode,
+  markNotInjected,
+  restoredFault,
+  refreshFaultState,
+  withNodeReport,
   withNodeTimes,
 } from './pure/fault-state.ts';
 
@@ -39,10 +39,10 @@ const CLOCK_DOUBT_MS = 250;
 
 export interface LedgerOptions extends Pick<HostContext, 'store' | 'agents' | 'log' | 'clock'> {
   /** Describes a fault that was found on a node. */
-  readonly natureOf: (fault: Fault, at: FoundAt) => FaultNature;
+  readonly natureOf: (fault: Fault, at: FaultLocation) => FaultTraits;
 }
 
-export interface FoundAt {
+export interface FaultLocation {
   readonly nodeId: string;
   /** Ids of other nodes that hold the same fault. */
   readonly alsoOn?: readonly string[];
@@ -55,7 +55,7 @@ export class FaultLedger {
   readonly #faults = new Map<string, KnownFault>();
   readonly #busy = new Map<string, 'injecting' | 'healing'>();
   /** Keyed by fault id. Events may come before their fault is known. */
-  readonly #times = new Map<string, readonly NodeTime[]>();
+  readonly #times = new Map<string, readonly NodeFaultEvent[]>();
   /** Nodes that are being asked now, to avoid a second request. */
   readonly #asking = new Set<string>();
 
@@ -65,7 +65,7 @@ export class FaultLedger {
     for (const view of options.store.listFaults(null)) {
       if (view.endedAtUnixMs !== null && now - view.endedAtUnixMs > RECORDED_MS)
         options.store.removeFault(view.faultId);
-      else this.#faults.set(view.faultId, recalledFault(view, now));
+      else this.#faults.set(view.faultId, restoredFault(view, now));
     }
     this.#forgetOld();
   }
@@ -79,7 +79,7 @@ export class FaultLedger {
   }
 
   /** When the faults of a cluster were active within a period, oldest first. */
-  recorded({ clusterId, fromUnixMs, toUnixMs }: FaultPeriodsQuestion): FaultPeriod[] {
+  recorded({ clusterId, fromUnixMs, toUnixMs }: FaultPeriodsQuery): FaultPeriod[] {
     return this.#options.store
       .listFaults(clusterId)
       .filter((view) => view.state !== 'notInjected')
@@ -146,12 +146,12 @@ export class FaultLedger {
     this.#busy.delete(faultId);
     const fault = this.#faults.get(faultId);
     if (!fault) return;
-    this.#settle(outcome === 'neverBit' ? notInjected(fault, this.#options.clock()) : fault);
+    this.#settle(outcome === 'neverBit' ? markNotInjected(fault, this.#options.clock()) : fault);
   }
 
-  note(faultId: string, news: Omit<NodeNews, 'atUnixMs'>): void {
+  note(faultId: string, news: Omit<NodeFaultReport, 'atUnixMs'>): void {
     const fault = this.#faults.get(faultId);
-    if (fault) this.#settle(withNode(fault, { ...news, atUnixMs: this.#options.clock() }));
+    if (fault) this.#settle(withNodeReport(fault, { ...news, atUnixMs: this.#options.clock() }));
   }
 
   noteUnknown(faultId: string, at: { nodeId: string; failure: Failure; ttlMs: number }): void {
@@ -296,7 +296,7 @@ export class FaultLedger {
 
   #settle(fault: KnownFault): void {
     const before = this.#faults.get(fault.view.faultId)?.view;
-    const next = settled(fault, this.#options.clock(), this.#busy.get(fault.view.faultId) ?? null);
+    const next = refreshFaultState(fault, this.#options.clock(), this.#busy.get(fault.view.faultId) ?? null);
     if (JSON.stringify(before) === JSON.stringify(next.view)) return void this.#faults.set(next.view.faultId, next);
     this.#put(next);
     if (next.view.endedAtUnixMs !== null) this.#tellEnd(next.view);

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { PathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
+import type { ProbePathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import { brokenPathsOf, noteBrokenPaths } from './broken-paths.ts';
+import { probeOutagesOf, recordProbeOutages } from './broken-paths.ts';
 
 test('a path is kept as one period for as long as it stays broken', () => {
   const dir = mkdtempSync(join(tmpdir(), 'synod-paths-'));
@@ -14,10 +14,10 @@ test('a path is kept as one period for as long as it stays broken', () => {
     rmSync(dir, { recursive: true });
   });
   const clusterId = 'c-aaaaaaaa';
-  const states: PathState[] = ['ok', 'dropped', 'dropped', 'dropped', 'ok', 'ok', 'dropped', 'notWatched'];
-  for (const [turn, state] of states.entries())
-    noteBrokenPaths(store, { clusterId, paths: [{ memberSlot: 2, state }], nowUnixMs: turn * 3000 });
-  expect(brokenPathsOf(store, clusterId)).toEqual([
+  const states: ProbePathState[] = ['ok', 'dropped', 'dropped', 'dropped', 'ok', 'ok', 'dropped', 'notWatched'];
+  for (const [round, state] of states.entries())
+    recordProbeOutages(store, { clusterId, paths: [{ memberSlot: 2, state }], nowUnixMs: round * 3000 });
+  expect(probeOutagesOf(store, clusterId)).toEqual([
     { memberSlot: 2, state: 'dropped', fromUnixMs: 3000, toUnixMs: 9000 },
     { memberSlot: 2, state: 'dropped', fromUnixMs: 18_000, toUnixMs: 18_000 },
   ]);

@@ -1,11 +1,11 @@
 /** When the console's probes could not reach a client port. No flight record has that, so the fleet file keeps it. */
 import * as z from 'zod';
 import {
-  isBroken,
+  isProbeFailure,
   PROBE_INTERVAL_MS,
   type ProbedPath,
 } from '../../../../cluster-node/shared/contract/clients/probes.ts';
-import { type BrokenPath, brokenPathSchema } from '../../../contract/causes.ts';
+import { type ProbeOutage, probeOutageSchema } from '../../../contract/causes.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
 const BROKEN = 'brokenPaths';
@@ -13,18 +13,18 @@ const KEPT = 200;
 
 type Store = Pick<FleetStore, 'getDocument' | 'putDocument'>;
 
-export function brokenPathsOf(store: Store, clusterId: string): BrokenPath[] {
-  return store.getDocument(BROKEN, clusterId, z.array(brokenPathSchema)) ?? [];
+export function probeOutagesOf(store: Store, clusterId: string): ProbeOutage[] {
+  return store.getDocument(BROKEN, clusterId, z.array(probeOutageSchema)) ?? [];
 }
 
 /** Call it once in each interval of the probes, and when a path changes. */
-export function noteBrokenPaths(
+export function recordProbeOutages(
   store: Store,
   { clusterId, paths, nowUnixMs }: { clusterId: string; paths: readonly ProbedPath[]; nowUnixMs: number },
 ): void {
-  const broken = paths.filter(({ state }) => isBroken(state));
+  const broken = paths.filter(({ state }) => isProbeFailure(state));
   if (broken.length === 0) return;
-  const known = brokenPathsOf(store, clusterId);
+  const known = probeOutagesOf(store, clusterId);
   const before = broken.map(({ memberSlot, state }) =>
     known.findLast(
       (one) =>

@@ -2,7 +2,7 @@
  * The health of hosts. Only some samples contain sensor and drive readings. This class keeps the last ones and drops
  * them when they are too old. The first readings of each drive are stored in the fleet file, to detect changes.
  */
-import { DEVICES_EVERY_MS, type Devices } from '../../../../cluster-node/shared/contract/host/devices.ts';
+import { DEVICES_INTERVAL_MS, type Devices } from '../../../../cluster-node/shared/contract/host/devices.ts';
 import {
   type Drive,
   type DriveBaseline,
@@ -11,23 +11,27 @@ import {
   type Hardware,
 } from '../../../../cluster-node/shared/contract/host/hardware.ts';
 import { DRIVES_FRESH_MS, type HostReport } from '../../../../cluster-node/shared/contract/host/host-report.ts';
-import type { Neighbour } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import { baselineOf, identityOf, judgeDrive } from '../../../../cluster-node/shared/judgement/drive-verdict.ts';
-import type { Forecast, HostHealth, HostHealthSummary, NodeWatch } from '../../../contract/host-health.ts';
+import type { NeighbourProcess } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import {
+  driveBaselineOf,
+  driveIdentityOf,
+  judgeDrive,
+} from '../../../../cluster-node/shared/judgement/drive-verdict.ts';
+import type { DiskForecast, HostHealth, HostHealthSummary, HardwareMonitoring } from '../../../contract/host-health.ts';
 import { diskSubject } from '../../../contract/metrics.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { latest } from '../../state/basics/latest.ts';
 import type { LiveContext } from '../live/context.ts';
-import { FRESH_MS } from '../status/observed-cluster.ts';
+import { MAX_OBSERVATION_AGE_MS } from '../status/observed-cluster.ts';
 import { queryHistory } from '../telemetry/query.ts';
 import { forecastFull } from './pure/forecast.ts';
-import { type HostFindings, hottest, judgeHost } from './pure/host-verdict.ts';
-import { judgeSync, notHeard } from './pure/sync-verdict.ts';
+import { type HostFindings, maxTemperature, judgeHost } from './pure/host-verdict.ts';
+import { judgeSync, unknownSyncVerdict } from './pure/sync-verdict.ts';
 
 /** Readings are dropped after this time. That allows for three missed ones. */
 const HARDWARE_FRESH_MS = 35_000;
-const DEVICES_FRESH_MS = 4 * DEVICES_EVERY_MS;
+const DEVICES_FRESH_MS = 4 * DEVICES_INTERVAL_MS;
 /** A reading that is dated so soon after an answer may have been taken before it. */
 const OVERTAKEN_MS = 2000;
 const BASELINES = 'driveBaseline';
@@ -39,7 +43,7 @@ interface Dated<T> {
   readonly value: T;
 }
 
-export class HostHealths {
+export class HostHealthMonitor {
   readonly #options: LiveContext;
   readonly #hardware = new Map<string, Dated<Hardware>>();
   readonly #drives = new Map<string, Dated<Drives>>();
@@ -72,7 +76,7 @@ export class HostHealths {
     const sum = (of: (controller: (typeof controllers)[number]) => number) =>
       controllers.length === 0 ? null : controllers.reduce((total, controller) => total + of(controller), 0);
     return {
-      hottestCelsius: hottest(hardware),
+      hottestCelsius: maxTemperature(hardware),
       correctedMemoryErrors: sum(({ corrected }) => corrected),
       uncorrectedMemoryErrors: sum(({ uncorrected }) => uncorrected),
     };
@@ -99,8 +103,8 @@ export class HostHealths {
     const { value, atUnixMs = 0 } = this.#freshDrives(hostId) ?? {};
     const known = (value?.found ?? []).filter(({ unknown }) => unknown === null);
     for (const drive of known) this.#putBaseline(hostId, drive, atUnixMs);
-    const seen = Object.fromEntries(known.map((drive) => [identityOf(drive), baselineOf(drive, atUnixMs)]));
-    const tell = async ({ nodeId, node, cluster, report }: NodeWatch) => {
+    const seen = Object.fromEntries(known.map((drive) => [driveIdentityOf(drive), driveBaselineOf(drive, atUnixMs)]));
+    const tell = async ({ nodeId, node, cluster, report }: HardwareMonitoring) => {
       const isOfEarlierRelease = report === null && this.#sampleOf(nodeId) !== null;
       if (isOfEarlierRelease) return [];
       try {
@@ -118,7 +122,7 @@ export class HostHealths {
     return { drives: known.length, warnings };
   }
 
-  async busiest(hostId: string): Promise<{ programs: Neighbour[]; unknown: string | null }> {
+  async busiest(hostId: string): Promise<{ programs: NeighbourProcess[]; unknown: string | null }> {
     if (this.#options.agents.stateOf(hostId)?.kind !== 'ready')
       return { programs: [], unknown: 'The host is not reporting.' };
     try {
@@ -153,10 +157,10 @@ export class HostHealths {
     };
   }
 
-  #findings(hostId: string, forecasts: ReadonlyMap<string, Forecast>): HostFindings {
+  #findings(hostId: string, forecasts: ReadonlyMap<string, DiskForecast>): HostFindings {
     const { observations, agents, clock } = this.#options;
     const seen = observations.host(hostId);
-    const isFresh = seen !== null && clock() - seen.observedAtUnixMs <= FRESH_MS;
+    const isFresh = seen !== null && clock() - seen.observedAtUnixMs <= MAX_OBSERVATION_AGE_MS;
     const drives = this.#freshDrives(hostId)?.value ?? null;
     const syncs = this.#syncs(hostId);
     return {
@@ -181,7 +185,9 @@ export class HostHealths {
 
   #sampleOf(nodeId: string) {
     const seen = this.#options.observations.node(nodeId);
-    return seen !== null && this.#options.clock() - seen.observedAtUnixMs <= FRESH_MS ? seen.sample : null;
+    return seen !== null && this.#options.clock() - seen.observedAtUnixMs <= MAX_OBSERVATION_AGE_MS
+      ? seen.sample
+      : null;
   }
 
   #reportOf(nodeId: string): HostReport | null {
@@ -196,7 +202,7 @@ export class HostHealths {
     return accepted && atUnixMs <= accepted.atUnixMs + OVERTAKEN_MS ? accepted.value : null;
   }
 
-  #watches(hostId: string): NodeWatch[] {
+  #watches(hostId: string): HardwareMonitoring[] {
     const { store } = this.#options;
     return store.listMembersOnHost(hostId).map(({ nodeId, name: node, clusterId }) => {
       const { name: cluster, duties } = store.cluster(clusterId);
@@ -219,16 +225,18 @@ export class HostHealths {
         nodeP99Ms,
         deviceFlushMs: disk?.flushLatencyMs ?? null,
         deviceWriteMs: disk?.writeLatencyMs ?? null,
-        ...(sample === null ? notHeard : judgeSync({ nodeP99Ms, nodeP50Ms: sample.fsyncLatency.p50Ms, disk })),
+        ...(sample === null
+          ? unknownSyncVerdict
+          : judgeSync({ nodeP99Ms, nodeP50Ms: sample.fsyncLatency.p50Ms, disk })),
       };
     });
   }
 
   /** Forecasts from the last day. If that shows no trend, uses the whole history, because a disk may fill slowly. */
-  async #forecast(hostId: string, mountPoint: string): Promise<Forecast> {
+  async #forecast(hostId: string, mountPoint: string): Promise<DiskForecast> {
     const { history, clock } = this.#options;
     const key = `${diskSubject(hostId, mountPoint)}/usedRatio`;
-    let forecast: Forecast = { kind: 'none', why: 'it has not been monitored for long enough' };
+    let forecast: DiskForecast = { kind: 'none', why: 'it has not been monitored for long enough' };
     for (const windowMs of FORECAST_WINDOWS_MS) {
       const now = clock();
       const question = { keys: [key], fromUnixMs: now - windowMs, toUnixMs: now, maxPoints: 600, mean: true } as const;
@@ -262,7 +270,7 @@ export class HostHealths {
   }
 
   #putBaseline(hostId: string, drive: Drive, atUnixMs: number): void {
-    const baseline = baselineOf(drive, atUnixMs);
+    const baseline = driveBaselineOf(drive, atUnixMs);
     const key = baselineKey(hostId, drive);
     this.#options.store.putDocument(BASELINES, key, baseline);
     this.#baselines.set(key, baseline);
@@ -277,5 +285,5 @@ export class HostHealths {
 }
 
 function baselineKey(hostId: string, drive: Drive): string {
-  return `${hostId}/${identityOf(drive)}`;
+  return `${hostId}/${driveIdentityOf(drive)}`;
 }

@@ -8,23 +8,23 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
 import * as z from 'zod';
-import type { ConsolePath } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import type { ConsoleProbePath } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import { clientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { Prober, type ProbeTarget } from '../../../../cluster-node/shared/contract/clients/prober.ts';
 import {
-  isBroken,
+  isProbeFailure,
   PROBE_INTERVAL_MS,
   PROBE_SERVER_NAME,
   probeTimeoutMs,
 } from '../../../../cluster-node/shared/contract/clients/probes.ts';
-import { PROBE_CURVE, probeOver } from '../../../../cluster-node/shared/formats/probe-call.ts';
+import { PROBE_CURVE, probeOverSocket } from '../../../../cluster-node/shared/formats/probe-call.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { LiveContext } from '../live/context.ts';
-import { FRESH_MS } from '../status/observed-cluster.ts';
-import { noteBrokenPaths } from './broken-paths.ts';
+import { MAX_OBSERVATION_AGE_MS } from '../status/observed-cluster.ts';
+import { recordProbeOutages } from './broken-paths.ts';
 
 const WATCHED = 'watchedPorts';
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /** `settle` waits this long for a path that has never worked, and this long for one that has begun to fail. */
 const FIRST_PROBE_MS = 300;
 const SETTLE_MS = 8000;
@@ -42,9 +42,9 @@ export class PortProbes {
   readonly #contexts = new Map<string, { readonly texts: string; readonly context: tls.SecureContext }>();
   /** The probes that are under way, each with the id of its cluster. */
   readonly #sockets = new Map<tls.TLSSocket, string>();
-  readonly #timer = setInterval(() => this.#look(), LOOK_MS).unref();
+  readonly #timer = setInterval(() => this.#poll(), POLL_MS).unref();
   readonly #stopped = new AbortController();
-  #lookedAtMs = 0;
+  #checkedAtMs = 0;
 
   constructor(parts: LiveContext, monitored: () => readonly StoredCluster[]) {
     this.#monitored = monitored;
@@ -57,8 +57,9 @@ export class PortProbes {
     for (const socket of this.#sockets.keys()) socket.destroy();
   }
 
-  paths(clusterId: string): ConsolePath[] {
-    const relayed = this.#relayed.get(clusterId)?.paths.filter(({ state }) => state === 'ok' || isBroken(state)) ?? [];
+  paths(clusterId: string): ConsoleProbePath[] {
+    const relayed =
+      this.#relayed.get(clusterId)?.paths.filter(({ state }) => state === 'ok' || isProbeFailure(state)) ?? [];
     return (this.#probers.get(clusterId)?.paths ?? []).map((path) => {
       const other = path.state === 'notWatched' && relayed.find(({ memberSlot }) => memberSlot === path.memberSlot);
       return other ? { ...other, isThroughSsh: true } : path;
@@ -72,7 +73,7 @@ export class PortProbes {
   async settle(only?: string): Promise<void> {
     const startedAtMs = performance.now();
     while (!this.#stopped.signal.aborted) {
-      this.#look();
+      this.#poll();
       const waitedMs = performance.now() - startedAtMs;
       const isOpen = (clusterId: string) =>
         (this.#probers.get(clusterId)?.isInDoubt && waitedMs < SETTLE_MS) ||
@@ -87,12 +88,12 @@ export class PortProbes {
     return [this.#probers, this.#relayed].flatMap((probers) => probers.get(clusterId)?.unwatchBroken() ?? []);
   }
 
-  #look(): void {
+  #poll(): void {
     const { store, log } = this.#parts;
-    const [beforeMs, nowMs] = [this.#lookedAtMs, performance.now()];
-    this.#lookedAtMs = nowMs;
+    const [beforeMs, nowMs] = [this.#checkedAtMs, performance.now()];
+    this.#checkedAtMs = nowMs;
     const isNew = (intervalMs: number) => Math.floor(nowMs / intervalMs) !== Math.floor(beforeMs / intervalMs);
-    const isNewTurn = isNew(PROBE_INTERVAL_MS);
+    const isNewRound = isNew(PROBE_INTERVAL_MS);
     try {
       const clusterIds = this.#monitored().map(({ clusterId }) => clusterId);
       for (const kept of [this.#probers, this.#relayed, this.#contexts])
@@ -100,9 +101,9 @@ export class PortProbes {
       for (const clusterId of clusterIds) {
         const prober = this.#proberOf(clusterId);
         const targets = store.listMembers(clusterId).map((member) => this.#targetOf(member, prober));
-        prober.look(targets, () => isNewTurn);
-        this.#relayedProberOf(clusterId).look(this.#toRelay(clusterId, targets), () => isNew(RELAYED_INTERVAL_MS));
-        if (isNewTurn) this.#noteBroken(clusterId);
+        prober.poll(targets, () => isNewRound);
+        this.#relayedProberOf(clusterId).poll(this.#toRelay(clusterId, targets), () => isNew(RELAYED_INTERVAL_MS));
+        if (isNewRound) this.#noteBroken(clusterId);
       }
     } catch (error) {
       log.error({ err: error }, 'could not probe client ports');
@@ -112,7 +113,7 @@ export class PortProbes {
   /** While a host does not report, the console's own network may be at fault, so a failure there says nothing. */
   #targetOf(member: StoredMember, prober: Prober): ProbeTarget {
     const seen = this.#parts.observations.node(member.nodeId);
-    const isFresh = seen !== null && this.#parts.clock() - seen.observedAtUnixMs <= FRESH_MS;
+    const isFresh = seen !== null && this.#parts.clock() - seen.observedAtUnixMs <= MAX_OBSERVATION_AGE_MS;
     const target = { ...member, address: clientAddressOf(member) };
     if (isFresh && seen.sample !== null) return { ...target, counts: seen.sample.believedLeader ? 'always' : 'skip' };
     const mayRun = !isFresh || seen.service.state === 'running';
@@ -166,14 +167,14 @@ export class PortProbes {
     const { store, clock, log } = this.#parts;
     try {
       if (!this.#stopped.signal.aborted && store.getCluster(clusterId) !== null)
-        noteBrokenPaths(store, { clusterId, paths: this.paths(clusterId), nowUnixMs: clock() });
+        recordProbeOutages(store, { clusterId, paths: this.paths(clusterId), nowUnixMs: clock() });
     } catch (error) {
       log.warn({ err: error }, 'could not save the list of unreachable client ports');
     }
   }
 
   /** Silence at a port that has worked counts only if the host answers promptly over SSH. Else line or console are busy. */
-  async #callDirectly(clusterId: string, target: ProbeTarget): ReturnType<typeof probeOver> {
+  async #callDirectly(clusterId: string, target: ProbeTarget): ReturnType<typeof probeOverSocket> {
     const { store, agents } = this.#parts;
     const result = await this.#call(clusterId, target);
     if ((result !== 'dropped' && result !== 'unanswered') || !this.#probers.get(clusterId)?.isWatched(target))
@@ -184,16 +185,20 @@ export class PortProbes {
   }
 
   /** A relay that does not open may be SSH's fault, so it says nothing about the port. */
-  async #callThroughSsh(clusterId: string, target: ProbeTarget): ReturnType<typeof probeOver> {
-    const { store, ways } = this.#parts;
+  async #callThroughSsh(clusterId: string, target: ProbeTarget): ReturnType<typeof probeOverSocket> {
+    const { store, routes } = this.#parts;
     const cluster = store.getCluster(clusterId);
     const member = store.listMembers(clusterId).find(({ nodeId }) => nodeId === target.nodeId);
     if (cluster === null || member === undefined || this.#contextOf(clusterId) === null) return null;
-    const relay = await ways.fromHost(cluster, member, this.#stopped.signal).catch(() => null);
+    const relay = await routes.fromHost(cluster, member, this.#stopped.signal).catch(() => null);
     return relay && this.#call(clusterId, target, relay.stream).finally(() => relay.stream.destroy());
   }
 
-  async #call(clusterId: string, { address, clientPort }: ProbeTarget, through?: Duplex): ReturnType<typeof probeOver> {
+  async #call(
+    clusterId: string,
+    { address, clientPort }: ProbeTarget,
+    through?: Duplex,
+  ): ReturnType<typeof probeOverSocket> {
     const secureContext = this.#contextOf(clusterId);
     if (secureContext === null) return null;
     const timeoutMs = probeTimeoutMs(this.#parts.store.getCluster(clusterId)?.electionTimeoutMs ?? 0);
@@ -206,7 +211,7 @@ export class PortProbes {
       checkServerIdentity: (_, certificate) => tls.checkServerIdentity(address, certificate),
     });
     this.#sockets.set(socket, clusterId);
-    const result = await probeOver(socket, { isTls: true, timeoutMs });
+    const result = await probeOverSocket(socket, { isTls: true, timeoutMs });
     this.#sockets.delete(socket);
     return this.#stopped.signal.aborted ? null : result;
   }

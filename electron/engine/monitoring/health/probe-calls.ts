@@ -1,11 +1,11 @@
 import { implement } from '@orpc/server';
-import { CONSOLE_SLOT } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
-import { isBroken } from '../../../../cluster-node/shared/contract/clients/probes.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { CONSOLE_MEMBER_SLOT } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import { isProbeFailure } from '../../../../cluster-node/shared/contract/clients/probes.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { proberName } from '../../../../cluster-node/shared/judgement/client-words.ts';
 import { probeCalls } from '../../../contract/probes.ts';
 import type { LiveContext } from '../live/context.ts';
-import { namesIn } from '../status/cluster-status.ts';
+import { memberNameLookup } from '../status/cluster-status.ts';
 import type { PortProbes } from './port-probes.ts';
 
 const os = implement(probeCalls);
@@ -20,7 +20,7 @@ export function probeHandlers(parts: ProbeCallParts) {
     unwatch: os.unwatch.handler(async ({ input: { clusterId } }) => {
       const { name: cluster } = parts.nodes.status(clusterId).cluster;
       const act = { kind: 'portsUnwatch', title: `Stop monitoring the closed client ports of ${cluster}`, cluster };
-      const say = (paths: string[]) => (paths.length === 0 ? 'no path was broken' : listed(paths));
+      const say = (paths: string[]) => (paths.length === 0 ? 'no path was broken' : formatList(paths));
       return { paths: await parts.audit.act(act, () => unwatch(parts, clusterId), say) };
     }),
   });
@@ -29,15 +29,15 @@ export function probeHandlers(parts: ProbeCallParts) {
 async function unwatch({ probes, agents, nodes }: ProbeCallParts, clusterId: string): Promise<string[]> {
   await probes.settle(clusterId);
   const now = nodes.status(clusterId);
-  const nameOf = namesIn(now);
+  const nameOf = memberNameLookup(now);
   const named = (from: number, slots: readonly number[]) =>
     slots.map((to) => `from ${proberName(from, nameOf)} to ${nameOf(to)}`);
   const ofNodes = await Promise.all(
     now.members
-      .filter(({ sample }) => sample?.serving?.probes.some(({ state }) => isBroken(state)))
+      .filter(({ sample }) => sample?.serving?.probes.some(({ state }) => isProbeFailure(state)))
       .map(async ({ hostId, nodeId, memberSlot }) =>
         named(memberSlot, (await agents.call(hostId, 'unwatchPorts', { nodeId })).memberSlots),
       ),
   );
-  return [...ofNodes.flat(), ...named(CONSOLE_SLOT, probes.unwatchBroken(clusterId))];
+  return [...ofNodes.flat(), ...named(CONSOLE_MEMBER_SLOT, probes.unwatchBroken(clusterId))];
 }

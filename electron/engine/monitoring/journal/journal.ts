@@ -9,9 +9,9 @@ import type {
   JournalPageRequest,
   JournalWatchRequest,
 } from '../../../contract/journal.ts';
-import { pause } from '../../state/basics/pause.ts';
+import { abortableSleep } from '../../state/basics/pause.ts';
 import { mergeEntries } from './merge.ts';
-import { type JournalParts, type LogSource, readSource, type SourcePage, sourcesOf } from './source.ts';
+import { type JournalParts, type LogSource, readLogSource, type SourcePage, logSourcesOf } from './source.ts';
 
 /** Time between two requests to a source. */
 const INTERVAL_MS = 1000;
@@ -33,7 +33,7 @@ export async function journalPage(parts: JournalParts, request: JournalPageReque
 }
 
 function readAll(parts: JournalParts, { of, ...request }: JournalPageRequest): Promise<SourcePage[]> {
-  return Promise.all(sourcesOf(parts, of).map((source) => readSource(source, request, parts.clock)));
+  return Promise.all(logSourcesOf(parts, of).map((source) => readLogSource(source, request, parts.clock)));
 }
 
 function together(
@@ -66,17 +66,17 @@ export async function* watchJournal(
   }
   const followed = new Map<string, FollowedSource>();
   while (!signal.aborted) {
-    const sources = sourcesOf(parts, request.of);
+    const sources = logSourcesOf(parts, request.of);
     const round = sources.map((source) => {
       const known = followed.get(source.sourceId) ?? new FollowedSource(source.sourceId, place);
       followed.set(source.sourceId, known);
       return known.ask(source, parts.clock);
     });
-    await Promise.race([Promise.all(round), pause(PATIENCE_MS, signal)]);
+    await Promise.race([Promise.all(round), abortableSleep(PATIENCE_MS, signal)]);
     const news = sources.flatMap(({ sourceId }) => followed.get(sourceId)?.news() ?? []);
     if (news.length > 0)
       yield { entries: mergeEntries(news.map((page) => page.entries)), sources: news.map((page) => page.source) };
-    await pause(INTERVAL_MS, signal);
+    await abortableSleep(INTERVAL_MS, signal);
   }
 }
 
@@ -112,7 +112,7 @@ class FollowedSource {
 
   async #read(source: LogSource, clock: () => number): Promise<void> {
     const startedAt = performance.now();
-    const page = await readSource(source, { from: this.#place, take: 'newest', lines: LINES_A_SOURCE }, clock);
+    const page = await readLogSource(source, { from: this.#place, take: 'newest', lines: LINES_A_SOURCE }, clock);
     const tookMs = performance.now() - startedAt;
     this.#notBefore = startedAt + Math.min(tookMs / SHARE_OF_TIME, 10 * INTERVAL_MS);
     const last = page.entries.at(-1);

@@ -4,14 +4,14 @@
  */
 import type { LogEntry, LogPage, LogPageRequest } from '../../../../cluster-node/shared/contract/calls/log-page.ts';
 import { journalctlArguments, journalRecord } from '../../../../cluster-node/shared/formats/journalctl.ts';
-import type { JournalCursor, JournalEntry, JournalOf, JournalSource } from '../../../contract/journal.ts';
-import type { Agents } from '../../hosts/agents/agents.ts';
-import type { Hosts } from '../../hosts/registry/hosts.ts';
+import type { JournalCursor, JournalEntry, JournalScope, JournalSource } from '../../../contract/journal.ts';
+import type { AgentPool } from '../../hosts/agents/agents.ts';
+import type { HostRegistry } from '../../hosts/registry/hosts.ts';
 import { ShellFragment, sh } from '../../hosts/ssh/basics/shell-command.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import type { HostConnection } from '../../hosts/ssh/connection.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import { timeoutsMs } from '../../state/failures/limits.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
 /** awk program that prints the last lines, after the number of omitted ones. */
@@ -20,8 +20,8 @@ const KEEP_NEWEST =
 
 export interface JournalParts {
   readonly store: Pick<FleetStore, 'listMembers'>;
-  readonly agents: Pick<Agents, 'call' | 'clockOffsetMs'>;
-  readonly hosts: Pick<Hosts, 'get' | 'connection' | 'view'>;
+  readonly agents: Pick<AgentPool, 'call' | 'clockOffsetMs'>;
+  readonly hosts: Pick<HostRegistry, 'get' | 'connection' | 'view'>;
   readonly clock: () => number;
 }
 
@@ -29,11 +29,11 @@ export interface LogSource {
   readonly sourceId: string;
   /** Host clock minus engine clock; null: unknown. */
   readonly clockOffsetMs: () => number | null;
-  readonly read: (request: LogPageRequest) => Promise<ReadPage>;
+  readonly read: (request: LogPageRequest) => Promise<HostJournalPage>;
 }
 
 /** The current sources. They change with the cluster's members. */
-export function sourcesOf({ store, agents, hosts }: JournalParts, of: JournalOf): LogSource[] {
+export function logSourcesOf({ store, agents, hosts }: JournalParts, of: JournalScope): LogSource[] {
   if (of.kind === 'cluster')
     return store.listMembers(of.clusterId).map(({ nodeId, hostId }) => ({
       sourceId: nodeId,
@@ -56,7 +56,7 @@ export interface SourcePage {
 }
 
 /** Never throws. The returned source says why it could not be read. */
-export async function readSource(
+export async function readLogSource(
   source: LogSource,
   request: Omit<LogPageRequest, 'from'> & { readonly from: JournalCursor },
   clock: () => number,
@@ -88,7 +88,7 @@ function placeIn(
 }
 
 function onEngineClock(
-  entries: ReadPage['entries'],
+  entries: HostJournalPage['entries'],
   parts: { readonly sourceId: string; readonly clockOffsetMs: number; readonly otherwiseUnixMs: number },
 ): JournalEntry[] {
   const first = entries.find(({ atUnixMs }) => atUnixMs !== null)?.atUnixMs ?? null;
@@ -99,7 +99,7 @@ function onEngineClock(
   });
 }
 
-interface ReadPage extends Omit<LogPage, 'entries'> {
+interface HostJournalPage extends Omit<LogPage, 'entries'> {
   readonly entries: readonly (LogEntry & { readonly identifier?: string | null })[];
   readonly note?: string | null;
 }
@@ -108,14 +108,14 @@ interface ReadPage extends Omit<LogPage, 'entries'> {
  * Reads pages of a host's system journal over SSH. Needs no agent, and shows only what the login may read.
  * Throws SshError.
  */
-export async function pageOfHostJournal(connection: HostConnection, request: LogPageRequest): Promise<ReadPage> {
+export async function pageOfHostJournal(connection: HostConnection, request: LogPageRequest): Promise<HostJournalPage> {
   const { take, lines, from } = request;
   // The output may also contain the entry at which the page begins.
   const wanted = lines + 1;
   const cut = take === 'newest' ? sh`awk -v ${`n=${wanted}`} ${KEEP_NEWEST}` : sh`{ echo 0; head -n ${wanted}; }`;
   const ask = async (words: readonly string[]) =>
     await connection.exec(sh`LC_ALL=C journalctl ${words} | ${new ShellFragment(cut)}`, {
-      patienceMs: limitMs.doubtfulDisk,
+      patienceMs: timeoutsMs.doubtfulDisk,
       maxOutputBytes: 16 << 20,
     });
   const words = journalctlArguments(request);

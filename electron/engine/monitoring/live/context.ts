@@ -3,20 +3,20 @@
 import type { HostReader } from '../../hosts/port/host-port.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import type { FaultLedger } from '../faults/ledger.ts';
-import type { History } from '../telemetry/history.ts';
+import type { MetricHistory } from '../telemetry/history.ts';
 import type { LeaderChanges } from '../telemetry/leader-changes.ts';
-import type { Marks } from '../telemetry/marks.ts';
-import type { Observations } from '../telemetry/observations.ts';
+import type { ChartMarkStore } from '../telemetry/marks.ts';
+import type { ObservationStore } from '../telemetry/observations.ts';
 import type { Timeline } from '../telemetry/timeline.ts';
 import type { NodePort } from './node-port.ts';
 
 export interface LiveContext extends HostContext {
   readonly port: HostReader;
-  readonly history: History;
-  readonly observations: Observations;
+  readonly history: MetricHistory;
+  readonly observations: ObservationStore;
   readonly leaders: LeaderChanges;
   readonly timeline: Timeline;
-  readonly marks: Marks;
+  readonly marks: ChartMarkStore;
   readonly ledger: FaultLedger;
   readonly nodes: NodePort;
 }

@@ -1,13 +1,13 @@
 /** What operations on nodes need from the rest of the engine. */
-import type { Agents } from '../../hosts/agents/agents.ts';
+import type { AgentPool } from '../../hosts/agents/agents.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
 import type { LeaderChanges } from '../telemetry/leader-changes.ts';
-import type { Observations } from '../telemetry/observations.ts';
+import type { ObservationStore } from '../telemetry/observations.ts';
 
 /** The dependencies for controlling a node's service and observing the result. */
 export interface ServicePort {
-  readonly agents: Pick<Agents, 'call'>;
-  readonly observations: Observations;
+  readonly agents: Pick<AgentPool, 'call'>;
+  readonly observations: ObservationStore;
   readonly clock: () => number;
   /** The cluster as it is seen now. Throws FailureError `notFound`. */
   readonly status: (clusterId: string) => ClusterStatus;

@@ -3,17 +3,17 @@
 import { clientStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import {
-  callsIn,
-  handshakesIn,
+  callCountsIn,
+  handshakeCountsIn,
   type RecordedSample,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { recordedClientService } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import { mergeValues } from '../../../contract/metrics.ts';
 import { clientRatesOf, clusterRatesOf } from '../telemetry/client-rates.ts';
-import { Frame } from '../telemetry/rings/frame.ts';
-import { layoutOf } from '../telemetry/rings/row-layout.ts';
-import { hostSources, nodeSources, readSample } from '../telemetry/rings/sources.ts';
+import { MetricFrame } from '../telemetry/rings/frame.ts';
+import { rowLayoutOf } from '../telemetry/rings/row-layout.ts';
+import { hostMetricSources, nodeMetricSources, readSample } from '../telemetry/rings/sources.ts';
 
 interface Seen {
   readonly node: NodeRecording;
@@ -25,7 +25,7 @@ const SHORT_PAUSE_MS = 300;
 /** A sample is stamped a moment after its period has ended. */
 const STAMP_MS = 20;
 const BLIP_MS = 2000;
-const LONGEST_RUN_MS = 20_000;
+const MAX_RUN_MS = 20_000;
 
 /** null: unknown. `clientService` is an index in `clientStates`. */
 export type ClusterStates = Record<'clientService' | 'leader', number | null>;
@@ -37,51 +37,51 @@ interface Resolution {
 }
 
 /** Oldest first: one frame for each step that has samples. */
-export function* framesOf(
+export function* metricFramesOf(
   { clusterId, voters }: { readonly clusterId: string; readonly voters: readonly number[] },
   nodes: readonly NodeRecording[],
   { stepMs, detailed }: Resolution,
-): Generator<Frame> {
-  const moments = new Map<number, Map<string, Seen>>();
+): Generator<MetricFrame> {
+  const states = new Map<number, Map<string, Seen>>();
   for (const node of nodes)
     for (const sample of node.samples)
-      for (const atUnixMs of stepMs > 1000 ? coarseMomentsOf(sample, stepMs) : momentsOf(sample, stepMs)) {
-        const seen = moments.get(atUnixMs) ?? new Map<string, Seen>();
-        moments.set(atUnixMs, seen.set(node.nodeId, worseOf(seen.get(node.nodeId), { node, sample })));
+      for (const atUnixMs of stepMs > 1000 ? coarseStatesOf(sample, stepMs) : statesOf(sample, stepMs)) {
+        const seen = states.get(atUnixMs) ?? new Map<string, Seen>();
+        states.set(atUnixMs, seen.set(node.nodeId, worseOf(seen.get(node.nodeId), { node, sample })));
       }
   const isWhole = nodes.every(({ problem }) => problem === null);
   let ledAtUnixMs = 0;
   // A cluster that is being created has no outage.
-  let isBorn = !nodes.every(
+  let isCreated = !nodes.every(
     ({ samples, events: [first] }) =>
       samples.length === 0 || samples[0]?.decidedUpTo === 0 || (first?.kind === 'runBegan' && !first.lastRun),
   );
-  for (const [atUnixMs, byNode] of [...moments].sort(([a], [b]) => a - b)) {
+  for (const [atUnixMs, byNode] of [...states].sort(([a], [b]) => a - b)) {
     const seen = [...byNode.values()];
-    const frame = new Frame(atUnixMs);
+    const frame = new MetricFrame(atUnixMs);
     for (const { node, sample } of seen) frame.put(node.nodeId, nodeFigures(sample));
     for (const [hostId, recorded] of new Map(seen.map(({ node, sample }) => [node.hostId, sample])))
-      frame.put(hostId, readSample(hostSources, 'recorded', recorded));
+      frame.put(hostId, readSample(hostMetricSources, 'recorded', recorded));
     // Busy nodes miss a second now and then, and the one that is left may be cut off.
     const isBlip = !isMajority(seen.length, voters.length) && atUnixMs - ledAtUnixMs <= BLIP_MS;
     const figures = clusterFigures(seen, voters, isWhole && !isBlip);
     if (figures.leader) ledAtUnixMs = atUnixMs;
-    isBorn ||= Boolean(figures.leader);
-    if (isBorn) frame.put(clusterId, { ...figures, ...mergeStates(detailed?.get(atUnixMs), figures) });
+    isCreated ||= Boolean(figures.leader);
+    if (isCreated) frame.put(clusterId, { ...figures, ...mergeStates(detailed?.get(atUnixMs), figures) });
     yield frame;
   }
 }
 
 /** The time steps that a sample covers: those in which the process ran. A long pause remains a gap. */
-function momentsOf({ atUnixMs, spanMs, longestPauseMs }: RecordedSample, stepMs: number): number[] {
+function statesOf({ atUnixMs, spanMs, longestPauseMs }: RecordedSample, stepMs: number): number[] {
   const last = Math.floor(atUnixMs / stepMs);
   const ranMs = spanMs - Math.max(0, (longestPauseMs ?? 0) - SHORT_PAUSE_MS);
-  const first = Math.min(last, Math.ceil((atUnixMs - Math.min(ranMs, LONGEST_RUN_MS) - STAMP_MS) / stepMs));
+  const first = Math.min(last, Math.ceil((atUnixMs - Math.min(ranMs, MAX_RUN_MS) - STAMP_MS) / stepMs));
   return Array.from({ length: last - first + 1 }, (_, at) => (first + at) * stepMs);
 }
 
 /** The steps that a sample covers for the most part, and at least the step that holds its middle. */
-function coarseMomentsOf({ atUnixMs, spanMs, longestPauseMs }: RecordedSample, stepMs: number): number[] {
+function coarseStatesOf({ atUnixMs, spanMs, longestPauseMs }: RecordedSample, stepMs: number): number[] {
   const pauseMs = longestPauseMs ?? 0;
   // A pause that is longer than a step remains a gap. It is at the end of its sample.
   const [from, to] = [(atUnixMs - spanMs) / stepMs, (atUnixMs - (pauseMs > stepMs ? pauseMs : 0)) / stepMs];
@@ -90,9 +90,9 @@ function coarseMomentsOf({ atUnixMs, spanMs, longestPauseMs }: RecordedSample, s
   return Array.from({ length }, (_, at) => (Math.round(from) + at) * stepMs);
 }
 
-export function statesIn({ rows }: Frame): ClusterStates {
+export function clusterStatesIn({ rows }: MetricFrame): ClusterStates {
   const read = (metric: keyof ClusterStates) => {
-    const value = rows.find(({ kind }) => kind === 'cluster')?.values[layoutOf('cluster').indexOf(metric)];
+    const value = rows.find(({ kind }) => kind === 'cluster')?.values[rowLayoutOf('cluster').indexOf(metric)];
     return value === undefined || Number.isNaN(value) ? null : value;
   };
   return { clientService: read('clientService'), leader: read('leader') };
@@ -113,14 +113,14 @@ function worseOf(known: Seen | undefined, next: Seen): Seen {
 const writesPerSecond = ({ writes, spanMs }: RecordedSample) => ((writes ?? 0) * 1000) / spanMs;
 
 function clientRates(sample: RecordedSample) {
-  const [calls, refusedHandshakes] = [callsIn(sample), handshakesIn(sample)];
+  const [calls, refusedHandshakes] = [callCountsIn(sample), handshakeCountsIn(sample)];
   const bytes = { receivedBytes: sample.receivedBytes ?? 0, sentBytes: sample.sentBytes ?? 0 };
   return calls && refusedHandshakes && clientRatesOf({ calls, refusedHandshakes, ...bytes }, sample.spanMs);
 }
 
 function nodeFigures(sample: RecordedSample) {
   return {
-    ...readSample(nodeSources, 'recorded', sample),
+    ...readSample(nodeMetricSources, 'recorded', sample),
     ...clientRates(sample),
     writesPerSecond: writesPerSecond(sample),
   };

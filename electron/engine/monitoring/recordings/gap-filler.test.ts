@@ -5,10 +5,10 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Period } from '../../../contract/period.ts';
 import type { LiveContext } from '../live/context.ts';
 import { NOW } from '../status/observed-under-test.ts';
-import { History } from '../telemetry/history.ts';
+import { MetricHistory } from '../telemetry/history.ts';
 import { HistoryStore } from '../telemetry/store/history-store.ts';
 import { storeWithCluster } from '../telemetry/store-under-test.ts';
-import { GapFiller } from './gap-filler.ts';
+import { HistoryGapFiller } from './gap-filler.ts';
 
 const HOUR_MS = 3_600_000;
 const program = join(import.meta.dirname, '../telemetry/store/thread-main.ts');
@@ -37,8 +37,8 @@ test('a gap stays in the backlog until a file has it, and returns when that file
     };
     const file = new HistoryStore({ program, path, nowUnixMs: clock(), onNotice: () => {} });
     const nodes = { status: () => ({ voters: 3 }) };
-    const parts = { store, clock, log, agents, nodes, history: new History(file) };
-    const filler = new GapFiller(parts as unknown as LiveContext);
+    const parts = { store, clock, log, agents, nodes, history: new MetricHistory(file) };
+    const filler = new HistoryGapFiller(parts as unknown as LiveContext);
     await file.facts().catch(() => {});
     await filler.fill(clusterId);
     filler.stop();

@@ -10,21 +10,21 @@ import {
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import { HOUR_MS, type Period } from '../../../contract/period.ts';
-import { clipped, union, without } from '../../../shared/periods.ts';
+import { clipPeriods, mergePeriods, subtractPeriod } from '../../../shared/periods.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { LiveContext } from '../live/context.ts';
-import { RECENT_MS } from '../telemetry/figures.ts';
+import { MAX_SAMPLE_AGE_MS } from '../telemetry/figures.ts';
 import { HISTORY_SECONDS } from '../telemetry/history.ts';
-import { OLDEST_SECONDS } from '../telemetry/store/tiers.ts';
+import { RETENTION_SECONDS } from '../telemetry/store/tiers.ts';
 import type { Timeline } from '../telemetry/timeline.ts';
-import { fillPiece, newestPiece } from './backfill.ts';
+import { backfillPeriod, nextBackfillPeriod } from './backfill.ts';
 import { readRecordings } from './recordings.ts';
 
 /** A document for each cluster: by node id, the time up to which the timeline has no gap. */
 const COMPLETE = 'completeUpTo';
 /** A node in a crash loop must not push everything else out of the timeline. */
-const MOST_EVENTS = 200;
+const MAX_EVENTS = 200;
 const RECENT_OPERATIONS = 100;
 /** A record ends up to a second before its process does. */
 const DOUBT_MS = 1500;
@@ -47,7 +47,7 @@ const TIDY_MS = 60_000;
 /** If a record is still unreadable this long after its host connected, it is not retried until the next connection. */
 const RETRY_MS = 5 * TIDY_MS;
 
-export class GapFiller {
+export class HistoryGapFiller {
   readonly #parts: LiveContext;
   /** For each host id, the latest period in which its samples came without a gap. */
   readonly #watched = new Map<string, { readonly fromUnixMs: number; toUnixMs: number }>();
@@ -74,8 +74,8 @@ export class GapFiller {
       fromUnixMs: Math.floor(period.fromUnixMs / HOUR_MS) * HOUR_MS,
       toUnixMs: Math.ceil(period.toUnixMs / HOUR_MS) * HOUR_MS,
     };
-    let hasMore = await this.#inTurn(clusterId, () => this.#fillTimeline(clusterId, problems));
-    while (hasMore) hasMore = await this.#inTurn(clusterId, () => this.#fillNewest(clusterId, wholeHours, problems));
+    let hasMore = await this.#serially(clusterId, () => this.#fillTimeline(clusterId, problems));
+    while (hasMore) hasMore = await this.#serially(clusterId, () => this.#fillNewest(clusterId, wholeHours, problems));
     return [...problems.keys()];
   }
 
@@ -95,11 +95,11 @@ export class GapFiller {
         toUnixMs: this.#watched.get(hostId)?.fromUnixMs ?? Number.MAX_SAFE_INTEGER,
       },
     ]);
-    return union(gaps.filter(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs));
+    return mergePeriods(gaps.filter(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs));
   }
 
   /** Resolves with whether to continue. */
-  #inTurn(clusterId: string, work: () => Promise<boolean>): Promise<boolean> {
+  #serially(clusterId: string, work: () => Promise<boolean>): Promise<boolean> {
     const done = this.#queue
       .then(() => !this.#isOver(clusterId) && work())
       .catch((error: unknown) => {
@@ -126,7 +126,7 @@ export class GapFiller {
     const watched = this.#watched.get(hostId);
     // A node that is too busy to answer still writes its record.
     const isWhole =
-      clock() - atUnixMs <= RECENT_MS &&
+      clock() - atUnixMs <= MAX_SAMPLE_AGE_MS &&
       sample.nodes.every(({ service, node }) => node !== null || service.state !== 'running');
     if (watched !== undefined && clock() - watched.toUnixMs < (isWhole ? GAP_MS : LASTING_GAP_MS)) {
       if (isWhole) watched.toUnixMs = clock();
@@ -189,7 +189,7 @@ export class GapFiller {
       const isJoined = watched !== undefined && watched.fromUnixMs <= upTo;
       complete[nodeId] = isJoined ? Math.max(upTo, watched.toUnixMs) : upTo;
       if (this.#isFileUnusable)
-        backlog[nodeId] = union([...(backlog[nodeId] ?? []), { fromUnixMs: upTo, toUnixMs: clock() }]);
+        backlog[nodeId] = mergePeriods([...(backlog[nodeId] ?? []), { fromUnixMs: upTo, toUnixMs: clock() }]);
       const isComplete = isJoined && !backlog[nodeId]?.length;
       hasGap ||= !isComplete && watched !== undefined && clock() - watched.fromUnixMs < RETRY_MS;
     }
@@ -200,7 +200,7 @@ export class GapFiller {
 
   #oldestUnixMs(clusterId: string): number {
     const { store, clock } = this.#parts;
-    return Math.max(store.getCluster(clusterId)?.createdAtUnixMs ?? 0, clock() - OLDEST_SECONDS * 1000);
+    return Math.max(store.getCluster(clusterId)?.createdAtUnixMs ?? 0, clock() - RETENTION_SECONDS * 1000);
   }
 
   /** Without a document, any period may be missing: the file is new, or 0.4.0 wrote it and skipped long gaps. */
@@ -227,8 +227,8 @@ export class GapFiller {
     for (const node of nodes.filter(({ problem }) => problem === null)) {
       const { nodeId } = node;
       const gap = { fromUnixMs: complete[nodeId] ?? fromUnixMs, toUnixMs };
-      tellMissedEvents(this.#parts, node, gap);
-      backlog[nodeId] = union([...(backlog[nodeId] ?? []), { ...gap, fromUnixMs: gap.fromUnixMs - GAP_MS }]);
+      backfillMissedEvents(this.#parts, node, gap);
+      backlog[nodeId] = mergePeriods([...(backlog[nodeId] ?? []), { ...gap, fromUnixMs: gap.fromUnixMs - GAP_MS }]);
       complete[nodeId] = toUnixMs;
     }
     store.putDocument(BACKLOG, clusterId, backlog);
@@ -245,13 +245,13 @@ export class GapFiller {
     const { store, clock } = this.#parts;
     const backlog = this.#backlog(clusterId);
     const readable = () => store.listMembers(clusterId).filter(({ nodeId }) => !problems.has(nodeId));
-    const gap = clipped(union(readable().flatMap(({ nodeId }) => backlog[nodeId] ?? [])), period).at(-1);
+    const gap = clipPeriods(mergePeriods(readable().flatMap(({ nodeId }) => backlog[nodeId] ?? [])), period).at(-1);
     if (gap === undefined) return false;
-    const piece = newestPiece(gap, clock());
-    await fillPiece(this.#parts, { clusterId, ...piece, problems });
+    const part = nextBackfillPeriod(gap, clock());
+    await backfillPeriod(this.#parts, { clusterId, ...part, problems });
     if (this.#isOver(clusterId)) return false;
     if (this.#isFileUnusable) {
-      period.toUnixMs = piece.fromUnixMs;
+      period.toUnixMs = part.fromUnixMs;
       return period.toUnixMs > clock() - HISTORY_SECONDS * 1000;
     }
     if (store.getDocument(BACKLOG, clusterId, backlogSchema) === null) {
@@ -259,14 +259,14 @@ export class GapFiller {
       store.putDocument(BACKLOG, clusterId, this.#backlog(clusterId));
       return true;
     }
-    for (const { nodeId } of readable()) backlog[nodeId] = without(backlog[nodeId] ?? [], piece);
+    for (const { nodeId } of readable()) backlog[nodeId] = subtractPeriod(backlog[nodeId] ?? [], part);
     store.putDocument(BACKLOG, clusterId, backlog);
     return true;
   }
 }
 
 /** Puts the recorded events of a gap into the timeline. */
-function tellMissedEvents(
+function backfillMissedEvents(
   { store, timeline }: { readonly store: FleetStore; readonly timeline: Timeline },
   node: NodeRecording,
   gap: RecordingRequest,
@@ -275,7 +275,7 @@ function tellMissedEvents(
   if (member === null) return;
   const { clusterId, hostId, nodeId, name } = member;
   const isMissed = ({ atUnixMs }: { atUnixMs: number }) => atUnixMs > gap.fromUnixMs && atUnixMs <= gap.toUnixMs;
-  for (const recorded of ofEndedRuns(node).filter(isMissed).slice(-MOST_EVENTS)) {
+  for (const recorded of ofEndedRuns(node).filter(isMissed).slice(-MAX_EVENTS)) {
     const event = nodeEventSchema.safeParse(recorded).data;
     if (event !== undefined && recorded.boot !== undefined) timeline.takeRecordedEvent(member, recorded.boot, event);
   }
@@ -291,7 +291,7 @@ function tellMissedEvents(
     ({ atUnixMs, lastRun }) => (lastRun ? { atUnixMs: atUnixMs - lastRun.agoMs, text: lastRun.text } : []),
   );
   const others = node.events.filter(({ kind }) => kind === 'clockStepped' || kind === 'recordLost');
-  for (const { atUnixMs, text } of [...ends.filter(isForeign), ...others].filter(isMissed).slice(-MOST_EVENTS))
+  for (const { atUnixMs, text } of [...ends.filter(isForeign), ...others].filter(isMissed).slice(-MAX_EVENTS))
     store.appendEvent({ clusterId, hostId, nodeId, atUnixMs, level: 'warn', subject: name, text });
 }
 

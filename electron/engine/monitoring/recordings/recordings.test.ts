@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { type RunEnd, recordedSampleSchema } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { type NodeRunEnd, recordedSampleSchema } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
-import { withTrueEnds } from './recordings.ts';
+import { withCorrectedEndTimes } from './recordings.ts';
 
 const names = { nodeId: 'n-00000001', name: 'node', hostId: 'h-00000001', hostName: 'db' };
 const empty = { ...names, samples: [], events: [], readAtUnixMs: 60_000, lastRun: null, problem: null };
 
 /** The record of member 1 ends at second 10, and it starts again at second 40. Its peer hears it up to 18.3. */
-function endSecond(way: RunEnd['way'], peerRecordsUpTo: number, events: NodeRecording['events'] = []) {
+function endSecond(way: NodeRunEnd['way'], peerRecordsUpTo: number, events: NodeRecording['events'] = []) {
   const began = { atUnixMs: 40_000, kind: 'runBegan', text: '', lastRun: { way, text: '', agoMs: 30_000 } };
   const samples = Array.from({ length: peerRecordsUpTo + 1 }, (_, second) => {
     const isHeard = second <= 19 || second > 40;
@@ -19,7 +19,7 @@ function endSecond(way: RunEnd['way'], peerRecordsUpTo: number, events: NodeReco
     { ...empty, memberSlot: 1, events: [...events, began] },
     { ...empty, memberSlot: 2, samples },
   ];
-  return 40 - (withTrueEnds(nodes, 0)[0]?.events.at(-1)?.lastRun?.agoMs ?? 0) / 1000;
+  return 40 - (withCorrectedEndTimes(nodes, 0)[0]?.events.at(-1)?.lastRun?.agoMs ?? 0) / 1000;
 }
 
 test('a run ends when a peer last heard it, not where its record breaks off', () => {

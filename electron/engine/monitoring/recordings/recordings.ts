@@ -4,18 +4,18 @@ import {
   type RecordedEvent,
   type RecordingPage,
   type RecordingRequest,
-  type RunEnd,
-  unpack,
+  type NodeRunEnd,
+  unpackSample,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import { HOUR_MS } from '../../../contract/period.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { type Advice, advice, failureAsAdvice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, failureAsAdvice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 
-const LOOK_AGAIN_MS = 50;
+const RECHECK_MS = 50;
 /** More than any period needs. */
 const MAX_PAGES = 400;
 /** The hosts combine the samples of a longer period, except around problems. */
@@ -25,7 +25,7 @@ const MAX_DETAILED_SAMPLES = 18_000;
 /** The recorder syncs its files this often. */
 const UNSYNCED_MS = 10_000;
 /** No host restarts faster. */
-const SHORTEST_RESTART_MS = 1000;
+const MIN_RESTART_MS = 1000;
 
 export interface RecordingsRequest extends RecordingRequest {
   readonly clusterId: string;
@@ -41,7 +41,7 @@ export async function readRecordings(parts: HostContext, request: RecordingsRequ
   const asked = request.stepMs || lengthMs <= MAX_UNCOMBINED_MS ? request : { ...request, stepMs, withDetail: true };
   const nodes = await Promise.all(members.map((member) => readNode(parts, member, asked)));
   for (const { nodeId, problem } of nodes) if (problem !== null) request.problems?.set(nodeId, problem);
-  return withTrueEnds(nodes, request.fromUnixMs);
+  return withCorrectedEndTimes(nodes, request.fromUnixMs);
 }
 
 async function readNode(
@@ -81,7 +81,7 @@ async function readNode(
         withDetail: request.withDetail && detailLeft > 0,
       });
       detailLeft -= page.samples.filter(([, [spanMs]]) => spanMs < (request.stepMs ?? 0) / 2).length;
-      node.samples.push(...page.samples.map(([atUnixMs, packed]) => unpack(atUnixMs - offsetMs, packed)));
+      node.samples.push(...page.samples.map(([atUnixMs, packed]) => unpackSample(atUnixMs - offsetMs, packed)));
       node.events.push(...page.events.map(shifted));
       node.traffic?.push(...(page.traffic ?? []).map(shifted));
       node.lastRun = page.lastRun;
@@ -89,8 +89,8 @@ async function readNode(
     }
     return { ...node, readAtUnixMs: clock() };
   } catch (error) {
-    const problem = problemOf(error, hostName);
-    return { ...node, readAtUnixMs: clock(), problem: textOf(problem), ...remediesOf([problem]) };
+    const problem = recordingProblemOf(error, hostName);
+    return { ...node, readAtUnixMs: clock(), problem: adviceText(problem), ...remediesOf([problem]) };
   }
 }
 
@@ -106,10 +106,10 @@ export async function clockOffsetMs({ agents, clock }: HostContext, hostId: stri
 
 /** An engine that has just started is still logging in. That attempt ends by itself if the host is dead. */
 async function untilTried(agents: HostContext['agents'], hostId: string): Promise<void> {
-  while (agents.stateOf(hostId)?.kind === 'connecting') await sleep(LOOK_AGAIN_MS);
+  while (agents.stateOf(hostId)?.kind === 'connecting') await sleep(RECHECK_MS);
 }
 
-export function problemOf(error: unknown, host: string): Advice {
+export function recordingProblemOf(error: unknown, host: string): Advice {
   if (error instanceof AgentError && error.kind === 'badRequest')
     return advice(`${host} runs an older release, which has no flight recorder. Apply the plan to upgrade it.`, {
       kind: 'applyPlan',
@@ -129,11 +129,11 @@ interface Report {
  * between is unknown, and must not count as an outage. So a run ends when a peer last heard it.
  * `sinceUnixMs`: where the recordings begin. Each `agoMs` of the result counts from the end of its run.
  */
-export function withTrueEnds(nodes: readonly NodeRecording[], sinceUnixMs: number): NodeRecording[] {
+export function withCorrectedEndTimes(nodes: readonly NodeRecording[], sinceUnixMs: number): NodeRecording[] {
   return nodes.map((node) => {
     const reports = reportsOf(nodes, node.memberSlot);
     let next = 0;
-    const corrected = (end: RunEnd, atUnixMs: number, before: RecordedEvent | undefined): RunEnd => {
+    const corrected = (end: NodeRunEnd, atUnixMs: number, before: RecordedEvent | undefined): NodeRunEnd => {
       const first = next;
       while ((reports[next]?.atUnixMs ?? atUnixMs) < atUnixMs) next += 1;
       if (before?.kind === 'runEnded') return end;
@@ -146,7 +146,7 @@ export function withTrueEnds(nodes: readonly NodeRecording[], sinceUnixMs: numbe
       );
       // If its peers went down with it, nobody knows how much of the record is lost.
       const isInDoubt = end.way === 'hostRestarted' && !isWitnessed && lastLineUnixMs >= sinceUnixMs;
-      const latestUnixMs = Math.min(lastLineUnixMs + UNSYNCED_MS, atUnixMs - SHORTEST_RESTART_MS);
+      const latestUnixMs = Math.min(lastLineUnixMs + UNSYNCED_MS, atUnixMs - MIN_RESTART_MS);
       return { ...end, agoMs: atUnixMs - Math.max(heardUnixMs, isInDoubt ? latestUnixMs : 0) };
     };
     const events = node.events.map((event, at) =>

@@ -1,14 +1,14 @@
 /** Asks the hosts which parts of their flight records may hold an incident. */
-import type { RecordSurvey } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { FlightRecordSummary } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { Period } from '../../../contract/period.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
-import { textOf } from '../../state/failures/pure/advice.ts';
+import { adviceText } from '../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../state/store/records.ts';
-import { clockOffsetMs, problemOf } from './recordings.ts';
+import { clockOffsetMs, recordingProblemOf } from './recordings.ts';
 
 /** On the engine's clock. */
-export interface NodeSurvey extends Omit<RecordSurvey, 'nextUnixMs'> {
+export interface NodeRecordSummary extends Omit<FlightRecordSummary, 'nextUnixMs'> {
   readonly nodeId: string;
   readonly name: string;
   /** The agent is of 0.4.0 or earlier, so it reports no transitions. */
@@ -17,13 +17,17 @@ export interface NodeSurvey extends Omit<RecordSurvey, 'nextUnixMs'> {
   problem: string | null;
 }
 
-export function surveyRecords(parts: HostContext, clusterId: string, period: Period): Promise<NodeSurvey[]> {
+export function summarizeFlightRecords(
+  parts: HostContext,
+  clusterId: string,
+  period: Period,
+): Promise<NodeRecordSummary[]> {
   return Promise.all(parts.store.listMembers(clusterId).map((member) => surveyNode(parts, member, period)));
 }
 
-async function surveyNode(parts: HostContext, member: StoredMember, period: Period): Promise<NodeSurvey> {
+async function surveyNode(parts: HostContext, member: StoredMember, period: Period): Promise<NodeRecordSummary> {
   const { nodeId, name, hostId } = member;
-  const found: NodeSurvey = {
+  const found: NodeRecordSummary = {
     nodeId,
     name,
     recorded: [],
@@ -36,7 +40,7 @@ async function surveyNode(parts: HostContext, member: StoredMember, period: Peri
     const offsetMs = await clockOffsetMs(parts, hostId);
     const asked = { nodeId, ...shifted(period, offsetMs) };
     for (let next: number | null = asked.fromUnixMs; next !== null; ) {
-      const page: RecordSurvey = await parts.agents
+      const page: FlightRecordSummary = await parts.agents
         .call(hostId, 'recordSurvey', { ...asked, fromUnixMs: next })
         .catch((error: unknown) => {
           found.isOldAgent = error instanceof AgentError && error.kind === 'badRequest';
@@ -48,7 +52,7 @@ async function surveyNode(parts: HostContext, member: StoredMember, period: Peri
       next = page.nextUnixMs !== null && page.nextUnixMs > next ? page.nextUnixMs : null;
     }
   } catch (error) {
-    found.problem = textOf(problemOf(error, parts.store.getHost(hostId)?.name ?? hostId));
+    found.problem = adviceText(recordingProblemOf(error, parts.store.getHost(hostId)?.name ?? hostId));
   }
   return found;
 }

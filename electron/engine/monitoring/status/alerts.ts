@@ -1,10 +1,13 @@
 /** What the nodes report of their alerts, and what would keep an alert from arriving. Pure. */
 
-import { formatDuration, listed, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { formatByAddress, type Receiver } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
+import { formatDuration, formatList, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  detectWebhookFormat,
+  type Receiver,
+} from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
-import type { Duties } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { type AlertsView, formatLabels } from '../../../contract/alert-view.ts';
+import type { NodeDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { type AlertsView, webhookFormatLabels } from '../../../contract/alert-view.ts';
 import { mailServerText } from '../../../contract/alerts.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
 import { deliveryAdvice } from '../../../shared/delivery-advice.ts';
@@ -41,13 +44,17 @@ export function alertsOf({ cluster, members, hosts, nowUnixMs }: ClusterStatus):
 function targetOf(receiver: Receiver): string {
   if (receiver.kind === 'mail') return `${receiver.to.join(', ')} via ${mailServerText(receiver)}`;
   const { origin, format, bearer, header } = receiver;
-  const details = [format && `as ${formatLabels[format]}`, bearer && 'with a bearer token', header && `with ${header}`];
+  const details = [
+    format && `as ${webhookFormatLabels[format]}`,
+    bearer && 'with a bearer token',
+    header && `with ${header}`,
+  ];
   return [origin, ...details.filter(Boolean)].join(', ');
 }
 
 /** The node's release loads these duties, but ignores their proxy, a token or a format. */
-export function ignoresPartOf(
-  { proxy, alerts }: Omit<Duties, 'revision'>,
+export function ignoresSomeDuties(
+  { proxy, alerts }: Omit<NodeDuties, 'revision'>,
   { sample }: Pick<MemberStatus, 'sample'>,
 ): boolean {
   if (sample === null || sample.knowsProxy) return false;
@@ -57,7 +64,7 @@ export function ignoresPartOf(
     (one.bearer ??
       one.header ??
       one.format ??
-      (one.kind === 'webhook' && formatByAddress(new URL(one.origin)) === 'teams'));
+      (one.kind === 'webhook' && detectWebhookFormat(new URL(one.origin)) === 'teams'));
   return proxy !== undefined || (alerts?.receivers ?? []).some(isIgnored);
 }
 
@@ -71,7 +78,7 @@ export function dutyCautions(status: ClusterStatus, alerts: AlertsView | undefin
       return {
         kind: 'alertsFail',
         nodeIds: members.filter((member) => nodes.includes(member.name)).map(({ nodeId }) => nodeId),
-        cause: `Alerts from ${listed(nodes)} do not reach ${name}: ${reason}.`,
+        cause: `Alerts from ${formatList(nodes)} do not reach ${name}: ${reason}.`,
         nextStep: deliveryAdvice(same[0]?.cause),
         remedies: [{ kind: 'testAlerts', cluster: cluster.name }],
       };
@@ -82,17 +89,17 @@ export function dutyCautions(status: ClusterStatus, alerts: AlertsView | undefin
       kind: 'alertsSilenced',
       nodeIds: [],
       cause: `Alerts${host === null ? '' : ` about ${host}`} are silenced.`,
-      nextStep: `The silence expires in ${formatDuration(roughly(Math.max(1000, untilUnixMs - nowUnixMs)))}.`,
+      nextStep: `The silence expires in ${formatDuration(roundDuration(Math.max(1000, untilUnixMs - nowUnixMs)))}.`,
     }),
   );
   const behind = members.filter(
     ({ sample }) =>
-      sample !== null && ((sample.dutiesRevision ?? 0) < duties.revision || ignoresPartOf(duties, { sample })),
+      sample !== null && ((sample.dutiesRevision ?? 0) < duties.revision || ignoresSomeDuties(duties, { sample })),
   );
   const missing: Caution = {
     kind: 'dutiesMissing',
     nodeIds: behind.map(({ nodeId }) => nodeId),
-    cause: `The current alert and backup settings are not in effect on ${listed(behind.map(({ name }) => name))}.`,
+    cause: `The current alert and backup settings are not in effect on ${formatList(behind.map(({ name }) => name))}.`,
     nextStep: 'Apply the plan.',
     remedies: [{ kind: 'applyPlan', cluster: cluster.name }],
   };

@@ -1,33 +1,33 @@
 /** What the nodes report of a cluster's scheduled backups, and what becomes of those. Pure. */
 
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type BackupReport,
-  backupTroubleIn,
-  handlingOf,
+  backupProblemIn,
+  backupHandlingOf,
   locationOf,
   readBackupName,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import {
-  bestReading,
-  MOUNT_SHARE,
-  sayOwnDisk,
+  bestVerifiedRead,
+  MOUNT_SHARE_ADVICE,
+  describeLocalDiskRisk,
 } from '../../../../cluster-node/shared/contract/services/verification.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
 import {
   type BackupsView,
-  type Loss,
-  type Schedule,
-  sayWhatOutlivesHosts,
+  type DataAtRisk,
+  type BackupSchedule,
+  describeOffHostBackups,
   takesBackups,
 } from '../../../contract/scheduled-backups.ts';
-import { type ClusterStatus, hostOf } from './cluster-status.ts';
+import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
-import type { ClusterDesired } from './observed-cluster.ts';
+import type { DesiredCluster } from './observed-cluster.ts';
 
 export function backupsViewOf(status: ClusterStatus): BackupsView {
-  const hosts = membersWithOwnDisk(status).map((member) => hostOf(status, member));
+  const hosts = membersWithOwnDisk(status).map((member) => hostNameOf(status, member));
   const [problem] = verificationsOf(status).flatMap(({ problem: one }) => (one && one.kind !== 'ownDisk' ? one : []));
   return {
     settings: status.cluster.duties?.backups ?? {},
@@ -44,7 +44,7 @@ function lastBackupOf({ members }: ClusterStatus): Pick<BackupsView, 'lastAtUnix
   const reports = members.flatMap(({ sample }) => sample?.backups ?? []);
   if (reports.length === 0) return {};
   const lastAtUnixMs = Math.max(...reports.map((report) => report.lastAtUnixMs ?? 0)) || null;
-  const trouble = backupTroubleIn(reports);
+  const trouble = backupProblemIn(reports);
   // The nodes that are away may hold all copies.
   if (lastAtUnixMs === null && members.some(({ sample }) => !sample)) return { trouble };
   const [pruned] = reports.flatMap(({ pruning }) => pruning ?? []).sort((a, b) => b.atUnixMs - a.atUnixMs);
@@ -67,7 +67,7 @@ function lossSince({ members, leader }: ClusterStatus, sinceUnixMs: number, arch
   return { kind: 'since', sinceUnixMs, revisions } as const;
 }
 
-function lossOf(status: ClusterStatus): Loss {
+function lossOf(status: ClusterStatus): DataAtRisk {
   const { cluster, members } = status;
   const store = cluster.duties?.backups?.store;
   if (store === undefined) return { kind: 'everything', cause: 'noStore' };
@@ -77,7 +77,7 @@ function lossOf(status: ClusterStatus): Loss {
   const claimed = lossClaimedBySenders(status, reports);
   if (reports.length === 0 || reports.some(({ verification }) => verification === undefined)) return claimed;
   const verifications = verificationsOf(status);
-  const reading = bestReading(verifications);
+  const reading = bestVerifiedRead(verifications);
   if (reading !== null && (reading.isSecondHost || members.length === 1)) {
     const { chain, by, atUnixMs, isSecondHost } = reading;
     // The nodes read each file only once. Damage that a rehearsal finds later counts until a new backup begins a new chain.
@@ -92,8 +92,8 @@ function lossOf(status: ClusterStatus): Loss {
 }
 
 /** This is all that nodes before 0.5.0 report. */
-function lossClaimedBySenders(status: ClusterStatus, reports: readonly BackupReport[]): Loss {
-  const since = (sinceUnixMs: number, archived: number | undefined): Loss => ({
+function lossClaimedBySenders(status: ClusterStatus, reports: readonly BackupReport[]): DataAtRisk {
+  const since = (sinceUnixMs: number, archived: number | undefined): DataAtRisk => ({
     ...lossSince(status, sinceUnixMs, archived),
     unverified: 'earlierRelease',
   });
@@ -106,20 +106,21 @@ function lossClaimedBySenders(status: ClusterStatus, reports: readonly BackupRep
 }
 
 function schedulesOf({ cluster, members }: ClusterStatus): Pick<BackupsView, 'inEffect' | 'notApplied'> {
-  const scheduleBy = ({ settings }: Pick<ClusterDesired, 'settings'>): Schedule =>
+  const scheduleBy = ({ settings }: Pick<DesiredCluster, 'settings'>): BackupSchedule =>
     settings?.backupEveryMs === undefined
       ? { everyMs: null }
-      : { everyMs: settings.backupEveryMs, handling: handlingOf(cluster.duties?.backups) };
+      : { everyMs: settings.backupEveryMs, handling: backupHandlingOf(cluster.duties?.backups) };
   const [wanted, applied] = [scheduleBy(cluster), scheduleBy(cluster.lastApplied ?? cluster)];
   // Nodes of earlier releases say only whether they take backups, and which duties they have.
-  const scheduleIn = ({ backups, dutiesRevision = 0 }: NodeSample): Schedule => {
+  const scheduleIn = ({ backups, dutiesRevision = 0 }: NodeSample): BackupSchedule => {
     if (backups === undefined) return { everyMs: null };
-    const known = dutiesRevision === (cluster.duties?.revision ?? 0) ? handlingOf(cluster.duties?.backups) : undefined;
+    const known =
+      dutiesRevision === (cluster.duties?.revision ?? 0) ? backupHandlingOf(cluster.duties?.backups) : undefined;
     return { everyMs: backups.everyMs ?? applied.everyMs ?? undefined, handling: backups.handling ?? known };
   };
-  const keyOf = ({ everyMs, handling }: Schedule) => JSON.stringify({ everyMs, handling });
-  const told = members.flatMap(({ name, sample }) => (sample ? { name, schedule: scheduleIn(sample) } : []));
-  const groups = [...Map.groupBy(told, ({ schedule }) => keyOf(schedule)).values()].map((same) => ({
+  const keyOf = ({ everyMs, handling }: BackupSchedule) => JSON.stringify({ everyMs, handling });
+  const reported = members.flatMap(({ name, sample }) => (sample ? { name, schedule: scheduleIn(sample) } : []));
+  const groups = [...Map.groupBy(reported, ({ schedule }) => keyOf(schedule)).values()].map((same) => ({
     ...same[0]?.schedule,
     nodes: same.map(({ name }) => name),
   }));
@@ -152,13 +153,18 @@ export function backupCautions(status: ClusterStatus): Caution[] {
   // A lasting problem is part of the cluster's health, and is reported there.
   const isLasting = verificationsOf(status).some(({ problem }) => problem?.kind === 'ownDisk' && problem.isLasting);
   if (nodeIds.length > 0 && !isLasting)
-    cautions.push({ kind: 'backupFolder', nodeIds, cause: sayOwnDisk(store.path), nextStep: MOUNT_SHARE });
+    cautions.push({
+      kind: 'backupFolder',
+      nodeIds,
+      cause: describeLocalDiskRisk(store.path),
+      nextStep: MOUNT_SHARE_ADVICE,
+    });
   const earlier = members.filter(({ sample }) => sample?.backups && sample.backups.everyMs === undefined);
   if (cluster.place === 'system' && earlier.length > 0)
     cautions.push({
       kind: 'backupFolder',
       nodeIds: earlier.map(({ nodeId }) => nodeId),
-      cause: `Until upgraded, ${listed(earlier.map(({ name }) => name))} cannot start while the mount of ${store.path} hangs.`,
+      cause: `Until upgraded, ${formatList(earlier.map(({ name }) => name))} cannot start while the mount of ${store.path} hangs.`,
       nextStep: 'Apply the plan.',
       remedies: [{ kind: 'applyPlan', cluster: cluster.name }],
     });
@@ -166,13 +172,13 @@ export function backupCautions(status: ClusterStatus): Caution[] {
 }
 
 /** For a cluster that is about to be destroyed. */
-export function sayFateOfBackups(status: ClusterStatus): string[] {
+export function describeEffectOnBackups(status: ClusterStatus): string[] {
   const view = backupsViewOf(status);
   if (!takesBackups(view) && view.settings.store === undefined)
     return [
       'Scheduled backups are off; any earlier backups on the hosts are deleted too. Files that you saved manually are kept.',
     ];
   return [
-    `The scheduled backups on the hosts are deleted too. ${sayWhatOutlivesHosts(view)} Files that you saved manually are kept.`,
+    `The scheduled backups on the hosts are deleted too. ${describeOffHostBackups(view)} Files that you saved manually are kept.`,
   ];
 }

@@ -1,9 +1,9 @@
 /** What will hurt later, although nothing is wrong with the nodes now. Pure. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { drivesTimerOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
-import { type Advice, advice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
-import { type ClusterStatus, hostOf } from './cluster-status.ts';
+import { type Advice, advice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
+import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 
 type End = 'logout' | 'reboot';
@@ -21,15 +21,15 @@ export function cautionsOf(status: ClusterStatus): Caution[] {
   if (status.cluster.origin === 'lab' || status.cluster.lifecycle === 'destroying') return [];
   return (['logout', 'reboot'] as const).flatMap((end) => {
     const ending = status.members.filter(({ observation }) => observation?.service.endsAt === end);
-    const groups = Map.groupBy(ending, (member) => textOf(wayFor(status, member, end)));
+    const groups = Map.groupBy(ending, (member) => adviceText(remedyFor(status, member, end)));
     return [...groups].map(([nextStep, members]): Caution => {
-      const hosts = listed([...new Set(members.map((member) => hostOf(status, member)))]);
+      const hosts = formatList([...new Set(members.map((member) => hostNameOf(status, member)))]);
       return {
         kind: end === 'logout' ? 'endsAtLogout' : 'downAfterReboot',
         nodeIds: members.map(({ nodeId }) => nodeId),
-        cause: `${listed(members.map(({ name }) => name))} on ${hosts} ${effects[end][members.length === 1 ? 0 : 1]}.`,
+        cause: `${formatList(members.map(({ name }) => name))} on ${hosts} ${effects[end][members.length === 1 ? 0 : 1]}.`,
         nextStep,
-        ...remediesOf(members.slice(0, 1).map((member) => wayFor(status, member, end))),
+        ...remediesOf(members.slice(0, 1).map((member) => remedyFor(status, member, end))),
       };
     });
   });
@@ -47,7 +47,7 @@ export function driveCautions({ cluster, members, hosts }: ClusterStatus): Cauti
     }));
 }
 
-function wayFor({ cluster, hosts }: ClusterStatus, { hostId }: MemberStatus, end: End): Advice {
+function remedyFor({ cluster, hosts }: ClusterStatus, { hostId }: MemberStatus, end: End): Advice {
   const apply = { kind: 'applyPlan', cluster: cluster.name } as const;
   if (cluster.place === 'system') return advice('Apply the plan, which enables the unit again.', apply);
   const { user = 'USER', serviceManager } = hosts.get(hostId)?.facts ?? {};

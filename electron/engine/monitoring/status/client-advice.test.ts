@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 import type { ServingReport } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { adviceOnDemand } from '../../../../cluster-node/shared/judgement/causes/client-advice.ts';
-import { earlierReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
-import { textOf } from '../../state/failures/pure/advice.ts';
+import { legacyServingReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
+import { adviceText } from '../../state/failures/pure/advice.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { healthOf } from './cluster-health.ts';
 import { diagnosesOf } from './diagnoses.ts';
 import { nextStepsOf } from './next-steps.ts';
 import { observedExample } from './observed-under-test.ts';
-import { verdictOf } from './verdict.ts';
+import { healthVerdictOf } from './verdict.ts';
 
 const shop = { address: '10.0.0.7', certificate: 'shop', user: null };
 const held = { connections: 1, watches: 9e4, leases: 0, bufferedBytes: 9e7 };
@@ -20,7 +20,7 @@ it.each([
   ['bufferedBytes', [2, 3], 0],
   ['watches', [1], 1],
 ] as const)('for %s at node 1 while the disks %j are slow, %i clients are blamed', (resource, slow, count) => {
-  const serving = { ...earlierReport(false, 1), largeHolders: [{ ...shop, ...held, excessive: [resource] }] };
+  const serving = { ...legacyServingReport(false, 1), largeHolders: [{ ...shop, ...held, excessive: [resource] }] };
   const disks = Object.fromEntries(slow.map((slot) => [slot, { slowSyncMs: 900 }]));
   const change = { ...disks, 1: { ...disks[1], sample: { serving } } };
   const status = clusterStatusOf(observedExample({ voters: 3, change }));
@@ -30,15 +30,15 @@ it.each([
 it('advises on a full quota while a learner waits for a quorum', () => {
   const largeHolders = [{ ...shop, ...held, leases: 9e4, excessive: ['leases' as const] }];
   const sample = {
-    serving: { ...earlierReport(false, 1), largeHolders },
+    serving: { ...legacyServingReport(false, 1), largeHolders },
     activeAlarms: [{ kind: 'memoryShort' as const, text: 'the quota is full' }],
     configuration: { configId: 2, voters: [1, 2], learners: [3] },
     quorumConnected: false,
   };
   const down = { sample: false, service: { state: 'stopped' } } as const;
   const status = clusterStatusOf(observedExample({ voters: 3, change: { 1: { sample }, 2: down, 3: down } }));
-  expect(verdictOf(status).situation.quorum.hasQuorum).toBe(false);
-  expect(nextStepsOf(status).map(textOf)).toContainEqual(
+  expect(healthVerdictOf(status).situation.quorum.hasQuorum).toBe(false);
+  expect(nextStepsOf(status).map(adviceText)).toContainEqual(
     expect.stringMatching(/add memory.* block shop.* revoke its leases/),
   );
 });
@@ -62,7 +62,7 @@ it.each<[string, Partial<ServingReport>, number, string]>([
   ['a block', failing(0), 128, ''],
   ['a blocked API server', { ...failing(0), apiServers: [shop] }, 128, 'unlimitClient'],
 ])('advises on %s', (_, report, maxConnections, steps) => {
-  const serving = { ...earlierReport(false, 1), ...report };
+  const serving = { ...legacyServingReport(false, 1), ...report };
   const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
   const status = clusterStatusOf({ ...observed, cluster: { ...observed.cluster, settings: { maxConnections } } });
   const changes = diagnosesOf(status)
@@ -80,7 +80,7 @@ it.each(['watches', 'bufferedBytes', 'history', 'requests', 'connections'] as co
 );
 
 it('does not raise a setting again before it is applied', () => {
-  const serving = { ...earlierReport(false, 1), ...full };
+  const serving = { ...legacyServingReport(false, 1), ...full };
   const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
   const lastApplied = { heartbeatMs: 50, electionTimeoutMs: 300, settings: { maxConnections: 3000 } };
   const cluster = { ...observed.cluster, settings: { maxConnections: 6000 }, lastApplied };

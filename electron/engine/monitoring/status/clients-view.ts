@@ -1,35 +1,35 @@
 /** The judgement of client-service.ts for a cluster's status, with words and remedies. */
 import { clientStates, type ClientsView } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import { describeFault } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { pathsOf } from '../../../../cluster-node/shared/judgement/client-service.ts';
+import { probedPathsOf } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import { clientHeadline, clientReason, runbookFor } from '../../../../cluster-node/shared/judgement/client-words.ts';
 import { servingNodes } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { isDueToDisks } from '../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
-import { type ClusterStatus, namesIn } from './cluster-status.ts';
+import { type ClusterStatus, memberNameLookup } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
-import { holdingFaults } from './observed-cluster.ts';
-import { verdictOf } from './verdict.ts';
+import { possiblyActiveFaults } from './observed-cluster.ts';
+import { healthVerdictOf } from './verdict.ts';
 
-export function clientsOf(status: ClusterStatus): ClientsView {
-  const { situation } = verdictOf(status);
+export function clientsViewOf(status: ClusterStatus): ClientsView {
+  const { situation } = healthVerdictOf(status);
   const { clients: service, consolePaths = [] } = situation;
   return {
     ...service,
     headline: clientHeadline(service),
-    reasons: service.findings.map((finding) => clientReason(finding, namesIn(status))),
-    paths: pathsOf(servingNodes(situation, situation.quorum), consolePaths),
+    reasons: service.findings.map((finding) => clientReason(finding, memberNameLookup(status))),
+    paths: probedPathsOf(servingNodes(situation, situation.quorum), consolePaths),
   };
 }
 
 /** For the history: a position in `clientStates`. Without a quorum, clients are not served either. null: unknown. */
-export function clientsFigure(status: ClusterStatus): number | null {
-  const { quorum, clients } = verdictOf(status).situation;
+export function clientStateMetric(status: ClusterStatus): number | null {
+  const { quorum, clients } = healthVerdictOf(status).situation;
   return quorum.hasQuorum === null ? null : clientStates.indexOf(quorum.hasQuorum ? clients.state : 'stopped');
 }
 
 export function hasClientFault({ nodeId }: MemberStatus, { faults }: ClusterStatus): boolean {
-  return holdingFaults(faults).some(
+  return possiblyActiveFaults(faults).some(
     ({ kind, nodes }) =>
       kind !== 'command' &&
       describeFault(kind).on === 'clients' &&
@@ -38,7 +38,7 @@ export function hasClientFault({ nodeId }: MemberStatus, { faults }: ClusterStat
 }
 
 /** Whether probes fail only at nodes that hold a fault of clients. */
-export function isInjected(
+export function isInjectedFailure(
   { kind, seenBy, memberSlots }: ClientsView['findings'][number],
   status: ClusterStatus,
 ): boolean {
@@ -48,11 +48,14 @@ export function isInjected(
 
 export function remediesForClients({ findings }: ClientsView, status: ClusterStatus): Remedy[] {
   const cluster = status.cluster.name;
-  const { situation } = verdictOf(status);
+  const { situation } = healthVerdictOf(status);
   const runbooks = [...new Set(findings.map(runbookFor))].map((runbook): Remedy => ({ kind: 'readRunbook', runbook }));
   const mayBeMeant = findings.some(
     (one) =>
-      one.seenBy.length > 0 && one.kind !== 'expired' && !isInjected(one, status) && !isDueToDisks(one, situation),
+      one.seenBy.length > 0 &&
+      one.kind !== 'expired' &&
+      !isInjectedFailure(one, status) &&
+      !isDueToDisks(one, situation),
   );
   return mayBeMeant ? [...runbooks, { kind: 'unwatchPorts', cluster }] : runbooks;
 }

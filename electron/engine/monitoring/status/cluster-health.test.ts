@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
-import { isolate } from '../../../shared/partitions.ts';
+import { isolateMember } from '../../../shared/partitions.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { healthOf, symptomKeysOf } from './cluster-health.ts';
 import { clusterStatusOf } from './cluster-status.ts';
@@ -347,7 +347,7 @@ describe('is it fine?', () => {
 
   it('is not green while a fault is active, though all work', () => {
     const observed = observedExample({ voters: 3 });
-    const fault = { ...observedExample({ voters: 3, partition: [[1], [2]] }).faults[0]!, links: isolate(3, [2]) };
+    const fault = { ...observedExample({ voters: 3, partition: [[1], [2]] }).faults[0]!, links: isolateMember(3, [2]) };
     expect(healthOf(clusterStatusOf({ ...observed, faults: [fault] }))).toMatchObject({ level: 'warn' });
   });
 });

@@ -1,38 +1,38 @@
 /** The judge's verdict as a cluster's health: its level, a headline, and a list of what else there is to know. */
-import { limitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { headlineOf, mainCauseOf, predicateOf } from '../../../../cluster-node/shared/judgement/headline.ts';
-import { conditions, type Finding } from '../../../../cluster-node/shared/judgement/judge.ts';
-import { troublesOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
-import { wayToRenew } from '../../../contract/certificates.ts';
+import { activeLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { headlineOf, mainCauseOf, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
+import { healthConditions, type HealthFinding } from '../../../../cluster-node/shared/judgement/judge.ts';
+import { healthProblemsOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
+import { renewalRemedy } from '../../../contract/certificates.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
-import { remediesOf, textOf } from '../../state/failures/pure/advice.ts';
-import { clientsOf, remediesForClients } from './clients-view.ts';
-import { type ClusterStatus, hostOf } from './cluster-status.ts';
-import { adviceFor } from './diagnoses.ts';
-import { alarmsOf, describeQuorum } from './node-words.ts';
-import { verdictOf } from './verdict.ts';
+import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
+import { clientsViewOf, remediesForClients } from './clients-view.ts';
+import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
+import { adviceForFinding } from './diagnoses.ts';
+import { describeAlarms, describeQuorum } from './node-words.ts';
+import { healthVerdictOf } from './verdict.ts';
 
 export function healthOf(status: ClusterStatus): ClusterView['health'] {
-  const verdict = verdictOf(status);
+  const verdict = healthVerdictOf(status);
   const { level, findings, situation } = verdict;
-  const clients = situation.quorum.hasQuorum === false ? null : clientsOf(status);
+  const clients = situation.quorum.hasQuorum === false ? null : clientsViewOf(status);
   // The alarms say why puts are refused.
   const reasons = clients?.reasons.filter((_, at) => clients.findings[at]?.kind !== 'putsRefused') ?? [];
   const points = [
     ...reasons,
     ...describeQuorum(status),
-    ...alarmsOf(status),
+    ...describeAlarms(status),
     ...describeOthers(findings, situation.quorum.working),
   ];
   const remedies: Remedy[] = clients ? remediesForClients(clients, status) : [];
   if (clients === null && level === 'bad') remedies.push({ kind: 'readRunbook', runbook: 'no-quorum' });
-  if (findings.some(({ condition }) => conditions[condition].incident?.[0] === 'certificates'))
-    remedies.unshift(wayToRenew(status.cluster.name, status.keys));
-  for (const { client } of limitsIn(status.members.map(({ sample }) => sample?.serving)))
+  if (findings.some(({ condition }) => healthConditions[condition].incident?.[0] === 'certificates'))
+    remedies.unshift(renewalRemedy(status.cluster.name, status.keys));
+  for (const { client } of activeLimitsIn(status.members.map(({ sample }) => sample?.serving)))
     remedies.push({ kind: 'unlimitClient', cluster: status.cluster.name, client });
-  const isFilling = findings.some(({ condition }) => conditions[condition].incident?.[0] === 'growth');
+  const isFilling = findings.some(({ condition }) => healthConditions[condition].incident?.[0] === 'growth');
   const holders = findings.filter(({ condition }) => condition === 'clientHoldsMuch');
   const busy = overloadIn(findings, status);
   return {
@@ -41,47 +41,52 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
     headline: headlineOf(verdict, 'Ready for writes'),
     detail: points.join(' '),
     points,
-    ...remediesOf([{ remedies }, ...holders.map((one) => adviceFor(one, [], status))]),
+    ...remediesOf([{ remedies }, ...holders.map((one) => adviceForFinding(one, [], status))]),
     ...busy,
   };
 }
 
 /** The headline's effect, its cause, and the lack of a spare node. Without those, the findings that the details list. */
 export function symptomKeysOf(status: ClusterStatus): string[] {
-  const verdict = verdictOf(status);
+  const verdict = healthVerdictOf(status);
   const { findings, level } = verdict;
   const effects = findings.filter(
-    (one) => one.health === level && (one.headline ?? conditions[one.condition].headline),
+    (one) => one.health === level && (one.headline ?? healthConditions[one.condition].headline),
   );
   const named = effects.concat(
     mainCauseOf(verdict) ?? [],
     findings.filter(({ condition }) => condition === 'noMargin'),
   );
-  return troublesOf({ ...verdict, findings: named.length > 0 ? named : findings }).map(({ key }) => key);
+  return healthProblemsOf({ ...verdict, findings: named.length > 0 ? named : findings }).map(({ key }) => key);
 }
 
-function overloadIn(findings: readonly Finding[], status: ClusterStatus): Pick<ClusterView['health'], 'overload'> {
+function overloadIn(
+  findings: readonly HealthFinding[],
+  status: ClusterStatus,
+): Pick<ClusterView['health'], 'overload'> {
   const nodeIds = new Set(findings.map(({ condition, node }) => condition === 'hostBusy' && node?.nodeId));
   const members = status.members.filter(({ nodeId }) => nodeIds.has(nodeId));
   const hostIds = [...new Set(members.map(({ hostId }) => hostId))];
   if (hostIds.length === 0) return {};
-  const names = listed(hostIds.map((hostId) => hostOf(status, { hostId })));
+  const names = formatList(hostIds.map((hostId) => hostNameOf(status, { hostId })));
   const text = `${hostIds.length > 2 ? `${hostIds.length} hosts` : names} ${hostIds.length === 1 ? 'is' : 'are'} short of CPU.`;
-  return { overload: { text, nextStep: textOf(adviceFor({ condition: 'hostBusy' }, members, status)), hostIds } };
+  return {
+    overload: { text, nextStep: adviceText(adviceForFinding({ condition: 'hostBusy' }, members, status)), hostIds },
+  };
 }
 
 /** The findings of which the sentences on clients, quorum and alarms say nothing. */
-function describeOthers(findings: readonly Finding[], working: readonly number[]): string[] {
+function describeOthers(findings: readonly HealthFinding[], working: readonly number[]): string[] {
   const others = findings.filter(
     ({ node, alarm, ofClients, condition }) =>
-      !alarm && !ofClients && !conditions[condition].isSummary && (!node || working.includes(node.memberSlot)),
+      !alarm && !ofClients && !healthConditions[condition].isSummary && (!node || working.includes(node.memberSlot)),
   );
   return [...Map.groupBy(others, ({ condition, part, text }) => `${condition} ${part} ${text[0]}`).values()].map(
     (same) => {
-      const [first] = same as [Finding];
+      const [first] = same as [HealthFinding];
       const names = same.flatMap(({ node }) => node?.name ?? []);
       const part = first.part ? `: ${first.part}` : '';
-      return `${names.length === 0 ? '' : `${listed(names)} ${predicateOf(first, names.length)}${part}. `}${first.text[0]}`;
+      return `${names.length === 0 ? '' : `${formatList(names)} ${conditionPhrase(first, names.length)}${part}. `}${first.text[0]}`;
     },
   );
 }

@@ -6,12 +6,18 @@ import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/c
 import type { NodeEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { type BelievedLeader, quorumOf } from '../../../../cluster-node/shared/judgement/quorum.ts';
 import type { NodeView } from '../../../contract/model.ts';
-import { underLaterAuthority } from '../../state/certificates/pure/keys-state.ts';
+import { memberWithNewerCa } from '../../state/certificates/pure/keys-state.ts';
 import { inNewestGeneration } from './generations.ts';
 import { availabilityOf, CutLinks } from './links.ts';
-import { isSilent, type MemberStatus, memberStatus, type Standing, votes } from './member-status.ts';
+import {
+  isSilentMember,
+  type MemberStatus,
+  memberStatus,
+  type MemberStanding,
+  isVotingMember,
+} from './member-status.ts';
 import { nodeEvidenceOf } from './node-evidence.ts';
-import { holdingFaults, type ObservedCluster } from './observed-cluster.ts';
+import { possiblyActiveFaults, type ObservedCluster } from './observed-cluster.ts';
 
 export interface ClusterStatus extends ObservedCluster {
   readonly members: readonly MemberStatus[];
@@ -47,11 +53,11 @@ export function clusterStatusOf(all: ObservedCluster): ClusterStatus {
   const voters = configuration?.voters ?? voting.map(slotOf);
   const evidence = members.map((member) => nodeEvidenceOf(member, observed));
   const { size, leader, working, vouchedFor } = quorumOf({ voters, nodes: evidence });
-  const cut = new CutLinks(holdingFaults(observed.faults).flatMap((fault) => fault.links));
+  const cut = new CutLinks(possiblyActiveFaults(observed.faults).flatMap((fault) => fault.links));
   return {
     ...observed,
     // Probes with files that the nodes refuse say nothing about other clients.
-    ...(underLaterAuthority(members, observed.keys) && { consoleProbes: [] }),
+    ...(memberWithNewerCa(members, observed.keys) && { consoleProbes: [] }),
     members,
     configId: configuration?.configId ?? 0,
     voters,
@@ -77,7 +83,7 @@ export function newestConfiguration({ members, observations }: ObservedCluster):
   );
 }
 
-function standingOf(memberSlot: number, configuration: Configuration | null): Standing {
+function standingOf(memberSlot: number, configuration: Configuration | null): MemberStanding {
   if (configuration === null || configuration.voters.includes(memberSlot)) return 'voter';
   return configuration.learners.includes(memberSlot) ? 'learner' : 'outside';
 }
@@ -95,7 +101,7 @@ function follows({ sample }: MemberStatus, leader: BelievedLeader): boolean {
 
 /** For a cluster in which no node reaches a quorum: the most nodes that the injected faults leave together. */
 function largestGroup(voting: readonly MemberStatus[], cut: CutLinks, size: number): number[] {
-  const alive = voting.filter(votes).map(slotOf);
+  const alive = voting.filter(isVotingMember).map(slotOf);
   const { working } = availabilityOf({ alive, cut, size, leader: null });
   return working.length < size ? [...working] : [];
 }
@@ -131,7 +137,7 @@ export function leaderMember(status: Pick<ClusterStatus, 'members' | 'leader'>):
   return memberBySlot(status, status.leader?.memberSlot) ?? null;
 }
 
-export function namesIn({ members }: ClusterStatus): (memberSlot: number) => string {
+export function memberNameLookup({ members }: ClusterStatus): (memberSlot: number) => string {
   return (slot) => members.find(({ memberSlot }) => memberSlot === slot)?.name ?? `member ${slot}`;
 }
 
@@ -140,12 +146,12 @@ function conditionOfService(service: ServiceState): NodeView['condition'] {
 }
 
 /** The node's condition, as one word for the screen. */
-export function conditionOf(member: MemberStatus, leader: BelievedLeader | null): NodeView['condition'] {
+export function nodeConditionOf(member: MemberStatus, leader: BelievedLeader | null): NodeView['condition'] {
   const { service, sample } = member;
   if (service === null) return 'unknown';
   if (member.pausedBy !== null && service.state === 'running') return 'paused';
   if (sample === null && service.state === 'restarting' && member.disabledBy.length > 0) return 'stopped';
-  if (sample === null) return isSilent(member) ? 'unknown' : conditionOfService(service);
+  if (sample === null) return isSilentMember(member) ? 'unknown' : conditionOfService(service);
   // A follower of the leader does not need to reach a quorum itself.
   if (!sample.quorumConnected && (leader === null || !follows(member, leader))) return 'minority';
   if (sample.role !== 'leader') return sample.role;
@@ -154,7 +160,7 @@ export function conditionOf(member: MemberStatus, leader: BelievedLeader | null)
 }
 
 /** The highest decided slot in recent samples. null: there are none. */
-export function headOf(members: readonly MemberStatus[]): number | null {
+export function highestDecidedSlot(members: readonly MemberStatus[]): number | null {
   const heads = members.flatMap((member) => member.sample?.decidedUpTo ?? []);
   return heads.length === 0 ? null : Math.max(...heads);
 }
@@ -170,14 +176,14 @@ const HEARD_RECENTLY_MS = 500;
  * moments, and a busy cluster decides thousands of slots a second. So this uses the leader's view of its peers, which
  * is from one moment, if possible. A new leader may itself be behind.
  */
-export function behindOf(member: MemberStatus, status: ClusterStatus): number | null {
+export function slotsBehind(member: MemberStatus, status: ClusterStatus): number | null {
   if (member.sample === null) return null;
   const leading = leaderMember(status)?.sample;
   const heard = leading?.peers.filter(({ heardMsAgo }) => heardMsAgo !== null && heardMsAgo <= HEARD_RECENTLY_MS) ?? [];
   const atOnce = leading && heard.length > 0 ? [leading, ...heard] : [];
   const seen = atOnce.find((one) => one.memberSlot === member.memberSlot);
   if (seen) return Math.max(...atOnce.map(({ decidedUpTo }) => decidedUpTo)) - seen.decidedUpTo;
-  const head = headOf(status.members) ?? member.sample.decidedUpTo;
+  const head = highestDecidedSlot(status.members) ?? member.sample.decidedUpTo;
   return Math.max(0, head - member.sample.decidedUpTo);
 }
 
@@ -187,6 +193,6 @@ export function writesPerSecondOf(status: ClusterStatus): number | null {
   return rates.length === 0 ? null : rates.reduce((sum, rate) => sum + rate, 0);
 }
 
-export function hostOf({ hosts }: Pick<ClusterStatus, 'hosts'>, { hostId }: { readonly hostId: string }): string {
+export function hostNameOf({ hosts }: Pick<ClusterStatus, 'hosts'>, { hostId }: { readonly hostId: string }): string {
   return hosts.get(hostId)?.name ?? hostId;
 }

@@ -3,12 +3,12 @@
  * lead.
  */
 import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { Consequence } from '../../../contract/actions.ts';
+import type { ActionConsequence } from '../../../contract/actions.ts';
 import type { ClusterStatus } from './cluster-status.ts';
-import { type Impairment, impairmentsOf, unreliableLinks } from './impairments.ts';
+import { type LinkImpairment, impairmentsOf, unreliableLinks } from './impairments.ts';
 import { type Availability, availabilityOf, CutLinks } from './links.ts';
-import { isSilentPeer, votes } from './member-status.ts';
-import { holdingFaults } from './observed-cluster.ts';
+import { isSilentPeer, isVotingMember } from './member-status.ts';
+import { possiblyActiveFaults } from './observed-cluster.ts';
 
 /** The state of a cluster before or after an action. */
 export interface Connectivity {
@@ -18,7 +18,7 @@ export interface Connectivity {
   readonly unheard: readonly number[];
   readonly cut: readonly Link[];
   /** Slow and lossy links. */
-  readonly impairments: readonly Impairment[];
+  readonly impairments: readonly LinkImpairment[];
   /** The known leader. null: none, or unknown. */
   readonly leader: number | null;
 }
@@ -27,17 +27,17 @@ export interface Connectivity {
 export function connectivityNow(status: ClusterStatus): Connectivity {
   const voting = status.members.filter((member) => member.standing === 'voter' && member.disabledBy.length === 0);
   return {
-    alive: voting.filter(votes).map((member) => member.memberSlot),
+    alive: voting.filter(isVotingMember).map((member) => member.memberSlot),
     unheard: voting.filter((member) => member.alive === null).map((member) => member.memberSlot),
     cut: [...faultLinks(status), ...silentLinks(status)],
-    impairments: impairmentsOf(holdingFaults(status.faults)),
+    impairments: impairmentsOf(possiblyActiveFaults(status.faults)),
     leader: status.leader?.memberSlot ?? null,
   };
 }
 
 /** Links that faults cut, except those of one fault. */
 export function faultLinks(status: ClusterStatus, exceptFaultId?: string): Link[] {
-  return holdingFaults(status.faults)
+  return possiblyActiveFaults(status.faults)
     .filter((fault) => fault.faultId !== exceptFaultId)
     .flatMap((fault) => fault.links);
 }
@@ -62,7 +62,7 @@ export function availabilityAt(connectivity: Connectivity, quorumSize: number): 
 }
 
 /** Figures for a state. `writable` is null if it depends on voters whose state is unknown, or on unreliable links. */
-export function quorumFigures(connectivity: Connectivity, status: ClusterStatus): Consequence['before'] {
+export function quorumSummary(connectivity: Connectivity, status: ClusterStatus): ActionConsequence['before'] {
   const size = status.quorumSize;
   const unreliable = unreliableLinks(connectivity.impairments, status.cluster);
   const certain = availabilityAt({ ...connectivity, cut: [...connectivity.cut, ...unreliable] }, size);

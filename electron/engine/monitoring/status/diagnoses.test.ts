@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
-import { clientsOf, remediesForClients } from './clients-view.ts';
+import { clientsViewOf, remediesForClients } from './clients-view.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { diagnosesOf } from './diagnoses.ts';
 import type { ObservedCluster } from './observed-cluster.ts';
@@ -119,7 +119,7 @@ it.each([
     consoleProbes: [1, 2, 3].map((memberSlot) => ({ memberSlot, state: memberSlot === 2 ? 'unanswered' : 'ok' })),
     faults: [{ ...faultExample([]), kind: 'cutClients', nodes }],
   });
-  const kinds = remediesForClients(clientsOf(status), status).map(({ kind }) => kind);
+  const kinds = remediesForClients(clientsViewOf(status), status).map(({ kind }) => kind);
   expect(kinds.filter((kind) => kind !== 'readRunbook')).toEqual(remedies);
   expect(diagnosesOf(status).find(({ kind }) => kind === 'clientsFail')?.nextStep).toMatch(
     slot === 2 ? /^Heal/ : /^Find/,
@@ -179,5 +179,5 @@ it.each([
     ...observedExample({ voters: 3, change: { 2: { isDiskHanging: true } } }),
     consoleProbes: [1, 2, 3].map((memberSlot) => ({ memberSlot, state: memberSlot === 2 ? state : 'ok' })),
   });
-  expect(remediesForClients(clientsOf(status), status).map(({ kind }) => kind)).toEqual(remedies);
+  expect(remediesForClients(clientsViewOf(status), status).map(({ kind }) => kind)).toEqual(remedies);
 });

@@ -1,60 +1,67 @@
 /** The judge's findings as diagnoses: what is wrong, where, and what to do. Nodes with the same trouble share one. Pure. */
 import { diagnosisKinds } from '../../../../cluster-node/shared/contract/common/conditions.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { causeBehind, predicateOf } from '../../../../cluster-node/shared/judgement/headline.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { describeCauseBehind, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
 import {
   adviceOnFinding,
   type ConditionName,
-  conditions,
-  type Finding,
-  isOfChange,
+  healthConditions,
+  type HealthFinding,
+  isCausedByChange,
 } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { refusalConditions } from '../../../../cluster-node/shared/judgement/link-conditions.ts';
-import { wayToRenew } from '../../../contract/certificates.ts';
+import { renewalRemedy } from '../../../contract/certificates.ts';
 import type { Diagnosis } from '../../../contract/diagnoses.ts';
-import { type Advice, advice, joined, remediesOf, seeLog, textOf } from '../../state/failures/pure/advice.ts';
-import { hasClientFault, isInjected } from './clients-view.ts';
-import { type ClusterStatus, hostOf, memberById } from './cluster-status.ts';
+import {
+  type Advice,
+  advice,
+  joinAdvice,
+  remediesOf,
+  seeLogAdvice,
+  adviceText,
+} from '../../state/failures/pure/advice.ts';
+import { hasClientFault, isInjectedFailure } from './clients-view.ts';
+import { type ClusterStatus, hostNameOf, memberById } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 import {
-  adviceUnder,
+  adviceForAlarm,
   adviceWhileCutOff,
   adviceWhileDown,
   adviceWhileMissing,
   adviceWhileStarved,
   adviceWhileUnreported,
-  inCluster,
+  remediesInCluster,
 } from './next-steps.ts';
-import { isCutByFault, type Reason, reasonOf, sentenceOf } from './node-words.ts';
-import { holdingFaults } from './observed-cluster.ts';
-import { verdictOf } from './verdict.ts';
+import { isCutByFault, type ReasonPhrase, memberFailureReason, toSentence } from './node-words.ts';
+import { possiblyActiveFaults } from './observed-cluster.ts';
+import { healthVerdictOf } from './verdict.ts';
 
 /** A finding at a node, with what only the console knows of it. */
 interface AtNode {
   readonly condition: ConditionName;
   readonly member: MemberStatus;
   /** What follows the names of the nodes. */
-  readonly reason: Reason;
+  readonly reason: ReasonPhrase;
   /** Missing for an injected fault. */
-  readonly finding?: Finding;
+  readonly finding?: HealthFinding;
   /** More specific than the catalog's advice, because of evidence that only a console has. */
   readonly advice: Advice | null;
 }
 
 export function diagnosesOf(status: ClusterStatus): Diagnosis[] {
   if (status.isNew || status.cluster.lifecycle === 'destroying') return [];
-  const findings = verdictOf(status).findings.filter(({ condition }) => conditions[condition].diagnosis);
+  const findings = healthVerdictOf(status).findings.filter(({ condition }) => healthConditions[condition].diagnosis);
   const atNodes = findings.flatMap((finding) => atNode(finding, status) ?? []);
   const groups = Map.groupBy(
     atNodes,
     ({ condition, reason, finding }) => `${condition} ${finding?.diagnosis?.name} ${reason.many}`,
   );
   const undos = ofFailedUndos(status);
-  const areFaultsTold =
+  const areFaultsReported =
     atNodes.some(({ condition }) => condition === 'faultInjected') ||
-    undos.length === holdingFaults(status.faults).length;
+    undos.length === possiblyActiveFaults(status.faults).length;
   const ofCluster = findings.filter(
-    ({ node, condition }) => !node && !(condition === 'faultInjected' && areFaultsTold),
+    ({ node, condition }) => !node && !(condition === 'faultInjected' && areFaultsReported),
   );
   return [
     ...[...groups.values()].map((group) => together(group, status)),
@@ -64,8 +71,8 @@ export function diagnosesOf(status: ClusterStatus): Diagnosis[] {
 }
 
 /** The judge's advice for these members, with the remedies that need the console's state. */
-export function adviceFor(
-  finding: Pick<Finding, 'condition' | 'diagnosis'>,
+export function adviceForFinding(
+  finding: Pick<HealthFinding, 'condition' | 'diagnosis'>,
   members: readonly MemberStatus[],
   status: ClusterStatus,
 ): Advice {
@@ -73,21 +80,25 @@ export function adviceFor(
   const nodes = status.evidence.filter(({ nodeId }) => members.some((member) => member.nodeId === nodeId));
   const { text, remedies } = adviceOnFinding(finding, nodes, status.evidence);
   const renewal =
-    conditions[finding.condition].incident?.[0] === 'certificates' ? [wayToRenew(cluster, status.keys)] : [];
-  return advice(text, ...renewal, ...inCluster(cluster, remedies));
+    healthConditions[finding.condition].incident?.[0] === 'certificates' ? [renewalRemedy(cluster, status.keys)] : [];
+  return advice(text, ...renewal, ...remediesInCluster(cluster, remedies));
 }
 
 /** null: it is not about a member, or a running change has caused it. */
-function atNode(finding: Finding, status: ClusterStatus): AtNode | null {
+function atNode(finding: HealthFinding, status: ClusterStatus): AtNode | null {
   const { condition, node, alarm } = finding;
   const member = memberById(status, node?.nodeId);
-  if (member === undefined || member.standing === 'outside' || isOfChange(finding, verdictOf(status).situation))
+  if (
+    member === undefined ||
+    member.standing === 'outside' ||
+    isCausedByChange(finding, healthVerdictOf(status).situation)
+  )
     return null;
   // A node cannot tell an injected fault from a real one, so its own words would mislead.
   const injected = injectedReason(finding, member, status);
   if (injected !== null) return { condition: 'faultInjected', member, reason: injected, advice: null };
   if (alarm)
-    return { condition, finding, member, reason: reasonIn(finding), advice: adviceUnder(status, member, alarm) };
+    return { condition, finding, member, reason: reasonIn(finding), advice: adviceForAlarm(status, member, alarm) };
   const works = status.working.includes(member.memberSlot) || finding.ofClients !== undefined;
   const reason =
     works ||
@@ -97,32 +108,36 @@ function atNode(finding: Finding, status: ClusterStatus): AtNode | null {
     condition === 'nodeStarved' ||
     condition === 'diskSlow'
       ? reasonIn(finding)
-      : reasonOf(member, status);
+      : memberFailureReason(member, status);
   return { condition, finding, member, reason, advice: ownAdvice(finding, member, status) };
 }
 
-function injectedReason({ condition, node }: Finding, member: MemberStatus, status: ClusterStatus): Reason | null {
+function injectedReason(
+  { condition, node }: HealthFinding,
+  member: MemberStatus,
+  status: ClusterStatus,
+): ReasonPhrase | null {
   const by = (what: string) => ({ one: `is ${what} by an injected fault`, many: `are ${what} by an injected fault` });
-  if (node?.isDisabled && member.fresh) return reasonOf(member, status);
+  if (node?.isDisabled && member.fresh) return memberFailureReason(member, status);
   if (condition === 'portBlocked') return hasClientFault(member, status) ? by('cut off from clients') : null;
-  if (conditions[condition].diagnosis?.[0] === 'cutOff' && !(condition in refusalConditions))
+  if (healthConditions[condition].diagnosis?.[0] === 'cutOff' && !(condition in refusalConditions))
     return isCutByFault(member, status) ? by('cut off') : null;
-  const holdsFault = holdingFaults(status.faults).some(({ nodes }) =>
+  const holdsFault = possiblyActiveFaults(status.faults).some(({ nodes }) =>
     nodes.some(({ nodeId }) => nodeId === member.nodeId),
   );
   return (condition === 'diskSlow' || condition === 'nodeStarved') && holdsFault ? by('slowed') : null;
 }
 
-function reasonIn(finding: Finding): Reason {
+function reasonIn(finding: HealthFinding): ReasonPhrase {
   const { alarm, condition, text } = finding;
-  if (alarm && conditions[condition].diagnosis?.[0] === 'alarm')
+  if (alarm && healthConditions[condition].diagnosis?.[0] === 'alarm')
     return { one: `reports: ${alarm.text}`, many: `report: ${alarm.text}` };
   const more = alarm || condition === 'nodeCutOff' ? '' : `: ${text[0].charAt(0).toLowerCase()}${text[0].slice(1)}`;
-  return { one: `${predicateOf(finding, 1)}${more}`, many: `${predicateOf(finding, 2)}${more}` };
+  return { one: `${conditionPhrase(finding, 1)}${more}`, many: `${conditionPhrase(finding, 2)}${more}` };
 }
 
 function ownAdvice(
-  { condition, node, diagnosis: cause }: Finding,
+  { condition, node, diagnosis: cause }: HealthFinding,
   member: MemberStatus,
   status: ClusterStatus,
 ): Advice | null {
@@ -131,12 +146,12 @@ function ownAdvice(
     return (
       adviceWhileDown(status, member, member.service?.exitReason) ??
       (!cause && member.service?.state === 'restarting'
-        ? seeLog({ cluster: status.cluster.name, node: member.name })
+        ? seeLogAdvice({ cluster: status.cluster.name, node: member.name })
         : null)
     );
-  if (conditions[condition].diagnosis?.[0] === 'cutOff') return adviceWhileCutOff(status, member);
+  if (healthConditions[condition].diagnosis?.[0] === 'cutOff') return adviceWhileCutOff(status, member);
   if (cause) return null;
-  if (member.fresh && conditions[condition].diagnosis?.[0] === 'notReporting')
+  if (member.fresh && healthConditions[condition].diagnosis?.[0] === 'notReporting')
     return adviceWhileStarved(status, member);
   return member.fresh ? null : adviceWhileUnreported(status, member);
 }
@@ -145,42 +160,42 @@ function together(group: readonly AtNode[], status: ClusterStatus): Diagnosis {
   const [{ condition, reason, finding }] = group as [AtNode];
   const members = [...new Set(group.map(({ member }) => member))];
   const { nodes, hosts } = placesOf(members, status);
-  const own = new Map(group.flatMap((one) => (one.advice ? [[textOf(one.advice), one.advice]] : [])));
+  const own = new Map(group.flatMap((one) => (one.advice ? [[adviceText(one.advice), one.advice]] : [])));
   const others = group.filter((one) => one.advice === null).map(({ member }) => member);
   const blamed = new Set(group.flatMap((one) => (one.advice === null && one.finding?.diagnosis?.nodes) || []));
   const cause = finding?.diagnosis && { ...finding.diagnosis, nodes: [...blamed] };
-  const next = joined([
+  const next = joinAdvice([
     ...own.values(),
-    ...(others.length > 0 ? [adviceFor({ condition, diagnosis: cause }, others, status)] : []),
+    ...(others.length > 0 ? [adviceForFinding({ condition, diagnosis: cause }, others, status)] : []),
   ]);
   const isAll = members.length > 1 && members.length === status.members.length;
   const subject = isAll ? `All ${members.length} nodes` : `${nodes} on ${hosts}`;
   return diagnosis(condition, {
     cause: [
-      sentenceOf(`${subject} ${members.length === 1 ? reason.one : reason.many}`),
-      ...(finding ? causeBehind(finding) : []),
+      toSentence(`${subject} ${members.length === 1 ? reason.one : reason.many}`),
+      ...(finding ? describeCauseBehind(finding) : []),
     ].join(' '),
     members,
     next,
   });
 }
 
-function atCluster(finding: Finding, status: ClusterStatus): Diagnosis {
+function atCluster(finding: HealthFinding, status: ClusterStatus): Diagnosis {
   const { condition, ofClients } = finding;
   const [cause] = finding.text;
   const isBlamed = ({ nodeId }: MemberStatus) => finding.diagnosis?.nodes.some((node) => node.nodeId === nodeId);
   const hasExpired = ({ sample }: MemberStatus) =>
     (sample?.certificates?.expireAtUnixMs ?? Infinity) < status.nowUnixMs;
   const members = status.members.filter(condition === 'certificatesExpired' ? hasExpired : isBlamed);
-  const isFault = ofClients && isInjected(ofClients, status);
-  const next = adviceFor(isFault ? { condition: 'faultInjected' } : finding, members, status);
-  const isOutage = ofClients && verdictOf(status).situation.clients.state === 'stopped';
+  const isFault = ofClients && isInjectedFailure(ofClients, status);
+  const next = adviceForFinding(isFault ? { condition: 'faultInjected' } : finding, members, status);
+  const isOutage = ofClients && healthVerdictOf(status).situation.clients.state === 'stopped';
   return { ...diagnosis(condition, { cause, members, next }), ...(isOutage && { level: 'bad' }) };
 }
 
 /** Waiting does not end these. */
 function ofFailedUndos({ faults, cluster }: ClusterStatus): Diagnosis[] {
-  return holdingFaults(faults).flatMap(({ title, command }) => {
+  return possiblyActiveFaults(faults).flatMap(({ title, command }) => {
     if (!command?.failure) return [];
     const cause = `${title} may still be in effect. ${command.failure.message}`;
     const next = advice(command.failure.nextStep, { kind: 'healFaults', cluster: cluster.name });
@@ -192,21 +207,21 @@ function diagnosis(
   condition: ConditionName,
   { cause, members, next }: { cause: string; members: readonly MemberStatus[]; next: Advice },
 ): Diagnosis {
-  const [kind, level] = conditions[condition].diagnosis ?? ['alarm', 'warn'];
+  const [kind, level] = healthConditions[condition].diagnosis ?? ['alarm', 'warn'];
   return {
     kind,
     level,
     cause,
     nodeIds: members.map(({ nodeId }) => nodeId),
-    nextStep: textOf(next),
+    nextStep: adviceText(next),
     ...remediesOf([next]),
   };
 }
 
 function placesOf(members: readonly MemberStatus[], status: ClusterStatus) {
-  const all = (part: (member: MemberStatus) => string) => listed([...new Set(members.map(part))]);
+  const all = (part: (member: MemberStatus) => string) => formatList([...new Set(members.map(part))]);
   return {
     nodes: all(({ name }) => name),
-    hosts: all((member) => hostOf(status, member)),
+    hosts: all((member) => hostNameOf(status, member)),
   };
 }

@@ -1,6 +1,6 @@
 /** Nodes of two generations count ballots and configurations apart, so their claims must not be mixed. Pure. */
 
-import { hasServed } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { generationHasServed } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { NodeObservation, ObservedCluster } from './observed-cluster.ts';
@@ -19,14 +19,14 @@ function newestOf(observed: ObservedCluster): number {
 }
 
 /** The number of the newest generation that is known to have served. `samples`: those of the members. */
-export function newestServed(
+export function newestServedGeneration(
   { beginnings = [] }: { readonly beginnings?: readonly ServedBeginning[] | undefined },
   samples: readonly Pick<NodeSample, 'generation' | 'hasServed' | 'decidedUpTo'>[],
 ): number {
   const serving = samples.filter((sample) => {
     const own = beginnings.find(({ generation }) => generation === sample.generation);
     // A node of an earlier release does not say so itself.
-    return sample.hasServed ?? (own !== undefined && hasServed(sample.decidedUpTo, own.seed));
+    return sample.hasServed ?? (own !== undefined && generationHasServed(sample.decidedUpTo, own.seed));
   });
   return Math.max(
     1,
@@ -49,7 +49,7 @@ export function inNewestGeneration(observed: ObservedCluster): ObservedCluster {
 }
 
 /** Empty if this console knows the generation that the nodes are in. */
-export function sayLaterGeneration(observed: ObservedCluster): Advice[] {
+export function describeLaterGeneration(observed: ObservedCluster): Advice[] {
   const newest = newestOf(observed);
   const member = observed.members.find(
     ({ nodeId }) => observed.observations.get(nodeId)?.sample?.generation === newest,
@@ -61,6 +61,6 @@ export function sayLaterGeneration(observed: ObservedCluster): Advice[] {
 }
 
 /** Follows the name of a former member that another console has given a generation of its own. */
-export function sayRival(cluster: string): string {
+export function describeRivalGeneration(cluster: string): string {
   return `was not stopped: another console has recovered ${cluster} there too, so two clusters may acknowledge writes`;
 }

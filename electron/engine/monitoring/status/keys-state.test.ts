@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type KeysState, unfinishedKeys } from '../../state/certificates/pure/keys-state.ts';
+import { type KeysState, unfinishedRotationAdvice } from '../../state/certificates/pure/keys-state.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import { NOW, observedExample } from './observed-under-test.ts';
 import { clusterView } from './views.ts';
@@ -10,7 +10,7 @@ it.for([
 ] as const)('has a way out for a node that was left out (its host reports: %s)', ([fresh, kinds]) => {
   const keys = { authorityKey: 'copied', replacement: null, leftOut: ['n-00000003'] } as const;
   const members = [{ nodeId: 'n-00000003', name: 'node-3', fresh }];
-  const { remedies = [] } = remediesOf(unfinishedKeys({ cluster: { name: 'orders' }, keys, members }));
+  const { remedies = [] } = remediesOf(unfinishedRotationAdvice({ cluster: { name: 'orders' }, keys, members }));
   expect(remedies.map(({ kind }) => kind)).toEqual(kinds);
 });
 

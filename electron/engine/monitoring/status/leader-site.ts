@@ -1,9 +1,9 @@
 /** Says whether the leader is in the preferred site, and if not, why. Pure. */
-import type { SiteObstacle } from '../../../../cluster-node/shared/contract/cluster/leader-site.ts';
-import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { LeaderSiteObstacle } from '../../../../cluster-node/shared/contract/cluster/leader-site.ts';
+import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Labelled, labelOf } from '../../../contract/labels.ts';
 import type { LeaderSiteView } from '../../../contract/survival.ts';
-import { type Advice, advice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import { type ClusterStatus, leaderMember } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 
@@ -13,7 +13,7 @@ export function isInLeaderSite({ cluster, hosts }: ClusterStatus, { hostId }: Me
 }
 
 /** A sentence if none of the hosts is in the site. */
-export function emptySite(site: string | undefined, hosts: readonly Labelled[]): string[] {
+export function emptySiteWarning(site: string | undefined, hosts: readonly Labelled[]): string[] {
   if (site === undefined || hosts.some((host) => labelOf(host, 'site') === site)) return [];
   return [`The preferred leader site is ${site}, but no host of the cluster has the label site=${site}.`];
 }
@@ -29,31 +29,33 @@ export function leaderSiteOf(status: ClusterStatus): LeaderSiteView | undefined 
     ? `${leader.name} is the leader, ${isThere ? 'in' : 'outside'} the preferred site ${site}.`
     : `Site ${site} is preferred, and no leader is known.`;
   const [reason] = [
-    ...emptySite(
+    ...emptySiteWarning(
       site,
       members.map(({ hostId }) => hosts.get(hostId) ?? {}),
     ),
     ...notApplied(status, site),
-    ...(leader?.sample?.leaderSite?.obstacle ? [sayObstacle(leader.sample.leaderSite.obstacle)] : []),
+    ...(leader?.sample?.leaderSite?.obstacle ? [describeObstacle(leader.sample.leaderSite.obstacle)] : []),
   ];
   if (reason === undefined) return { site, isThere, text: where };
-  return { site, isThere, text: `${where} ${textOf(reason)}`, ...remediesOf([reason]) };
+  return { site, isThere, text: `${where} ${adviceText(reason)}`, ...remediesOf([reason]) };
 }
 
 /** Nodes read the site and their own label from their configuration. */
 function notApplied(status: ClusterStatus, site: string): Advice[] {
   const names = status.members
     .filter((member) => {
-      const told = member.sample?.leaderSite;
-      return member.sample !== null && (told?.site !== site || told.isInSite !== isInLeaderSite(status, member));
+      const reported = member.sample?.leaderSite;
+      return (
+        member.sample !== null && (reported?.site !== site || reported.isInSite !== isInLeaderSite(status, member))
+      );
     })
     .map(({ name }) => name);
   if (names.length === 0) return [];
-  const text = `The site or the labels have changed for ${listed(names)}: apply the plan.`;
+  const text = `The site or the labels have changed for ${formatList(names)}: apply the plan.`;
   return [advice(text, { kind: 'applyPlan', cluster: status.cluster.name })];
 }
 
-function sayObstacle(obstacle: SiteObstacle): string {
+function describeObstacle(obstacle: LeaderSiteObstacle): string {
   if (obstacle.kind === 'unsteady')
     return `Leadership is transferred once all links have been stable for ${formatDuration(obstacle.needsCalmMs)}.`;
   return {

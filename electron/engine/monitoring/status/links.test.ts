@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { between, bridge, isolate, majoritiesRing, mute } from '../../../shared/partitions.ts';
+import {
+  linksBetween,
+  bridgePartition,
+  isolateMember,
+  majoritiesRing,
+  cutOutgoingLinks,
+} from '../../../shared/partitions.ts';
 import { availabilityOf, CutLinks } from './links.ts';
 
 const five = [1, 2, 3, 4, 5];
@@ -9,14 +15,38 @@ describe('who can lead and who works', () => {
     ['nothing cut', five, [], 1, { working: five, candidates: five, leader: 1 }],
     ['two dead', [1, 2, 3], [], 4, { working: [1, 2, 3], candidates: [1, 2, 3], leader: null }],
     ['three dead', [1, 2], [], 1, { working: [1, 2], candidates: [], leader: null }],
-    ['leader isolated', five, isolate(1, five), 1, { working: [2, 3, 4, 5], candidates: [2, 3, 4, 5], leader: null }],
-    ['follower isolated', five, isolate(5, five), 1, { working: [1, 2, 3, 4], candidates: [1, 2, 3, 4], leader: 1 }],
-    ['bridge over 3', five, bridge(3, five), 1, { working: [1, 2, 3], candidates: [1, 2, 3, 4, 5], leader: 1 }],
-    ['leader mute', five, mute(1, five), 1, { working: [2, 3, 4, 5], candidates: [2, 3, 4, 5], leader: null }],
+    [
+      'leader isolated',
+      five,
+      isolateMember(1, five),
+      1,
+      { working: [2, 3, 4, 5], candidates: [2, 3, 4, 5], leader: null },
+    ],
+    [
+      'follower isolated',
+      five,
+      isolateMember(5, five),
+      1,
+      { working: [1, 2, 3, 4], candidates: [1, 2, 3, 4], leader: 1 },
+    ],
+    [
+      'bridge over 3',
+      five,
+      bridgePartition(3, five),
+      1,
+      { working: [1, 2, 3], candidates: [1, 2, 3, 4, 5], leader: 1 },
+    ],
+    [
+      'leader mute',
+      five,
+      cutOutgoingLinks(1, five),
+      1,
+      { working: [2, 3, 4, 5], candidates: [2, 3, 4, 5], leader: null },
+    ],
     [
       'only 3 still reaches a quorum (quorum loss)',
       five,
-      between([[1], [2], [4], [5]]),
+      linksBetween([[1], [2], [4], [5]]),
       1,
       { working: five, candidates: [3], leader: 3 },
     ],

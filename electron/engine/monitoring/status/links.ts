@@ -18,7 +18,7 @@ export class CutLinks {
   }
 
   /** True if neither direction is cut. */
-  bothWays(one: number, other: number): boolean {
+  bothDirections(one: number, other: number): boolean {
     return one === other || (!this.cuts(one, other) && !this.cuts(other, one));
   }
 
@@ -32,13 +32,13 @@ function key(from: number, to: number): string {
 }
 
 /** Members of `alive` that exchange messages with `memberSlot` in both directions. Includes itself if it is alive. */
-export function reachOf(memberSlot: number, alive: readonly number[], cut: CutLinks): number[] {
-  return alive.includes(memberSlot) ? alive.filter((other) => cut.bothWays(memberSlot, other)) : [];
+export function reachableMembers(memberSlot: number, alive: readonly number[], cut: CutLinks): number[] {
+  return alive.includes(memberSlot) ? alive.filter((other) => cut.bothDirections(memberSlot, other)) : [];
 }
 
 /** Members of `alive` that could lead, because they reach a quorum in both directions. */
 export function quorumConnected(alive: readonly number[], cut: CutLinks, size: number): number[] {
-  return alive.filter((one) => reachOf(one, alive, cut).length >= size);
+  return alive.filter((one) => reachableMembers(one, alive, cut).length >= size);
 }
 
 export interface Availability {
@@ -64,7 +64,7 @@ export function availabilityOf(at: {
   const stays = at.leader !== null && candidates.includes(at.leader);
   const leader = stays ? at.leader : candidates.length === 1 ? (candidates[0] ?? null) : null;
   const centres = leader !== null ? [leader] : candidates.length > 0 ? candidates : at.alive;
-  const reaches = centres.map((centre) => reachOf(centre, at.alive, at.cut));
+  const reaches = centres.map((centre) => reachableMembers(centre, at.alive, at.cut));
   const working = reaches.reduce<number[]>((most, reach) => (reach.length > most.length ? reach : most), []);
   return { working, candidates, leader };
 }

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import { healthOf } from './cluster-health.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { hasLostMajority, lacksItsData } from './lost-quorum.ts';
 import { nextStepsOf } from './next-steps.ts';
 import { type Change, observedExample } from './observed-under-test.ts';
-import { unfinishedOf } from './unfinished.ts';
+import { unfinishedWorkOf } from './unfinished.ts';
 
 const alone: Change = { sample: { role: 'follower', believedLeader: 0, leaderBallot: 0, quorumConnected: false } };
 const stopped: Change = { sample: false, service: { state: 'stopped', pid: null } };
@@ -56,7 +56,7 @@ it('ignores the claims of an earlier generation, and tells a console that is beh
     observedExample({ voters: 3, change: { 1: { sample: { generation: 2, configuration } }, 2: former, 3: former } }),
   );
   expect([status.voters, status.leader?.memberSlot]).toEqual([[1], 1]);
-  expect(unfinishedOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : textOf(advice)))).toEqual([
+  expect(unfinishedWorkOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : adviceText(advice)))).toEqual([
     'Another console has recovered or restored orders. Adopt the cluster again.',
   ]);
 });
@@ -67,12 +67,12 @@ it.for<[string, Change[], string[], number]>([
   ['node-1, node-2 and node-3 are not found', [unheard, unheard, unheard], ['applyPlan', 'recoverCluster'], 3],
   ['recover the cluster', [alone, refusing, refusing], ['showLog', 'recoverCluster'], 2],
   ['replace the node', [alone, stopped, refusing], ['startNode', 'showLog', 'replaceNode'], 1],
-])('offers a way on for nodes without their data: %s', ([said, changes, ways, lacking]) => {
+])('offers a way on for nodes without their data: %s', ([said, changes, remedies, lacking]) => {
   const observed = observedExample({ voters: 3, change: Object.fromEntries(changes.map((one, at) => [at + 1, one])) });
   const foundNodeIds = [...observed.observations.keys()];
   const hosts = new Map([...observed.hosts].map(([id, host]) => [id, { ...host, foundNodeIds }]));
   const status = clusterStatusOf({ ...observed, hosts });
   expect(healthOf(status).detail).toContain(said);
-  expect([...new Set(remediesOf(nextStepsOf(status)).remedies?.map(({ kind }) => kind))]).toEqual(ways);
+  expect([...new Set(remediesOf(nextStepsOf(status)).remedies?.map(({ kind }) => kind))]).toEqual(remedies);
   expect(status.members.filter((member) => lacksItsData(status, member))).toHaveLength(lacking);
 });

@@ -6,7 +6,7 @@ import type { MemberStatus } from './member-status.ts';
 import { unfinishedGeneration } from './unfinished-order.ts';
 
 /** True for a voter that was installed, and whose host reports without it. */
-export function isMissing({ cluster, hosts, vouchedFor }: ClusterStatus, member: MemberStatus): boolean {
+export function isMissingVoter({ cluster, hosts, vouchedFor }: ClusterStatus, member: MemberStatus): boolean {
   const { fresh, standing, memberSlot, hostId, nodeId } = member;
   const { lifecycle, wasProvisioned, beginnings } = cluster;
   // An unfinished creation, restore or recovery may not have reached the host yet.
@@ -21,7 +21,7 @@ export function isMissing({ cluster, hosts, vouchedFor }: ClusterStatus, member:
 export function lacksItsData(status: ClusterStatus, member: MemberStatus): boolean {
   const { moving, sample, service } = member;
   if (moving || unfinishedGeneration(status.cluster) !== null) return false;
-  return isMissing(status, member) || (sample === null && service?.exitReason === 'dataRefused');
+  return isMissingVoter(status, member) || (sample === null && service?.exitReason === 'dataRefused');
 }
 
 /**
@@ -43,14 +43,16 @@ export function hasLostMajority(status: ClusterStatus): boolean {
     const isDown = service?.state === 'failed' || (sample === null && service?.exitReason !== undefined);
     return disabledBy.length === 0 && isDown && !isFenced;
   };
-  const lost = members.filter((member) => member.standing === 'voter' && (isLost(member) || isMissing(status, member)));
+  const lost = members.filter(
+    (member) => member.standing === 'voter' && (isLost(member) || isMissingVoter(status, member)),
+  );
   return (
-    members.some((member) => member.fresh || isMissing(status, member)) && voters.length - lost.length < quorumSize
+    members.some((member) => member.fresh || isMissingVoter(status, member)) && voters.length - lost.length < quorumSize
   );
 }
 
 /** Advice to recover, or to save what the most advanced node knows. null: no node answers, or a quorum does. */
-export function wayWithoutQuorum({ members, quorumSize, cluster: { name: cluster } }: ClusterStatus): Advice | null {
+export function lostQuorumAdvice({ members, quorumSize, cluster: { name: cluster } }: ClusterStatus): Advice | null {
   const answering = members.filter(({ sample }) => sample !== null);
   const decided = ({ sample }: MemberStatus) => sample?.decidedUpTo ?? 0;
   const [furthest] = answering.toSorted((one, other) => decided(other) - decided(one));

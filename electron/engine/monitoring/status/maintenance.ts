@@ -1,18 +1,18 @@
 /** Which node of a cluster is in maintenance. Its host may be down, so any node's word counts. Pure. */
-import { formatDuration, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
 import type { ClusterView } from '../../../contract/model.ts';
-import { type ClusterStatus, hostOf } from './cluster-status.ts';
+import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
 
 export function maintenanceOf({ members }: ClusterStatus): ClusterView['maintenance'] {
   for (const { sample, observation } of members) {
-    const turn = sample?.maintenance;
-    const holder = members.find(({ nodeId }) => nodeId === turn?.nodeId);
-    if (turn && holder && observation)
+    const lock = sample?.maintenance;
+    const holder = members.find(({ nodeId }) => nodeId === lock?.nodeId);
+    if (lock && holder && observation)
       return {
         nodeId: holder.nodeId,
         hostId: holder.hostId,
-        untilUnixMs: observation.observedAtUnixMs + turn.remainingMs,
+        untilUnixMs: observation.observedAtUnixMs + lock.remainingMs,
       };
   }
   return undefined;
@@ -21,8 +21,8 @@ export function maintenanceOf({ members }: ClusterStatus): ClusterView['maintena
 export function maintenanceCautions(status: ClusterStatus): Caution[] {
   const held = maintenanceOf(status);
   if (held === undefined) return [];
-  const host = hostOf(status, held);
-  const left = formatDuration(roughly(Math.max(1000, held.untilUnixMs - status.nowUnixMs)));
+  const host = hostNameOf(status, held);
+  const left = formatDuration(roundDuration(Math.max(1000, held.untilUnixMs - status.nowUnixMs)));
   return [
     {
       kind: 'maintenance',

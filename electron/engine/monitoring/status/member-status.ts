@@ -3,20 +3,20 @@ import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/c
 import { silenceLimitMs } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import type { FaultView, NodeView } from '../../../contract/model.ts';
 import {
-  FRESH_MS,
-  holdingFaults,
-  type MemberDesired,
+  MAX_OBSERVATION_AGE_MS,
+  possiblyActiveFaults,
+  type DesiredMember,
   type NodeObservation,
   type ObservedCluster,
 } from './observed-cluster.ts';
 
-export type Standing = NodeView['standing'];
+export type MemberStanding = NodeView['standing'];
 
-export interface MemberStatus extends MemberDesired {
-  readonly standing: Standing;
+export interface MemberStatus extends DesiredMember {
+  readonly standing: MemberStanding;
   /** The last observation, even if it is old. */
   readonly observation: NodeObservation | null;
-  /** Observed within `FRESH_MS`. */
+  /** Observed within `MAX_OBSERVATION_AGE_MS`. */
   readonly fresh: boolean;
   /** Service state and sample. null: too old. */
   readonly service: ServiceState | null;
@@ -31,9 +31,9 @@ export interface MemberStatus extends MemberDesired {
   readonly isDiskHanging: boolean;
 }
 
-export function memberStatus(member: MemberDesired, observed: ObservedCluster, standing: Standing): MemberStatus {
+export function memberStatus(member: DesiredMember, observed: ObservedCluster, standing: MemberStanding): MemberStatus {
   const observation = observed.observations.get(member.nodeId) ?? null;
-  const fresh = observation !== null && observed.nowUnixMs - observation.observedAtUnixMs <= FRESH_MS;
+  const fresh = observation !== null && observed.nowUnixMs - observation.observedAtUnixMs <= MAX_OBSERVATION_AGE_MS;
   const service = fresh ? observation.service : null;
   const heard = fresh ? observation.sample : null;
   const faults = faultsHeldBy(member.nodeId, observed);
@@ -61,7 +61,7 @@ export function memberStatus(member: MemberDesired, observed: ObservedCluster, s
 }
 
 function faultsHeldBy(nodeId: string, { faults }: ObservedCluster): FaultView[] {
-  return holdingFaults(faults).filter(({ nodes }) =>
+  return possiblyActiveFaults(faults).filter(({ nodes }) =>
     nodes.some((node) => node.nodeId === nodeId && ['active', 'unknown'].includes(node.state)),
   );
 }
@@ -75,13 +75,13 @@ export function isSilentPeer(
 }
 
 /** True if the node answers and votes. */
-export function votes({ sample, disabledBy }: MemberStatus): boolean {
+export function isVotingMember({ sample, disabledBy }: MemberStatus): boolean {
   if (disabledBy.some(({ disables }) => disables === 'votes')) return false;
   return sample?.votes ?? false;
 }
 
 /** True if the process is running and has answered before, but no longer does. It may be frozen or overloaded. */
-export function isSilent({ service, sample, observation, pausedBy }: MemberStatus): boolean {
+export function isSilentMember({ service, sample, observation, pausedBy }: MemberStatus): boolean {
   return (
     pausedBy === null && service?.state === 'running' && sample === null && observation?.answeredPid === service.pid
   );

@@ -3,21 +3,21 @@ import type { Alarm, AlarmKind } from '../../../../cluster-node/shared/contract/
 import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import type { Runbook } from '../../../../cluster-node/shared/contract/common/runbooks.ts';
 import { type CauseName, causeOfAlarm, causeOfExit } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
-import { adviceOn } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import { adviceOnDiagnosis } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { signOfQuota } from '../../../../cluster-node/shared/judgement/client-conditions.ts';
 import { causeOfShortage } from '../../../../cluster-node/shared/judgement/signs.ts';
-import { wayToRenew } from '../../../contract/certificates.ts';
+import { renewalRemedy } from '../../../contract/certificates.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
-import { type Advice, advice, textOf } from '../../state/failures/pure/advice.ts';
-import { type ClusterStatus, hostOf, memberBySlot } from './cluster-status.ts';
-import { hasLostMajority, isMissing } from './lost-quorum.ts';
+import { type Advice, advice, adviceText } from '../../state/failures/pure/advice.ts';
+import { type ClusterStatus, hostNameOf, memberBySlot } from './cluster-status.ts';
+import { hasLostMajority, isMissingVoter } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
-import { isObstacle } from './observed-cluster.ts';
-import { type Refusing, wayOut } from './refused-data.ts';
+import { isBlockingFailure } from './observed-cluster.ts';
+import { type RefusingNode, refusedDataAdvice } from './refused-data.ts';
 import { adviceOnError } from './system-errors.ts';
-import { sayUnfinishedReseed, unfinishedGeneration, unfinishedReseed } from './unfinished-order.ts';
-import { waysBack } from './ways-back.ts';
+import { describeUnfinishedReseed, unfinishedGeneration, unfinishedReseed } from './unfinished-order.ts';
+import { undoRemedies } from './ways-back.ts';
 
 /** These say nothing against the host's power or network. */
 const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
@@ -32,14 +32,18 @@ const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
 ]);
 
 const runbook = (name: Runbook): Remedy => ({ kind: 'readRunbook', runbook: name });
-const replace = ({ cluster, node, host }: Refusing): Remedy => ({ kind: 'replaceNode', cluster, node, host });
+const replace = ({ cluster, node, host }: RefusingNode): Remedy => ({ kind: 'replaceNode', cluster, node, host });
 
-export const inCluster = (cluster: string, remedies: readonly Remedy[]) =>
+export const remediesInCluster = (cluster: string, remedies: readonly Remedy[]) =>
   remedies.map((remedy) => (remedy.kind === 'readRunbook' ? remedy : { ...remedy, cluster }));
 
-function fromCatalog(name: CauseName, { cluster, node, host }: Refusing): Advice {
-  const { text, remedies } = adviceOn({ name, nodes: [{ name: node, hostId: host }], details: { isDown: true } });
-  return advice(text, ...inCluster(cluster, remedies));
+function fromCatalog(name: CauseName, { cluster, node, host }: RefusingNode): Advice {
+  const { text, remedies } = adviceOnDiagnosis({
+    name,
+    nodes: [{ name: node, hostId: host }],
+    details: { isDown: true },
+  });
+  return advice(text, ...remediesInCluster(cluster, remedies));
 }
 
 /** The node cannot run again until the cause is removed. */
@@ -53,13 +57,13 @@ const LASTING_EXITS: ReadonlySet<ExitReason> = new Set([
 ]);
 const BLOCKING_ALARMS: ReadonlySet<AlarmKind> = new Set(['diskFull', 'outOfDescriptors', 'activated']);
 
-const saveAndReplace = ({ node }: Refusing) =>
+const saveAndReplace = ({ node }: RefusingNode) =>
   advice(
     `Back up the data on ${node}, which may be the only copy of acknowledged writes. Then replace the node.`,
     runbook('replicas-differ'),
   );
 
-function mendDisk(names: Refusing, { members }: ClusterStatus): Advice {
+function mendDisk(names: RefusingNode, { members }: ClusterStatus): Advice {
   const cause = `The disk of ${names.node} on ${names.host} has lost writes that it had confirmed, or holds an older copy of its data: check the drive's write cache`;
   // The quorum needs this node for as long as another is out.
   const isNeeded = members.some(({ sample }) => sample?.activeAlarms.some(({ kind }) => kind === 'logDiffers'));
@@ -68,7 +72,7 @@ function mendDisk(names: Refusing, { members }: ClusterStatus): Advice {
     : advice(`${cause}, and replace the node.`, replace(names), runbook('replicas-differ'));
 }
 
-const recover = ({ cluster, node }: Refusing) =>
+const recover = ({ cluster, node }: RefusingNode) =>
   advice(
     `Check the end of the log of ${node} to see what is wrong with its data. Replacing a node requires a quorum: if too few nodes can be brought back, recover the cluster.`,
     { kind: 'showLog', cluster, node },
@@ -85,7 +89,7 @@ export function adviceWhileMissing(status: ClusterStatus, member: MemberStatus):
     : advice(`${kept} Otherwise replace ${names.node}.`, apply, replace(names));
 }
 
-function afterViolation(names: Refusing, status: ClusterStatus): Advice {
+function afterViolation(names: RefusingNode, status: ClusterStatus): Advice {
   const { cluster, node, host } = names;
   // Only a quorum can replace a node.
   const isLost = hasLostMajority(status);
@@ -97,8 +101,8 @@ function afterViolation(names: Refusing, status: ClusterStatus): Advice {
   );
 }
 
-const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: ClusterStatus) => Advice>>> = {
-  dataRefused: (names, status) => (hasLostMajority(status) ? recover(names) : wayOut(names)),
+const afterExit: Readonly<Partial<Record<ExitReason, (names: RefusingNode, status: ClusterStatus) => Advice>>> = {
+  dataRefused: (names, status) => (hasLostMajority(status) ? recover(names) : refusedDataAdvice(names)),
   superseded: ({ cluster, node }) =>
     advice(`Apply the plan, which gives ${node} the current data and sets its old data aside.`, {
       kind: 'applyPlan',
@@ -114,12 +118,12 @@ const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: C
 };
 
 /** The names are those of the member that the alarm is about. */
-const underAlarm: Readonly<Partial<Record<AlarmKind, (names: Refusing, status: ClusterStatus) => Advice>>> = {
+const underAlarm: Readonly<Partial<Record<AlarmKind, (names: RefusingNode, status: ClusterStatus) => Advice>>> = {
   // This must not use the verdict, which itself asks for next steps.
   memoryShort: ({ cluster }, { evidence: nodes, cluster: stored }) => {
     const { settings = {} } = stored.lastApplied ?? stored;
-    const { text, remedies } = adviceOn({ ...signOfQuota({ nodes, settings }), nodes: [] });
-    return advice(text, ...inCluster(cluster, remedies));
+    const { text, remedies } = adviceOnDiagnosis({ ...signOfQuota({ nodes, settings }), nodes: [] });
+    return advice(text, ...remediesInCluster(cluster, remedies));
   },
   peerDisk: (names) => advice(`${names.node} has lost its data: replace it.`, replace(names)),
   peerLog: mendDisk,
@@ -154,11 +158,11 @@ export function adviceWhileDown(
   if (exit !== 'dataRefused' && exit !== 'superseded' && ofExit !== null) return ofExit;
   // Continuing brings the node its data, and abandoning takes its fence away.
   const isAbandoned = unfinishedReseed(status.cluster)?.stage === 'abandoned' && exit === 'superseded';
-  return (isAbandoned ? sayUnfinishedReseed : unfinishedGeneration)(status.cluster) ?? ofExit;
+  return (isAbandoned ? describeUnfinishedReseed : unfinishedGeneration)(status.cluster) ?? ofExit;
 }
 
-function namesOf(status: ClusterStatus, { name, hostId }: MemberStatus): Refusing {
-  return { cluster: status.cluster.name, node: name, host: hostOf(status, { hostId }) };
+function namesOf(status: ClusterStatus, { name, hostId }: MemberStatus): RefusingNode {
+  return { cluster: status.cluster.name, node: name, host: hostNameOf(status, { hostId }) };
 }
 
 /** In the order in which to try them. Empty: no cause is known. */
@@ -166,22 +170,22 @@ export function nextStepsOf(status: ClusterStatus): Advice[] {
   const { cluster, certificatesExpireAtUnixMs, nowUnixMs } = status;
   // Its nodes are stopped and emptied on purpose, and no repair brings them back.
   if (cluster.lifecycle === 'destroying') return [];
-  const undone = waysBack(status).map((remedy) =>
+  const undone = undoRemedies(status).map((remedy) =>
     advice(remedy.kind === 'startNode' ? `Start ${remedy.node}.` : 'Heal the injected faults.', remedy),
   );
   const expired =
     (certificatesExpireAtUnixMs ?? Number.POSITIVE_INFINITY) <= nowUnixMs
-      ? [advice('Replace the expired certificates.', wayToRenew(cluster.name, status.keys))]
+      ? [advice('Replace the expired certificates.', renewalRemedy(cluster.name, status.keys))]
       : [];
   // A node cannot tell an injected fault from a real one.
   const troubled = status.members.filter(({ disabledBy }) => disabledBy.length === 0);
   const all = [...undone, ...expired, ...troubled.flatMap((member) => stepsFor(member, status))];
-  return [...new Map(all.map((one) => [textOf(one), one])).values()];
+  return [...new Map(all.map((one) => [adviceText(one), one])).values()];
 }
 
 function stepsFor(member: MemberStatus, status: ClusterStatus): Advice[] {
   const { service, sample } = member;
-  if (isMissing(status, member)) return [adviceWhileMissing(status, member)];
+  if (isMissingVoter(status, member)) return [adviceWhileMissing(status, member)];
   const exit =
     service === null || service.state === 'running' ? null : adviceWhileDown(status, member, service.exitReason);
   if (exit !== null) return [exit];
@@ -189,13 +193,13 @@ function stepsFor(member: MemberStatus, status: ClusterStatus): Advice[] {
     return [advice(`Start ${member.name}.`, { kind: 'startNode', cluster: status.cluster.name, node: member.name })];
   return (sample?.activeAlarms ?? []).flatMap(
     (alarm) =>
-      adviceUnder(status, member, alarm) ??
+      adviceForAlarm(status, member, alarm) ??
       (BLOCKING_ALARMS.has(alarm.kind) ? fromCatalog(causeOfAlarm(alarm), namesOf(status, member)) : []),
   );
 }
 
 /** For an alarm that `member` raises. null: the console knows no more than the catalog. */
-export function adviceUnder(
+export function adviceForAlarm(
   status: ClusterStatus,
   member: MemberStatus,
   { kind, memberSlot = member.memberSlot, systemError }: Alarm,
@@ -214,7 +218,7 @@ export function adviceWhileStarved(status: ClusterStatus, member: MemberStatus):
   if (shortage === undefined) return null;
   const names = namesOf(status, member);
   const resource = shortage === 'cpu' ? 'CPU' : 'memory';
-  const raise = textOf(fromCatalog(causeOfShortage[shortage], names));
+  const raise = adviceText(fromCatalog(causeOfShortage[shortage], names));
   return advice(
     member.fresh
       ? `${names.node} is short of ${resource}. ${raise}`
@@ -230,7 +234,7 @@ export function adviceWhileCutOff(status: ClusterStatus, member: MemberStatus): 
       .filter(
         ({ kind, memberSlot }) => memberSlot === member.memberSlot || (kind === 'nameUnresolved' && one === member),
       )
-      .flatMap((alarm) => adviceUnder(status, one, alarm) ?? []),
+      .flatMap((alarm) => adviceForAlarm(status, one, alarm) ?? []),
   );
   return steps[0] ?? null;
 }
@@ -242,7 +246,7 @@ export function adviceWhileUnreported(status: ClusterStatus, member: MemberStatu
   const failure = status.hosts.get(member.hostId)?.failure;
   // A host's failure knows no cluster.
   const named = (remedy: Remedy) => (remedy.kind === 'applyPlan' ? { ...remedy, cluster: names.cluster } : remedy);
-  if (failure && (isObstacle(failure) || LOGIN_FAILURES.has(failure.kind)))
+  if (failure && (isBlockingFailure(failure) || LOGIN_FAILURES.has(failure.kind)))
     return advice(failure.nextStep, ...(failure.remedies ?? []).map(named), showHost);
   const starved = adviceWhileStarved(status, member);
   if (starved) return starved;
@@ -254,7 +258,7 @@ export function adviceWhileUnreported(status: ClusterStatus, member: MemberStatu
 }
 
 /** The steps for the known causes, or else `otherwise`. */
-export function nextStepsOr(status: ClusterStatus, otherwise: Advice): Advice[] {
+export function nextStepsOrDefault(status: ClusterStatus, otherwise: Advice): Advice[] {
   const steps = nextStepsOf(status);
   return steps.length > 0 ? steps : [otherwise];
 }

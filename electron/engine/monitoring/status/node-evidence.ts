@@ -1,16 +1,16 @@
 /** Makes the judge's evidence of a node from the console's observation of it. */
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { stops } from '../../../../cluster-node/shared/contract/common/alarms.ts';
+import { isStoppedByAlarm } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { earlierReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
+import { legacyServingReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import {
-  type Absence,
-  longSilentIn,
+  type AbsenceReason,
+  longSilentPeers,
   type NodeEvidence,
   type NodeReport,
 } from '../../../../cluster-node/shared/judgement/evidence.ts';
-import { isSilent, isSilentPeer, type MemberStatus, votes } from './member-status.ts';
-import { isObstacle, type ObservedCluster } from './observed-cluster.ts';
+import { isSilentMember, isSilentPeer, type MemberStatus, isVotingMember } from './member-status.ts';
+import { isBlockingFailure, type ObservedCluster } from './observed-cluster.ts';
 
 /** A node that was killed this often is not just starting. */
 const LOOP_RESTARTS = 3;
@@ -50,26 +50,27 @@ function reportOf(sample: NodeSample, member: MemberStatus, { cluster }: Observe
     reachesQuorum: sample.quorumConnected,
     hears: slotsOf(sample.peers.filter((peer) => !isSilentPeer(peer, cluster))),
     doubts: slotsOf(sample.peers.filter(({ connected, isDiskFull }) => !connected || isDiskFull)),
-    votes: votes(member),
+    votes: isVotingMember(member),
     alarms: sample.activeAlarms,
     refusals: sample.refusals,
     pathFlaws: sample.pathFlaws,
-    longSilent: longSilentIn(sample.peers),
+    longSilent: longSilentPeers(sample.peers),
     crashes: sample.crashes,
     serving:
-      sample.serving ?? earlierReport(stops(sample.activeAlarms, 'puts'), member.observation?.writesPerSecond ?? null),
+      sample.serving ??
+      legacyServingReport(isStoppedByAlarm(sample.activeAlarms, 'puts'), member.observation?.writesPerSecond ?? null),
     store: sample.store,
     growth: sample.growth,
     host: sample.host?.findings,
   };
 }
 
-function absenceOf(member: MemberStatus, observed: ObservedCluster): Absence {
+function absenceOf(member: MemberStatus, observed: ObservedCluster): AbsenceReason {
   const { service } = member;
   if (service === null) return whyUnobserved(member, observed);
   if (service.state === 'running') {
     if (member.pausedBy !== null) return 'frozen';
-    return !isSilent(member) ? 'starting' : observed.isConsoleSlow ? 'awaited' : 'frozen';
+    return !isSilentMember(member) ? 'starting' : observed.isConsoleSlow ? 'awaited' : 'frozen';
   }
   if (service.state === 'unknown') return 'unreported';
   if (service.state === 'restarting' && member.disabledBy.length > 0) return 'stopped';
@@ -78,11 +79,14 @@ function absenceOf(member: MemberStatus, observed: ObservedCluster): Absence {
   return service.state === 'stopped' ? 'stopped' : 'exited';
 }
 
-function whyUnobserved({ hostId, nodeId, observation, standing }: MemberStatus, observed: ObservedCluster): Absence {
+function whyUnobserved(
+  { hostId, nodeId, observation, standing }: MemberStatus,
+  observed: ObservedCluster,
+): AbsenceReason {
   const { failure = null, foundNodeIds } = observed.hosts.get(hostId) ?? {};
   const isInstalled = standing === 'voter' && observed.cluster.lifecycle !== 'provisioning';
   if (foundNodeIds?.includes(nodeId) === false) return isInstalled ? 'missing' : 'starting';
-  if (failure !== null && isObstacle(failure)) return 'unreported';
+  if (failure !== null && isBlockingFailure(failure)) return 'unreported';
   const mayBeLate = failure === null || failure.kind === 'silent' || failure.kind === 'timeout';
   return (observed.isConsoleSlow && mayBeLate) || (observation === null && failure === null)
     ? 'awaited'

@@ -1,30 +1,30 @@
 /**
  * The wanted state of a cluster and all observations of it at one moment. This is the only input of this folder:
- * health, views and consequences are pure functions of it. Observations older than `FRESH_MS` do not count as
+ * health, views and consequences are pure functions of it. Observations older than `MAX_OBSERVATION_AGE_MS` do not count as
  * current, so that state is unknown.
  */
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import type { ConsolePath } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import type { ConsoleProbePath } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import type { Generation } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { NodeAddresses } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import type { Evidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
+import type { HealthEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import type { NodeStop } from '../../../contract/authors.ts';
 import type { HostFacts } from '../../../contract/host-facts.ts';
 import type { HostNetwork } from '../../../contract/host-network.ts';
 import type { Labelled } from '../../../contract/labels.ts';
-import { type Failure, type FaultView, isHolding } from '../../../contract/model.ts';
+import { type Failure, type FaultView, mayBeActiveFault } from '../../../contract/model.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import type { LoggedOperation } from '../../state/audit/pure/cluster-log.ts';
 import type { KeysState } from '../../state/certificates/pure/keys-state.ts';
 import type { StoredCluster, StoredHost, StoredMember, UnfinishedChange } from '../../state/store/records.ts';
 
 /** Maximum age of a current observation, in milliseconds. Samples arrive once a second. */
-export const FRESH_MS = 3000;
+export const MAX_OBSERVATION_AGE_MS = 3000;
 
 type Named = Pick<StoredMember, 'nodeId' | 'memberSlot' | 'name' | 'hostId' | 'peerPort' | 'clientPort'>;
 
 /** The desired state of a member. A `StoredMember` fits. */
-export interface MemberDesired extends NodeAddresses, Named, Pick<StoredMember, 'former' | 'isAbandoned'> {
+export interface DesiredMember extends NodeAddresses, Named, Pick<StoredMember, 'former' | 'isAbandoned'> {
   /** null or missing: the place's own folder. */
   readonly dataFolder?: string | null | undefined;
   /** Its data is being moved to another folder. */
@@ -39,7 +39,7 @@ export interface GenerationBeginning {
 }
 
 /** The desired state of a cluster. A `StoredCluster` fits. */
-export interface ClusterDesired
+export interface DesiredCluster
   extends Omit<StoredCluster, 'runtimeVersion' | 'releaseVersion' | 'founders' | 'beginnings' | 'order'> {
   /** How each generation after the first began. */
   readonly beginnings?: readonly GenerationBeginning[] | undefined;
@@ -96,7 +96,7 @@ export interface HostConnection extends Labelled {
 export type FleetHost = HostNetwork & Pick<StoredHost, 'hostId' | 'name' | 'address' | 'port'>;
 
 /** What the open incidents know that one moment does not show. */
-export type Trends = Required<Pick<Evidence, 'slowCommits' | 'recurring'>>;
+export type IncidentTrends = Required<Pick<HealthEvidence, 'slowCommits' | 'recurring'>>;
 
 /** What the hosts show of the work of other consoles. */
 export interface OtherConsoles {
@@ -110,9 +110,9 @@ export interface OtherConsoles {
 
 export interface ObservedCluster extends OtherConsoles {
   readonly nowUnixMs: number;
-  readonly cluster: ClusterDesired;
+  readonly cluster: DesiredCluster;
   /** Sorted by member slot. */
-  readonly members: readonly MemberDesired[];
+  readonly members: readonly DesiredMember[];
   /** Keyed by host id. */
   readonly hosts: ReadonlyMap<string, HostConnection>;
   /** All hosts of this console, also those without a node. */
@@ -124,7 +124,7 @@ export interface ObservedCluster extends OtherConsoles {
   /** Since when the leader has its current ballot, on the engine's clock. null: unknown. */
   readonly leaderSinceUnixMs: number | null;
   /** The paths from this console to the client ports. */
-  readonly consoleProbes?: readonly ConsolePath[];
+  readonly consoleProbes?: readonly ConsoleProbePath[];
   /** The title of the change that this or another console is making. */
   readonly runningChange?: string | undefined;
   /** The operations of all consoles, oldest first. */
@@ -137,7 +137,7 @@ export interface ObservedCluster extends OtherConsoles {
   readonly backupDamageFoundAtUnixMs?: number | undefined;
   /** This console has lately stood still. */
   readonly isConsoleSlow?: boolean;
-  readonly trends?: Trends | undefined;
+  readonly trends?: IncidentTrends | undefined;
   /** This console is creating the cluster. */
   readonly isNew?: boolean;
   /** When the first certificate expires. null: unknown. */
@@ -145,7 +145,7 @@ export interface ObservedCluster extends OtherConsoles {
   /** null or missing: there are no keys yet, or they cannot be read. */
   readonly keys?: KeysState | null;
   /** Members that the cluster has removed, but whose files are still on their hosts. */
-  readonly leaving: readonly MemberDesired[];
+  readonly leaving: readonly DesiredMember[];
 }
 
 const obstacles: ReadonlySet<string> = new Set([
@@ -157,11 +157,11 @@ const obstacles: ReadonlySet<string> = new Set([
 ]);
 
 /** True for a failure that stops a reachable host from reporting on its nodes until somebody fixes it. */
-export function isObstacle({ kind }: Failure): boolean {
+export function isBlockingFailure({ kind }: Failure): boolean {
   return obstacles.has(kind);
 }
 
 /** Faults that may be active now. */
-export function holdingFaults(faults: readonly FaultView[]): FaultView[] {
-  return faults.filter(isHolding);
+export function possiblyActiveFaults(faults: readonly FaultView[]): FaultView[] {
+  return faults.filter(mayBeActiveFault);
 }

@@ -3,8 +3,8 @@
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { ballotOf } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { FaultView } from '../../../contract/model.ts';
-import { between } from '../../../shared/partitions.ts';
-import { FRESH_MS, type NodeObservation, type ObservedCluster } from './observed-cluster.ts';
+import { linksBetween } from '../../../shared/partitions.ts';
+import { MAX_OBSERVATION_AGE_MS, type NodeObservation, type ObservedCluster } from './observed-cluster.ts';
 
 export const NOW = 1_700_000_000_000;
 
@@ -50,7 +50,7 @@ export function observedExample(example: Example): ObservedCluster {
   const observations = new Map<string, NodeObservation>();
   const unheard = slots.filter((slot) => {
     const { never, ageMs = 0, sample, isHeard } = example.change?.[slot] ?? {};
-    return !isHeard && (never || ageMs > FRESH_MS || sample === false);
+    return !isHeard && (never || ageMs > MAX_OBSERVATION_AGE_MS || sample === false);
   });
   const peers = { leader: example.leader ?? 1, unheard };
   for (const slot of slots) {
@@ -97,7 +97,7 @@ export function faultExample(groups: readonly (readonly number[])[]): FaultView 
     faultId: 'f-00000001',
     clusterId: 'c-00000001',
     kind: 'partition',
-    links: between(groups),
+    links: linksBetween(groups),
     pausesNodes: false,
     title: 'a partition',
     injectedAtUnixMs: NOW - 5000,

@@ -1,11 +1,11 @@
 /** What Synod itself is doing to a cluster, or has left undone. The most pressing thing counts. */
-import type { OwnChange } from '../../../../cluster-node/shared/judgement/evidence.ts';
+import type { ManagedChange } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
-import { type ClusterStatus, hostOf } from './cluster-status.ts';
+import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
 import { maintenanceOf } from './maintenance.ts';
-import { unfinishedOf } from './unfinished.ts';
+import { unfinishedWorkOf } from './unfinished.ts';
 
-export function ownChangeOf(status: ClusterStatus): (OwnChange & { readonly advice: Advice }) | null {
+export function managedChangeOf(status: ClusterStatus): (ManagedChange & { readonly advice: Advice }) | null {
   const { runningChange: running, runningElsewhere } = status;
   const by = runningElsewhere ? ` by ${runningElsewhere.who}` : '';
   const held = maintenanceOf(status);
@@ -17,13 +17,13 @@ export function ownChangeOf(status: ClusterStatus): (OwnChange & { readonly advi
       clause: `“${running}”${by} is running`,
       advice: `Wait until “${running}” has finished.`,
     };
-  const unfinished = unfinishedOf(status);
+  const unfinished = unfinishedWorkOf(status);
   // A former member is the result of a recovery that has finished.
   const first = unfinished.find(({ kind, isHidden }) => kind !== 'former' && !isHidden);
   const state = unfinished.some(({ blocks }) => blocks) ? 'blocking' : 'interrupted';
   if (first) return { state, clause: first.clause, advice: first.advice };
   if (held !== undefined) {
-    const host = hostOf(status, held);
+    const host = hostNameOf(status, held);
     const end = advice(`End the maintenance of ${host} when the work is done.`, { kind: 'endMaintenance', host });
     return { ...away, state: 'maintenance', clause: `${host} is in maintenance`, advice: end };
   }

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { type Labels, readLabels } from '../../../contract/labels.ts';
 import { consequenceOf } from '../../changes/actions/consequence.ts';
 import { consequencesOf } from '../../changes/members/consequences.ts';
-import { asFounder } from '../../state/store/records.ts';
+import { foundingMemberFields } from '../../state/store/records.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import type { ObservedCluster } from './observed-cluster.ts';
 import { type Example, nodeIdOf, observedExample } from './observed-under-test.ts';
@@ -60,7 +60,7 @@ it('says what a change of members leaves', () => {
     consequencesOf({
       change: { kind: 'replace', ...at, nodeId: nodeIdOf(3), hostId: 'h-00000009', peerPort: null, clientPort: null },
       status,
-      member: { ...status.members[2]!, ...asFounder, ...at },
+      member: { ...status.members[2]!, ...foundingMemberFields, ...at },
       begun: null,
       hosts: { coming: 'host-9', present: 'host-3' },
       comingLabels: { rack },
@@ -71,9 +71,9 @@ it('says what a change of members leaves', () => {
 });
 
 it('says why the leader is outside its site', () => {
-  const told = (isInSite: boolean) =>
+  const reported = (isInSite: boolean) =>
     ({ sample: { leaderSite: { site: 'a', isInSite, obstacle: { kind: 'chosen' } } } }) as const;
-  const change = { 1: told(false), 2: told(false), 3: told(true) };
+  const change = { 1: reported(false), 2: reported(false), 3: reported(true) };
   const viewOf = (...sites: string[]) =>
     clusterView(
       labelled(

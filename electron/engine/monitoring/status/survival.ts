@@ -1,12 +1,12 @@
 /** Finds the racks, sites and other groups of hosts whose loss stops writes. Pure. */
 import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { groupedBy, type Labelled, labelKeysOf, labelOf } from '../../../contract/labels.ts';
-import { type Survival, survivesAny } from '../../../contract/survival.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { groupByLabel, type Labelled, labelKeysOf, labelOf } from '../../../contract/labels.ts';
+import { type DomainTolerance, survivesAnyDomainLoss } from '../../../contract/survival.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import { quorumConnected } from './links.ts';
 
-export interface PlacedVoter extends Labelled {
+export interface LabelledVoter extends Labelled {
   /** Its host's. */
   readonly name: string;
   /** null: unknown. */
@@ -14,14 +14,14 @@ export interface PlacedVoter extends Labelled {
 }
 
 /** One entry for each key that a voter has. A voter without that key may be in any of its groups. */
-export function survivalOf<V extends PlacedVoter>(
+export function domainToleranceOf<V extends LabelledVoter>(
   voters: readonly V[],
   isQuorum: (left: readonly V[]) => boolean = (left) => left.length >= majorityOf(voters.length),
-): Survival[] {
+): DomainTolerance[] {
   return labelKeysOf(voters).map((key) => {
     const stopsWrites: string[] = [];
     const unknown: string[] = [];
-    for (const { value, members } of groupedBy(voters, key)) {
+    for (const { value, members } of groupByLabel(voters, key)) {
       const mayBeLeft = voters.filter((voter) => !members.includes(voter) && voter.works !== false);
       if (!isQuorum(mayBeLeft)) stopsWrites.push(value);
       else if (!isQuorum(mayBeLeft.filter((voter) => voter.works && labelOf(voter, key) !== undefined)))
@@ -31,10 +31,10 @@ export function survivalOf<V extends PlacedVoter>(
   });
 }
 
-function say({ key, stopsWrites, unknown }: Omit<Survival, 'text'>, voters: readonly PlacedVoter[]): string {
+function say({ key, stopsWrites, unknown }: Omit<DomainTolerance, 'text'>, voters: readonly LabelledVoter[]): string {
   const loss = (values: readonly string[]) => `loss of ${key} ${values.join(' or ')}`;
-  const who = (some: readonly PlacedVoter[], one: string, many: string) =>
-    some.length === 0 ? [] : [`${listed(some.map(({ name }) => name))} ${some.length === 1 ? one : many}`];
+  const who = (some: readonly LabelledVoter[], one: string, many: string) =>
+    some.length === 0 ? [] : [`${formatList(some.map(({ name }) => name))} ${some.length === 1 ? one : many}`];
   const doubts = [
     ...who(
       voters.filter((voter) => labelOf(voter, key) === undefined),
@@ -55,7 +55,7 @@ function say({ key, stopsWrites, unknown }: Omit<Survival, 'text'>, voters: read
 }
 
 /** The voters as they are now. */
-export function placedVoters({ members, hosts, working, vouchedFor }: ClusterStatus) {
+export function labelledVoters({ members, hosts, working, vouchedFor }: ClusterStatus) {
   return members
     .filter(({ standing }) => standing === 'voter')
     .map(({ memberSlot, hostId, name, alive }) => ({
@@ -67,11 +67,11 @@ export function placedVoters({ members, hosts, working, vouchedFor }: ClusterSta
 }
 
 /** `change`: the voters that an action leaves working, and the links that it leaves. Empty without a quorum. */
-export function survivalNow(
+export function currentDomainTolerance(
   status: ClusterStatus,
   change?: { working: readonly number[]; cut: ClusterStatus['cut'] },
-): Survival[] {
-  const voters = placedVoters(status);
+): DomainTolerance[] {
+  const voters = labelledVoters(status);
   for (const voter of change ? voters : [])
     if (voter.works !== null) voter.works = change?.working.includes(voter.memberSlot) ?? false;
   const isQuorum = (left: readonly { memberSlot: number }[]) =>
@@ -80,16 +80,16 @@ export function survivalNow(
       change?.cut ?? status.cut,
       status.quorumSize,
     ).length > 0;
-  return isQuorum(voters.filter(({ works }) => works)) ? survivalOf(voters, isQuorum) : [];
+  return isQuorum(voters.filter(({ works }) => works)) ? domainToleranceOf(voters, isQuorum) : [];
 }
 
 /** As warnings. `when` begins each, such as "Afterwards". */
-export function risksIn(survival: readonly Survival[], when?: string): string[] {
-  const risks = survival.filter((one) => !survivesAny(one)).map(({ text }) => text);
+export function domainLossWarnings(survival: readonly DomainTolerance[], when?: string): string[] {
+  const risks = survival.filter((one) => !survivesAnyDomainLoss(one)).map(({ text }) => text);
   return when === undefined ? risks : risks.map((text) => `${when} ${text.charAt(0).toLowerCase()}${text.slice(1)}`);
 }
 
 /** For a plan: what a cluster on these hosts survives while all its nodes work. */
-export function plannedSurvival(hosts: readonly Omit<PlacedVoter, 'works'>[]): Survival[] {
-  return survivalOf(hosts.map(({ name, labels }) => ({ name, labels, works: true })));
+export function plannedDomainTolerance(hosts: readonly Omit<LabelledVoter, 'works'>[]): DomainTolerance[] {
+  return domainToleranceOf(hosts.map(({ name, labels }) => ({ name, labels, works: true })));
 }

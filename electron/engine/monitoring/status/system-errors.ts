@@ -1,6 +1,6 @@
 /** Words and advice for the system's errors that an operator mends on the host. Status and explanations share them. Pure. */
-import { type Erred, errorKindOf } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
-import { type SystemError, systemErrorInWords } from '../../../../cluster-node/shared/contract/common/system-error.ts';
+import { type ErrorDetails, errorKindOf } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
+import { type SystemError, describeSystemError } from '../../../../cluster-node/shared/contract/common/system-error.ts';
 import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 
@@ -52,22 +52,22 @@ const words = {
   },
 } as const satisfies Record<string, Words>;
 
-export const withSystemError = (text: string, { systemError }: Erred) =>
-  systemError ? `${text} (${systemErrorInWords(systemError)})` : text;
+export const withSystemError = (text: string, { systemError }: ErrorDetails) =>
+  systemError ? `${text} (${describeSystemError(systemError)})` : text;
 
 /** Follows the names of one or several nodes. */
-export function errorInWords(verb: 'cannot' | 'could not', erred: Erred): string | null {
+export function describeNodeError(verb: 'cannot' | 'could not', erred: ErrorDetails): string | null {
   const kind = errorKindOf(erred);
   return kind && withSystemError(`${verb} ${words[kind].what}`, erred);
 }
 
 /** What the status says of the nodes that have this service state or alarm. */
-export function reasonOfError(erred: Erred | null): { one: string; many: string } | null {
-  const text = erred && errorInWords('cannot', erred);
+export function reasonOfError(erred: ErrorDetails | null): { one: string; many: string } | null {
+  const text = erred && describeNodeError('cannot', erred);
   return text ? { one: text, many: text } : null;
 }
 
-export function adviceOnError(names: Names, erred: Erred): Advice | null {
+export function adviceOnError(names: Names, erred: ErrorDetails): Advice | null {
   const kind = errorKindOf(erred);
   if (kind === null) return null;
   const mend = words[kind].mend(names, erred.systemError ?? {});

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import { healthOf } from './cluster-health.ts';
 import { type ClusterStatus, clusterStatusOf } from './cluster-status.ts';
-import { newestServed } from './generations.ts';
-import type { ClusterDesired } from './observed-cluster.ts';
+import { newestServedGeneration } from './generations.ts';
+import type { DesiredCluster } from './observed-cluster.ts';
 import { type Change, NOW, observedExample } from './observed-under-test.ts';
-import { orderInTheWay } from './unfinished.ts';
+import { blockingOrderAdvice } from './unfinished.ts';
 import { unfinishedReseed } from './unfinished-order.ts';
 
 const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
@@ -14,14 +14,14 @@ const order = { command, generation, fenced: [] };
 const begun = (hasServed: boolean) =>
   ({ generation, beginnings: [{ kind: 'restore', beganAtUnixMs: NOW, hasServed }] }) as const;
 
-function statusOf(cluster: Partial<ClusterDesired>, change: Record<number, Change> = {}) {
+function statusOf(cluster: Partial<DesiredCluster>, change: Record<number, Change> = {}) {
   const example = observedExample({ voters: 3, change });
   return clusterStatusOf({ ...example, cluster: { ...example.cluster, lifecycle: 'incomplete', ...cluster } });
 }
 
-const orderBeforeApply = (status: ClusterStatus) => orderInTheWay(status, 'clusterCreate');
+const orderBeforeApply = (status: ClusterStatus) => blockingOrderAdvice(status, 'clusterCreate');
 
-const waysOf = (found: ReturnType<typeof orderInTheWay>) =>
+const hintsOf = (found: ReturnType<typeof blockingOrderAdvice>) =>
   remediesOf([found]).remedies?.map(({ kind }) => kind) ?? null;
 
 describe('an unfinished restore', () => {
@@ -31,14 +31,14 @@ describe('an unfinished restore', () => {
     ['served', { order, ...begun(true) }, null],
     ['abandoning', { order: { ...order, abandon: 'abandoning' } }, ['abandonChange']],
     ['abandoned', { order: { ...order, abandon: 'abandoned' } }, null],
-  ] as const)('at the stage %s, is in the way of every change or of none', (stage, cluster, ways) => {
+  ] as const)('at the stage %s, is in the way of every change or of none', (stage, cluster, remedies) => {
     const status = statusOf(cluster);
     expect(unfinishedReseed(status.cluster)?.stage).toBe(stage);
-    expect([waysOf(orderInTheWay(status)), waysOf(orderBeforeApply(status))]).toEqual([ways, ways]);
+    expect([hintsOf(blockingOrderAdvice(status)), hintsOf(orderBeforeApply(status))]).toEqual([remedies, remedies]);
   });
 
   it('is continued with its own arguments', () => {
-    expect(remediesOf([orderInTheWay(statusOf({ order }))]).remedies?.[0]?.command).toEqual(command);
+    expect(remediesOf([blockingOrderAdvice(statusOf({ order }))]).remedies?.[0]?.command).toEqual(command);
   });
 
   it('that is seen to serve is in the way without the advice to abandon it', () => {
@@ -48,14 +48,14 @@ describe('an unfinished restore', () => {
       ...one,
       sample: one.sample && { ...one.sample, generation: 2, hasServed: true },
     }));
-    expect(waysOf(orderInTheWay({ ...whole, cluster, members }))).toEqual(['continueChange']);
+    expect(hintsOf(blockingOrderAdvice({ ...whole, cluster, members }))).toEqual(['continueChange']);
   });
 
   it('of an earlier release lets only an apply through, and a recovery not even that', () => {
     const status = statusOf(begun(false));
-    expect([waysOf(orderInTheWay(status)), orderBeforeApply(status)]).toEqual([['applyPlan'], null]);
+    expect([hintsOf(blockingOrderAdvice(status)), orderBeforeApply(status)]).toEqual([['applyPlan'], null]);
     const beginnings = [{ kind: 'recover', beganAtUnixMs: NOW, hasServed: false }] as const;
-    expect(waysOf(orderBeforeApply(statusOf({ generation, beginnings })))).toEqual(['recoverCluster']);
+    expect(hintsOf(orderBeforeApply(statusOf({ generation, beginnings })))).toEqual(['recoverCluster']);
   });
 });
 
@@ -65,8 +65,8 @@ describe('an unfinished destruction', () => {
     ['has noted that it deleted nothing', { beforeDestroy: 'provisioned' }, gone, ['destroyCluster', 'abandonChange']],
     ['left no note, and all nodes work', {}, {}, ['destroyCluster', 'abandonChange']],
     ['may have deleted a node', {}, gone, ['destroyCluster']],
-  ] as const)('that %s is in the way of an apply', (_, cluster, change, ways) => {
-    expect(waysOf(orderBeforeApply(statusOf({ ...cluster, lifecycle: 'destroying' }, change)))).toEqual(ways);
+  ] as const)('that %s is in the way of an apply', (_, cluster, change, remedies) => {
+    expect(hintsOf(orderBeforeApply(statusOf({ ...cluster, lifecycle: 'destroying' }, change)))).toEqual(remedies);
   });
 });
 
@@ -82,7 +82,7 @@ describe('the generation that supersedes', () => {
     ["nodes of an earlier release are in another console's generation", [{ generation: 3, decidedUpTo: 90 }], 1],
     ["another console's generation has served", [{ generation: 3, hasServed: true, decidedUpTo: 90 }], 3],
   ])('when %s', (_, samples, served) => {
-    expect(newestServed(cluster, samples)).toBe(served);
+    expect(newestServedGeneration(cluster, samples)).toBe(served);
   });
 });
 

@@ -6,9 +6,9 @@ import type { Remedy } from '../../../contract/remedies.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
-import type { ClusterDesired } from './observed-cluster.ts';
+import type { DesiredCluster } from './observed-cluster.ts';
 
-type Cluster = Pick<ClusterDesired, 'name' | 'lifecycle' | 'generation' | 'beginnings' | 'order' | 'wasProvisioned'>;
+type Cluster = Pick<DesiredCluster, 'name' | 'lifecycle' | 'generation' | 'beginnings' | 'order' | 'wasProvisioned'>;
 
 /**
  * `stopping`: nodes may be stopped and fenced, and no data was touched. `begun`: the new generation is the desired state.
@@ -53,7 +53,7 @@ export function isSeenToServe({ cluster, members }: ClusterStatus): boolean {
 }
 
 /** True while the present generation is not known to have served. It then supersedes nobody. */
-export function isUnproven({ beginnings }: Pick<Cluster, 'beginnings'>): boolean {
+export function isUnprovenGeneration({ beginnings }: Pick<Cluster, 'beginnings'>): boolean {
   return beginnings?.at(-1)?.hasServed === false;
 }
 
@@ -64,7 +64,7 @@ const words: Readonly<Record<ReseedCommand['kind'], readonly [what: string, effe
 };
 
 /** The state of an unfinished restore or recovery, with the ways on. null: there is none, or it still runs. */
-export function sayUnfinishedReseed(cluster: Cluster): Advice | null {
+export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
   const found = unfinishedReseed(cluster);
   if (found === null || cluster.lifecycle === 'provisioning' || cluster.lifecycle === 'destroying') return null;
   const { kind, stage, sinceUnixMs, command } = found;
@@ -81,8 +81,8 @@ export function sayUnfinishedReseed(cluster: Cluster): Advice | null {
       `${left}, but its nodes have already served clients. Apply the plan, which keeps their writes.`,
       apply,
     );
-  const wayBack = 'The previous data is set aside, and you can roll back to it afterwards.';
-  if (command === null) return advice(`${left}. Apply the plan to continue: it ${effect}. ${wayBack}`, apply);
+  const undoAdvice = 'The previous data is set aside, and you can roll back to it afterwards.';
+  if (command === null) return advice(`${left}. Apply the plan to continue: it ${effect}. ${undoAdvice}`, apply);
   const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
   switch (stage) {
     case 'served':
@@ -107,10 +107,10 @@ export function sayUnfinishedReseed(cluster: Cluster): Advice | null {
   }
 }
 
-/** Like `sayUnfinishedReseed`, but only while nodes are kept from starting on their data. */
+/** Like `describeUnfinishedReseed`, but only while nodes are kept from starting on their data. */
 export function unfinishedGeneration(cluster: Cluster): Advice | null {
   const stage = unfinishedReseed(cluster)?.stage;
-  return stage === 'served' || stage === 'abandoned' ? null : sayUnfinishedReseed(cluster);
+  return stage === 'served' || stage === 'abandoned' ? null : describeUnfinishedReseed(cluster);
 }
 
 /** An abandoned order has not put these nodes' data back. It is then their present data that lies set aside. */

@@ -2,32 +2,39 @@
 
 import type { Operation } from '../../../contract/model.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
-import { notAppliedOf } from '../../../contract/settings.ts';
+import { pendingSettingsOf } from '../../../contract/settings.ts';
 import {
-  type Abandoned,
-  sayLaterAuthority,
-  underLaterAuthority,
-  unfinishedKeys,
+  type AuthorityAfterAbandon,
+  describeLaterAuthority,
+  memberWithNewerCa,
+  unfinishedRotationAdvice,
 } from '../../state/certificates/pure/keys-state.ts';
-import { type Advice, advice, failureAsAdvice, joined, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
-import { saySettingsConflict } from '../../state/store/pure/pending-settings.ts';
+import {
+  type Advice,
+  advice,
+  failureAsAdvice,
+  joinAdvice,
+  remediesOf,
+  adviceText,
+} from '../../state/failures/pure/advice.ts';
+import { describeSettingsConflict } from '../../state/store/pure/pending-settings.ts';
 import type { UnfinishedChange } from '../../state/store/records.ts';
-import { type ClusterStatus, hostOf, isServing } from './cluster-status.ts';
-import { sayLaterGeneration, sayRival } from './generations.ts';
-import { isMissing } from './lost-quorum.ts';
+import { type ClusterStatus, hostNameOf, isServing } from './cluster-status.ts';
+import { describeLaterGeneration, describeRivalGeneration } from './generations.ts';
+import { isMissingVoter } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
 import { adviceWhileMissing, nextStepsOf } from './next-steps.ts';
-import type { MemberDesired } from './observed-cluster.ts';
+import type { DesiredMember } from './observed-cluster.ts';
 import {
   isSeenToServe,
-  isUnproven,
-  sayUnfinishedReseed,
+  isUnprovenGeneration,
+  describeUnfinishedReseed,
   unfinishedGeneration,
   unfinishedReseed,
   waitingForAbandon,
 } from './unfinished-order.ts';
 
-export interface Unfinished {
+export interface UnfinishedWork {
   /** `reseed`: a restore or recovery. `waiting`: an abandoned one that waits for a host. `steps`: a change that only the runner knows of. */
   readonly kind:
     | 'behind'
@@ -57,7 +64,7 @@ export interface Unfinished {
   readonly nodeId?: string;
 }
 
-const all = (kind: Unfinished['kind'], clause: string, texts: readonly Advice[]) =>
+const all = (kind: UnfinishedWork['kind'], clause: string, texts: readonly Advice[]) =>
   texts.map((one) => ({ kind, clause, advice: one }));
 
 const storedAs = ({ storedChanges = [] }: ClusterStatus, kind: Operation['kind'], host?: string) =>
@@ -66,9 +73,9 @@ const storedAs = ({ storedChanges = [] }: ClusterStatus, kind: Operation['kind']
 const abandon = ({ cluster }: ClusterStatus): Remedy => ({ kind: 'abandonChange', cluster: cluster.name });
 
 /** The most pressing first. The status, its remedies, the runner's conflicts and `abandon` all ask this. */
-export function unfinishedOf(status: ClusterStatus): Unfinished[] {
-  const behind = all('behind', 'this console is behind', sayBehind(status));
-  const open: Unfinished[] = [
+export function unfinishedWorkOf(status: ClusterStatus): UnfinishedWork[] {
+  const behind = all('behind', 'this console is behind', describeBehind(status));
+  const open: UnfinishedWork[] = [
     ...(status.cluster.lifecycle === 'destroying' ? [destruction(status)] : reseed(status)),
     ...apply(status),
     ...steps(status),
@@ -77,13 +84,13 @@ export function unfinishedOf(status: ClusterStatus): Unfinished[] {
     ...certificates(status),
     ...settings(status),
   ];
-  const abandoned = toAbandon(open);
+  const abandoned = workToAbandon(open);
   const canAbandon = abandoned.every(({ stays = [] }) => stays.length === 0);
-  const completed = (one: Unfinished): Unfinished => {
+  const completed = (one: UnfinishedWork): UnfinishedWork => {
     const isOffered = ({ kind }: Remedy) => kind !== 'abandonChange' || (canAbandon && abandoned.includes(one));
     const reached = one.stored?.reached ? ` The last completed step was “${one.stored.reached}”.` : '';
     const said = advice(
-      `${textOf(one.advice)}${reached}`,
+      `${adviceText(one.advice)}${reached}`,
       ...(remediesOf([one.advice]).remedies ?? []).filter(isOffered),
     );
     // A console that is behind would advise on members that the cluster no longer has.
@@ -96,27 +103,27 @@ export function unfinishedOf(status: ClusterStatus): Unfinished[] {
  * What one abandonment gives up: a destruction, restore or recovery alone, or else all the others together. Clients may
  * have new files already, so a replacement of certificates is never given up along with another change.
  */
-export function toAbandon(unfinished: readonly Unfinished[]): Unfinished[] {
-  const of = (...kinds: Unfinished['kind'][]) => unfinished.filter(({ kind }) => kinds.includes(kind));
+export function workToAbandon(unfinished: readonly UnfinishedWork[]): UnfinishedWork[] {
+  const of = (...kinds: UnfinishedWork['kind'][]) => unfinished.filter(({ kind }) => kinds.includes(kind));
   const groups = [of('destruction', 'reseed'), of('apply', 'steps', 'members', 'settings'), of('certificates')];
   return groups.find((group) => group.length > 0) ?? [];
 }
 
 /** What must be continued or abandoned before a change of this kind. null: nothing. */
-export function orderInTheWay(status: ClusterStatus, kind?: Operation['kind']): Advice | null {
-  const isInTheWay = ({ blocks }: Unfinished) => blocks === 'all' || (blocks && kind !== 'clusterCreate');
-  return unfinishedOf(status).find(isInTheWay)?.advice ?? null;
+export function blockingOrderAdvice(status: ClusterStatus, kind?: Operation['kind']): Advice | null {
+  const isBlocking = ({ blocks }: UnfinishedWork) => blocks === 'all' || (blocks && kind !== 'clusterCreate');
+  return unfinishedWorkOf(status).find(isBlocking)?.advice ?? null;
 }
 
-/** Like `orderInTheWay`, for changes that a destruction does not refuse, or that judge it themselves. */
-export const reseedInTheWay = (status: ClusterStatus): Advice | null =>
-  status.cluster.lifecycle === 'destroying' ? null : orderInTheWay(status);
+/** Like `blockingOrderAdvice`, for changes that a destruction does not refuse, or that judge it themselves. */
+export const blockingReseedAdvice = (status: ClusterStatus): Advice | null =>
+  status.cluster.lifecycle === 'destroying' ? null : blockingOrderAdvice(status);
 
-function sayBehind(status: ClusterStatus): Advice[] {
+function describeBehind(status: ClusterStatus): Advice[] {
   if (status.behind) return [failureAsAdvice(status.behind)];
-  const later = underLaterAuthority(status.members, status.keys);
-  if (later === undefined) return sayLaterGeneration(status);
-  return [sayLaterAuthority(status.cluster.name, status.hosts.get(later.hostId)?.name)];
+  const later = memberWithNewerCa(status.members, status.keys);
+  if (later === undefined) return describeLaterGeneration(status);
+  return [describeLaterAuthority(status.cluster.name, status.hosts.get(later.hostId)?.name)];
 }
 
 /** The nodes that do not vote yet, or no longer. */
@@ -124,7 +131,7 @@ function joiningOf({ members }: ClusterStatus): MemberStatus[] {
   return members.filter(({ standing }) => standing !== 'voter');
 }
 
-function destruction(status: ClusterStatus): Unfinished {
+function destruction(status: ClusterStatus): UnfinishedWork {
   const { members, voters, working } = status;
   const { name: cluster, beforeDestroy } = status.cluster;
   const destroy = { kind: 'destroyCluster', cluster } as const;
@@ -148,9 +155,9 @@ function destruction(status: ClusterStatus): Unfinished {
 
 const RESEEDS = { restore: 'a restore', undoRestore: 'a rollback to earlier data', recover: 'a recovery' };
 
-function reseed(status: ClusterStatus): Unfinished[] {
+function reseed(status: ClusterStatus): UnfinishedWork[] {
   const { cluster, members, leaving, hosts } = status;
-  const [found, said] = [unfinishedReseed(cluster), sayUnfinishedReseed(cluster)];
+  const [found, said] = [unfinishedReseed(cluster), describeUnfinishedReseed(cluster)];
   if (found === null || said === null) return [];
   const { kind, stage, command } = found;
   const clause = `${RESEEDS[kind]} did not finish`;
@@ -186,7 +193,7 @@ function reseed(status: ClusterStatus): Unfinished[] {
   ];
 }
 
-function apply(status: ClusterStatus): Unfinished[] {
+function apply(status: ClusterStatus): UnfinishedWork[] {
   const { name: cluster, lifecycle, lastApplied } = status.cluster;
   if (lifecycle !== 'incomplete' || (unfinishedReseed(status.cluster)?.stage ?? 'abandoned') !== 'abandoned') return [];
   const stored = storedAs(status, 'clusterCreate');
@@ -196,14 +203,14 @@ function apply(status: ClusterStatus): Unfinished[] {
       : ['last change did not finish', 'Apply the plan to continue.'];
   // An apply would fail again on what is pending or half there, and refuses a host that was emptied.
   const giveUp = lastApplied !== undefined || joiningOf(status).length > 0 ? [abandon(status)] : [];
-  const missing = status.members.find((member) => isMissing(status, member));
+  const missing = status.members.find((member) => isMissingVoter(status, member));
   const next = missing
     ? [adviceWhileMissing(status, missing), advice('Then apply the plan.', ...giveUp)]
     : [advice(goOn, { kind: 'applyPlan', cluster }, ...giveUp)];
-  return [{ kind: 'apply', clause: `the ${clause}`, advice: joined([`The ${clause}.`, ...next]), stored }];
+  return [{ kind: 'apply', clause: `the ${clause}`, advice: joinAdvice([`The ${clause}.`, ...next]), stored }];
 }
 
-function steps(status: ClusterStatus): Unfinished[] {
+function steps(status: ClusterStatus): UnfinishedWork[] {
   const { cluster, members, storedChanges = [] } = status;
   const isPending = cluster.lastApplied !== undefined || members.some(({ service }) => service?.state === 'stopped');
   const goOn = ({ kind, order }: UnfinishedChange): [string, ...Remedy[]] =>
@@ -214,18 +221,22 @@ function steps(status: ClusterStatus): Unfinished[] {
         ]
       : ['Run it again to continue', ...(order ? [order] : [])];
   const clause = 'the last change did not finish';
-  return storedChanges.flatMap((stored): Unfinished[] => {
-    const [text, ...ways] = goOn(stored);
-    const said = advice(`“${stored.title}” did not finish. ${text}, or abandon the change.`, ...ways, abandon(status));
+  return storedChanges.flatMap((stored): UnfinishedWork[] => {
+    const [text, ...remedies] = goOn(stored);
+    const said = advice(
+      `“${stored.title}” did not finish. ${text}, or abandon the change.`,
+      ...remedies,
+      abandon(status),
+    );
     const ifAbandoned = `The remaining steps of “${stored.title}” are abandoned. Completed steps are not reverted.`;
     return stored.skipsDone ? [{ kind: 'steps', clause, advice: said, stored, ifAbandoned }] : [];
   });
 }
 
-function settings(status: ClusterStatus): Unfinished[] {
+function settings(status: ClusterStatus): UnfinishedWork[] {
   const { cluster } = status;
   if (cluster.lastApplied === undefined) return [];
-  const conflict = saySettingsConflict(cluster);
+  const conflict = describeSettingsConflict(cluster);
   const text = conflict ?? 'Apply the plan to send the new settings to the nodes, or abandon the change.';
   return [
     {
@@ -233,12 +244,12 @@ function settings(status: ClusterStatus): Unfinished[] {
       clause: 'new settings are not applied',
       advice: advice(text, { kind: 'applyPlan', cluster: cluster.name }, abandon(status)),
       isHidden: conflict === null,
-      ifAbandoned: `Timeouts and settings revert to the last applied values. Discarded: ${notAppliedOf(cluster).join(', ')}.`,
+      ifAbandoned: `Timeouts and settings revert to the last applied values. Discarded: ${pendingSettingsOf(cluster).join(', ')}.`,
     },
   ];
 }
 
-const afterKeys: Readonly<Record<Abandoned, string>> = {
+const afterKeys: Readonly<Record<AuthorityAfterAbandon, string>> = {
   sameAuthority: 'The nodes will keep the certificates that were issued for them so far.',
   oldAuthority:
     'The CA replacement is abandoned, and the client files on this computer match the current CA again. After the plan is applied, clients with files from the abandoned CA are refused.',
@@ -246,10 +257,10 @@ const afterKeys: Readonly<Record<Abandoned, string>> = {
     'The old CA cannot be restored, so the new CA will become the only CA, without further stages. After the plan is applied, clients need the files that are on this computer, and writes may pause for a few seconds.',
 };
 
-function certificates(status: ClusterStatus): Unfinished[] {
+function certificates(status: ClusterStatus): UnfinishedWork[] {
   const { keys } = status;
   const stored = keys?.replacement === 'interrupted' ? storedAs(status, 'certificatesRotate') : undefined;
-  const texts = unfinishedKeys(status);
+  const texts = unfinishedRotationAdvice(status);
   const why = whyKeysStay(status);
   const ofReplacement = {
     stored,
@@ -272,22 +283,22 @@ function whyKeysStay({ keys, members }: ClusterStatus): string | null {
     : null;
 }
 
-function unfinishedMembers(status: ClusterStatus): Unfinished[] {
+function unfinishedMembers(status: ClusterStatus): UnfinishedWork[] {
   const { members, leaving } = status;
   const { name: cluster, lifecycle } = status.cluster;
   const clause = 'a membership change did not finish';
-  const on = (member: MemberDesired) => `${member.name} on ${hostOf(status, member)}`;
-  const folderOf = ({ dataFolder }: MemberDesired) => (dataFolder ? { folder: dataFolder } : {});
-  const storedFor = (member: MemberDesired) => storedAs(status, 'membersChange', hostOf(status, member));
+  const on = (member: DesiredMember) => `${member.name} on ${hostNameOf(status, member)}`;
+  const folderOf = ({ dataFolder }: DesiredMember) => (dataFolder ? { folder: dataFolder } : {});
+  const storedFor = (member: DesiredMember) => storedAs(status, 'membersChange', hostNameOf(status, member));
   // Only the stored order tells a replacement on another host from an addition.
-  const replacedBy = (member: MemberDesired) => {
+  const replacedBy = (member: DesiredMember) => {
     const { kind, node } = storedFor(member)?.order ?? {};
     return [...members, ...leaving].find(({ name, hostId }) =>
       kind === 'replaceNode' ? name === node : hostId === member.hostId && name !== member.name,
     );
   };
   const sayJoining = (member: MemberStatus): Advice => {
-    const [old, place] = [replacedBy(member), { cluster, host: hostOf(status, member), ...folderOf(member) }];
+    const [old, place] = [replacedBy(member), { cluster, host: hostNameOf(status, member), ...folderOf(member) }];
     if (old) {
       const text = `${on(member)} is meant to replace ${old.name}${old.hostId === member.hostId ? ' on the same host' : ''}. Run the replacement again to continue.`;
       return advice(text, { kind: 'replaceNode', node: old.name, ...place }, abandon(status));
@@ -301,13 +312,13 @@ function unfinishedMembers(status: ClusterStatus): Unfinished[] {
       abandon(status),
     );
   };
-  const sayLeaving = (member: MemberDesired): Advice =>
+  const sayLeaving = (member: DesiredMember): Advice =>
     member.isAbandoned
       ? advice(`${on(member)} was abandoned. Apply the plan to remove it.`, { kind: 'applyPlan', cluster })
       : advice(
           `${on(member)} was removed, but its host was not cleaned up. Remove the node again. If the host is permanently lost, remove it from the fleet.`,
           { kind: 'removeNode', cluster, node: member.name },
-          { kind: 'forgetHost', host: hostOf(status, member) },
+          { kind: 'forgetHost', host: hostNameOf(status, member) },
         );
   const joining = joiningOf(status);
   const isHidden = lifecycle !== 'provisioned';
@@ -315,7 +326,7 @@ function unfinishedMembers(status: ClusterStatus): Unfinished[] {
   const left = leaving.filter((one) => one.isAbandoned || (!one.former && !replaced.includes(one)));
   return [
     ...joining.map(
-      (member): Unfinished => ({
+      (member): UnfinishedWork => ({
         kind: 'members',
         clause,
         advice: sayJoining(member),
@@ -332,7 +343,7 @@ function unfinishedMembers(status: ClusterStatus): Unfinished[] {
     ...members
       .filter((member) => member.moving)
       .map(
-        (member): Unfinished => ({
+        (member): UnfinishedWork => ({
           kind: 'members',
           clause,
           advice: advice(
@@ -352,18 +363,18 @@ function unfinishedMembers(status: ClusterStatus): Unfinished[] {
 function formerMembers(status: ClusterStatus): Advice[] {
   const { cluster, leaving } = status;
   return leaving
-    .filter(({ former }) => former && (former.hasStoodDown || !isUnproven(cluster)))
+    .filter(({ former }) => former && (former.hasStoodDown || !isUnprovenGeneration(cluster)))
     .filter(({ hostId }) => !joiningOf(status).some((member) => member.hostId === hostId))
-    .map((member) => sayFormer(member, { cluster: cluster.name, host: hostOf(status, member) }));
+    .map((member) => describeFormer(member, { cluster: cluster.name, host: hostNameOf(status, member) }));
 }
 
-function sayFormer(
-  { name: node, former }: MemberDesired,
+function describeFormer(
+  { name: node, former }: DesiredMember,
   { cluster, host }: { cluster: string; host: string },
 ): Advice {
   if (former?.isRival)
     return advice(
-      `${node} on ${host} ${sayRival(cluster)}. Keep clients away from one of the clusters, and choose which cluster to keep.`,
+      `${node} on ${host} ${describeRivalGeneration(cluster)}. Keep clients away from one of the clusters, and choose which cluster to keep.`,
       {
         kind: 'readRunbook',
         runbook: 'majority-lost',

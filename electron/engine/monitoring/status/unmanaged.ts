@@ -23,7 +23,7 @@ export function hasUnrecordedMembers(status: ClusterStatus): boolean {
 }
 
 /** Describes each unmanaged member, with what to do about it. */
-export function sayUnmanaged(status: ClusterStatus): Advice[] {
+export function describeUnmanagedMembers(status: ClusterStatus): Advice[] {
   const cluster = status.cluster.name;
   return (unmanagedSlots(status) ?? []).map((slot) => {
     const member = status.cluster.unmanaged?.find(({ memberSlot }) => memberSlot === slot);

@@ -2,21 +2,21 @@
 
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { backupAlertIn } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import type { Evidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
-import { judge, type Verdict } from '../../../../cluster-node/shared/judgement/judge.ts';
+import type { HealthEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
+import { judgeHealth, type HealthVerdict } from '../../../../cluster-node/shared/judgement/judge.ts';
 import type { ClusterStatus } from './cluster-status.ts';
-import { holdingFaults } from './observed-cluster.ts';
-import { ownChangeOf } from './own-change.ts';
+import { possiblyActiveFaults } from './observed-cluster.ts';
+import { managedChangeOf } from './own-change.ts';
 
-const verdicts = new WeakMap<ClusterStatus, Verdict>();
+const verdicts = new WeakMap<ClusterStatus, HealthVerdict>();
 
-export function verdictOf(status: ClusterStatus): Verdict {
-  const verdict = verdicts.get(status) ?? judge(evidenceOf(status));
+export function healthVerdictOf(status: ClusterStatus): HealthVerdict {
+  const verdict = verdicts.get(status) ?? judgeHealth(evidenceOf(status));
   verdicts.set(status, verdict);
   return verdict;
 }
 
-function evidenceOf(status: ClusterStatus): Evidence {
+function evidenceOf(status: ClusterStatus): HealthEvidence {
   const { cluster, members, leaving, trends, isConsoleSlow = false, consoleProbes = [] } = status;
   const fenced = new Set(cluster.order?.fenced.map(({ nodeId }) => nodeId));
   const firing = members.flatMap(({ sample }) => sample?.alerts?.firing ?? []);
@@ -36,16 +36,16 @@ function evidenceOf(status: ClusterStatus): Evidence {
     isConsoleSlow,
     slowCommits: trends?.slowCommits ?? null,
     recurring: trends?.recurring.length ? trends.recurring : [...new Set(recurring)],
-    faults: [...new Set(holdingFaults(status.faults).map(({ kind }) => faultName(kind)))],
+    faults: [...new Set(possiblyActiveFaults(status.faults).map(({ kind }) => faultName(kind)))],
     formerMembers: leaving
       .filter(({ former, nodeId }) => former?.hasStoodDown === false && !fenced.has(nodeId))
       .map(({ name }) => name),
-    change: ownChangeOf(status),
+    change: managedChangeOf(status),
     phase: phaseOf(status),
   };
 }
 
-function phaseOf({ cluster, members, isNew }: ClusterStatus): Evidence['phase'] {
+function phaseOf({ cluster, members, isNew }: ClusterStatus): HealthEvidence['phase'] {
   const isAnySeen = members.some(({ fresh }) => fresh);
   if (cluster.lifecycle === 'destroying') return 'removing';
   if (isNew) return isAnySeen ? 'starting' : 'installing';

@@ -141,8 +141,8 @@ describe('host view', () => {
 
 describe('heardBy', () => {
   /** node-1 leads at slot 1000, and 150 slots are on their way. */
-  function second(own: number, told: number, heardMsAgo = 20) {
-    const peers = [{ memberSlot: 2, connected: true, roundTripMs: 1, heardMsAgo, decidedUpTo: told }];
+  function second(own: number, reported: number, heardMsAgo = 20) {
+    const peers = [{ memberSlot: 2, connected: true, roundTripMs: 1, heardMsAgo, decidedUpTo: reported }];
     const change = { 1: { sample: { decidedUpTo: 1000, peers } }, 2: { sample: { decidedUpTo: own } } };
     const [leader, follower] = clusterView(observedExample({ voters: 3, change })).nodes;
     return { ...follower?.position, leaderLag: leader?.position?.lagSlots, hears: leader?.hears };

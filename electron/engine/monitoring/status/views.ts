@@ -6,19 +6,19 @@ import type { HostSample } from '../../../../cluster-node/shared/contract/calls/
 import type { HostFacts } from '../../../contract/host-facts.ts';
 import { networkOf, nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { ClusterView, Failure, HostAddress, HostView, NodeView } from '../../../contract/model.ts';
-import { sayDamagedKeys, underLaterAuthority } from '../../state/certificates/pure/keys-state.ts';
-import { remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import { describeDamagedKeys, memberWithNewerCa } from '../../state/certificates/pure/keys-state.ts';
+import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
 import { alertsOf, dutyCautions } from './alerts.ts';
 import { backupCautions, backupsViewOf } from './backups-view.ts';
 import { cautionsOf, driveCautions } from './cautions.ts';
-import { clientsOf } from './clients-view.ts';
+import { clientsViewOf } from './clients-view.ts';
 import { healthOf, symptomKeysOf } from './cluster-health.ts';
 import {
-  behindOf,
+  slotsBehind,
   type ClusterStatus,
   clusterStatusOf,
-  conditionOf,
-  headOf,
+  nodeConditionOf,
+  highestDecidedSlot,
   leaderMember,
   writesPerSecondOf,
 } from './cluster-status.ts';
@@ -28,16 +28,16 @@ import { hasLostMajority } from './lost-quorum.ts';
 import { maintenanceCautions, maintenanceOf } from './maintenance.ts';
 import type { MemberStatus } from './member-status.ts';
 import { nextStepsOf } from './next-steps.ts';
-import { FRESH_MS, isObstacle, type ObservedCluster } from './observed-cluster.ts';
-import { ownChangeOf } from './own-change.ts';
-import { survivalNow } from './survival.ts';
-import { unfinishedOf } from './unfinished.ts';
-import { hasUnrecordedMembers, sayUnmanaged } from './unmanaged.ts';
-import { verdictOf } from './verdict.ts';
-import { wayOutOf } from './way-out.ts';
+import { MAX_OBSERVATION_AGE_MS, isBlockingFailure, type ObservedCluster } from './observed-cluster.ts';
+import { managedChangeOf } from './own-change.ts';
+import { currentDomainTolerance } from './survival.ts';
+import { unfinishedWorkOf } from './unfinished.ts';
+import { hasUnrecordedMembers, describeUnmanagedMembers } from './unmanaged.ts';
+import { healthVerdictOf } from './verdict.ts';
+import { recommendedStepOf } from './way-out.ts';
 
 /** A node is in sync if it lacks only the slots that were written within this time. */
-const ON_THE_WAY_SECONDS = 0.5;
+const IN_FLIGHT_SECONDS = 0.5;
 /** A connection can stay open while all messages are dropped, so the time of the last message decides. */
 const HEARD_WITHIN_MS = 500;
 
@@ -47,7 +47,7 @@ export interface HostObservation {
   readonly observedAtUnixMs: number;
 }
 
-export interface HostInput {
+export interface HostViewInput {
   readonly nowUnixMs: number;
   readonly host: HostAddress & {
     readonly hostId: string;
@@ -67,9 +67,9 @@ export interface HostInput {
   readonly nodeIds: readonly string[];
 }
 
-export function hostView(input: HostInput): HostView {
+export function hostView(input: HostViewInput): HostView {
   const { host, observation } = input;
-  const fresh = observation !== null && input.nowUnixMs - observation.observedAtUnixMs <= FRESH_MS;
+  const fresh = observation !== null && input.nowUnixMs - observation.observedAtUnixMs <= MAX_OBSERVATION_AGE_MS;
   return {
     hostId: host.hostId,
     name: host.name,
@@ -98,10 +98,10 @@ export function hostView(input: HostInput): HostView {
  * A silent host is unreachable, even if its connection still looks fine. It counts as unreachable since its last
  * sample. Hosts without a node send no samples.
  */
-function reachabilityOf({ reachability, silence, observation, nodeIds }: HostInput): HostView['reachability'] {
+function reachabilityOf({ reachability, silence, observation, nodeIds }: HostViewInput): HostView['reachability'] {
   const isReachable = reachability.state === 'reachable';
   if (isReachable && silence === null) return reachability;
-  if (isReachable && silence !== null && isObstacle(silence)) return { ...reachability, failure: silence };
+  if (isReachable && silence !== null && isBlockingFailure(silence)) return { ...reachability, failure: silence };
   const heardAtUnixMs = nodeIds.length > 0 ? observation?.observedAtUnixMs : undefined;
   const sinceUnixMs = heardAtUnixMs ?? reachability.sinceUnixMs;
   if (!isReachable) return { ...reachability, sinceUnixMs };
@@ -127,16 +127,16 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     ...backupCautions(status),
     ...dutyCautions(status, alerts),
   ];
-  const survival = survivalNow(status);
+  const survival = currentDomainTolerance(status);
   const leaderSite = leaderSiteOf(status);
   const unfinished = [
     // A running change may finish what is open, but it cannot bring this console up to date.
     ...(status.runningChange && !status.behind
       ? []
-      : unfinishedOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : advice))),
-    ...sayNoRecord(status),
-    ...sayUnmanaged(status),
-    ...sayDamagedKeys(status),
+      : unfinishedWorkOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : advice))),
+    ...describeNoRecord(status),
+    ...describeUnmanagedMembers(status),
+    ...describeDamagedKeys(status),
   ];
   return {
     clusterId: cluster.clusterId,
@@ -159,12 +159,12 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     commitP99Ms: largest(samples.map((sample) => sample.commitLatency.p99Ms)),
     fsyncP99Ms: slowest?.fsyncLatency.p99Ms ?? null,
     fsyncP99NodeId: slowest?.nodeId ?? null,
-    decidedUpTo: headOf(status.members),
+    decidedUpTo: highestDecidedSlot(status.members),
     nodes: status.members.map((member) => nodeView(member, status)),
     faults: [...observed.faults],
     certificatesExpireAtUnixMs: status.certificatesExpireAtUnixMs,
     ...(observed.keys && {
-      keys: underLaterAuthority(status.members, observed.keys)
+      keys: memberWithNewerCa(status.members, observed.keys)
         ? { authorityKey: 'missing', replacement: null }
         : { authorityKey: observed.keys.authorityKey, replacement: observed.keys.replacement },
     }),
@@ -174,7 +174,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     ...(survival.length > 0 && { survival }),
     ...(leaderSite && { leaderSite }),
     ...(maintenance && { maintenance }),
-    unfinished: unfinished.map(textOf),
+    unfinished: unfinished.map(adviceText),
     ...remediesOf(unfinished),
     ...(hasUnrecordedMembers(status) && { hasUnrecordedMembers: true }),
     ...(status.behind && { isBehind: true }),
@@ -184,7 +184,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
 }
 
 /** It offers no remedy, because destroying the cluster would delete the data that reinstalled hosts have kept. */
-function sayNoRecord({ hasNoRecord, runningChange, cluster, members }: ClusterStatus): string[] {
+function describeNoRecord({ hasNoRecord, runningChange, cluster, members }: ClusterStatus): string[] {
   if (!hasNoRecord || runningChange || cluster.lifecycle !== 'provisioned' || members.some(({ sample }) => sample))
     return [];
   return [
@@ -195,18 +195,18 @@ function sayNoRecord({ hasNoRecord, runningChange, cluster, members }: ClusterSt
 function verdictView(
   status: ClusterStatus,
 ): Pick<ClusterView, 'health' | 'symptomKeys' | 'clients' | 'diagnoses' | 'wayOut' | 'change'> {
-  const [health, diagnoses, change] = [healthOf(status), diagnosesOf(status), ownChangeOf(status)];
-  const wayOut = wayOutOf(status, diagnoses);
+  const [health, diagnoses, change] = [healthOf(status), diagnosesOf(status), managedChangeOf(status)];
+  const wayOut = recommendedStepOf(status, diagnoses);
   return {
     health: {
       ...health,
       ...remediesOf([{ remedies: status.runningChange || status.behind ? [] : repairsOf(status) }, health]),
     },
     ...((health.shownLevel ?? health.level) !== 'ok' && { symptomKeys: symptomKeysOf(status) }),
-    clients: clientsOf(status),
+    clients: clientsViewOf(status),
     diagnoses,
     ...(wayOut && { wayOut }),
-    ...(change && { change: { state: change.state, text: textOf(change.advice), ...remediesOf([change.advice]) } }),
+    ...(change && { change: { state: change.state, text: adviceText(change.advice), ...remediesOf([change.advice]) } }),
   };
 }
 
@@ -232,16 +232,16 @@ function nodeView(member: MemberStatus, status: ClusterStatus): NodeView {
     condition,
     ...(stoppedBy && { stoppedBy }),
     ...(status.vouchedFor.includes(member.memberSlot) && { isVouchedFor: true }),
-    ...(member.sample && { position: positionOf(member, status) }),
-    hears: heardBy(member, status),
-    behindSlots: behindOf(member, status),
+    ...(member.sample && { position: logPositionOf(member, status) }),
+    hears: peersHeardBy(member, status),
+    behindSlots: slotsBehind(member, status),
     writesPerSecond: member.sample ? (member.observation?.writesPerSecond ?? null) : null,
   };
 }
 
 /** A node that fails at every start is not "starting". */
 function shownCondition(member: MemberStatus, { leader }: ClusterStatus): NodeView['condition'] {
-  const condition = conditionOf(member, leader);
+  const condition = nodeConditionOf(member, leader);
   const { exitReason, restarts = 0 } = member.service ?? {};
   return condition === 'starting' && exitReason !== undefined && exitReason !== 'signal' && restarts > 1
     ? 'failed'
@@ -260,7 +260,7 @@ function quorumView(status: ClusterStatus): ClusterView['quorum'] {
     voters: status.voters.length,
     size: status.quorumSize,
     working,
-    tolerates: verdictOf(status).situation.quorum.hasQuorum === null ? null : working - status.quorumSize,
+    tolerates: healthVerdictOf(status).situation.quorum.hasQuorum === null ? null : working - status.quorumSize,
   };
 }
 
@@ -285,7 +285,7 @@ function repairsOf(status: ClusterStatus) {
  * The peers that a node hears.
  * Member slots, by its last sample.
  */
-function heardBy({ observation }: MemberStatus, { cluster }: ClusterStatus): number[] {
+function peersHeardBy({ observation }: MemberStatus, { cluster }: ClusterStatus): number[] {
   const limitMs = Math.max(HEARD_WITHIN_MS, cluster.electionTimeoutMs);
   const peers = observation?.sample?.peers ?? [];
   return peers.flatMap(({ memberSlot, heardMsAgo }) =>
@@ -297,17 +297,19 @@ function heardBy({ observation }: MemberStatus, { cluster }: ClusterStatus): num
  * Where a node stands in the log, by the leader's sample: hosts are sampled at different times, so their own slots cannot
  * be compared. Only a new leader that still catches up is behind a follower.
  */
-function positionOf({ sample, memberSlot }: MemberStatus, status: ClusterStatus): NodeView['position'] {
+function logPositionOf({ sample, memberSlot }: MemberStatus, status: ClusterStatus): NodeView['position'] {
   if (sample === null) return undefined;
   const leader = leaderMember(status);
-  const heard = leader ? heardBy(leader, status) : [];
+  const heard = leader ? peersHeardBy(leader, status) : [];
   const atOnce = leader?.sample
     ? [leader.sample, ...leader.sample.peers.filter((peer) => heard.includes(peer.memberSlot))]
     : [];
   const head =
-    atOnce.length > 0 ? Math.max(...atOnce.map(({ decidedUpTo }) => decidedUpTo)) : (headOf(status.members) ?? 0);
-  const told = atOnce.find((one) => one.memberSlot === memberSlot)?.decidedUpTo ?? 0;
-  const slot = Math.min(head, Math.max(sample.decidedUpTo, told));
-  const onTheWay = Math.ceil((writesPerSecondOf(status) ?? 0) * ON_THE_WAY_SECONDS);
-  return { slot, lagSlots: head - slot > onTheWay ? head - slot : 0 };
+    atOnce.length > 0
+      ? Math.max(...atOnce.map(({ decidedUpTo }) => decidedUpTo))
+      : (highestDecidedSlot(status.members) ?? 0);
+  const reported = atOnce.find((one) => one.memberSlot === memberSlot)?.decidedUpTo ?? 0;
+  const slot = Math.min(head, Math.max(sample.decidedUpTo, reported));
+  const inFlight = Math.ceil((writesPerSecondOf(status) ?? 0) * IN_FLIGHT_SECONDS);
+  return { slot, lagSlots: head - slot > inFlight ? head - slot : 0 };
 }

@@ -1,17 +1,24 @@
 /** What to do first. Without a quorum, that is the least that brings it back. Pure. */
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { mainCauseOf } from '../../../../cluster-node/shared/judgement/headline.ts';
-import { conditions } from '../../../../cluster-node/shared/judgement/judge.ts';
+import { healthConditions } from '../../../../cluster-node/shared/judgement/judge.ts';
 import type { Diagnosis } from '../../../contract/diagnoses.ts';
 import type { ClusterView } from '../../../contract/model.ts';
-import { type Advice, advice, joined, nextStepOf, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import {
+  type Advice,
+  advice,
+  joinAdvice,
+  nextStepOf,
+  remediesOf,
+  adviceText,
+} from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
-import { adviceFor } from './diagnoses.ts';
+import { adviceForFinding } from './diagnoses.ts';
 import { CutLinks, quorumConnected } from './links.ts';
-import { type MemberStatus, votes } from './member-status.ts';
-import { holdingFaults } from './observed-cluster.ts';
-import { ownChangeOf } from './own-change.ts';
-import { verdictOf } from './verdict.ts';
+import { type MemberStatus, isVotingMember } from './member-status.ts';
+import { possiblyActiveFaults } from './observed-cluster.ts';
+import { managedChangeOf } from './own-change.ts';
+import { healthVerdictOf } from './verdict.ts';
 
 type Cure = 'healFaults' | 'startNode' | 'restartNode';
 
@@ -28,8 +35,8 @@ const COMBINATIONS: readonly (readonly Cure[])[] = [
 ];
 
 /** undefined: there is nothing to do. */
-export function wayOutOf(status: ClusterStatus, diagnoses: readonly Diagnosis[]): ClusterView['wayOut'] {
-  const change = ownChangeOf(status);
+export function recommendedStepOf(status: ClusterStatus, diagnoses: readonly Diagnosis[]): ClusterView['wayOut'] {
+  const change = managedChangeOf(status);
   // A node that was still joining is for the change to start.
   const isJoining = (id: string) =>
     status.members.some(({ nodeId, standing }) => nodeId === id && standing !== 'voter');
@@ -37,33 +44,36 @@ export function wayOutOf(status: ClusterStatus, diagnoses: readonly Diagnosis[])
   const goesFirst =
     // The diagnoses may be about members that the cluster no longer has.
     status.behind !== undefined ||
-    (change?.state === 'interrupted' && isOnlyJoiners && verdictOf(status).level !== 'bad' && diagnoses.length > 0) ||
+    (change?.state === 'interrupted' &&
+      isOnlyJoiners &&
+      healthVerdictOf(status).level !== 'bad' &&
+      diagnoses.length > 0) ||
     change?.state === 'blocking' ||
-    (change?.state === 'running' && (diagnoses.length === 0 || verdictOf(status).level !== 'bad'));
+    (change?.state === 'running' && (diagnoses.length === 0 || healthVerdictOf(status).level !== 'bad'));
   const repair = goesFirst ? null : firstRepair(status, diagnoses);
   const next = repair ?? change?.advice;
   return next === undefined
     ? undefined
-    : { nextStep: textOf(next), ...remediesOf([next]), isOfChange: repair === null };
+    : { nextStep: adviceText(next), ...remediesOf([next]), isOfChange: repair === null };
 }
 
 function firstRepair(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Advice | null {
-  const verdict = verdictOf(status);
-  const back = verdict.situation.quorum.hasQuorum === false ? wayToQuorum(status, diagnoses) : null;
+  const verdict = healthVerdictOf(status);
+  const back = verdict.situation.quorum.hasQuorum === false ? remedyToQuorum(status, diagnoses) : null;
   if (back !== null) return back;
   const cause = mainCauseOf(verdict);
   const isOfCause = ({ kind, nodeIds }: Diagnosis) =>
     cause &&
-    kind === conditions[cause.condition].diagnosis?.[0] &&
+    kind === healthConditions[cause.condition].diagnosis?.[0] &&
     (!cause.node || nodeIds.includes(cause.node.nodeId));
   const ofClients = verdict.situation.quorum.hasQuorum ? diagnosisForClients(status, diagnoses) : undefined;
   const first = diagnoses.find(isOfCause) ?? ofClients ?? diagnoses[0];
   if (first !== undefined) return nextStepOf(first);
   const advised = verdict.findings.find(
     ({ condition, health, node }) =>
-      health !== 'note' && !node && condition !== 'noMargin' && conditions[condition].advice,
+      health !== 'note' && !node && condition !== 'noMargin' && healthConditions[condition].advice,
   );
-  return advised ? adviceFor(advised, [], status) : null;
+  return advised ? adviceForFinding(advised, [], status) : null;
 }
 
 const UNRESPONSIVE: ReadonlySet<Diagnosis['kind']> = new Set(['cutOff', 'frozen', 'notReporting']);
@@ -71,7 +81,7 @@ const UNRESPONSIVE: ReadonlySet<Diagnosis['kind']> = new Set(['cutOff', 'frozen'
 /** If requests go unanswered only at unresponsive nodes, those nodes need the repair and the clients do not. */
 function diagnosisForClients(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Diagnosis | undefined {
   const ofClients = diagnoses.find(({ kind }) => kind === 'clientsFail');
-  const { findings } = verdictOf(status).situation.clients;
+  const { findings } = healthVerdictOf(status).situation.clients;
   if (!ofClients || findings.some(({ kind }) => kind !== 'unanswered' && kind !== 'timedOut')) return ofClients;
   const affected = status.members.filter(({ memberSlot }) =>
     findings.some(({ memberSlots }) => memberSlots.includes(memberSlot)),
@@ -84,7 +94,7 @@ function diagnosisForClients(status: ClusterStatus, diagnoses: readonly Diagnosi
 }
 
 /** null: enough nodes run already, or nothing that the console can do is enough. */
-function wayToQuorum(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Advice | null {
+function remedyToQuorum(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Advice | null {
   const cluster = status.cluster.name;
   const voters = status.members.filter(({ standing }) => standing === 'voter');
   // A start does not help a node whose data are refused or half restored. Its diagnosis then advises something else.
@@ -93,9 +103,9 @@ function wayToQuorum(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Ad
     cure === 'healFaults'
       ? fresh && (pausedBy !== null || disabledBy.length > 0)
       : advised.some(({ kind, node }) => kind === cure && node === name);
-  const cuts = holdingFaults(status.faults).flatMap(({ links, impairs }) => impairs?.links ?? links);
+  const cuts = possiblyActiveFaults(status.faults).flatMap(({ links, impairs }) => impairs?.links ?? links);
   const enough = COMBINATIONS.find((cures) => {
-    const back = voters.filter((member) => votes(member) || cures.some((cure) => isCuredBy(cure, member)));
+    const back = voters.filter((member) => isVotingMember(member) || cures.some((cure) => isCuredBy(cure, member)));
     const cut = new CutLinks(cures.includes('healFaults') ? [] : cuts);
     return (
       quorumConnected(
@@ -106,12 +116,12 @@ function wayToQuorum(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Ad
     );
   });
   if (!enough?.length) return null;
-  return joined(
+  return joinAdvice(
     enough.map((kind) => {
       if (kind === 'healFaults') return advice('Heal the injected faults.', { kind, cluster });
       const names = voters.filter((member) => isCuredBy(kind, member)).map(({ name }) => name);
       return advice(
-        `${kind === 'startNode' ? 'Start' : 'Restart'} ${listed(names)}.`,
+        `${kind === 'startNode' ? 'Start' : 'Restart'} ${formatList(names)}.`,
         ...names.map((node) => ({ kind, cluster, node })),
       );
     }),

@@ -1,15 +1,15 @@
 /** What undoes the outages that an operator caused: stopped nodes and injected faults. */
 import type { Remedy } from '../../../contract/remedies.ts';
-import { type ClusterStatus, conditionOf } from './cluster-status.ts';
-import { holdingFaults } from './observed-cluster.ts';
+import { type ClusterStatus, nodeConditionOf } from './cluster-status.ts';
+import { possiblyActiveFaults } from './observed-cluster.ts';
 import { unfinishedGeneration } from './unfinished-order.ts';
 
 /** A node that a fault keeps down gets no start, because healing starts it. Nor does one whose data are half replaced. */
-export function waysBack({ members, leader, cluster: wanted, faults }: ClusterStatus): Remedy[] {
+export function undoRemedies({ members, leader, cluster: wanted, faults }: ClusterStatus): Remedy[] {
   const cluster = wanted.name;
   const starts = (unfinishedGeneration(wanted) === null ? members : [])
     .filter(({ standing, disabledBy, moving }) => standing === 'voter' && disabledBy.length === 0 && !moving)
-    .filter((member) => conditionOf(member, leader) === 'stopped')
+    .filter((member) => nodeConditionOf(member, leader) === 'stopped')
     .map(({ name }): Remedy => ({ kind: 'startNode', cluster, node: name }));
-  return holdingFaults(faults).length === 0 ? starts : [...starts, { kind: 'healFaults', cluster }];
+  return possiblyActiveFaults(faults).length === 0 ? starts : [...starts, { kind: 'healFaults', cluster }];
 }

@@ -1,7 +1,7 @@
 /** The figures of the client port in the history. They are the same from samples and from flight records. */
 import {
   type ClientsSample,
-  failuresIn,
+  countFailures,
   totalOf,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientRates } from '../status/observed-cluster.ts';
@@ -15,7 +15,7 @@ export function clientRatesOf(now: Counted, spanMs: number, before?: Counted): C
     ((figure(now) - (before ? figure(before) : 0)) * 1000) / spanMs;
   return {
     callsPerSecond: rate(({ calls }) => totalOf(calls)),
-    failedCallsPerSecond: rate(({ calls }) => failuresIn(calls)),
+    failedCallsPerSecond: rate(({ calls }) => countFailures(calls)),
     refusedHandshakesPerSecond: rate(({ refusedHandshakes }) => totalOf(refusedHandshakes)),
     clientReceiveBytesPerSecond: rate(({ receivedBytes }) => receivedBytes),
     clientSendBytesPerSecond: rate(({ sentBytes }) => sentBytes),

@@ -3,76 +3,76 @@ import { clientStates } from '../../../../cluster-node/shared/contract/clients/c
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { diskSubject, subjectKindOf } from '../../../contract/metrics.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
-import { clientsFigure } from '../status/clients-view.ts';
+import { clientStateMetric } from '../status/clients-view.ts';
 import { clusterStatusOf, isServing, writesPerSecondOf } from '../status/cluster-status.ts';
 import { type NodeObservation, type ObservedCluster } from '../status/observed-cluster.ts';
 import type { HostObservation } from '../status/views.ts';
 import { clusterRatesOf } from './client-rates.ts';
-import type { Observations } from './observations.ts';
-import { Frame } from './rings/frame.ts';
-import { diskSources, hostSources, nodeSources, readSample } from './rings/sources.ts';
+import type { ObservationStore } from './observations.ts';
+import { MetricFrame } from './rings/frame.ts';
+import { diskMetricSources, hostMetricSources, nodeMetricSources, readSample } from './rings/sources.ts';
 
 /** Maximum age of an observation that is recorded, in milliseconds. */
-export const RECENT_MS = 2000;
+export const MAX_SAMPLE_AGE_MS = 2000;
 /** Maximum number of disks per host that have a history. */
-const MOST_DISKS = 8;
+const MAX_DISKS = 8;
 
 /** All observations at one moment. */
-export interface Moment {
+export interface FleetObservations {
   readonly observedClusters: readonly ObservedCluster[];
   readonly hosts: ReadonlyMap<string, HostObservation>;
   /** Further figures of a host that are not in its sample. */
   readonly besides: (hostId: string) => Readonly<Record<string, number | null>>;
 }
 
-export function figuresOf(atUnixMs: number, moment: Moment): Frame {
-  const frame = new Frame(atUnixMs);
-  for (const [hostId, observation] of moment.hosts)
-    if (atUnixMs - observation.observedAtUnixMs <= RECENT_MS)
-      putHost(frame, { hostId, observation, besides: moment.besides(hostId) });
-  for (const observed of moment.observedClusters) putCluster(frame, observed, atUnixMs);
+export function metricFrameOf(atUnixMs: number, state: FleetObservations): MetricFrame {
+  const frame = new MetricFrame(atUnixMs);
+  for (const [hostId, observation] of state.hosts)
+    if (atUnixMs - observation.observedAtUnixMs <= MAX_SAMPLE_AGE_MS)
+      putHost(frame, { hostId, observation, besides: state.besides(hostId) });
+  for (const observed of state.observedClusters) putCluster(frame, observed, atUnixMs);
   return frame;
 }
 
 /** The figures of one host and its nodes, at the second of their sample. */
-export function figuresOfSample(
+export function metricFrameOfSample(
   { hostId, sample, atUnixMs }: ReceivedSample,
-  observations: Pick<Observations, 'node'>,
-): Frame {
-  const frame = new Frame(atUnixMs);
+  observations: Pick<ObservationStore, 'node'>,
+): MetricFrame {
+  const frame = new MetricFrame(atUnixMs);
   putHost(frame, { hostId, observation: { sample: sample.host, observedAtUnixMs: atUnixMs }, besides: {} });
   for (const { node } of sample.nodes)
     if (node && subjectKindOf(node.nodeId) === 'node') putNode(frame, node, observations.node(node.nodeId));
   return frame;
 }
 
-function putNode(frame: Frame, sample: NodeSample, rates: NodeObservation | null): void {
+function putNode(frame: MetricFrame, sample: NodeSample, rates: NodeObservation | null): void {
   frame.put(sample.nodeId, {
-    ...readSample(nodeSources, 'live', sample),
+    ...readSample(nodeMetricSources, 'live', sample),
     ...rates?.clientRates,
     writesPerSecond: rates?.writesPerSecond,
   });
 }
 
 function putHost(
-  frame: Frame,
+  frame: MetricFrame,
   host: { hostId: string; observation: HostObservation; besides: Readonly<Record<string, number | null>> },
 ): void {
   const { hostId, besides } = host;
   const { sample } = host.observation;
-  frame.put(hostId, { ...readSample(hostSources, 'live', sample), ...besides });
-  for (const disk of sample.disks.slice(0, MOST_DISKS))
-    frame.put(diskSubject(hostId, disk.mountPoint), readSample(diskSources, 'live', disk));
+  frame.put(hostId, { ...readSample(hostMetricSources, 'live', sample), ...besides });
+  for (const disk of sample.disks.slice(0, MAX_DISKS))
+    frame.put(diskSubject(hostId, disk.mountPoint), readSample(diskMetricSources, 'live', disk));
 }
 
-function putCluster(frame: Frame, observed: ObservedCluster, atUnixMs: number): void {
+function putCluster(frame: MetricFrame, observed: ObservedCluster, atUnixMs: number): void {
   const status = clusterStatusOf(observed);
   for (const { observation, sample } of status.members) {
-    if (sample && observation && atUnixMs - observation.observedAtUnixMs <= RECENT_MS)
+    if (sample && observation && atUnixMs - observation.observedAtUnixMs <= MAX_SAMPLE_AGE_MS)
       putNode(frame, sample, observation);
   }
   // A cluster that is being created has no outage.
-  if (status.isNew && clientStates[clientsFigure(status) ?? -1] !== 'served') return;
+  if (status.isNew && clientStates[clientStateMetric(status) ?? -1] !== 'served') return;
   frame.put(observed.cluster.clusterId, {
     ...clusterRatesOf(
       status.members.flatMap(({ sample, observation }) => (sample ? [observation?.clientRates ?? null] : [])),
@@ -80,6 +80,6 @@ function putCluster(frame: Frame, observed: ObservedCluster, atUnixMs: number): 
     writesPerSecond: writesPerSecondOf(status),
     leader: status.leader?.memberSlot ?? (isServing(status) === null ? null : 0),
     ballot: status.leader?.ballot ?? null,
-    clientService: clientsFigure(status),
+    clientService: clientStateMetric(status),
   });
 }

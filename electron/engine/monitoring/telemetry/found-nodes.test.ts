@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
-import { Observations } from './observations.ts';
+import { ObservationStore } from './observations.ts';
 
 it('believes that a host has no nodes only after some samples, and while they are recent', () => {
-  const observations = new Observations();
+  const observations = new ObservationStore();
   const nodes: ReceivedSample['sample']['nodes'] = [];
   const foundAt = (atUnixMs: number) => {
     observations.take({ hostId: 'h', atUnixMs, sample: { nodes, host: { pressure: {} } } } as ReceivedSample);

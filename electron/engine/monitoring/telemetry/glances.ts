@@ -3,16 +3,16 @@
  * fraction of the second until the next sample.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Agents } from '../../hosts/agents/agents.ts';
-import type { Observations } from './observations.ts';
+import type { AgentPool } from '../../hosts/agents/agents.ts';
+import type { ObservationStore } from './observations.ts';
 
 const PAUSE_MS = 120;
 /** A wait that outlasts these is a long one, and samples are enough for it. */
-const MOST_GLANCES = 16;
+const MAX_GLANCES = 16;
 
 interface GlanceParts {
-  readonly agents: Pick<Agents, 'call'>;
-  readonly observations: Pick<Observations, 'takeGlance'>;
+  readonly agents: Pick<AgentPool, 'call'>;
+  readonly observations: Pick<ObservationStore, 'takeGlance'>;
   readonly clock: () => number;
 }
 
@@ -21,13 +21,13 @@ interface PlacedNode {
   readonly nodeId: string;
 }
 
-export function glanceAt(nodes: readonly PlacedNode[], parts: GlanceParts, ended: AbortSignal): void {
+export function pollBriefSamples(nodes: readonly PlacedNode[], parts: GlanceParts, ended: AbortSignal): void {
   // A node that is down or of an earlier release does not answer. Its samples say so.
   for (const node of nodes) glanceAtNode(node, parts, ended).catch(() => undefined);
 }
 
 async function glanceAtNode({ hostId, nodeId }: PlacedNode, parts: GlanceParts, ended: AbortSignal): Promise<void> {
-  for (let glances = 0; glances < MOST_GLANCES; glances++) {
+  for (let glances = 0; glances < MAX_GLANCES; glances++) {
     const askedAtUnixMs = parts.clock();
     parts.observations.takeGlance(await parts.agents.call(hostId, 'glance', { nodeId }), askedAtUnixMs);
     await pause(PAUSE_MS, undefined, { signal: ended });

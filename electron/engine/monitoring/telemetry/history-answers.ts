@@ -1,18 +1,18 @@
 /** Answers the contract's calls about history. */
 import * as z from 'zod';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type {
   HistoryBatch,
   HistoryCatalogue,
-  HistoryQuestion,
+  HistoryQuery,
   HistoryStatus,
-  Membership,
+  MembershipPeriod,
 } from '../../../contract/history.ts';
 import { metricsOf, subjectKindOf, subjectKinds } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import type { History } from './history.ts';
+import type { MetricHistory } from './history.ts';
 import { membershipsOf } from './memberships.ts';
 import { openMetrics } from './open-metrics.ts';
 import { prometheusHistory } from './prometheus/prometheus-history.ts';
@@ -25,11 +25,11 @@ const PROMETHEUS = 'prometheus';
 const prometheusSettingSchema = z.object({ url: z.string() });
 
 export interface HistoryParts extends Pick<HostContext, 'store' | 'clock'> {
-  readonly history: History;
+  readonly history: MetricHistory;
 }
 
 /** Throws FailureError `noPrometheus`. */
-export async function answerHistory(parts: HistoryParts, question: HistoryQuestion): Promise<HistoryBatch> {
+export async function answerHistoryQuery(parts: HistoryParts, question: HistoryQuery): Promise<HistoryBatch> {
   if (question.source === 'prometheus') return await askPrometheus(parts, question);
   return queryHistory(parts.history, question, parts.clock());
 }
@@ -68,7 +68,7 @@ export function prometheusUrl(parts: HistoryParts): string | null {
   return parts.store.getDocument(SETTINGS, PROMETHEUS, prometheusSettingSchema)?.url ?? null;
 }
 
-function askPrometheus(parts: HistoryParts, question: HistoryQuestion): Promise<HistoryBatch> {
+function askPrometheus(parts: HistoryParts, question: HistoryQuery): Promise<HistoryBatch> {
   const url = prometheusUrl(parts);
   if (url === null)
     throw new FailureError({
@@ -113,7 +113,7 @@ export async function historyStatus(parts: HistoryParts, path: string): Promise<
 }
 
 /** A subject's name, or its id if the name is forgotten. A former node or host also has its tenure. */
-function describe({ store }: HistoryParts, subject: string, members: readonly Membership[]) {
+function describe({ store }: HistoryParts, subject: string, members: readonly MembershipPeriod[]) {
   const [id = '', ...mount] = subject.split(':');
   const named = (name: string) => ({ name: [name, ...mount].join(':') });
   const present = store.getHost(id) ?? store.getMember(id) ?? store.getCluster(id);
@@ -125,12 +125,12 @@ function describe({ store }: HistoryParts, subject: string, members: readonly Me
     : { ...named(former.hostName), leftAtUnixMs };
 }
 
-export interface FillingParts extends HistoryParts, Pick<HostContext, 'agents'> {
+export interface BackfillParts extends HistoryParts, Pick<HostContext, 'agents'> {
   readonly gaps: { fill(clusterId: string, period: Period): Promise<string[]>; loading(clusterId: string): Period[] };
 }
 
 /** Answers a query after the flight records have filled its gaps. Without a console, nothing else would fill them. */
-export async function filledAnswer(parts: FillingParts, question: HistoryQuestion): Promise<HistoryBatch> {
+export async function queryWithBackfill(parts: BackfillParts, question: HistoryQuery): Promise<HistoryBatch> {
   const { store, agents, gaps } = parts;
   const isAsked = (id: string) => question.keys.some((key) => key.startsWith(`${id}/`));
   const members = store
@@ -140,10 +140,13 @@ export async function filledAnswer(parts: FillingParts, question: HistoryQuestio
   const failed: string[] = [];
   for (const clusterId of new Set(members.map((one) => one.clusterId)))
     failed.push(...(await gaps.fill(clusterId, question)));
-  const batch = await answerHistory(parts, question);
+  const batch = await answerHistoryQuery(parts, question);
   const unread = members
     .filter(({ nodeId, hostId }) => failed.includes(nodeId) || agents.stateOf(hostId)?.kind !== 'ready')
     .map(({ name }) => name);
   if (unread.length === 0 || batch.notice !== null) return batch;
-  return { ...batch, notice: `There may be gaps, because the flight record of ${listed(unread)} cannot be read now.` };
+  return {
+    ...batch,
+    notice: `There may be gaps, because the flight record of ${formatList(unread)} cannot be read now.`,
+  };
 }

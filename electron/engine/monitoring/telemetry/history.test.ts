@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { SeriesBatch } from '../../../contract/series.ts';
 import { NOW, nodeIdOf, observedExample } from '../status/observed-under-test.ts';
-import { History } from './history.ts';
-import { Frame } from './rings/frame.ts';
+import { MetricHistory } from './history.ts';
+import { MetricFrame } from './rings/frame.ts';
 import { liveSeries } from './series.ts';
 import type { HistoryStore } from './store/history-store.ts';
 
 const cluster = 'c-00000001';
-const record = (history: History, second: number, ageMs: number) => {
+const record = (history: MetricHistory, second: number, ageMs: number) => {
   const observed = observedExample({ voters: 3, change: { 2: { ageMs } } });
   const shift = second * 1000;
   const observations = new Map(
@@ -22,7 +22,7 @@ const record = (history: History, second: number, ageMs: number) => {
 
 describe('history', () => {
   it('writes what is young and leaves a gap for what is not', () => {
-    const history = new History();
+    const history = new MetricHistory();
     record(history, 0, 200);
     record(history, 1, 2500);
     const { series } = history.rings.columns(
@@ -38,7 +38,7 @@ describe('history', () => {
   });
 
   it('gives a reader the window, then each second, and what it missed in one batch', async () => {
-    const history = new History();
+    const history = new MetricHistory();
     for (let second = 0; second < 5; second++) record(history, second, 200);
     const leave = new AbortController();
     const reader = liveSeries({
@@ -64,7 +64,7 @@ describe('history', () => {
   });
 
   it('gives at most 600 rows of an hour', async () => {
-    const history = new History();
+    const history = new MetricHistory();
     for (let second = 0; second < 1000; second++) record(history, second, 200);
     const reader = liveSeries({ history, keys: [`${cluster}/leader`], windowMs: 3_600_000 });
     expect(((await reader.next()).value as SeriesBatch).atUnixMs).toHaveLength(600);
@@ -72,7 +72,7 @@ describe('history', () => {
 
   it('says why what was before this engine began is missing', async () => {
     const seconds = () => Promise.reject(new Error('disk I/O error'));
-    const history = new History({ put: () => {}, seconds } as unknown as HistoryStore);
+    const history = new MetricHistory({ put: () => {}, seconds } as unknown as HistoryStore);
     record(history, 0, 200);
     const reader = liveSeries({ history, keys: [`${cluster}/leader`], windowMs: 60_000 });
     expect((await reader.next()).value).toMatchObject({
@@ -83,7 +83,7 @@ describe('history', () => {
 });
 
 it('puts a late sample at its own second', () => {
-  const history = new History();
+  const history = new MetricHistory();
   for (const second of [0, 1, 2, 3]) record(history, second, 9000);
   const observation = observedExample({ voters: 3 }).observations.get(nodeIdOf(2));
   const sample = { host: { disks: [], pressure: {} }, nodes: [{ node: observation?.sample }] };
@@ -95,8 +95,8 @@ it('puts a late sample at its own second', () => {
 });
 
 it("fills the unknown figures of a cluster's second, and keeps the known ones", async () => {
-  const history = new History();
-  const [seen, recorded] = [new Frame(NOW), new Frame(NOW)];
+  const history = new MetricHistory();
+  const [seen, recorded] = [new MetricFrame(NOW), new MetricFrame(NOW)];
   seen.put(cluster, { leader: 1 });
   recorded.put(cluster, { leader: 2, clientService: 2 });
   history.append(seen);

@@ -6,10 +6,10 @@
  */
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
-import { figuresOf, figuresOfSample, type Moment, RECENT_MS } from './figures.ts';
-import type { Observations } from './observations.ts';
-import type { Frame } from './rings/frame.ts';
-import { Rings } from './rings/rings.ts';
+import { metricFrameOf, metricFrameOfSample, type FleetObservations, MAX_SAMPLE_AGE_MS } from './figures.ts';
+import type { ObservationStore } from './observations.ts';
+import type { MetricFrame } from './rings/frame.ts';
+import { MetricRings } from './rings/rings.ts';
 import type { HistoryStore } from './store/history-store.ts';
 
 /** Length of the history in memory: one hour. */
@@ -19,14 +19,14 @@ const FILLED_AT_ONCE = 300;
 /** Late samples are added at most this often, because each time the charts get their whole period again. */
 const LATE_FILL_MS = 2500;
 
-export class History {
-  readonly rings = new Rings(HISTORY_SECONDS);
+export class MetricHistory {
+  readonly rings = new MetricRings(HISTORY_SECONDS);
   /** null: history is kept in memory only. */
   readonly store: HistoryStore | null;
   readonly #listeners = new Listeners();
   /** Calls the listener after each recorded second. */
   readonly onSecond = this.#listeners.add;
-  readonly #lateFrames: Frame[] = [];
+  readonly #lateFrames: MetricFrame[] = [];
   #lateFilledAtUnixMs = 0;
   /** Counts the changes to past seconds in memory. */
   fills = 0;
@@ -38,8 +38,8 @@ export class History {
   }
 
   /** Records one second. `atUnixMs` is rounded down to a whole second. */
-  record(atUnixMs: number, moment: Moment): void {
-    this.append(figuresOf(atUnixMs, moment));
+  record(atUnixMs: number, state: FleetObservations): void {
+    this.append(metricFrameOf(atUnixMs, state));
     if (this.#lateFrames.length === 0 || Math.abs(atUnixMs - this.#lateFilledAtUnixMs) < LATE_FILL_MS) return;
     this.#lateFilledAtUnixMs = atUnixMs;
     // The store's status reports a file that cannot be written.
@@ -47,29 +47,29 @@ export class History {
   }
 
   /** Keeps a sample whose second has been recorded without it. `observations` must have taken it. */
-  takeIfLate(received: ReceivedSample, observations: Pick<Observations, 'node'>): void {
-    if (received.atUnixMs < (this.rings.headUnixMs ?? 0) - RECENT_MS / 2)
-      this.#lateFrames.push(figuresOfSample(received, observations));
+  takeIfLate(received: ReceivedSample, observations: Pick<ObservationStore, 'node'>): void {
+    if (received.atUnixMs < (this.rings.headUnixMs ?? 0) - MAX_SAMPLE_AGE_MS / 2)
+      this.#lateFrames.push(metricFrameOfSample(received, observations));
   }
 
-  append(frame: Frame): void {
+  append(frame: MetricFrame): void {
     if (!this.rings.append(frame)) return;
     this.store?.put(frame);
     this.#listeners.tell();
   }
 
   /** Adds past seconds, oldest first, where nothing is known. Rejects with HistoryUnavailableError. */
-  async fill(frames: Iterable<Frame>): Promise<void> {
-    const minuteOf = ({ atUnixMs }: Frame) => Math.floor(atUnixMs / 60_000);
-    const piece: Frame[] = [];
+  async fill(frames: Iterable<MetricFrame>): Promise<void> {
+    const minuteOf = ({ atUnixMs }: MetricFrame) => Math.floor(atUnixMs / 60_000);
+    const chunk: MetricFrame[] = [];
     let isChanged = false;
     for (const frame of frames) {
-      if (piece.length >= FILLED_AT_ONCE && minuteOf(piece.at(-1) ?? frame) !== minuteOf(frame))
-        await this.store?.fill(piece.splice(0));
-      piece.push(frame);
+      if (chunk.length >= FILLED_AT_ONCE && minuteOf(chunk.at(-1) ?? frame) !== minuteOf(frame))
+        await this.store?.fill(chunk.splice(0));
+      chunk.push(frame);
       if (this.rings.fill(frame)) isChanged = true;
     }
-    await this.store?.fill(piece);
+    await this.store?.fill(chunk);
     if (isChanged) this.fills += 1;
   }
 }

@@ -1,10 +1,10 @@
 import { pino } from 'pino';
 import { expect, it } from 'vitest';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
-import { Audit } from '../../state/audit/audit.ts';
-import { Operations } from '../../state/operations/operations.ts';
+import { AuditLog } from '../../state/audit/audit.ts';
+import { OperationManager } from '../../state/operations/operations.ts';
 import { NOW, nodeIdOf } from '../status/observed-under-test.ts';
-import { Marks } from './marks.ts';
+import { ChartMarkStore } from './marks.ts';
 import { storeWithCluster } from './store-under-test.ts';
 
 const clusterId = 'c-00000001';
@@ -13,14 +13,14 @@ function engines() {
   const clock = () => NOW;
   const store = storeWithCluster(clock);
   return () => {
-    const operations = new Operations({ store, clock, log: pino({ enabled: false }) });
-    const audit = new Audit({ store, clock });
+    const operations = new OperationManager({ store, clock, log: pino({ enabled: false }) });
+    const audit = new AuditLog({ store, clock });
     audit.follow(operations);
-    return Object.assign(new Marks({ store, audit, clock }), { operations });
+    return Object.assign(new ChartMarkStore({ store, audit, clock }), { operations });
   };
 }
 
-const listed = (marks: Marks) =>
+const listed = (marks: ChartMarkStore) =>
   marks.list(clusterId).map(({ title, fromUnixMs, toUnixMs }) => [title, fromUnixMs - NOW, toUnixMs && toUnixMs - NOW]);
 
 /** A node that has started at `ms`, on a host whose clock is a minute ahead. */

@@ -1,23 +1,23 @@
 /** Keeps what charts name on their time axis: the operations of all consoles, and upgrades, reboots and new data, whoever made them. */
 import * as z from 'zod';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { sayAuthor } from '../../../contract/authors.ts';
-import { type Mark, markSchema } from '../../../contract/history.ts';
+import { describeAuthor } from '../../../contract/authors.ts';
+import { type ChartMark, chartMarkSchema } from '../../../contract/history.ts';
 import type { Operation } from '../../../contract/model.ts';
-import { KEPT_DAYS } from '../../../contract/period.ts';
+import { HISTORY_RETENTION_DAYS } from '../../../contract/period.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
-import { endOf, type LoggedOperation } from '../../state/audit/pure/cluster-log.ts';
+import { operationEndTime, type LoggedOperation } from '../../state/audit/pure/cluster-log.ts';
 
 /** A document for each cluster. `runs`: the last process that was seen of each node, by node id. */
 const MARKS = 'marks';
 const storedSchema = z.object({
-  marks: z.array(markSchema.extend({ key: z.string() })),
+  marks: z.array(chartMarkSchema.extend({ key: z.string() })),
   runs: z.record(z.string(), z.object({ version: z.string(), startedAtUnixMs: z.number(), generation: z.number() })),
 });
 type Stored = z.infer<typeof storedSchema>;
 
-const MOST_MARKS = 500;
+const MAX_MARKS = 500;
 /** Nodes that get a version within this time belong to one upgrade. */
 const SAME_CHANGE_MS = 10 * 60_000;
 /** Faults have marks of their own. The other kinds change nothing that a chart shows. */
@@ -33,7 +33,7 @@ const UNMARKED: ReadonlySet<string> = new Set<Operation['kind']>([
 
 type Parts = Pick<HostContext, 'store' | 'audit' | 'clock'>;
 
-export class Marks {
+export class ChartMarkStore {
   readonly #parts: Parts;
   /** Keyed by node id. */
   readonly #startedAtUnixMs = new Map<string, number>();
@@ -42,14 +42,14 @@ export class Marks {
     this.#parts = parts;
   }
 
-  list(clusterId: string): Mark[] {
+  list(clusterId: string): ChartMark[] {
     const nowUnixMs = this.#parts.clock();
     const operations = this.#operations(clusterId).filter((one) => isKept(one.startedAtUnixMs, nowUnixMs));
     // Earlier releases stored the marks of operations, too.
     const logged = new Set(operations.map(({ operationId }) => operationId));
     const stored = this.#read(clusterId).marks.flatMap(({ key, ...mark }) => (logged.has(key) ? [] : mark));
     const marks = [...stored, ...operations.map((operation) => markOf(operation, nowUnixMs))];
-    return marks.sort((a, b) => a.fromUnixMs - b.fromUnixMs).slice(-MOST_MARKS);
+    return marks.sort((a, b) => a.fromUnixMs - b.fromUnixMs).slice(-MAX_MARKS);
   }
 
   forgetCluster(clusterId: string): void {
@@ -86,7 +86,10 @@ export class Marks {
       if (bootedAt > before.startedAtUnixMs) add(`${store.getHost(hostId)?.name} booted`, bootedAt, 5000);
       if (version !== before.version)
         add(`${isBack ? 'Downgrade' : 'Upgrade'} to ${version}`, startedAtUnixMs, SAME_CHANGE_MS);
-      if (generation > before.generation && !this.#operations(clusterId).some((one) => endOf(one, clock()) === null))
+      if (
+        generation > before.generation &&
+        !this.#operations(clusterId).some((one) => operationEndTime(one, clock()) === null)
+      )
         add(`Restored or recovered (generation ${generation})`, startedAtUnixMs, SAME_CHANGE_MS);
     }
     this.#write(clusterId, { marks, runs: { ...runs, [nodeId]: { version, startedAtUnixMs, generation } } });
@@ -104,19 +107,19 @@ export class Marks {
 
   #write(clusterId: string, { marks, runs }: Stored): void {
     const { store, clock } = this.#parts;
-    const kept = marks.filter(({ fromUnixMs }) => isKept(fromUnixMs, clock())).slice(-MOST_MARKS);
+    const kept = marks.filter(({ fromUnixMs }) => isKept(fromUnixMs, clock())).slice(-MAX_MARKS);
     if (store.getCluster(clusterId) !== null) store.putDocument(MARKS, clusterId, { marks: kept, runs });
   }
 }
 
-const isKept = (fromUnixMs: number, nowUnixMs: number) => nowUnixMs - fromUnixMs < KEPT_DAYS * 86_400_000;
+const isKept = (fromUnixMs: number, nowUnixMs: number) => nowUnixMs - fromUnixMs < HISTORY_RETENTION_DAYS * 86_400_000;
 
-function markOf(operation: LoggedOperation, nowUnixMs: number): Mark {
+function markOf(operation: LoggedOperation, nowUnixMs: number): ChartMark {
   const { title, result, isOfOtherConsole, startedAtUnixMs } = operation;
-  const by = isOfOtherConsole ? `, by ${sayAuthor(operation)}` : '';
+  const by = isOfOtherConsole ? `, by ${describeAuthor(operation)}` : '';
   return {
     title: `${title}${result === 'failed' ? ' (failed)' : ''}${by}`,
     fromUnixMs: startedAtUnixMs,
-    toUnixMs: endOf(operation, nowUnixMs),
+    toUnixMs: operationEndTime(operation, nowUnixMs),
   };
 }

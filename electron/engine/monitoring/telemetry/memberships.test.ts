@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { isPresentIn } from '../../../contract/history.ts';
 import { storedClusterSchema, storedHostSchema, storedMemberSchema } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import { History } from './history.ts';
+import { MetricHistory } from './history.ts';
 import { historyCatalogue } from './history-answers.ts';
 import { correctJoinTimes, membershipsOf, recordsOfPeriod, saveMemberships } from './memberships.ts';
 
@@ -28,7 +28,7 @@ function replaced(save = saveMemberships) {
     store.close();
     rmSync(folder, { recursive: true });
   });
-  const parts = { store, clock, history: new History() };
+  const parts = { store, clock, history: new MetricHistory() };
   store.onChange(() => save(parts));
   const common = { clusterId, origin: 'operator', address: '192.0.2.1', peerPort: 2380, clientPort: 2379 };
   const cluster = { name: 'c', createdAtUnixMs: 0, lifecycle: 'provisioned', runtimeVersion: '1', releaseVersion: '1' };

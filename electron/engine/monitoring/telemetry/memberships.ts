@@ -2,29 +2,29 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { NodeRecording } from '../../../contract/causes.ts';
-import { type Membership, membershipSchema } from '../../../contract/history.ts';
+import { type MembershipPeriod, membershipPeriodSchema } from '../../../contract/history.ts';
 import type { ClusterPeriod } from '../../../contract/incidents.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
-import { OLDEST_SECONDS } from './store/tiers.ts';
+import { RETENTION_SECONDS } from './store/tiers.ts';
 
 /** A document for each cluster. */
 const MEMBERSHIPS = 'memberships';
-const storedSchema = z.array(membershipSchema);
+const storedSchema = z.array(membershipPeriodSchema);
 /** A flight record that begins later than this was lost and begun again. */
 const MAX_INSTALL_MS = 10 * 60_000;
 const MAX_SEARCHED_EVENTS = 20_000;
 
 type Parts = Pick<HostContext, 'store' | 'clock'>;
-type Placed = Pick<Membership, 'nodeId' | 'hostId'>;
+type Placed = Pick<MembershipPeriod, 'nodeId' | 'hostId'>;
 
 const isSame = (a: Placed, b: Placed) => a.nodeId === b.nodeId && a.hostId === b.hostId;
 
 /** Present and former members, by member slot. A change that has not been saved yet is dated now. */
-export function membershipsOf(parts: Parts, clusterId: string): Membership[] {
+export function membershipsOf(parts: Parts, clusterId: string): MembershipPeriod[] {
   const { store, clock } = parts;
   const known = store.getDocument(MEMBERSHIPS, clusterId, storedSchema) ?? inTimeline(parts, clusterId);
   const isFirstGeneration = store.getCluster(clusterId)?.generation === undefined;
-  const present = store.listMembers(clusterId).map(({ memberSlot, nodeId, name, hostId, joined }): Membership => {
+  const present = store.listMembers(clusterId).map(({ memberSlot, nodeId, name, hostId, joined }): MembershipPeriod => {
     const member = { memberSlot, nodeId, name, hostId, hostName: store.getHost(hostId)?.name ?? hostId };
     const { joinedAtUnixMs } = known.find((one) => isSame(one, member)) ?? { joinedAtUnixMs: clock() };
     const isFounder = isFirstGeneration && joined === null;
@@ -33,7 +33,7 @@ export function membershipsOf(parts: Parts, clusterId: string): Membership[] {
   const former = known
     .filter((one) => !present.some((member) => isSame(one, member)))
     .map((one) => ({ ...one, leftAtUnixMs: one.leftAtUnixMs ?? clock() }))
-    .filter(({ leftAtUnixMs }) => clock() - leftAtUnixMs < OLDEST_SECONDS * 1000);
+    .filter(({ leftAtUnixMs }) => clock() - leftAtUnixMs < RETENTION_SECONDS * 1000);
   return [...former, ...present].sort((a, b) => a.memberSlot - b.memberSlot);
 }
 
@@ -60,13 +60,13 @@ export function correctJoinTimes(
   if (parts.store.getCluster(clusterId) !== null) save(parts, clusterId, memberships);
 }
 
-function save({ store }: Parts, clusterId: string, memberships: Membership[]): void {
+function save({ store }: Parts, clusterId: string, memberships: MembershipPeriod[]): void {
   if (!isDeepStrictEqual(memberships, store.getDocument(MEMBERSHIPS, clusterId, storedSchema)))
     store.putDocument(MEMBERSHIPS, clusterId, memberships);
 }
 
 /** Releases up to 0.5.0 kept no memberships. Their timeline has the first and the last event of each node. */
-function inTimeline({ store }: Parts, clusterId: string): Membership[] {
+function inTimeline({ store }: Parts, clusterId: string): MembershipPeriod[] {
   const events = store.listEvents({ clusterId, beforeEventId: null, limit: MAX_SEARCHED_EVENTS });
   return [...Map.groupBy(events, ({ nodeId }) => nodeId)].flatMap(([nodeId, own]) => {
     // Its oldest event is its start. Later ones may have a peer as their subject.

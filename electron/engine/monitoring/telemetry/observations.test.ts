@@ -1,31 +1,31 @@
 import { describe, expect, it } from 'vitest';
 import {
   type NodeSample,
-  nodeGlanceSchema,
-  type Sample,
+  briefNodeSampleSchema,
+  type AgentSample,
 } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { observedExample } from '../status/observed-under-test.ts';
-import { type DiskWait, diskWaitOf, Observations } from './observations.ts';
+import { type DiskWait, diskWaitOf, ObservationStore } from './observations.ts';
 
 const [example] = observedExample({ voters: 3 }).observations.values();
 if (!example?.sample) throw new Error('the example has a sample');
 const { service } = example;
 const commitLatency = { p50Ms: 2, p99Ms: 9, count: 40 };
 const sample: NodeSample = { ...example.sample, pid: service.pid ?? 0, decidedUpTo: 10, commitLatency };
-const glance = nodeGlanceSchema.parse({ ...sample, decidedUpTo: 20 });
+const glance = briefNodeSampleSchema.parse({ ...sample, decidedUpTo: 20 });
 
-function take(observations: Observations, atUnixMs: number, node: NodeSample): void {
+function take(observations: ObservationStore, atUnixMs: number, node: NodeSample): void {
   const whole = {
     host: { pressure: {} },
     capturedAtUnixMs: atUnixMs,
     nodes: [{ service, node, hostFaults: [] }],
-  } as unknown as Sample;
+  } as unknown as AgentSample;
   observations.take({ hostId: 'h', sample: whole, atUnixMs, clockOffsetMs: 0 });
 }
 
 it('ends a wait by a glance, and keeps the percentiles of the last sample', async () => {
   let ended = AbortSignal.abort();
-  const observations = new Observations((_, signal) => (ended = signal));
+  const observations = new ObservationStore((_, signal) => (ended = signal));
   take(observations, 1000, sample);
   const seen = () => observations.node(sample.nodeId)?.sample;
   const wait = { clusterId: 'c', timeoutMs: 60_000, signal: new AbortController().signal };
@@ -37,7 +37,7 @@ it('ends a wait by a glance, and keeps the percentiles of the last sample', asyn
 });
 
 it('never goes back to something older, and takes no glance of another process', () => {
-  const observations = new Observations();
+  const observations = new ObservationStore();
   const decided = () => observations.node(sample.nodeId)?.sample?.decidedUpTo;
   take(observations, 1000, sample);
   observations.takeGlance(glance, 900);

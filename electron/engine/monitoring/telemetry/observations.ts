@@ -1,17 +1,21 @@
 /** The last observation of each host and node, and a way to wait for a certain one. */
-import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
-import type { NodeGlance, NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
+import type {
+  BriefNodeSample,
+  NodeSample,
+  ServiceState,
+} from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
-import { cpuReasons } from '../../../../cluster-node/shared/judgement/host-troubles.ts';
-import { orAborted } from '../../../shared/or-aborted.ts';
+import { cpuProblems } from '../../../../cluster-node/shared/judgement/host-troubles.ts';
+import { raceWithAbort } from '../../../shared/or-aborted.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
-import { FRESH_MS, type NodeObservation } from '../status/observed-cluster.ts';
+import { MAX_OBSERVATION_AGE_MS, type NodeObservation } from '../status/observed-cluster.ts';
 import type { HostObservation } from '../status/views.ts';
 import { clientRatesOf } from './client-rates.ts';
 import { type SlowSyncs, slowSyncIn, slowSyncsOf } from './slow-syncs.ts';
 
-export interface Wait {
+export interface StatusWait {
   readonly clusterId: string;
   /** Counted from the last progress. */
   readonly timeoutMs: number;
@@ -27,7 +31,7 @@ const LISTED_WITHIN_MS = 3000;
 const NOTHING_MEASURED = { p50Ms: null, p99Ms: null, count: 0 };
 const NO_PERCENTILES = { commitLatency: NOTHING_MEASURED, fsyncLatency: NOTHING_MEASURED, eventLoopLagMs: null };
 
-export class Observations {
+export class ObservationStore {
   readonly #hosts = new Map<string, HostObservation>();
   readonly #listed = new Map<string, { nodeIds: string[]; sinceUnixMs: number }>();
   readonly #nodes = new Map<string, NodeObservation>();
@@ -50,7 +54,7 @@ export class Observations {
     if (this.#listed.get(hostId)?.nodeIds.join() !== nodeIds.join())
       this.#listed.set(hostId, { nodeIds, sinceUnixMs: atUnixMs });
     this.#hosts.set(hostId, { sample: sample.host, observedAtUnixMs: atUnixMs });
-    const isHostBusy = cpuReasons(sample.host).length > 0;
+    const isHostBusy = cpuProblems(sample.host).length > 0;
     for (const { service, node, isMute } of sample.nodes) {
       // The sample is older than the answer to a call.
       if (atUnixMs <= (this.#answeredAtUnixMs.get(service.nodeId) ?? 0)) continue;
@@ -70,7 +74,7 @@ export class Observations {
   }
 
   /** Brings the last observation of a running node up to date. Its percentiles and rates stay until the next sample. */
-  takeGlance(glance: NodeGlance, askedAtUnixMs: number): void {
+  takeGlance(glance: BriefNodeSample, askedAtUnixMs: number): void {
     const { nodeId, pid } = glance;
     const known = this.#nodes.get(nodeId);
     if (known?.service.state !== 'running' || known.service.pid !== pid) return;
@@ -132,7 +136,7 @@ export class Observations {
   /** The nodes that the host has listed for some samples. null: unknown. */
   nodesFoundOn(hostId: string, nowUnixMs: number): readonly string[] | null {
     const [seen, listed] = [this.#hosts.get(hostId), this.#listed.get(hostId)];
-    if (!seen || !listed || nowUnixMs - seen.observedAtUnixMs > FRESH_MS) return null;
+    if (!seen || !listed || nowUnixMs - seen.observedAtUnixMs > MAX_OBSERVATION_AGE_MS) return null;
     return seen.observedAtUnixMs - listed.sinceUnixMs >= LISTED_WITHIN_MS ? listed.nodeIds : null;
   }
 
@@ -149,12 +153,12 @@ export class Observations {
    * Calls `probe` now and after each observation until it returns something other than null, and returns that. Returns
    * null after `timeoutMs`. Rejects with the signal's reason if it aborts.
    */
-  async waitFor<T>(probe: () => T | null, at: Wait): Promise<T | null> {
+  async waitFor<T>(probe: () => T | null, at: StatusWait): Promise<T | null> {
     at.signal.throwIfAborted();
     const first = probe();
     if (first !== null) return first;
     const { promise, resolve } = Promise.withResolvers<T | null>();
-    const patience = new Patience(at.timeoutMs, () => resolve(null), at);
+    const patience = new ProgressTimeout(at.timeoutMs, () => resolve(null), at);
     const stopListening = this.#waiting.add(() => {
       const found = probe();
       if (found !== null) resolve(found);
@@ -162,7 +166,7 @@ export class Observations {
     });
     const ended = new AbortController();
     this.#onWait(at.clusterId, ended.signal);
-    return await orAborted(promise, at.signal).finally(() => {
+    return await raceWithAbort(promise, at.signal).finally(() => {
       ended.abort();
       patience.stop();
       stopListening();

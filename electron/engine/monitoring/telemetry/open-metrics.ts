@@ -4,17 +4,23 @@
  * "MetricFamily"). Where history only has rows for longer intervals, exports the mean.
  */
 
-import { plain } from '../../../contract/downsample.ts';
-import { type Metric, metricsOf, type SubjectKind, subjectKindOf, subjectKinds } from '../../../contract/metrics.ts';
-import type { History } from './history.ts';
-import { everySecond, keptPeriod } from './query.ts';
-import type { Columns } from './rings/rings.ts';
+import { toColumns } from '../../../contract/downsample.ts';
+import {
+  type Metric,
+  metricsOf,
+  type MetricSubjectKind,
+  subjectKindOf,
+  subjectKinds,
+} from '../../../contract/metrics.ts';
+import type { MetricHistory } from './history.ts';
+import { readPerSecond, clampToRetention } from './query.ts';
+import type { SeriesColumns } from './rings/rings.ts';
 import type { HistoryStore } from './store/history-store.ts';
 import type { SeriesSelection } from './store/messages.ts';
-import { firstMinute, HOURS, MINUTES, type Tier } from './store/tiers.ts';
+import { oldestRetainedMinute, HOURS_TIER, MINUTES_TIER, type HistoryTier } from './store/tiers.ts';
 
 export interface ExportRequest {
-  readonly history: History;
+  readonly history: MetricHistory;
   /** All subjects that may have a history. */
   readonly subjects: readonly { readonly subject: string; readonly name: string }[];
   readonly fromUnixMs: number;
@@ -23,7 +29,11 @@ export interface ExportRequest {
 }
 
 /** Name in Prometheus, and the factor that converts values to base units. */
-export function outsideName(kind: SubjectKind, name: string, metric: Metric): { name: string; factor: number } {
+export function prometheusNameOf(
+  kind: MetricSubjectKind,
+  name: string,
+  metric: Metric,
+): { name: string; factor: number } {
   const base = metric.unit === 'ms' ? name.replace(/Ms$/, 'Seconds') : name;
   const snake = base.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   return { name: `synod_console_${kind}_${snake}`, factor: metric.unit === 'ms' ? 0.001 : 1 };
@@ -34,7 +44,7 @@ export async function* openMetrics(request: ExportRequest): AsyncGenerator<strin
   for (const kind of subjectKinds) {
     const subjects = request.subjects.filter(({ subject }) => subjectKindOf(subject) === kind);
     for (const [metricName, metric] of metricsOf(kind)) {
-      const { name, factor } = outsideName(kind, metricName, metric);
+      const { name, factor } = prometheusNameOf(kind, metricName, metric);
       const unit = metric.unit === 'ms' ? `# UNIT ${name} seconds\n` : '';
       let head = `# HELP ${name} ${escaped(metric.help)}\n# TYPE ${name} gauge\n${unit}`;
       for (const { subject, name: spoken } of subjects) {
@@ -51,21 +61,21 @@ export async function* openMetrics(request: ExportRequest): AsyncGenerator<strin
 }
 
 /** All stored rows of a series, not reduced. */
-async function wholePeriod({ history, nowUnixMs, ...whole }: ExportRequest, key: string): Promise<Columns> {
-  const { tier, ...kept } = keptPeriod(history, whole, nowUnixMs);
+async function wholePeriod({ history, nowUnixMs, ...whole }: ExportRequest, key: string): Promise<SeriesColumns> {
+  const { tier, ...kept } = clampToRetention(history, whole, nowUnixMs);
   const period = { keys: [key], ...kept };
-  if (tier.name === 'seconds' || !history.store) return plain((await everySecond(history, period)).columns);
+  if (tier.name === 'seconds' || !history.store) return toColumns((await readPerSecond(history, period)).columns);
   if (tier.name !== 'hours') return await meansOf(history.store, period, tier);
-  const split = firstMinute(Math.floor(nowUnixMs / 1000));
-  const hours = await meansOf(history.store, { ...period, to: Math.min(period.to, split - 1) }, HOURS);
-  const minutes = await meansOf(history.store, { ...period, from: Math.max(period.from, split) }, MINUTES);
+  const split = oldestRetainedMinute(Math.floor(nowUnixMs / 1000));
+  const hours = await meansOf(history.store, { ...period, to: Math.min(period.to, split - 1) }, HOURS_TIER);
+  const minutes = await meansOf(history.store, { ...period, from: Math.max(period.from, split) }, MINUTES_TIER);
   return {
     atUnixMs: [...hours.atUnixMs, ...minutes.atUnixMs],
     series: { [key]: [hours, minutes].flatMap(({ series }) => series[key] ?? []) },
   };
 }
 
-async function meansOf(store: HistoryStore, period: SeriesSelection, tier: Tier): Promise<Columns> {
+async function meansOf(store: HistoryStore, period: SeriesSelection, tier: HistoryTier): Promise<SeriesColumns> {
   if (period.from > period.to) return { atUnixMs: [], series: {} };
   const columns = await store.steps({ ...period, tier, mean: true, maxPoints: pairs(period, tier) });
   const isStep = (_: unknown, row: number) => row % 2 === 0;
@@ -75,11 +85,11 @@ async function meansOf(store: HistoryStore, period: SeriesSelection, tier: Tier)
   };
 }
 
-function pairs({ from, to }: { from: number; to: number }, { stepSeconds }: Tier): number {
+function pairs({ from, to }: { from: number; to: number }, { stepSeconds }: HistoryTier): number {
   return 2 * (Math.ceil((to - from) / stepSeconds) + 2);
 }
 
-function linesOf(columns: Columns, as: { key: string; head: string; factor: number }): string {
+function linesOf(columns: SeriesColumns, as: { key: string; head: string; factor: number }): string {
   const values = columns.series[as.key] ?? [];
   let text = '';
   for (const [row, value] of values.entries()) {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { History } from './history.ts';
-import { keptPeriod, queryHistory } from './query.ts';
+import { MetricHistory } from './history.ts';
+import { clampToRetention, queryHistory } from './query.ts';
 import type { HistoryStore } from './store/history-store.ts';
 
 const NOW = 1_800_000_000_700;
@@ -9,13 +9,13 @@ const DAY_SECONDS = 24 * 3600;
 
 it('answers for the beginning of time with as much as is kept', async () => {
   const question = { keys: ['h-00000001/cpuRatio'], fromUnixMs: 0, toUnixMs: NOW, maxPoints: 600, mean: false };
-  const { atUnixMs } = await queryHistory(new History(), { ...question, source: 'own' }, NOW);
+  const { atUnixMs } = await queryHistory(new MetricHistory(), { ...question, source: 'own' }, NOW);
   expect(atUnixMs[0]).toBeGreaterThanOrEqual(NOW - HOUR_MS - 1000);
-  const { from, to, tier } = keptPeriod({ store: {} as HistoryStore }, question, NOW);
+  const { from, to, tier } = clampToRetention({ store: {} as HistoryStore }, question, NOW);
   expect([to - from, tier.name]).toEqual([400 * DAY_SECONDS, 'hours']);
 });
 
 it('answers for the last hour by the second, also a moment after it was asked', () => {
   const asked = { fromUnixMs: NOW - HOUR_MS, toUnixMs: NOW };
-  expect(keptPeriod({ store: {} as HistoryStore }, asked, NOW + 500).tier.name).toBe('seconds');
+  expect(clampToRetention({ store: {} as HistoryStore }, asked, NOW + 500).tier.name).toBe('seconds');
 });

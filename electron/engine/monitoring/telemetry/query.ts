@@ -1,22 +1,22 @@
 /** Answers queries for any period: from memory, from the file, or both. */
 
 import { downsample, type RawColumns } from '../../../contract/downsample.ts';
-import type { HistoryBatch, HistoryQuestion } from '../../../contract/history.ts';
+import type { HistoryBatch, HistoryQuery } from '../../../contract/history.ts';
 import type { Period } from '../../../contract/period.ts';
-import type { History } from './history.ts';
+import type { MetricHistory } from './history.ts';
 import type { SeriesSelection } from './store/messages.ts';
-import { OLDEST_SECONDS, SECONDS, type Tier, tierFor } from './store/tiers.ts';
+import { RETENTION_SECONDS, SECONDS_TIER, type HistoryTier, tierFor } from './store/tiers.ts';
 
 /**
  * Uses the finest tier that covers the period, and returns at most `maxPoints` rows. If the file cannot be read,
  * returns what is in memory, with a notice.
  */
 export async function queryHistory(
-  history: History,
-  question: HistoryQuestion,
+  history: MetricHistory,
+  question: HistoryQuery,
   nowUnixMs: number,
 ): Promise<HistoryBatch> {
-  const { tier, ...period } = keptPeriod(history, question, nowUnixMs);
+  const { tier, ...period } = clampToRetention(history, question, nowUnixMs);
   const selection = { keys: question.keys, ...period };
   if (tier.name !== 'seconds' && history.store) {
     try {
@@ -28,7 +28,7 @@ export async function queryHistory(
       return batchOfSeconds(ringColumns(history, { ...selection, from }), question, reasonOf(error));
     }
   }
-  const { columns, notice } = await everySecond(history, selection);
+  const { columns, notice } = await readPerSecond(history, selection);
   return batchOfSeconds(columns, question, notice);
 }
 
@@ -36,32 +36,33 @@ export async function queryHistory(
  * The requested period in whole Unix seconds, both inclusive, and the tier to use. Starts no earlier than the oldest
  * stored data, because the columns are as long as the period.
  */
-export function keptPeriod(
-  { store }: Pick<History, 'store'>,
+export function clampToRetention(
+  { store }: Pick<MetricHistory, 'store'>,
   asked: Period,
   nowUnixMs: number,
-): { readonly from: number; readonly to: number; readonly tier: Tier } {
+): { readonly from: number; readonly to: number; readonly tier: HistoryTier } {
   const now = Math.floor(nowUnixMs / 1000);
-  const oldest = now - (store ? OLDEST_SECONDS : SECONDS.keptSeconds);
+  const oldest = now - (store ? RETENTION_SECONDS : SECONDS_TIER.keptSeconds);
   const from = Math.max(oldest, Math.floor(asked.fromUnixMs / 1000));
   const to = Math.max(from, Math.min(now, Math.floor(asked.toUnixMs / 1000)));
   return { from, to, tier: tierFor(now - from) };
 }
 
-function batchOfSeconds(
-  columns: RawColumns,
-  { maxPoints, mean }: HistoryQuestion,
-  notice: string | null,
-): HistoryBatch {
-  return { ...downsample(columns, maxPoints, mean), resolutionMs: SECONDS.stepSeconds * 1000, source: 'own', notice };
+function batchOfSeconds(columns: RawColumns, { maxPoints, mean }: HistoryQuery, notice: string | null): HistoryBatch {
+  return {
+    ...downsample(columns, maxPoints, mean),
+    resolutionMs: SECONDS_TIER.stepSeconds * 1000,
+    source: 'own',
+    notice,
+  };
 }
 
 /**
  * Reads everything since the engine started from memory, and the time before that from the file. `notice`: why that
  * time is missing. null: it is complete.
  */
-export async function everySecond(
-  history: History,
+export async function readPerSecond(
+  history: MetricHistory,
   selection: SeriesSelection,
 ): Promise<{ readonly columns: RawColumns; readonly notice: string | null }> {
   const columns = ringColumns(history, selection);
@@ -76,7 +77,7 @@ export async function everySecond(
   }
 }
 
-function ringColumns({ rings }: History, { keys, from, to }: SeriesSelection): RawColumns {
+function ringColumns({ rings }: MetricHistory, { keys, from, to }: SeriesSelection): RawColumns {
   const length = to - from + 1;
   return {
     atUnixMs: Float64Array.from({ length }, (_, at) => (from + at) * 1000),

@@ -2,7 +2,7 @@
 import { type SeriesBatch, seriesKey } from '../../../contract/series.ts';
 import { latest } from '../../state/basics/latest.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { History } from './history.ts';
+import type { MetricHistory } from './history.ts';
 import { queryHistory } from './query.ts';
 
 /** Maximum number of rows for a chart. */
@@ -40,7 +40,7 @@ const clusterMetrics = [
 ] as const;
 
 export interface SeriesRequest {
-  readonly history: History;
+  readonly history: MetricHistory;
   readonly keys: readonly string[];
   /** From 60,000 to 3,600,000. */
   readonly windowMs: number;
@@ -53,7 +53,7 @@ export interface ClusterSeriesRequest extends Omit<SeriesRequest, 'history' | 'k
 
 /** The series of a cluster, its nodes and their hosts. Throws FailureError `notFound`. */
 export function clusterSeries(
-  { history, store }: { readonly history: History; readonly store: FleetStore },
+  { history, store }: { readonly history: MetricHistory; readonly store: FleetStore },
   { clusterId, ...request }: ClusterSeriesRequest,
 ): AsyncGenerator<SeriesBatch, void, void> {
   store.cluster(clusterId);

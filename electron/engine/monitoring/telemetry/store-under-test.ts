@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { asFounder } from '../../state/store/records.ts';
+import { foundingMemberFields } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { NOW, observedExample } from '../status/observed-under-test.ts';
 
@@ -41,6 +41,6 @@ export function storeWithCluster(clock: () => number): FleetStore {
     order: undefined,
   });
   for (const member of members)
-    store.putMember({ ...member, clusterId: cluster.clusterId, dataFolder: null, ...asFounder });
+    store.putMember({ ...member, clusterId: cluster.clusterId, dataFolder: null, ...foundingMemberFields });
   return store;
 }

@@ -39,7 +39,7 @@ describe('the timeline', () => {
   });
   const from = (slot: number, events: NodeEvent[]) =>
     timeline.takeNodeEvents({ hostId: `h-0000000${slot}`, nodeId: nodeIdOf(slot), boot: 1, events });
-  const told = () =>
+  const reported = () =>
     store
       .listEvents({ clusterId, beforeEventId: null, limit: 50 })
       .map((one) => `${one.subject} ${one.text}`)
@@ -53,7 +53,7 @@ describe('the timeline', () => {
     now += 2000;
     timeline.tick();
     timeline.tick();
-    expect(told()).toEqual(['node-2 is the leader under ballot 3.2']);
+    expect(reported()).toEqual(['node-2 is the leader under ballot 3.2']);
   });
 
   it('tells the loss of a peer once, and its return only then', () => {
@@ -61,7 +61,7 @@ describe('the timeline', () => {
     from(2, [event('peerDown', { memberSlot: 3 })]);
     from(1, [event('peerUp', { memberSlot: 3 })]);
     from(2, [event('peerUp', { memberSlot: 3 })]);
-    expect(told()).toEqual(['node-3 is no longer connected to node-1', 'node-3 is connected to node-1 again']);
+    expect(reported()).toEqual(['node-3 is no longer connected to node-1', 'node-3 is connected to node-1 again']);
   });
 
   const operation = (change: Partial<Operation>): Operation => ({
@@ -89,7 +89,11 @@ describe('the timeline', () => {
     timeline.takeOperation({ ...begun, state: 'succeeded', endedAtUnixMs: now, outcome: 'node-3 is stopped.' });
     now += 6000;
     from(1, [event('peerDown', { memberSlot: 2 })]);
-    expect(told()).toEqual(['Stop node-3 (started)', 'node-3 is stopped.', 'node-2 is no longer connected to node-1']);
+    expect(reported()).toEqual([
+      'Stop node-3 (started)',
+      'node-3 is stopped.',
+      'node-2 is no longer connected to node-1',
+    ]);
   });
 
   it.each<[string, Partial<Operation>, string[]]>([
@@ -103,7 +107,7 @@ describe('the timeline', () => {
     ['told by the ledger', { kind: 'faultInject', state: 'succeeded', outcome: 'Cut 4 links on 3 nodes' }, []],
   ])('tells an end: %s', (_, change, sentences) => {
     timeline.takeOperation(operation({ endedAtUnixMs: now, ...change }));
-    expect(told()).toEqual(sentences);
+    expect(reported()).toEqual(sentences);
   });
 
   it('marks an alarm as bad, and its end as information', () => {
@@ -121,7 +125,7 @@ describe('the timeline', () => {
     from(1, [started]);
     begin();
     from(1, [started, event('alarm', { atUnixMs: NOW + 5000 })]);
-    expect(told()).toEqual(['node-1 started', 'node-1 text of alarm']);
+    expect(reported()).toEqual(['node-1 started', 'node-1 text of alarm']);
   });
 
   it('tells after a restart of the engine what a node that was cut off had to say of the time before', () => {
@@ -130,7 +134,7 @@ describe('the timeline', () => {
     from(1, [event('started')]);
     begin();
     from(2, [early]);
-    expect(told()).toEqual(['node-1 started', 'node-2 was hot']);
+    expect(reported()).toEqual(['node-1 started', 'node-2 was hot']);
   });
 
   it('tells a leader once over a restart of the engine, and one before it that is heard of late', () => {
@@ -148,7 +152,7 @@ describe('the timeline', () => {
     from(1, [first]);
     from(2, [second]);
     settle();
-    expect(told()).toEqual(['node-2 is the leader under ballot 2.2', 'node-1 is the leader under ballot 1.1']);
+    expect(reported()).toEqual(['node-2 is the leader under ballot 2.2', 'node-1 is the leader under ballot 1.1']);
   });
 
   it('tells that a host is lost and heard again, not each attempt', () => {
@@ -158,7 +162,7 @@ describe('the timeline', () => {
     } as const;
     const lost = { kind: 'lost', reason: new Error('the line is cut') } as const;
     for (const state of [ready, lost, lost, ready]) timeline.takeAgentState('h-00000002', state);
-    expect(told()).toEqual([
+    expect(reported()).toEqual([
       'host-2 has stopped reporting: the state of node-2 is unknown until it reports again (the line is cut)',
       'host-2 is reporting again',
     ]);

@@ -31,13 +31,13 @@ const endingKinds: ReadonlySet<Operation['kind']> = new Set(['nodeStop', 'nodeRe
  * Nodes send their past events to every new engine. These documents store which ones are already in the timeline: the
  * last event for each node id, and the leader's highest ballot for each cluster id.
  */
-const TOLD = 'told';
+const REPORTED_DOCUMENT = 'told';
 
 /** Identifies an event of a node: start of the node, and number within it. */
 const eventPlaceSchema = z.object({ boot: z.number(), sequence: z.number() });
 type EventPlace = z.infer<typeof eventPlaceSchema>;
 /** `others`: the last event of each of the node's other runs, which a flight record can bring again. */
-const toldSchema = eventPlaceSchema.extend({ others: z.array(eventPlaceSchema).default([]) });
+const reportedSchema = eventPlaceSchema.extend({ others: z.array(eventPlaceSchema).default([]) });
 const RUNS_KEPT = 50;
 
 export interface TimelineOptions {
@@ -50,9 +50,9 @@ export class Timeline {
   /** Keyed by node id: the last event that was handled. */
   readonly #cursors = new Map<string, EventPlace>();
   /** Keyed by cluster id: leaders up to this ballot were written by an earlier engine. */
-  readonly #toldBallots = new Map<string, number>();
+  readonly #reportedBallots = new Map<string, number>();
   /** When the loss of a peer was last written, by the same keys. */
-  readonly #lastTold = new Map<string, number>();
+  readonly #lastReported = new Map<string, number>();
   /** Lost hosts whose loss is in the timeline. */
   readonly #lost = new Set<string>();
   readonly #ready = new Set<string>();
@@ -68,7 +68,7 @@ export class Timeline {
   constructor(options: TimelineOptions) {
     this.#options = options;
     for (const { clusterId } of options.store.listClusters())
-      this.#toldBallots.set(clusterId, this.#lastToldBallot(clusterId));
+      this.#reportedBallots.set(clusterId, this.#lastReportedBallot(clusterId));
   }
 
   takeNodeEvents(received: ReceivedNodeEvents): void {
@@ -100,8 +100,8 @@ export class Timeline {
 
   /** Forgets a node or cluster that was removed. */
   forget(id: string): void {
-    this.#toldBallots.delete(id);
-    this.#options.store.removeDocument(TOLD, id);
+    this.#reportedBallots.delete(id);
+    this.#options.store.removeDocument(REPORTED_DOCUMENT, id);
   }
 
   #tellNodeEvent(member: StoredMember, event: NodeEvent, place: EventPlace): void {
@@ -109,12 +109,12 @@ export class Timeline {
     const { clusterId, hostId, nodeId } = member;
     // Called for old events as well, because it records which peers are lost.
     const wording = this.#wordingOf(member, event);
-    const told = store.getDocument(TOLD, nodeId, toldSchema);
-    const runs = told === null ? [] : [{ boot: told.boot, sequence: told.sequence }, ...told.others];
+    const reported = store.getDocument(REPORTED_DOCUMENT, nodeId, reportedSchema);
+    const runs = reported === null ? [] : [{ boot: reported.boot, sequence: reported.sequence }, ...reported.others];
     if (runs.some((last) => isUpTo(last, place))) return;
     if (wording) store.appendEvent({ clusterId, hostId, nodeId, atUnixMs: event.atUnixMs, ...wording });
     const others = runs.filter(({ boot }) => boot !== place.boot).slice(0, RUNS_KEPT);
-    store.putDocument(TOLD, nodeId, { ...place, others });
+    store.putDocument(REPORTED_DOCUMENT, nodeId, { ...place, others });
   }
 
   /** null: the event is already in the timeline, comes from another source, or is not useful for an operator. */
@@ -157,8 +157,8 @@ export class Timeline {
         ? ({ level: 'info', subject: peer, text: `is connected to ${member.name} again` } as const)
         : null;
     if (this.#isExplained(member, event)) return null;
-    const before = this.#lastTold.get(key) ?? Number.NEGATIVE_INFINITY;
-    this.#lastTold.set(key, Math.max(before, event.atUnixMs));
+    const before = this.#lastReported.get(key) ?? Number.NEGATIVE_INFINITY;
+    this.#lastReported.set(key, Math.max(before, event.atUnixMs));
     if (Math.abs(event.atUnixMs - before) < SAME_EVENT_MS) return null;
     this.#disconnected.add(key);
     return { level: 'warn', subject: peer, text: `is no longer connected to ${member.name}` } as const;
@@ -227,7 +227,7 @@ export class Timeline {
     this.#begun.delete(operationId);
     // The fault ledger writes active faults.
     if (operation.kind === 'faultInject' && operation.state === 'succeeded') return;
-    this.#options.store.appendEvent({ ...about, ...sayEnd(operation), atUnixMs: operation.endedAtUnixMs });
+    this.#options.store.appendEvent({ ...about, ...describeEnd(operation), atUnixMs: operation.endedAtUnixMs });
   }
 
   /** Writes changes of leader that are final. Called once a second. */
@@ -235,13 +235,13 @@ export class Timeline {
     for (const change of this.#options.leaders.settled()) this.#tellLeader(change);
   }
 
-  #lastToldBallot(clusterId: string): number {
-    return this.#options.store.getDocument(TOLD, clusterId, z.number()) ?? 0;
+  #lastReportedBallot(clusterId: string): number {
+    return this.#options.store.getDocument(REPORTED_DOCUMENT, clusterId, z.number()) ?? 0;
   }
 
   #tellLeader(change: LeaderChange): void {
     const { clusterId, ballot } = change;
-    if (ballot <= (this.#toldBallots.get(clusterId) ?? 0)) return;
+    if (ballot <= (this.#reportedBallots.get(clusterId) ?? 0)) return;
     const { store } = this.#options;
     const members = store.listMembers(clusterId);
     const leader = members.find((member) => member.memberSlot === change.memberSlot);
@@ -258,7 +258,7 @@ export class Timeline {
       atUnixMs: change.atUnixMs,
     });
     // A change that was reported late may have a lower ballot.
-    store.putDocument(TOLD, clusterId, Math.max(ballot, this.#lastToldBallot(clusterId)));
+    store.putDocument(REPORTED_DOCUMENT, clusterId, Math.max(ballot, this.#lastReportedBallot(clusterId)));
   }
 }
 
@@ -267,7 +267,7 @@ function isUpTo(last: EventPlace | null | undefined, { boot, sequence }: EventPl
 }
 
 /** One sentence: the outcome, with its first word in bold. If the operation did not succeed, starts with its title. */
-function sayEnd({ kind, title, state, outcome }: Operation): Pick<TimelineEvent, 'level' | 'subject' | 'text'> {
+function describeEnd({ kind, title, state, outcome }: Operation): Pick<TimelineEvent, 'level' | 'subject' | 'text'> {
   // A drill's outcome begins with its verdict, and does not name the drill.
   if (kind === 'drillRun' && state !== 'unknown' && outcome !== null)
     return { level: state === 'failed' ? 'bad' : 'action', subject: title, text: `ended. ${outcome}` };

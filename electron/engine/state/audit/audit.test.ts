@@ -4,21 +4,21 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { FailureError } from '../failures/failure.ts';
-import { Operations } from '../operations/operations.ts';
+import { OperationManager } from '../operations/operations.ts';
 import { FleetStore } from '../store/store.ts';
-import { Audit } from './audit.ts';
+import { AuditLog } from './audit.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'synod-audit-'));
 let now = 1_000_000;
 const clock = () => now;
 let store: FleetStore;
-let operations: Operations;
-let audit: Audit;
+let operations: OperationManager;
+let audit: AuditLog;
 
 beforeEach(() => {
   store = new FleetStore({ path: join(folder, `${(now += 1)}.db`), clock });
-  operations = new Operations({ store, log: pino({ level: 'silent' }), clock });
-  audit = new Audit({ store, clock });
+  operations = new OperationManager({ store, log: pino({ level: 'silent' }), clock });
+  audit = new AuditLog({ store, clock });
   audit.follow(operations);
 });
 afterEach(() => store.close());
@@ -120,7 +120,7 @@ describe('the audit', () => {
   it('finds entries by all words, by cluster and by result, and no others', async () => {
     await audit.act({ kind: 'a', title: 'Set the timeouts of orders', cluster: 'orders' }, () => null);
     await audit.act({ kind: 'b', title: 'Add host db1', host: 'db1' }, () => null);
-    const titles = (question: Omit<Parameters<Audit['list']>[0], 'limit'>) =>
+    const titles = (question: Omit<Parameters<AuditLog['list']>[0], 'limit'>) =>
       audit.list({ limit: 10, ...question }).map(({ title }) => title);
     expect(titles({ search: 'DB1 add' })).toEqual(['Add host db1']);
     expect(titles({ search: 'db1 orders' })).toEqual([]);

@@ -4,23 +4,23 @@
  * console finds those of the others.
  */
 
-import { type AuditEntry, type AuditQuestion, auditEntrySchema } from '../../../contract/audit.ts';
+import { type AuditEntry, type AuditQuery, auditEntrySchema } from '../../../contract/audit.ts';
 import type { Failure, Operation, OperationStep } from '../../../contract/model.ts';
-import { attempt } from '../basics/attempt.ts';
+import { tryOrNull } from '../basics/attempt.ts';
 import { failureOf } from '../failures/failure.ts';
-import type { OperationBody, Operations } from '../operations/operations.ts';
+import type { OperationBody, OperationManager } from '../operations/operations.ts';
 import { newId } from '../store/ids.ts';
 import type { FleetStore } from '../store/store.ts';
-import { ClusterLogs } from './cluster-logs.ts';
+import { ClusterAuditLogs } from './cluster-logs.ts';
 import { CommandLog } from './command-log.ts';
-import type { KeptEntry } from './pure/shared-entry.ts';
-import { type Exchange, Sharing } from './sharing.ts';
-import { loginHere } from './this-console.ts';
+import type { LocalAuditEntry } from './pure/shared-entry.ts';
+import { type AuditLogExchange, AuditLogSharing } from './sharing.ts';
+import { localUserAtHost } from './this-console.ts';
 
 const AUDIT = 'audit';
 
 /** A change that is made immediately, without an operation. */
-export interface Act {
+export interface AuditedAction {
   readonly kind: string;
   readonly title: string;
   /** Name of the cluster. */
@@ -31,10 +31,10 @@ export interface Act {
   readonly changesCluster?: boolean;
 }
 
-export class Audit {
-  readonly logs: ClusterLogs;
-  readonly #sharing: Sharing;
-  #read: Exchange = async () => {};
+export class AuditLog {
+  readonly logs: ClusterAuditLogs;
+  readonly #sharing: AuditLogSharing;
+  #read: AuditLogExchange = async () => {};
   readonly #store: FleetStore;
   readonly #clock: () => number;
   /** Reasons for running operations, by operation id. */
@@ -43,14 +43,14 @@ export class Audit {
   constructor(parts: { store: FleetStore; clock: () => number }) {
     this.#store = parts.store;
     this.#clock = parts.clock;
-    this.logs = new ClusterLogs(parts);
+    this.logs = new ClusterAuditLogs(parts);
     const stopAt = (atUnixMs: number) =>
       this.#own(1, ({ kind, startedAtUnixMs }) => kind === 'nodeStop' && startedAtUnixMs === atUnixMs)[0] ?? null;
-    this.#sharing = new Sharing({ ...parts, logs: this.logs, entryOf: (id) => this.#get(id), stopAt });
+    this.#sharing = new AuditLogSharing({ ...parts, logs: this.logs, entryOf: (id) => this.#get(id), stopAt });
   }
 
   /** Newest first. */
-  list({ limit, search = '', cluster = null, result = null }: AuditQuestion): AuditEntry[] {
+  list({ limit, search = '', cluster = null, result = null }: AuditQuery): AuditEntry[] {
     const words = search.toLowerCase().split(/\s+/).filter(Boolean);
     const isWanted = (entry: AuditEntry) => {
       if (cluster !== null && entry.cluster !== cluster) return false;
@@ -73,7 +73,7 @@ export class Audit {
   /** The entries of all consoles, each once. */
   #find(limit: number, isWanted: (entry: AuditEntry) => boolean): AuditEntry[] {
     // An operation on a host is in the log of each cluster there. The best proven copy counts.
-    const rank = ({ sealed, receivedAtUnixMs }: KeptEntry) =>
+    const rank = ({ sealed, receivedAtUnixMs }: LocalAuditEntry) =>
       (receivedAtUnixMs === null ? 2 : 0) + Number(sealed?.signature === 'signed');
     const ranked = this.logs.all().sort((a, b) => rank(a) - rank(b));
     const shared = new Map(ranked.map((kept) => [kept.entry.operationId, kept]));
@@ -92,18 +92,19 @@ export class Audit {
   }
 
   /** Another console may have other names for the cluster and its hosts. */
-  #entryFrom({ entry, sealed }: KeptEntry): AuditEntry {
-    const { clusterId, version: _, operation: _operation, ...told } = entry;
-    const isOfKnownHost = told.cluster === null && this.#store.listHosts().some(({ name }) => name === told.host);
-    const cluster = isOfKnownHost ? null : (this.#store.getCluster(clusterId)?.name ?? told.cluster);
-    return { ...told, cluster, signature: sealed?.signature, isOfOtherConsole: true, steps: [], commands: [] };
+  #entryFrom({ entry, sealed }: LocalAuditEntry): AuditEntry {
+    const { clusterId, version: _, operation: _operation, ...reported } = entry;
+    const isOfKnownHost =
+      reported.cluster === null && this.#store.listHosts().some(({ name }) => name === reported.host);
+    const cluster = isOfKnownHost ? null : (this.#store.getCluster(clusterId)?.name ?? reported.cluster);
+    return { ...reported, cluster, signature: sealed?.signature, isOfOtherConsole: true, steps: [], commands: [] };
   }
 
   /** Records every operation from now on. */
-  follow(operations: Operations): void {
+  follow(operations: OperationManager): void {
     const begun = new Set<string>();
     // The engine must start on a full disk, too. The next one tries again.
-    attempt(() => this.#sharing.takeOver());
+    tryOrNull(() => this.#sharing.takeOver());
     operations.onChange((operation) => {
       const { operationId } = operation;
       if (operation.endedAtUnixMs !== null) return void begun.delete(operationId);
@@ -123,7 +124,7 @@ export class Audit {
   }
 
   /** From now on, the logs of clusters are exchanged with their hosts. */
-  connect({ send, read }: { send: Exchange; read: Exchange }): void {
+  connect({ send, read }: { send: AuditLogExchange; read: AuditLogExchange }): void {
     this.#sharing.send = send;
     this.#read = read;
   }
@@ -138,11 +139,11 @@ export class Audit {
    * wait for the hosts, which learn of it at its end. Never throws.
    */
   async announce(operationId: string, urgency: 'planned' | 'emergency' = 'planned'): Promise<void> {
-    const send = attempt(() => this.#sharing.begin(operationId));
+    const send = tryOrNull(() => this.#sharing.begin(operationId));
     if (urgency === 'planned') await send?.();
   }
 
-  /** See `Sharing.keepAlive`. */
+  /** See `AuditLogSharing.keepAlive`. */
   keepAlive(): Promise<void> {
     return this.#sharing.keepAlive();
   }
@@ -194,7 +195,7 @@ export class Audit {
 
   /** Returns a function that sends the entry. null: it cannot be stored, which must not hide how the change has ended. */
   #shareAct(operationId: string): (() => Promise<void>) | null {
-    return attempt(() => {
+    return tryOrNull(() => {
       const entry = this.#get(operationId);
       return entry && this.#sharing.takeAct(entry);
     });
@@ -216,7 +217,7 @@ export class Audit {
 
   /** Makes a change that is not an operation, and records the result. `say` describes it in one sentence. */
   async act<T>(
-    act: Act,
+    act: AuditedAction,
     work: () => T | Promise<T>,
     say: (result: T) => string | Failure | null = () => null,
   ): Promise<T> {
@@ -286,7 +287,7 @@ function emptyEntry(operationId: string, { kind, title }: { kind: string; title:
     title,
     cluster: null,
     host: null,
-    who: loginHere(),
+    who: localUserAtHost(),
     why: null,
     plan: null,
     startedAtUnixMs: 0,

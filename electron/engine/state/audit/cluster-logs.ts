@@ -4,8 +4,20 @@
  */
 import type { NodeStop } from '../../../contract/authors.ts';
 import type { FleetStore } from '../store/store.ts';
-import { type LoggedOperation, lastOrders, operationsIn, retainedOf, stopsIn, supersedes } from './pure/cluster-log.ts';
-import { type KeptEntry, keptEntrySchema, type SharedEntry, type SharedOperation } from './pure/shared-entry.ts';
+import {
+  type LoggedOperation,
+  lastStopOrStartByNode,
+  operationsIn,
+  retainedAuditEntries,
+  operatorStopsIn,
+  entrySupersedes,
+} from './pure/cluster-log.ts';
+import {
+  type LocalAuditEntry,
+  localAuditEntrySchema,
+  type SharedAuditEntry,
+  type SharedOperation,
+} from './pure/shared-entry.ts';
 
 /** A document for each entry of each cluster. */
 const SHARED = 'sharedAudit';
@@ -14,12 +26,12 @@ const MAX_OPERATIONS = 1000;
 
 interface Log {
   /** Keyed by operation id. */
-  readonly entries: Map<string, KeptEntry>;
+  readonly entries: Map<string, LocalAuditEntry>;
   /** The status asks for these many times a second. null: not derived since the last change. */
   derived: { readonly operations: LoggedOperation[]; readonly stops: Map<string, NodeStop> } | null;
 }
 
-export class ClusterLogs {
+export class ClusterAuditLogs {
   readonly #store: FleetStore;
   readonly #clock: () => number;
   /** Keyed by cluster id. null: not read from the store yet. */
@@ -31,11 +43,11 @@ export class ClusterLogs {
   }
 
   /** Includes the clusters that no longer exist. */
-  all(): KeptEntry[] {
+  all(): LocalAuditEntry[] {
     return [...this.#loaded().values()].flatMap(({ entries }) => [...entries.values()]);
   }
 
-  entries(clusterId: string): KeptEntry[] {
+  entries(clusterId: string): LocalAuditEntry[] {
     return [...this.#log(clusterId).entries.values()];
   }
 
@@ -44,25 +56,25 @@ export class ClusterLogs {
     return this.#derived(clusterId).operations;
   }
 
-  /** See `stopsIn`. */
+  /** See `operatorStopsIn`. */
   stops(clusterId: string): ReadonlyMap<string, NodeStop> {
     return this.#derived(clusterId).stops;
   }
 
   /** Stores an entry of this console as a new version, unless nothing has changed. */
-  write(given: Omit<SharedEntry, 'version'>): void {
+  write(given: Omit<SharedAuditEntry, 'version'>): void {
     const known = this.#log(given.clusterId).entries.get(given.operationId)?.entry;
     const operation = given.operation && { ...given.operation, nodes: this.#afterOthers(given, given.operation) };
     const version = known?.version ?? 0;
-    const entry = keptEntrySchema.shape.entry.parse({ ...given, operation, version: version + 1 });
+    const entry = localAuditEntrySchema.shape.entry.parse({ ...given, operation, version: version + 1 });
     if (JSON.stringify({ ...entry, version }) !== JSON.stringify(known))
       this.#put({ entry, sealed: null, receivedAtUnixMs: null });
   }
 
   /** A stop or start comes after those that this console knew of, even if another console's clock is ahead. */
-  #afterOthers({ clusterId, startedAtUnixMs }: Omit<SharedEntry, 'version'>, { nodes }: SharedOperation) {
+  #afterOthers({ clusterId, startedAtUnixMs }: Omit<SharedAuditEntry, 'version'>, { nodes }: SharedOperation) {
     if (nodes.length === 0) return nodes;
-    const earlier = lastOrders(
+    const earlier = lastStopOrStartByNode(
       this.entries(clusterId).filter((one) => (one.receivedAtUnixMs ?? Infinity) <= startedAtUnixMs),
     );
     return nodes.map((order) => {
@@ -72,29 +84,29 @@ export class ClusterLogs {
   }
 
   /** Stores the text of a known entry, or a new judgement of its signature. */
-  seal(kept: KeptEntry, sealed: NonNullable<KeptEntry['sealed']>): void {
+  seal(kept: LocalAuditEntry, sealed: NonNullable<LocalAuditEntry['sealed']>): void {
     this.#put({ ...kept, sealed });
   }
 
   /** Adds what a host has. */
-  merge(clusterId: string, found: readonly Pick<KeptEntry, 'entry' | 'sealed'>[]): void {
+  merge(clusterId: string, found: readonly Pick<LocalAuditEntry, 'entry' | 'sealed'>[]): void {
     if (found.length === 0) return;
     const { entries } = this.#log(clusterId);
     this.#store.transaction(() => {
       for (const one of found) {
         const kept = { ...one, receivedAtUnixMs: this.#clock() };
         const known = entries.get(kept.entry.operationId);
-        if (known === undefined || supersedes(kept, known)) this.#put(kept);
+        if (known === undefined || entrySupersedes(kept, known)) this.#put(kept);
       }
       this.retained(clusterId);
     });
   }
 
   /** The entries that belong on the hosts, oldest first. Forgets those that are needed neither there nor here. */
-  retained(clusterId: string): KeptEntry[] {
+  retained(clusterId: string): LocalAuditEntry[] {
     const log = this.#log(clusterId);
     const nodeIds = this.#store.listMembers(clusterId).map(({ nodeId }) => nodeId);
-    const retained = retainedOf([...log.entries.values()], nodeIds);
+    const retained = retainedAuditEntries([...log.entries.values()], nodeIds);
     if (retained.length === log.entries.size) return retained;
     const isProven = ({ isOfOtherConsole, signature }: LoggedOperation) => !isOfOtherConsole || signature === 'signed';
     const operations = this.operations(clusterId).filter(isProven).slice(-MAX_OPERATIONS);
@@ -108,7 +120,7 @@ export class ClusterLogs {
     return retained;
   }
 
-  #put(kept: KeptEntry): void {
+  #put(kept: LocalAuditEntry): void {
     const { clusterId, operationId } = kept.entry;
     const log = this.#log(clusterId);
     this.#store.putDocument(SHARED, `${clusterId}/${operationId}`, kept);
@@ -118,7 +130,10 @@ export class ClusterLogs {
 
   #derived(clusterId: string) {
     const log = this.#log(clusterId);
-    log.derived ??= { operations: operationsIn(this.entries(clusterId)), stops: stopsIn(this.entries(clusterId)) };
+    log.derived ??= {
+      operations: operationsIn(this.entries(clusterId)),
+      stops: operatorStopsIn(this.entries(clusterId)),
+    };
     return log.derived;
   }
 
@@ -131,7 +146,7 @@ export class ClusterLogs {
 
   #loaded(): Map<string, Log> {
     if (this.#logs !== null) return this.#logs;
-    const stored = this.#store.listDocuments(SHARED, keptEntrySchema, Infinity).reverse();
+    const stored = this.#store.listDocuments(SHARED, localAuditEntrySchema, Infinity).reverse();
     this.#logs = new Map();
     for (const kept of stored) this.#log(kept.entry.clusterId).entries.set(kept.entry.operationId, kept);
     return this.#logs;

@@ -2,29 +2,29 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { Operation, OperationStep } from '../../../contract/model.ts';
 import { NOW, nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
 import { storeWithCluster } from '../../monitoring/telemetry/store-under-test.ts';
-import type { Operations } from '../operations/operations.ts';
+import type { OperationManager } from '../operations/operations.ts';
 import { newId } from '../store/ids.ts';
 import type { FleetStore } from '../store/store.ts';
-import { Audit } from './audit.ts';
-import { endOf } from './pure/cluster-log.ts';
-import { ACTIVE_FOR_MS } from './pure/shared-entry.ts';
+import { AuditLog } from './audit.ts';
+import { operationEndTime } from './pure/cluster-log.ts';
+import { OPERATION_ACTIVE_FOR_MS } from './pure/shared-entry.ts';
 
 const clusterId = 'c-00000001';
 const [a, b] = [nodeIdOf(1), nodeIdOf(2)];
 let store: FleetStore;
-let audit: Audit;
+let audit: AuditLog;
 let nowUnixMs: number;
 let sent: number;
 let onChange: (operation: Operation) => void;
 let beforeEnd: (operation: Operation) => Promise<void>;
 
 function startEngine(): void {
-  audit = new Audit({ store, clock: () => nowUnixMs });
+  audit = new AuditLog({ store, clock: () => nowUnixMs });
   audit.connect({ send: async () => void sent++, read: async () => {} });
   audit.follow({
     onChange: (listener: typeof onChange) => (onChange = listener),
     beforeEnd: (record: typeof beforeEnd) => (beforeEnd = record),
-  } as unknown as Operations);
+  } as unknown as OperationManager);
 }
 
 beforeEach(() => {
@@ -132,15 +132,15 @@ it('does not make an emergency wait for the hosts', async () => {
 
 it('counts an operation as running only while its console says so', async () => {
   const restart = operation('clusterRestart', 0, { state: 'running' });
-  const end = () => audit.logs.operations(clusterId).map((one) => endOf(one, nowUnixMs));
+  const end = () => audit.logs.operations(clusterId).map((one) => operationEndTime(one, nowUnixMs));
   await tell(restart);
   await audit.announce(restart.operationId);
-  nowUnixMs += ACTIVE_FOR_MS - 1;
+  nowUnixMs += OPERATION_ACTIVE_FOR_MS - 1;
   await audit.keepAlive();
-  nowUnixMs += ACTIVE_FOR_MS - 1;
+  nowUnixMs += OPERATION_ACTIVE_FOR_MS - 1;
   expect([end(), sent]).toEqual([[null], 2]);
   nowUnixMs += 5000;
-  expect(end()).toEqual([NOW + 2 * ACTIVE_FOR_MS - 1]);
+  expect(end()).toEqual([NOW + 2 * OPERATION_ACTIVE_FOR_MS - 1]);
 });
 
 it.for([{ step: 'in any words', verb: 'failover' }, { step: '2. failover follower' }])(

@@ -3,15 +3,15 @@ import * as z from 'zod';
 import type { AuditEntry } from '../../../contract/audit.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { FleetStore } from '../store/store.ts';
-import type { ClusterLogs } from './cluster-logs.ts';
-import { ACTIVE_FOR_MS, type Progress, sharedOperationOf, sharedPartOf } from './pure/shared-entry.ts';
+import type { ClusterAuditLogs } from './cluster-logs.ts';
+import { OPERATION_ACTIVE_FOR_MS, type AuditProgress, sharedOperationOf, sharedPartOf } from './pure/shared-entry.ts';
 
 /** Writes a cluster's log to its hosts, or reads it there. Returns within seconds, and never throws. */
-export type Exchange = (clusterId: string) => Promise<void>;
+export type AuditLogExchange = (clusterId: string) => Promise<void>;
 
-interface SharingParts {
+interface AuditLogSharingParts {
   readonly store: FleetStore;
-  readonly logs: ClusterLogs;
+  readonly logs: ClusterAuditLogs;
   readonly clock: () => number;
   readonly entryOf: (operationId: string) => AuditEntry | null;
   /** The entry of the stop of a node that began at this time. */
@@ -27,13 +27,13 @@ const IMPORTED = 'sharedAuditImported';
 const STOPPED = 'stoppedNodes';
 const MAX_IMPORTED = 1000;
 
-export class Sharing {
-  send: Exchange = async () => {};
-  readonly #parts: SharingParts;
+export class AuditLogSharing {
+  send: AuditLogExchange = async () => {};
+  readonly #parts: AuditLogSharingParts;
   /** Keyed by operation id. `shared`: what the logs have of it, to skip the many changes that they do not show. */
-  readonly #running = new Map<string, Progress & { readonly shared: string }>();
+  readonly #running = new Map<string, AuditProgress & { readonly shared: string }>();
 
-  constructor(parts: SharingParts) {
+  constructor(parts: AuditLogSharingParts) {
     this.#parts = parts;
   }
 
@@ -82,7 +82,7 @@ export class Sharing {
   }
 
   takeRunning(operation: Operation): void {
-    const activeUntilUnixMs = operation.startedAtUnixMs + ACTIVE_FOR_MS;
+    const activeUntilUnixMs = operation.startedAtUnixMs + OPERATION_ACTIVE_FOR_MS;
     const before = this.#running.get(operation.operationId) ?? { hasBegun: false, activeUntilUnixMs, shared: '' };
     const progress = { ...before, operation };
     const parts = this.#clustersOf(operation, null).map((clusterId) => [clusterId, this.#partFor(clusterId, progress)]);
@@ -110,12 +110,14 @@ export class Sharing {
     return () => this.#sendTo(clusterIds);
   }
 
-  /** Tells the other consoles that the long operations still run. Call it several times within `ACTIVE_FOR_MS`. */
+  /** Tells the other consoles that the long operations still run. Call it several times within `OPERATION_ACTIVE_FOR_MS`. */
   async keepAlive(): Promise<void> {
     const nowUnixMs = this.#parts.clock();
-    const due = [...this.#running.values()].filter((one) => one.activeUntilUnixMs - nowUnixMs < ACTIVE_FOR_MS / 2);
+    const due = [...this.#running.values()].filter(
+      (one) => one.activeUntilUnixMs - nowUnixMs < OPERATION_ACTIVE_FOR_MS / 2,
+    );
     const clusterIds = due.flatMap((before) => {
-      const progress = { ...before, activeUntilUnixMs: nowUnixMs + ACTIVE_FOR_MS };
+      const progress = { ...before, activeUntilUnixMs: nowUnixMs + OPERATION_ACTIVE_FOR_MS };
       this.#running.set(progress.operation.operationId, progress);
       const concerned = this.#share(progress);
       return progress.hasBegun ? concerned : [];
@@ -133,7 +135,7 @@ export class Sharing {
   }
 
   /** Returns the ids of the clusters whose logs have it. */
-  #share(progress: Progress): string[] {
+  #share(progress: AuditProgress): string[] {
     const entry = this.#parts.entryOf(progress.operation.operationId);
     if (entry === null) return [];
     const clusterIds = this.#clustersOf(progress.operation, entry);
@@ -142,7 +144,7 @@ export class Sharing {
     return clusterIds;
   }
 
-  #partFor(clusterId: string, progress: Progress) {
+  #partFor(clusterId: string, progress: AuditProgress) {
     return sharedOperationOf(progress, this.#parts.store.listMembers(clusterId));
   }
 

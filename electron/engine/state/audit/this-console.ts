@@ -9,7 +9,7 @@ const CONSOLE = 'console';
 const identitySchema = z.object({ consoleId: z.string() });
 
 /** User and computer, such as "ops@laptop". */
-export function loginHere(): string {
+export function localUserAtHost(): string {
   return `${ownUser().username}@${hostname()}`;
 }
 
@@ -27,6 +27,6 @@ export function consoleIdOf(store: FleetStore): string {
  * different holder. The computer's name is not part of it, because it may change during an operation. Only letters,
  * digits, `.`, `-` and `/`.
  */
-export function holderOf(store: FleetStore): string {
+export function lockHolderOf(store: FleetStore): string {
   return `${consoleIdOf(store)}/${store.fileId}`;
 }

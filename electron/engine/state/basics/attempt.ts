@@ -2,7 +2,7 @@
 import type * as z from 'zod';
 
 /** null: `work` has thrown. */
-export function attempt<T>(work: () => T): T | null {
+export function tryOrNull<T>(work: () => T): T | null {
   try {
     return work();
   } catch {
@@ -11,6 +11,6 @@ export function attempt<T>(work: () => T): T | null {
 }
 
 /** null: the text is missing, is no JSON, or does not fit the schema. */
-export function jsonAs<T>(schema: z.ZodType<T>, text: string | null | undefined): T | null {
-  return attempt(() => schema.parse(JSON.parse(text ?? '')));
+export function parseJsonAs<T>(schema: z.ZodType<T>, text: string | null | undefined): T | null {
+  return tryOrNull(() => schema.parse(JSON.parse(text ?? '')));
 }

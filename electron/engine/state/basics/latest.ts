@@ -2,8 +2,8 @@
  * Yields the current value, then the new one after each change. A slow reader skips intermediate values, so nothing
  * queues up.
  */
-import { orAborted } from '../../../shared/or-aborted.ts';
-import { pause } from './pause.ts';
+import { raceWithAbort } from '../../../shared/or-aborted.ts';
+import { abortableSleep } from './pause.ts';
 
 export interface LatestOptions<T> {
   readonly read: () => T;
@@ -27,8 +27,8 @@ export async function* latest<T>(options: LatestOptions<T>): AsyncGenerator<T, v
       const value = read();
       yield value;
       if (isLast?.(value)) return;
-      if (minIntervalMs) await pause(minIntervalMs, signal);
-      await orAborted(changed.promise, signal).catch(() => undefined);
+      if (minIntervalMs) await abortableSleep(minIntervalMs, signal);
+      await raceWithAbort(changed.promise, signal).catch(() => undefined);
     }
   } finally {
     unsubscribe();

@@ -3,10 +3,10 @@
  * other text such as Vault's JSON.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { attempt } from '../basics/attempt.ts';
+import { tryOrNull } from '../basics/attempt.ts';
 import { FailureError } from '../failures/failure.ts';
 import { loadX509 } from './certificates.ts';
-import { partsOf, TAG, valuesIn } from './der.ts';
+import { derChildren, DER_TAG, parseDerValues } from './der.ts';
 
 const BLOCK = /-----BEGIN ([A-Z0-9 #]+)-----([\s\S]*?)-----END \1-----/g;
 /** How a PKCS #12 file goes on after its length: version 3, then a sequence. */
@@ -18,47 +18,50 @@ interface Block {
   readonly der: Buffer;
 }
 
-export interface Handed {
+export interface CertificatesAndKeys {
   /** As PEM, each once. */
   readonly certificates: readonly string[];
   readonly keys: readonly KeyObject[];
 }
 
-export function badCa(message: string, nextStep: string): FailureError {
+export function badCaError(message: string, nextStep: string): FailureError {
   return new FailureError({ kind: 'badCa', message: `${message} Nothing was changed.`, nextStep });
 }
 
-/** Keys are ignored. Throws FailureError `badCa`, also for a file without a certificate. */
+/** Keys are ignored. Throws FailureError `badCaError`, also for a file without a certificate. */
 export async function readCertificates(files: readonly string[]): Promise<readonly string[]> {
   return (await read(files, () => null)).certificates;
 }
 
-/** Throws FailureError `badCa`, `wrongPassphrase`. */
-export function readWithKeys(files: readonly string[], passphrase: string | null): Promise<Handed> {
+/** Throws FailureError `badCaError`, `wrongPassphrase`. */
+export function readCertificatesAndKeys(
+  files: readonly string[],
+  passphrase: string | null,
+): Promise<CertificatesAndKeys> {
   return read(files, (block) => keyIn(block, passphrase));
 }
 
-async function read(files: readonly string[], keyOf: (block: Block) => KeyObject | null): Promise<Handed> {
+async function read(files: readonly string[], keyOf: (block: Block) => KeyObject | null): Promise<CertificatesAndKeys> {
   const [certificates, keys] = [new Set<string>(), [] as KeyObject[]];
   for (const [at, file] of files.entries()) {
     const which = files.length === 1 ? 'The file' : `File ${at + 1} of ${files.length}`;
     let isUsed = false;
     for (const block of blocksIn(file)) {
       if (block.label === 'DER' && block.der.subarray(2, 10).includes(PKCS12))
-        throw badCa(
+        throw badCaError(
           `${which} is a PKCS #12 file.`,
           'Convert it with `openssl pkcs12 -in FILE.pfx -out FILE.pem`, and specify that file.',
         );
       const found = await certificatesOf(block);
       if (found.length === 0 && block.label === 'CERTIFICATE')
-        throw badCa(`${which} has a damaged certificate.`, 'Copy it again from its source.');
+        throw badCaError(`${which} has a damaged certificate.`, 'Copy it again from its source.');
       const key = found.length === 0 ? keyOf(block) : null;
       for (const one of found) certificates.add(one);
       if (key !== null) keys.push(key);
       isUsed ||= found.length > 0 || key !== null;
     }
     if (!isUsed)
-      throw badCa(`${which} has no certificate that can be read.`, 'Specify files in PEM, DER or PKCS #7 format.');
+      throw badCaError(`${which} has no certificate that can be read.`, 'Specify files in PEM, DER or PKCS #7 format.');
   }
   return { certificates: [...certificates], keys };
 }
@@ -77,27 +80,27 @@ async function certificatesOf({ label, der }: Block): Promise<string[]> {
   if (label.endsWith('KEY')) return [];
   const { X509Certificates } = await loadX509();
   const pem = (raw: Uint8Array) => new X509Certificate(raw).toString();
-  const single = attempt(() => [pem(der)]);
+  const single = tryOrNull(() => [pem(der)]);
   const chain = () => Array.from(new X509Certificates(new Uint8Array(der)), ({ rawData }) => pem(Buffer.from(rawData)));
-  return single ?? attempt(chain) ?? [];
+  return single ?? tryOrNull(chain) ?? [];
 }
 
 function keyIn({ label, text, der }: Block, passphrase: string | null): KeyObject | null {
   const secret = { passphrase: passphrase ?? '' };
   if (label === 'DER') {
     const as = (type: 'pkcs8' | 'pkcs1' | 'sec1') =>
-      attempt(() => createPrivateKey({ key: der, format: 'der', type, ...secret }));
+      tryOrNull(() => createPrivateKey({ key: der, format: 'der', type, ...secret }));
     const found = as('pkcs8') ?? as('pkcs1') ?? as('sec1');
     // An encrypted key in PKCS #8 is an algorithm and its bytes.
-    const tags = attempt(() => partsOf(valuesIn(der)[0]).map(({ tag }) => tag));
-    if (found === null && tags?.join() === [TAG.sequence, TAG.octets].join()) throw locked(passphrase);
+    const tags = tryOrNull(() => derChildren(parseDerValues(der)[0]).map(({ tag }) => tag));
+    if (found === null && tags?.join() === [DER_TAG.sequence, DER_TAG.octets].join()) throw locked(passphrase);
     return found;
   }
   if (!label.endsWith('PRIVATE KEY')) return null;
-  const key = attempt(() => createPrivateKey({ key: text, ...secret }));
+  const key = tryOrNull(() => createPrivateKey({ key: text, ...secret }));
   if (key !== null) return key;
   if (!/^(-----BEGIN |Proc-Type: 4,)ENCRYPTED/m.test(text))
-    throw badCa('The key cannot be read.', 'Provide the key in PEM format, as written by `openssl pkey`.');
+    throw badCaError('The key cannot be read.', 'Provide the key in PEM format, as written by `openssl pkey`.');
   throw locked(passphrase);
 }
 
@@ -110,12 +113,12 @@ function locked(passphrase: string | null): FailureError {
 }
 
 /** "O=Example, CN=Issuing CA" */
-export function subjectOf(certificate: string): string {
-  return oneLine(new X509Certificate(certificate).subject);
+export function certificateSubjectOf(certificate: string): string {
+  return oneLineName(new X509Certificate(certificate).subject);
 }
 
 /** Despite its type, an empty name is undefined. */
-export function oneLine(name: string | undefined): string {
+export function oneLineName(name: string | undefined): string {
   return (name ?? '').replaceAll('\n', ', ');
 }
 

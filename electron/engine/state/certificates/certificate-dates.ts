@@ -2,14 +2,14 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { RENEW_CERTIFICATES_BEFORE_MS, wayToRenew } from '../../../contract/certificates.ts';
-import { attempt } from '../basics/attempt.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS, renewalRemedy } from '../../../contract/certificates.ts';
+import { tryOrNull } from '../basics/attempt.ts';
 import { type Advice, advice } from '../failures/pure/advice.ts';
-import { certificatesIn } from './certificates.ts';
-import { readNotes } from './key-notes.ts';
-import { canGoBack, ROTATION_FILE, type Rotation, rotationSchema } from './key-rotation.ts';
-import { type Abandoned, type KeysState, unfinishedKeys } from './pure/keys-state.ts';
-import { endOf, isPair, isValidAt } from './validity.ts';
+import { splitPemCertificates } from './certificates.ts';
+import { readKeyMetadata } from './key-notes.ts';
+import { canRevertRotation, ROTATION_FILE, type CaRotation, caRotationSchema } from './key-rotation.ts';
+import { type AuthorityAfterAbandon, type KeysState, unfinishedRotationAdvice } from './pure/keys-state.ts';
+import { certificateExpiry, isMatchingKeyPair, isValidAt } from './validity.ts';
 
 /** A folder that changed this recently may change again without getting another time. */
 const SETTLED_AFTER_MS = 100;
@@ -48,7 +48,7 @@ export class CertificateDates {
     const before = this.#known.get(clusterId);
     if (before?.changedAtMs === changedAtMs) return before.known;
     const isSettled = Math.abs(Date.now() - changedAtMs) > SETTLED_AFTER_MS;
-    const known = attempt(() => knownIn(folder));
+    const known = tryOrNull(() => knownIn(folder));
     if (isSettled) this.#known.set(clusterId, { changedAtMs, known });
     return known;
   }
@@ -58,17 +58,17 @@ export class CertificateDates {
 function knownIn(folder: string): Known | null {
   const files = readdirSync(folder);
   const read = (name: string) => (files.includes(name) ? readFileSync(join(folder, name), 'utf8') : '');
-  const authorities = certificatesIn(read('ca.pem'));
+  const authorities = splitPemCertificates(read('ca.pem'));
   if (authorities.length === 0) return null;
-  const own = authorities.find((certificate) => isPair({ certificate, key: read('ca.key') }));
-  const rotation = files.includes(ROTATION_FILE) ? rotationSchema.parse(JSON.parse(read(ROTATION_FILE))) : null;
-  const { copied, leftOut } = readNotes(folder);
+  const own = authorities.find((certificate) => isMatchingKeyPair({ certificate, key: read('ca.key') }));
+  const rotation = files.includes(ROTATION_FILE) ? caRotationSchema.parse(JSON.parse(read(ROTATION_FILE))) : null;
+  const { copied, leftOut } = readKeyMetadata(folder);
   const isSuperseded = authorities.length > 1 && own !== authorities.at(-1) && !rotation?.authority;
   const replacing = rotation?.phase === 'handOut' ? 'paused' : 'interrupted';
   const keepsFormer = own !== undefined && authorities.length > 1 ? 'keepsFormer' : null;
   const ends = files
     .filter((name) => name.endsWith('.pem'))
-    .map((name) => ({ name, end: attempt(() => endOf(read(name))) }));
+    .map((name) => ({ name, end: tryOrNull(() => certificateExpiry(read(name))) }));
   const damaged = ends.flatMap(({ name, end }) => (end === null ? join(folder, name) : []));
   return {
     expireAtUnixMs: Math.min(...ends.flatMap(({ end }) => end ?? [])),
@@ -84,12 +84,15 @@ function knownIn(folder: string): Known | null {
   };
 }
 
-function ifAbandoned(rotation: Rotation, { folder, own }: { folder: string; own: string | undefined }): Abandoned {
+function ifAbandoned(
+  rotation: CaRotation,
+  { folder, own }: { folder: string; own: string | undefined },
+): AuthorityAfterAbandon {
   if (!rotation.authority) return 'sameAuthority';
   const next = join(folder, 'next');
   const issued = existsSync(next) ? readdirSync(next) : [];
   const isOldValid = own !== undefined && isValidAt(own, Date.now());
-  return canGoBack(rotation, { issued, isOldValid }) ? 'oldAuthority' : 'newAuthority';
+  return canRevertRotation(rotation, { issued, isOldValid }) ? 'oldAuthority' : 'newAuthority';
 }
 
 /** For a plan: one sentence for each thing to do about the certificates. */
@@ -100,10 +103,10 @@ export function certificateWarnings(
   const expireAtUnixMs = at.dates.expireAtUnixMs(cluster.clusterId);
   const keys = at.dates.keysState(cluster.clusterId);
   // The plan itself brings nodes that were left out their certificates.
-  const warnings = unfinishedKeys({ cluster, keys, members: [] });
+  const warnings = unfinishedRotationAdvice({ cluster, keys, members: [] });
   if (expireAtUnixMs === null || expireAtUnixMs - at.nowUnixMs >= RENEW_CERTIFICATES_BEFORE_MS) return warnings;
   const date = new Date(expireAtUnixMs).toISOString().slice(0, 10);
   const verb = expireAtUnixMs < at.nowUnixMs ? 'expired' : 'expires';
   const text = `The first of the cluster's certificates ${verb} on ${date}. Replace them.`;
-  return [...warnings, advice(text, wayToRenew(cluster.name, keys))];
+  return [...warnings, advice(text, renewalRemedy(cluster.name, keys))];
 }

@@ -4,13 +4,13 @@ import type { AddressInfo } from 'node:net';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import { describe, expect, it } from 'vitest';
 import {
-  clientApiLeaf,
+  clientApiLeafRequest,
   createAuthority,
   isIssuedFor,
-  issue,
+  issueCertificate,
   type KeyPair,
-  operatorLeaf,
-  peerLeaf,
+  operatorLeafRequest,
+  peerLeafRequest,
 } from './certificates.ts';
 
 const now = Date.now();
@@ -43,13 +43,15 @@ describe('certificates of a cluster', () => {
     const authority = await createAuthority('c-aaaaaaaa', now);
     const ca = new X509Certificate(authority.certificate);
     expect(ca.ca).toBe(true);
-    const peer = new X509Certificate((await issue(authority, peerLeaf('n-aaaaaaaa', '192.0.2.7'), now)).certificate);
+    const peer = new X509Certificate(
+      (await issueCertificate(authority, peerLeafRequest('n-aaaaaaaa', '192.0.2.7'), now)).certificate,
+    );
     expect(peer.verify(ca.publicKey) && peer.checkIssued(ca)).toBe(true);
     expect(peer.subject).toBe('CN=n-aaaaaaaa');
     expect(peer.subjectAltName).toBe('IP Address:192.0.2.7, URI:synod:n-aaaaaaaa');
     expect(Date.parse(peer.validFrom)).toBeLessThan(now - 3_600_000);
     const api = new X509Certificate(
-      (await issue(authority, clientApiLeaf('n-aaaaaaaa', 'db1.example'), now)).certificate,
+      (await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', 'db1.example'), now)).certificate,
     );
     expect(api.checkHost('db1.example')).toBe('db1.example');
     expect(api.checkHost('localhost')).toBe('localhost');
@@ -58,10 +60,10 @@ describe('certificates of a cluster', () => {
   it('let peers and the operator in, and nobody of another cluster', async () => {
     const authority = await createAuthority('c-aaaaaaaa', now);
     const other = await createAuthority('c-bbbbbbbb', now);
-    const server = await issue(authority, peerLeaf('n-aaaaaaaa', '127.0.0.1'), now);
-    const peer = await issue(authority, peerLeaf('n-bbbbbbbb', '127.0.0.1'), now);
-    const operator = await issue(authority, operatorLeaf(), now);
-    const stranger = await issue(other, peerLeaf('n-bbbbbbbb', '127.0.0.1'), now);
+    const server = await issueCertificate(authority, peerLeafRequest('n-aaaaaaaa', '127.0.0.1'), now);
+    const peer = await issueCertificate(authority, peerLeafRequest('n-bbbbbbbb', '127.0.0.1'), now);
+    const operator = await issueCertificate(authority, operatorLeafRequest(), now);
+    const stranger = await issueCertificate(other, peerLeafRequest('n-bbbbbbbb', '127.0.0.1'), now);
     expect(await handshake(server, peer, authority)).toBe('welcome n-bbbbbbbb');
     expect(await handshake(server, operator, authority)).toBe('welcome operator');
     expect(await handshake(server, stranger, authority)).toMatch(/^refused/);
@@ -76,6 +78,10 @@ it.for([
   ['db1.example', 'db1', false],
   ['db1.example', 'n-1', false],
 ] as const)('a certificate for %s is issued for %s: %s', async ([address, asked, expected]) => {
-  const { certificate } = await issue(await createAuthority('c-1', now), peerLeaf('n-1', address), now);
+  const { certificate } = await issueCertificate(
+    await createAuthority('c-1', now),
+    peerLeafRequest('n-1', address),
+    now,
+  );
   expect(isIssuedFor(certificate, asked)).toBe(expected);
 });

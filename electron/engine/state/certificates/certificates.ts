@@ -68,28 +68,28 @@ export interface LeafRequest {
  * For connections between nodes, as server and client. CN is the node's id, and `synod:<nodeId>` is one of the
  * alternative names.
  */
-export function peerLeaf(nodeId: string, address: string): LeafRequest {
+export function peerLeafRequest(nodeId: string, address: string): LeafRequest {
   return { commonName: nodeId, hosts: [address], uris: [`synod:${nodeId}`], usages: ['server', 'client'] };
 }
 
 /** For a node's client API. Also valid for clients, because some of etcd's tools use one certificate for both. */
-export function clientApiLeaf(nodeId: string, ...names: readonly string[]): LeafRequest {
+export function clientApiLeafRequest(nodeId: string, ...names: readonly string[]): LeafRequest {
   const hosts = [...new Set([...names, 'localhost', '127.0.0.1', '::1'])];
   return { commonName: nodeId, hosts, uris: [], usages: ['server'] };
 }
 
 /** For a client that acts as this user once authentication is enabled. */
-export function userLeaf(user: string): LeafRequest {
+export function userLeafRequest(user: string): LeafRequest {
   return { commonName: user, hosts: [], uris: [], usages: ['client'] };
 }
 
 /** For etcdctl and other clients. It gives no rights once authentication is enabled. */
-export function operatorLeaf(): LeafRequest {
-  return userLeaf('operator');
+export function operatorLeafRequest(): LeafRequest {
+  return userLeafRequest('operator');
 }
 
 /** Issues a certificate with a new key. Throws if `authority` cannot be read. */
-export async function issue(authority: KeyPair, leaf: LeafRequest, nowUnixMs: number): Promise<KeyPair> {
+export async function issueCertificate(authority: KeyPair, leaf: LeafRequest, nowUnixMs: number): Promise<KeyPair> {
   const x509 = await loadX509();
   const issuer = new x509.X509Certificate(authority.certificate);
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
@@ -141,7 +141,7 @@ function nameOf(host: string) {
 }
 
 /** All certificates in a PEM text, each with a final newline. */
-export function certificatesIn(text: string): string[] {
+export function splitPemCertificates(text: string): string[] {
   return (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((one) => `${one}\n`);
 }
 

@@ -8,18 +8,18 @@ import { join } from 'node:path';
 import {
   isRevoked,
   lastCommonName,
-  plainSerial,
-  type Revoked,
+  normalizeSerial,
+  type RevokedCertificate,
 } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
 import type { IssuedCertificate } from '../../../contract/cas.ts';
-import { attempt } from '../basics/attempt.ts';
+import { tryOrNull } from '../basics/attempt.ts';
 import { writeDurably } from '../computer/private-files.ts';
-import { issue, type KeyPair, userLeaf } from './certificates.ts';
-import { loadCertificate, loadKey, pairNamesIn, savePair } from './key-files.ts';
-import { endOf, isDue, isPair, isSignedBy } from './validity.ts';
+import { issueCertificate, type KeyPair, userLeafRequest } from './certificates.ts';
+import { loadCertificate, loadKey, pairNamesIn, saveKeyPair } from './key-files.ts';
+import { certificateExpiry, isDueForRenewal, isMatchingKeyPair, isSignedBy } from './validity.ts';
 
-export const OPERATOR = 'operator';
-export const USERS = 'users';
+export const OPERATOR_PAIR_NAME = 'operator';
+export const USERS_FOLDER = 'users';
 const REPLACED = 'replaced';
 
 interface PairPath {
@@ -42,9 +42,10 @@ export async function renewClientFiles(dir: string, { authority, nowUnixMs, all 
   const renewed: string[] = [];
   for (const { folder, name } of await pathsIn(dir)) {
     const certificate = (await loadCertificate([folder], name)) ?? '';
-    const isWhole = isPair({ certificate, key: (await loadKey([folder], name)) ?? '' });
-    if (!all && isWhole && isSignedBy(certificate, authority.certificate) && !isDue(certificate, nowUnixMs)) continue;
-    await replaceClientPair(dir, { folder, name }, await issue(authority, userLeaf(name), nowUnixMs));
+    const isWhole = isMatchingKeyPair({ certificate, key: (await loadKey([folder], name)) ?? '' });
+    if (!all && isWhole && isSignedBy(certificate, authority.certificate) && !isDueForRenewal(certificate, nowUnixMs))
+      continue;
+    await replaceClientPair(dir, { folder, name }, await issueCertificate(authority, userLeafRequest(name), nowUnixMs));
     renewed.push(join(folder, `${name}.pem`));
   }
   return renewed;
@@ -56,7 +57,7 @@ export async function replaceClientPair(dir: string, path: PairPath, pair: KeyPa
     await mkdir(join(dir, REPLACED), { recursive: true, mode: 0o700 });
     await writeDurably(join(dir, REPLACED, `${before.serialNumber}.pem`), before.toString());
   }
-  await savePair(path.folder, path.name, pair);
+  await saveKeyPair(path.folder, path.name, pair);
 }
 
 export interface IssuedClient extends IssuedCertificate {
@@ -67,15 +68,15 @@ export interface IssuedClient extends IssuedCertificate {
 /** The certificates of this folder that the nodes admit now, by name, the newest first. */
 export async function issuedClients(
   dir: string,
-  at: { authorities: readonly string[]; revoked: readonly Revoked[]; nowUnixMs: number },
+  at: { authorities: readonly string[]; revoked: readonly RevokedCertificate[]; nowUnixMs: number },
 ): Promise<IssuedClient[]> {
   const replaced = join(dir, REPLACED);
   const bySerial = new Map<string, IssuedClient>();
   for (const path of [...(await pathsOf(replaced)), ...(await pathsIn(dir))]) {
     const found = await readAt(path);
     if (found === null || isRevoked(at.revoked, found)) continue;
-    const [certificate, serial] = [found.toString(), plainSerial(found.serialNumber)];
-    const [name, untilUnixMs] = [commonNameOf(certificate) ?? '', endOf(certificate)];
+    const [certificate, serial] = [found.toString(), normalizeSerial(found.serialNumber)];
+    const [name, untilUnixMs] = [commonNameOf(certificate) ?? '', certificateExpiry(certificate)];
     if (untilUnixMs > at.nowUnixMs && at.authorities.some((one) => isSignedBy(certificate, one)))
       bySerial.set(serial, { certificate, serial, name, untilUnixMs, isLatest: path.folder !== replaced });
   }
@@ -85,7 +86,7 @@ export async function issuedClients(
 }
 
 /** Deletes the files of revoked certificates, so that nobody hands them out or renews them. */
-export async function dropRevokedFiles(dir: string, revoked: readonly Revoked[]): Promise<void> {
+export async function dropRevokedFiles(dir: string, revoked: readonly RevokedCertificate[]): Promise<void> {
   for (const path of await pathsIn(dir)) {
     const found = await readAt(path);
     if (found === null || !isRevoked(revoked, found)) continue;
@@ -98,7 +99,7 @@ export function commonNameOf(certificate: string): string | null {
 }
 
 async function pathsIn(dir: string): Promise<PairPath[]> {
-  return [{ folder: dir, name: OPERATOR }, ...(await pathsOf(join(dir, USERS)))];
+  return [{ folder: dir, name: OPERATOR_PAIR_NAME }, ...(await pathsOf(join(dir, USERS_FOLDER)))];
 }
 
 async function pathsOf(folder: string): Promise<PairPath[]> {
@@ -108,5 +109,5 @@ async function pathsOf(folder: string): Promise<PairPath[]> {
 /** null: it is missing or damaged. */
 async function readAt({ folder, name }: PairPath): Promise<X509Certificate | null> {
   const text = await loadCertificate([folder], name);
-  return attempt(() => new X509Certificate(text ?? ''));
+  return tryOrNull(() => new X509Certificate(text ?? ''));
 }

@@ -1,17 +1,21 @@
 /** What a change of a cluster's further authorities or revoked certificates means. It changes nothing. */
 import { X509Certificate } from 'node:crypto';
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
-import { isRevoked, plainSerial, REVOKED_AT_MOST } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { CLIENT_CAS_AT_MOST, type Revocation, type TrustChange } from '../../../contract/cas.ts';
+import {
+  isRevoked,
+  normalizeSerial,
+  MAX_REVOKED_CERTIFICATES,
+} from '../../../../cluster-node/shared/contract/cluster/trust.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { MAX_CLIENT_CAS, type Revocation, type TrustChange } from '../../../contract/cas.ts';
 import type { StoredCluster } from '../store/records.ts';
-import { badCa, isIssuedBy, readCertificates, subjectOf } from './ca-files.ts';
-import { commonNameOf, type IssuedClient, OPERATOR } from './client-files.ts';
-import { dayOf } from './issuer.ts';
-import { endOf, fingerprintOf } from './validity.ts';
+import { badCaError, isIssuedBy, readCertificates, certificateSubjectOf } from './ca-files.ts';
+import { commonNameOf, type IssuedClient, OPERATOR_PAIR_NAME } from './client-files.ts';
+import { isoDayOf } from './issuer.ts';
+import { certificateExpiry, certificateFingerprint } from './validity.ts';
 
-export type Trust = NonNullable<StoredCluster['trust']>;
-export const EMPTY_TRUST: Trust = { clientCas: [], revoked: [] };
+export type ClientTrust = NonNullable<StoredCluster['trust']>;
+export const EMPTY_TRUST: ClientTrust = { clientCas: [], revoked: [] };
 
 /** A number of this many hex digits is random, so it needs no issuer to be unique. */
 const RANDOM_SERIAL_DIGITS = 15;
@@ -20,12 +24,12 @@ export interface TrustPlan {
   readonly title: string;
   readonly runs: readonly string[];
   readonly warnings: readonly string[];
-  readonly after: Trust;
+  readonly after: ClientTrust;
 }
 
 export interface TrustFacts {
   readonly cluster: string;
-  readonly before: Trust;
+  readonly before: ClientTrust;
   /** The cluster's own authorities, as PEM. */
   readonly authorities: readonly string[];
   readonly issued: readonly IssuedClient[];
@@ -34,7 +38,7 @@ export interface TrustFacts {
   readonly needsUpgrade?: boolean;
 }
 
-/** A change that was made before is planned again, for the hosts that missed it. Throws FailureError `badCa`. */
+/** A change that was made before is planned again, for the hosts that missed it. Throws FailureError `badCaError`. */
 export async function planTrust(change: TrustChange, facts: TrustFacts): Promise<TrustPlan> {
   switch (change.kind) {
     case 'clientCaAdd':
@@ -48,59 +52,67 @@ export async function planTrust(change: TrustChange, facts: TrustFacts): Promise
   }
 }
 
-/** The authorities in each file that have signed no other in it. Throws FailureError `badCa`. */
+/** The authorities in each file that have signed no other in it. Throws FailureError `badCaError`. */
 export async function clientCasIn(files: readonly string[], nowUnixMs: number): Promise<string[]> {
   const lowest = new Set<string>();
   for (const file of files) {
     const all = await readCertificates([file]);
     const authorities = all.filter((one) => new X509Certificate(one).ca);
     if (authorities.length === 0)
-      throw badCa(`${subjectOf(all[0] ?? '')} is not a CA.`, 'Specify the certificate of the CA that signed it.');
+      throw badCaError(
+        `${certificateSubjectOf(all[0] ?? '')} is not a CA.`,
+        'Specify the certificate of the CA that signed it.',
+      );
     const isAbove = (one: string) =>
-      authorities.some((other) => subjectOf(other) !== subjectOf(one) && isIssuedBy(other, one));
+      authorities.some((other) => certificateSubjectOf(other) !== certificateSubjectOf(one) && isIssuedBy(other, one));
     for (const one of authorities) if (!isAbove(one)) lowest.add(one);
   }
-  const expired = [...lowest].find((one) => endOf(one) <= nowUnixMs);
+  const expired = [...lowest].find((one) => certificateExpiry(one) <= nowUnixMs);
   if (expired !== undefined)
-    throw badCa(`${subjectOf(expired)} expired on ${dayOf(endOf(expired))}.`, 'Specify its current certificate.');
+    throw badCaError(
+      `${certificateSubjectOf(expired)} expired on ${isoDayOf(certificateExpiry(expired))}.`,
+      'Specify its current certificate.',
+    );
   return withinLimit([...lowest]);
 }
 
 function withinLimit(clientCas: string[]): string[] {
-  if (clientCas.length <= CLIENT_CAS_AT_MOST) return clientCas;
-  throw badCa(
-    `The cluster would have ${clientCas.length} client CAs, but the limit is ${CLIENT_CAS_AT_MOST}.`,
+  if (clientCas.length <= MAX_CLIENT_CAS) return clientCas;
+  throw badCaError(
+    `The cluster would have ${clientCas.length} client CAs, but the limit is ${MAX_CLIENT_CAS}.`,
     'Specify only the CAs that sign your client certificates.',
   );
 }
 
 /** For a plan or a preview. */
-export function sayClientCas(clientCas: readonly string[]): string {
-  return `Every client with a certificate from ${listed(clientCas.map(subjectOf), 'or')} can connect. While authentication is off, such a client has full access. Otherwise it acts as the user in its common name, which may be root.`;
+export function describeClientCas(clientCas: readonly string[]): string {
+  return `Every client with a certificate from ${formatList(clientCas.map(certificateSubjectOf), 'or')} can connect. While authentication is off, such a client has full access. Otherwise it acts as the user in its common name, which may be root.`;
 }
 
 function addClientCas(added: readonly string[], { cluster, before }: TrustFacts): TrustPlan {
   return {
     title: `Trust an additional CA for the clients of ${cluster}`,
-    runs: added.map((one) => `Accept client certificates from ${subjectOf(one)} (${fingerprintOf(one)}).`),
-    warnings: [sayClientCas(added)],
+    runs: added.map(
+      (one) => `Accept client certificates from ${certificateSubjectOf(one)} (${certificateFingerprint(one)}).`,
+    ),
+    warnings: [describeClientCas(added)],
     after: { ...before, clientCas: withinLimit([...new Set([...before.clientCas, ...added])]) },
   };
 }
 
 function removeClientCa(given: string, { cluster, before }: TrustFacts): TrustPlan {
   const start = `SHA256:${given.replace(/^SHA256:|:/gi, '').toLowerCase()}`;
-  const [one, ...others] = before.clientCas.filter((each) => fingerprintOf(each).startsWith(start));
+  const [one, ...others] = before.clientCas.filter((each) => certificateFingerprint(each).startsWith(start));
   if (one === undefined || others.length > 0)
-    throw badCa(
+    throw badCaError(
       `${one === undefined ? 'No' : 'More than one'} CA for the clients of ${cluster} has the fingerprint ${given}.`,
       before.clientCas.length === 0
         ? "The cluster has no client CAs. If a removal was interrupted, apply the cluster's plan."
-        : `The cluster has ${listed(before.clientCas.map((each) => `${subjectOf(each)} (${fingerprintOf(each)})`))}.`,
+        : `The cluster has ${formatList(before.clientCas.map((each) => `${certificateSubjectOf(each)} (${certificateFingerprint(each)})`))}.`,
     );
   return {
     title: `Stop trusting a CA for the clients of ${cluster}`,
-    runs: [`Refuse clients with certificates from ${subjectOf(one)}, and close their connections.`],
+    runs: [`Refuse clients with certificates from ${certificateSubjectOf(one)}, and close their connections.`],
     warnings: [],
     after: { ...before, clientCas: before.clientCas.filter((each) => each !== one) },
   };
@@ -109,7 +121,7 @@ function removeClientCa(given: string, { cluster, before }: TrustFacts): TrustPl
 function clientAmong(certificates: readonly string[]): string {
   const [one, ...others] = certificates.filter((each) => !new X509Certificate(each).ca);
   if (one !== undefined && others.length === 0) return one;
-  throw badCa(
+  throw badCaError(
     one === undefined ? 'The file contains a CA certificate.' : 'The file contains several client certificates.',
     'Specify the certificate of one client.',
   );
@@ -121,31 +133,31 @@ function revokeCertificate(certificate: string, facts: TrustFacts): TrustPlan {
   const isOwn = facts.authorities.some((one) => isIssuedBy(certificate, one));
   // The cluster's own authority gives further names only to nodes.
   if (isOwn && (subjectAltName !== undefined || name === CONSOLE_USER))
-    throw badCa(`This is the certificate of a node, ${name}.`, 'To block its key, replace the CA.');
+    throw badCaError(`This is the certificate of a node, ${name}.`, 'To block its key, replace the CA.');
   const isKnown = isOwn || facts.before.clientCas.some((one) => isIssuedBy(certificate, one));
-  const serial = plainSerial(serialNumber);
+  const serial = normalizeSerial(serialNumber);
   const doubt = `This certificate was not signed directly by a CA that ${facts.cluster} trusts. Check that it is the right file.`;
   const revoked = { serial, issuer: serial.length < RANDOM_SERIAL_DIGITS ? issuer : null, name };
   return revoke(revoked, { ...facts, doubts: isKnown ? [] : [doubt] });
 }
 
 function revokeSerial(typed: string, facts: TrustFacts): TrustPlan {
-  const serial = plainSerial(typed.replace(/^serial=/, ''));
+  const serial = normalizeSerial(typed.replace(/^serial=/, ''));
   if (!/^[0-9A-F]{1,64}$/.test(serial))
-    throw badCa(
+    throw badCaError(
       `"${typed}" is not a serial number.`,
       'Specify its hex digits, as `openssl x509 -noout -serial` prints them.',
     );
   const issued = facts.issued.find((one) => one.serial === serial);
   if (issued !== undefined) return revokeCertificate(issued.certificate, facts);
   const { cluster, authorities, before, needsUpgrade } = facts;
-  const hasIt = (one: string) => plainSerial(new X509Certificate(one).serialNumber) === serial;
+  const hasIt = (one: string) => normalizeSerial(new X509Certificate(one).serialNumber) === serial;
   if (authorities.some(hasIt))
-    throw badCa(`This is the serial number of the CA of ${cluster} itself.`, 'To block its key, replace the CA.');
-  const clientCas = before.clientCas.filter(hasIt).map(subjectOf);
+    throw badCaError(`This is the serial number of the CA of ${cluster} itself.`, 'To block its key, replace the CA.');
+  const clientCas = before.clientCas.filter(hasIt).map(certificateSubjectOf);
   const doubts = [
     clientCas.length > 0
-      ? `This is the serial number of the CA ${listed(clientCas)}. All its clients will be refused.`
+      ? `This is the serial number of the CA ${formatList(clientCas)}. All its clients will be refused.`
       : 'This console has not issued a certificate with this serial number, so a typo would go unnoticed. If the number belongs to a CA below a client CA, all clients of that CA will be refused. For a CA above a client CA, remove that client CA instead.',
     'The serial number is refused regardless of which CA issued it.',
     ...(needsUpgrade
@@ -160,14 +172,14 @@ function revoke(
   { cluster, before, issued, nowUnixMs, doubts }: TrustFacts & { doubts: readonly string[] },
 ): TrustPlan {
   const isRepeated = isRevoked(before.revoked, { ...one, serialNumber: one.serial });
-  if (!isRepeated && before.revoked.length >= REVOKED_AT_MOST)
-    throw badCa(
-      `${cluster} has ${REVOKED_AT_MOST} revoked certificates, which is the limit.`,
+  if (!isRepeated && before.revoked.length >= MAX_REVOKED_CERTIFICATES)
+    throw badCaError(
+      `${cluster} has ${MAX_REVOKED_CERTIFICATES} revoked certificates, which is the limit.`,
       'Replace the CA that signed this certificate, or stop trusting that CA.',
     );
   const own = issued.find(({ serial }) => serial === one.serial);
   const siblings = issued.filter(({ name, serial }) => name === one.name && serial !== one.serial);
-  const files = own?.name === OPERATOR ? 'Replace its files with a new certificate' : 'Delete its files';
+  const files = own?.name === OPERATOR_PAIR_NAME ? 'Replace its files with a new certificate' : 'Delete its files';
   return {
     title: `Revoke ${one.name === null ? 'a certificate' : `a certificate of ${one.name}`} in ${cluster}`,
     runs: [
@@ -179,9 +191,9 @@ function revoke(
         ? 'The certificate is already revoked. Hosts that missed the revocation will receive it now.'
         : 'This cannot be undone.',
       ...doubts,
-      ...(own?.name === OPERATOR ? ['Any client without its own user may have a copy of it.'] : []),
+      ...(own?.name === OPERATOR_PAIR_NAME ? ['Any client without its own user may have a copy of it.'] : []),
       ...(siblings.length > 0
-        ? [`${one.name} has other certificates: ${listed(siblings.map(({ serial }) => serial))}.`]
+        ? [`${one.name} has other certificates: ${formatList(siblings.map(({ serial }) => serial))}.`]
         : []),
     ],
     after: isRepeated ? before : { ...before, revoked: [...before.revoked, { ...one, atUnixMs: nowUnixMs }] },

@@ -5,11 +5,11 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeDurably } from '../computer/private-files.ts';
-import { certificateOf, type Issuer, isSameRoot, rootOf } from './issuer.ts';
-import { type KeptCas, parseIssuer } from './kept-cas.ts';
-import { AUTHORITY, loadAuthorities, readText } from './key-files.ts';
+import { certificateOf, type IntermediateIssuer, isSameRoot, rootOf } from './issuer.ts';
+import { type CaStore, parseIssuer } from './kept-cas.ts';
+import { CA_PAIR_NAME, loadAuthorities, readTextIfExists } from './key-files.ts';
 import { ISSUER_FILE, type KeyRotation } from './key-rotation.ts';
-import { isPair } from './validity.ts';
+import { isMatchingKeyPair } from './validity.ts';
 
 const ROOTS_FILE = 'roots.crt';
 
@@ -17,7 +17,7 @@ interface Parts {
   readonly dir: string;
   readonly rotation: KeyRotation;
   /** Searched for a key that the cluster's folder lacks. */
-  readonly cas?: KeptCas | undefined;
+  readonly cas?: CaStore | undefined;
 }
 
 export class ClusterIssuers {
@@ -28,22 +28,22 @@ export class ClusterIssuers {
   }
 
   /** The one that goes with the authority in this folder. null: the authority itself signs. */
-  async of(folder = this.#parts.dir): Promise<Issuer | null> {
+  async of(folder = this.#parts.dir): Promise<IntermediateIssuer | null> {
     const { dir, cas } = this.#parts;
     const path = join(folder, ISSUER_FILE);
-    const text = await readText(path);
+    const text = await readTextIfExists(path);
     if (text === null) return folder === dir ? null : this.of(dir);
     const issuer = parseIssuer(path, text);
     return issuer && { ...issuer, key: issuer.key ?? cas?.keyOf(certificateOf(issuer)) ?? null };
   }
 
   /** The one that signs once a replacement of the authority has ended. */
-  async last(): Promise<Issuer | null> {
+  async last(): Promise<IntermediateIssuer | null> {
     return this.of((await this.#folders()).at(-1));
   }
 
   /** For a cluster that has no keys yet. */
-  begin(issuer: Issuer | null): void {
+  begin(issuer: IntermediateIssuer | null): void {
     const { dir } = this.#parts;
     if (issuer === null) return rmSync(join(dir, ISSUER_FILE), { force: true });
     mkdirSync(dir, { recursive: true, mode: 0o700 });
@@ -51,7 +51,7 @@ export class ClusterIssuers {
   }
 
   /** Puts it in place of those under the same root, and of those for which `isUseless` holds. */
-  async replace(issuer: Issuer | null, isUseless: (present: Issuer) => boolean): Promise<void> {
+  async replace(issuer: IntermediateIssuer | null, isUseless: (present: IntermediateIssuer) => boolean): Promise<void> {
     for (const folder of (await this.#folders()).toReversed()) {
       const present = await this.of(folder);
       if (present === null || !(isSameRoot(present, issuer) || isUseless(present))) continue;
@@ -62,15 +62,18 @@ export class ClusterIssuers {
   /** Takes the chain from the cluster's record. A key that is here stays if it fits. */
   async adopt(chain: readonly string[] | undefined): Promise<void> {
     const keys = [await this.of(), await this.last()].flatMap((one) => one?.key ?? []);
-    const issuer = chain && { chain, key: keys.find((key) => isPair({ certificate: chain[0] ?? '', key })) ?? null };
+    const issuer = chain && {
+      chain,
+      key: keys.find((key) => isMatchingKeyPair({ certificate: chain[0] ?? '', key })) ?? null,
+    };
     const path = join(this.#parts.dir, ISSUER_FILE);
     if (issuer !== undefined || existsSync(path)) await writeDurably(path, JSON.stringify(issuer ?? null));
   }
 
   /** From another console's export. `isFirst`: the cluster is not adopted yet. Otherwise only a key that fits is taken. */
-  async import(issuer: Issuer, { isFirst }: { isFirst: boolean }): Promise<void> {
+  async import(issuer: IntermediateIssuer, { isFirst }: { isFirst: boolean }): Promise<void> {
     const { chain } = (await this.of()) ?? (isFirst ? issuer : { chain: [] });
-    if (!isPair({ certificate: certificateOf({ chain }), key: issuer.key ?? '' })) return;
+    if (!isMatchingKeyPair({ certificate: certificateOf({ chain }), key: issuer.key ?? '' })) return;
     await writeDurably(join(this.#parts.dir, ISSUER_FILE), JSON.stringify({ chain, key: issuer.key }));
   }
 
@@ -84,7 +87,7 @@ export class ClusterIssuers {
   /** The file with which clients verify the nodes. Once it was `roots.crt`, it stays that. */
   get fileForClients(): string {
     const roots = join(this.#parts.dir, ROOTS_FILE);
-    return existsSync(roots) ? roots : join(this.#parts.dir, `${AUTHORITY}.pem`);
+    return existsSync(roots) ? roots : join(this.#parts.dir, `${CA_PAIR_NAME}.pem`);
   }
 
   /** Brings that file up to date. Can be repeated. */
@@ -92,7 +95,7 @@ export class ClusterIssuers {
     const path = join(this.#parts.dir, ROOTS_FILE);
     const folders = await this.#folders();
     const { roots, isOwnToo } = await this.rootsOf(folders);
-    const before = await readText(path);
+    const before = await readTextIfExists(path);
     if (roots.length === 0 && before === null) return;
     const text = [...(isOwnToo ? await loadAuthorities(folders) : []), ...roots].join('');
     if (text !== before) await writeDurably(path, text);

@@ -3,14 +3,14 @@ import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { keepAuthorities } from '../../changes/adoption/adopted-keys.ts';
-import { asFounder, movedTo, type StoredCluster, type StoredMember } from '../store/records.ts';
+import { saveAuthorities } from '../../changes/adoption/adopted-keys.ts';
+import { foundingMemberFields, withNewAddresses, type StoredCluster, type StoredMember } from '../store/records.ts';
 import { CertificateDates, certificateWarnings } from './certificate-dates.ts';
 import { createAuthority } from './certificates.ts';
 import { ClusterKeys } from './cluster-keys.ts';
-import { nextRound, type Wanted } from './next-round.ts';
+import { nextRotationRound, type WantedRotation } from './next-round.ts';
 import type { NodeKeys } from './node-keys.ts';
-import { howHostSeesNew, isSignedBy } from './validity.ts';
+import { validityOnHostClock, isSignedBy } from './validity.ts';
 
 const clusterId = 'c-00000001';
 const member: StoredMember = {
@@ -23,7 +23,7 @@ const member: StoredMember = {
   peerPort: 2380,
   clientPort: 2379,
   dataFolder: null,
-  ...asFounder,
+  ...foundingMemberFields,
 };
 
 describe('the keys of a cluster', () => {
@@ -35,8 +35,8 @@ describe('the keys of a cluster', () => {
     return new ClusterKeys({ clustersDir, clusterId, clock: () => now, stored });
   };
   const inYears = (years: number) => now + years * 365.25 * 86_400_000;
-  const roundAt = async (atUnixMs: number, wanted: Partial<Wanted> = {}) =>
-    nextRound(await open(atUnixMs).condition([member]), { authority: false, finish: false, ...wanted });
+  const roundAt = async (atUnixMs: number, wanted: Partial<WantedRotation> = {}) =>
+    nextRotationRound(await open(atUnixMs).condition([member]), { authority: false, finish: false, ...wanted });
 
   beforeEach(() => {
     clustersDir = mkdtempSync(join(tmpdir(), 'sy-keys-'));
@@ -48,7 +48,7 @@ describe('the keys of a cluster', () => {
     const namesIn = ({ client }: NodeKeys) =>
       new X509Certificate(client.certificate).subjectAltName?.split(', DNS:localhost')[0];
     const plain = await withNames().ofNode(member);
-    const moved = movedTo(member, { address: member.address, clientAddress: 'db1.example' }, true);
+    const moved = withNewAddresses(member, { address: member.address, clientAddress: 'db1.example' }, true);
     const names = ['*.etcd.example', 'fd00::1'];
     const named = await withNames(...names).ofNode(moved);
     expect(namesIn(named)).toBe(
@@ -204,7 +204,7 @@ describe('the keys of a cluster', () => {
     await open().ensure();
     await open().ofNode(member);
     const newer = await createAuthority(clusterId, now - 3_600_000);
-    await keepAuthorities(open(), [textOf(open().access().ca), newer.certificate]);
+    await saveAuthorities(open(), [textOf(open().access().ca), newer.certificate]);
     expect(await open().condition([member])).toMatchObject({ hasKey: false, validAuthority: null });
     const dates = new CertificateDates({ clustersDir });
     expect(dates.keysState(clusterId)).toMatchObject({ authorityKey: 'missing' });
@@ -276,7 +276,7 @@ describe('the keys of a cluster', () => {
   it('are useless on a host whose clock is outside their time', async () => {
     await open().ensure();
     const authority = textOf(open().access().ca);
-    const seenAt = (hostUnixMs: number, nowUnixMs = now) => howHostSeesNew({ hostUnixMs, nowUnixMs, authority });
+    const seenAt = (hostUnixMs: number, nowUnixMs = now) => validityOnHostClock({ hostUnixMs, nowUnixMs, authority });
     const hours = 3_600_000;
     expect([seenAt(now - 23 * hours), seenAt(now - 25 * hours)]).toEqual([null, 'notYetValid']);
     expect([seenAt(inYears(4.9)), seenAt(inYears(4.95))]).toEqual([null, 'expired']);

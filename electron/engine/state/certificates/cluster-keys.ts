@@ -14,30 +14,36 @@ import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/c
 import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
-import { createAuthority, issue, type KeyPair, operatorLeaf, userLeaf } from './certificates.ts';
-import { OPERATOR, renewClientFiles, replaceClientPair, USERS } from './client-files.ts';
+import {
+  createAuthority,
+  issueCertificate,
+  type KeyPair,
+  operatorLeafRequest,
+  userLeafRequest,
+} from './certificates.ts';
+import { OPERATOR_PAIR_NAME, renewClientFiles, replaceClientPair, USERS_FOLDER } from './client-files.ts';
 import { ClusterIssuers } from './cluster-issuers.ts';
-import type { Issuer } from './issuer.ts';
-import type { KeptCas } from './kept-cas.ts';
-import { AUTHORITY, loadAuthorities, loadKey, loadPair, pairNamesIn, savePair } from './key-files.ts';
-import { changeNotes, readNotes } from './key-notes.ts';
-import { canGoBack, KeyRotation, type Rotation } from './key-rotation.ts';
-import { namesInEffect } from './names.ts';
+import type { IntermediateIssuer } from './issuer.ts';
+import type { CaStore } from './kept-cas.ts';
+import { CA_PAIR_NAME, loadAuthorities, loadKey, loadKeyPair, pairNamesIn, saveKeyPair } from './key-files.ts';
+import { updateKeyMetadata, readKeyMetadata } from './key-notes.ts';
+import { canRevertRotation, KeyRotation, type CaRotation } from './key-rotation.ts';
+import { activeTlsSans } from './names.ts';
 import type { KeysCondition } from './next-round.ts';
 import {
   issuedKeys,
   knownKeys,
   type NodeKeys,
   type NodeKeysParts,
-  type Renews,
-  type Standing,
-  standingIn,
-  tellingLeaf,
+  type RenewalPolicy,
+  type ActiveKeyFolders,
+  activeKeyFolders,
+  representativeLeaf,
 } from './node-keys.ts';
-import { isPair, isSignedBy, isValidAt } from './validity.ts';
+import { isMatchingKeyPair, isSignedBy, isValidAt } from './validity.ts';
 
 /** The parts of a cluster's authority that this console has. */
-export interface AuthorityHere {
+export interface LocalAuthority {
   /** Certificates as PEM. Empty: no authority was created or adopted yet. */
   readonly certificates: readonly string[];
   /** null: this console cannot sign certificates. */
@@ -66,7 +72,7 @@ interface ClusterKeysOptions {
   readonly clock: () => number;
   /** The cluster as it is wanted now. */
   readonly stored?: () => Pick<StoredCluster, 'name' | 'lifecycle' | 'settings' | 'lastApplied' | 'trust'> | null;
-  readonly cas?: KeptCas;
+  readonly cas?: CaStore;
 }
 
 export class ClusterKeys {
@@ -89,8 +95,12 @@ export class ClusterKeys {
   /** Creates the authority and the operator's certificate if they are missing. */
   async ensure(): Promise<void> {
     const authority = await this.clientsAuthority();
-    if ((await loadPair([this.dir], OPERATOR)) === null)
-      await savePair(this.dir, OPERATOR, await issue(authority, operatorLeaf(), this.#clock()));
+    if ((await loadKeyPair([this.dir], OPERATOR_PAIR_NAME)) === null)
+      await saveKeyPair(
+        this.dir,
+        OPERATOR_PAIR_NAME,
+        await issueCertificate(authority, operatorLeafRequest(), this.#clock()),
+      );
     await this.issuers.share();
   }
 
@@ -98,7 +108,7 @@ export class ClusterKeys {
    * The node's certificates. Created on first use, and again if they do not fit its names or the trusted authorities.
    * `renews` is only for callers that have checked this computer's clock. Throws FailureError `caCannotSign`.
    */
-  async ofNode(member: StoredMember, renews: Renews = 'none'): Promise<NodeKeys> {
+  async ofNode(member: StoredMember, renews: RenewalPolicy = 'none'): Promise<NodeKeys> {
     const authority = await this.#authority();
     return issuedKeys(await this.#nodeParts(), member, { authority, renews, nowUnixMs: this.#clock() });
   }
@@ -112,7 +122,7 @@ export class ClusterKeys {
   }
 
   /** The intermediate that signs for the nodes in this phase. null: the authority itself does. */
-  async issuer(): Promise<Issuer | null> {
+  async issuer(): Promise<IntermediateIssuer | null> {
     return this.issuers.of((await this.#standing()).authorities[0]);
   }
 
@@ -120,18 +130,18 @@ export class ClusterKeys {
    * The authority on this computer. Creates nothing. During a replacement, both certificates are trusted, and the
    * phase decides which one signs.
    */
-  async authorityHere(): Promise<AuthorityHere> {
+  async authorityHere(): Promise<LocalAuthority> {
     const { authorities } = await this.#standing();
     const certificates = await loadAuthorities([...authorities, this.dir, this.rotation.nextDir]);
-    const pair = pairAmong(certificates, await loadKey(authorities, AUTHORITY));
+    const pair = pairAmong(certificates, await loadKey(authorities, CA_PAIR_NAME));
     if (pair === null || (await this.rotation.current())?.authority) return { certificates, pair, isSuperseded: false };
     return { certificates, pair, isSuperseded: pair.certificate !== (await loadAuthorities([this.dir])).at(-1) };
   }
 
-  /** Signs for clients: a new authority does as soon as the nodes trust it. Throws FailureError `noAuthorityKey`. */
+  /** Signs for clients: a new authority does as soon as the nodes trust it. Throws FailureError `noAuthorityKeyError`. */
   async clientsAuthority(): Promise<KeyPair> {
     const isHandedOut = (await this.rotation.current())?.phase === 'handOut';
-    return (isHandedOut ? await loadPair([this.rotation.nextDir], AUTHORITY) : null) ?? this.#authority();
+    return (isHandedOut ? await loadKeyPair([this.rotation.nextDir], CA_PAIR_NAME) : null) ?? this.#authority();
   }
 
   /** The facts by which a replacement of these members' certificates decides what to do. */
@@ -142,7 +152,7 @@ export class ClusterKeys {
     const trusted = await loadAuthorities([this.dir]);
     const rotation = await this.rotation.current();
     const former = rotation?.authority ? [] : trusted.filter((one) => one !== pair?.certificate);
-    const leaves = await Promise.all(members.map(({ nodeId }) => tellingLeaf(this.dir, nodeId, this.#clock())));
+    const leaves = await Promise.all(members.map(({ nodeId }) => representativeLeaf(this.dir, nodeId, this.#clock())));
     const worksUnder = (authorities: readonly string[]) => (leaf: string | null) =>
       leaf !== null && isValid(leaf) && authorities.some((one) => isValid(one) && isSignedBy(leaf, one));
     const expired = leaves.filter((leaf) => leaf !== null && !worksUnder(trusted)(leaf));
@@ -162,8 +172,8 @@ export class ClusterKeys {
     authority: 'new' | 'own' | null;
     hold: boolean;
     isOrdered?: boolean;
-    issuer?: Issuer | null | undefined;
-  }): Promise<Rotation> {
+    issuer?: IntermediateIssuer | null | undefined;
+  }): Promise<CaRotation> {
     const { authority } = order;
     const pair = authority === 'new' ? await createAuthority(this.#clusterId, this.#clock()) : await this.#authority();
     return this.rotation.begin({ ...order, authority: authority === null ? null : pair });
@@ -177,9 +187,9 @@ export class ClusterKeys {
     const { rotation } = this;
     const begun = await rotation.current();
     if (begun === null) return;
-    const old = pairAmong(await loadAuthorities([this.dir]), await loadKey([this.dir], AUTHORITY));
+    const old = pairAmong(await loadAuthorities([this.dir]), await loadKey([this.dir], CA_PAIR_NAME));
     const isOldValid = old !== null && isValidAt(old.certificate, this.#clock());
-    if (canGoBack(begun, { issued: await pairNamesIn(rotation.nextDir), isOldValid })) {
+    if (canRevertRotation(begun, { issued: await pairNamesIn(rotation.nextDir), isOldValid })) {
       await rotation.stepBack(begun);
       await this.renewClients({ all: false });
       // After a lost key, the authority that was to be the only one is this console's own.
@@ -215,22 +225,22 @@ export class ClusterKeys {
   }
 
   isCopied({ certificate }: KeyPair): boolean {
-    return readNotes(this.dir).copied === certificate;
+    return readKeyMetadata(this.dir).copied === certificate;
   }
 
   /** There is another copy of this authority's key. */
   noteCopied({ certificate }: KeyPair): Promise<void> {
-    return changeNotes(this.dir, { copied: certificate });
+    return updateKeyMetadata(this.dir, { copied: certificate });
   }
 
   /** Exactly these nodes lack their current certificates. */
   noteLeftOut(nodeIds: readonly string[]): Promise<void> {
-    return changeNotes(this.dir, { leftOut: [...nodeIds] });
+    return updateKeyMetadata(this.dir, { leftOut: [...nodeIds] });
   }
 
   /** These nodes have their current certificates. */
   noteInstalled(nodeIds: readonly string[]): Promise<void> {
-    return this.noteLeftOut(readNotes(this.dir).leftOut.filter((nodeId) => !nodeIds.includes(nodeId)));
+    return this.noteLeftOut(readKeyMetadata(this.dir).leftOut.filter((nodeId) => !nodeIds.includes(nodeId)));
   }
 
   access(): AccessFiles {
@@ -240,16 +250,16 @@ export class ClusterKeys {
   /** An adopted cluster may lack the authority's key here. For a new cluster, it will be created. */
   async refuseWithoutKey(cluster: string): Promise<void> {
     const { certificates, pair } = await this.authorityHere();
-    if (pair === null && certificates.length > 0) throw noAuthorityKey(cluster);
+    if (pair === null && certificates.length > 0) throw noAuthorityKeyError(cluster);
   }
 
-  /** The files for clients. Throws FailureError `noAuthorityKey`, `rotationUnderWay`. */
+  /** The files for clients. Throws FailureError `noAuthorityKeyError`, `rotationUnderWay`. */
   async handOut(cluster: string): Promise<AccessFiles> {
     await this.refuseWithoutKey(cluster);
     const { certificates } = await this.authorityHere();
     await this.issuers.share();
     // After a lost key, the first ones are issued when the nodes trust the new authority.
-    if (certificates.length < 2 || (await loadPair([this.dir], OPERATOR)) !== null) return this.access();
+    if (certificates.length < 2 || (await loadKeyPair([this.dir], OPERATOR_PAIR_NAME)) !== null) return this.access();
     throw new FailureError({
       kind: 'rotationUnderWay',
       message: `The new CA of ${cluster} is not installed yet, so there are no files for clients. Clients keep working with their current files.`,
@@ -260,18 +270,22 @@ export class ClusterKeys {
 
   /**
    * The console's certificate, which has root's rights. It is issued for each use and never stored, so nobody hands it
-   * to a client by mistake. Throws FailureError `noAuthorityKey`.
+   * to a client by mistake. Throws FailureError `noAuthorityKeyError`.
    */
   async consoleTls(): Promise<ConsoleTls> {
     const ca = await readFile(this.access().ca, 'utf8');
-    const { certificate, key } = await issue(await this.#authority(), userLeaf(CONSOLE_USER), this.#clock());
+    const { certificate, key } = await issueCertificate(
+      await this.#authority(),
+      userLeafRequest(CONSOLE_USER),
+      this.#clock(),
+    );
     return { ca, cert: certificate, key };
   }
 
-  /** Issues a new certificate for a user, in place of the user's last one. Throws FailureError `noAuthorityKey`. */
+  /** Issues a new certificate for a user, in place of the user's last one. Throws FailureError `noAuthorityKeyError`. */
   async issueFor(user: string): Promise<AccessFiles> {
-    const folder = this.#file(USERS);
-    const pair = await issue(await this.clientsAuthority(), userLeaf(user), this.#clock());
+    const folder = this.#file(USERS_FOLDER);
+    const pair = await issueCertificate(await this.clientsAuthority(), userLeafRequest(user), this.#clock());
     await replaceClientPair(this.dir, { folder, name: user }, pair);
     return { ...this.access(), cert: join(folder, `${user}.pem`), key: join(folder, `${user}.key`) };
   }
@@ -287,30 +301,30 @@ export class ClusterKeys {
   /** Creates an authority only if there is none at all. An adopted cluster has one, whose key may be missing here. */
   async #authority(): Promise<KeyPair> {
     const { certificates, pair } = await this.authorityHere();
-    if (pair === null && certificates.length > 0) throw noAuthorityKey(this.#clusterId);
-    return pair ?? savePair(this.dir, AUTHORITY, await createAuthority(this.#clusterId, this.#clock()));
+    if (pair === null && certificates.length > 0) throw noAuthorityKeyError(this.#clusterId);
+    return pair ?? saveKeyPair(this.dir, CA_PAIR_NAME, await createAuthority(this.#clusterId, this.#clock()));
   }
 
   async #nodeParts(): Promise<NodeKeysParts> {
     const { dir, issuers } = this;
     const cluster = this.#stored();
-    return { dir, issuers, cluster, tlsSans: cluster ? namesInEffect(cluster) : [], standing: await this.#standing() };
+    return { dir, issuers, cluster, tlsSans: cluster ? activeTlsSans(cluster) : [], standing: await this.#standing() };
   }
 
-  async #standing(): Promise<Standing> {
+  async #standing(): Promise<ActiveKeyFolders> {
     const { dir, rotation } = this;
-    const standing = standingIn(await rotation.current(), { dir, next: rotation.nextDir });
+    const standing = activeKeyFolders(await rotation.current(), { dir, next: rotation.nextDir });
     // The authority's certificate leaves `next/` during the last phase.
     return (await loadAuthorities(standing.trusted)).length > 0 ? standing : { ...standing, trusted: [dir] };
   }
 }
 
 function pairAmong(certificates: readonly string[], key: string | null): KeyPair | null {
-  return certificates.map((certificate) => ({ certificate, key: key ?? '' })).find(isPair) ?? null;
+  return certificates.map((certificate) => ({ certificate, key: key ?? '' })).find(isMatchingKeyPair) ?? null;
 }
 
 /** The failure of everything that needs the authority's key if this console does not have it. */
-export function noAuthorityKey(cluster: string): FailureError {
+export function noAuthorityKeyError(cluster: string): FailureError {
   return new FailureError({
     kind: 'noAuthorityKey',
     message: `This console does not have the CA key of ${cluster} (ca.key), for example because the cluster was adopted without it. The console can monitor, read, back up and destroy the cluster, restart and stop nodes, and transfer leadership. It cannot change what the nodes run, add nodes or grant access to clients.`,

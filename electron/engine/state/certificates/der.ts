@@ -1,15 +1,15 @@
 /** Takes DER apart and keeps the exact bytes, which libraries for certificates hide. */
 
-export const TAG = { integer: 2, octets: 4, oid: 6, sequence: 0x30 } as const;
+export const DER_TAG = { integer: 2, octets: 4, oid: 6, sequence: 0x30 } as const;
 
-export interface Der {
+export interface DerValue {
   readonly tag: number;
   readonly content: Buffer;
 }
 
 /** The values that follow each other in these bytes. Throws RangeError if they are not DER. */
-export function valuesIn(bytes: Buffer): Der[] {
-  const values: Der[] = [];
+export function parseDerValues(bytes: Buffer): DerValue[] {
+  const values: DerValue[] = [];
   for (let at = 0; at < bytes.length; ) {
     const first = bytes.readUInt8(at + 1);
     const isLong = first >= 0x80;
@@ -24,13 +24,13 @@ export function valuesIn(bytes: Buffer): Der[] {
 }
 
 /** An absent value has none. Throws RangeError. */
-export function partsOf(value: Der | undefined): Der[] {
-  return value === undefined ? [] : valuesIn(value.content);
+export function derChildren(value: DerValue | undefined): DerValue[] {
+  return value === undefined ? [] : parseDerValues(value.content);
 }
 
 /** Such as "2.5.29.30". Empty: the value is no object identifier. */
-export function oidOf(value: Der | undefined): string {
-  if (value?.tag !== TAG.oid) return '';
+export function oidOf(value: DerValue | undefined): string {
+  if (value?.tag !== DER_TAG.oid) return '';
   const numbers: number[] = [];
   let number = 0;
   for (const byte of value.content) {
@@ -45,6 +45,6 @@ export function oidOf(value: Der | undefined): string {
 }
 
 /** Without a sign. undefined: the value is absent. */
-export function numberOf(value: Der | undefined): number | undefined {
+export function derInteger(value: DerValue | undefined): number | undefined {
   return value?.content.reduce((sum, byte) => sum * 256 + byte, 0);
 }

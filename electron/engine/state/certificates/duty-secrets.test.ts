@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import type { StoredCluster } from '../store/records.ts';
-import { dutiesOf, keepSecrets } from './duty-secrets.ts';
+import { loadDuties, saveDutySecrets } from './duty-secrets.ts';
 
 const fileFor = (host: string): DutiesFile => ({
   duties: { revision: 1, proxy: { url: `http://${host}.test`, user: 'ops', except: [] } },
@@ -18,12 +18,12 @@ function crash(): never {
 it('gives each server its own secret, whichever duties the store has after crashes', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'synod-duty-secrets-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
-  const read = (host: string) => dutiesOf(dir, { duties: fileFor(host).duties } as StoredCluster);
-  await keepSecrets(dir, fileFor('a'), () => {});
-  for (const host of ['b', 'c']) await expect(keepSecrets(dir, fileFor(host), crash)).rejects.toThrow('crash');
+  const read = (host: string) => loadDuties(dir, { duties: fileFor(host).duties } as StoredCluster);
+  await saveDutySecrets(dir, fileFor('a'), () => {});
+  for (const host of ['b', 'c']) await expect(saveDutySecrets(dir, fileFor(host), crash)).rejects.toThrow('crash');
   for (const host of ['a', 'b', 'c']) expect(await read(host)).toEqual(fileFor(host));
 
-  await keepSecrets(dir, fileFor('d'), () => {});
+  await saveDutySecrets(dir, fileFor('d'), () => {});
   expect(await read('d')).toEqual(fileFor('d'));
   expect(readdirSync(dir)).toEqual(['secrets.json']);
 });

@@ -3,31 +3,31 @@ import { hash } from 'node:crypto';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
-  type Duties,
+  type NodeDuties,
   type DutiesFile,
-  dutiesText,
+  serializeDuties,
   secretsSchema,
 } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { jsonAs } from '../basics/attempt.ts';
+import { parseJsonAs } from '../basics/attempt.ts';
 import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredCluster } from '../store/records.ts';
-import { readText } from './key-files.ts';
+import { readTextIfExists } from './key-files.ts';
 
 const FILE = 'secrets.json';
 const PENDING = 'secrets-for-';
 
 /** Holds the secrets of exactly these duties while they are being stored. */
-function pendingPath(dir: string, duties: Duties): string {
-  return join(dir, `${PENDING}${hash('sha256', dutiesText({ duties, secrets: {} })).slice(0, 16)}.json`);
+function pendingPath(dir: string, duties: NodeDuties): string {
+  return join(dir, `${PENDING}${hash('sha256', serializeDuties({ duties, secrets: {} })).slice(0, 16)}.json`);
 }
 
 /** `dir`: the folder of the cluster's keys. null: it has no duties. Throws FailureError `storeCorrupt`. */
-export async function dutiesOf(dir: string, { duties, name }: StoredCluster): Promise<DutiesFile | null> {
+export async function loadDuties(dir: string, { duties, name }: StoredCluster): Promise<DutiesFile | null> {
   if (duties === undefined) return null;
   const path = join(dir, FILE);
-  const text = (await readText(pendingPath(dir, duties))) ?? (await readText(path));
-  const secrets = jsonAs(secretsSchema, text ?? '{}');
+  const text = (await readTextIfExists(pendingPath(dir, duties))) ?? (await readTextIfExists(path));
+  const secrets = parseJsonAs(secretsSchema, text ?? '{}');
   if (secrets !== null) return { duties, secrets };
   // The failure has no cause, because the parser's message may quote a secret.
   throw new FailureError({
@@ -39,7 +39,7 @@ export async function dutiesOf(dir: string, { duties, name }: StoredCluster): Pr
 }
 
 /** Wherever this is interrupted, the stored duties have their own secrets, so none goes to another server. */
-export async function keepSecrets(
+export async function saveDutySecrets(
   dir: string,
   { duties, secrets }: DutiesFile,
   storeDuties: () => void,

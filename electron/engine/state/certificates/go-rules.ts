@@ -4,8 +4,8 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { badCa, subjectOf } from './ca-files.ts';
-import { type Der, numberOf, oidOf, partsOf, TAG, valuesIn } from './der.ts';
+import { badCaError, certificateSubjectOf } from './ca-files.ts';
+import { type DerValue, derInteger, oidOf, derChildren, DER_TAG, parseDerValues } from './der.ts';
 
 const EXTENSIONS = {
   '2.5.29.15': 'keyUsage',
@@ -24,7 +24,7 @@ const SINCE_GO_1_24 = new Set<ExtensionName>(['policyMappings', 'policyConstrain
 
 /** The tags of the kinds of names that Go knows. */
 const NAME = { mail: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 };
-const isKnownName = ({ tag }: Der) => Object.values(NAME).includes(tag);
+const isKnownName = ({ tag }: DerValue) => Object.values(NAME).includes(tag);
 
 const KEY = { rsa: '1.2.840.113549.1.1.1', ec: '1.2.840.10045.2.1', ed25519: '1.3.101.112' };
 /** P-224, P-256, P-384 and P-521. */
@@ -48,27 +48,27 @@ const STRINGS: Readonly<Record<number, RegExp>> = {
 
 function parse(pem: string) {
   const certificate = new X509Certificate(pem);
-  const fields = partsOf(partsOf(valuesIn(certificate.raw)[0])[0]);
+  const fields = derChildren(derChildren(parseDerValues(certificate.raw)[0])[0]);
   const hasVersion = fields[0]?.tag === 0xa0;
   const [serial, signature, issuer, , subject, key, ...rest] = fields.slice(Number(hasVersion));
-  const extensions = partsOf(explicit(rest, 3))
-    .map(partsOf)
+  const extensions = derChildren(explicit(rest, 3))
+    .map(derChildren)
     .map((parts) => {
       const oid = oidOf(parts[0]);
       const name = Object.entries(EXTENSIONS).find(([known]) => known === oid)?.[1];
-      return { oid, name, isCritical: parts.length === 3 && numberOf(parts[1]) !== 0, value: parts.at(-1) };
+      return { oid, name, isCritical: parts.length === 3 && derInteger(parts[1]) !== 0, value: parts.at(-1) };
     });
   /** The items of an extension that is a sequence. */
   const extension = (wanted: ExtensionName) => {
     const found = extensions.find(({ name }) => name === wanted);
-    return found && { isCritical: found.isCritical, items: partsOf(partsOf(found.value)[0]) };
+    return found && { isCritical: found.isCritical, items: derChildren(derChildren(found.value)[0]) };
   };
   return { certificate, hasVersion, serial, signature, issuer, subject, key, extensions, extension };
 }
 
 /** The value of the optional field `[number]`. */
-function explicit(fields: readonly Der[], number: number): Der | undefined {
-  return partsOf(fields.find(({ tag }) => tag === 0xa0 + number))[0];
+function explicit(fields: readonly DerValue[], number: number): DerValue | undefined {
+  return derChildren(fields.find(({ tag }) => tag === 0xa0 + number))[0];
 }
 
 type Parsed = ReturnType<typeof parse>;
@@ -84,13 +84,13 @@ type Finding = { readonly fault: string; readonly instead: string } | null;
 
 const rules = [criticalExtensions, nameConstraints, keyKind, signatureKind, names, rights, policies, form];
 
-/** `chain`: from the intermediate up to the root. Throws FailureError `badCa`. */
-export function refuseWhatGoRefuses(chain: readonly string[]): void {
+/** `chain`: from the intermediate up to the root. Throws FailureError `badCaError`. */
+export function checkGoCompatibility(chain: readonly string[]): void {
   for (const [at, certificate] of chain.entries()) {
     const finding = findingAt(chain, at);
     if (finding === null) continue;
-    throw badCa(
-      `Go clients, such as etcdctl and kube-apiserver, would refuse the nodes: ${subjectOf(certificate)} ${finding.fault}.`,
+    throw badCaError(
+      `Go clients, such as etcdctl and kube-apiserver, would refuse the nodes: ${certificateSubjectOf(certificate)} ${finding.fault}.`,
       `Have that certificate reissued ${finding.instead}. Then import the new chain.`,
     );
   }
@@ -120,7 +120,7 @@ function criticalExtensions({ extensions, extension }: Link): Finding {
 function nameConstraints({ extension }: Link): Finding {
   const found = extension('nameConstraints');
   if (found === undefined) return null;
-  const constraints = found.items.flatMap(partsOf).flatMap((subtree) => partsOf(subtree)[0] ?? []);
+  const constraints = found.items.flatMap(derChildren).flatMap((subtree) => derChildren(subtree)[0] ?? []);
   if (found.isCritical && !constraints.every(isKnownName))
     return {
       fault: 'has a critical name constraint of a kind that Go cannot process, such as directoryName or otherName',
@@ -133,7 +133,7 @@ function nameConstraints({ extension }: Link): Finding {
   };
 }
 
-function isWellFormed({ tag, content }: Der): boolean {
+function isWellFormed({ tag, content }: DerValue): boolean {
   if (tag === NAME.ip) {
     const mask = Array.from(content.subarray(content.length / 2), (byte) => byte.toString(2).padStart(8, '0'));
     return [8, 32].includes(content.length) && /^1*0*$/.test(mask.join(''));
@@ -144,8 +144,8 @@ function isWellFormed({ tag, content }: Der): boolean {
 }
 
 function keyKind({ key, certificate }: Link): Finding {
-  const [algorithm, bits] = partsOf(key);
-  const [kind, parameters] = partsOf(algorithm);
+  const [algorithm, bits] = derChildren(key);
+  const [kind, parameters] = derChildren(algorithm);
   const { modulusLength = 0, publicExponent = 0n } = certificate.publicKey.asymmetricKeyDetails ?? {};
   const isUncompressed = bits?.content[1] === 4;
   const isUsable = {
@@ -161,7 +161,7 @@ function keyKind({ key, certificate }: Link): Finding {
 }
 
 function signatureKind({ signature, isRoot }: Link): Finding {
-  const [algorithm, parameters] = partsOf(signature);
+  const [algorithm, parameters] = derChildren(signature);
   const oid = oidOf(algorithm);
   // Nobody checks a root's own signature.
   if (isRoot || SIGNATURE.test(oid) || oid === KEY.ed25519) return null;
@@ -170,9 +170,9 @@ function signatureKind({ signature, isRoot }: Link): Finding {
       fault: `is signed with an algorithm that Go does not accept (${oid})`,
       instead: 'with Ed25519, or with RSA or ECDSA and SHA-256, SHA-384 or SHA-512',
     };
-  const [hash, mask, salt] = [0, 1, 2].map((number) => explicit(partsOf(parameters), number));
-  const [hashOid = '', maskOid] = [hash, partsOf(mask)[1]].map((one) => oidOf(partsOf(one)[0]));
-  if (hashOid === maskOid && HASH_BYTES.get(hashOid) === (numberOf(salt) ?? 20)) return null;
+  const [hash, mask, salt] = [0, 1, 2].map((number) => explicit(derChildren(parameters), number));
+  const [hashOid = '', maskOid] = [hash, derChildren(mask)[1]].map((one) => oidOf(derChildren(one)[0]));
+  if (hashOid === maskOid && HASH_BYTES.get(hashOid) === (derInteger(salt) ?? 20)) return null;
   return {
     fault: 'is signed with RSA-PSS parameters that Go does not accept',
     instead: 'with one of SHA-256, SHA-384 and SHA-512, and a salt as long as the hash',
@@ -180,9 +180,9 @@ function signatureKind({ signature, isRoot }: Link): Finding {
 }
 
 function names({ subject, below }: Link): Finding {
-  const values = partsOf(subject)
-    .flatMap(partsOf)
-    .flatMap((attribute) => partsOf(attribute)[1] ?? []);
+  const values = derChildren(subject)
+    .flatMap(derChildren)
+    .flatMap((attribute) => derChildren(attribute)[1] ?? []);
   if (!values.every(({ tag, content }) => STRINGS[tag]?.test(content.toString('latin1'))))
     return { fault: 'has a name in an encoding that Go cannot parse', instead: 'with its name in UTF8String' };
   const asIssuer = below.at(-1)?.issuer;
@@ -197,7 +197,7 @@ function rights({ extension, hasVersion, below }: Link): Finding {
   const basic = extension('basicConstraints');
   if (basic === undefined && hasVersion) return { fault: 'has no basicConstraints', instead: 'with CA:TRUE' };
   // Unlike OpenSSL, Go also counts the certificate with which an authority has signed its own next key.
-  if (below.length > (numberOf(basic?.items.find(({ tag }) => tag === TAG.integer)) ?? Infinity))
+  if (below.length > (derInteger(basic?.items.find(({ tag }) => tag === DER_TAG.integer)) ?? Infinity))
     return { fault: 'allows too few CAs below it', instead: `with a path length of ${below.length}` };
   const usages = extension('extendedKeyUsage')?.items.map(oidOf) ?? FOR_SERVERS;
   if (usages.some((usage) => FOR_SERVERS.includes(usage))) return null;
@@ -206,7 +206,7 @@ function rights({ extension, hasVersion, below }: Link): Finding {
 
 /** The nodes' certificates name no policy. */
 function policies({ extension, below, isRoot }: Link): Finding {
-  const requiredAfter = numberOf(extension('policyConstraints')?.items.find(({ tag }) => tag === 0x80)) ?? Infinity;
+  const requiredAfter = derInteger(extension('policyConstraints')?.items.find(({ tag }) => tag === 0x80)) ?? Infinity;
   if (isRoot || requiredAfter > below.length + 1) return null;
   return {
     fault: 'requires a certificate policy, which Go checks since 1.24',
@@ -220,11 +220,13 @@ function form({ serial, extensions, extension }: Link): Finding {
       fault: 'has a negative serial number, which Go refuses since 1.23',
       instead: 'with a positive serial number',
     };
-  const named = extension('certificatePolicies')?.items.map((policy) => partsOf(policy)[0]?.content.toString('hex'));
+  const named = extension('certificatePolicies')?.items.map((policy) =>
+    derChildren(policy)[0]?.content.toString('hex'),
+  );
   if ([extensions.map(({ oid }) => oid), named ?? []].some((all) => new Set(all).size < all.length))
     return { fault: 'has a duplicate extension or policy', instead: 'without duplicates' };
   const points = extension('crlDistributionPoints')?.items ?? [];
-  if (points.some((point) => explicit(partsOf(point), 0)?.tag === 0xa1))
+  if (points.some((point) => explicit(derChildren(point), 0)?.tag === 0xa1))
     return {
       fault: 'has a CRL distribution point with a relative name',
       instead: 'with a full name for the distribution point',

@@ -7,32 +7,38 @@ import { isIP } from 'node:net';
 import { duplexPair } from 'node:stream';
 import tls from 'node:tls';
 import * as z from 'zod';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { IntermediateView } from '../../../contract/cas.ts';
 import { FailureError } from '../failures/failure.ts';
-import { badCa, isIssuedBy, oneLine, subjectOf } from './ca-files.ts';
-import { certificatesIn, issue, type KeyPair, type LeafRequest, signingAlgorithmOf } from './certificates.ts';
-import { refuseWhatGoRefuses } from './go-rules.ts';
-import { endOf, fingerprintOf, isPair, isValidAt } from './validity.ts';
+import { badCaError, isIssuedBy, oneLineName, certificateSubjectOf } from './ca-files.ts';
+import {
+  splitPemCertificates,
+  issueCertificate,
+  type KeyPair,
+  type LeafRequest,
+  signingAlgorithmOf,
+} from './certificates.ts';
+import { checkGoCompatibility } from './go-rules.ts';
+import { certificateExpiry, certificateFingerprint, isMatchingKeyPair, isValidAt } from './validity.ts';
 
-export const issuerSchema = z.object({
+export const intermediateIssuerSchema = z.object({
   /** As PEM, from the intermediate up to the root. */
   chain: z.array(z.string()),
   /** PKCS #8 as PEM. null: it is on another console. */
   key: z.string().nullable(),
 });
-export type Issuer = z.infer<typeof issuerSchema>;
+export type IntermediateIssuer = z.infer<typeof intermediateIssuerSchema>;
 
-type Chain = Pick<Issuer, 'chain'>;
+type Chain = Pick<IntermediateIssuer, 'chain'>;
 
 export const certificateOf = ({ chain }: Chain): string => chain[0] ?? '';
 export const rootOf = ({ chain }: Chain): string => chain.at(-1) ?? '';
-export const endOfChain = ({ chain }: Chain): number => Math.min(...chain.map(endOf));
-export const dayOf = (unixMs: number): string => new Date(unixMs).toISOString().slice(0, 10);
+export const chainExpiry = ({ chain }: Chain): number => Math.min(...chain.map(certificateExpiry));
+export const isoDayOf = (unixMs: number): string => new Date(unixMs).toISOString().slice(0, 10);
 
 /** True for a node's certificate that comes with the chain of an intermediate. */
 export function hasChain(certificate: string): boolean {
-  return certificatesIn(certificate).length > 1;
+  return splitPemCertificates(certificate).length > 1;
 }
 
 /** True if clients that trust the root of one accept what the other signs. null is the cluster's own authority. */
@@ -40,41 +46,44 @@ export function isSameRoot(one: Chain | null, other: Chain | null): boolean {
   return one === null || other === null ? one === other : isIssuedBy(rootOf(one), rootOf(other));
 }
 
-export function viewOf(issuer: Chain): IntermediateView {
+export function issuerViewOf(issuer: Chain): IntermediateView {
   const certificate = certificateOf(issuer);
   return {
-    subject: subjectOf(certificate),
-    fingerprint: fingerprintOf(certificate),
-    untilUnixMs: endOfChain(issuer),
-    root: subjectOf(rootOf(issuer)),
+    subject: certificateSubjectOf(certificate),
+    fingerprint: certificateFingerprint(certificate),
+    untilUnixMs: chainExpiry(issuer),
+    root: certificateSubjectOf(rootOf(issuer)),
   };
 }
 
-/** Finds the key's certificate and those above it, and tries them out. Throws FailureError `badCa`. */
-export async function issuerAmong(
+/** Finds the key's certificate and those above it, and tries them out. Throws FailureError `badCaError`. */
+export async function findIssuer(
   certificates: readonly string[],
   { key, nowUnixMs }: { key: string; nowUnixMs: number },
-): Promise<Issuer> {
+): Promise<IntermediateIssuer> {
   // A renewed or cross-signed authority has several certificates.
   const rank = (one: string) => 2 * Number(isValidAt(one, nowUnixMs)) + Number(isIssuedBy(one, one));
-  const best = certificates.toSorted((a, b) => rank(b) - rank(a) || endOf(b) - endOf(a));
-  const own = best.find((certificate) => isPair({ certificate, key }));
+  const best = certificates.toSorted((a, b) => rank(b) - rank(a) || certificateExpiry(b) - certificateExpiry(a));
+  const own = best.find((certificate) => isMatchingKeyPair({ certificate, key }));
   if (own === undefined)
-    throw badCa('None of the certificates matches the key.', 'Specify the certificate that was signed for this key.');
+    throw badCaError(
+      'None of the certificates matches the key.',
+      'Specify the certificate that was signed for this key.',
+    );
   if (!new X509Certificate(own).ca)
-    throw badCa(
-      `${subjectOf(own)} is not allowed to sign certificates.`,
+    throw badCaError(
+      `${certificateSubjectOf(own)} is not allowed to sign certificates.`,
       'Have it signed as a subordinate CA, with CA:TRUE and the key usage keyCertSign.',
     );
   if (signingAlgorithmOf(createPrivateKey(key)) === null)
-    throw badCa('Synod cannot sign with this kind of key.', 'Use RSA, Ed25519, or EC with P-256, P-384 or P-521.');
+    throw badCaError('Synod cannot sign with this kind of key.', 'Use RSA, Ed25519, or EC with P-256, P-384 or P-521.');
   const chain = [own];
   for (let last = own; !isIssuedBy(last, last); chain.push(last)) {
     const below = last;
     const above = best.find((one) => !chain.includes(one) && isIssuedBy(below, one));
     if (above === undefined)
-      throw badCa(
-        `The certificate of ${oneLine(new X509Certificate(last).issuer)}, which signed ${subjectOf(last)}, is missing.`,
+      throw badCaError(
+        `The certificate of ${oneLineName(new X509Certificate(last).issuer)}, which signed ${certificateSubjectOf(last)}, is missing.`,
         'Specify all certificates up to the root.',
       );
     last = above;
@@ -82,38 +91,45 @@ export async function issuerAmong(
   const invalid = chain.find((one) => !isValidAt(one, nowUnixMs));
   if (invalid !== undefined) {
     const { validFromDate, validToDate } = new X509Certificate(invalid);
-    throw badCa(
-      `${subjectOf(invalid)} is valid only from ${validFromDate.toISOString()} to ${validToDate.toISOString()}.`,
+    throw badCaError(
+      `${certificateSubjectOf(invalid)} is valid only from ${validFromDate.toISOString()} to ${validToDate.toISOString()}.`,
       "Check this computer's clock, or have the certificate signed again.",
     );
   }
   // Before the trial, because Node's TLS crashes on a curve that Go refuses too, such as brainpool.
-  refuseWhatGoRefuses(chain);
+  checkGoCompatibility(chain);
   const refusal = await whyClientsRefuse({ chain, key }, []);
   if (refusal === null) return { chain, key };
-  throw badCa(
-    `Clients would refuse the certificates that ${subjectOf(own)} signs: ${refusal}.`,
+  throw badCaError(
+    `Clients would refuse the certificates that ${certificateSubjectOf(own)} signs: ${refusal}.`,
     'Have it signed again, as a CA that may issue certificates for TLS servers.',
   );
 }
 
 /** A certificate with its chain, which ends no later than any certificate in it. */
-export async function issueUnder(issuer: Issuer, leaf: LeafRequest, nowUnixMs: number): Promise<KeyPair> {
+export async function issueUnderIntermediate(
+  issuer: IntermediateIssuer,
+  leaf: LeafRequest,
+  nowUnixMs: number,
+): Promise<KeyPair> {
   const authority = { certificate: certificateOf(issuer), key: issuer.key ?? '' };
-  const pair = await issue(authority, { ...leaf, untilUnixMs: endOfChain(issuer) }, nowUnixMs);
+  const pair = await issueCertificate(authority, { ...leaf, untilUnixMs: chainExpiry(issuer) }, nowUnixMs);
   return { ...pair, certificate: [pair.certificate, ...issuer.chain].join('') };
 }
 
 /** Why it cannot sign for these host names and addresses now. null: it can. */
 export async function whyCannotSign(
-  issuer: Issuer,
+  issuer: IntermediateIssuer,
   { hosts, cluster, nowUnixMs }: { hosts: readonly string[]; cluster?: string | undefined; nowUnixMs: number },
 ): Promise<FailureError | null> {
-  const named = `The intermediate ${subjectOf(certificateOf(issuer))}`;
+  const named = `The intermediate ${certificateSubjectOf(certificateOf(issuer))}`;
   const failure = (message: string, nextStep: string) =>
     new FailureError({ kind: 'caCannotSign', message, nextStep, remedies: [{ kind: 'importCa' }, ...useIt(cluster)] });
-  if (endOfChain(issuer) <= nowUnixMs)
-    return failure(`${named} expired on ${dayOf(endOfChain(issuer))}.`, 'Import a new intermediate and install it.');
+  if (chainExpiry(issuer) <= nowUnixMs)
+    return failure(
+      `${named} expired on ${isoDayOf(chainExpiry(issuer))}.`,
+      'Import a new intermediate and install it.',
+    );
   if (issuer.key === null)
     return failure(
       `${named} signs the certificates that the nodes present to clients, but its key is not on this console.`,
@@ -124,7 +140,7 @@ export async function whyCannotSign(
   const refused: string[] = [];
   for (const host of hosts) if ((await whyClientsRefuse(issuer, [host])) !== null) refused.push(host);
   return failure(
-    `${named} is not allowed to sign for ${listed(refused)}: ${refusal}.`,
+    `${named} is not allowed to sign for ${formatList(refused)}: ${refusal}.`,
     process.versions['electron'] !== undefined && refused.some((host) => isIP(host))
       ? 'The desktop application cannot verify constraints on IP addresses. Use host names, or close the application and use the command line.'
       : 'Use names and addresses within its name constraints, or import an intermediate that permits these names and addresses.',
@@ -139,10 +155,10 @@ function useIt(cluster: string | undefined) {
  * Lets TLS judge a trial certificate in a handshake in memory, as a client would that has only the root. That covers name
  * constraints, path lengths, purposes and weak keys. TLS knows only the real clock. null: it is accepted.
  */
-async function whyClientsRefuse(issuer: Issuer, hosts: readonly string[]): Promise<string | null> {
+async function whyClientsRefuse(issuer: IntermediateIssuer, hosts: readonly string[]): Promise<string | null> {
   // A common name that looks like a host's would be judged by the name constraints.
   const leaf = { commonName: 'a trial', hosts, uris: [], usages: ['server'] } as const;
-  const { certificate: cert, key } = await issueUnder(issuer, leaf, Date.now());
+  const { certificate: cert, key } = await issueUnderIntermediate(issuer, leaf, Date.now());
   const [near, far] = duplexPair();
   return new Promise<string | null>((resolve, reject) => {
     const server = new tls.TLSSocket(far, { isServer: true, secureContext: tls.createSecureContext({ cert, key }) });

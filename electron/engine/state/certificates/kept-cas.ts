@@ -7,17 +7,23 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { CaImport, CaRequest, KeptCa } from '../../../contract/cas.ts';
+import type { CaImport, CaRequest, StoredCa } from '../../../contract/cas.ts';
 import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
-import { badCa, readWithKeys } from './ca-files.ts';
+import { badCaError, readCertificatesAndKeys } from './ca-files.ts';
 import { loadX509, signingKeysOf } from './certificates.ts';
-import { certificateOf, type Issuer, issuerAmong, issuerSchema, viewOf } from './issuer.ts';
-import { isPair } from './validity.ts';
+import {
+  certificateOf,
+  type IntermediateIssuer,
+  findIssuer,
+  intermediateIssuerSchema,
+  issuerViewOf,
+} from './issuer.ts';
+import { isMatchingKeyPair } from './validity.ts';
 
 const RSA_BITS = 3072;
 
-export class KeptCas {
+export class CaStore {
   readonly #dir: string;
   readonly #clock: () => number;
 
@@ -26,12 +32,12 @@ export class KeptCas {
     this.#clock = options.clock;
   }
 
-  list(): KeptCa[] {
-    return this.#all().map(([name, kept]) => ({ name, signed: kept.chain.length === 0 ? null : viewOf(kept) }));
+  list(): StoredCa[] {
+    return this.#all().map(([name, kept]) => ({ name, signed: kept.chain.length === 0 ? null : issuerViewOf(kept) }));
   }
 
   /** Throws FailureError `notFound`. */
-  get(name: string): Issuer {
+  get(name: string): IntermediateIssuer {
     const kept = this.#all().find(([one]) => one === name)?.[1];
     if (kept !== undefined && kept.chain.length > 0) return kept;
     throw new FailureError({
@@ -50,10 +56,10 @@ export class KeptCas {
   }
 
   keyOf(certificate: string): string | null {
-    return this.#all().find(([, { key }]) => isPair({ certificate, key: key ?? '' }))?.[1].key ?? null;
+    return this.#all().find(([, { key }]) => isMatchingKeyPair({ certificate, key: key ?? '' }))?.[1].key ?? null;
   }
 
-  /** Returns the request as PEM. Throws FailureError `badCa`. */
+  /** Returns the request as PEM. Throws FailureError `badCaError`. */
   async request({ name, subject, keyType }: CaRequest): Promise<string> {
     const x509 = await loadX509();
     const parts = namePartsOf(subject ?? `CN=Synod ${name}`);
@@ -74,23 +80,23 @@ export class KeptCas {
     return `${request.toString('pem').trim()}\n`;
   }
 
-  /** A name keeps its key, and takes a new certificate for it. Throws FailureError `badCa`, `wrongPassphrase`. */
-  async add({ name, files, passphrase }: CaImport): Promise<KeptCa> {
-    const { certificates, keys } = await readWithKeys(files, passphrase);
+  /** A name keeps its key, and takes a new certificate for it. Throws FailureError `badCaError`, `wrongPassphrase`. */
+  async add({ name, files, passphrase }: CaImport): Promise<StoredCa> {
+    const { certificates, keys } = await readCertificatesAndKeys(files, passphrase);
     const before = this.#read(name)?.key;
     const [given, ...others] = keys;
     if (others.some((one) => given && !isSameKey(one, given)))
-      throw badCa('The files contain several keys.', "Specify only the intermediate's key.");
+      throw badCaError('The files contain several keys.', "Specify only the intermediate's key.");
     if (before && given && !isSameKey(given, createPrivateKey(before))) throw taken(name, 'another key');
     const key = before ?? (given && pemOf(given));
     if (key === undefined)
-      throw badCa(
+      throw badCaError(
         `The files contain no key, and this console has not created a signing request for ${name}.`,
         "Specify the intermediate's key too, or use the name of the request.",
       );
-    const issuer = await issuerAmong(certificates, { key, nowUnixMs: this.#clock() });
+    const issuer = await findIssuer(certificates, { key, nowUnixMs: this.#clock() });
     await this.#write(name, issuer);
-    return { name, signed: viewOf(issuer) };
+    return { name, signed: issuerViewOf(issuer) };
   }
 
   /** Throws FailureError `notFound`. */
@@ -103,36 +109,36 @@ export class KeptCas {
     return join(this.#dir, `${name}.json`);
   }
 
-  #all(): [name: string, kept: Issuer][] {
+  #all(): [name: string, kept: IntermediateIssuer][] {
     const files = existsSync(this.#dir) ? readdirSync(this.#dir).sort() : [];
-    return files.flatMap((file): [string, Issuer][] => {
+    return files.flatMap((file): [string, IntermediateIssuer][] => {
       const name = file.slice(0, -'.json'.length);
       const kept = file.endsWith('.json') ? this.#read(name) : null;
       return kept === null ? [] : [[name, kept]];
     });
   }
 
-  #read(name: string): Issuer | null {
+  #read(name: string): IntermediateIssuer | null {
     return existsSync(this.#path(name)) ? parseIssuer(this.#path(name), readFileSync(this.#path(name), 'utf8')) : null;
   }
 
-  async #write(name: string, issuer: Issuer): Promise<void> {
+  async #write(name: string, issuer: IntermediateIssuer): Promise<void> {
     await mkdir(this.#dir, { recursive: true, mode: 0o700 });
     await writeDurably(this.#path(name), `${JSON.stringify(issuer)}\n`);
   }
 }
 
-/** Throws FailureError `badCa`, without the parser's words, which may quote the key. */
-export function parseIssuer(path: string, text: string): Issuer | null {
+/** Throws FailureError `badCaError`, without the parser's words, which may quote the key. */
+export function parseIssuer(path: string, text: string): IntermediateIssuer | null {
   try {
-    return issuerSchema.nullable().parse(JSON.parse(text));
+    return intermediateIssuerSchema.nullable().parse(JSON.parse(text));
   } catch {
-    throw badCa(`${path} is damaged.`, 'Restore it from a copy of the state directory, or delete it.');
+    throw badCaError(`${path} is damaged.`, 'Restore it from a copy of the state directory, or delete it.');
   }
 }
 
 function taken(name: string, what: string): FailureError {
-  return badCa(
+  return badCaError(
     `This console already has ${name}, with ${what}.`,
     'Choose another name, or remove the existing intermediate first.',
   );
@@ -161,7 +167,7 @@ function namePartsOf(subject: string): Record<string, string[]>[] {
   return parts.map((part) => {
     const [, field = '', value = ''] = /^\s*(\w+)\s*=\s*(\S.*?)\s*$/.exec(part) ?? [];
     if (FIELDS.includes(field.toUpperCase())) return { [field.toUpperCase()]: [value] };
-    throw badCa(
+    throw badCaError(
       `"${part}" is not a valid part of a subject.`,
       `Use the form "O=Example, CN=Orders CA", with the fields ${FIELDS.join(', ')}.`,
     );

@@ -6,17 +6,17 @@
 
 import { mkdir, readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { decodeText } from '../../../contract/text-file.ts';
 import { syncFolder, writeDurably } from '../computer/private-files.ts';
-import { certificatesIn, type KeyPair } from './certificates.ts';
+import { splitPemCertificates, type KeyPair } from './certificates.ts';
 
-export const AUTHORITY = 'ca';
+export const CA_PAIR_NAME = 'ca';
 
 /** The certificates in `ca.pem` of these folders, each once. */
 export async function loadAuthorities(folders: readonly string[]): Promise<string[]> {
-  const texts = await Promise.all(folders.map((folder) => loadCertificate([folder], AUTHORITY)));
-  return [...new Set(texts.flatMap((text) => certificatesIn(text ?? '')))];
+  const texts = await Promise.all(folders.map((folder) => loadCertificate([folder], CA_PAIR_NAME)));
+  return [...new Set(texts.flatMap((text) => splitPemCertificates(text ?? '')))];
 }
 
 /** Names of the certificates in a folder, which may be missing. */
@@ -26,11 +26,11 @@ export async function pairNamesIn(folder: string): Promise<string[]> {
 }
 
 /** Reads each of the two files from the first folder that has it. null: no folder has the certificate. */
-export async function loadPair(folders: readonly string[], name: string): Promise<KeyPair | null> {
+export async function loadKeyPair(folders: readonly string[], name: string): Promise<KeyPair | null> {
   const certificate = await readFirst(folders, `${name}.pem`);
   if (certificate === null) return null;
   const key = await readFirst(folders, `${name}.key`);
-  if (key === null) throw new Error(`${name}.key is missing next to ${name}.pem in ${listed(folders)}`);
+  if (key === null) throw new Error(`${name}.key is missing next to ${name}.pem in ${formatList(folders)}`);
   return { certificate, key };
 }
 
@@ -43,7 +43,7 @@ export function loadKey(folders: readonly string[], name: string): Promise<strin
   return readFirst(folders, `${name}.key`);
 }
 
-export async function savePair(folder: string, name: string, pair: KeyPair): Promise<KeyPair> {
+export async function saveKeyPair(folder: string, name: string, pair: KeyPair): Promise<KeyPair> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   await writeDurably(join(folder, `${name}.key`), pair.key);
   await writeDurably(join(folder, `${name}.pem`), pair.certificate);
@@ -51,7 +51,7 @@ export async function savePair(folder: string, name: string, pair: KeyPair): Pro
 }
 
 /** Moves all pairs to `to`, and replaces pairs with the same name. Can be repeated after an interruption. */
-export async function movePairs(from: string, to: string): Promise<void> {
+export async function moveKeyPairs(from: string, to: string): Promise<void> {
   const names = (await readdir(from).catch(noneOf)).filter((file) => /\.(key|pem)$/.test(file));
   const keysFirst = names.toSorted((a, b) => Number(b.endsWith('.key')) - Number(a.endsWith('.key')));
   for (const file of keysFirst) await rename(join(from, file), join(to, file));
@@ -59,7 +59,7 @@ export async function movePairs(from: string, to: string): Promise<void> {
 }
 
 /** null: the file does not exist. */
-export function readText(path: string): Promise<string | null> {
+export function readTextIfExists(path: string): Promise<string | null> {
   return readFile(path).then(decodeText, (error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return null;
     throw error;
@@ -68,7 +68,7 @@ export function readText(path: string): Promise<string | null> {
 
 async function readFirst(folders: readonly string[], file: string): Promise<string | null> {
   for (const folder of folders) {
-    const text = await readText(join(folder, file));
+    const text = await readTextIfExists(join(folder, file));
     if (text !== null) return text;
   }
   return null;

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { attempt } from '../basics/attempt.ts';
+import { tryOrNull } from '../basics/attempt.ts';
 import { writeDurably } from '../computer/private-files.ts';
 
 const notesSchema = z.object({
@@ -11,15 +11,17 @@ const notesSchema = z.object({
   /** Ids of the nodes that the last replacement of certificates had to leave out. */
   leftOut: z.array(z.string()).default([]),
 });
-export type KeyNotes = z.infer<typeof notesSchema>;
+export type KeyMetadata = z.infer<typeof notesSchema>;
 
 /** A missing or damaged file has no notes. */
-export function readNotes(dir: string): KeyNotes {
-  return attempt(() => notesSchema.parse(JSON.parse(readFileSync(join(dir, 'notes.json'), 'utf8')))) ?? { leftOut: [] };
+export function readKeyMetadata(dir: string): KeyMetadata {
+  return (
+    tryOrNull(() => notesSchema.parse(JSON.parse(readFileSync(join(dir, 'notes.json'), 'utf8')))) ?? { leftOut: [] }
+  );
 }
 
-export async function changeNotes(dir: string, change: Partial<KeyNotes>): Promise<void> {
-  const before = readNotes(dir);
+export async function updateKeyMetadata(dir: string, change: Partial<KeyMetadata>): Promise<void> {
+  const before = readKeyMetadata(dir);
   const text = JSON.stringify({ ...before, ...change });
   if (text !== JSON.stringify(before)) await writeDurably(join(dir, 'notes.json'), `${text}\n`);
 }

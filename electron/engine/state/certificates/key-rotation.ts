@@ -17,13 +17,20 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { syncFolder, writeDurably } from '../computer/private-files.ts';
 import type { KeyPair } from './certificates.ts';
-import type { Issuer } from './issuer.ts';
-import { AUTHORITY, loadAuthorities, movePairs, pairNamesIn, readText, savePair } from './key-files.ts';
+import type { IntermediateIssuer } from './issuer.ts';
+import {
+  CA_PAIR_NAME,
+  loadAuthorities,
+  moveKeyPairs,
+  pairNamesIn,
+  readTextIfExists,
+  saveKeyPair,
+} from './key-files.ts';
 
 export const rotationPhaseSchema = z.enum(['trustBoth', 'handOut', 'renew', 'forgetOld', 'settle']);
 export type RotationPhase = z.infer<typeof rotationPhaseSchema>;
 
-export const rotationSchema = z.object({
+export const caRotationSchema = z.object({
   formatVersion: z.literal(1),
   /** Also replace the authority. */
   authority: z.boolean(),
@@ -34,7 +41,7 @@ export const rotationSchema = z.object({
   phase: rotationPhaseSchema,
   startedAtUnixMs: z.number(),
 });
-export type Rotation = z.infer<typeof rotationSchema>;
+export type CaRotation = z.infer<typeof caRotationSchema>;
 
 export const ROTATION_FILE = 'rotation.json';
 export const ISSUER_FILE = 'issuer.json';
@@ -44,8 +51,8 @@ const NODE_LEAF = /^(n-[a-z0-9]{8})-(peer|client)$/;
  * Whether the old authority can stay: it is valid, and no node can show a certificate of the new one. `issued`: the
  * names of the files in `next/`.
  */
-export function canGoBack(
-  { authority, phase }: Rotation,
+export function canRevertRotation(
+  { authority, phase }: CaRotation,
   at: { issued: readonly string[]; isOldValid: boolean },
 ): boolean {
   const isShown = phase === 'forgetOld' || phase === 'settle' || at.issued.some((name) => name.startsWith('n-'));
@@ -57,7 +64,7 @@ interface Beginning {
   /** The only one afterwards. null: it stays. */
   readonly authority: KeyPair | null;
   /** The intermediate that goes with that authority. null: none. Missing: the present one. */
-  readonly issuer?: Issuer | null | undefined;
+  readonly issuer?: IntermediateIssuer | null | undefined;
   readonly hold?: boolean;
 }
 
@@ -80,15 +87,15 @@ export class KeyRotation {
   }
 
   /** null: no replacement is running. */
-  async current(): Promise<Rotation | null> {
-    const text = await readText(this.#statePath);
-    return text === null ? null : rotationSchema.parse(JSON.parse(text));
+  async current(): Promise<CaRotation | null> {
+    const text = await readTextIfExists(this.#statePath);
+    return text === null ? null : caRotationSchema.parse(JSON.parse(text));
   }
 
   /** Starts a replacement, in place of any that was begun. */
-  async begin({ authority, issuer, hold = false, isOrdered }: Beginning): Promise<Rotation> {
+  async begin({ authority, issuer, hold = false, isOrdered }: Beginning): Promise<CaRotation> {
     await this.abandon();
-    if (authority !== null) await savePair(this.nextDir, AUTHORITY, authority);
+    if (authority !== null) await saveKeyPair(this.nextDir, CA_PAIR_NAME, authority);
     if (authority !== null && issuer !== undefined)
       await writeDurably(join(this.nextDir, ISSUER_FILE), JSON.stringify(issuer));
     await syncFolder(this.#dir);
@@ -104,7 +111,7 @@ export class KeyRotation {
   }
 
   /** Enters the next phase. */
-  advance(rotation: Rotation): Promise<Rotation> {
+  advance(rotation: CaRotation): Promise<CaRotation> {
     const phases: readonly RotationPhase[] = rotation.authority ? rotationPhaseSchema.options : ['renew', 'settle'];
     const phase = phases[phases.indexOf(rotation.phase) + 1];
     if (phase === undefined) throw new RangeError(`nothing follows ${rotation.phase}`);
@@ -112,32 +119,32 @@ export class KeyRotation {
   }
 
   /** Returns to the phase in which the old authority still signs for everybody. */
-  async stepBack(rotation: Rotation): Promise<void> {
+  async stepBack(rotation: CaRotation): Promise<void> {
     await this.#enter({ ...rotation, phase: 'trustBoth' });
   }
 
   /** Goes to the last phase, whatever the hosts have. */
-  async skipToEnd(rotation: Rotation): Promise<void> {
+  async skipToEnd(rotation: CaRotation): Promise<void> {
     await this.#enter({ ...rotation, phase: 'settle' });
   }
 
-  async #enter(rotation: Rotation): Promise<Rotation> {
+  async #enter(rotation: CaRotation): Promise<CaRotation> {
     await writeDurably(this.#statePath, `${JSON.stringify(rotation, null, 2)}\n`);
     return rotation;
   }
 
   /** Adds the new authority to the clients' `ca.pem`. Can be repeated. */
-  async share({ authority, phase }: Rotation): Promise<void> {
+  async share({ authority, phase }: CaRotation): Promise<void> {
     if (!authority || phase === 'settle') return;
     const all = await loadAuthorities([this.#dir, this.nextDir]);
-    await writeDurably(join(this.#dir, `${AUTHORITY}.pem`), all.join(''));
+    await writeDurably(join(this.#dir, `${CA_PAIR_NAME}.pem`), all.join(''));
   }
 
   /** The end of the last phase: the new certificates replace the old ones. Those of other nodes than these are deleted. */
   async settle(nodeIds: readonly string[]): Promise<void> {
     const issuer = join(this.nextDir, ISSUER_FILE);
-    if ((await readText(issuer)) !== null) await rename(issuer, join(this.#dir, ISSUER_FILE));
-    await movePairs(this.nextDir, this.#dir);
+    if ((await readTextIfExists(issuer)) !== null) await rename(issuer, join(this.#dir, ISSUER_FILE));
+    await moveKeyPairs(this.nextDir, this.#dir);
     for (const name of await pairNamesIn(this.#dir)) {
       const nodeId = NODE_LEAF.exec(name)?.[1];
       if (nodeId === undefined || nodeIds.includes(nodeId)) continue;

@@ -5,14 +5,17 @@ import {
   type NodeAddresses,
 } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
-import { clientApiLeaf, isIssuedFor, type LeafRequest, peerLeaf } from './certificates.ts';
+import { clientApiLeafRequest, isIssuedFor, type LeafRequest, peerLeafRequest } from './certificates.ts';
 
 /** `tlsSans`: the cluster's further names. */
-export function leavesOf(member: StoredMember, tlsSans: readonly string[]): Record<'peer' | 'client', LeafRequest> {
+export function leafRequestsOf(
+  member: StoredMember,
+  tlsSans: readonly string[],
+): Record<'peer' | 'client', LeafRequest> {
   const { nodeId, address } = member;
   return {
-    peer: peerLeaf(nodeId, address),
-    client: clientApiLeaf(nodeId, ...namesForClients(member, tlsSans)),
+    peer: peerLeafRequest(nodeId, address),
+    client: clientApiLeafRequest(nodeId, ...namesForClients(member, tlsSans)),
   };
 }
 
@@ -25,7 +28,7 @@ export function namesForClients(
 }
 
 /** The further names to issue with. Other ones that are configured wait until an apply begins. */
-export function namesInEffect(
+export function activeTlsSans(
   cluster: Pick<StoredCluster, 'lifecycle' | 'settings' | 'lastApplied'>,
 ): readonly string[] {
   const applied = cluster.lifecycle === 'provisioned' ? cluster.lastApplied : undefined;
@@ -36,7 +39,7 @@ export function namesInEffect(
 const LOCAL = /^(DNS:|IP Address:)?(localhost|127\.0\.0\.1|::1|0:0:0:0:0:0:0:1)$/;
 
 /** For a certificate of an intermediate, which has local names only if they were asked for. */
-export function hasExactly(certificate: string, hosts: readonly string[]): boolean {
+export function hasExactHostNames(certificate: string, hosts: readonly string[]): boolean {
   const names = new X509Certificate(certificate).subjectAltName?.split(', ') ?? [];
   const has = (host: string) => names.includes(`DNS:${host}`) || isIssuedFor(certificate, host);
   return hosts.every(has) && names.length <= hosts.length;

@@ -1,5 +1,5 @@
 /** Decides what a replacement of certificates does next, from the state of the keys and what was asked for. */
-import type { Rotation } from './key-rotation.ts';
+import type { CaRotation } from './key-rotation.ts';
 
 export interface KeysCondition {
   /** This console has the key of the newest authority, or of the one that it is replacing itself. */
@@ -7,7 +7,7 @@ export interface KeysCondition {
   /** The certificate of the authority that signs, if this console has its key and it is valid now. */
   readonly validAuthority: string | null;
   /** A replacement that was interrupted or paused. null also if the authority that it brings is not valid now. */
-  readonly rotation: Rotation | null;
+  readonly rotation: CaRotation | null;
   /**
    * Other authorities that the nodes trust, whose keys are not here. `shown`: nodes still show their valid
    * certificates, so clients that know only such an authority work.
@@ -17,7 +17,7 @@ export interface KeysCondition {
   readonly isExpired: boolean;
 }
 
-export interface Wanted {
+export interface WantedRotation {
   readonly authority: boolean;
   readonly finish: boolean;
 }
@@ -29,9 +29,12 @@ export interface Wanted {
  * - `dropFormer`: all stages with the present one, after which no other is trusted.
  * - `keepFormer`: the nodes get the list of authorities and keep their certificates.
  */
-export type Round = 'continue' | 'renew' | 'newAuthority' | 'dropFormer' | 'keepFormer';
+export type RotationRound = 'continue' | 'renew' | 'newAuthority' | 'dropFormer' | 'keepFormer';
 
-export function nextRound({ validAuthority, rotation, former, isExpired }: KeysCondition, wanted: Wanted): Round {
+export function nextRotationRound(
+  { validAuthority, rotation, former, isExpired }: KeysCondition,
+  wanted: WantedRotation,
+): RotationRound {
   if (rotation?.authority) return 'continue';
   if (validAuthority === null) return 'newAuthority';
   if (former === 'expired' || (former !== 'none' && wanted.finish)) return 'dropFormer';

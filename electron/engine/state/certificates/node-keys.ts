@@ -1,13 +1,13 @@
 /** Which certificates a node has in each phase of a replacement, and who signs them. */
 import type { NodeTrust } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
-import { certificatesIn, issue, type KeyPair } from './certificates.ts';
+import { splitPemCertificates, issueCertificate, type KeyPair } from './certificates.ts';
 import type { ClusterIssuers } from './cluster-issuers.ts';
-import { hasChain, issueUnder, whyCannotSign } from './issuer.ts';
-import { loadAuthorities, loadCertificate, loadKey, savePair } from './key-files.ts';
-import type { Rotation } from './key-rotation.ts';
-import { hasExactly, hasNamesOf, leavesOf, namesForClients } from './names.ts';
-import { isDue, isPair, isSignedBy, isValidAt } from './validity.ts';
+import { hasChain, issueUnderIntermediate, whyCannotSign } from './issuer.ts';
+import { loadAuthorities, loadCertificate, loadKey, saveKeyPair } from './key-files.ts';
+import type { CaRotation } from './key-rotation.ts';
+import { hasExactHostNames, hasNamesOf, leafRequestsOf, namesForClients } from './names.ts';
+import { isDueForRenewal, isMatchingKeyPair, isSignedBy, isValidAt } from './validity.ts';
 
 export interface NodeKeys {
   /** Authorities that the node trusts: one certificate, or several while the authority is being replaced. */
@@ -19,10 +19,10 @@ export interface NodeKeys {
 }
 
 /** Which of a node's certificates are issued again: those that are not valid now, or also those that end soon. */
-export type Renews = 'none' | 'invalid' | 'due';
+export type RenewalPolicy = 'none' | 'invalid' | 'due';
 
 /** Which folders are used in the current phase. */
-export interface Standing {
+export interface ActiveKeyFolders {
   /** Searched for the nodes' certificates, in this order. New ones are written to the first. */
   readonly leaves: readonly string[];
   /** Searched for the key that signs. */
@@ -31,7 +31,10 @@ export interface Standing {
   readonly trusted: readonly string[];
 }
 
-export function standingIn(rotation: Rotation | null, { dir, next }: { dir: string; next: string }): Standing {
+export function activeKeyFolders(
+  rotation: CaRotation | null,
+  { dir, next }: { dir: string; next: string },
+): ActiveKeyFolders {
   const trusted = rotation?.authority ? [dir, next] : [dir];
   switch (rotation?.phase) {
     case undefined:
@@ -49,63 +52,65 @@ export function standingIn(rotation: Rotation | null, { dir, next }: { dir: stri
 
 export interface NodeKeysParts {
   readonly dir: string;
-  readonly standing: Standing;
+  readonly standing: ActiveKeyFolders;
   readonly issuers: ClusterIssuers;
   readonly tlsSans: readonly string[];
   /** null: it is not stored yet. */
   readonly cluster: Pick<StoredCluster, 'name' | 'trust'> | null;
 }
 
-export interface Issuing {
+export interface IssueOptions {
   readonly authority: KeyPair;
-  readonly renews: Renews;
+  readonly renews: RenewalPolicy;
   readonly nowUnixMs: number;
 }
 
 /** null: one of its certificates is missing or does not fit. */
 export async function knownKeys(parts: NodeKeysParts, member: StoredMember): Promise<NodeKeys | null> {
-  const { found, common } = await lookAt(parts, member);
+  const { found, common } = await inspect(parts, member);
   const [peer, client] = await Promise.all([found('peer'), found('client')]);
   return peer && client && { ...common, peer, client };
 }
 
 /** Issues what is missing, does not fit or is to be renewed. Throws FailureError `caCannotSign`. */
-export async function issuedKeys(parts: NodeKeysParts, member: StoredMember, issuing: Issuing): Promise<NodeKeys> {
+export async function issuedKeys(parts: NodeKeysParts, member: StoredMember, issuing: IssueOptions): Promise<NodeKeys> {
   const { dir, standing, issuers, tlsSans, cluster } = parts;
   const { authority, renews, nowUnixMs } = issuing;
-  const { found, common, wanted } = await lookAt(parts, member);
+  const { found, common, wanted } = await inspect(parts, member);
   const stays = ({ certificate }: KeyPair) =>
-    renews === 'due' ? !isDue(certificate, nowUnixMs) : renews === 'none' || isValidAt(certificate, nowUnixMs);
+    renews === 'due'
+      ? !isDueForRenewal(certificate, nowUnixMs)
+      : renews === 'none' || isValidAt(certificate, nowUnixMs);
   const leaf = async (use: Use, issueNew: () => Promise<KeyPair>) => {
     const present = await found(use);
     if (present !== null && stays(present)) return present;
-    return savePair(standing.leaves[0] ?? dir, `${member.nodeId}-${use}`, await issueNew());
+    return saveKeyPair(standing.leaves[0] ?? dir, `${member.nodeId}-${use}`, await issueNew());
   };
   const forClients = async () => {
     const issuer = await issuers.of(standing.authorities[0]);
-    if (issuer === null) return issue(authority, wanted.client, nowUnixMs);
+    if (issuer === null) return issueCertificate(authority, wanted.client, nowUnixMs);
     const hosts = namesForClients(member, tlsSans);
     const failure = await whyCannotSign(issuer, { hosts, cluster: cluster?.name, nowUnixMs });
-    if (failure === null) return issueUnder(issuer, { ...wanted.client, hosts }, nowUnixMs);
+    if (failure === null) return issueUnderIntermediate(issuer, { ...wanted.client, hosts }, nowUnixMs);
     // It does not depend on the cluster's own authority, so it need not hold up a replacement of that.
     const before = await found('client', [dir]);
     if (before === null) throw failure;
     return before;
   };
   const client = await leaf('client', forClients);
-  return { ...common, client, peer: await leaf('peer', () => issue(authority, wanted.peer, nowUnixMs)) };
+  return { ...common, client, peer: await leaf('peer', () => issueCertificate(authority, wanted.peer, nowUnixMs)) };
 }
 
 type Use = 'peer' | 'client';
 
-async function lookAt({ standing, issuers, tlsSans, cluster }: NodeKeysParts, member: StoredMember) {
+async function inspect({ standing, issuers, tlsSans, cluster }: NodeKeysParts, member: StoredMember) {
   const trusted = await loadAuthorities(standing.trusted);
   const { roots, isOwnToo } = await issuers.rootsOf(standing.trusted);
   const signers = { peer: trusted, client: isOwnToo ? [...trusted, ...roots] : roots };
-  const wanted = leavesOf(member, tlsSans);
+  const wanted = leafRequestsOf(member, tlsSans);
   const hasNames = (use: Use) => (certificate: string) =>
     hasChain(certificate)
-      ? hasExactly(certificate, namesForClients(member, tlsSans))
+      ? hasExactHostNames(certificate, namesForClients(member, tlsSans))
       : hasNamesOf(certificate, wanted[use]);
   const found = (use: Use, folders = standing.leaves) =>
     fittingLeaf(folders, `${member.nodeId}-${use}`, { hasNames: hasNames(use), signers: signers[use] });
@@ -125,8 +130,8 @@ async function fittingLeaf(
   { hasNames, signers }: { hasNames: (certificate: string) => boolean; signers: readonly string[] },
 ): Promise<KeyPair | null> {
   const pair = { certificate: (await loadCertificate(folders, name)) ?? '', key: (await loadKey(folders, name)) ?? '' };
-  if (!isPair(pair) || !hasNames(pair.certificate)) return null;
-  const top = certificatesIn(pair.certificate).at(-1) ?? '';
+  if (!isMatchingKeyPair(pair) || !hasNames(pair.certificate)) return null;
+  const top = splitPemCertificates(pair.certificate).at(-1) ?? '';
   return signers.some((signer) => isSignedBy(top, signer)) ? pair : null;
 }
 
@@ -134,7 +139,7 @@ async function fittingLeaf(
  * The certificate that tells whether a node works, and under which of the cluster's authorities. That is the one for
  * clients, unless it is a valid one of an intermediate.
  */
-export async function tellingLeaf(dir: string, nodeId: string, nowUnixMs: number): Promise<string | null> {
+export async function representativeLeaf(dir: string, nodeId: string, nowUnixMs: number): Promise<string | null> {
   const client = await loadCertificate([dir], `${nodeId}-client`);
   const isSilent = client !== null && hasChain(client) && isValidAt(client, nowUnixMs);
   return isSilent ? loadCertificate([dir], `${nodeId}-peer`) : client;

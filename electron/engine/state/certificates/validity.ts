@@ -1,21 +1,23 @@
 /** Questions about certificates in PEM form: who signed them, and when they can be used. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
-import { attempt } from '../basics/attempt.ts';
+import { tryOrNull } from '../basics/attempt.ts';
 import { type KeyPair, leafValidity } from './certificates.ts';
 
 /** In milliseconds since 1970. */
-export function endOf(certificate: string): number {
+export function certificateExpiry(certificate: string): number {
   return new X509Certificate(certificate).validToDate.getTime();
 }
 
 export function isValidAt(certificate: string, unixMs: number): boolean {
-  return new X509Certificate(certificate).validFromDate.getTime() <= unixMs && unixMs < endOf(certificate);
+  return new X509Certificate(certificate).validFromDate.getTime() <= unixMs && unixMs < certificateExpiry(certificate);
 }
 
 /** True if it is not valid now, or ends soon. */
-export function isDue(certificate: string, nowUnixMs: number): boolean {
-  return !isValidAt(certificate, nowUnixMs) || endOf(certificate) - nowUnixMs < RENEW_CERTIFICATES_BEFORE_MS;
+export function isDueForRenewal(certificate: string, nowUnixMs: number): boolean {
+  return (
+    !isValidAt(certificate, nowUnixMs) || certificateExpiry(certificate) - nowUnixMs < RENEW_CERTIFICATES_BEFORE_MS
+  );
 }
 
 export function isSignedBy(certificate: string, authority: string): boolean {
@@ -23,11 +25,11 @@ export function isSignedBy(certificate: string, authority: string): boolean {
 }
 
 /** False if the key belongs to another certificate, or if one of them is damaged. */
-export function isPair({ certificate, key }: KeyPair): boolean {
-  return attempt(() => new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))) ?? false;
+export function isMatchingKeyPair({ certificate, key }: KeyPair): boolean {
+  return tryOrNull(() => new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))) ?? false;
 }
 
-export interface Clocks {
+export interface ValidityClocks {
   readonly hostUnixMs: number;
   /** On this computer, which dates the certificates. */
   readonly nowUnixMs: number;
@@ -36,15 +38,19 @@ export interface Clocks {
 }
 
 /** How a host would see certificates that are issued now. null: as good ones. */
-export function howHostSeesNew({ hostUnixMs, nowUnixMs, authority }: Clocks): 'notYetValid' | 'expired' | null {
+export function validityOnHostClock({
+  hostUnixMs,
+  nowUnixMs,
+  authority,
+}: ValidityClocks): 'notYetValid' | 'expired' | null {
   const { notBefore, notAfter } = leafValidity(nowUnixMs);
   if (hostUnixMs < notBefore.getTime()) return 'notYetValid';
   if (hostUnixMs > notAfter.getTime() - RENEW_CERTIFICATES_BEFORE_MS) return 'expired';
   if (authority === null || isValidAt(authority, hostUnixMs)) return null;
-  return hostUnixMs < endOf(authority) ? 'notYetValid' : 'expired';
+  return hostUnixMs < certificateExpiry(authority) ? 'notYetValid' : 'expired';
 }
 
 /** Fingerprint of a certificate: "SHA256:" and hex digits. */
-export function fingerprintOf(certificate: string): string {
+export function certificateFingerprint(certificate: string): string {
   return `SHA256:${new X509Certificate(certificate).fingerprint256.replaceAll(':', '').toLowerCase()}`;
 }

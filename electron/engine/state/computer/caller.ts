@@ -5,7 +5,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import * as z from 'zod';
 
-export const callerSchema = z.object({
+export const engineCallerSchema = z.object({
   /** A console sees the questions of all callers, a command only its own. */
   isConsole: z.boolean(),
   /** A person is there to answer questions. */
@@ -14,18 +14,18 @@ export const callerSchema = z.object({
   isOnDemand: z.boolean().optional(),
   environment: z.record(z.string(), z.string().optional()).readonly(),
 });
-export type Caller = z.infer<typeof callerSchema>;
+export type EngineCaller = z.infer<typeof engineCallerSchema>;
 
-const current = new AsyncLocalStorage<Caller>();
+const current = new AsyncLocalStorage<EngineCaller>();
 /** In the order of their arrival. */
-export const presentCallers = new Set<Caller>();
+export const presentCallers = new Set<EngineCaller>();
 
-export function onBehalfOf<T>(caller: Caller, work: () => T): T {
+export function onBehalfOf<T>(caller: EngineCaller, work: () => T): T {
   return current.run(caller, work);
 }
 
 /** null: the engine works for itself, or the caller has left. */
-export function currentCaller(): Caller | null {
+export function currentCaller(): EngineCaller | null {
   const caller = current.getStore();
   return caller !== undefined && presentCallers.has(caller) ? caller : null;
 }
@@ -34,7 +34,7 @@ export function currentCaller(): Caller | null {
  * Use it instead of `process.env`. Work without a caller, such as connecting again, gets the first environment that has
  * an SSH agent.
  */
-export function callerEnvironment(): Caller['environment'] {
+export function callerEnvironment(): EngineCaller['environment'] {
   const caller = currentCaller();
   if (caller !== null) return caller.environment;
   const all = [process.env, ...[...presentCallers].map(({ environment }) => environment)];
@@ -42,6 +42,6 @@ export function callerEnvironment(): Caller['environment'] {
 }
 
 /** The environment of the caller who began this work, also after it has left. Its commands must not get another's. */
-export function starterEnvironment(): Caller['environment'] {
+export function starterEnvironment(): EngineCaller['environment'] {
   return current.getStore()?.environment ?? process.env;
 }

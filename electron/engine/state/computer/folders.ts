@@ -3,26 +3,26 @@ import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { system } from './system.ts';
 
-export function usualStateDir(): string {
+export function defaultStateDir(): string {
   if (system === 'mac') return join(homedir(), 'Library/Application Support/Synod');
-  if (system === 'windows') return join(folderIn('LOCALAPPDATA') ?? homedir(), 'Synod');
-  return join(folderIn('XDG_STATE_HOME') ?? join(homedir(), '.local/state'), 'synod');
+  if (system === 'windows') return join(folderFromEnv('LOCALAPPDATA') ?? homedir(), 'Synod');
+  return join(folderFromEnv('XDG_STATE_HOME') ?? join(homedir(), '.local/state'), 'synod');
 }
 
 /** For files that can be downloaded again. */
 export function cacheDir(): string {
   if (system === 'mac') return join(homedir(), 'Library/Caches/Synod');
-  if (system === 'windows') return join(usualStateDir(), 'Cache');
-  return join(folderIn('XDG_CACHE_HOME') ?? join(homedir(), '.cache'), 'synod');
+  if (system === 'windows') return join(defaultStateDir(), 'Cache');
+  return join(folderFromEnv('XDG_CACHE_HOME') ?? join(homedir(), '.cache'), 'synod');
 }
 
 /** Holds the `ssh_config` of all users. */
 export function systemSshDir(): string {
-  return system === 'windows' ? join(folderIn('ProgramData') ?? 'C:\\ProgramData', 'ssh') : '/etc/ssh';
+  return system === 'windows' ? join(folderFromEnv('ProgramData') ?? 'C:\\ProgramData', 'ssh') : '/etc/ssh';
 }
 
 /** The folder that a variable names. After the XDG specification, empty and relative values are ignored. */
-export function folderIn(variable: string): string | undefined {
+export function folderFromEnv(variable: string): string | undefined {
   const path = process.env[variable];
   return path !== undefined && isAbsolute(path) ? path : undefined;
 }

@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { attempt } from '../basics/attempt.ts';
+import { tryOrNull } from '../basics/attempt.ts';
 
 /** What tells a running system from others. null: unknown, as on macOS and Windows. */
-export interface Identity {
+export interface MachineIdentity {
   readonly bootId: string | null;
   readonly machineId: string | null;
   readonly hostname: string;
 }
 
-export function ownIdentity(): Identity {
+export function ownIdentity(): MachineIdentity {
   return {
     bootId: lineOf('/proc/sys/kernel/random/boot_id'),
     machineId: lineOf('/etc/machine-id'),
@@ -18,10 +18,13 @@ export function ownIdentity(): Identity {
 }
 
 /** Copies of one disk image share the machine id, so the name must match too. */
-export function isSameInstallation(one: Omit<Identity, 'bootId'>, other: Omit<Identity, 'bootId'>): boolean {
+export function isSameInstallation(
+  one: Omit<MachineIdentity, 'bootId'>,
+  other: Omit<MachineIdentity, 'bootId'>,
+): boolean {
   return one.machineId !== null && one.machineId === other.machineId && one.hostname === other.hostname;
 }
 
 function lineOf(path: string): string | null {
-  return attempt(() => readFileSync(path, 'utf8').trim()) || null;
+  return tryOrNull(() => readFileSync(path, 'utf8').trim()) || null;
 }

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { chmodSync, closeSync, mkdirSync, openSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { type FileHandle, open, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
-import { folderIn } from './folders.ts';
+import { folderFromEnv } from './folders.ts';
 import { system } from './system.ts';
 
 /**
@@ -84,7 +84,7 @@ function grantOnlyToUser(path: string, kind: 'file' | 'folder'): void {
   const { USERDOMAIN: domain, USERNAME: name } = process.env;
   const rights = `${domain ? `${domain}\\` : ''}${name}:${kind === 'folder' ? '(OI)(CI)' : ''}F`;
   // With its whole path, because Windows looks for programs in the current folder first.
-  const icacls = join(folderIn('SystemRoot') ?? 'C:\\Windows', 'System32/icacls.exe');
+  const icacls = join(folderFromEnv('SystemRoot') ?? 'C:\\Windows', 'System32/icacls.exe');
   execFileSync(icacls, [path, '/inheritance:r', '/grant:r', rights, '/q'], { stdio: 'pipe', windowsHide: true });
   if (kind === 'folder') grantedFolders.push(path);
 }

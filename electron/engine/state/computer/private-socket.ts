@@ -12,7 +12,7 @@ import { writeDurably } from './private-files.ts';
 import { system } from './system.ts';
 
 /** In bytes (unix(7), without the final zero). */
-export const LONGEST_SOCKET_PATH = { linux: 107, mac: 103, windows: Number.POSITIVE_INFINITY }[system];
+export const MAX_SOCKET_PATH = { linux: 107, mac: 103, windows: Number.POSITIVE_INFINITY }[system];
 
 const PASSWORD_BYTES = 32;
 /** A stranger delays the closing of the server by at most this. */

@@ -3,14 +3,14 @@ import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child
 import { accessSync, constants, readdirSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, isAbsolute, join } from 'node:path';
-import { attempt } from '../basics/attempt.ts';
+import { tryOrNull } from '../basics/attempt.ts';
 import { callerEnvironment } from './caller.ts';
-import { folderIn } from './folders.ts';
+import { folderFromEnv } from './folders.ts';
 import { ownUser } from './own-user.ts';
 import { system } from './system.ts';
 
 /** The name of a program's file. */
-export const executable = (name: string): string => (system === 'windows' ? `${name}.exe` : name);
+export const executableName = (name: string): string => (system === 'windows' ? `${name}.exe` : name);
 
 /** The OpenSSH client of Windows cannot share one connection between commands. */
 export const canShareSshConnections = system !== 'windows';
@@ -36,11 +36,13 @@ const callerPath = () => callerEnvironment()['PATH'] ?? callerEnvironment()['Pat
 /** The first of these programs in PATH. Ignores relative folders, and the current one, where Windows would look first. */
 export function findProgram(names: readonly string[], searchPath = callerPath()): string | null {
   const folders = searchPath.split(delimiter).filter(isAbsolute);
-  return folders.flatMap((folder) => names.map((name) => join(folder, executable(name)))).find(isExecutable) ?? null;
+  return (
+    folders.flatMap((folder) => names.map((name) => join(folder, executableName(name)))).find(isExecutable) ?? null
+  );
 }
 
 function isExecutable(path: string): boolean {
-  return attempt(() => accessSync(path, constants.X_OK)) !== null;
+  return tryOrNull(() => accessSync(path, constants.X_OK)) !== null;
 }
 
 const BROWSERS = {
@@ -65,17 +67,17 @@ function installedBrowsers(): string[] {
     return BROWSERS.mac.flatMap((name) =>
       ['/', homedir()].map((top) => join(top, `Applications/${name}.app/Contents/MacOS/${name}`)),
     );
-  const folders = ['ProgramFiles', 'ProgramFiles(x86)', 'LOCALAPPDATA'].flatMap((name) => folderIn(name) ?? []);
+  const folders = ['ProgramFiles', 'ProgramFiles(x86)', 'LOCALAPPDATA'].flatMap((name) => folderFromEnv(name) ?? []);
   return BROWSERS.windows.flatMap((path) => folders.map((folder) => join(folder, path)));
 }
 
 const PIPES = '\\\\.\\pipe\\';
 
 /** The socket of the SSH agent that ssh would ask. On Windows that is OpenSSH's service, or else Pageant. */
-export function usualSshAgent(environment = callerEnvironment()): string | null {
+export function defaultSshAgent(environment = callerEnvironment()): string | null {
   const named = environment['SSH_AUTH_SOCK'];
   if (named || system !== 'windows') return named || null;
-  const pipes = attempt(() => readdirSync(PIPES)) ?? [];
+  const pipes = tryOrNull(() => readdirSync(PIPES)) ?? [];
   const name =
     pipes.find((pipe) => pipe === 'openssh-ssh-agent') ??
     pipes.find((pipe) => pipe.startsWith(`pageant.${ownUser().username}.`));
@@ -101,7 +103,7 @@ export async function adoptLoginPath(): Promise<void> {
 }
 
 /** This process as a job of the shell. null: this system does not tell. `foreground`: -1 without a terminal. */
-export function ownJob(): Record<'parent' | 'group' | 'foreground', number> | null {
+export function ownShellJob(): Record<'parent' | 'group' | 'foreground', number> | null {
   if (process.platform !== 'linux') return null;
   // Fields after the name (proc_pid_stat(5)): state, parent, group, session, terminal, foreground group.
   const stat = readFileSync('/proc/self/stat', 'utf8');
@@ -110,6 +112,6 @@ export function ownJob(): Record<'parent' | 'group' | 'foreground', number> | nu
 }
 
 /** The window's program in a package, whose command line is in `distDir`. */
-export function packagedWindow(distDir: string): string {
+export function packagedWindowPath(distDir: string): string {
   return join(distDir, '../..', { linux: 'synod', mac: 'MacOS/Synod', windows: 'Synod.exe' }[system]);
 }

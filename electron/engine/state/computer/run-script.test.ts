@@ -1,10 +1,10 @@
 import { tmpdir } from 'node:os';
 import { expect, it } from 'vitest';
 import { onBehalfOf } from './caller.ts';
-import { runScript } from './run-script.ts';
+import { runLocalScript } from './run-script.ts';
 
 it('keeps the environment of a caller who has left', async () => {
   const caller = { isConsole: false, canAnswer: false, environment: { PGHOST: 'copy' } };
   const options = { folder: tmpdir(), signal: new AbortController().signal, maxLength: 100 };
-  expect((await onBehalfOf(caller, () => runScript('echo $PGHOST', options))).stdout).toBe('copy\n');
+  expect((await onBehalfOf(caller, () => runLocalScript('echo $PGHOST', options))).stdout).toBe('copy\n');
 });

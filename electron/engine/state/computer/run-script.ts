@@ -12,7 +12,7 @@ export interface ScriptResult {
 }
 
 /** Rejects if it cannot start, or when `signal` aborts. Its children end with it. Output beyond `maxLength` is dropped. */
-export function runScript(
+export function runLocalScript(
   command: string,
   { folder, signal, maxLength }: { folder: string; signal: AbortSignal; maxLength: number },
 ): Promise<ScriptResult> {

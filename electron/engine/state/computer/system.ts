@@ -1,16 +1,16 @@
 /** The operating system of this computer. Only this folder may ask Node for it; the linter sees to that. */
 
-export type System = 'linux' | 'mac' | 'windows';
+export type OperatingSystem = 'linux' | 'mac' | 'windows';
 
 /** Other systems of the Unix family are treated like Linux. */
-export const system: System =
+export const system: OperatingSystem =
   process.platform === 'win32' ? 'windows' : process.platform === 'darwin' ? 'mac' : 'linux';
 
 /** System and architecture of the running Node, in its own names: `linux-x64`. */
 export const nodeTarget = `${process.platform}-${process.arch}`;
 
 /** Why this computer cannot run nodes itself, and what to do instead. null: it can. */
-export const hostObstacle: { readonly message: string; readonly nextStep: string } | null =
+export const whyCannotHostNodes: { readonly message: string; readonly nextStep: string } | null =
   process.platform === 'linux'
     ? null
     : {
@@ -21,7 +21,7 @@ export const hostObstacle: { readonly message: string; readonly nextStep: string
             : 'Run Synod on a Linux machine, which may be virtual, or add Linux machines as hosts.',
       };
 
-export const desktop = {
+export const desktopConventions = {
   /** A Mac's menu begins with the application's own, and closing the window does not quit. */
   hasApplicationMenu: system === 'mac',
   /** The keyring is a service that may be missing. Windows and macOS always have theirs. */

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import * as z from 'zod';
 import { installValidationMessages } from '../../../../cluster-node/shared/contract/common/validation-messages.ts';
 import { clusterCalls } from '../../../contract/clusters.ts';
-import { answerFailures } from './failed-calls.ts';
+import { failureMiddleware } from './failed-calls.ts';
 
 installValidationMessages();
 
@@ -11,7 +11,7 @@ const calls = { plan: clusterCalls.plan };
 const plan = implement(calls).plan.handler(() => {
   throw new Error('The input was not refused.');
 });
-const client = createRouterClient(implement(calls).use(answerFailures).router({ plan }), { context: {} });
+const client = createRouterClient(implement(calls).use(failureMiddleware).router({ plan }), { context: {} });
 
 it('names the field and its rule, and does not repeat what was given', async () => {
   const request = { name: 'Orders_2', hostIds: ['h-00000001'], peerPort: 99_999, clientPort: null };
@@ -36,7 +36,7 @@ it('names a place in a list', async () => {
 it('words the rules that have no message of their own', async () => {
   const input = z.object({ id: z.string().regex(/^a$/), name: z.string().min(1) });
   const call = os.input(input).handler(() => null);
-  const other = createRouterClient(os.use(answerFailures).router({ call }), { context: {} });
+  const other = createRouterClient(os.use(failureMiddleware).router({ call }), { context: {} });
   await expect(other.call({ id: 'b', name: '' })).rejects.toMatchObject({
     data: { message: 'The input is not valid. id: it has the wrong format; name: it is empty.' },
   });

@@ -2,20 +2,20 @@
 import { ORPCError, os, ValidationError } from '@orpc/server';
 import { FailureError, failureOf } from './failure.ts';
 
-const MAX_TOLD = 5;
+const MAX_REPORTED = 5;
 
-export const answerFailures = os.middleware(async ({ next }) => {
+export const failureMiddleware = os.middleware(async ({ next }) => {
   try {
     return await next();
   } catch (error) {
-    const refused = error instanceof ORPCError ? refusedInput(error) : error;
+    const refused = error instanceof ORPCError ? inputValidationError(error) : error;
     if (refused === null) throw error;
     throw failed(refused, error);
   }
 });
 
 /** The middleware sees only the beginning of a stream. */
-export async function* failingAsCall<T>(stream: AsyncIterable<T>): AsyncGenerator<T, void, void> {
+export async function* mapStreamErrors<T>(stream: AsyncIterable<T>): AsyncGenerator<T, void, void> {
   try {
     yield* stream;
   } catch (error) {
@@ -33,18 +33,18 @@ function failed(error: unknown, cause: unknown) {
  * secret.
  * Returns null if the error has a different reason.
  */
-function refusedInput(error: ORPCError<string, unknown>): FailureError | null {
+function inputValidationError(error: ORPCError<string, unknown>): FailureError | null {
   const { cause } = error;
   if (error.code !== 'BAD_REQUEST' || !(cause instanceof ValidationError)) return null;
-  const told = cause.issues.slice(0, MAX_TOLD).map((issue) => {
+  const reported = cause.issues.slice(0, MAX_REPORTED).map((issue) => {
     const field = (issue.path ?? []).map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
     return field === '' ? issue.message : `${field}: ${issue.message}`;
   });
-  const more = cause.issues.length - told.length;
+  const more = cause.issues.length - reported.length;
   return new FailureError(
     {
       kind: 'badInput',
-      message: `The input is not valid. ${told.join('; ')}${more > 0 ? `; and ${more} more` : ''}.`,
+      message: `The input is not valid. ${reported.join('; ')}${more > 0 ? `; and ${more} more` : ''}.`,
       nextStep: 'Nothing was changed. Correct the input, then try again.',
     },
     { cause },

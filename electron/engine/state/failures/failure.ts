@@ -48,7 +48,7 @@ function bounded(text: string): string {
 }
 
 /** A check cannot know whether the operation has changed anything yet. The caller that knows adds it. */
-export function beforeChanges(facts: FailureFacts): FailureFacts {
+export function asFailureBeforeChanges(facts: FailureFacts): FailureFacts {
   return { ...facts, message: `${facts.message} Nothing was changed.` };
 }
 

@@ -1,5 +1,5 @@
 /** How long the engine waits without any progress, in milliseconds. `cluster-node/shared/basics/patience.ts` counts that time. */
-export const limitMs = {
+export const timeoutsMs = {
   /** For the next sample of each host, which comes once a second. */
   nextSample: 1500,
   /** For all hosts to report what is so already, also right after the engine's start. */

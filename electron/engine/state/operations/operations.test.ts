@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Operation } from '../../../contract/model.ts';
 import { FailureError } from '../failures/failure.ts';
 import { FleetStore } from '../store/store.ts';
-import { Operations } from './operations.ts';
+import { OperationManager } from './operations.ts';
 
 const whole = { hostId: null, host: null };
 
@@ -16,7 +16,7 @@ describe('operations', () => {
   let now = 1000;
   const open = () => {
     store = new FleetStore({ path: join(dir, 'fleet.db'), clock: () => now });
-    return new Operations({ store, log: pino({ level: 'silent' }), clock: () => now });
+    return new OperationManager({ store, log: pino({ level: 'silent' }), clock: () => now });
   };
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), 'synod-operations-'));
@@ -94,15 +94,15 @@ describe('operations', () => {
           return 'node-1 is stopped.';
         },
       );
-      const told: string[] = [];
+      const reported: string[] = [];
       operations.onChange(() => {
         throw new Error('this listener writes to the disk, too');
       });
-      operations.onChange((operation) => told.push(operation.state));
+      operations.onChange((operation) => reported.push(operation.state));
       fill();
       go();
       expect(await operations.settled(begun.operationId)).toMatchObject({ state: 'succeeded' });
-      expect(told.at(-1)).toBe('succeeded');
+      expect(reported.at(-1)).toBe('succeeded');
       expect(operations.recent(5)).toMatchObject([{ state: 'succeeded' }]);
       expect(operations.running()).toEqual([]);
     });

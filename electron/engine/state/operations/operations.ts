@@ -7,7 +7,7 @@
  */
 import type { Logger } from 'pino';
 import type { Operation, OperationStep } from '../../../contract/model.ts';
-import { attempt } from '../basics/attempt.ts';
+import { tryOrNull } from '../basics/attempt.ts';
 import { type Remedy } from '../../../contract/remedies.ts';
 import { latest } from '../basics/latest.ts';
 import { FailureError, failureOf, isAbort } from '../failures/failure.ts';
@@ -83,7 +83,7 @@ interface Entry extends Pick<OperationSpec, 'partOf'> {
 /** Returns the outcome as one sentence. `unknown`: nobody can tell how it ended. */
 export type OperationBody = (run: OperationRun) => Promise<string | { state: 'unknown'; outcome: string }>;
 
-export class Operations {
+export class OperationManager {
   readonly #store: FleetStore;
   readonly #log: Logger;
   readonly #clock: () => number;
@@ -133,7 +133,7 @@ export class Operations {
     const end = { ...(await this.#resultOf(operation, signal, body)), endedAtUnixMs: this.#clock() };
     for (const step of operation.steps) if (step.state === 'pending') step.state = 'skipped';
     // If the engine is killed during the wait below, a finished restore must not look like one to run again.
-    attempt(() => this.#store.putOperation({ ...operation, ...end }));
+    tryOrNull(() => this.#store.putOperation({ ...operation, ...end }));
     await this.#beforeEnd({ ...operation, ...end }).catch((error: unknown) =>
       this.#log.error({ operation: operation.operationId, err: error }, 'end of an operation not recorded'),
     );

@@ -3,7 +3,7 @@ import { transferReport } from './transfer.ts';
 
 const MIB = 1 << 20;
 
-function told(totalBytes: number | null, seen: readonly (readonly [atMs: number, sentBytes: number])[]): string[] {
+function reported(totalBytes: number | null, seen: readonly (readonly [atMs: number, sentBytes: number])[]): string[] {
   let nowMs = 0;
   const details: string[] = [];
   const tell = transferReport({ progress: (_ratio, detail) => details.push(detail ?? '') }, () => nowMs);
@@ -15,7 +15,7 @@ function told(totalBytes: number | null, seen: readonly (readonly [atMs: number,
 }
 
 it('tells bytes, rate and time left, and does not count what was there already', () => {
-  const details = told(100 * MIB, [
+  const details = reported(100 * MIB, [
     [0, 40 * MIB],
     [500, 45 * MIB],
     [2000, 60 * MIB],
@@ -25,7 +25,7 @@ it('tells bytes, rate and time left, and does not count what was there already',
 
 it('forgets a fast beginning', () => {
   const slow = Array.from({ length: 30 }, (_, second) => [1000 + 1000 * second, (100 + second) * MIB] as const);
-  expect(told(729 * MIB, [[0, 0], ...slow]).at(-1)).toBe('129 MiB of 729 MiB, 1 MiB/s, 10 min left');
+  expect(reported(729 * MIB, [[0, 0], ...slow]).at(-1)).toBe('129 MiB of 729 MiB, 1 MiB/s, 10 min left');
 });
 
 it('says that a total is an estimate, and forgets it once more has come', () => {
@@ -37,13 +37,13 @@ it('says that a total is an estimate, and forgets it once more has come', () => 
 
 it('tells no end where the size is not known, and no rate while nothing comes', () => {
   expect(
-    told(null, [
+    reported(null, [
       [0, 0],
       [2000, 4 * MIB],
     ]),
   ).toEqual(['0 B', '4 MiB, 2 MiB/s']);
   expect(
-    told(100 * MIB, [
+    reported(100 * MIB, [
       [0, MIB],
       [5000, MIB],
     ]).at(-1),

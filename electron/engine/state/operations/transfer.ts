@@ -3,7 +3,7 @@
 import { formatBytes, formatTimeLeft } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { StepReport } from './operations.ts';
 
-export interface Transferred {
+export interface TransferProgress {
   readonly sentBytes: number;
   /** null: unknown. */
   readonly totalBytes: number | null;
@@ -20,7 +20,7 @@ const RECENT_MS = 20_000;
  * Returns a function to call whenever bytes arrive. Bytes from an earlier, interrupted transfer do not count for the
  * rate.
  */
-export function transferReport(report: StepReport, nowMs = () => performance.now()): (seen: Transferred) => void {
+export function transferReport(report: StepReport, nowMs = () => performance.now()): (seen: TransferProgress) => void {
   const marks: { readonly atMs: number; readonly sentBytes: number }[] = [];
   return ({ sentBytes, totalBytes: total, isAbout = false }) => {
     const totalBytes = isAbout && total !== null && total < sentBytes ? null : total;

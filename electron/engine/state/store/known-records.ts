@@ -30,7 +30,7 @@ export function watchKnownRecords(store: FleetStore): (clusterId: string | null)
     [...before].some(([clusterId, digest]) => (asked ?? clusterId) === clusterId && digestOf(clusterId) !== digest);
 }
 
-export function keepKnownRecord(store: FleetStore, clusterId: string, known: KnownRecord): void {
+export function saveKnownRecord(store: FleetStore, clusterId: string, known: KnownRecord): void {
   store.putDocument(KNOWN, clusterId, known);
 }
 

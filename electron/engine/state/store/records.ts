@@ -1,7 +1,7 @@
 /** Records of the store: the wanted fleet. Uses the contract's schemas where they fit. */
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { dutiesSchema } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { nodeDutiesSchema } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { generationSchema } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   clientAddressOf,
@@ -9,7 +9,7 @@ import {
   type NodeAddresses,
 } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import {
-  listeningSchema,
+  listenAddressesSchema,
   type MemberAddress,
   memberAddressSchema,
 } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
@@ -22,16 +22,16 @@ import {
   hostAddressSchema,
   hostIdSchema,
   nameSchema,
-  placeSchema,
+  installModeSchema,
 } from '../../../contract/model.ts';
 import { remedySchema } from '../../../contract/remedies.ts';
 import { reseedCommandSchema } from '../../../contract/reseed-command.ts';
 
-export const originSchema = z.enum(['operator', 'lab']);
+export const hostOriginSchema = z.enum(['operator', 'lab']);
 
 export const storedHostSchema = hostAddressSchema.extend({
   hostId: hostIdSchema,
-  origin: originSchema,
+  origin: hostOriginSchema,
   addedAtUnixMs: z.number(),
   /** The last known facts. null: never gathered. */
   facts: hostFactsSchema.nullable(),
@@ -62,7 +62,7 @@ export const seedSchema = z.object({
 });
 
 /** How a generation after the first began. */
-const beginningSchema = z.object({
+const generationStartSchema = z.object({
   generation: z.number().int(),
   kind: z.enum(['restore', 'undoRestore', 'recover']),
   beganAtUnixMs: z.number(),
@@ -74,10 +74,10 @@ const beginningSchema = z.object({
   /** It is known to have taken a write. Until then it supersedes nobody, and is not the one to go back to. */
   hasServed: z.boolean(),
 });
-export type Beginning = z.infer<typeof beginningSchema>;
+export type GenerationStart = z.infer<typeof generationStartSchema>;
 
 export const storedMemberSchema = memberAddressSchema.extend({
-  ...listeningSchema.shape,
+  ...listenAddressesSchema.shape,
   clusterId: clusterIdSchema,
   hostId: hostIdSchema,
   /** Absolute path of the folder that was chosen for its data. null: the default folder of the place. */
@@ -145,7 +145,7 @@ export type ReseedOrder = z.infer<typeof reseedOrderSchema>;
 export const storedClusterSchema = z.object({
   clusterId: clusterIdSchema,
   name: nameSchema,
-  origin: originSchema,
+  origin: hostOriginSchema,
   createdAtUnixMs: z.number(),
   lifecycle: lifecycleSchema,
   /** Versions that the nodes run. They are also names of folders on the hosts. */
@@ -156,7 +156,7 @@ export const storedClusterSchema = z.object({
   /** Absent in clusters of older releases, which therefore keep their whole history. */
   settings: clusterSettingsSchema.optional(),
   /** What its nodes do by themselves. Each host keeps a copy beside its node, so the record has none. */
-  duties: dutiesSchema.optional(),
+  duties: nodeDutiesSchema.optional(),
   /** Timeouts and settings as they were before a change that no apply has finished yet. */
   lastApplied: z
     .object({ heartbeatMs: z.number().int(), electionTimeoutMs: z.number().int(), settings: clusterSettingsSchema })
@@ -170,8 +170,8 @@ export const storedClusterSchema = z.object({
       conflicts: z.array(z.string()),
     })
     .optional(),
-  /** Which folders of a host it uses: see `hostPlace`. */
-  place: placeSchema.default('home'),
+  /** Which folders of a host it uses: see `hostPaths`. */
+  place: installModeSchema.default('home'),
   /**
    * The cluster's first voters, which every node's configuration file names. Empty: the members have not changed since.
    */
@@ -183,7 +183,7 @@ export const storedClusterSchema = z.object({
   /** Further authorities for clients, as PEM, and the revoked certificates. Absent: it never had any. */
   trust: z.object({ clientCas: z.array(z.string()), revoked: z.array(revocationSchema) }).optional(),
   /** One for each generation after the first, in order. */
-  beginnings: z.array(beginningSchema).optional(),
+  beginnings: z.array(generationStartSchema).optional(),
   order: reseedOrderSchema.optional(),
   /** While a destruction has deleted nothing: the lifecycle that abandoning it goes back to. */
   beforeDestroy: lifecycleSchema.optional(),
@@ -224,7 +224,7 @@ export function dataFoldersOf({ dataFolder, moving }: Pick<StoredMember, 'dataFo
 }
 
 /** Values of a member that the cluster started with. */
-export const asFounder = {
+export const foundingMemberFields = {
   joined: null,
   loggedAddress: null,
   loggedClientAddress: undefined,
@@ -232,16 +232,16 @@ export const asFounder = {
   moving: null,
 } as const;
 
-export function addressOf(member: MemberAddress): MemberAddress {
+export function memberAddressOf(member: MemberAddress): MemberAddress {
   const { memberSlot, nodeId, name, address, peerPort, clientPort, clientAddress } = member;
   return { memberSlot, nodeId, name, address, peerPort, clientPort, ...(clientAddress && { clientAddress }) };
 }
 
 /** The member as it is in the cluster's log. */
-export function loggedOf(member: StoredMember): MemberAddress {
+export function loggedAddressOf(member: StoredMember): MemberAddress {
   const { loggedAddress, loggedClientAddress = member.clientAddress } = member;
   const clientAddress = loggedClientAddress ?? undefined;
-  return addressOf({ ...member, address: loggedAddress ?? member.address, clientAddress });
+  return memberAddressOf({ ...member, address: loggedAddress ?? member.address, clientAddress });
 }
 
 /** True if the log has other addresses of it than its present ones. */
@@ -250,9 +250,9 @@ export function hasMoved({ loggedAddress, loggedClientAddress }: StoredMember): 
 }
 
 /** The member with other addresses. `isSettled`: its node is known to have the ones on record. */
-export function movedTo(member: StoredMember, wanted: NodeAddresses, isSettled: boolean): StoredMember {
+export function withNewAddresses(member: StoredMember, wanted: NodeAddresses, isSettled: boolean): StoredMember {
   const { address, clientAddress, listenPeer, listenClient } = wanted;
-  const logged = loggedOf(member);
+  const logged = loggedAddressOf(member);
   const [was, is] = [clientAddressOf(member), clientAddressOf(wanted)];
   const earlier = isSettled && was !== is ? [] : (member.formerAddresses ?? []);
   const former = [...new Set([was, ...earlier])].filter((one) => one !== is);

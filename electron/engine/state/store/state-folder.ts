@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import * as z from 'zod';
-import { attempt } from '../basics/attempt.ts';
+import { tryOrNull } from '../basics/attempt.ts';
 import { makePrivateFile, makePrivateFolder } from '../computer/private-files.ts';
 import { FailureError, isDiskFull } from '../failures/failure.ts';
 
@@ -61,7 +61,7 @@ function lockFolder(path: string, ownerFile: string): DatabaseSync {
     lock.close();
     if (!isLocked(error)) throw unusable(path, error);
     // The owner may have taken the lock, but not have written its process id yet.
-    const owner = attempt(() => ownerSchema.parse(JSON.parse(readFileSync(ownerFile, 'utf8'))));
+    const owner = tryOrNull(() => ownerSchema.parse(JSON.parse(readFileSync(ownerFile, 'utf8'))));
     throw new FailureError(
       {
         kind: 'stateFolderInUse',

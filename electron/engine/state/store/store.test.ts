@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import * as z from 'zod';
 import { FailureError } from '../failures/failure.ts';
-import { asFounder, type StoredCluster, type StoredHost, type StoredMember } from './records.ts';
+import { foundingMemberFields, type StoredCluster, type StoredHost, type StoredMember } from './records.ts';
 import { FleetStore } from './store.ts';
 
 const host: StoredHost = {
@@ -46,7 +46,7 @@ const member: StoredMember = {
   peerPort: 2380,
   clientPort: 2379,
   dataFolder: null,
-  ...asFounder,
+  ...foundingMemberFields,
 };
 
 describe('the fleet store', () => {

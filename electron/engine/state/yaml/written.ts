@@ -3,10 +3,10 @@ import { isScalar, type Node } from 'yaml';
 import { MAX_NESTING, type YamlProblem, yamlTree } from './yaml-tree.ts';
 
 /** With aliases written out. */
-const MAX_VALUES = 100_000;
+const MAX_YAML_VALUES = 100_000;
 
 /** null: there is no content. `what`: the thing that a file holds, such as "drill". `offset`: a position in the text. */
-export function writtenTree(
+export function parseLenientYaml(
   text: string,
   what: string,
   refuse: (offset: number, message: string) => never,
@@ -14,7 +14,7 @@ export function writtenTree(
   if (text.startsWith('```')) refuse(0, 'remove the ``` that Markdown puts around code.');
   // Text that was copied from a web page or a chat is indented with no-break spaces.
   return yamlTree(text.replaceAll('\u00a0', ' '), {
-    maxValues: MAX_VALUES,
+    maxValues: MAX_YAML_VALUES,
     uniqueKeys: true,
     refuse: (offset, problem) => refuse(offset, described(problem, what)),
   });
@@ -31,24 +31,24 @@ function described(problem: YamlProblem, what: string): string {
     case 'tooDeep':
       return `lists and maps can be nested at most ${MAX_NESTING} levels deep.`;
     case 'tooManyValues':
-      return `with its aliases expanded, a ${what} can have at most ${MAX_VALUES} values.`;
+      return `with its aliases expanded, a ${what} can have at most ${MAX_YAML_VALUES} values.`;
   }
 }
 
 /** The known word that people mean, whatever their case and separators: "Slow_Links" is "slow links". */
-export function spelledAs<T extends string>(text: string, known: readonly T[]): T | undefined {
-  return known.find((one) => letters(one) === letters(text));
+export function matchKeyword<T extends string>(text: string, known: readonly T[]): T | undefined {
+  return known.find((one) => normalizeKeyword(one) === normalizeKeyword(text));
 }
 
-export function letters(word: string): string {
+export function normalizeKeyword(word: string): string {
   return word.toLowerCase().replaceAll(/[\s_-]/g, '');
 }
 
-export function notKnown(word: string, known: readonly string[]): string {
+export function unknownKeywordMessage(word: string, known: readonly string[]): string {
   return `"${word}" is not valid here. Expected one of: ${known.join(', ')}.`;
 }
 
 /** The text as it was written, so that a host called 007 keeps its name. */
-export function textIn(node: Node | null): string {
+export function yamlSourceText(node: Node | null): string {
   return isScalar(node) ? (node.source ?? '').trim() : '';
 }

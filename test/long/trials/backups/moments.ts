@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
-import { restorableSchema } from '../../../../cluster-node/shared/contract/services/periods.ts';
+import { restorableRangesSchema } from '../../../../cluster-node/shared/contract/services/periods.ts';
 import { backupManifestSchema } from '../../../../electron/contract/backup.ts';
 import { until } from '../../../fixtures/until.ts';
 import { buildLoad } from '../../../bench/load/program.ts';
@@ -57,7 +57,7 @@ export async function benchMoments(args: readonly string[]): Promise<void> {
     const [from = 0, last = 0] = [ordered[0], ordered.at(-1)];
     assert.equal(ordered.length, last - from + 1, 'the record has every revision');
     const isSent = async () => {
-      const { periods } = restorableSchema.parse(
+      const { periods } = restorableRangesSchema.parse(
         JSON.parse(await first.run('backup list orders --json', { isQuiet: true })),
       );
       return periods.some((one) => one.from.revision <= from && one.to.revision >= last);

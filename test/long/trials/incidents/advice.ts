@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hintsFor } from '../../../../electron/cli/hints.ts';
 import { probedClusters } from '../../../../electron/cli/observed.ts';
-import type { Explanation } from '../../../../electron/contract/causes.ts';
-import { besideUndoing, type Remedy } from '../../../../electron/contract/remedies.ts';
+import type { IncidentExplanation } from '../../../../electron/contract/causes.ts';
+import { withoutUndoRemedies, type Remedy } from '../../../../electron/contract/remedies.ts';
 import { sh } from '../../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import { openEngineSocket } from '../../../../electron/serve/socket-server.ts';
 import { findingsIn } from '../../../../electron/shared/post-mortem.ts';
@@ -56,7 +56,7 @@ export interface FollowedAdvice extends Advice {
 }
 
 /** Call this while the trouble lasts. */
-export async function followAdvice(testbed: Testbed, explanation: Explanation): Promise<FollowedAdvice[]> {
+export async function followAdvice(testbed: Testbed, explanation: IncidentExplanation): Promise<FollowedAdvice[]> {
   const followed: FollowedAdvice[] = [];
   for (const advice of await firstAdvice(testbed, explanation))
     if (!followed.some(isLasting)) followed.push(await follow(testbed, advice));
@@ -75,14 +75,14 @@ export async function removeLimits(testbed: Testbed, followed: readonly Followed
     if (first?.kind === 'limitClient') await run(testbed, commandOf({ ...first, kind: 'unlimitClient' }));
 }
 
-async function firstAdvice(testbed: Testbed, explanation: Explanation): Promise<Advice[]> {
+async function firstAdvice(testbed: Testbed, explanation: IncidentExplanation): Promise<Advice[]> {
   const [cluster] = await probedClusters(await testbed.console(), testbed.clusterId);
   const [finding] = findingsIn(explanation).todo;
   const all: Advice[] = [
     {
       source: 'status',
       text: cluster?.wayOut?.nextStep ?? '',
-      remedies: [...(cluster?.wayOut?.remedies ?? []), ...besideUndoing(cluster?.health.remedies)],
+      remedies: [...(cluster?.wayOut?.remedies ?? []), ...withoutUndoRemedies(cluster?.health.remedies)],
     },
     { source: 'explanation', text: finding?.nextStep ?? '', remedies: finding?.remedies ?? [] },
   ];

@@ -1,6 +1,6 @@
 /** Compares what Synod said with what was really done, and with the record of the independent client. */
 import { isOutage } from '../../../../cluster-node/shared/contract/common/conditions.ts';
-import type { Explanation, Finding } from '../../../../electron/contract/causes.ts';
+import type { IncidentExplanation, CauseFinding } from '../../../../electron/contract/causes.ts';
 import type { Incident } from '../../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { Period } from '../../../../electron/contract/period.ts';
@@ -26,7 +26,7 @@ export type Glance = ClusterView['health'] & { readonly atUnixMs: number };
 /** Everything that one incident is judged by. */
 export interface Evidence {
   readonly truths: readonly Truth[];
-  readonly explanation: Pick<Explanation, 'causes' | 'effect' | 'toUnixMs'>;
+  readonly explanation: Pick<IncidentExplanation, 'causes' | 'effect' | 'toUnixMs'>;
   /** The outage went on when it was explained. */
   readonly isOngoing: boolean;
   readonly calls: readonly Call[];
@@ -53,14 +53,14 @@ export function outcomeOf({ explanation, truths, isOngoing }: Evidence): 'explai
     return named.size === wanted.length && wanted.every((nodeId) => named.has(nodeId));
   };
   const reasons = causes.filter(({ explains, isConsequence }) => explains || isConsequence);
-  const isTrue = ({ cause }: Finding) => truths.some((truth) => (truth.cause ?? cause) === cause);
+  const isTrue = ({ cause }: CauseFinding) => truths.some((truth) => (truth.cause ?? cause) === cause);
   if (reasons.length > 0 && !reasons.some(isTrue)) return 'unknown';
   if (isOngoing && (effect?.toUnixMs ?? 0) < toUnixMs - LAG_MS) return 'unknown';
   return truths.every(({ cause }) => cause === null || isNamed(cause)) ? 'explained' : 'unknown';
 }
 
 /** Whether each true cause is listed with its node. Other causes may be listed too. */
-export function hasCauses({ causes }: Pick<Explanation, 'causes'>, truths: readonly Truth[]): boolean {
+export function hasCauses({ causes }: Pick<IncidentExplanation, 'causes'>, truths: readonly Truth[]): boolean {
   return truths.every(({ cause, nodeId }) =>
     causes.some((one) => one.cause === cause && (nodeId === null || one.nodeIds.includes(nodeId))),
   );

@@ -3,12 +3,12 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterTrend } from '../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import { readBundle } from '../../../../electron/contract/bundle.ts';
-import { type Facts, nodeRecordingSchema } from '../../../../electron/contract/causes.ts';
-import { thresholdsSchema } from '../../../../electron/contract/incidents.ts';
+import { type IncidentFacts, nodeRecordingSchema } from '../../../../electron/contract/causes.ts';
+import { incidentThresholdsSchema } from '../../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { explain } from '../../../../electron/engine/incidents/causes/explain.ts';
+import { explainIncident } from '../../../../electron/engine/incidents/causes/explain.ts';
 import { IncidentLog } from '../../../../electron/engine/incidents/tracking/pure/incident-log.ts';
-import { replay } from '../../../../electron/engine/incidents/tracking/pure/replay.ts';
+import { replaySymptoms } from '../../../../electron/engine/incidents/tracking/pure/replay.ts';
 import type { Testbed } from './testbed.ts';
 import type { Trial } from './trial.ts';
 
@@ -31,7 +31,7 @@ export async function keep(testbed: Testbed, trial: Trial, path: string): Promis
  * The folder's trials, with what today's rules make of their recordings. What an open console showed stays as it was.
  * The bundle was made after the healing, so it lacks what only the status of a sick node told.
  */
-export async function* keptIn(folder: string): AsyncGenerator<Trial & { readonly facts: Facts }> {
+export async function* keptIn(folder: string): AsyncGenerator<Trial & { readonly facts: IncidentFacts }> {
   const names = readdirSync(folder).filter((name) => name.endsWith('.json'));
   for (const path of names.sort().map((name) => join(folder, name.slice(0, -'.json'.length)))) {
     const { trial, cluster } = JSON.parse(readFileSync(`${path}.json`, 'utf8')) as Kept;
@@ -39,10 +39,19 @@ export async function* keptIn(folder: string): AsyncGenerator<Trial & { readonly
     const nodes = attachments.flatMap(({ content }) => nodeRecordingSchema.safeParse(content).data ?? []);
     const { clusterId, heartbeatMs, electionTimeoutMs } = cluster;
     const { fromUnixMs, toUnixMs } = trial.explanation;
-    const facts: Facts = { clusterId, fromUnixMs, toUnixMs, heartbeatMs, electionTimeoutMs, nodes, faults, acts: [] };
+    const facts: IncidentFacts = {
+      clusterId,
+      fromUnixMs,
+      toUnixMs,
+      heartbeatMs,
+      electionTimeoutMs,
+      nodes,
+      faults,
+      acts: [],
+    };
     const trend = new ClusterTrend(null);
-    const thresholds = thresholdsSchema.parse({});
-    const found = replay({ facts: { ...facts, toUnixMs: trial.whole.toUnixMs }, cluster, trend, thresholds });
+    const thresholds = incidentThresholdsSchema.parse({});
+    const found = replaySymptoms({ facts: { ...facts, toUnixMs: trial.whole.toUnixMs }, cluster, trend, thresholds });
     const incidents = trial.glances === null ? new IncidentLog(found).incidents : trial.incidents;
     const times = incidents.map((one) => ({
       clusterId: one.clusterId,
@@ -50,6 +59,6 @@ export async function* keptIn(folder: string): AsyncGenerator<Trial & { readonly
       endedAtUnixMs: one.endedAtUnixMs,
     }));
     const known = { ...facts, incidents: times };
-    yield { ...trial, incidents, facts: known, explanation: explain(known) };
+    yield { ...trial, incidents, facts: known, explanation: explainIncident(known) };
   }
 }

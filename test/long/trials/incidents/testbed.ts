@@ -4,7 +4,11 @@ import { dirname, join } from 'node:path';
 import type { ClusterSettings } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
-import { issue, type KeyPair, userLeaf } from '../../../../electron/engine/state/certificates/certificates.ts';
+import {
+  issueCertificate,
+  type KeyPair,
+  userLeafRequest,
+} from '../../../../electron/engine/state/certificates/certificates.ts';
 import {
   type Client,
   type EngineUnderTest,
@@ -84,7 +88,7 @@ export class Testbed {
   }
 
   async credentialsOf(application: string): Promise<Testbed['batchTls']> {
-    const { certificate: cert, key } = await issue(this.authority, userLeaf(application), Date.now());
+    const { certificate: cert, key } = await issueCertificate(this.authority, userLeafRequest(application), Date.now());
     return { ca: this.authority.certificate, cert, key };
   }
 

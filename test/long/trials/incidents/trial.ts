@@ -1,7 +1,7 @@
 /** Makes one incident, follows Synod's advice, heals it, and collects what Synod and the independent client saw of it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import type { Explanation } from '../../../../electron/contract/causes.ts';
+import type { IncidentExplanation } from '../../../../electron/contract/causes.ts';
 import type { Period } from '../../../../electron/contract/period.ts';
 import { succeeded } from '../../../fixtures/engine/engine-under-test.ts';
 import { type FollowedAdvice, followAdvice, removeLimits } from './advice.ts';
@@ -22,7 +22,7 @@ const RESOLUTION_MS = 40_000;
 export interface Trial extends Evidence {
   readonly kind: string;
   readonly nodes: readonly string[];
-  readonly explanation: Explanation;
+  readonly explanation: IncidentExplanation;
   readonly answerMs: number;
   /** From before the preparation to after the recovery. */
   readonly whole: Period;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Finding } from '../../../../electron/contract/causes.ts';
+import type { CauseFinding } from '../../../../electron/contract/causes.ts';
 import type { Incident } from '../../../../electron/contract/incidents.ts';
 import {
   contradictionsOf,
@@ -59,7 +59,7 @@ describe('the judge of the benchmark', () => {
   it('compares a drill with its incident', () => {
     expect([[0], [0, 1]].map((failing) => writeGapOf(evidence(failing, {}).calls))).toEqual([1000, 21_000]);
     expect([499, 500, 2000, 2001].map((ms) => isNear(ms, 1000))).toEqual([false, true, true, false]);
-    const causes = [{ cause: 'paused', nodeIds: ['a'] } as Finding];
+    const causes = [{ cause: 'paused', nodeIds: ['a'] } as CauseFinding];
     const has = (cause: string, nodeId: string) => hasCauses({ causes }, [{ cause, nodeId }]);
     expect([has('paused', 'a'), has('paused', 'b'), has('killed', 'a')]).toEqual([true, false, false]);
   });
@@ -80,7 +80,7 @@ describe('the judge of the benchmark', () => {
   ])('says %s of %j', (wanted, said) => {
     const causes = said.map((one) => {
       const [cause, ...nodeIds] = one.replace('because:', '').split(' ');
-      return { cause, nodeIds, explains: one.startsWith('because:') } as Finding;
+      return { cause, nodeIds, explains: one.startsWith('because:') } as CauseFinding;
     });
     const truths = [
       { cause: 'paused', nodeId: 'a' },
@@ -114,7 +114,7 @@ describe('the scores of the benchmark', () => {
 
   it('tells a wrong cause on the right node from none', () => {
     const score = (...names: string[]) => {
-      const causes = names.map((cause) => ({ cause, nodeIds: ['a'], explains: true }) as Finding);
+      const causes = names.map((cause) => ({ cause, nodeIds: ['a'], explains: true }) as CauseFinding);
       const truths = [{ cause: 'paused', nodeId: 'a' }];
       return causeScoreOf(evidence([], { truths, explanation: { causes, effect: null, toUnixMs: 0 } }));
     };

@@ -1,10 +1,10 @@
 /** A cluster's audit log on a simulated host, in the file that `audit-script.ts` writes. */
-import { auditLogOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { auditLogPathOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   changeAuditLog,
-  type LogAnswer,
-  type LogChange,
-  type LogPlace,
+  type AuditLogReply,
+  type AuditLogChange,
+  type AuditLogLocation,
   readAuditLog,
   stateOfLog,
 } from '../../../../electron/engine/changes/record/audit-script.ts';
@@ -14,15 +14,15 @@ import { exclusive, type ScriptRun } from './script-run.ts';
 export const read = exclusive(readAuditLog, exchange);
 export const change = exclusive(changeAuditLog, exchange);
 
-function exchange({ files }: ScriptRun, input: LogPlace & { readonly change?: LogChange }): LogAnswer {
+function exchange({ files }: ScriptRun, input: AuditLogLocation & { readonly change?: AuditLogChange }): AuditLogReply {
   const { place, nodeId, known, change: asked } = input;
   const node = place.node(nodeId);
   if (!files.exists(node.config)) return null;
-  const bytes = Buffer.from(files.text(auditLogOf(node)) ?? '').subarray(0, MAX_LOG_BYTES);
+  const bytes = Buffer.from(files.text(auditLogPathOf(node)) ?? '').subarray(0, MAX_LOG_BYTES);
   const state = stateOfLog(bytes.toString());
   if (asked && state.sha256 === known.sha256) {
     const text = asked.kind === 'append' ? bytes.toString() + asked.text : asked.text;
-    files.write(auditLogOf(node), text);
+    files.write(auditLogPathOf(node), text);
     return { kind: 'written', state: stateOfLog(text), text: '' };
   }
   return stateOfLog(bytes.subarray(0, known.bytes).toString()).sha256 === known.sha256

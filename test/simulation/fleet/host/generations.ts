@@ -1,21 +1,25 @@
 /** The simulated scripts of restores and recoveries, as `generations/fence.ts` and `set-aside-data.ts` have them. */
 import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { birthOf, SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import {
+  firstStartPathOf,
+  SET_ASIDE_PREFIX,
+  setAsideFolder,
+} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   fenceData,
-  lostBirth,
+  lostDiskStartRecord,
   stopGeneration,
-  takeBackData,
+  rollBackData,
 } from '../../../../electron/engine/changes/generations/fence.ts';
 import { seedPath } from '../../../../electron/engine/changes/install/plan/desired.ts';
-import { generationIn } from '../../../../electron/engine/changes/install/plan/set-aside.ts';
+import { generationInConfig } from '../../../../electron/engine/changes/install/plan/set-aside.ts';
 import { listSetAside, removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-data.ts';
 import type { HostFiles } from './files.ts';
 import { checkFence, exclusive, type ScriptRun, simulated } from './script-run.ts';
 import { doSteps, outlastsGenerations } from './steps.ts';
 
-const generationAt = (files: HostFiles, config: string) => generationIn(files.text(config)) ?? 1;
+const generationAt = (files: HostFiles, config: string) => generationInConfig(files.text(config)) ?? 1;
 const noteIn = (files: HostFiles, folder: string) => files.text(`${folder}/${SUPERSEDED_FILE}`)?.trim();
 
 function renameIfThere(files: HostFiles, from: string, to: string): void {
@@ -42,11 +46,11 @@ export const stop = exclusive(stopGeneration, async (run, { node, steps, fence: 
   const { place, member, dataDir } = node;
   checkFence(files, lock);
   if (votedIn !== undefined) {
-    const birth = birthOf(place.node(member.nodeId), votedIn.number);
+    const birth = firstStartPathOf(place.node(member.nodeId), votedIn.number);
     const asides = files.list(dataDir).filter((name) => name.startsWith(SET_ASIDE_PREFIX));
     const kept = [birth, `${dataDir}/${FORMER_SUPERBLOCK}`, ...asides.map((name) => `${dataDir}/${name}/log`)];
     if (!kept.some((path) => files.exists(path)))
-      files.write(birth, lostBirth(member.nodeId, votedIn.startedAtUnixMs), { mode: 0o644 });
+      files.write(birth, lostDiskStartRecord(member.nodeId, votedIn.startedAtUnixMs), { mode: 0o644 });
   }
   const { config, runDir } = place.node(member.nodeId);
   await doSteps(run, { steps: steps ?? [], place: place.name, runDir, fence: lock });
@@ -54,7 +58,7 @@ export const stop = exclusive(stopGeneration, async (run, { node, steps, fence: 
   await run.stopNode(member.nodeId);
 });
 
-export const takeBack = exclusive(takeBackData, async (run, { node, generationId, fence: lock, staysFenced }) => {
+export const takeBack = exclusive(rollBackData, async (run, { node, generationId, fence: lock, staysFenced }) => {
   const { files, pause } = run;
   const { place, member, dataDir } = node;
   checkFence(files, lock);
@@ -62,7 +66,7 @@ export const takeBack = exclusive(takeBackData, async (run, { node, generationId
   const { number } = parseGenerationId(generationId);
   const folders = files.list(dataDir).filter((name) => name.startsWith(SET_ASIDE_PREFIX));
   const noted = folders.map((name) => `${dataDir}/${name}`).findLast((one) => noteIn(files, one) === generationId);
-  const aside = (noted ?? setAsideIn(dataDir, number - 1)).replace(/\.part$/, '');
+  const aside = (noted ?? setAsideFolder(dataDir, number - 1)).replace(/\.part$/, '');
   const isOnlyAside = () =>
     files.isFolder(aside) &&
     !['superblock', FORMER_SUPERBLOCK, SUPERSEDED_FILE].some((name) => files.exists(`${dataDir}/${name}`));
@@ -72,7 +76,7 @@ export const takeBack = exclusive(takeBackData, async (run, { node, generationId
     await pause();
     files.remove(`${dataDir}/superblock`);
   }
-  files.remove(birthOf(place.node(member.nodeId), number));
+  files.remove(firstStartPathOf(place.node(member.nodeId), number));
   files.remove(seedPath(place, member.nodeId));
   if (isOnlyAside()) files.rename(aside, `${aside}.part`);
   await putBack(run, `${aside}.part`, dataDir);

@@ -13,7 +13,7 @@ import type {
   Upload,
 } from '../../../../electron/engine/hosts/port/transport.ts';
 import type { HostLink } from '../../../../electron/engine/hosts/registry/host-link.ts';
-import { limitMs } from '../../../../electron/engine/state/failures/limits.ts';
+import { timeoutsMs } from '../../../../electron/engine/state/failures/limits.ts';
 import type { StoredHost } from '../../../../electron/engine/state/store/records.ts';
 import { type Caller, type Fate, SimulatedConnection } from './connection.ts';
 import { type HostParts, SimulatedHost } from './host.ts';
@@ -76,7 +76,7 @@ export class SimulatedHosts {
     const reach = async (way: Way, stored: StoredHost, signal?: AbortSignal) => {
       await way.connection.connect(signal);
       const { peer } = listenAddressesOf(nodeAddressesOf(stored));
-      const call = { name: 'facts', effect: 'reads', timeoutMs: limitMs.script, signal } as const;
+      const call = { name: 'facts', effect: 'reads', timeoutMs: timeoutsMs.script, signal } as const;
       return { state: () => way.connection.state, facts: () => this.#send(way, call, (host) => host.facts(peer)) };
     };
     return {
@@ -105,7 +105,7 @@ export class SimulatedHosts {
         const { name, effect } = script;
         const { act, isExclusive, script: implemented } = simulatedScripts[name];
         if (implemented !== script) throw new Error(`two scripts are named ${name}`);
-        const { signal, stdoutTo, patienceMs = limitMs.script, timeoutMs = patienceMs } = options;
+        const { signal, stdoutTo, patienceMs = timeoutsMs.script, timeoutMs = patienceMs } = options;
         const printed: (string | Uint8Array)[] = [];
         const output = await this.#send(way, { name, effect, timeoutMs, signal }, (host, isHeard) => {
           const print = (bytes: string | Uint8Array) => void printed.push(bytes);
@@ -117,7 +117,7 @@ export class SimulatedHosts {
         return output as Output;
       },
       upload: (file, signal) => {
-        const call = { name: 'upload', effect: 'changes', timeoutMs: limitMs.script, signal } as const;
+        const call = { name: 'upload', effect: 'changes', timeoutMs: timeoutsMs.script, signal } as const;
         const content = file.bytes <= MOST_KEPT_BYTES ? readFileSync(file.localPath) : '';
         return this.#send(way, call, (host) =>
           receive(host, file, { content, user: file.asNode ? SYSTEM_USER : userOn(host) }),

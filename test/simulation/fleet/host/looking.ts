@@ -6,13 +6,13 @@ import {
   SYSTEM_USER,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { FORMER_SUPERBLOCK } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { type DataOwner, ownerIn } from '../../../../cluster-node/shared/formats/superblock-format.ts';
+import { type DataOwner, parseOwnerJson } from '../../../../cluster-node/shared/formats/superblock-format.ts';
 import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
 import { captureHost } from '../../../../electron/engine/changes/install/host/capture.ts';
 import { type ObserveRequest, observeHost } from '../../../../electron/engine/changes/install/host/observe-script.ts';
 import type { ObservedEntry, ObservedService } from '../../../../electron/engine/changes/install/plan/observed-host.ts';
-import type { Resource } from '../../../../electron/engine/changes/install/plan/resources.ts';
-import { unitsOf } from '../../../../electron/engine/changes/install/plan/resources.ts';
+import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';
+import { resourceUnitsOf } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { type FileEntry, type HostFiles, parentOf } from './files.ts';
 import type { SimulatedHost } from './host.ts';
 import { exclusive, simulated } from './script-run.ts';
@@ -48,14 +48,14 @@ function entryOf(files: HostFiles, path: string): ObservedEntry | undefined {
 export function dataOwnerIn(files: HostFiles, dataDir: string): DataOwner | null {
   const parts = files.list(dataDir).flatMap((name) => (name.endsWith('.part') ? `${dataDir}/${name}` : []));
   const paths = [dataDir, ...parts].flatMap((folder) => [`${folder}/superblock`, `${folder}/${FORMER_SUPERBLOCK}`]);
-  return ownerIn(paths.map((path) => files.text(path)).find((text) => text !== undefined));
+  return parseOwnerJson(paths.map((path) => files.text(path)).find((text) => text !== undefined));
 }
 
 export const observe = exclusive(observeHost, ({ host, files }, request) => {
   const { place, nodeId, resources, dataDir, disks = {} } = request;
-  const pathsOf = (holds: (one: Resource) => boolean) =>
+  const pathsOf = (holds: (one: HostResource) => boolean) =>
     resources.flatMap((one) => ('path' in one && holds(one) ? [one.path] : []));
-  const ofKind = (kind: Resource['kind']) => pathsOf((one) => one.kind === kind);
+  const ofKind = (kind: HostResource['kind']) => pathsOf((one) => one.kind === kind);
   const isRemoval = resources.some(({ kind }) => kind === 'noService');
   const own = place.roots.flatMap((root) => files.find(root, 3));
   const emptied = ofKind('noEmptyFolder').flatMap((path) => files.find(path, 1));
@@ -105,7 +105,7 @@ function servicesOf(host: SimulatedHost, { place, nodeId, resources }: ObserveRe
     startedAtUnixSeconds: startedAtUnixMs === null ? null : startedAtUnixMs / 1000,
     ...(startedAtUnixMs !== null && { ageSeconds: (Date.now() - startedAtUnixMs) / 1000 }),
   };
-  const timers = resources.flatMap(unitsOf);
+  const timers = resources.flatMap(resourceUnitsOf);
   return new Map([[nodeId, node], ...timers.map((name) => [name, service(host.activeTimers.has(name))] as const)]);
 }
 

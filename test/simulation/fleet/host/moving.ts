@@ -1,17 +1,17 @@
 /** The simulated scripts that move a node's data, as `move-scripts.ts` has them. */
 import { posix } from 'node:path';
 import {
-  checkRoom,
+  checkFreeSpace,
   type MoveFolders,
   moveFolder,
-  NO_ROOM,
-  THERE_IS_SOMETHING,
+  NO_SPACE_EXIT_CODE,
+  TARGET_EXISTS_EXIT_CODE,
 } from '../../../../electron/engine/changes/members/move-scripts.ts';
 import { type HostFiles, parentOf } from './files.ts';
 import { checkFence, ScriptExit, type ScriptRun, simulated } from './script-run.ts';
 
 const MIB = 2 ** 20;
-const something = (said: string) => new ScriptExit(THERE_IS_SOMETHING, said);
+const something = (said: string) => new ScriptExit(TARGET_EXISTS_EXIT_CODE, said);
 
 /** "": the node has no configuration. */
 export function configuredIn(files: HostFiles, config: string): string {
@@ -31,12 +31,13 @@ function validFolder(files: HostFiles, { old, new: wanted, config }: MoveFolders
   throw new ScriptExit(1, `there is no directory ${old}`);
 }
 
-export const room = simulated(checkRoom, ({ host, files }, folders) => {
+export const room = simulated(checkFreeSpace, ({ host, files }, folders) => {
   const bytes = files.bytes(validFolder(files, folders));
   const isTaken = files.exists(folders.new) && (!files.isFolder(folders.new) || files.list(folders.new).length > 0);
   if (!folders.isBegun && isTaken) throw something(`${folders.new} already exists`);
   const free = Math.floor(host.freeBytes / MIB);
-  if (host.freeBytes < bytes * 1.1 + 32 * MIB) throw new ScriptExit(NO_ROOM, `${free} MiB are free for ${folders.new}`);
+  if (host.freeBytes < bytes * 1.1 + 32 * MIB)
+    throw new ScriptExit(NO_SPACE_EXIT_CODE, `${free} MiB are free for ${folders.new}`);
   return `${Math.floor(bytes / MIB)} MiB, ${free} MiB free`;
 });
 

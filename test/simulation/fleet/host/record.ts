@@ -1,12 +1,12 @@
 /** A cluster's lock and record on a simulated host, in the files that `host-scripts.ts` writes. */
 import {
   changeRecord,
-  type HostAnswer,
+  type HostRecordReply,
   type LockAndRecord,
   readRecord,
 } from '../../../../electron/engine/changes/record/ask-host.ts';
-import type { RecordPlace } from '../../../../electron/engine/changes/record/host-scripts.ts';
-import { ownerIn } from '../../../../electron/engine/changes/record/lock-file.ts';
+import type { RecordLocation } from '../../../../electron/engine/changes/record/host-scripts.ts';
+import { parseLockOwner } from '../../../../electron/engine/changes/record/lock-file.ts';
 import { parentOf } from './files.ts';
 import { exclusive, inTheWay, type ScriptRun } from './script-run.ts';
 
@@ -17,10 +17,13 @@ function field(text: string | undefined, name: string): string {
 
 const isNumber = (text: string) => /^\d+$/.test(text);
 
-function keptOn({ host, files }: ScriptRun, { place, clusterId, holder }: RecordPlace): LockAndRecord {
+function keptOn({ host, files }: ScriptRun, { place, clusterId, holder }: RecordLocation): LockAndRecord {
   const path = place.operationLock(clusterId);
   const text = files.text(path);
-  const found = { owner: text ? ownerIn(text) : null, recordText: files.text(place.clusterRecord(clusterId)) || null };
+  const found = {
+    owner: text ? parseLockOwner(text) : null,
+    recordText: files.text(place.clusterRecord(clusterId)) || null,
+  };
   const [until, ttl] = [field(text, 'expiresUptimeSeconds'), field(text, 'ttlSeconds')];
   if (!isNumber(until) || !isNumber(ttl))
     return { ...found, lock: files.exists(path) ? 'foreign' : 'free', leftSeconds: 0 };
@@ -32,7 +35,7 @@ function keptOn({ host, files }: ScriptRun, { place, clusterId, holder }: Record
 
 export const read = exclusive(readRecord, (run, at) => ({ kept: keptOn(run, at), made: [], done: null }));
 
-export const change = exclusive(changeRecord, (run, { change: asked, ...at }): HostAnswer => {
+export const change = exclusive(changeRecord, (run, { change: asked, ...at }): HostRecordReply => {
   const { host, files } = run;
   const [lock, record] = [at.place.operationLock(at.clusterId), at.place.clusterRecord(at.clusterId)];
   const kept = keptOn(run, at);
@@ -69,7 +72,7 @@ export const change = exclusive(changeRecord, (run, { change: asked, ...at }): H
 });
 
 /** The file's folder and its parent. Returns those that were missing. */
-function makeFolders({ files, user }: ScriptRun, { place }: RecordPlace, path: string): string[] {
+function makeFolders({ files, user }: ScriptRun, { place }: RecordLocation, path: string): string[] {
   const folder = parentOf(path);
   const missing = [parentOf(folder), folder].filter((one) => !files.isFolder(one));
   for (const one of missing) {

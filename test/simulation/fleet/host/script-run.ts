@@ -1,7 +1,7 @@
 /** What the simulated scripts share: their run on a host, their ends, and the lock's fence. */
 
-import { LOCK_LOST, type LockFence } from '../../../../electron/engine/changes/install/host/lock-fence.ts';
-import { NOT_OURS } from '../../../../electron/engine/changes/install/host/step-script.ts';
+import { LOCK_LOST_EXIT_CODE, type LockFence } from '../../../../electron/engine/changes/install/host/lock-fence.ts';
+import { FOREIGN_FILE_EXIT_CODE } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import type { Script } from '../../../../electron/engine/hosts/port/script.ts';
 import type { HostFiles } from './files.ts';
 import type { SimulatedHost } from './host.ts';
@@ -55,11 +55,11 @@ export function exclusive<Input, Output>(
   return { script, act, isExclusive: true };
 }
 
-export const inTheWay = (said: string) => new ScriptExit(NOT_OURS, said);
+export const inTheWay = (said: string) => new ScriptExit(FOREIGN_FILE_EXIT_CODE, said);
 
 export function checkFence(files: HostFiles, fence: LockFence | null | undefined): void {
   if (!fence) return;
   const lock = files.text(fence.path);
   if (lock === undefined ? fence.mayVanish : lock.includes(`\n  "token": "${fence.token}",\n`)) return;
-  throw new ScriptExit(LOCK_LOST, 'this operation no longer holds the lock on this host');
+  throw new ScriptExit(LOCK_LOST_EXIT_CODE, 'this operation no longer holds the lock on this host');
 }

@@ -1,15 +1,15 @@
 /** Each script of the engine on a simulated host. A new script does not compile until it is listed here. */
 import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { NOTE_ENDING, noteIn } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import { pieceFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
-import { FILE_END, partStart } from '../../../../cluster-node/shared/formats/file-stream.ts';
+import { SET_ASIDE_PREFIX, setAsideFolder } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { METADATA_SUFFIX, parseBackupMetadata } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { segmentFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
+import { FILE_END_MARKER, partHeader } from '../../../../cluster-node/shared/formats/file-stream.ts';
 import {
   backupJob,
   listBackups,
-  listPieceFiles,
+  listSegmentFiles,
   readBackupFile,
-  readPieceFiles,
+  streamSegmentFiles,
 } from '../../../../electron/engine/changes/backup/place-scripts.ts';
 import {
   listDataFolders,
@@ -19,12 +19,12 @@ import {
   snapshotRevisions,
   surveyData,
 } from '../../../../electron/engine/changes/data-folders/salvage-scripts.ts';
-import { closedFolder } from '../../../../electron/engine/changes/install/host/closed-folder.ts';
+import { checkFolderAccess } from '../../../../electron/engine/changes/install/host/closed-folder.ts';
 import { applySteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import { rebootOnce, runCommand } from '../../../../electron/engine/changes/maintenance/reboot-host.ts';
 import { probeDisks } from '../../../../electron/engine/changes/members/check-in-place.ts';
 import { configuredDataDir, removeEmptyFolders } from '../../../../electron/engine/changes/members/move-scripts.ts';
-import { answer, hasFolder } from '../../../../electron/engine/hosts/port/probes.ts';
+import { pingHost, hasFolder } from '../../../../electron/engine/hosts/port/probes.ts';
 import type { ScriptName } from '../../../../electron/engine/hosts/port/script.ts';
 import { textAt } from '../node/machine.ts';
 import * as salvage from '../node/salvage.ts';
@@ -38,11 +38,11 @@ import { exclusive, ScriptExit, type ScriptRun, type SimulatedScript, simulated 
 import { doSteps } from './steps.ts';
 
 export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
-  answer: simulated(answer, () => undefined),
+  answer: simulated(pingHost, () => undefined),
   observe: looking.observe,
   applySteps: exclusive(applySteps, doSteps),
   capture: looking.capture,
-  closedFolder: simulated(closedFolder, () => null),
+  closedFolder: simulated(checkFolderAccess, () => null),
   readRecord: record.read,
   changeRecord: record.change,
   readAuditLog: auditLog.read,
@@ -62,7 +62,7 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
   moveFolder: moving.move,
   listDataFolders: simulated(listDataFolders, ({ files }, { place, dataDir, generation, withSetAside }) => {
     const all = files.list(dataDir).flatMap((name) => (name.startsWith(SET_ASIDE_PREFIX) ? `${dataDir}/${name}` : []));
-    const own = all.filter((folder) => `${folder}.`.startsWith(`${setAsideIn(dataDir, generation)}.`));
+    const own = all.filter((folder) => `${folder}.`.startsWith(`${setAsideFolder(dataDir, generation)}.`));
     const paths = [dataDir, `${dataDir}.moved`, ...(withSetAside ? all : own)].filter((folder) =>
       ['superblock', FORMER_SUPERBLOCK, 'log', 'snapshots'].some((name) => files.exists(`${folder}/${name}`)),
     );
@@ -101,12 +101,12 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
     return files
       .list(path)
       .filter((name) => name.includes(clusterId === null ? '.c-' : `.${clusterId}.`))
-      .flatMap((name) => noteIn(files.text(`${path}/${name}${NOTE_ENDING}`) ?? '') ?? []);
+      .flatMap((name) => parseBackupMetadata(files.text(`${path}/${name}${METADATA_SUFFIX}`) ?? '') ?? []);
   }),
   readBackup: simulated(readBackupFile, (run, { path }) => printFile(run, path)),
-  listPieces: simulated(listPieceFiles, ({ files, print }, { path, clusterId }) => {
+  listPieces: simulated(listSegmentFiles, ({ files, print }, { path, clusterId }) => {
     if (!files.isFolder(path)) throw new ScriptExit(1, 'the directory cannot be opened');
-    const folder = pieceFolderOf(clusterId);
+    const folder = segmentFolderOf(clusterId);
     print(
       files
         .list(`${path}/${folder}`)
@@ -114,12 +114,12 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
         .join(''),
     );
   }),
-  readPieces: simulated(readPieceFiles, ({ files, print }, { path, names }) => {
+  readPieces: simulated(streamSegmentFiles, ({ files, print }, { path, names }) => {
     for (const name of names) {
       const content = files.read(`${path}/${name}`);
       if (content === undefined) throw new ScriptExit(1, `${name} is missing, or is not a plain file`);
       const bytes = Buffer.from(content);
-      print(Buffer.concat([...(bytes.length > 0 ? [partStart(bytes.length), bytes] : []), FILE_END]));
+      print(Buffer.concat([...(bytes.length > 0 ? [partHeader(bytes.length), bytes] : []), FILE_END_MARKER]));
     }
   }),
   backupJob: simulated(backupJob, () => {

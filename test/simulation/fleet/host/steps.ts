@@ -1,11 +1,11 @@
 /** The steps of a host's plan on a simulated host, as `step-script.ts` does them. */
 import { BACKUP_FOLDER } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import { SET_ASIDE_PREFIX, wantsOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { SET_ASIDE_PREFIX, unitWantsLinkOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { FORMER_SUPERBLOCK } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { StepsInput } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import { USER_COMMENT } from '../../../../electron/engine/changes/install/host/system-user.ts';
 import type { HostStep } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
-import type { Access } from '../../../../electron/engine/changes/install/plan/resources.ts';
+import type { FileAccess } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { nameOf } from './files.ts';
 import { checkFence, inTheWay, type ScriptRun } from './script-run.ts';
 
@@ -22,7 +22,7 @@ async function doStep(run: ScriptRun, { resource, to = '' }: HostStep): Promise<
   const { host, files, user } = run;
   const path = 'path' in resource ? resource.path : '';
   const type = files.entry(path)?.type;
-  const owned = ({ owner, group, mode }: Access) => ({ owner: owner ?? user, group: group ?? user, mode });
+  const owned = ({ owner, group, mode }: FileAccess) => ({ owner: owner ?? user, group: group ?? user, mode });
   switch (resource.kind) {
     case 'user':
       return host.users.has(resource.name) || host.users.set(resource.name, USER_COMMENT);
@@ -53,7 +53,7 @@ async function doStep(run: ScriptRun, { resource, to = '' }: HostStep): Promise<
     case 'noTimer':
       return host.activeTimers.delete(resource.name);
     case 'noService':
-      if (files.exists(resource.unit.path)) files.remove(wantsOf(resource.unit));
+      if (files.exists(resource.unit.path)) files.remove(unitWantsLinkOf(resource.unit));
       return run.stopNode(resource.nodeId);
     case 'setAside':
       await run.stopNode(nameOf(resource.node.configDir));

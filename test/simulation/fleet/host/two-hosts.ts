@@ -1,7 +1,7 @@
 /** Plays one story on a real SSH host and on a simulated one, and notes what each shows. */
 import { globSync, lstatSync, mkdtempSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { type HostPlace, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { type HostPaths, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import type { Script } from '../../../../electron/engine/hosts/port/script.ts';
 import type { HostSession, RunOptions } from '../../../../electron/engine/hosts/port/transport.ts';
@@ -18,7 +18,7 @@ export interface Failed {
 
 export interface Stage {
   readonly home: string;
-  readonly place: HostPlace;
+  readonly place: HostPaths;
   readonly session: HostSession;
   /** Runs the script, and notes its output or failure, and the files that it leaves. */
   readonly run: <Input, Output>(
@@ -67,7 +67,7 @@ async function play(story: Story, on: { home: string; user: string; session: Hos
     note({ script: script.name, output, files: files().sort() });
     return output;
   };
-  await story({ home, place: hostPlace('home', home), session, run, note });
+  await story({ home, place: hostPaths('home', home), session, run, note });
   return notes;
 }
 

@@ -8,7 +8,7 @@ import {
   agentCalls,
   agentRequestSchema,
 } from '../../../../cluster-node/shared/contract/calls/agent.ts';
-import type { PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import { CallFailedError } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import type { AgentChannel } from '../../../../electron/engine/hosts/agents/agent-link.ts';
@@ -16,7 +16,7 @@ import { SimulatedAgent } from './agent.ts';
 import type { Keeper } from './keeper.ts';
 
 export interface ChannelOptions {
-  readonly place: PlaceName;
+  readonly place: InstallMode;
   /** False once the console is dead. The agent then ends, as it does with its SSH session. */
   readonly isAlive: () => boolean;
   /** Whether SSH gets through now. Once a line is lost, the channel stays silent. Default: the host is reachable. */

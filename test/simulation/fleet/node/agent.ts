@@ -7,8 +7,12 @@ import type {
   AgentParams,
   AgentResult,
 } from '../../../../cluster-node/shared/contract/calls/agent.ts';
-import { auditLogOf, type PlaceName, wantsOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { HostSample, Sample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import {
+  auditLogPathOf,
+  type InstallMode,
+  unitWantsLinkOf,
+} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { HostSample, AgentSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { failCall } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import { readInstalled } from './data-folder.ts';
 import type { Keeper } from './keeper.ts';
@@ -34,12 +38,12 @@ const IDLE_HOST: HostSample = {
 
 export class SimulatedAgent {
   readonly #keeper: Keeper;
-  readonly #place: PlaceName;
+  readonly #place: InstallMode;
   readonly #actions: Actions;
   /** The last event that was sent of each run. */
   readonly #sent = new WeakMap<NodeProcess, number>();
 
-  constructor(keeper: Keeper, place: PlaceName) {
+  constructor(keeper: Keeper, place: InstallMode) {
     this.#keeper = keeper;
     this.#place = place;
     this.#actions = this.#createActions();
@@ -61,7 +65,7 @@ export class SimulatedAgent {
         pushes.push({ kind: 'nodeEvents', nodeId, boot: process.boot, events });
       }
       const node = process && { ...process.glance(), ...process.parts.meters.takePercentiles() };
-      const log = this.#keeper.machine.files.read(auditLogOf(this.#keeper.place(this.#place).node(nodeId)));
+      const log = this.#keeper.machine.files.read(auditLogPathOf(this.#keeper.place(this.#place).node(nodeId)));
       const auditBytes = Buffer.byteLength(log ?? '');
       return { service: this.#keeper.state(nodeId), node, auditBytes, hostFaults: [] };
     });
@@ -69,7 +73,7 @@ export class SimulatedAgent {
     return [...pushes, { kind: 'sample', sample }];
   }
 
-  #records(): Sample['records'] {
+  #records(): AgentSample['records'] {
     const { files } = this.#keeper.machine;
     const place = this.#keeper.place(this.#place);
     const names = files.list(posix.dirname(place.clusterRecord('c'))).filter((name) => /^c-\w{8}\.json$/.test(name));
@@ -148,7 +152,7 @@ export class SimulatedAgent {
     const { files } = keeper.machine;
     const { config, configDir, stateDir, runDir, versionLinks, unit } = keeper.place(this.#place).node(nodeId);
     const { dataDir } = readInstalled(files, config);
-    for (const path of [wantsOf(unit), unit.path, dataDir, stateDir, runDir, versionLinks.dir, configDir])
+    for (const path of [unitWantsLinkOf(unit), unit.path, dataDir, stateDir, runDir, versionLinks.dir, configDir])
       files.remove(path);
     if (files.list(posix.dirname(configDir)).length === 0) files.remove(posix.dirname(configDir));
     return true;

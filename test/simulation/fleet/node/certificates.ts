@@ -9,7 +9,7 @@ import {
   nodeTrustSchema,
   TRUST_FILE,
 } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
-import { certificatesIn } from '../../../../cluster-node/server/net/current-tls.ts';
+import { parseCertificates } from '../../../../cluster-node/server/net/current-tls.ts';
 import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/server/birth/node-certificates.ts';
 import type { Installed } from './data-folder.ts';
 import { textAt } from './machine.ts';
@@ -42,7 +42,7 @@ export function remembered<Value>(compute: (first: string, second: string) => Va
   };
 }
 
-const parsed = remembered((pem): X509Certificate[] => certificatesIn(pem));
+const parsed = remembered((pem): X509Certificate[] => parseCertificates(pem));
 const hasKey = remembered((cert, key) => parsed(cert)[0]?.checkPrivateKey(createPrivateKey(key)) ?? false);
 
 /** When the certificate or its authority ends. null: none of the authorities has signed it or its chain. */

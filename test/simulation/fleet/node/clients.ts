@@ -5,7 +5,7 @@
 import { LeaseRenewals } from '../../../../cluster-node/server/api/lease-renewals.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
 import { Compare_CompareTarget, PutRequest, TxnRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import type { Operation } from '../../../../cluster-node/kv/command.ts';
+import type { KvOperation } from '../../../../cluster-node/kv/command.ts';
 import type { Location } from './machine.ts';
 import { reaches } from './network.ts';
 import type { SimulatedNodes } from './nodes.ts';
@@ -193,7 +193,7 @@ export class Clients {
     pause();
   }
 
-  #propose(session: Session, operation: Operation) {
+  #propose(session: Session, operation: KvOperation) {
     return this.#call(session, ({ parts }) => parts.port.propose(operation, CALL_MS));
   }
 

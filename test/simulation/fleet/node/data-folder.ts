@@ -13,7 +13,7 @@ import {
 import { generationIdOf } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   type MemberAddress,
-  namedIn,
+  membersInConfig,
   type NodeConfig,
   nodeConfigSchema,
 } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
@@ -21,15 +21,15 @@ import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluste
 import { KeyValueMachine } from '../../../../cluster-node/kv/machine.ts';
 import type { RecoveredState } from '../../../../cluster-node/paxos/interface.ts';
 import { ConfigError } from '../../../../cluster-node/server/birth/load-config.ts';
-import { refuseLessThanSeed } from '../../../../cluster-node/server/birth/seed.ts';
-import { asSeed, leaveSlotZero } from '../../../../cluster-node/server/birth/seed-content.ts';
+import { assertSeedApplied } from '../../../../cluster-node/server/birth/seed.ts';
+import { prepareSeedMachine, leaveSlotZero } from '../../../../cluster-node/server/birth/seed-content.ts';
 import { configurationAfter } from '../../../../cluster-node/server/members/membership.ts';
 import type { InstalledState } from '../../../../cluster-node/server/state/snapshots.ts';
-import { type Birth, checkBirth } from '../../../../cluster-node/storage/birth.ts';
+import { type FirstStartRecord, checkFirstStart } from '../../../../cluster-node/storage/birth.ts';
 import { DataDamagedError } from '../../../../cluster-node/storage/errors.ts';
-import { MARK_FILE } from '../../../../cluster-node/storage/log/commands.ts';
+import { SYNC_MARK_FILE } from '../../../../cluster-node/storage/log/commands.ts';
 import { checkIdentity, STORAGE_FORMAT, type Superblock } from '../../../../cluster-node/storage/superblock.ts';
-import { checkSupersededNote } from '../../../../cluster-node/storage/superseded.ts';
+import { checkSupersededMarker } from '../../../../cluster-node/storage/superseded.ts';
 import { LOG_FILE, LogContent } from './log-file.ts';
 import { bytesAt, type Files, textAt } from './machine.ts';
 import { encodeSnapshot, parseSnapshot, type Snapshot, snapshotFile, snapshotsIn } from './snapshot-bytes.ts';
@@ -41,7 +41,7 @@ export interface Installed {
   readonly self: MemberAddress;
   readonly generationId: string;
   readonly dataDir: string;
-  readonly birthPath: string;
+  readonly firstStartPath: string;
   /** Resolves a path of the configuration. */
   readonly at: (path: string) => string;
 }
@@ -60,8 +60,8 @@ export function readInstalled(files: Files, configPath: string): Installed {
   if (config === undefined) throw new ConfigError(`${configPath} is not a valid node configuration`);
   const folder = posix.dirname(configPath);
   const at = (path: string) => (path.startsWith('/') ? path : `${folder}/${path}`);
-  const self = namedIn(config).find(({ nodeId }) => nodeId === config.nodeId) as MemberAddress;
-  const paths = { at, dataDir: at(config.dataDir), birthPath: at(config.birthFile) };
+  const self = membersInConfig(config).find(({ nodeId }) => nodeId === config.nodeId) as MemberAddress;
+  const paths = { at, dataDir: at(config.dataDir), firstStartPath: at(config.birthFile) };
   return { files, config, self, generationId: generationIdOf(config), ...paths };
 }
 
@@ -78,7 +78,7 @@ export function jsonAt(files: Files, path: string): unknown {
 /** Throws SupersededError, DataMismatchError or DataDamagedError. */
 export async function openDataFolder(node: Installed, random: Random): Promise<Recovered> {
   const { files, config, dataDir } = node;
-  checkSupersededNote(textAt(files, `${dataDir}/${SUPERSEDED_FILE}`), node.generationId);
+  checkSupersededMarker(textAt(files, `${dataDir}/${SUPERSEDED_FILE}`), node.generationId);
   const superblock = openIdentity(node, random);
   const text = textAt(files, `${dataDir}/${LOG_FILE}`);
   if (text === null) throw new DataDamagedError(`${dataDir} has lost its log`);
@@ -86,7 +86,7 @@ export async function openDataFolder(node: Installed, random: Random): Promise<R
   await plantSeed(node, log);
   const snapshot = snapshotsIn(files, dataDir).at(-1) ?? null;
   const state = replay(await stateOf(snapshot, config), log);
-  refuseLessThanSeed(config.seed ? { ...config.seed, path: config.seed.file } : null, state.machine.appliedUpTo);
+  assertSeedApplied(config.seed ? { ...config.seed, path: config.seed.file } : null, state.machine.appliedUpTo);
   return { ...state, superblock, log, snapshot, core: log.recover(state.machine.appliedUpTo) };
 }
 
@@ -98,13 +98,13 @@ export async function stateOf(snapshot: Snapshot | null, config: NodeConfig): Pr
   return { machine, configuration: decodeConfiguration(snapshot.configuration) };
 }
 
-function openIdentity({ files, self, dataDir, birthPath, generationId }: Installed, random: Random): Superblock {
+function openIdentity({ files, self, dataDir, firstStartPath, generationId }: Installed, random: Random): Superblock {
   const path = `${dataDir}/superblock`;
   const identity = { clusterId: generationId, nodeId: self.nodeId, memberSlot: self.memberSlot };
   let superblock = jsonAt(files, path) as Superblock | null;
   if (superblock !== null) checkIdentity(path, superblock, identity);
-  const birth = jsonAt(files, birthPath) as Birth | null;
-  if (birth !== null) checkBirth(birth, dataDir, superblock);
+  const birth = jsonAt(files, firstStartPath) as FirstStartRecord | null;
+  if (birth !== null) checkFirstStart(birth, dataDir, superblock);
   if (superblock === null) {
     if (textAt(files, `${dataDir}/${LOG_FILE}`))
       throw new DataDamagedError(`${dataDir} has a log with records but no superblock`);
@@ -114,11 +114,11 @@ function openIdentity({ files, self, dataDir, birthPath, generationId }: Install
       .padStart(16, '0');
     superblock = { formatVersion: STORAGE_FORMAT, ...identity, incarnation, createdAtUnixMs: Date.now() };
     files.write(`${dataDir}/${LOG_FILE}`, '');
-    files.write(`${dataDir}/${MARK_FILE}`, '');
+    files.write(`${dataDir}/${SYNC_MARK_FILE}`, '');
     files.write(path, JSON.stringify(superblock));
   }
   const { nodeId, incarnation, createdAtUnixMs: bornAtUnixMs } = superblock;
-  if (birth === null) files.write(birthPath, `${JSON.stringify({ nodeId, incarnation, bornAtUnixMs })}\n`);
+  if (birth === null) files.write(firstStartPath, `${JSON.stringify({ nodeId, incarnation, bornAtUnixMs })}\n`);
   return superblock;
 }
 
@@ -131,7 +131,7 @@ async function plantSeed({ files, config, dataDir, generationId, at }: Installed
     const unusable = (what: string) => new DataDamagedError(`this node must start from ${path}, but ${what}`);
     if (bytes === null) throw unusable('it cannot be read');
     if (createHash('sha256').update(bytes).digest('hex') !== seed.sha256) throw unusable('its SHA-256 differs');
-    const machine = asSeed(await KeyValueMachine.restore(parseSnapshot(bytes).chunks), seed.revisionBump);
+    const machine = prepareSeedMachine(await KeyValueMachine.restore(parseSnapshot(bytes).chunks), seed.revisionBump);
     if (seed.slot === 1) leaveSlotZero(machine);
     if (machine.appliedUpTo !== seed.slot) throw unusable(`it is at slot ${machine.appliedUpTo}, not ${seed.slot}`);
     const first = firstConfiguration(config.members);

@@ -1,19 +1,22 @@
 /** Stands in for the engine's gRPC channel. It calls the real methods of a simulated node's client API, without HTTP/2. */
 import { alarmMethods } from '../../../../cluster-node/server/api/alarm-service.ts';
-import { Caller } from '../../../../cluster-node/server/api/caller.ts';
+import { ApiCaller } from '../../../../cluster-node/server/api/caller.ts';
 import { defaultClientBounds } from '../../../../cluster-node/server/api/client-server.ts';
 import { clusterMethods } from '../../../../cluster-node/server/api/cluster-service.ts';
 import { GrpcError } from '../../../../cluster-node/server/api/grpc-frame.ts';
-import { guarded } from '../../../../cluster-node/server/api/guard.ts';
+import { guardMethods } from '../../../../cluster-node/server/api/guard.ts';
 import { inspectionMethods } from '../../../../cluster-node/server/api/inspection/inspection-service.ts';
-import { writeUnchangedMethod } from '../../../../cluster-node/server/api/write-unchanged.ts';
+import { writeIfUnchangedMethod } from '../../../../cluster-node/server/api/write-unchanged.ts';
 import { kvMethods } from '../../../../cluster-node/server/api/kv-service.ts';
 import { leaseMethods } from '../../../../cluster-node/server/api/lease-service.ts';
 import { memberMethods } from '../../../../cluster-node/server/api/member-service.ts';
 import { snapshotMethods } from '../../../../cluster-node/server/api/snapshot-service.ts';
-import { Tokens } from '../../../../cluster-node/server/api/tokens.ts';
+import { AuthTokens } from '../../../../cluster-node/server/api/tokens.ts';
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
-import { ETCD_SNAPSHOT, OWN_SNAPSHOT } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
+import {
+  ETCD_SNAPSHOT_METHOD,
+  SYNOD_SNAPSHOT_METHOD,
+} from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
 import { authorText } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { grpcCode } from '../../../../cluster-node/kv/errors.ts';
 import { CountedCall } from '../../../../cluster-node/monitoring/metrics/clients/counted-call.ts';
@@ -39,7 +42,7 @@ export interface Origin extends Location {
   readonly isAlive: () => boolean;
 }
 
-type Service = ReturnType<typeof guarded> & { readonly caller: Caller };
+type Service = ReturnType<typeof guardMethods> & { readonly caller: ApiCaller };
 
 interface Connection {
   readonly process: NodeProcess;
@@ -72,7 +75,7 @@ export class SimulatedEtcdChannel implements EtcdChannel {
 
   async *stream(path: string, message: Uint8Array): AsyncGenerator<Uint8Array, void, void> {
     yield* await this.#call(STREAM_SILENCE_MS, async ({ streams, caller }) => {
-      const source = await (streams.get(path === ETCD_SNAPSHOT ? OWN_SNAPSHOT : path) ?? unknownMethod)(
+      const source = await (streams.get(path === ETCD_SNAPSHOT_METHOD ? SYNOD_SNAPSHOT_METHOD : path) ?? unknownMethod)(
         message,
         caller,
         NOT_COUNTED,
@@ -148,7 +151,7 @@ export class SimulatedEtcdChannel implements EtcdChannel {
 }
 
 function serviceOf({ parts: { port } }: NodeProcess, commonName: () => string): Service {
-  const methods = guarded(port, {
+  const methods = guardMethods(port, {
     methods: new Map([
       ...kvMethods(port, defaultClientBounds),
       ...leaseMethods(port),
@@ -156,13 +159,13 @@ function serviceOf({ parts: { port } }: NodeProcess, commonName: () => string): 
       ...memberMethods(port, 'https'),
       ...alarmMethods(port),
       ...inspectionMethods(port),
-      writeUnchangedMethod(port, defaultClientBounds),
+      writeIfUnchangedMethod(port, defaultClientBounds),
     ]),
     streams: new Map(snapshotMethods(port)),
     conversations: new Map(),
   });
   const authorOf = (user: string | null) => authorText({ address: '', certificate: commonName(), user });
-  const caller = new Caller({ port, tokens: new Tokens(port, Date.now), commonName, authorOf }, null, false);
+  const caller = new ApiCaller({ port, tokens: new AuthTokens(port, Date.now), commonName, authorOf }, null, false);
   return { ...methods, caller };
 }
 

@@ -1,10 +1,10 @@
 /** The service manager of one simulated host. It knows the nodes by their folders, in both places. */
 import { posix } from 'node:path';
 import {
-  type HostPlace,
-  hostPlace,
-  type PlaceName,
-  wantsOf,
+  type HostPaths,
+  hostPaths,
+  type InstallMode,
+  unitWantsLinkOf,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { failCall } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
@@ -27,12 +27,12 @@ export class Keeper {
     this.machine = machine;
   }
 
-  place(name: PlaceName): HostPlace {
-    return hostPlace(name, this.machine.home);
+  place(name: InstallMode): HostPaths {
+    return hostPaths(name, this.machine.home);
   }
 
   /** The nodes that have a configuration in this place. */
-  nodeIdsIn(name: PlaceName): string[] {
+  nodeIdsIn(name: InstallMode): string[] {
     const { files } = this.machine;
     const place = this.place(name);
     return files
@@ -97,7 +97,7 @@ export class Keeper {
     for (const name of PLACES)
       for (const nodeId of this.nodeIdsIn(name)) {
         const { unit } = this.place(name).node(nodeId);
-        const isEnabled = this.machine.files.list(posix.dirname(wantsOf(unit))).includes(unit.name);
+        const isEnabled = this.machine.files.list(posix.dirname(unitWantsLinkOf(unit))).includes(unit.name);
         if (isEnabled && !this.isRunning(nodeId)) this.service(nodeId).launch();
       }
   }

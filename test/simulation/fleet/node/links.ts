@@ -3,14 +3,14 @@
  * if address, certificates, cluster, generation and disk fit. Messages travel as values.
  */
 import type { Configuration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { supersedes } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { isLaterGeneration } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { MemberCall } from '../../../../cluster-node/shared/contract/calls/member-call.ts';
 import type { PeerMessage } from '../../../../cluster-node/shared/contract/cluster/peer.ts';
 import { OWN_RELEASE } from '../../../../cluster-node/shared/contract/cluster/peer-release.ts';
 import type { PeerAddress } from '../../../../cluster-node/server/peer/outbound-link.ts';
 import type { Alarms } from '../../../../cluster-node/server/events/alarms.ts';
 import { FormerQuorum } from '../../../../cluster-node/server/members/former-quorum.ts';
-import type { Membership } from '../../../../cluster-node/server/members/membership.ts';
+import type { NodeMembership } from '../../../../cluster-node/server/members/membership.ts';
 import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import type { KnownDisk } from '../../../../cluster-node/storage/notes.ts';
 import { type Tls, tlsErrorOf } from './certificates.ts';
@@ -33,7 +33,7 @@ interface LinksParts {
   readonly network: Network<Peer>;
   readonly machine: Machine;
   readonly node: Installed;
-  readonly membership: Membership;
+  readonly membership: NodeMembership;
   readonly alarms: Alarms;
   /** The same for every message that this node sends, so that they keep their order. */
   readonly delayMs: number;
@@ -196,17 +196,18 @@ export class Links {
     if (tlsErrorOf(theirs.tls().cert, own.tls().ca) ?? tlsErrorOf(own.tls().cert, theirs.tls().ca)) return false;
     other.#hear(own.node);
     // Until the later generation has served, it does not tell a former member to stand down.
-    if (supersedes(theirs.node.generationId, own.node.generationId) && theirs.hasServed()) this.#hear(theirs.node);
+    if (isLaterGeneration(theirs.node.generationId, own.node.generationId) && theirs.hasServed())
+      this.#hear(theirs.node);
     if (theirs.node.generationId !== own.node.generationId || !other.#admits(this)) return false;
     return theirs.node.self.memberSlot === memberSlot && this.#checkDisk(memberSlot, other);
   }
 
   #hear({ generationId, self: { nodeId } }: Installed): void {
     const { node, onSuperseded } = this.#parts;
-    if (supersedes(node.generationId, generationId))
+    if (isLaterGeneration(node.generationId, generationId))
       this.#former.hear({ nodeId, clusterId: generationId }, performance.now());
     const isMember = this.#wanted.some((peer) => peer.nodeId === nodeId);
-    if (isMember && supersedes(generationId, node.generationId)) onSuperseded(generationId);
+    if (isMember && isLaterGeneration(generationId, node.generationId)) onSuperseded(generationId);
   }
 
   #admits(other: Links): boolean {

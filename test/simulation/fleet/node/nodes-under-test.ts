@@ -3,19 +3,22 @@ import { createHash } from 'node:crypto';
 import { pino } from 'pino';
 import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
 import type { Generation } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { MemberAddress } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { type DesiredInput, desiredOfHost } from '../../../../electron/engine/changes/install/plan/desired.ts';
-import { Agents, agentTarget } from '../../../../electron/engine/hosts/agents/agents.ts';
+import {
+  type DesiredStateInput,
+  desiredHostResources,
+} from '../../../../electron/engine/changes/install/plan/desired.ts';
+import { AgentPool, agentTarget } from '../../../../electron/engine/hosts/agents/agents.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../../../electron/engine/monitoring/status/cluster-status.ts';
 import type { NodeObservation } from '../../../../electron/engine/monitoring/status/observed-cluster.ts';
 import { nodeIdOf, observedExample } from '../../../../electron/engine/monitoring/status/observed-under-test.ts';
 import {
-  clientApiLeaf,
+  clientApiLeafRequest,
   createAuthority,
-  issue,
-  operatorLeaf,
-  peerLeaf,
+  issueCertificate,
+  operatorLeafRequest,
+  peerLeafRequest,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
 import { HostFiles } from '../host/files.ts';
 import { BEGIN_UNIX_MS } from '../virtual/timers.ts';
@@ -26,7 +29,7 @@ import type { NodeProcess } from './process.ts';
 
 export const CLUSTER = { clusterId: 'c-example1', name: 'orders', heartbeatMs: 500, electionTimeoutMs: 1500 };
 const VERSIONS = { runtimeVersion: '1', releaseVersion: '1', place: 'home' } as const;
-const place = hostPlace('home', '/home/synod');
+const place = hostPaths('home', '/home/synod');
 
 export function memberOf(memberSlot: number): MemberAddress {
   const ports = { peerPort: 2380, clientPort: 2379 };
@@ -45,11 +48,11 @@ async function createKeys() {
   const authority = await createAuthority(CLUSTER.clusterId, BEGIN_UNIX_MS);
   const keysOf = async ({ nodeId, address }: MemberAddress) => ({
     authority: authority.certificate,
-    peer: await issue(authority, peerLeaf(nodeId, address), BEGIN_UNIX_MS),
-    client: await issue(authority, clientApiLeaf(nodeId, address), BEGIN_UNIX_MS),
+    peer: await issueCertificate(authority, peerLeafRequest(nodeId, address), BEGIN_UNIX_MS),
+    client: await issueCertificate(authority, clientApiLeafRequest(nodeId, address), BEGIN_UNIX_MS),
   });
   const nodes = await Promise.all([1, 2, 3, 4].map(memberOf).map(keysOf));
-  return { authority, nodes, operator: await issue(authority, operatorLeaf(), BEGIN_UNIX_MS) };
+  return { authority, nodes, operator: await issueCertificate(authority, operatorLeafRequest(), BEGIN_UNIX_MS) };
 }
 
 /** Two authorities of the same name. */
@@ -59,7 +62,7 @@ export const KEYS = { own: await createKeys(), other: await createKeys() };
 export class NodesUnderTest {
   readonly time: VirtualTime;
   readonly nodes: SimulatedNodes;
-  readonly #agents: Agents;
+  readonly #agents: AgentPool;
   readonly #machines = new Map<number, Machine & { isUp: boolean; isReachable: boolean; zone: number }>();
   readonly #observations = new Map<string, NodeObservation>();
 
@@ -67,7 +70,7 @@ export class NodesUnderTest {
     const { scheduler } = time;
     this.time = time;
     this.nodes = new SimulatedNodes({ scheduler, random: scheduler.stream(1) });
-    this.#agents = new Agents({
+    this.#agents = new AgentPool({
       log: pino({ enabled: false }),
       clock: () => Date.now(),
       open: async ({ hostId }) =>
@@ -115,12 +118,12 @@ export class NodesUnderTest {
 
   async install(
     slot: number,
-    { generation, ...input }: Partial<DesiredInput> & { readonly generation?: Generation | undefined } = {},
+    { generation, ...input }: Partial<DesiredStateInput> & { readonly generation?: Generation | undefined } = {},
     keys = KEYS.own,
   ): Promise<void> {
     const member = memberOf(slot);
     const program = { digest: '', bytes: 0 };
-    const resources = desiredOfHost({
+    const resources = desiredHostResources({
       place,
       member,
       members: [1, 2, 3].map(memberOf),

@@ -1,17 +1,17 @@
 /** One run of a simulated node, from its start to its exit. */
-import { stops } from '../../../../cluster-node/shared/contract/common/alarms.ts';
+import { isStoppedByAlarm } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { VERSION } from '../../../../cluster-node/shared/basics/version.ts';
-import { dutiesIn } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { parseDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { RangeRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { listenAddressesOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import type { NodeGlance } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import type { BriefNodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { CertificateError } from '../../../../cluster-node/server/birth/node-certificates.ts';
-import { Stall } from '../../../../cluster-node/server/clients/stall.ts';
-import { nodeGlance } from '../../../../cluster-node/server/telemetry/sample.ts';
+import { StallDetector } from '../../../../cluster-node/server/clients/stall.ts';
+import { briefNodeSample } from '../../../../cluster-node/server/telemetry/sample.ts';
 import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import { noteCaughtUp } from './caught-up.ts';
 import { type Certificates, readCertificates } from './certificates.ts';
@@ -61,7 +61,7 @@ export class NodeProcess implements Peer {
   readonly #given: ProcessParts;
   /** Rejects the calls that wait for an answer. */
   readonly #waiting = new Set<() => void>();
-  readonly #stall = new Stall();
+  readonly #stall = new StallDetector();
   #isStopping = false;
   #lookAtMs = 0;
   #failedLooks = 0;
@@ -126,10 +126,10 @@ export class NodeProcess implements Peer {
     });
   }
 
-  glance(): NodeGlance {
+  glance(): BriefNodeSample {
     const { meters, loop, state, log, alarms, pending, links, turns, placement, snapshot } = this.parts;
     const { config, self } = this.node;
-    const glance = nodeGlance({
+    const glance = briefNodeSample({
       loaded: { config, certificates: this.certificates },
       self,
       version: VERSION,
@@ -152,7 +152,7 @@ export class NodeProcess implements Peer {
         probes: [],
         servedMsAgo: null,
         refusal: null,
-        refusesPuts: stops(alarms.list(), 'puts'),
+        refusesPuts: isStoppedByAlarm(alarms.list(), 'puts'),
         stalledMs: this.#stall.stalledMs,
       },
       leaderSite: placement.report(),
@@ -209,9 +209,9 @@ export class NodeProcess implements Peer {
       this.#lookAtMs = nowMs + LOOK_EVERY_MS;
       if (this.#given.reloadsCertificates) this.#followCertificates();
       this.#followDuties();
-      this.parts.memory.look(this.#held, nowMs);
+      this.parts.memory.poll(this.#held, nowMs);
       this.#record();
-      this.#stall.look(loop.status(), LOOK_EVERY_MS);
+      this.#stall.poll(loop.status(), LOOK_EVERY_MS);
     }
     this.#given.scheduler.after(this.node.config.heartbeatMs / TICKS_PER_HEARTBEAT, this.#tick);
   };
@@ -237,7 +237,10 @@ export class NodeProcess implements Peer {
   #followDuties(): void {
     const text = textAt(this.node.files, this.node.at(nodeLayout.duties));
     if (text === this.#duties.text) return;
-    this.#duties = { text, revision: text === null ? 0 : (dutiesIn(text)?.duties.revision ?? this.#duties.revision) };
+    this.#duties = {
+      text,
+      revision: text === null ? 0 : (parseDuties(text)?.duties.revision ?? this.#duties.revision),
+    };
   }
 
   #record(): void {

@@ -10,18 +10,18 @@ import {
 import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   addSlot,
-  type BuildOrder,
+  type SalvageBuildRequest,
   type DiskSurvey,
   FORMER_SUPERBLOCK,
-  type Salvaged,
+  type SalvagedSnapshot,
   type SalvageSource,
   type SlotRange,
 } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { snapshotRevisionIn } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
 import { encodeEntries } from '../../../../cluster-node/programs/inspect/salvage/entries.ts';
 import { KeyValueMachine } from '../../../../cluster-node/kv/machine.ts';
-import { shownValue } from '../../../../cluster-node/server/admin/shown-value.ts';
-import { asSeed, leaveSlotZero } from '../../../../cluster-node/server/birth/seed-content.ts';
+import { toDisplayValue } from '../../../../cluster-node/server/admin/shown-value.ts';
+import { prepareSeedMachine, leaveSlotZero } from '../../../../cluster-node/server/birth/seed-content.ts';
 import { readSafeInteger } from '../../../../cluster-node/storage/safe-integer.ts';
 import type { Superblock } from '../../../../cluster-node/storage/superblock.ts';
 import { caughtUpTimes } from './caught-up.ts';
@@ -70,7 +70,7 @@ export function survey(files: Files, { dataDir }: SalvageSource): DiskSurvey {
     const isChosen = slot <= chosenUpTo;
     if (isChosen) addSlot(found.chosen, slot, {});
     else addSlot(found.accepted, slot, { ballot });
-    if (!isChosen) found.shown.push({ slot, ballot, value: shownValue(value) });
+    if (!isChosen) found.shown.push({ slot, ballot, value: toDisplayValue(value) });
     const barrier = decodeBarrier(value);
     if (barrier !== null) found.barriers?.push({ slot, ballot: barrier.ballot });
     if (isConfigurationValue(value)) found.configurations.push({ configuration: decodeConfiguration(value), isChosen });
@@ -89,12 +89,19 @@ export function snapshotRevisions(files: Files, dataDir: string): number[] {
 }
 
 /** Runs on the console's computer, so the paths are real. Throws if a slot is missing. */
-export async function build({ snapshot, revisionBump, empty, upTo, to, ...order }: BuildOrder): Promise<Salvaged> {
+export async function build({
+  snapshot,
+  revisionBump,
+  empty,
+  upTo,
+  to,
+  ...order
+}: SalvageBuildRequest): Promise<SalvagedSnapshot> {
   const machine =
     snapshot === null
       ? new KeyValueMachine()
       : await KeyValueMachine.restore(parseSnapshot(readFileSync(snapshot)).chunks);
-  if (snapshot !== null && revisionBump !== undefined) leaveSlotZero(asSeed(machine, revisionBump));
+  if (snapshot !== null && revisionBump !== undefined) leaveSlotZero(prepareSeedMachine(machine, revisionBump));
   const values = new Map(order.entries.flatMap((path) => [...valuesIn(readFileSync(path))]));
   for (let slot = machine.appliedUpTo + 1; slot <= upTo; slot++) {
     const isEmpty = empty.some((range) => range.from <= slot && slot <= range.upTo);

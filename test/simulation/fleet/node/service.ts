@@ -1,6 +1,6 @@
 /** The service manager's care for one node: it starts the process, and starts it again by the real restart policy. */
 import { type ExitReason, nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
-import type { NodePlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { NodePaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { ConfigError } from '../../../../cluster-node/server/birth/load-config.ts';
 import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/server/birth/node-certificates.ts';
@@ -21,7 +21,7 @@ const START_ANSWERED_MS = 20_000;
 interface ServiceParts extends World {
   readonly machine: Machine;
   readonly nodeId: string;
-  readonly place: () => NodePlace;
+  readonly place: () => NodePaths;
 }
 
 export class Service {

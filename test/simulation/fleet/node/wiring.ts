@@ -7,12 +7,15 @@ import { pino } from 'pino';
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { firstConfiguration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
-import { hasServed } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { generationHasServed } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { namedIn } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { ANSWER_WITHIN_MS, TurnKeeper } from '../../../../cluster-node/programs/maintenance/turn-keeper.ts';
-import { TurnNote } from '../../../../cluster-node/programs/maintenance/turn-note.ts';
-import type { CoreEvent, Input } from '../../../../cluster-node/paxos/interface.ts';
+import { membersInConfig } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
+import {
+  LOCK_REPLY_TIMEOUT_MS,
+  MaintenanceLockManager,
+} from '../../../../cluster-node/programs/maintenance/turn-keeper.ts';
+import { MaintenanceLockFile } from '../../../../cluster-node/programs/maintenance/turn-note.ts';
+import type { CoreEvent, CoreInput } from '../../../../cluster-node/paxos/interface.ts';
 import { createCore } from '../../../../cluster-node/server/birth/create-core.ts';
 import { ClientPort } from '../../../../cluster-node/server/clients/client-port.ts';
 import { PendingCalls } from '../../../../cluster-node/server/clients/pending.ts';
@@ -23,10 +26,10 @@ import { LogDisk } from '../../../../cluster-node/server/loop/log-disk.ts';
 import { bestSuccessor, Handover } from '../../../../cluster-node/server/members/handover.ts';
 import { LeaderPlacement } from '../../../../cluster-node/server/members/leader-placement.ts';
 import { MemberChanges } from '../../../../cluster-node/server/members/member-changes.ts';
-import { Membership } from '../../../../cluster-node/server/members/membership.ts';
-import { Reconfiguring } from '../../../../cluster-node/server/members/reconfiguring.ts';
-import { StateKeeper } from '../../../../cluster-node/server/state/state-keeper.ts';
-import { MemoryWatch } from '../../../../cluster-node/server/telemetry/memory-watch.ts';
+import { NodeMembership } from '../../../../cluster-node/server/members/membership.ts';
+import { Reconfigurer } from '../../../../cluster-node/server/members/reconfiguring.ts';
+import { StateManager } from '../../../../cluster-node/server/state/state-keeper.ts';
+import { MemoryMonitor } from '../../../../cluster-node/server/telemetry/memory-watch.ts';
 import { NodeMeters } from '../../../../cluster-node/server/telemetry/sample.ts';
 import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import type { Tls } from './certificates.ts';
@@ -59,23 +62,23 @@ export interface WiringParts {
 
 export class Wiring {
   readonly meters = new NodeMeters();
-  readonly membership: Membership;
+  readonly membership: NodeMembership;
   readonly eventLog: EventLog;
   readonly alarms: Alarms;
-  readonly memory: MemoryWatch;
+  readonly memory: MemoryMonitor;
   readonly log: LogFile;
   readonly links: Links;
   readonly pending: PendingCalls;
-  readonly state: StateKeeper;
+  readonly state: StateManager;
   readonly loop: CoreLoop;
   readonly handover: Handover;
   readonly placement: LeaderPlacement;
-  readonly reconfiguring: Reconfiguring;
+  readonly reconfiguring: Reconfigurer;
   readonly port: ClientPort;
-  readonly turns: TurnKeeper;
+  readonly turns: MaintenanceLockManager;
   snapshot: Snapshot | null;
   readonly #parts: WiringParts;
-  readonly #submit = (input: Input) => this.loop.submit(input);
+  readonly #submit = (input: CoreInput) => this.loop.submit(input);
 
   constructor(parts: WiringParts) {
     const { node, recovered, boot } = parts;
@@ -83,8 +86,8 @@ export class Wiring {
     const { meters } = this;
     this.#parts = parts;
     this.snapshot = recovered.snapshot;
-    const membership = new Membership(firstConfiguration(config.members), {
-      named: namedIn(config),
+    const membership = new NodeMembership(firstConfiguration(config.members), {
+      named: membersInConfig(config),
       contacts: config.contacts,
     });
     membership.change({ ...recovered, fromSlot: recovered.configurationFrom }, performance.now());
@@ -94,7 +97,7 @@ export class Wiring {
     [this.membership, this.eventLog, this.alarms] = [membership, eventLog, alarms];
     const onChange = (isShort: boolean, text: string) =>
       alarms[isShort ? 'raise' : 'clear']({ kind: 'memoryShort', text });
-    this.memory = new MemoryWatch({ quotaBytes: config.quotaBytes, onChange }, () => MEMORY);
+    this.memory = new MemoryMonitor({ quotaBytes: config.quotaBytes, onChange }, () => MEMORY);
     this.log = new LogFile({
       ...parts,
       ...node,
@@ -112,7 +115,7 @@ export class Wiring {
       onWriteFailed: nothing,
       mayAnswer: () => true,
     });
-    this.state = new StateKeeper(recovered.machine, {
+    this.state = new StateManager(recovered.machine, {
       membership,
       alarms,
       snapshots: { take: nothing },
@@ -139,7 +142,7 @@ export class Wiring {
       hasFault: () => false,
       isStrained: () => parts.isStopping() || this.turns.holder === self.memberSlot,
     });
-    this.reconfiguring = new Reconfiguring(following);
+    this.reconfiguring = new Reconfigurer(following);
     const stepDown = () => this.handOverToBest(config.electionTimeoutMs + HANDOVER_ON_STOP_MS);
     const { pending, state, loop, links, handover, placement, reconfiguring, log: storage } = this;
     this.port = new ClientPort({
@@ -190,7 +193,7 @@ export class Wiring {
       alarms,
       delayMs: random.between(0.2, 2) * this.#parts.network.slowness.links,
       disk: () => ({ incarnation: recovered.superblock.incarnation, syncedUpTo: this.log.syncedUpTo }),
-      hasServed: () => hasServed(this.loop.status().decidedUpTo, node.config.seed),
+      hasServed: () => generationHasServed(this.loop.status().decidedUpTo, node.config.seed),
       onLink: (member, up) => {
         const text = `${up ? 'connected to' : 'lost the connection to'} ${membership.nameOf(member)}`;
         eventLog.record({ kind: up ? 'peerUp' : 'peerDown', memberSlot: member, text });
@@ -258,18 +261,18 @@ export class Wiring {
     });
   }
 
-  #createTurns(stepDown: () => Promise<void>): TurnKeeper {
+  #createTurns(stepDown: () => Promise<void>): MaintenanceLockManager {
     const { node, random, isAlive } = this.#parts;
     const { membership, links } = this;
-    const path = `${posix.dirname(node.birthPath)}/${nodeLayout.maintenance}`;
-    const note = new TurnNote({
+    const path = `${posix.dirname(node.firstStartPath)}/${nodeLayout.maintenance}`;
+    const note = new MaintenanceLockFile({
       kept: textAt(node.files, path),
       write: async (text) => (isAlive() ? node.files.write(path, text) : undefined),
       isMember: (nodeId) => membership.members.some((member) => member.nodeId === nodeId),
       monotonicMs: () => performance.now(),
       unixMs: () => Date.now(),
     });
-    return new TurnKeeper({
+    return new MaintenanceLockManager({
       cluster: node.config.clusterName,
       self: node.self,
       note,
@@ -277,7 +280,7 @@ export class Wiring {
       isConnected: (member) => links.isConnected(member),
       send: (to, maintenance) => links.sendCall(to, { maintenance }),
       works: () =>
-        this.port.readBarrier((ANSWER_WITHIN_MS * 2) / 3).then(
+        this.port.readBarrier((LOCK_REPLY_TIMEOUT_MS * 2) / 3).then(
           () => true,
           () => false,
         ),

@@ -3,8 +3,16 @@
  * What a seed gets does not depend on the seeds before it, except for the bits of the keys.
  */
 import crypto, { type KeyObject, type X509Certificate } from 'node:crypto';
-import { createAuthority, issue, type KeyPair } from '../../../../electron/engine/state/certificates/certificates.ts';
-import { endOf, fingerprintOf, isSignedBy } from '../../../../electron/engine/state/certificates/validity.ts';
+import {
+  createAuthority,
+  issueCertificate,
+  type KeyPair,
+} from '../../../../electron/engine/state/certificates/certificates.ts';
+import {
+  certificateExpiry,
+  certificateFingerprint,
+  isSignedBy,
+} from '../../../../electron/engine/state/certificates/validity.ts';
 import { newId } from '../../../../electron/engine/state/store/ids.ts';
 import { remembered } from '../node/certificates.ts';
 import { swap } from '../virtual/swap.ts';
@@ -22,12 +30,12 @@ const pairs = new Map<string, Promise<KeyPair>>();
 export function reuseCertificates(): void {
   swap(newId, (real) => (kind) => (kind === 'c' || kind === 'n' ? sharedId(kind) : real(kind)));
   swap(createAuthority, (real) => (clusterId, now) => nextPair(clusterId, now, (at) => real(clusterId, at)));
-  swap(issue, (real) => (authority, leaf, now) => {
-    const request = `${fingerprintOf(authority.certificate)} ${JSON.stringify(leaf)}`;
+  swap(issueCertificate, (real) => (authority, leaf, now) => {
+    const request = `${certificateFingerprint(authority.certificate)} ${JSON.stringify(leaf)}`;
     return nextPair(request, now, (at) => real(authority, leaf, at));
   });
-  swap(endOf, remembered);
-  swap(fingerprintOf, remembered);
+  swap(certificateExpiry, remembered);
+  swap(certificateFingerprint, remembered);
   swap(isSignedBy, remembered);
   rememberParsedKeys();
 }

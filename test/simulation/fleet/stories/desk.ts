@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { RotateOrder } from '../../../../electron/contract/certificates.ts';
+import type { RotationRequest } from '../../../../electron/contract/certificates.ts';
 import type { MembersChange } from '../../../../electron/contract/members.ts';
 import type { ClusterView, NodeView, Operation } from '../../../../electron/contract/model.ts';
 import type { RestoreSource } from '../../../../electron/contract/restore.ts';
@@ -146,7 +146,7 @@ export class Desk {
     return this.calls.actions.run({ kind, clusterId: this.clusterId, nodeId: (await this.nodeOn(host)).nodeId });
   }
 
-  rotate(order: Partial<RotateOrder> = {}): Begun {
+  rotate(order: Partial<RotationRequest> = {}): Begun {
     const usual = { clusterId: this.clusterId, authority: false, hold: false, why };
     return this.calls.clusters.rotateCertificates({ ...usual, ...order });
   }

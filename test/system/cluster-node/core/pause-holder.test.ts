@@ -9,13 +9,13 @@ import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-l
 import {
   findPause,
   holdPause,
-  NOT_NOTED_EXIT_CODE,
-  type Pause,
+  PAUSE_NOT_SAVED_EXIT_CODE,
+  type PauseRequest,
   pauseArguments,
 } from '../../../../cluster-node/programs/supervisor/pause-holder.ts';
 import { uptimeMs } from '../../../../cluster-node/programs/supervisor/pause-note.ts';
 import {
-  identify,
+  identifyProcess,
   isAlive,
   isStopped,
   type ProcessIdentity,
@@ -29,14 +29,14 @@ beforeEach(async () => {
   nodeDir = mkdtempSync(join(tmpdir(), 'synod-pause-'));
   child = spawn('sleep', ['60'], { stdio: 'ignore' });
   await once(child, 'spawn');
-  node = identify(child.pid as number) as ProcessIdentity;
+  node = identifyProcess(child.pid as number) as ProcessIdentity;
 });
 afterEach(() => {
   child.kill('SIGKILL');
   rmSync(nodeDir, { recursive: true });
 });
 
-const hold = (pause: Partial<Pause> = {}) => {
+const hold = (pause: Partial<PauseRequest> = {}) => {
   const words = pauseArguments({ faultId: 'f-aaaaaaaa', node, untilUptimeMs: uptimeMs() + 600, nodeDir, ...pause });
   return holdPause(words.slice(1));
 };
@@ -65,7 +65,7 @@ it('ends with the process that it holds', async () => {
 });
 
 it('stops nothing where the pause cannot be noted', async () => {
-  expect(await hold({ nodeDir: '/dev/null' })).toBe(NOT_NOTED_EXIT_CODE);
+  expect(await hold({ nodeDir: '/dev/null' })).toBe(PAUSE_NOT_SAVED_EXIT_CODE);
   expect(isStopped(node)).toBe(false);
 });
 

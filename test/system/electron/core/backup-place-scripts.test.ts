@@ -6,9 +6,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { FileStreamReader } from '../../../../cluster-node/shared/formats/file-stream.ts';
 import {
   listBackups,
-  listPieceFiles,
+  listSegmentFiles,
   readBackupFile,
-  readPieceFiles,
+  streamSegmentFiles,
 } from '../../../../electron/engine/changes/backup/place-scripts.ts';
 
 describe.skipIf(process.platform !== 'linux')('reading backups on a host', () => {
@@ -37,13 +37,13 @@ describe.skipIf(process.platform !== 'linux')('reading backups on a host', () =>
   it('says why a directory cannot be opened', () => {
     const at = { path: join(folder, 'missing'), asNode: false, clusterId: 'c-1', mayBeMissing: false };
     const stderr = 'the directory cannot be opened (No such file or directory); check its mount and permissions\n';
-    for (const script of [listBackups, listPieceFiles])
+    for (const script of [listBackups, listSegmentFiles])
       expect(run(script.shell(at))).toMatchObject({ status: 1, stderr });
   });
 
   it('lists pieces, and reads many up to the first that is no plain file', () => {
     const at = { path: folder, asNode: false };
-    const list = () => run(listPieceFiles.shell({ ...at, clusterId: 'c-1' }));
+    const list = () => run(listSegmentFiles.shell({ ...at, clusterId: 'c-1' }));
     expect(list()).toMatchObject({ status: 0, stdout: '' });
     mkdirSync(join(folder, 'c-1.log'));
     writeFileSync(join(folder, 'c-1.log/a'), '12\n3');
@@ -58,7 +58,7 @@ describe.skipIf(process.platform !== 'linux')('reading backups on a host', () =>
     writeFileSync(join(folder, 'tar'), 'exit 127', { mode: 0o755 });
     const withoutTar = { PATH: `${folder}:${process.env['PATH']}` };
     for (const env of [process.env, withoutTar]) {
-      const { status, stdout } = run(readPieceFiles.shell({ ...at, names }), env);
+      const { status, stdout } = run(streamSegmentFiles.shell({ ...at, names }), env);
       const parts = new FileStreamReader().add(Buffer.from(stdout)).map((part) => part && Buffer.from(part).toString());
       expect({ status, parts }).toEqual({ status: 1, parts: ['12\n3', null, null, '12\n3', null] });
     }

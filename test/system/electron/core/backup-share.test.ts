@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
-  gathered,
-  listEach,
-  placesOf,
-  type ScheduledParts,
-  withPieces,
+  mergeBackupListings,
+  listEachLocation,
+  backupLocationsOf,
+  type ScheduledBackupParts,
+  withSegments,
 } from '../../../../electron/engine/changes/backup/scheduled.ts';
-import { findStored } from '../../../../electron/engine/changes/restore/moment/find-store.ts';
-import { reach } from '../../../../electron/engine/changes/restore/moment/reach.ts';
+import { findStoredArchive } from '../../../../electron/engine/changes/restore/moment/find-store.ts';
+import { replayToTarget } from '../../../../electron/engine/changes/restore/moment/reach.ts';
 import type { ReadingScript } from '../../../../electron/engine/hosts/port/script.ts';
 import type { StoredCluster } from '../../../../electron/engine/state/store/records.ts';
 import { nodeBundle } from '../../../fixtures/built.ts';
@@ -57,13 +57,16 @@ function share({ hosts, senders }: Record<'hosts' | 'senders', number[]>) {
     store: { listClusters: () => [cluster], listMembers: () => members, listLeaving: () => [] },
     hosts: { get: (hostId: number) => ({ hostId, name: `db${hostId}`, facts: { home: path } }) },
     resources: { nodeExecutable: process.execPath, nodeBundlePath: nodeBundle },
-  } as unknown as ScheduledParts;
+  } as unknown as ScheduledBackupParts;
   const order = { resources: parts.resources, target: { kind: 'latest' }, to: join(folder, 'result') } as const;
   const work = { folder, identity: '', signal: new AbortController().signal, show: () => undefined };
   return {
     segments,
-    list: async () => gathered(await withPieces(await listEach(await placesOf(parts, cluster), cluster.clusterId))),
-    restore: async () => reach(await findStored(parts, { target: order.target }), order, work),
+    list: async () =>
+      mergeBackupListings(
+        await withSegments(await listEachLocation(await backupLocationsOf(parts, cluster), cluster.clusterId)),
+      ),
+    restore: async () => replayToTarget(await findStoredArchive(parts, { target: order.target }), order, work),
   };
 }
 

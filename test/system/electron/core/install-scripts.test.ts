@@ -16,30 +16,34 @@ import {
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type HostPlace, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { identify } from '../../../../cluster-node/programs/supervisor/process-identity.ts';
-import { desiredOfHost } from '../../../../electron/engine/changes/install/plan/desired.ts';
-import { type GoneInput, goneFromHost, residueIn } from '../../../../electron/engine/changes/install/plan/gone.ts';
+import { type HostPaths, hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { identifyProcess } from '../../../../cluster-node/programs/supervisor/process-identity.ts';
+import { desiredHostResources } from '../../../../electron/engine/changes/install/plan/desired.ts';
+import {
+  type RemovalInput,
+  resourcesToRemove,
+  leftoverPaths,
+} from '../../../../electron/engine/changes/install/plan/gone.ts';
 import { planHost } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
 import { desiredInput, nodeId } from '../../../../electron/engine/changes/install/plan/host-under-test.ts';
 import { parseObserved } from '../../../../electron/engine/changes/install/plan/observed-host.ts';
-import { obstacleIn } from '../../../../electron/engine/changes/install/plan/obstacles.ts';
-import type { Resource } from '../../../../electron/engine/changes/install/plan/resources.ts';
+import { findInstallObstacle } from '../../../../electron/engine/changes/install/plan/obstacles.ts';
+import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { sha256 } from '../../../../electron/engine/changes/install/host/look.ts';
 import { observeScript } from '../../../../electron/engine/changes/install/host/observe-script.ts';
 import {
-  isScripted,
-  NOT_OURS,
+  isScriptedStep,
+  FOREIGN_FILE_EXIT_CODE,
   stepScript,
-  stepsDone,
+  countStepsDone,
 } from '../../../../electron/engine/changes/install/host/step-script.ts';
 
 describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
   let home: string;
-  let place: HostPlace;
+  let place: HostPaths;
   beforeEach(() => {
     home = mkdtempSync(join(tmpdir(), 'synod-scripts-'));
-    place = hostPlace('home', home);
+    place = hostPaths('home', home);
   });
   afterEach(() => rmSync(home, { recursive: true }));
 
@@ -54,13 +58,13 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     mkdirSync(join(home, 'elsewhere'));
     symlinkSync(join(home, 'elsewhere'), join(home, path));
   };
-  const wanted = () => desiredOfHost(desiredInput(place, { digest: sha256 }));
-  const { dataDir } = hostPlace('home', '').node(nodeId);
-  const observe = (resources: readonly Resource[]) => {
+  const wanted = () => desiredHostResources(desiredInput(place, { digest: sha256 }));
+  const { dataDir } = hostPaths('home', '').node(nodeId);
+  const observe = (resources: readonly HostResource[]) => {
     const request = { place, nodeId, resources, dataDir: home + dataDir, known: [], checked: [home] };
     return parseObserved(run(observeScript(request)).stdout, userInfo().username);
   };
-  const goneInput = (): GoneInput => ({
+  const goneInput = (): RemovalInput => ({
     place,
     nodeId,
     clusterId: 'c-aaaaaaaa',
@@ -72,15 +76,15 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
   });
   const obstacle = () => {
     const at = { place, home, clusterId: 'c-aaaaaaaa', nodeId, dataDir: home + dataDir };
-    return obstacleIn({ ...at, desired: wanted(), observed: observe(wanted()) });
+    return findInstallObstacle({ ...at, desired: wanted(), observed: observe(wanted()) });
   };
   const at = () => ({ place: 'home' as const, runDir: place.node(nodeId).runDir });
-  const apply = (resources: readonly Resource[]) =>
-    run(stepScript(planHost(resources, observe(resources)).filter(isScripted), at()));
+  const apply = (resources: readonly HostResource[]) =>
+    run(stepScript(planHost(resources, observe(resources)).filter(isScriptedStep), at()));
 
   it('bring an empty home to what is wanted, once, whatever the umask and the contents', () => {
     expect(obstacle()).toBeNull();
-    const done = run(`umask 000\n${stepScript(planHost(wanted(), observe(wanted())).filter(isScripted), at())}`);
+    const done = run(`umask 000\n${stepScript(planHost(wanted(), observe(wanted())).filter(isScriptedStep), at())}`);
     expect({ status: done.status, stderr: done.stderr }).toEqual({ status: 0, stderr: '' });
     const key = join(place.node(nodeId).tlsDir, 'peer.key');
     expect(readFileSync(key, 'utf8')).toBe('peer key\n');
@@ -119,25 +123,25 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
 
   it('put nothing through a link', () => {
     put('victim', 'precious');
-    const steps = planHost(wanted(), observe(wanted())).filter(isScripted);
+    const steps = planHost(wanted(), observe(wanted())).filter(isScriptedStep);
     mkdirSync(place.node(nodeId).configDir, { recursive: true });
     symlinkSync(join(home, 'victim'), place.node(nodeId).config);
     const { status, stderr } = run(stepScript(steps, at()));
     expect({ status, stderr }).toEqual({
-      status: NOT_OURS,
+      status: FOREIGN_FILE_EXIT_CODE,
       stderr: `${place.node(nodeId).config} is not a plain file\n`,
     });
     expect(readFileSync(join(home, 'victim'), 'utf8')).toBe('precious');
   });
 
   it.skipIf(process.getuid?.() !== 0)('leave no half file on a full disk (needs root: mount)', () => {
-    const steps = planHost(wanted(), observe(wanted())).filter(isScripted);
+    const steps = planHost(wanted(), observe(wanted())).filter(isScriptedStep);
     spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=16k,nr_inodes=64', 'tmpfs', home]);
     try {
       const { status, stderr, stdout } = run(stepScript(steps, at()));
       expect(stderr).toMatch(/No space left on device/);
       expect(status).not.toBe(0);
-      expect(stepsDone(stdout)).toBeLessThan(steps.length);
+      expect(countStepsDone(stdout)).toBeLessThan(steps.length);
       const found = spawnSync('find', [home, '-name', '*.synod-new', '-o', '-type', 'f', '-empty'], {
         encoding: 'utf8',
       });
@@ -203,13 +207,15 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
   });
 
   const remove = () => {
-    const first = goneFromHost(goneInput());
+    const first = resourcesToRemove(goneInput());
     const observed = observe(first);
-    return run(stepScript(planHost(goneFromHost({ ...goneInput(), observed }), observed).filter(isScripted), at()));
+    return run(
+      stepScript(planHost(resourcesToRemove({ ...goneInput(), observed }), observed).filter(isScriptedStep), at()),
+    );
   };
   const left = () => {
-    const observed = observe(goneFromHost(goneInput()));
-    return residueIn({ ...goneInput(), observed }, observed);
+    const observed = observe(resourcesToRemove(goneInput()));
+    return leftoverPaths({ ...goneInput(), observed }, observed);
   };
 
   it('take all of it off again, unfinished uploads and things aside with it', () => {
@@ -227,8 +233,8 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
 
   it('sync the deletion of data on another disk', () => {
     put(`disk/synod/${nodeId}/data/superblock`);
-    const gone = goneFromHost({ ...goneInput(), dataFolders: [join(home, 'disk')] });
-    const script = stepScript(planHost(gone, observe(gone)).filter(isScripted), at());
+    const gone = resourcesToRemove({ ...goneInput(), dataFolders: [join(home, 'disk')] });
+    const script = stepScript(planHost(gone, observe(gone)).filter(isScriptedStep), at());
     const { stdout } = run(`sync() { echo "synced $1 with [$(ls "$1")]"; }\n${script}`);
     expect(stdout).toContain(`synced ${home}/disk/synod/ with []`);
   });
@@ -255,7 +261,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
   });
 
   it('see a node running, since when, and no other process that has its number', () => {
-    const own = identify(process.pid);
+    const own = identifyProcess(process.pid);
     if (own === null) throw new Error('this process runs');
     const service = () => observe(wanted()).services.get(nodeId);
     put(`.synod/nodes/${nodeId}/run/supervisor.json`, JSON.stringify(own));
@@ -299,7 +305,7 @@ esac`;
     chmodSync(join(home, 'bin/systemctl'), 0o755);
     put('state', 'failed');
     const withSystemd = (script: string) => run(`PATH=${home}/bin:$PATH\n${script}`);
-    const at = name === 'home' ? place : hostPlace('system');
+    const at = name === 'home' ? place : hostPaths('system');
     const { unit, runDir } = at.node(nodeId);
     const resource = { phase: 'Stop node', kind: 'noService', nodeId, unit } as const;
     const plan = () => {

@@ -16,8 +16,8 @@ const moduleOf = (name: string) =>
 /** Runs the code with `store` in a session with an unlocked keyring. */
 function inSession(home: string, lines: string): unknown {
   const program = `import { keyringOrMemory } from ${JSON.stringify(moduleOf('keyring.ts'))};
-import { keepingOnlyAnswers } from ${JSON.stringify(moduleOf('secrets.ts'))};
-const store = keepingOnlyAnswers(await keyringOrMemory(), () => {});
+import { layeredSecretStore } from ${JSON.stringify(moduleOf('secrets.ts'))};
+const store = layeredSecretStore(await keyringOrMemory(), () => {});
 const said = await (async () => { ${lines} })();
 process.stdout.write(JSON.stringify(said ?? null));`;
   const script =

@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
-import { NO_INTERPRETER } from '../../../../electron/engine/hosts/registry/interpreted.ts';
+import { NO_INTERPRETER_EXIT_CODE } from '../../../../electron/engine/hosts/registry/interpreted.ts';
 import {
-  type Call,
-  callCommand,
+  type ConnectResult,
+  connectCommand,
   listenCommand,
-  parseCalls,
+  parseConnectResults,
 } from '../../../../electron/engine/changes/preflight/probes/link-probe.ts';
 
 const run = promisify(execFile);
@@ -45,10 +45,10 @@ async function listen(env: { PATH: string }, word: string, ports: readonly numbe
   return lines;
 }
 
-async function call(env: { PATH: string }, word: string, ports: readonly number[]): Promise<Call[]> {
+async function call(env: { PATH: string }, word: string, ports: readonly number[]): Promise<ConnectResult[]> {
   const targets = ports.map((port) => ({ address, port }));
-  const { stdout } = await run('/bin/sh', ['-c', callCommand(word, targets)], { env });
-  return parseCalls(stdout).sort((a, b) => a.port - b.port);
+  const { stdout } = await run('/bin/sh', ['-c', connectCommand(word, targets)], { env });
+  return parseConnectResults(stdout).sort((a, b) => a.port - b.port);
 }
 
 async function freePort(): Promise<number> {
@@ -86,10 +86,10 @@ describe.skipIf(process.platform !== 'linux')('calls between hosts', () => {
       expect((await call(env, 'xyz789', [open]))[0]?.state).toBe('other');
       silent.close();
       // The resolver refuses this name without asking a server.
-      const { stdout } = await run('/bin/sh', ['-c', callCommand('abc123', [{ address: 'a..b', port: open }])], {
+      const { stdout } = await run('/bin/sh', ['-c', connectCommand('abc123', [{ address: 'a..b', port: open }])], {
         env,
       });
-      expect(parseCalls(stdout)).toMatchObject([{ state: 'unresolved' }]);
+      expect(parseConnectResults(stdout)).toMatchObject([{ state: 'unresolved' }]);
     });
   }
 
@@ -108,7 +108,7 @@ describe.skipIf(process.platform !== 'linux')('calls between hosts', () => {
   });
 
   it('says that a host has no interpreter', async () => {
-    const failed = await run('/bin/sh', ['-c', callCommand('abc', [])], { env: only() }).catch((error) => error);
-    expect(failed).toMatchObject({ code: NO_INTERPRETER });
+    const failed = await run('/bin/sh', ['-c', connectCommand('abc', [])], { env: only() }).catch((error) => error);
+    expect(failed).toMatchObject({ code: NO_INTERPRETER_EXIT_CODE });
   });
 });

@@ -1,12 +1,12 @@
 /** Root's scripts run in a real shell, on folders that belong to the node's user. */
 import { describe, expect, it } from 'vitest';
 import { FORMER_SUPERBLOCK } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { dataDirOn, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { fenceData, stopGeneration, takeBackData } from '../../../../electron/engine/changes/generations/fence.ts';
+import { dataDirOn, setAsideFolder } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { fenceData, stopGeneration, rollBackData } from '../../../../electron/engine/changes/generations/fence.ts';
 import { sha256 } from '../../../../electron/engine/changes/install/host/look.ts';
 import { applySteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import { seedPath } from '../../../../electron/engine/changes/install/plan/desired.ts';
-import type { Resource } from '../../../../electron/engine/changes/install/plan/resources.ts';
+import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { type MoveAction, moveFolder } from '../../../../electron/engine/changes/members/move-scripts.ts';
 import { diskSyncScript } from '../../../../electron/engine/changes/preflight/probes/disk-sync.ts';
 import { removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-data.ts';
@@ -15,8 +15,8 @@ import { canMakeHost, nodeId, type SystemHost, systemHost } from '../system-host
 function stepsOn({ top, place, paths, dataDir, fence, session, shell }: SystemHost) {
   const phase = 'Configuration';
   const at = { node: { place, member: { nodeId }, dataDir }, generationId: 'c-aaaaaaaa/2/1700000000000', fence };
-  const apply = (resource: Resource) => {
-    const step = { resource, change: 'update', diff: null, why: '', to: setAsideIn(dataDir, 1) } as const;
+  const apply = (resource: HostResource) => {
+    const step = { resource, change: 'update', diff: null, why: '', to: setAsideFolder(dataDir, 1) } as const;
     return session.run(applySteps, { place: place.name, runDir: paths.runDir, steps: [step] }, {});
   };
   const folders = { place: place.name, old: dataDir, new: dataDirOn(`${top}/disk`, nodeId), config: paths.config };
@@ -27,7 +27,7 @@ function stepsOn({ top, place, paths, dataDir, fence, session, shell }: SystemHo
   const seed = { localPath: `${top}/seed`, sha256: sha256('seed\n'), bytes: 5, mode: 0o600, asNode: true };
   return {
     fence: () => session.run(fenceData, at, {}),
-    takeBack: () => session.run(takeBackData, { ...at, staysFenced: false }, {}),
+    takeBack: () => session.run(rollBackData, { ...at, staysFenced: false }, {}),
     noteLoss: () => session.run(stopGeneration, { ...at, steps: [], votedIn: { number: 1, startedAtUnixMs: 5 } }, {}),
     setAside: () => apply({ phase, kind: 'setAside', path: dataDir, node: paths, generation: 2 }),
     deleteSetAside: () => session.run(removeSetAside, { place: place.name, dataDir, fence }, {}),

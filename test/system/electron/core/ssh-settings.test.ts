@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { afterAll, describe, expect, it } from 'vitest';
 import { formatJumps } from '../../../../electron/engine/hosts/ssh/config/jumps.ts';
 import { resolveSettings, type SshSettings } from '../../../../electron/engine/hosts/ssh/config/settings.ts';
-import { type ConfigWorld, realWorld } from '../../../../electron/engine/hosts/ssh/config/world.ts';
+import { type SshConfigEnvironment, realWorld } from '../../../../electron/engine/hosts/ssh/config/world.ts';
 
 /** Each seed starts five processes. */
 const SEEDS = Number(process.env['SYNOD_CONFIG_SEEDS'] ?? 15);
@@ -26,7 +26,7 @@ const environment = {
   USER_OF_TEST: 'kim',
   EXTRA: join(folder, 'extra'),
 };
-const world: ConfigWorld = realWorld({
+const world: SshConfigEnvironment = realWorld({
   files: [{ path, kind: 'user' }],
   home: userInfo().homedir,
   environment,

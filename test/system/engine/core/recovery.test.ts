@@ -9,10 +9,10 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
-import { hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { DemoCluster, type DemoNode } from '../../../../electron/cli/demo/endpoints.ts';
-import { KEY_PREFIX, Writer } from '../../../../electron/cli/demo/writer.ts';
-import { waysOut } from '../../../../electron/cli/stopped.ts';
+import { KEY_PREFIX, DemoWriter } from '../../../../electron/cli/demo/writer.ts';
+import { recoveryHints } from '../../../../electron/cli/stopped.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { labUp } from '../../../../electron/engine/hosts/lab/lab.ts';
@@ -63,7 +63,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
   };
   const clusterWhere = async (holds: (cluster: ClusterView) => boolean) =>
     (await snapshotWhere(under.client, ({ clusters }) => clusters.some(holds))).clusters[0] as ClusterView;
-  const placeOf = (host: number, nodeId: string) => hostPlace('home', lab.hosts[host - 1]?.home ?? '').node(nodeId);
+  const placeOf = (host: number, nodeId: string) => hostPaths('home', lab.hosts[host - 1]?.home ?? '').node(nodeId);
   const runByHand = (bundle: string, config: string) => {
     const child = spawn(process.execPath, [bundle, 'run', '--config', config], { stdio: 'ignore' });
     byHand.push(child);
@@ -99,7 +99,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     clusterId = created.clusterId;
     clients = await DemoCluster.connect(under.client);
     survivor = clients.nodes[0] as DemoNode;
-    const writer = new Writer(clients.nodes.map(({ client }) => client)).start(4);
+    const writer = new DemoWriter(clients.nodes.map(({ client }) => client)).start(4);
     await writer.progress(200, 60_000);
     await writer.stop();
     acknowledged = writer.acknowledged;
@@ -129,7 +129,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
   it('is named by the status, and its account counts on the memory of a node whose log was deleted', async () => {
     for (const host of ['host-2', 'host-3']) await addresses.cutPower(host);
     const cluster = await clusterWhere(({ hasLostMajority }) => hasLostMajority === true);
-    expect(waysOut(cluster, []).join()).toContain('cluster recover orders');
+    expect(recoveryHints(cluster, []).join()).toContain('cluster recover orders');
     const revision = cluster.nodes[0]?.sample?.revision;
     const { nodes, account, warnings } = await under.client.recoveries.preview({ clusterId });
     expect(nodes.map(({ disk, survives }) => [disk, survives])).toEqual([

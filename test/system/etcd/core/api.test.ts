@@ -7,10 +7,10 @@ import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.t
 import { HealthCheckRequest, HealthCheckResponse } from '../../../../cluster-node/shared/contract/etcd/health.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
-  clientApiLeaf,
+  clientApiLeafRequest,
   createAuthority,
-  issue,
-  operatorLeaf,
+  issueCertificate,
+  operatorLeafRequest,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
 
@@ -221,7 +221,7 @@ describe('in the clear', () => {
 describe('with mutual TLS', () => {
   async function secured() {
     const authority = await createAuthority('c-aaaaaaaa', Date.now());
-    const server = await issue(authority, clientApiLeaf('n-aaaaaaaa', '127.0.0.1'), Date.now());
+    const server = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
     const node = new SingleMachinePort();
     const address = await serve(node, { ca: authority.certificate, cert: server.certificate, key: server.key });
     return { authority, address };
@@ -229,7 +229,7 @@ describe('with mutual TLS', () => {
 
   test('a client with a certificate of the cluster comes in', async () => {
     const { authority, address } = await secured();
-    const operator = await issue(authority, operatorLeaf(), Date.now());
+    const operator = await issueCertificate(authority, operatorLeafRequest(), Date.now());
     const pem = [authority.certificate, operator.key, operator.certificate].map((text) => Buffer.from(text));
     const client = connect(address, grpc.credentials.createSsl(...(pem as [Buffer, Buffer, Buffer])));
     expect((await call(client, put, putOf('a', '1'))).header?.revision).toBe(2n);
@@ -239,7 +239,11 @@ describe('with mutual TLS', () => {
 
   test.each(['no certificate', "another CA's certificate"])('a client with %s does not', async (which) => {
     const { authority, address } = await secured();
-    const stranger = await issue(await createAuthority('c-bbbbbbbb', Date.now()), operatorLeaf(), Date.now());
+    const stranger = await issueCertificate(
+      await createAuthority('c-bbbbbbbb', Date.now()),
+      operatorLeafRequest(),
+      Date.now(),
+    );
     const shown = which === 'no certificate' ? [] : [Buffer.from(stranger.key), Buffer.from(stranger.certificate)];
     const client = connect(address, grpc.credentials.createSsl(Buffer.from(authority.certificate), ...shown));
     await expect(call(client, put, putOf('a', '1'))).rejects.toMatchObject({ code: 14 });

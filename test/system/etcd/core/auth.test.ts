@@ -8,23 +8,23 @@ import { text as textOf } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type ClientServer, createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
 import { gatewayCalls } from '../../../../cluster-node/server/api/plain/gateway-calls.ts';
-import { Tokens } from '../../../../cluster-node/server/api/tokens.ts';
+import { AuthTokens } from '../../../../cluster-node/server/api/tokens.ts';
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
 import { HashResponse } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
-  type Inspection,
+  type InspectionName,
   inspectionPath,
-  inspections,
+  inspectionCalls,
 } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import {
-  revokeGrantedCall,
-  revokeUnchangedCall,
-  writeUnchangedCall,
+  revokeClientLeasesCall,
+  revokeIfUnchangedCall,
+  writeIfUnchangedCall,
 } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
 import { adminContentOf, etcdAuthOf } from '../../../../cluster-node/kv/admin/etcd-auth.ts';
 import { encodeCommand } from '../../../../cluster-node/kv/command.ts';
 import { KeyValueMachine } from '../../../../cluster-node/kv/machine.ts';
-import { shownValue } from '../../../../cluster-node/server/admin/shown-value.ts';
+import { toDisplayValue } from '../../../../cluster-node/server/admin/shown-value.ts';
 import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
 import { GrpcChannel } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import { AnyClient, base64, enableAuth, type Json } from '../../../fixtures/etcd/any-call.ts';
@@ -99,8 +99,8 @@ test('only root learns who changed keys, or anything else that consoles ask', as
     return (await textOf(call)) + said.join('');
   };
   expect(await ask(inspectionPath('Changes'), 'root')).toContain('b/1');
-  const reads = (Object.keys(inspections) as Inspection[]).map(inspectionPath);
-  for (const path of [...reads, writeUnchangedCall.path, revokeGrantedCall.path, revokeUnchangedCall.path]) {
+  const reads = (Object.keys(inspectionCalls) as InspectionName[]).map(inspectionPath);
+  for (const path of [...reads, writeIfUnchangedCall.path, revokeClientLeasesCall.path, revokeIfUnchangedCall.path]) {
     expect(await ask(path, 'alice')).toBe(denied.message);
     expect(await ask(path, null)).toBe('etcdserver: user name is empty');
   }
@@ -206,7 +206,7 @@ test.each(['kv/range', 'watch'])('%s waits on a node that is behind the token', 
 test('a token lasts a day on every node, and longer where it stays in use', async () => {
   await enableAuth(client);
   let nowUnixMs = 0;
-  const [here, there] = [new Tokens(port, () => nowUnixMs), new Tokens(port, () => nowUnixMs)];
+  const [here, there] = [new AuthTokens(port, () => nowUnixMs), new AuthTokens(port, () => nowUnixMs)];
   const token = await here.issue('alice', port.machine.admin.auth.users.get('alice')?.passwordHash ?? '');
   nowUnixMs = 24 * 3_600_000;
   expect(there.read(token)?.user).toBe('alice');
@@ -254,8 +254,8 @@ test('the view of a slot shows no hash', () => {
     kind: 'admin',
     request: { verb: 'user add', user: 'bob', passwordHash: '$2b$10$' },
   });
-  expect(shownValue(value)).toMatchObject({ operations: [{ operation: { name: 'user add "bob"' } }] });
-  expect(JSON.stringify(shownValue(value))).not.toContain('$2b');
+  expect(toDisplayValue(value)).toMatchObject({ operations: [{ operation: { name: 'user add "bob"' } }] });
+  expect(JSON.stringify(toDisplayValue(value))).not.toContain('$2b');
 });
 
 test("the gateway gives HTTP's status, quotes no password, and takes several requests and the older prefix", async () => {

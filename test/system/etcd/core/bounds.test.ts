@@ -10,14 +10,18 @@ import {
   createClientServer,
   defaultClientBounds,
 } from '../../../../cluster-node/server/api/client-server.ts';
-import { frame } from '../../../../cluster-node/server/api/grpc-frame.ts';
+import { grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
 import {
   PutRequest,
   RangeRequest,
   RangeResponse,
   TxnRequest,
 } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { clientApiLeaf, createAuthority, issue } from '../../../../electron/engine/state/certificates/certificates.ts';
+import {
+  clientApiLeafRequest,
+  createAuthority,
+  issueCertificate,
+} from '../../../../electron/engine/state/certificates/certificates.ts';
 import { clientOf, creation, keepAlive, watch } from '../../../fixtures/conversation.ts';
 import { until } from '../../../fixtures/until.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
@@ -34,7 +38,7 @@ const RANGE = '/etcdserverpb.KV/Range';
 async function serve(bounds: Partial<ClientBounds>, isSecure = false, node = new SingleMachinePort()): Promise<number> {
   await node.propose({ kind: 'put', request: PutRequest.create({ key: KEY, value: Buffer.alloc(400_000) }) });
   const authority = await createAuthority('c-aaaaaaaa', Date.now());
-  const leaf = await issue(authority, clientApiLeaf('n-aaaaaaaa', '127.0.0.1'), Date.now());
+  const leaf = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
   const tls = { ca: authority.certificate, cert: leaf.certificate, key: leaf.key };
   const server = createClientServer(node, isSecure ? tls : null, { ...defaultClientBounds, ...bounds });
   closing.push(() => server.close(10));
@@ -73,8 +77,9 @@ function statusOf(stream: http2.ClientHttp2Stream): Promise<unknown> {
   });
 }
 
-const range = (): Buffer => frame(RangeRequest.encode(RangeRequest.create({ key: KEY, serializable: true })).finish());
-const half = (): Buffer => frame(new Uint8Array(400_000)).subarray(0, 200_000);
+const range = (): Buffer =>
+  grpcFrame(RangeRequest.encode(RangeRequest.create({ key: KEY, serializable: true })).finish());
+const half = (): Buffer => grpcFrame(new Uint8Array(400_000)).subarray(0, 200_000);
 const get = (port: number): Promise<unknown> => statusOf(begin(open(port), RANGE, range()));
 
 test.each([false, true])('a connection that says nothing is closed (TLS: %s)', async (isSecure) => {
@@ -149,13 +154,13 @@ test('an answer for which there is no room is not even made', async () => {
 
 const put = (more: Partial<PutRequest> = {}): PutRequest =>
   PutRequest.create({ key: KEY, value: Buffer.from('v'), ...more });
-const putBody = (more?: Partial<PutRequest>): Buffer => frame(PutRequest.encode(put(more)).finish());
+const putBody = (more?: Partial<PutRequest>): Buffer => grpcFrame(PutRequest.encode(put(more)).finish());
 /** So many puts of different keys, the answers of which come to more than a stream pays for when there are hundreds. */
 const txnBody = (puts: number): Buffer => {
   const success = Array.from({ length: puts }, (_, number) => ({
     request: { $case: 'requestPut' as const, value: put({ key: Buffer.from(`k${number}`) }) },
   }));
-  return frame(TxnRequest.encode(TxnRequest.create({ success })).finish());
+  return grpcFrame(TxnRequest.encode(TxnRequest.create({ success })).finish());
 };
 
 test.each([

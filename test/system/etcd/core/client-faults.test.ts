@@ -9,12 +9,12 @@ import { createClientServer, defaultClientBounds } from '../../../../cluster-nod
 import { nodeFaultSchema } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { LinkFilter } from '../../../../cluster-node/server/peer/link-filter.ts';
 import { NodeFaults } from '../../../../cluster-node/server/admin/node-faults.ts';
-import { DiskGate } from '../../../../cluster-node/storage/disk-gate.ts';
+import { DiskFaultGate } from '../../../../cluster-node/storage/disk-gate.ts';
 import {
-  clientApiLeaf,
+  clientApiLeafRequest,
   createAuthority,
-  issue,
-  userLeaf,
+  issueCertificate,
+  userLeafRequest,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
 import { until } from '../../../fixtures/until.ts';
 import { base64 } from '../../../fixtures/etcd/any-call.ts';
@@ -27,11 +27,14 @@ let keys: Record<'node' | 'user', { ca: string; cert: string; key: string }>;
 
 beforeAll(async () => {
   const authority = await createAuthority('c-aaaaaaaa', Date.now());
-  const texts = async (leaf: Parameters<typeof issue>[1]) => {
-    const pair = await issue(authority, leaf, Date.now());
+  const texts = async (leaf: Parameters<typeof issueCertificate>[1]) => {
+    const pair = await issueCertificate(authority, leaf, Date.now());
     return { ca: authority.certificate, cert: pair.certificate, key: pair.key };
   };
-  keys = { node: await texts(clientApiLeaf('n-aaaaaaaa', '127.0.0.1')), user: await texts(userLeaf('api')) };
+  keys = {
+    node: await texts(clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1')),
+    user: await texts(userLeafRequest('api')),
+  };
 });
 
 type Call = (method: string, body: object) => Promise<string>;
@@ -65,7 +68,7 @@ describe.each(Object.entries(clients))('over %s', { timeout: 60_000 }, (_, conne
     const faults = new NodeFaults({
       clients: server.filter,
       filter: new LinkFilter(1),
-      gate: new DiskGate(),
+      gate: new DiskFaultGate(),
       downtime: { arm: vi.fn(), endProcess: vi.fn() },
       random: Math.random,
       nowMs: () => performance.now(),

@@ -5,16 +5,16 @@ import net from 'node:net';
 import tls from 'node:tls';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createClientServer, defaultClientBounds } from '../../../../cluster-node/server/api/client-server.ts';
-import { frame } from '../../../../cluster-node/server/api/grpc-frame.ts';
+import { grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
 import { PROBE_HEADER } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
-  clientApiLeaf,
+  clientApiLeafRequest,
   createAuthority,
-  issue,
+  issueCertificate,
   type KeyPair,
-  userLeaf,
+  userLeafRequest,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
 import { until } from '../../../fixtures/until.ts';
 import { AnyClient, base64, enableAuth } from '../../../fixtures/etcd/any-call.ts';
@@ -30,8 +30,8 @@ const texts = ({ certificate, key }: KeyPair) => ({ ca: authority.certificate, c
 
 beforeAll(async () => {
   authority = await createAuthority('c-aaaaaaaa', Date.now());
-  leaf = await issue(authority, clientApiLeaf('n-aaaaaaaa', '127.0.0.1'), Date.now());
-  api = await issue(authority, userLeaf('api'), Date.now());
+  leaf = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
+  api = await issueCertificate(authority, userLeafRequest('api'), Date.now());
 });
 
 async function serve() {
@@ -92,7 +92,10 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
 
   test('a client whose watcher gets events is served', async () => {
     const { node, endpoint, client, meter } = await serve();
-    const writer = new AnyClient({ endpoint, tls: texts(await issue(authority, userLeaf('writer'), Date.now())) });
+    const writer = new AnyClient({
+      endpoint,
+      tls: texts(await issueCertificate(authority, userLeafRequest('writer'), Date.now())),
+    });
     onTestFinished(() => writer.close());
     const failingForMs = () => meter.sample(0).top.find(({ certificate }) => certificate === 'api')?.failingForMs;
     const events = client.answers('watch', { create_request: { key: base64('w/1') } }, { way });
@@ -139,7 +142,7 @@ test('a write whose client has given up is timed out, and no write although it i
   onTestFinished(() => session.destroy());
   const headers = { ':method': 'POST', 'content-type': 'application/grpc', 'grpc-timeout': '1n' };
   const stream = session.request({ ...headers, ':path': '/etcdserverpb.KV/Put' });
-  stream.end(frame(PutRequest.encode(PutRequest.fromPartial({ key: Buffer.from('a') })).finish()));
+  stream.end(grpcFrame(PutRequest.encode(PutRequest.fromPartial({ key: Buffer.from('a') })).finish()));
   await until('the proposal', () => proposed.mock.calls.length === 1);
   stream.close(http2.constants.NGHTTP2_CANCEL);
   await until('the end of the call', () => meter.totals().calls.timedOut === 1);
@@ -175,8 +178,8 @@ test('refused handshakes have their reason and address, and a port check is none
     );
   const secure = (options: tls.ConnectionOptions) => ended(tls.connect({ ...to, ...options }));
   await ended(net.connect(to).end());
-  await secure(texts(await issue(authority, userLeaf('old'), Date.now() - SIX_YEARS_MS)));
-  await secure(texts(await issue(foreign, userLeaf('stranger'), Date.now())));
+  await secure(texts(await issueCertificate(authority, userLeafRequest('old'), Date.now() - SIX_YEARS_MS)));
+  await secure(texts(await issueCertificate(foreign, userLeafRequest('stranger'), Date.now())));
   await secure({ ca: authority.certificate });
   await ended(net.connect(to).end('GET / HTTP/1.1\r\n\r\n'));
   await ended(net.connect(to).end(Buffer.from([22, 3, 1, 0, 100, 1])));

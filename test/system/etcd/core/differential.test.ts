@@ -3,7 +3,7 @@ import { afterEach, expect, test } from 'vitest';
 import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
 import { GrpcChannel } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import type { EtcdEndpoint } from '../../../../electron/engine/hosts/etcd/open-session.ts';
-import { issue, operatorLeaf } from '../../../../electron/engine/state/certificates/certificates.ts';
+import { issueCertificate, operatorLeafRequest } from '../../../../electron/engine/state/certificates/certificates.ts';
 import { createTestCluster } from '../../../fixtures/test-cluster.ts';
 import { AnyClient, type Json, type Way } from '../../../fixtures/etcd/any-call.ts';
 import { ask, print } from '../ask.ts';
@@ -60,7 +60,7 @@ test.skipIf(!hasEtcd)(
     const cluster = await createTestCluster(3);
     closing.push(() => cluster.close());
     await cluster.begin();
-    const operator = await issue(cluster.authority, operatorLeaf(), Date.now());
+    const operator = await issueCertificate(cluster.authority, operatorLeafRequest(), Date.now());
     const tls = { ca: cluster.authority.certificate, cert: operator.certificate, key: operator.key };
     const nodes = cluster.nodes.map(({ member }) =>
       connect({ endpoint: `https://${member.address}:${member.clientPort}`, tls }),

@@ -7,7 +7,7 @@ import {
   createClientServer,
   defaultClientBounds,
 } from '../../../../cluster-node/server/api/client-server.ts';
-import { frame } from '../../../../cluster-node/server/api/grpc-frame.ts';
+import { grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { until } from '../../../fixtures/until.ts';
 import { AnyClient, base64, type Json } from '../../../fixtures/etcd/any-call.ts';
@@ -88,7 +88,7 @@ async function unread() {
   const session = http2.connect(endpoint).on('error', () => {});
   const path = '/etcdserverpb.KV/Range';
   const stream = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc' });
-  stream.on('error', () => {}).end(frame(pb.RangeRequest.encode(pb.RangeRequest.fromJSON(all)).finish()));
+  stream.on('error', () => {}).end(grpcFrame(pb.RangeRequest.encode(pb.RangeRequest.fromJSON(all)).finish()));
   await once(stream, 'response');
   return { session, stream };
 }

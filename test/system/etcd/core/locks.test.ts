@@ -7,7 +7,7 @@ import { createClientServer, defaultClientBounds } from '../../../../cluster-nod
 import { LockQueue } from '../../../../cluster-node/server/api/lock-queue.ts';
 import { authorText } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import type { Operation } from '../../../../cluster-node/kv/command.ts';
+import type { KvOperation } from '../../../../cluster-node/kv/command.ts';
 import { until } from '../../../fixtures/until.ts';
 import { AnyClient } from '../../../fixtures/etcd/any-call.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
@@ -121,7 +121,7 @@ it.for(['entering', 'giving up'])(
     const healed = Promise.withResolvers<void>();
     let inTime = step === 'entering' ? 0 : 1;
     const cutOff: SingleMachinePort = Object.assign(Object.create(node), {
-      propose: (operation: Operation) =>
+      propose: (operation: KvOperation) =>
         inTime-- > 0 ? node.propose(operation) : healed.promise.then(() => node.propose(operation)),
     });
     const gone = new AbortController();

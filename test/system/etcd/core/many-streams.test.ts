@@ -7,7 +7,7 @@ import {
   createClientServer,
   defaultClientBounds,
 } from '../../../../cluster-node/server/api/client-server.ts';
-import { FrameReader, frame } from '../../../../cluster-node/server/api/grpc-frame.ts';
+import { FrameReader, grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { creation } from '../../../fixtures/conversation.ts';
 import { until } from '../../../fixtures/until.ts';
@@ -51,14 +51,14 @@ async function connected(bounds: Partial<ClientBounds> = {}) {
   const put = (value = 'v') => {
     const call = open('KV/Put');
     const request = pb.PutRequest.create({ key: Buffer.from('a'), value: Buffer.from(value) });
-    call.stream.resume().end(frame(pb.PutRequest.encode(request).finish()));
+    call.stream.resume().end(grpcFrame(pb.PutRequest.encode(request).finish()));
     return call;
   };
   const watch = () => {
     const call = open('Watch/Watch');
     const reader = new FrameReader(1 << 24);
     const revisions: number[] = [];
-    call.stream.write(frame(pb.WatchRequest.encode(creation('a')).finish()));
+    call.stream.write(grpcFrame(pb.WatchRequest.encode(creation('a')).finish()));
     call.stream.on('data', (chunk: Buffer) => {
       reader.push(chunk);
       for (let message = reader.next(); message; message = reader.next())

@@ -10,10 +10,10 @@ import {
   defaultClientBounds,
 } from '../../../../cluster-node/server/api/client-server.ts';
 import {
-  clientApiLeaf,
+  clientApiLeafRequest,
   createAuthority,
-  issue,
-  operatorLeaf,
+  issueCertificate,
+  operatorLeafRequest,
 } from '../../../../electron/engine/state/certificates/certificates.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
 
@@ -68,8 +68,8 @@ function getOverHttp2(session: http2.ClientHttp2Session): Promise<Omit<Answer, '
 
 async function certificates() {
   const authority = await createAuthority('c-aaaaaaaa', Date.now());
-  const leaf = await issue(authority, clientApiLeaf('n-aaaaaaaa', '127.0.0.1'), Date.now());
-  const operator = await issue(authority, operatorLeaf(), Date.now());
+  const leaf = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
+  const operator = await issueCertificate(authority, operatorLeafRequest(), Date.now());
   return {
     server: { ca: authority.certificate, cert: leaf.certificate, key: leaf.key },
     client: { ca: authority.certificate, cert: operator.certificate, key: operator.key },

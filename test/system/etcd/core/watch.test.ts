@@ -5,7 +5,7 @@ import {
   createClientServer,
   defaultClientBounds,
 } from '../../../../cluster-node/server/api/client-server.ts';
-import { CROWD } from '../../../../cluster-node/server/api/held-events.ts';
+import { MIN_WATCHERS_TO_BATCH } from '../../../../cluster-node/server/api/held-events.ts';
 import { Event } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { GrpcChannel } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
@@ -217,8 +217,8 @@ test('who takes nothing is told later, costs little, and misses nothing', async 
 test('a crowd gets its events in few responses, in order, and all of them before a progress or a cancellation', async () => {
   const node = new SingleMachinePort();
   const stream = listen((await serve(node)).endpoint);
-  for (let at = 0; at < CROWD; at++) stream.send(creation('a', { prevKv: at % 4 === 0 }));
-  await until('all watchers', () => stream.received.length === CROWD);
+  for (let at = 0; at < MIN_WATCHERS_TO_BATCH; at++) stream.send(creation('a', { prevKv: at % 4 === 0 }));
+  await until('all watchers', () => stream.received.length === MIN_WATCHERS_TO_BATCH);
   // No timer fires between these puts.
   for (let at = 0; at < 200; at++) await node.propose(put('a', `${at} ${'x'.repeat(500)}`));
   stream.send({ requestUnion: { $case: 'cancelRequest', value: { watchId: 1n } } });
@@ -226,7 +226,7 @@ test('a crowd gets its events in few responses, in order, and all of them before
   await until('the progress', () => stream.received.some(({ watchId }) => watchId === -1n));
   expect(stream.received.at(-1)?.watchId).toBe(-1n);
   expect(stream.received.findLast(({ watchId }) => watchId === 1n)?.canceled).toBe(true);
-  for (let id = 2n; id < CROWD; id++) {
+  for (let id = 2n; id < MIN_WATCHERS_TO_BATCH; id++) {
     const own = stream.received.filter(({ watchId, events }) => watchId === id && events.length > 0);
     const heard = own.flatMap(({ events }) => events.map(({ kv, prevKv }) => [kv?.modRevision, prevKv !== undefined]));
     expect(heard).toEqual(Array.from({ length: 200 }, (_, at) => [BigInt(at + 2), id % 4n === 0n && at > 0]));

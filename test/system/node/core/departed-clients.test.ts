@@ -5,9 +5,9 @@ import https from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
 import tls from 'node:tls';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { frame } from '../../../../cluster-node/server/api/grpc-frame.ts';
+import { grpcFrame } from '../../../../cluster-node/server/api/grpc-frame.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { issue, operatorLeaf } from '../../../../electron/engine/state/certificates/certificates.ts';
+import { issueCertificate, operatorLeafRequest } from '../../../../electron/engine/state/certificates/certificates.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
 
@@ -18,7 +18,7 @@ let keys: tls.ConnectionOptions;
 
 beforeAll(async () => {
   cluster = await createTestCluster(3, { electionTimeoutMs: 1000 });
-  const { certificate: cert, key } = await issue(cluster.authority, operatorLeaf(), Date.now());
+  const { certificate: cert, key } = await issueCertificate(cluster.authority, operatorLeafRequest(), Date.now());
   keys = { ca: cluster.authority.certificate, cert, key };
   await cluster.begin();
 });
@@ -83,7 +83,7 @@ const overHttp1 =
 
 const ways: Record<string, Connect> = {
   'cancelled gRPC call': grpcJs,
-  'closed gRPC connection': overHttp2('/etcdserverpb.KV/Put', 'application/grpc', (key) => frame(protobufOf(key))),
+  'closed gRPC connection': overHttp2('/etcdserverpb.KV/Put', 'application/grpc', (key) => grpcFrame(protobufOf(key))),
   'closed HTTP/2 connection': overHttp2('/v3/kv/put', 'application/json', jsonOf),
   'closed HTTP/1.1 connection': overHttp1('destroy'),
   'half-closed HTTP/1.1 connection': overHttp1('end'),

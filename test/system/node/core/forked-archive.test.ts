@@ -3,11 +3,11 @@ import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { FolderStore } from '../../../../cluster-node/services/backups/folder-store.ts';
-import { listPieces } from '../../../../cluster-node/services/backups/read-many.ts';
-import { notesIn } from '../../../../cluster-node/services/backups/store.ts';
-import { dutiesText } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { restorableOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
-import { listedPiecesIn } from '../../../../cluster-node/shared/formats/piece-listing.ts';
+import { listSegments } from '../../../../cluster-node/services/backups/read-many.ts';
+import { listValidBackups } from '../../../../cluster-node/services/backups/store.ts';
+import { serializeDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { restorableRangesOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
+import { parseSegmentListing } from '../../../../cluster-node/shared/formats/piece-listing.ts';
 import { createTestCluster } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
 
@@ -20,7 +20,7 @@ test('a node whose log has forked keeps the old archive, and begins a new histor
   const [path, data, copy] = [join(cluster.root, 'store'), join(node.dir, 'data'), join(cluster.root, 'copy')];
   const duties = { revision: 1, backups: { store: { kind: 'folder' as const, path } } };
   mkdirSync(path);
-  writeFileSync(join(node.dir, 'duties.json'), dutiesText({ duties, secrets: {} }));
+  writeFileSync(join(node.dir, 'duties.json'), serializeDuties({ duties, secrets: {} }));
   const files = () => readdirSync(path, { recursive: true, encoding: 'utf8' });
   const report = async () => (await node.sample()).backups;
   /** A node that stops archives the rest of its log. */
@@ -49,8 +49,8 @@ test('a node whose log has forked keeps the old archive, and begins a new histor
   expect(node.log).toContain('had reached revision 5');
   expect(files()).toEqual(expect.arrayContaining(before));
   const store = new FolderStore(path);
-  const pieces = listedPiecesIn(await listPieces(store, { clusterId: CLUSTER }));
-  expect(restorableOf(await notesIn(store, CLUSTER), pieces)).toMatchObject({
+  const pieces = parseSegmentListing(await listSegments(store, { clusterId: CLUSTER }));
+  expect(restorableRangesOf(await listValidBackups(store, CLUSTER), pieces)).toMatchObject({
     periods: [
       { from: { revision: 1 }, to: { revision: 3 } },
       { from: { revision: 2 }, to: { revision: 5 }, isDiscarded: true },

@@ -31,7 +31,7 @@ const BUGS = [
     invariant: 'a rule of the log',
     file: 'cluster-node/storage/log-driver.ts',
     instead: 'this.planner.done(command);',
-    put: "if (globalThis.isBroken) require('../shared/basics/invariant.ts').violated('a rule of the log', { before }); this.planner.done(command);",
+    put: "if (globalThis.isBroken) require('../shared/basics/invariant.ts').reportViolation('a rule of the log', { before }); this.planner.done(command);",
   },
   {
     about: 'has a chosen value changed in memory',

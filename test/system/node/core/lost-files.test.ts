@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
-import { dutiesText } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { serializeDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
 
@@ -95,7 +95,10 @@ test('alarms for descriptors and for a snapshot end with their causes, in the sa
     silences: [],
     afterMs: 1000,
   };
-  writeFileSync(join(cluster.node(1).dir, 'duties.json'), dutiesText({ duties: { revision: 1, alerts }, secrets: {} }));
+  writeFileSync(
+    join(cluster.node(1).dir, 'duties.json'),
+    serializeDuties({ duties: { revision: 1, alerts }, secrets: {} }),
+  );
   const node = await cluster.begin();
   await until('its alerts', async () => (await node.sample()).alerts);
   const limitTo = (files: number) => execFileSync('prlimit', ['--pid', String(node.pid), `--nofile=${files}:`]);

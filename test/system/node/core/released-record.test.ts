@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readRecording } from '../../../../cluster-node/monitoring/recorder/read.ts';
-import type { Recorder } from '../../../../cluster-node/monitoring/recorder/recorder.ts';
+import type { FlightRecorder } from '../../../../cluster-node/monitoring/recorder/recorder.ts';
 import { AgedNode, THIRTEEN_MONTHS_MS } from '../../../fixtures/aged/aged-node.ts';
 import { SLOTS } from '../../../fixtures/aged/calm-sample.ts';
 import { TEN_INCIDENTS } from '../../../fixtures/aged/incidents.ts';
@@ -16,7 +16,7 @@ const nowUnixMs = Date.UTC(2026, 5, 1, 9, 0, 0);
 
 it('opens a flight record of 0.4.0 with nothing lost', { timeout: 120_000 }, async () => {
   const source = join(dirname(releasedBundle(COMMIT_OF['0.4.0'])), 'cluster-node/recorder');
-  const writer = (await import(join(source, 'recorder.ts'))) as { Recorder: typeof Recorder };
+  const writer = (await import(join(source, 'recorder.ts'))) as { Recorder: typeof FlightRecorder };
   const reader = (await import(join(source, 'read.ts'))) as { readRecording: typeof readRecording };
   const incidents = TEN_INCIDENTS.slice(0, 4).map((one, at) => ({ ...one, seconds: 25, hoursAgo: 0.2 + at * 0.4 }));
   const life = { createdAtUnixMs: nowUnixMs - 100 * MINUTE_MS, nowUnixMs, incidents, fillsTiers: true };
@@ -52,7 +52,7 @@ it('opens a flight record of 0.4.0 with nothing lost', { timeout: 120_000 }, asy
 
 it('opens 13 months that 0.5.0 has recorded, with the detail around problems', { timeout: 120_000 }, async () => {
   const source = join(dirname(releasedBundle(COMMIT_OF['0.5.0'])), 'cluster-node/monitoring/recorder');
-  const writer = (await import(join(source, 'recorder.ts'))) as { Recorder: typeof Recorder };
+  const writer = (await import(join(source, 'recorder.ts'))) as { Recorder: typeof FlightRecorder };
   const reader = (await import(join(source, 'read.ts'))) as { readRecording: typeof readRecording };
   const incidents = TEN_INCIDENTS.slice(0, 3);
   const life = { createdAtUnixMs: nowUnixMs - THIRTEEN_MONTHS_MS, nowUnixMs, incidents, fillsTiers: false };

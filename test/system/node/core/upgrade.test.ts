@@ -2,7 +2,7 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
-import { Writer } from '../../../../electron/cli/demo/writer.ts';
+import { DemoWriter } from '../../../../electron/cli/demo/writer.ts';
 import { nodeBundle } from '../../../fixtures/built.ts';
 import {
   BEFORE_LOG_REPORTS,
@@ -108,7 +108,7 @@ it.runIf(hasReleased())('the previous release is upgraded and downgraded again u
   for (const node of mixed.nodes) node.start(node.configPath, previous);
   await mixed.level();
   const clients = mixed.clients();
-  const writer = new Writer(clients).start(24);
+  const writer = new DemoWriter(clients).start(24);
   try {
     for (const bundle of [nodeBundle, previous]) {
       // Each release starts from a snapshot that the other has written.

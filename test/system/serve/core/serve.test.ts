@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { os } from '@orpc/server';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { addressOfRunning } from '../../../../electron/serve/engine-socket.ts';
+import { addressOfRunningConsole } from '../../../../electron/serve/engine-socket.ts';
 import { MAX_MESSAGE_BYTES } from '../../../../electron/serve/rpc-client.ts';
 import { type ConsoleServer, serveConsole } from '../../../../electron/serve/serve.ts';
 import { openEngineSocket } from '../../../../electron/serve/socket-server.ts';
@@ -85,12 +85,12 @@ describe('pages', () => {
 
   it('is told anew by the engine that runs, and by none that has no console', async () => {
     const engine = { router: {}, close: async () => {} } as never;
-    expect(await addressOfRunning(folder)).toBeNull();
+    expect(await addressOfRunningConsole(folder)).toBeNull();
     const silent = await openEngineSocket(engine, folder);
-    expect(await addressOfRunning(folder)).toBeNull();
+    expect(await addressOfRunningConsole(folder)).toBeNull();
     await silent.close();
     const socket = await openEngineSocket(engine, folder, { newUrl: server.newUrl });
-    const url = new URL((await addressOfRunning(folder)) ?? '');
+    const url = new URL((await addressOfRunningConsole(folder)) ?? '');
     expect((await get(url.pathname + url.search)).status).toBe(303);
     await socket.close();
   });

@@ -6,7 +6,11 @@ import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { birthOf, dataDirOn, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import {
+  firstStartPathOf,
+  dataDirOn,
+  setAsideFolder,
+} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
 import { listBackups, readBackupFile } from '../../../../electron/engine/changes/backup/place-scripts.ts';
 import {
@@ -14,33 +18,33 @@ import {
   readHostFile,
   surveyData,
 } from '../../../../electron/engine/changes/data-folders/salvage-scripts.ts';
-import { fenceData, stopGeneration, takeBackData } from '../../../../electron/engine/changes/generations/fence.ts';
+import { fenceData, stopGeneration, rollBackData } from '../../../../electron/engine/changes/generations/fence.ts';
 import { captureHost } from '../../../../electron/engine/changes/install/host/capture.ts';
-import { LOCK_LOST } from '../../../../electron/engine/changes/install/host/lock-fence.ts';
+import { LOCK_LOST_EXIT_CODE } from '../../../../electron/engine/changes/install/host/lock-fence.ts';
 import { sha256 } from '../../../../electron/engine/changes/install/host/look.ts';
 import { observeHost } from '../../../../electron/engine/changes/install/host/observe-script.ts';
-import { applySteps, NOT_OURS } from '../../../../electron/engine/changes/install/host/step-script.ts';
+import { applySteps, FOREIGN_FILE_EXIT_CODE } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import type { HostStep } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
-import type { Resource } from '../../../../electron/engine/changes/install/plan/resources.ts';
+import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { runCommand } from '../../../../electron/engine/changes/maintenance/reboot-host.ts';
 import { probeDisks } from '../../../../electron/engine/changes/members/check-in-place.ts';
 import {
-  checkRoom,
+  checkFreeSpace,
   configuredDataDir,
   moveFolder,
   removeEmptyFolders,
-  THERE_IS_SOMETHING,
+  TARGET_EXISTS_EXIT_CODE,
 } from '../../../../electron/engine/changes/members/move-scripts.ts';
 import { changeRecord, type RecordChange, readRecord } from '../../../../electron/engine/changes/record/ask-host.ts';
 import {
   changeAuditLog,
-  type LogChange,
+  type AuditLogChange,
   readAuditLog,
   stateOfLog,
 } from '../../../../electron/engine/changes/record/audit-script.ts';
-import { lockLines } from '../../../../electron/engine/changes/record/lock-file.ts';
+import { lockFileLines } from '../../../../electron/engine/changes/record/lock-file.ts';
 import { listSetAside, removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-data.ts';
-import { answer, hasFolder } from '../../../../electron/engine/hosts/port/probes.ts';
+import { pingHost, hasFolder } from '../../../../electron/engine/hosts/port/probes.ts';
 import { sshSession } from '../../../../electron/engine/hosts/port/ssh-transport.ts';
 import type { HostSession } from '../../../../electron/engine/hosts/port/transport.ts';
 import { SshPool } from '../../../../electron/engine/hosts/ssh/pool.ts';
@@ -55,9 +59,9 @@ const phase = 'Configuration';
 const failed = (exitCode: number) => ({ kind: 'commandFailed', exitCode });
 
 const access = (mode: number) => ({ owner: null, group: null, mode });
-const step = (resource: Resource): HostStep => ({ resource, change: 'update', diff: null, why: '' });
+const step = (resource: HostResource): HostStep => ({ resource, change: 'update', diff: null, why: '' });
 
-function file(path: string, content: string, secret = false): Resource {
+function file(path: string, content: string, secret = false): HostResource {
   return {
     phase,
     kind: 'file',
@@ -93,7 +97,7 @@ function lockOf({ run, place }: Stage, holder: string, token: string) {
   const at = { place, clusterId, holder, token };
   const change = (asked: RecordChange) => run(changeRecord, { ...at, change: asked });
   const owner = { who: 'somebody', consoleId: holder, operationId: token, title: 'A change', sinceUnixMs: 1 };
-  const lock = (ttlSeconds: number) => ({ ttlSeconds, lines: lockLines({ ttlSeconds, holder, token, owner }) });
+  const lock = (ttlSeconds: number) => ({ ttlSeconds, lines: lockFileLines({ ttlSeconds, holder, token, owner }) });
   return {
     fence: { path: place.operationLock(clusterId), token, mayVanish: false },
     read: () => run(readRecord, at),
@@ -131,7 +135,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       const { run, note, place, home } = stage;
       const { configDir, config, tlsDir, dataDir, versionLinks, unit } = place.node(nodeId);
       const remotePath = place.release('1');
-      const scripted: Resource[] = [
+      const scripted: HostResource[] = [
         { phase, kind: 'folder', path: `${home}/.synod/releases/1`, access: access(0o750) },
         { phase, kind: 'folder', path: dataDir, access: access(0o700) },
         file(config, '{}'),
@@ -140,7 +144,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       ];
       const shipped = { path: remotePath, access: access(program.mode), digest: program.sha256, bytes: program.bytes };
       const present = [...scripted, { phase, kind: 'shipped', source: 'release', ...shipped } as const];
-      const observe = (resources: readonly Resource[]) =>
+      const observe = (resources: readonly HostResource[]) =>
         run(observeHost, { place, nodeId, resources, dataDir, known: [], host: 'host', login: 'login' });
       await observe(present);
       await apply(stage, scripted.map(step));
@@ -152,9 +156,11 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       for (const withKeys of [false, true]) await run(findClusters, { place, withKeys });
       const captured = await stage.session.run(captureHost, { whole: null, folders: [configDir] }, {});
       note(captured.map((line) => line.replace(/ \S+$/, '')));
-      expect(await apply(stage, [step(file(dataDir, 'no folder'))])).toEqual(failed(NOT_OURS));
-      expect(await apply(stage, scripted.map(step), { onlyWith: `${home}/missing` })).toEqual(failed(NOT_OURS));
-      const gone: Resource[] = [
+      expect(await apply(stage, [step(file(dataDir, 'no folder'))])).toEqual(failed(FOREIGN_FILE_EXIT_CODE));
+      expect(await apply(stage, scripted.map(step), { onlyWith: `${home}/missing` })).toEqual(
+        failed(FOREIGN_FILE_EXIT_CODE),
+      );
+      const gone: HostResource[] = [
         { phase, kind: 'noService', nodeId, unit },
         { phase, kind: 'noTree', path: configDir },
         { phase, kind: 'noFile', path: remotePath },
@@ -171,10 +177,10 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
     onBoth(async (stage) => {
       const { run, place } = stage;
       const at = (known: string) => ({ place, nodeId, known: stateOfLog(known) });
-      const change = (known: string, kind: LogChange['kind'], lines: string) =>
+      const change = (known: string, kind: AuditLogChange['kind'], lines: string) =>
         run(changeAuditLog, { ...at(known), change: { kind, text: lines } });
       expect(await change('', 'append', '\na')).toBeNull();
-      const folder: Resource = { phase, kind: 'folder', path: place.node(nodeId).configDir, access: access(0o700) };
+      const folder: HostResource = { phase, kind: 'folder', path: place.node(nodeId).configDir, access: access(0o700) };
       await apply(stage, [folder, file(place.node(nodeId).config, '{}')].map(step));
       expect(await run(readAuditLog, at(''))).toMatchObject({ kind: 'added', text: '' });
       expect(await change('', 'append', "\n'ä' $(id)")).toMatchObject({ kind: 'written' });
@@ -192,7 +198,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
         lockOf(stage, 'k-1', 'o-2'),
         lockOf(stage, 'k-2', 'o-3'),
       ];
-      expect(await apply(stage, [], { fence: first.fence })).toEqual(failed(LOCK_LOST));
+      expect(await apply(stage, [], { fence: first.fence })).toEqual(failed(LOCK_LOST_EXIT_CODE));
       await apply(stage, [], { fence: { ...first.fence, mayVanish: true } });
       expect(await first.take()).toMatchObject({ done: 'taken' });
       expect(await second.take()).toMatchObject({ done: null, kept: { lock: 'held' } });
@@ -204,7 +210,9 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       await first.renew();
       await first.write(5);
       expect(await second.take()).toMatchObject({ done: 'taken', kept: { lock: 'expired' } });
-      expect(await apply(stage, [], { fence: { ...again.fence, mayVanish: true } })).toEqual(failed(LOCK_LOST));
+      expect(await apply(stage, [], { fence: { ...again.fence, mayVanish: true } })).toEqual(
+        failed(LOCK_LOST_EXIT_CODE),
+      );
       await second.release([`${stage.home}/.synod`, `${stage.home}/.synod/locks`]);
       await second.renew();
       await write(stage, { [first.fence.path]: 'of somebody else' });
@@ -222,31 +230,31 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       const setAside = step({ phase, kind: 'setAside', path: dataDir, node: paths, generation: 2 });
       const begin = async () => {
         await run(fenceData, at);
-        await apply(stage, [{ ...setAside, to: setAsideIn(dataDir, 1) }]);
-        const configured = { [config]: '{"generation":{"number":2}}', [birthOf(paths, 2)]: 'born' };
+        await apply(stage, [{ ...setAside, to: setAsideFolder(dataDir, 1) }]);
+        const configured = { [config]: '{"generation":{"number":2}}', [firstStartPathOf(paths, 2)]: 'born' };
         await write(stage, { ...dataOf(dataDir, generationId), ...configured });
       };
       await write(stage, { ...dataOf(dataDir, clusterId), [config]: '{}', [`${dataDir}/recorder/1`]: 'flight' });
-      expect(await run(fenceData, at)).toEqual(failed(LOCK_LOST));
+      expect(await run(fenceData, at)).toEqual(failed(LOCK_LOST_EXIT_CODE));
       await take();
       expect(await run(fenceData, { ...at, onlyBelow: 2 })).toBe(true);
-      await run(takeBackData, { ...at, generationId: `${clusterId}/2/5`, staysFenced: false });
+      await run(rollBackData, { ...at, generationId: `${clusterId}/2/5`, staysFenced: false });
       for (const staysFenced of [true, false]) {
         await begin();
         await run(stopGeneration, { ...at, steps: staysFenced ? null : [step(file(config, '{}'))] });
-        await run(takeBackData, { ...at, staysFenced });
+        await run(rollBackData, { ...at, staysFenced });
       }
       await begin();
       expect(await run(fenceData, { ...at, onlyBelow: 2 })).toBe(false);
-      await write(stage, { [`${setAsideIn(dataDir, 7)}/${SUPERSEDED_FILE}`]: generationId });
+      await write(stage, { [`${setAsideFolder(dataDir, 7)}/${SUPERSEDED_FILE}`]: generationId });
       expect(await run(listSetAside, { dataDir, config })).toMatchObject([{ generation: 1 }, { generation: 2 }]);
       await write(stage, {
-        [`${setAsideIn(dataDir, 1)}.part/log/1`]: 'half',
-        [`${setAsideIn(dataDir, 12)}/log/1`]: 'other',
+        [`${setAsideFolder(dataDir, 1)}.part/log/1`]: 'half',
+        [`${setAsideFolder(dataDir, 12)}/log/1`]: 'other',
       });
       await run(listDataFolders, { place, dataDir, generation: 2, withSetAside: true });
       expect(await run(listDataFolders, { place, dataDir, generation: 1, withSetAside: false })).toMatchObject({
-        paths: [dataDir, setAsideIn(dataDir, 1), `${setAsideIn(dataDir, 1)}.part`],
+        paths: [dataDir, setAsideFolder(dataDir, 1), `${setAsideFolder(dataDir, 1)}.part`],
         supersededBy: generationId,
       });
       await run(removeSetAside, { place: place.name, dataDir, fence });
@@ -263,13 +271,13 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       const { fence, take } = lockOf(stage, 'k-1', 'o-1');
       await write(stage, dataOf(dataDir, generationId));
       for (const [name, content] of Object.entries<string>(aside))
-        await write(stage, { [`${setAsideIn(dataDir, 1)}/${name}`]: content });
+        await write(stage, { [`${setAsideFolder(dataDir, 1)}/${name}`]: content });
       await take();
       const node = { place, member: { nodeId }, dataDir };
       const votedIn = { number: 1, startedAtUnixMs: 5 };
       await run(stopGeneration, { node, fence, votedIn, steps: [step(file(config, '{}'))] });
       const printed = new PassThrough();
-      await run(readHostFile, birthOf(paths, 1), { stdoutTo: printed });
+      await run(readHostFile, firstStartPathOf(paths, 1), { stdoutTo: printed });
       expect(String(printed.read()).match(/(?<="incarnation":")\w+/g) ?? []).toEqual(incarnations);
     }),
   );
@@ -288,22 +296,22 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       };
       const copy = (isBegun: boolean) =>
         run(moveFolder, { folders: { ...folders, isBegun }, fence, action: { kind: 'copy' } });
-      expect(await run(checkRoom, folders)).toEqual(failed(1));
+      expect(await run(checkFreeSpace, folders)).toEqual(failed(1));
       await write(stage, { ...dataOf(dataDir, clusterId), [config]: '{"dataDir": "data"}' });
       expect(await run(configuredDataDir, config)).toBe(dataDir);
       await run(probeDisks, { folders: { old: stateDir, new: home }, oldDataDir: dataDir, withinSeconds: 30 });
-      await run(checkRoom, folders);
-      expect(await copy(false)).toEqual(failed(LOCK_LOST));
+      await run(checkFreeSpace, folders);
+      expect(await copy(false)).toEqual(failed(LOCK_LOST_EXIT_CODE));
       await take();
       await copy(false);
       await run(listDataFolders, { place, dataDir, generation: 1, withSetAside: false });
-      expect(await run(checkRoom, folders)).toEqual(failed(THERE_IS_SOMETHING));
+      expect(await run(checkFreeSpace, folders)).toEqual(failed(TARGET_EXISTS_EXIT_CODE));
       await run(moveFolder, { folders, fence, action: { kind: 'undo', isChosen: true } });
       await run(removeEmptyFolders, [`${home}/disk`, dataDir]);
       await copy(false);
       await copy(true);
       await write(stage, { [config]: JSON.stringify({ dataDir: folders.new }), [`${dataDir}/lock`]: '' });
-      expect(await copy(true)).toEqual(failed(THERE_IS_SOMETHING));
+      expect(await copy(true)).toEqual(failed(TARGET_EXISTS_EXIT_CODE));
       await run(moveFolder, { folders, fence, action: { kind: 'delete', isChosen: false } });
     }));
 
@@ -333,8 +341,8 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       async ({ run }) => {
         expect(await run(runCommand, 'false')).toEqual(failed(1));
         expect(await run(runCommand, 'sleep 5', { timeoutMs: 1500 })).toMatchObject({ kind: 'outcomeUnknown' });
-        expect(await run(answer, null, { signal: AbortSignal.abort() })).toMatchObject({ kind: 'aborted' });
-        expect(await run(answer, null)).toBeUndefined();
+        expect(await run(pingHost, null, { signal: AbortSignal.abort() })).toMatchObject({ kind: 'aborted' });
+        expect(await run(pingHost, null)).toBeUndefined();
       },
       (hosts) => {
         hosts.onCall = ({ name }) => (name === 'runCommand' && ++commands === 2 ? { answersAfterMs: 5000 } : undefined);

@@ -1,35 +1,35 @@
 /** Puts and deletes over time. Each has its own scale, so that a deletion shows beside many puts. Dragging selects a period. */
 import { useMemo } from 'react';
-import type { Bucket } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { ActivityBucket } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { formatDuration, plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../../electron/contract/period.ts';
 import { RecordingContext } from '../../../../charts/chart-context.ts';
 import { Crosshair } from '../../../../charts/crosshair.tsx';
-import { placeOf } from '../../../../charts/time-axis.ts';
+import { positionOnAxis } from '../../../../charts/time-axis.ts';
 import { TimeAxis } from '../../../../charts/time-axis-row.tsx';
-import { rowsOf } from '../../../../live/rows.ts';
+import { columnsToRows } from '../../../../live/rows.ts';
 import { cn } from '../../../../ui/class-names.ts';
 import { formatCompact } from '../../../../words/format.ts';
 
-const MOST_BARS = 120;
+const MAX_BARS = 120;
 const ROUND_SECONDS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600];
 
 /** The round length of time that one bar stands for. */
 export function bucketMsOf({ fromUnixMs, toUnixMs }: Period): number {
-  const least = (toUnixMs - fromUnixMs) / 1000 / MOST_BARS;
+  const least = (toUnixMs - fromUnixMs) / 1000 / MAX_BARS;
   return 1000 * (ROUND_SECONDS.find((seconds) => seconds >= least) ?? Math.ceil(least / 3600) * 3600);
 }
 
 const lanes = [
-  { name: 'puts', label: 'Puts', look: 'bg-accent' },
-  { name: 'deletes', label: 'Deletes', look: 'bg-bad' },
+  { name: 'puts', label: 'Puts', variant: 'bg-accent' },
+  { name: 'deletes', label: 'Deletes', variant: 'bg-bad' },
 ] as const;
 
 /** `buckets` null: not loaded yet. */
-export function ActivityChart({ period, buckets }: { period: Period; buckets: readonly Bucket[] | null }) {
+export function ActivityChart({ period, buckets }: { period: Period; buckets: readonly ActivityBucket[] | null }) {
   const { fromUnixMs, toUnixMs } = period;
   const axis = useMemo(
-    () => ({ fromUnixMs, toUnixMs, rows: rowsOf({ atUnixMs: [fromUnixMs], series: {} }), notice: null }),
+    () => ({ fromUnixMs, toUnixMs, rows: columnsToRows({ atUnixMs: [fromUnixMs], series: {} }), notice: null }),
     [fromUnixMs, toUnixMs],
   );
   const bucketMs = bucketMsOf(period);
@@ -47,7 +47,7 @@ export function ActivityChart({ period, buckets }: { period: Period; buckets: re
         data-testid="changes-chart"
       >
         <div aria-hidden className="relative grid gap-1.5">
-          {lanes.map(({ name, label, look }) => {
+          {lanes.map(({ name, label, variant }) => {
             const top = Math.max(0, ...(buckets ?? []).map((one) => one[name]));
             return (
               <div key={name} className="relative h-9 border-b border-line">
@@ -64,9 +64,9 @@ export function ActivityChart({ period, buckets }: { period: Period; buckets: re
                   .map(({ atUnixMs, [name]: count }) => (
                     <span
                       key={atUnixMs}
-                      className={cn('absolute bottom-0 min-h-0.5 min-w-1 rounded-t-xs border-r border-panel', look)}
+                      className={cn('absolute bottom-0 min-h-0.5 min-w-1 rounded-t-xs border-r border-panel', variant)}
                       style={{
-                        ...placeOf({ fromUnixMs: atUnixMs, toUnixMs: atUnixMs + bucketMs }, axis),
+                        ...positionOnAxis({ fromUnixMs: atUnixMs, toUnixMs: atUnixMs + bucketMs }, axis),
                         height: `${(100 * count) / top}%`,
                       }}
                     />

@@ -1,25 +1,25 @@
 import type { ReactNode } from 'react';
 import type { ListedChange } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import {
-  byText,
+  stampAuthorText,
   changedKeysText,
   changeText,
   NOT_RECORDED,
-  whyText,
+  stampReasonText,
 } from '../../../../../electron/contract/change-list.ts';
 import type { Columns } from '../../../../../electron/contract/tables.ts';
 import { linkToKey } from '../../../../route/data-places.ts';
 import { cn } from '../../../../ui/class-names.ts';
 import { Table } from '../../../../ui/table.tsx';
-import { formatCount, formatMoment } from '../../../../words/format.ts';
-import { RowName } from '../panes.tsx';
+import { formatCount, formatTimestamp } from '../../../../words/format.ts';
+import { KeyRowName } from '../panes.tsx';
 import { UndoButton, type UndoScope } from './undo-button.tsx';
 
 /** One row for each revision. `isPartial`: a filter may hide later changes of the same keys. */
 export function ChangeTable(props: { scope: UndoScope; changes: readonly ListedChange[]; isPartial: boolean }) {
   const { scope, changes, isPartial } = props;
   // An undo always records a reason, if the cluster records changes at all.
-  const possibleUndos = changes.filter(({ stamp }) => stamp === null || whyText(stamp) !== '');
+  const possibleUndos = changes.filter(({ stamp }) => stamp === null || stampReasonText(stamp) !== '');
   const mayBeUndone = ({ revision, prefix }: ListedChange) =>
     isPartial ||
     possibleUndos.some(
@@ -46,7 +46,7 @@ export function ChangeTable(props: { scope: UndoScope; changes: readonly ListedC
 
 function columnsOf(clusterId: string): Columns<ListedChange, ReactNode> {
   return {
-    time: ({ stamp }) => (stamp ? formatMoment(stamp.atUnixMs) : <span className="text-faint">{NOT_RECORDED}</span>),
+    time: ({ stamp }) => (stamp ? formatTimestamp(stamp.atUnixMs) : <span className="text-faint">{NOT_RECORDED}</span>),
     change: (one) => (
       <span className={cn(one.deletes > 0 && 'text-bad', one.puts + one.deletes > 1 && 'font-semibold')}>
         {changeText(one)}
@@ -54,13 +54,16 @@ function columnsOf(clusterId: string): Columns<ListedChange, ReactNode> {
     ),
     keys: (one) => (
       <a className="flex hover:underline" href={linkToKey(clusterId, one.isOneKey ? one.prefix : folderOf(one))}>
-        <RowName text={changedKeysText(one)} />
+        <KeyRowName text={changedKeysText(one)} />
       </a>
     ),
     by: ({ stamp }) => (
-      <p className="truncate" title={stamp === null ? undefined : `${byText(stamp)}\n${whyText(stamp)}`.trim()}>
-        {stamp && byText(stamp)}
-        {whyText(stamp) !== '' && <q className="block truncate text-xs text-dim">{whyText(stamp)}</q>}
+      <p
+        className="truncate"
+        title={stamp === null ? undefined : `${stampAuthorText(stamp)}\n${stampReasonText(stamp)}`.trim()}
+      >
+        {stamp && stampAuthorText(stamp)}
+        {stampReasonText(stamp) !== '' && <q className="block truncate text-xs text-dim">{stampReasonText(stamp)}</q>}
       </p>
     ),
     revision: (one) => formatCount(one.revision),
@@ -80,12 +83,12 @@ export function ChangeSentence({ change }: { change: ListedChange }) {
       {stamp && (
         <>
           {' '}
-          at <b className="whitespace-nowrap">{formatMoment(stamp.atUnixMs)}</b> by <b>{byText(stamp)}</b>
+          at <b className="whitespace-nowrap">{formatTimestamp(stamp.atUnixMs)}</b> by <b>{stampAuthorText(stamp)}</b>
         </>
       )}
-      {whyText(stamp) !== '' && (
+      {stampReasonText(stamp) !== '' && (
         <>
-          , <q>{whyText(stamp)}</q>
+          , <q>{stampReasonText(stamp)}</q>
         </>
       )}
     </span>

@@ -2,13 +2,13 @@
 import { Undo2 } from 'lucide-react';
 import { useState } from 'react';
 import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
-import { addressWith, goToQuery } from '../../../../route/router.ts';
+import { urlWithQuery, goToQuery } from '../../../../route/router.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { CheckField } from '../../../../ui/check-field.tsx';
 import { TextField } from '../../../../ui/field.tsx';
-import { formatMoment } from '../../../../words/format.ts';
+import { formatTimestamp } from '../../../../words/format.ts';
 import { keyProblem } from '../key-problem.ts';
-import { patternsIn, patternsProblem, typedTime } from './filter.ts';
+import { splitPatterns, patternsProblem, parseTypedTime } from './filter.ts';
 
 export function ChangesBar({ filter, ...props }: { filter: ChangeFilter; mayUndo: boolean; onUndo: () => void }) {
   const [prefix, by] = [useTyped('prefix', filter.prefix), useTyped('by', filter.by)];
@@ -30,7 +30,7 @@ export function ChangesBar({ filter, ...props }: { filter: ChangeFilter; mayUndo
           label="Keys that match"
           placeholder="patterns, separated by spaces: /registry/*/shop/*"
           className="flex-2 [&>input]:font-mono"
-          problem={patternsProblem(patternsIn(match.value))}
+          problem={patternsProblem(splitPatterns(match.value))}
           {...match}
         />
       </div>
@@ -68,7 +68,7 @@ function useTyped(name: string, value: string) {
     onBlur: () => setTyped(null),
     onChange: ({ target }: { target: { value: string } }) => {
       setTyped(target.value);
-      location.replace(addressWith({ [name]: target.value || null }));
+      location.replace(urlWithQuery({ [name]: target.value || null }));
     },
   };
 }
@@ -79,11 +79,11 @@ function TimeField(props: { name: 'from' | 'to'; label: string; placeholder: str
   const [problem, setProblem] = useState<string | null>(null);
   const read = () => {
     if (typed === null) return;
-    const time = typed.trim() === '' ? null : typedTime(typed);
+    const time = typed.trim() === '' ? null : parseTypedTime(typed);
     if (time !== null && typeof time !== 'number') return setProblem(time.message);
     // The list shows seconds, and an end that is copied from a row includes that row.
-    const moment = time !== null && props.name === 'to' && time % 1000 === 0 ? time + 999 : time;
-    goToQuery({ [props.name]: moment === null ? null : new Date(moment).toISOString() });
+    const instant = time !== null && props.name === 'to' && time % 1000 === 0 ? time + 999 : time;
+    goToQuery({ [props.name]: instant === null ? null : new Date(instant).toISOString() });
     setTyped(null);
   };
   return (
@@ -92,7 +92,7 @@ function TimeField(props: { name: 'from' | 'to'; label: string; placeholder: str
       placeholder={props.placeholder}
       className="w-52"
       problem={problem}
-      value={typed ?? (props.unixMs === null ? '' : formatMoment(props.unixMs))}
+      value={typed ?? (props.unixMs === null ? '' : formatTimestamp(props.unixMs))}
       onChange={({ target }) => {
         setTyped(target.value);
         setProblem(null);

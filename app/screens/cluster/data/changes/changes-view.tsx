@@ -4,46 +4,46 @@ import { Info, RotateCw } from 'lucide-react';
 import { useState } from 'react';
 import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { type ChangeList, NONE_IN_THE_REST } from '../../../../../electron/contract/change-list.ts';
+import { type ChangeList, NO_MATCH_MESSAGE } from '../../../../../electron/contract/change-list.ts';
 import type { ClusterView } from '../../../../../electron/contract/model.ts';
 import type { Period } from '../../../../../electron/contract/period.ts';
 import { openClusterDialog } from '../../../../actions/requests.ts';
 import { goToQuery, useRouteQuery } from '../../../../route/router.ts';
 import { calls } from '../../../../state/calls.ts';
-import { engineTime } from '../../../../state/clock.ts';
-import { Busy } from '../../../../ui/busy.tsx';
+import { toEngineTime } from '../../../../state/clock.ts';
+import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { Button } from '../../../../ui/button.tsx';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
-import { Ago } from '../../../../ui/figures.tsx';
+import { TimeAgo } from '../../../../ui/figures.tsx';
 import { IconAction } from '../../../../ui/icon-action.tsx';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
 import { formatCount } from '../../../../words/format.ts';
-import { UnreadNote, useArchive } from '../archive.tsx';
+import { MissingHistoryNotice, useArchive } from '../archive.tsx';
 import { keyProblem } from '../key-problem.ts';
-import { type Source, SourceNotices } from '../no-majority.tsx';
-import { Foot } from '../panes.tsx';
-import { readAgain } from '../read-again.ts';
-import { useSettled } from '../use-settled.ts';
+import { type DataSource, SourceNotices } from '../no-majority.tsx';
+import { PaneFooter } from '../panes.tsx';
+import { refetchKeyData } from '../read-again.ts';
+import { useDebounced } from '../use-settled.ts';
 import { ActivityChart, bucketMsOf } from './activity-chart.tsx';
 import { ChangeSentence, ChangeTable } from './change-table.tsx';
 import { ChangesBar } from './changes-bar.tsx';
-import { filterIn, isFiltered, noFilter, patternsProblem } from './filter.ts';
+import { parseChangeFilter, isFiltered, emptyChangeFilter, patternsProblem } from './filter.ts';
 import { UndoButton } from './undo-button.tsx';
 import { UndoDialog } from './undo-dialog.tsx';
-import type { Undoing } from './undo-form.tsx';
+import type { UndoSelection } from './undo-form.tsx';
 
 const PAGE = 100;
 /** Beyond this many pages, the table would make the window slow. */
-const MOST_PAGES = 10;
+const MAX_PAGES = 10;
 /** A deletion of so many keys is named above the list. */
 const MANY_KEYS = 10;
 const LEAST_AXIS_MS = 60_000;
 
-export function ChangesView(source: Source) {
+export function ChangesView(source: DataSource) {
   const { cluster, asKnownBy } = source;
   const { clusterId } = cluster;
   const query = useRouteQuery();
-  const filter = filterIn(useSettled(query, 200));
+  const filter = parseChangeFilter(useDebounced(query, 200));
   const archive = useArchive();
   const [isArchiveWanted, setArchiveWanted] = useState(false);
   const readsArchive = isArchiveWanted || filter.fromUnixMs !== null || filter.toUnixMs !== null;
@@ -60,7 +60,7 @@ export function ChangesView(source: Source) {
   const [first] = pages;
   const changes = pages.flatMap((page) => page.changes);
   const [readAt, setReadAt] = useState<{ of: ChangeList; unixMs: number } | null>(null);
-  if (first !== undefined && readAt?.of !== first) setReadAt({ of: first, unixMs: engineTime(list.dataUpdatedAt) });
+  if (first !== undefined && readAt?.of !== first) setReadAt({ of: first, unixMs: toEngineTime(list.dataUpdatedAt) });
   const period = first && readAt && periodOf(filter, { first, nowUnixMs: readAt.unixMs });
   const activity = useQuery(
     calls.kv.activity.queryOptions({
@@ -71,7 +71,7 @@ export function ChangesView(source: Source) {
   const largest = changes.length > 0 ? activity.data?.largest : null;
   const reasons = new Set([...pages, activity.data].flatMap((part) => part?.unread?.reasons ?? []));
   const unread = { ...pages.at(-1)?.unread, reasons: [...reasons] };
-  const [undoing, setUndoing] = useState<Undoing | null>(null);
+  const [undoing, setUndoing] = useState<UndoSelection | null>(null);
   const { prefix, match } = filter;
   const undo =
     asKnownBy === null ? (revision: number) => setUndoing({ prefix, match, spans: [[revision, revision]] }) : null;
@@ -79,11 +79,11 @@ export function ChangesView(source: Source) {
   const isPartial = filter.onlyDeletions || filter.by !== '' || filter.toUnixMs !== null;
   return (
     <>
-      <ChangesBar filter={filterIn(query)} mayUndo={undo !== null} onUndo={() => setUndoing(filter)} />
+      <ChangesBar filter={parseChangeFilter(query)} mayUndo={undo !== null} onUndo={() => setUndoing(filter)} />
       <div className="surface flex min-h-0 flex-1 flex-col overflow-hidden" data-testid="key-changes">
-        <SourceNotices {...source} error={list.error} onAgain={readAgain} />
+        <SourceNotices {...source} error={list.error} onAgain={refetchKeyData} />
         <NotRecording cluster={cluster} />
-        <UnreadNote
+        <MissingHistoryNotice
           unread={unread}
           onSearch={() => setArchiveWanted(true)}
           className="border-b border-line px-3.5 py-2"
@@ -100,14 +100,14 @@ export function ChangesView(source: Source) {
             <UndoButton mayBeUndone isPrimary scope={scope} revision={largest.revision} />
           </div>
         )}
-        {list.isLoading && <Busy className="p-4">Reading the changes…</Busy>}
+        {list.isLoading && <BusyIndicator className="p-4">Reading the changes…</BusyIndicator>}
         {first !== undefined && (
           <ScrollRegion label="Changes" className="min-h-0 overflow-y-auto px-3.5 -outline-offset-2">
             {changes.length > 0 && <ChangeTable {...{ scope, changes, isPartial }} />}
             <div className="flex items-center gap-3 py-3 text-dim">
               {!list.hasNextPage && endText(pages, filter)}
-              {list.hasNextPage && pages.length >= MOST_PAGES && 'For older changes, use the filters.'}
-              {list.hasNextPage && pages.length < MOST_PAGES && (
+              {list.hasNextPage && pages.length >= MAX_PAGES && 'For older changes, use the filters.'}
+              {list.hasNextPage && pages.length < MAX_PAGES && (
                 <Button needsEngine size="sm" disabled={list.isFetching} onClick={() => void list.fetchNextPage()}>
                   Older changes
                 </Button>
@@ -116,23 +116,23 @@ export function ChangesView(source: Source) {
           </ScrollRegion>
         )}
         {first !== undefined && (
-          <Foot>
+          <PaneFooter>
             <span className="whitespace-nowrap text-dim">
               {list.hasNextPage && 'The newest '}
               {plural(changes.length, 'change')}
             </span>
             {isFiltered(filter) && (
-              <Button look="ghost" size="sm" onClick={() => goToQuery(noFilter)}>
+              <Button variant="ghost" size="sm" onClick={() => goToQuery(emptyChangeFilter)}>
                 Clear the filters
               </Button>
             )}
             <span className="ml-auto truncate">
-              revision {formatCount(first.revision)}, {readAt && <Ago at={readAt.unixMs} />}
+              revision {formatCount(first.revision)}, {readAt && <TimeAgo at={readAt.unixMs} />}
             </span>
-            <IconAction label="Refresh" needsEngine disabled={list.isFetching} onClick={readAgain}>
+            <IconAction label="Refresh" needsEngine disabled={list.isFetching} onClick={refetchKeyData}>
               <RotateCw aria-hidden className="size-3.5" />
             </IconAction>
-          </Foot>
+          </PaneFooter>
         )}
       </div>
       {undoing !== null && (
@@ -164,7 +164,7 @@ function periodOf(filter: ChangeFilter, { first, nowUnixMs }: { first: ChangeLis
 /** Why the list ends here. */
 function endText(pages: readonly ChangeList[], filter: ChangeFilter): string {
   const none = pages.some(({ unread }) => unread)
-    ? NONE_IN_THE_REST
+    ? NO_MATCH_MESSAGE
     : `No ${isFiltered(filter) ? 'matching ' : ''}changes were found in the history.`;
   return [
     pages.every(({ changes }) => changes.length === 0) && none,

@@ -10,14 +10,14 @@ import { engineNow } from '../../../../state/clock.ts';
 import { timeZone } from '../../../../state/preferences.ts';
 import { keyProblem } from '../key-problem.ts';
 
-export const noFilter = { prefix: null, match: null, by: null, from: null, to: null, deletions: null };
+export const emptyChangeFilter = { prefix: null, match: null, by: null, from: null, to: null, deletions: null };
 
-export function filterIn(query: string): ChangeFilter {
+export function parseChangeFilter(query: string): ChangeFilter {
   const given = new URLSearchParams(query);
   const time = (name: string) => Date.parse(given.get(name) ?? '') || null;
   return {
     prefix: given.get('prefix') ?? '',
-    match: patternsIn(given.get('match') ?? ''),
+    match: splitPatterns(given.get('match') ?? ''),
     by: given.get('by') ?? '',
     fromUnixMs: time('from'),
     toUnixMs: time('to'),
@@ -26,7 +26,7 @@ export function filterIn(query: string): ChangeFilter {
 }
 
 /** Patterns are separated by spaces. A space within one is written as \x20. */
-export const patternsIn = (text: string): string[] => text.split(' ').filter((pattern) => pattern !== '');
+export const splitPatterns = (text: string): string[] => text.split(' ').filter((pattern) => pattern !== '');
 
 export function patternsProblem(patterns: readonly string[] = []): string | null {
   if (patterns.length > MAX_PATTERNS) return TOO_MANY_PATTERNS;
@@ -37,6 +37,6 @@ export function isFiltered({ prefix, match = [], by, fromUnixMs, toUnixMs, onlyD
   return prefix !== '' || match.length > 0 || by !== '' || fromUnixMs !== null || toUnixMs !== null || onlyDeletions;
 }
 
-export function typedTime(text: string): ReturnType<typeof readTime> {
+export function parseTypedTime(text: string): ReturnType<typeof readTime> {
   return readTime(text, { nowUnixMs: engineNow(), timeZone: timeZone.store.get() === 'utc' ? 'UTC' : undefined });
 }

@@ -1,12 +1,12 @@
 import { useQuery } from '@tanstack/react-query';
 import { Undo2 } from 'lucide-react';
-import { leftAlone, type UndoQuestion } from '../../../../../electron/contract/key-undo.ts';
+import { describeSkippedKeys, type UndoPreviewRequest } from '../../../../../electron/contract/key-undo.ts';
 import { calls } from '../../../../state/calls.ts';
 import { Button } from '../../../../ui/button.tsx';
-import { useIsNear } from '../../../../ui/use-is-near.ts';
+import { useIsNearViewport } from '../../../../ui/use-is-near.ts';
 import { formatCount } from '../../../../words/format.ts';
 
-export interface UndoScope extends Pick<UndoQuestion, 'clusterId' | 'prefix' | 'match'> {
+export interface UndoScope extends Pick<UndoPreviewRequest, 'clusterId' | 'prefix' | 'match'> {
   /** null: the cluster cannot be written. */
   readonly onUndo: ((revision: number) => void) | null;
 }
@@ -15,7 +15,7 @@ export interface UndoScope extends Pick<UndoQuestion, 'clusterId' | 'prefix' | '
 export function UndoButton(props: { scope: UndoScope; revision: number; mayBeUndone: boolean; isPrimary?: boolean }) {
   const { revision } = props;
   const { onUndo, ...keys } = props.scope;
-  const { ref, isNear } = useIsNear<HTMLSpanElement>();
+  const { ref, isNear } = useIsNearViewport<HTMLSpanElement>();
   const { data: preview } = useQuery(
     calls.kv.previewUndo.queryOptions({
       input: { ...keys, target: { kind: 'revisions', spans: [[revision, revision]] }, seen: null },
@@ -27,14 +27,14 @@ export function UndoButton(props: { scope: UndoScope; revision: number; mayBeUnd
   return (
     <span ref={ref} className="flex h-7 shrink-0 items-center">
       {preview?.plan.total === 0 ? (
-        <span className="text-dim" title={leftAlone(preview.tallies).join(' ')}>
+        <span className="text-dim" title={describeSkippedKeys(preview.tallies).join(' ')}>
           Nothing left to undo
         </span>
       ) : (
         <Button
           needsEngine
           size="sm"
-          look={props.isPrimary ? 'primary' : 'plain'}
+          variant={props.isPrimary ? 'primary' : 'plain'}
           disabled={onUndo === null}
           aria-label={`Undo revision ${formatCount(revision)}…`}
           onClick={() => onUndo?.(revision)}

@@ -1,10 +1,13 @@
 /** Takes back some revisions, or all changes of a prefix since a time. It says where it stands when it is stopped. */
 import { useState } from 'react';
-import { type UndoTallies, writtenFates } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import {
+  type UndoCounts,
+  writtenUndoOutcomes,
+} from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
-  keysLeft,
-  leftAlone,
+  skippedKeyCount,
+  describeSkippedKeys,
   runUndo,
   type UndoPlan,
   type UndoPreview,
@@ -15,13 +18,13 @@ import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-di
 import { calls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
-import { Sentences } from '../../../../ui/sentences.tsx';
+import { MessageList } from '../../../../ui/sentences.tsx';
 import { ArchiveStatus, useArchive } from '../archive.tsx';
 import { KeyGroups } from '../key-groups.tsx';
 import { useBatches } from '../use-batches.ts';
-import { Difference } from '../versions/difference.tsx';
+import { VersionDiff } from '../versions/difference.tsx';
 import { ChangeSentence } from './change-table.tsx';
-import { type Undoing, useQuestion } from './undo-form.tsx';
+import { type UndoSelection, useUndoForm } from './undo-form.tsx';
 
 interface Ended {
   readonly plan: UndoPlan;
@@ -30,14 +33,14 @@ interface Ended {
 
 export function UndoDialog(props: {
   cluster: ChangedCluster;
-  undoing: Undoing;
-  onOther: (undoing: Undoing) => void;
+  undoing: UndoSelection;
+  onOther: (undoing: UndoSelection) => void;
   onClose: () => void;
 }) {
   const { cluster, undoing } = props;
   const { clusterId } = cluster;
   const archive = useArchive();
-  const { question, form } = useQuestion(undoing);
+  const { question, form } = useUndoForm(undoing);
   /** Set to go on with an undo that was stopped. */
   const [seen, setSeen] = useState<number | null>(null);
   const { last, run, stop } = useBatches<UndoProgress>();
@@ -70,7 +73,7 @@ export function UndoDialog(props: {
         terms: ({ title, plan, tallies }) => ({
           ...(form === null && { title }),
           verb: verbOf(plan, tallies),
-          look: tallies.returns.count === plan.total ? 'primary' : 'dangerSolid',
+          variant: tallies.returns.count === plan.total ? 'primary' : 'dangerSolid',
           mayRun: plan.total > 0,
           confirm: form !== null &&
             question?.prefix === '' &&
@@ -91,7 +94,7 @@ export function UndoDialog(props: {
           },
         last?.next !== null && {
           label: 'Show remaining keys',
-          look: 'primary',
+          variant: 'primary',
           onClick: () => {
             setSeen(plan.seen);
             startOver();
@@ -105,7 +108,7 @@ export function UndoDialog(props: {
   );
 }
 
-function verbOf({ total }: UndoPlan, tallies: UndoTallies): string {
+function verbOf({ total }: UndoPlan, tallies: UndoCounts): string {
   if (total === 0) return 'Undo';
   return `${tallies.returns.count === total ? 'Restore' : tallies.goes.count === total ? 'Delete' : 'Write'} ${plural(total, 'key')}`;
 }
@@ -131,9 +134,12 @@ function Preview({ preview, clusterId }: { preview: UndoPreview; clusterId: stri
           {note}
         </p>
       ))}
-      <KeyGroups testId="undo-preview" groups={writtenFates.map((fate) => ({ ...groups[fate], ...tallies[fate] }))} />
+      <KeyGroups
+        testId="undo-preview"
+        groups={writtenUndoOutcomes.map((fate) => ({ ...groups[fate], ...tallies[fate] }))}
+      />
       {change?.isOneKey && plan.total > 0 && (
-        <Difference
+        <VersionDiff
           asked={{ clusterId, asKnownBy: null, key: change.prefix, from: change.revision, to: change.revision - 1 }}
           className="max-h-60"
         />
@@ -143,10 +149,10 @@ function Preview({ preview, clusterId }: { preview: UndoPreview; clusterId: stri
           {plural(same, 'key')} will be skipped, because the undo would not change {same === 1 ? 'it' : 'them'}.
         </p>
       )}
-      {plan.total + same + keysLeft(tallies) === 0 && (
+      {plan.total + same + skippedKeyCount(tallies) === 0 && (
         <p className="text-dim">There are no matching changes to undo.</p>
       )}
-      <Sentences tone="warning" items={warnings} />
+      <MessageList tone="warning" items={warnings} />
     </>
   );
 }
@@ -170,7 +176,7 @@ function Standing({ total, last, failure }: { total: number; last: UndoProgress 
           {failure && ' The request that failed may have written more keys.'}
         </output>
       )}
-      {isComplete && <Sentences tone="warning" items={leftAlone(last.tallies)} />}
+      {isComplete && <MessageList tone="warning" items={describeSkippedKeys(last.tallies)} />}
       <FailureNote failure={failure} />
     </>
   );

@@ -1,38 +1,38 @@
 /** What an undo takes back: given revisions, or the changes since a time that a form describes. */
 import { type ReactNode } from 'react';
 import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
-import type { Spans } from '../../../../../cluster-node/shared/contract/clients/revision-spans.ts';
-import type { UndoQuestion } from '../../../../../electron/contract/key-undo.ts';
+import type { RevisionSpans } from '../../../../../cluster-node/shared/contract/clients/revision-spans.ts';
+import type { UndoPreviewRequest } from '../../../../../electron/contract/key-undo.ts';
 import { CheckField } from '../../../../ui/check-field.tsx';
 import { TextField } from '../../../../ui/field.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
-import { formatMoment } from '../../../../words/format.ts';
+import { formatTimestamp } from '../../../../words/format.ts';
 import { keyProblem } from '../key-problem.ts';
-import { filterIn, patternsIn, patternsProblem, typedTime } from './filter.ts';
+import { parseChangeFilter, splitPatterns, patternsProblem, parseTypedTime } from './filter.ts';
 
 /** A filter fills the form at first. */
-export type Undoing = (Pick<ChangeFilter, 'prefix' | 'match'> & { readonly spans: Spans }) | ChangeFilter;
+export type UndoSelection = (Pick<ChangeFilter, 'prefix' | 'match'> & { readonly spans: RevisionSpans }) | ChangeFilter;
 
 interface Question {
   /** null: a field is missing or wrong. */
-  readonly question: Pick<UndoQuestion, 'prefix' | 'match' | 'target'> | null;
+  readonly question: Pick<UndoPreviewRequest, 'prefix' | 'match' | 'target'> | null;
   /** null: there is nothing to ask. */
   readonly form: ReactNode;
 }
 
-export function useQuestion(undoing: Undoing): Question {
-  const first = 'spans' in undoing ? filterIn('') : undoing;
+export function useUndoForm(undoing: UndoSelection): Question {
+  const first = 'spans' in undoing ? parseChangeFilter('') : undoing;
   const initial = {
     ...first,
     patterns: first.match?.join(' ') ?? '',
-    since: first.fromUnixMs === null ? '' : formatMoment(first.fromUnixMs),
+    since: first.fromUnixMs === null ? '' : formatTimestamp(first.fromUnixMs),
     // A time is read once, when it is typed, so that "10m" does not move.
-    time: first.fromUnixMs as ReturnType<typeof typedTime> | null,
+    time: first.fromUnixMs as ReturnType<typeof parseTypedTime> | null,
   };
   const { values, field, check, set, order } = useForm(
     initial,
     ({ prefix, patterns, time, by, onlyDeletions }, reject) => {
-      const match = patternsIn(patterns);
+      const match = splitPatterns(patterns);
       reject('prefix', keyProblem(prefix));
       reject('patterns', patternsProblem(match));
       if (typeof time !== 'number') return reject('since', time?.message);
@@ -51,9 +51,9 @@ export function useQuestion(undoing: Undoing): Question {
         label="Since"
         placeholder="14:02, or 15m ago"
         className="w-48"
-        hint={typeof time === 'number' && formatMoment(time) !== since ? formatMoment(time) : undefined}
+        hint={typeof time === 'number' && formatTimestamp(time) !== since ? formatTimestamp(time) : undefined}
         {...field('since')}
-        onChange={({ target: { value } }) => set({ since: value, time: value.trim() ? typedTime(value) : null })}
+        onChange={({ target: { value } }) => set({ since: value, time: value.trim() ? parseTypedTime(value) : null })}
       />
       <TextField
         label="Keys that start with"

@@ -3,10 +3,10 @@ import { plural } from '../../../../../cluster-node/shared/contract/common/wordi
 import { exportParts } from '../../../../../electron/shared/key-transfer.ts';
 import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
-import { Busy } from '../../../../ui/busy.tsx';
+import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { TextField } from '../../../../ui/field.tsx';
 import { saveFile } from '../../../../ui/save-file.ts';
-import { Sentences } from '../../../../ui/sentences.tsx';
+import { MessageList } from '../../../../ui/sentences.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
 import { formatCount } from '../../../../words/format.ts';
 import { useArchive } from '../archive.tsx';
@@ -51,7 +51,7 @@ export function ExportDialog(
       testId="export-run"
       order={form.order}
       run={save}
-      progress={<Busy>{progress}</Busy>}
+      progress={<BusyIndicator>{progress}</BusyIndicator>}
       onStop={() => (isStopped.current = true)}
       isDone={(outcome) => outcome !== null}
       renderResult={(outcome) => <output className="[overflow-wrap:anywhere]">{outcome}</output>}
@@ -64,7 +64,7 @@ export function ExportDialog(
         {...form.field('prefix')}
       />
       {props.shown?.isFiltered && (
-        <Sentences
+        <MessageList
           tone="warning"
           items={[
             'The export ignores your search and includes every key with the prefix above. To export deleted keys, first set “At revision” to a revision at which they still existed.',
@@ -72,7 +72,7 @@ export function ExportDialog(
         />
       )}
       {asKnownBy !== null && (
-        <Sentences tone="warning" items={['The keys are read from one node only, and may be stale.']} />
+        <MessageList tone="warning" items={['The keys are read from one node only, and may be stale.']} />
       )}
     </ChangeDialog>
   );

@@ -1,11 +1,16 @@
 /** Imports a file of keys. It compares the file with the cluster first, and says where it stands when it is stopped. */
 import { useState } from 'react';
 import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Imported } from '../../../../../electron/contract/key-file.ts';
+import type { ImportResult } from '../../../../../electron/contract/key-file.ts';
 import type { Failure } from '../../../../../electron/contract/model.ts';
 import { type FileSource, sourceOfBlob } from '../../../../../electron/contract/text-file.ts';
 import { KeyFileError, validateKeyFile } from '../../../../../electron/shared/key-file-reader.ts';
-import { type ImportPlan, keysIn, previewImport, runImport } from '../../../../../electron/shared/key-transfer.ts';
+import {
+  type ImportPlan,
+  totalKeyCount,
+  previewImport,
+  runImport,
+} from '../../../../../electron/shared/key-transfer.ts';
 import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
@@ -21,7 +26,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
   const [{ file, round }, setFile] = useState<{ file: File | undefined; round: number }>({ file: undefined, round: 0 });
   const form = useForm({ withLeased: false, overwrite: false });
   const { withLeased, overwrite } = form.values;
-  const { last, run, stop } = useBatches<Imported>();
+  const { last, run, stop } = useBatches<ImportResult>();
   const [total, setTotal] = useState<number>();
   /** Resolves with the error that ended it, because the keys before that one are written. */
   const write = async (plan: ImportPlan, why: string | null) => {
@@ -34,7 +39,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
       return failureOf(withFailure(error));
     }
   };
-  const through = last === null ? 0 : keysIn(last.tallies);
+  const through = last === null ? 0 : totalKeyCount(last.tallies);
   const progress = (failure: Failure | null) => (
     <>
       <progress aria-label="Keys imported" className="h-2 w-full accent-accent" max={total} value={through} />
@@ -55,7 +60,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
       title={`Import keys into ${clusterName}`}
       description="Imports keys from an exported file. No key is deleted."
       verb="Import"
-      look={overwrite ? 'dangerSolid' : 'primary'}
+      variant={overwrite ? 'dangerSolid' : 'primary'}
       testId="import-run"
       asksWhy
       order={file ? { file, round, clusterId, withLeased } : null}
@@ -91,7 +96,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
       onStop={stop}
       renderResult={progress}
       resultButtons={(_, { startOver }) => [
-        through !== total && { label: 'Show remaining keys', look: 'primary', onClick: startOver },
+        through !== total && { label: 'Show remaining keys', variant: 'primary', onClick: startOver },
       ]}
     >
       <TextField

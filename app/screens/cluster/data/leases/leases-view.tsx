@@ -7,20 +7,20 @@ import { plural } from '../../../../../cluster-node/shared/contract/common/wordi
 import { grantorText } from '../../../../../electron/contract/leases.ts';
 import { linkToKey, linkToLock } from '../../../../route/data-places.ts';
 import { calls } from '../../../../state/calls.ts';
-import { Busy } from '../../../../ui/busy.tsx';
+import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { Button } from '../../../../ui/button.tsx';
 import { CopyButton } from '../../../../ui/copy-button.tsx';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
 import { formatCount } from '../../../../words/format.ts';
-import type { Source } from '../no-majority.tsx';
-import { Facts, NothingSelected, Panes, RowName } from '../panes.tsx';
-import { every } from '../read-again.ts';
-import { useSettled } from '../use-settled.ts';
-import { RevokeByDialog } from './revoke-by-dialog.tsx';
+import type { DataSource } from '../no-majority.tsx';
+import { PropertyList, NothingSelected, ListDetailPanes, KeyRowName } from '../panes.tsx';
+import { refetchEvery } from '../read-again.ts';
+import { useDebounced } from '../use-settled.ts';
+import { RevokeClientLeasesDialog } from './revoke-by-dialog.tsx';
 import { RevokeDialog } from './revoke-dialog.tsx';
-import { AGAIN_MS, formatSeconds, TimeLeft } from './time-left.tsx';
-import { useSelected, WindowList } from './window-list.tsx';
+import { LEASE_REFRESH_MS, formatSeconds, TimeLeft } from './time-left.tsx';
+import { useSelectedRow, PagedList } from './window-list.tsx';
 
 const words = {
   label: 'Leases',
@@ -29,13 +29,13 @@ const words = {
   count: (total: number) => `${plural(total, 'lease')}, oldest first`,
 };
 
-export function LeasesView(source: Source) {
-  const [selected, onSelect] = useSelected('lease');
-  const [revokeBy, setRevokeBy] = useSelected('revokeBy');
+export function LeasesView(source: DataSource) {
+  const [selected, onSelect] = useSelectedRow('lease');
+  const [revokeBy, setRevokeBy] = useSelectedRow('revokeBy');
   const { clusterId, name: clusterName } = source.cluster;
-  const lease = leaseIdSchema.safeParse(useSettled(selected, 80)).data;
+  const lease = leaseIdSchema.safeParse(useDebounced(selected, 80)).data;
   const list = (
-    <WindowList
+    <PagedList
       {...{ source, words, selected, onSelect }}
       testId="lease-list"
       queryKey={calls.leases.list.key()}
@@ -59,7 +59,7 @@ export function LeasesView(source: Source) {
           {row.keys[0] === undefined ? (
             <span className="text-xs text-faint">none</span>
           ) : (
-            <RowName text={row.keys[0]} />
+            <KeyRowName text={row.keys[0]} />
           )}
           {row.keyCount > 1 && <span className="shrink-0 text-xs text-faint">+ {formatCount(row.keyCount - 1)}</span>}
         </>
@@ -69,14 +69,16 @@ export function LeasesView(source: Source) {
   const nothing = <NothingSelected icon={Timer}>Select a lease to see its keys, or to revoke it.</NothingSelected>;
   return (
     <>
-      <Panes
+      <ListDetailPanes
         listWidth="wide"
         list={list}
         detail={
           lease === undefined ? nothing : <LeaseDetail key={lease} {...source} lease={lease} onRevokeBy={setRevokeBy} />
         }
       />
-      {revokeBy && <RevokeByDialog {...{ clusterId, clusterName }} by={revokeBy} onClose={() => setRevokeBy('')} />}
+      {revokeBy && (
+        <RevokeClientLeasesDialog {...{ clusterId, clusterName }} by={revokeBy} onClose={() => setRevokeBy('')} />
+      )}
     </>
   );
 }
@@ -86,11 +88,14 @@ function LeaseDetail({
   asKnownBy,
   lease,
   onRevokeBy,
-}: Source & { lease: string; onRevokeBy: (client: string) => void }) {
+}: DataSource & { lease: string; onRevokeBy: (client: string) => void }) {
   const { clusterId } = cluster;
   const [isRevoking, setRevoking] = useState(false);
   const { data, error } = useQuery(
-    calls.leases.get.queryOptions({ input: { clusterId, asKnownBy, lease }, refetchInterval: every(AGAIN_MS) }),
+    calls.leases.get.queryOptions({
+      input: { clusterId, asKnownBy, lease },
+      refetchInterval: refetchEvery(LEASE_REFRESH_MS),
+    }),
   );
   const found = error === null ? data?.found : undefined;
   return (
@@ -107,7 +112,7 @@ function LeaseDetail({
         <Button
           needsEngine
           size="sm"
-          look="danger"
+          variant="danger"
           disabled={!found || asKnownBy !== null}
           onClick={() => setRevoking(true)}
         >
@@ -115,13 +120,13 @@ function LeaseDetail({
         </Button>
       </header>
       <FailureNote failure={error} />
-      {found === undefined && error === null && <Busy>Reading…</Busy>}
+      {found === undefined && error === null && <BusyIndicator>Reading…</BusyIndicator>}
       {found === null && (
         <p className="text-dim">This lease has expired or was revoked, and its keys have been deleted.</p>
       )}
       {found && (
         <>
-          <Facts
+          <PropertyList
             facts={[
               ['time left unless it is renewed', <TimeLeft key="left" {...found} />],
               ['granted for', formatSeconds(found.grantedSeconds)],
@@ -161,7 +166,7 @@ function LeaseDetail({
             >
               {found.keys.map((key) => (
                 <a key={key} className="flex h-6 items-center hover:underline" href={linkToKey(clusterId, key)}>
-                  <RowName text={key} />
+                  <KeyRowName text={key} />
                 </a>
               ))}
               {found.keyCount > found.keys.length && (

@@ -3,22 +3,22 @@ import { useQuery } from '@tanstack/react-query';
 import { Crown, Lock } from 'lucide-react';
 import { useState } from 'react';
 import { clientName } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { type ListedLock, SHOWN_PLACES } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { type ListedLock, MAX_SHOWN_WAITERS } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { linkToLease } from '../../../../route/data-places.ts';
 import { calls } from '../../../../state/calls.ts';
-import { Busy } from '../../../../ui/busy.tsx';
+import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { Button } from '../../../../ui/button.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
 import { formatCount } from '../../../../words/format.ts';
-import type { Source } from '../no-majority.tsx';
-import { NothingSelected, Panes, RowName } from '../panes.tsx';
-import { every } from '../read-again.ts';
-import { useSettled } from '../use-settled.ts';
+import type { DataSource } from '../no-majority.tsx';
+import { NothingSelected, ListDetailPanes, KeyRowName } from '../panes.tsx';
+import { refetchEvery } from '../read-again.ts';
+import { useDebounced } from '../use-settled.ts';
 import { RevokeDialog } from './revoke-dialog.tsx';
-import { AGAIN_MS, TimeLeft } from './time-left.tsx';
-import { useSelected, WindowList } from './window-list.tsx';
+import { LEASE_REFRESH_MS, TimeLeft } from './time-left.tsx';
+import { useSelectedRow, PagedList } from './window-list.tsx';
 
 const words = {
   label: 'Locks and elections',
@@ -29,11 +29,11 @@ const words = {
 };
 const icons = { lock: Lock, election: Crown };
 
-export function LocksView(source: Source) {
-  const [selected, onSelect] = useSelected('lock');
-  const name = useSettled(selected, 80);
+export function LocksView(source: DataSource) {
+  const [selected, onSelect] = useSelectedRow('lock');
+  const name = useDebounced(selected, 80);
   const list = (
-    <WindowList
+    <PagedList
       {...{ source, words, selected, onSelect }}
       testId="lock-list"
       queryKey={calls.leases.locks.key()}
@@ -55,7 +55,7 @@ export function LocksView(source: Source) {
     <NothingSelected icon={Lock}>Select a lock or an election to see its holder and its queue.</NothingSelected>
   );
   return (
-    <Panes
+    <ListDetailPanes
       listWidth="half"
       list={list}
       detail={name === null ? nothing : <LockDetail key={name} {...source} name={name} />}
@@ -68,9 +68,9 @@ function LockRow({ lock: { name, kind, holder, waiting } }: { lock: ListedLock }
   return (
     <>
       <Icon aria-label={kind} className="size-3.5 shrink-0 text-faint" />
-      <RowName text={name || '(no name)'} />
+      <KeyRowName text={name || '(no name)'} />
       <span className="flex w-52 shrink-0">
-        <RowName text={holder.value || (holder.client ? clientName(holder.client) : holder.lease)} />
+        <KeyRowName text={holder.value || (holder.client ? clientName(holder.client) : holder.lease)} />
       </span>
       <span className={cn('w-14 shrink-0 text-right text-xs', waiting === 0 && 'text-faint')}>
         {formatCount(waiting)}
@@ -79,11 +79,21 @@ function LockRow({ lock: { name, kind, holder, waiting } }: { lock: ListedLock }
   );
 }
 
-function LockDetail({ cluster, asKnownBy, name }: Source & { name: string }) {
+function LockDetail({ cluster, asKnownBy, name }: DataSource & { name: string }) {
   const { clusterId } = cluster;
   const [revoking, setRevoking] = useState<string | null>(null);
-  const input = { clusterId, asKnownBy, text: name, isWholeName: true, offset: 0, limit: 1, placesUpTo: SHOWN_PLACES };
-  const { data, error } = useQuery(calls.leases.locks.queryOptions({ input, refetchInterval: every(AGAIN_MS) }));
+  const input = {
+    clusterId,
+    asKnownBy,
+    text: name,
+    isWholeName: true,
+    offset: 0,
+    limit: 1,
+    placesUpTo: MAX_SHOWN_WAITERS,
+  };
+  const { data, error } = useQuery(
+    calls.leases.locks.queryOptions({ input, refetchInterval: refetchEvery(LEASE_REFRESH_MS) }),
+  );
   const lock = error === null ? data?.locks[0] : undefined;
   const place = (one: ListedLock['holder'], standing: string) => (
     <li
@@ -101,7 +111,7 @@ function LockDetail({ cluster, asKnownBy, name }: Source & { name: string }) {
       <Button
         needsEngine
         size="sm"
-        look="danger"
+        variant="danger"
         className="row-span-2"
         disabled={asKnownBy !== null}
         aria-label={`Revoke lease ${one.lease}`}
@@ -126,7 +136,7 @@ function LockDetail({ cluster, asKnownBy, name }: Source & { name: string }) {
         <span className="font-mono">{name}</span>
       </h2>
       <FailureNote failure={error} />
-      {data === undefined && error === null && <Busy>Reading…</Busy>}
+      {data === undefined && error === null && <BusyIndicator>Reading…</BusyIndicator>}
       {error === null && data?.total === 0 && (
         <p className="text-dim">There is currently no holder, and no client is waiting.</p>
       )}

@@ -1,14 +1,14 @@
 import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type RevocationProgress, runRevocation } from '../../../../../electron/contract/client-leases.ts';
 import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
-import { InOrder } from '../../../../actions/in-order.tsx';
+import { OrderedSteps } from '../../../../actions/in-order.tsx';
 import { calls } from '../../../../state/calls.ts';
-import { Sentences } from '../../../../ui/sentences.tsx';
+import { MessageList } from '../../../../ui/sentences.tsx';
 import { useBatches } from '../use-batches.ts';
 import { DeletedKeys } from './revoke-dialog.tsx';
 
 /** Previews and revokes all leases that one client has granted. */
-export function RevokeByDialog(props: ChangedCluster & { by: string; onClose: () => void }) {
+export function RevokeClientLeasesDialog(props: ChangedCluster & { by: string; onClose: () => void }) {
   const { clusterId, clusterName, by, onClose } = props;
   const { last, run, stop } = useBatches<RevocationProgress>();
   return (
@@ -17,7 +17,7 @@ export function RevokeByDialog(props: ChangedCluster & { by: string; onClose: ()
       onClose={onClose}
       title={`Revoke the leases of ${by}`}
       verb="Revoke"
-      look="dangerSolid"
+      variant="dangerSolid"
       testId="revoke-by"
       order={{ clusterId, by }}
       preview={{
@@ -29,12 +29,12 @@ export function RevokeByDialog(props: ChangedCluster & { by: string; onClose: ()
         render: (preview) => (
           <>
             {preview.plan.total > 0 ? (
-              <InOrder runs={preview.runs} />
+              <OrderedSteps runs={preview.runs} />
             ) : (
               <p className="text-dim">No leases were found for this client.</p>
             )}
             <DeletedKeys {...preview} />
-            <Sentences tone="warning" items={preview.warnings} />
+            <MessageList tone="warning" items={preview.warnings} />
           </>
         ),
       }}

@@ -1,10 +1,10 @@
 import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
-import { InOrder } from '../../../../actions/in-order.tsx';
+import { OrderedSteps } from '../../../../actions/in-order.tsx';
 import { calls } from '../../../../state/calls.ts';
-import { Sentences } from '../../../../ui/sentences.tsx';
+import { MessageList } from '../../../../ui/sentences.tsx';
 import { formatCount } from '../../../../words/format.ts';
-import { RowName } from '../panes.tsx';
-import { readAgain } from '../read-again.ts';
+import { KeyRowName } from '../panes.tsx';
+import { refetchKeyData } from '../read-again.ts';
 
 const TYPED_DIGITS = 4;
 const SHOWN_KEYS = 5;
@@ -19,7 +19,7 @@ export function RevokeDialog(props: ChangedCluster & { lease: string; onClose: (
       onClose={onClose}
       title={`Revoke lease ${lease}`}
       verb="Revoke"
-      look="dangerSolid"
+      variant="dangerSolid"
       testId="key-change"
       order={{ clusterId, lease, asKnownBy: null }}
       preview={{
@@ -33,16 +33,16 @@ export function RevokeDialog(props: ChangedCluster & { lease: string; onClose: (
             <p className="text-dim">This lease has already expired or been revoked.</p>
           ) : (
             <>
-              <InOrder runs={revocation.runs} />
+              <OrderedSteps runs={revocation.runs} />
               <DeletedKeys {...found} />
-              <Sentences tone="warning" items={revocation.warnings} />
+              <MessageList tone="warning" items={revocation.warnings} />
             </>
           ),
       }}
       run={(_, { shown: { revocation }, why }) =>
         calls.leases.revoke
           .call({ clusterId, lease, confirmLease: lease, plan: revocation.plan, why })
-          .finally(readAgain)
+          .finally(refetchKeyData)
       }
     />
   );
@@ -54,7 +54,7 @@ export function DeletedKeys({ keys, keyCount }: { keys: readonly string[]; keyCo
     <ul aria-label="Keys that will be deleted" className="rounded-lg border border-line bg-bg px-3 py-2">
       {keys.slice(0, SHOWN_KEYS).map((key) => (
         <li key={key} className="flex">
-          <RowName text={key} />
+          <KeyRowName text={key} />
         </li>
       ))}
       {keyCount > SHOWN_KEYS && <li className="text-xs text-faint">and {formatCount(keyCount - SHOWN_KEYS)} more</li>}

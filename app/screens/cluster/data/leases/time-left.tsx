@@ -1,9 +1,9 @@
 import type { ListedLease } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { Unknown } from '../../../../ui/figures.tsx';
+import { UnknownValue } from '../../../../ui/figures.tsx';
 
 /** Leases and locks on the screen are read again this often. */
-export const AGAIN_MS = 2000;
+export const LEASE_REFRESH_MS = 2000;
 
 export const formatSeconds = (seconds: number) => (seconds === 0 ? '0 s' : formatDuration(seconds * 1000));
 
@@ -12,7 +12,7 @@ export function TimeLeft({ secondsLeft, grantedSeconds }: Pick<ListedLease, 'sec
   return (
     <span className="inline-flex w-32 shrink-0 items-center gap-2 text-xs whitespace-nowrap">
       {secondsLeft === null ? (
-        <Unknown />
+        <UnknownValue />
       ) : (
         <>
           <span aria-hidden className="h-1.5 w-8 shrink-0 overflow-hidden rounded-full bg-line">

@@ -1,36 +1,36 @@
 /** A filtered list that stays on the node. Only the rows around the visible ones are read, again and again. */
 import { keepPreviousData, type QueryKey, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useCallback, useEffect, useEffectEvent, useState } from 'react';
-import { type LeaseWindow, MOST_LEASE_ROWS } from '../../../../../electron/contract/leases.ts';
-import { addressWith, useRouteQuery } from '../../../../route/router.ts';
-import { delayed } from '../../../../state/calls.ts';
-import { Busy } from '../../../../ui/busy.tsx';
+import { type LeasePageRequest, MAX_LEASE_ROWS } from '../../../../../electron/contract/leases.ts';
+import { urlWithQuery, useRouteQuery } from '../../../../route/router.ts';
+import { debouncedQuery } from '../../../../state/calls.ts';
+import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { FilterField } from '../../../../ui/filter-field.tsx';
 import { formatCount } from '../../../../words/format.ts';
 import { keyProblem } from '../key-problem.ts';
-import { type Source, SourceNotices } from '../no-majority.tsx';
-import { Foot } from '../panes.tsx';
-import { every } from '../read-again.ts';
-import { useSettled } from '../use-settled.ts';
+import { type DataSource, SourceNotices } from '../no-majority.tsx';
+import { PaneFooter } from '../panes.tsx';
+import { refetchEvery } from '../read-again.ts';
+import { useDebounced } from '../use-settled.ts';
 import { VirtualList } from '../virtual-list.tsx';
-import { AGAIN_MS } from './time-left.tsx';
+import { LEASE_REFRESH_MS } from './time-left.tsx';
 
 /** Half a window, so that the visible rows are always within one. */
-const STEP = MOST_LEASE_ROWS / 2;
+const STEP = MAX_LEASE_ROWS / 2;
 const SCROLLING_MS = 40;
 
 /** The id of the selected row, which is in the address under `name`. */
-export function useSelected(name: 'lease' | 'lock' | 'revokeBy'): [string | null, (id: string) => void] {
-  return [new URLSearchParams(useRouteQuery()).get(name), (id) => location.replace(addressWith({ [name]: id }))];
+export function useSelectedRow(name: 'lease' | 'lock' | 'revokeBy'): [string | null, (id: string) => void] {
+  return [new URLSearchParams(useRouteQuery()).get(name), (id) => location.replace(urlWithQuery({ [name]: id }))];
 }
 
-export function WindowList<Row>(props: {
-  source: Source;
+export function PagedList<Row>(props: {
+  source: DataSource;
   /** `label` names the list, and `nothing` is shown if the cluster has no rows at all. */
   words: { label: string; filter: string; nothing: string; count: (total: number) => string };
   testId: string;
   queryKey: QueryKey;
-  read: (window: LeaseWindow) => Promise<{ rows: readonly Row[]; total: number; revision: number }>;
+  read: (window: LeasePageRequest) => Promise<{ rows: readonly Row[]; total: number; revision: number }>;
   idOf: (row: Row) => string;
   head: ReactNode;
   renderRow: (row: Row) => ReactNode;
@@ -42,21 +42,21 @@ export function WindowList<Row>(props: {
   const [offset, setOffset] = useState(0);
   /** A row that the keyboard went to before it was read. */
   const [wanted, setWanted] = useState<number | null>(null);
-  const settled = useSettled(typed, 200);
+  const settled = useDebounced(typed, 200);
   const problem = keyProblem(settled);
   const window = {
     clusterId: source.cluster.clusterId,
     asKnownBy: source.asKnownBy,
     text: problem === null ? settled : '',
     offset,
-    limit: MOST_LEASE_ROWS,
+    limit: MAX_LEASE_ROWS,
   };
   const queryFn = async () => ({ ...(await props.read(window)), offset });
   const query = useQuery({
-    ...delayed(SCROLLING_MS, { queryFn }),
+    ...debouncedQuery(SCROLLING_MS, { queryFn }),
     queryKey: [...props.queryKey, window],
     placeholderData: keepPreviousData,
-    refetchInterval: every(AGAIN_MS),
+    refetchInterval: refetchEvery(LEASE_REFRESH_MS),
   });
   // Times that are no longer read are not shown.
   const page = query.error === null ? query.data : undefined;
@@ -85,7 +85,7 @@ export function WindowList<Row>(props: {
         {problem !== null && <p className="mt-1 text-xs text-bad">{problem}</p>}
       </div>
       <SourceNotices {...source} error={query.error} onAgain={() => void query.refetch()} />
-      {page === undefined && query.error === null && <Busy className="p-4">Reading…</Busy>}
+      {page === undefined && query.error === null && <BusyIndicator className="p-4">Reading…</BusyIndicator>}
       {page?.total === 0 && <p className="p-4 text-dim">{settled === '' ? words.nothing : 'Nothing matches.'}</p>}
       {page !== undefined && page.total > 0 && (
         <>
@@ -107,12 +107,12 @@ export function WindowList<Row>(props: {
               return row === undefined ? <span className="text-faint">…</span> : props.renderRow(row);
             }}
           />
-          <Foot>
+          <PaneFooter>
             <span className="text-dim" data-testid={`${props.testId}-count`}>
               {words.count(page.total)}
             </span>
             <span className="ml-auto pr-1.5">revision {formatCount(page.revision)}</span>
-          </Foot>
+          </PaneFooter>
         </>
       )}
     </>

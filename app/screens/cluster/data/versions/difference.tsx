@@ -1,20 +1,20 @@
 import { useQuery } from '@tanstack/react-query';
-import { diffMarks, type KeyDiffRequest, withoutLines } from '../../../../../electron/contract/key-history.ts';
+import { diffMarks, type KeyDiffRequest, describeEmptyDiff } from '../../../../../electron/contract/key-history.ts';
 import { calls } from '../../../../state/calls.ts';
-import { Busy } from '../../../../ui/busy.tsx';
+import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
 import { useArchive } from '../archive.tsx';
 
-const looks = { same: '', removed: 'bg-badwash', added: 'bg-okwash', gap: 'font-sans text-faint' };
+const styles = { same: '', removed: 'bg-badwash', added: 'bg-okwash', gap: 'font-sans text-faint' };
 
 /** The lines in which a key's values at two revisions differ. They start with + or -, so colour is not needed. */
-export function Difference({ asked, className }: { asked: KeyDiffRequest; className?: string }) {
+export function VersionDiff({ asked, className }: { asked: KeyDiffRequest; className?: string }) {
   const { data, error } = useQuery(calls.kv.diff.queryOptions({ input: { ...asked, archive: useArchive() } }));
   if (error !== null) return <FailureNote failure={error} />;
-  if (data === undefined) return <Busy>Comparing…</Busy>;
-  if (data.lines.length === 0) return <p className="text-dim">{withoutLines(data)}</p>;
+  if (data === undefined) return <BusyIndicator>Comparing…</BusyIndicator>;
+  if (data.lines.length === 0) return <p className="text-dim">{describeEmptyDiff(data)}</p>;
   const lines = data.lines.map((line, number) => ({ ...line, number }));
   return (
     <ScrollRegion
@@ -29,7 +29,7 @@ export function Difference({ asked, className }: { asked: KeyDiffRequest; classN
         )}
       >
         {lines.map(({ kind, text, number }) => (
-          <span key={number} className={cn('block pr-3 pl-7 -indent-4', looks[kind])}>
+          <span key={number} className={cn('block pr-3 pl-7 -indent-4', styles[kind])}>
             {diffMarks[kind] + text}
           </span>
         ))}

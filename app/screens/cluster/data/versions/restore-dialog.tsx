@@ -3,13 +3,13 @@ import { leaseWarnings } from '../../../../../electron/contract/key-history.ts';
 import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { Button } from '../../../../ui/button.tsx';
-import { Sentences } from '../../../../ui/sentences.tsx';
+import { MessageList } from '../../../../ui/sentences.tsx';
 import { formatCount } from '../../../../words/format.ts';
-import { keyChange, readAgain } from '../read-again.ts';
-import { Difference } from './difference.tsx';
+import { keyChangeDialogProps, refetchKeyData } from '../read-again.ts';
+import { VersionDiff } from './difference.tsx';
 import { useArchive } from '../archive.tsx';
 
-export interface RestoreTarget extends ChangedCluster {
+export interface KeyRestoreTarget extends ChangedCluster {
   readonly key: string;
   /** The key as the operator saw it at the revision `readAt`. */
   readonly newest: KeyVersion;
@@ -19,11 +19,11 @@ export interface RestoreTarget extends ChangedCluster {
 }
 
 /** Shows what going back to an earlier value changes, and writes it. */
-export function RestoreDialog({
+export function RestoreKeyDialog({
   target,
   ...props
 }: {
-  target: RestoreTarget;
+  target: KeyRestoreTarget;
   onClose: () => void;
   onRestored: () => void;
   /** Renews `newest` and `readAt` of the target. null: the key is not known now. */
@@ -36,15 +36,15 @@ export function RestoreDialog({
   return (
     <ChangeDialog
       cluster={target}
-      {...keyChange}
+      {...keyChangeDialogProps}
       size="lg"
       onClose={props.onClose}
       title={isDeleted ? 'Restore a deleted key' : 'Revert to an earlier value'}
       verb={isDeleted ? 'Restore' : 'Revert'}
       order={{ clusterId, key, revision: version.readAt, seenRevision }}
-      run={(order, { why }) => calls.kv.restore.call({ ...order, why, archive }).finally(readAgain)}
+      run={(order, { why }) => calls.kv.restore.call({ ...order, why, archive }).finally(refetchKeyData)}
       onDone={props.onRestored}
-      renderWayOut={({ kind }, startOver) =>
+      renderRemedy={({ kind }, startOver) =>
         (kind === 'changedSince' || kind === 'changeUnknown') && (
           <Button
             needsEngine
@@ -65,11 +65,11 @@ export function RestoreDialog({
         {formatCount(version.revision)}. The value is written as a new revision, so watchers are notified and the
         history is kept.
       </p>
-      <Difference
+      <VersionDiff
         asked={{ clusterId, key, asKnownBy: null, from: target.readAt, to: version.readAt }}
         className="max-h-80"
       />
-      <Sentences tone="warning" items={leaseWarnings(version, newest)} />
+      <MessageList tone="warning" items={leaseWarnings(version, newest)} />
     </ChangeDialog>
   );
 }

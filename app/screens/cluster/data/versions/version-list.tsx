@@ -1,12 +1,12 @@
 import { GitCompareArrows } from 'lucide-react';
 import type { KeyVersion } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
-import type { Stamp } from '../../../../../cluster-node/shared/contract/clients/stamp.ts';
+import type { RevisionStamp } from '../../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { byText, NOT_RECORDED, whyText } from '../../../../../electron/contract/change-list.ts';
+import { stampAuthorText, NOT_RECORDED, stampReasonText } from '../../../../../electron/contract/change-list.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
-import { formatCount, formatMoment } from '../../../../words/format.ts';
+import { formatCount, formatTimestamp } from '../../../../words/format.ts';
 
 /** The versions of a key, newest first. One is shown, and any other can be compared with it. */
 export function VersionList(props: {
@@ -56,7 +56,7 @@ export function VersionList(props: {
               )}
               {one.version > 0 && one !== shown && (
                 <Button
-                  look="ghost"
+                  variant="ghost"
                   size="icon"
                   className="-outline-offset-2"
                   title="Compare with the version that is shown"
@@ -70,7 +70,7 @@ export function VersionList(props: {
           ))}
         </ol>
         {hasMore && onMore !== null && (
-          <Button size="sm" look="ghost" needsEngine onClick={onMore}>
+          <Button size="sm" variant="ghost" needsEngine onClick={onMore}>
             Older versions
           </Button>
         )}
@@ -86,13 +86,13 @@ export function VersionList(props: {
 }
 
 /** When a version was made, by whom, and why. */
-function Made({ stamp }: { stamp: Stamp | null }) {
+function Made({ stamp }: { stamp: RevisionStamp | null }) {
   if (stamp === null) return <span className="block text-xs text-faint">time and author {NOT_RECORDED}</span>;
-  const why = whyText(stamp);
+  const why = stampReasonText(stamp);
   return (
     <span className="block text-xs text-dim [overflow-wrap:anywhere]">
-      {formatMoment(stamp.atUnixMs)}
-      <span className="block">{byText(stamp)}</span>
+      {formatTimestamp(stamp.atUnixMs)}
+      <span className="block">{stampAuthorText(stamp)}</span>
       {why !== '' && (
         <q className="line-clamp-2" title={why}>
           {why}

@@ -3,22 +3,22 @@ import type { Fault } from '../../../../../cluster-node/shared/contract/faults/f
 import { faultKinds } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { actionSchema } from '../../../../contract/actions.ts';
 import { faultFields } from '../../../../shared/fault-forms.ts';
-import { between, isolate } from '../../../../shared/partitions.ts';
+import { linksBetween, isolateMember } from '../../../../shared/partitions.ts';
 import { healthOf } from '../../../monitoring/status/cluster-health.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import type { ObservedCluster } from '../../../monitoring/status/observed-cluster.ts';
 import { faultExample, nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { consequenceOf } from '../consequence.ts';
-import { natureOf } from '../registry.ts';
+import { faultTraitsOf } from '../registry.ts';
 
 const whole = observedExample({ voters: 3 });
 const oneStopped = observedExample({
   voters: 3,
   change: { 3: { service: { state: 'stopped', pid: null }, sample: false } },
 });
-const allLinks = between([[1], [2], [3]]);
-const onSecond = { nodeId: nodeIdOf(2), nodeIds: [nodeIdOf(2)], links: isolate(2, [1, 2, 3]) };
-const told = (observed: ObservedCluster, fields: object) =>
+const allLinks = linksBetween([[1], [2], [3]]);
+const onSecond = { nodeId: nodeIdOf(2), nodeIds: [nodeIdOf(2)], links: isolateMember(2, [1, 2, 3]) };
+const reported = (observed: ObservedCluster, fields: object) =>
   consequenceOf(observed, actionSchema.parse({ clusterId: 'c-00000001', ttlMs: 10_000, ...onSecond, ...fields }));
 
 function holding(fault: Fault, slots: readonly number[]): ObservedCluster {
@@ -30,13 +30,13 @@ function holding(fault: Fault, slots: readonly number[]): ObservedCluster {
   }));
   return {
     ...whole,
-    faults: [{ ...faultExample([]), ...natureOf(fault, { nodeId: nodeIdOf(3), members: whole.members }), nodes }],
+    faults: [{ ...faultExample([]), ...faultTraitsOf(fault, { nodeId: nodeIdOf(3), members: whole.members }), nodes }],
   };
 }
 
 it('counts a node that is stopped already: only faults that slow down leave the quorum', () => {
   const { harmless, stopping } = Object.groupBy(faultKinds, (kind) =>
-    told(oneStopped, faultFields(kind, {})).after.writable ? 'harmless' : 'stopping',
+    reported(oneStopped, faultFields(kind, {})).after.writable ? 'harmless' : 'stopping',
   );
   expect(harmless).toEqual(expect.arrayContaining(['slowLinks', 'lossyLinks', 'slowDisk', 'starvedCpu']));
   expect(stopping).toEqual(expect.arrayContaining(['partition', 'pause', 'stop', 'kill', 'crashLoop', 'powerCut']));
@@ -46,8 +46,8 @@ it('counts a node that is stopped already: only faults that slow down leave the 
 it.each<Fault>([{ kind: 'stalledDisk' }, { kind: 'failingDisk' }, { kind: 'crashLoop', upMs: 1000 }])(
   'does not count on a node that answers but holds $kind, until that is healed',
   (fault) => {
-    expect(told(holding(fault, [3]), { kind: 'nodeStop' }).after).toMatchObject({ working: 1, writable: false });
-    expect(told(holding(fault, [3]), { kind: 'healAll' }).after.working).toBe(3);
+    expect(reported(holding(fault, [3]), { kind: 'nodeStop' }).after).toMatchObject({ working: 1, writable: false });
+    expect(reported(holding(fault, [3]), { kind: 'healAll' }).after.working).toBe(3);
   },
 );
 
@@ -60,30 +60,30 @@ it('says that writes have stopped where the disks of a quorum stall', () => {
 
 it('doubts the quorum where delays add up to the election timeout, or most heartbeats are lost', () => {
   const slow: Fault = { kind: 'slowLinks', links: allLinks, delayMs: 100, jitterMs: 0 };
-  expect(told(whole, slow).after.writable).toBe(true);
-  expect(told(holding(slow, [1, 2, 3]), slow).after.writable).toBe(null);
-  expect(told(whole, { kind: 'lossyLinks', links: allLinks, lossRatio: 0.5 }).after.writable).toBe(null);
+  expect(reported(whole, slow).after.writable).toBe(true);
+  expect(reported(holding(slow, [1, 2, 3]), slow).after.writable).toBe(null);
+  expect(reported(whole, { kind: 'lossyLinks', links: allLinks, lossRatio: 0.5 }).after.writable).toBe(null);
 });
 
 it('refuses nodes that cannot take the fault', () => {
-  expect(told(oneStopped, { kind: 'kill', nodeIds: [nodeIdOf(3)] }).refusals).toEqual([
+  expect(reported(oneStopped, { kind: 'kill', nodeIds: [nodeIdOf(3)] }).refusals).toEqual([
     'node-3 is stopped, so the fault cannot be injected there.',
   ]);
-  expect(told(holding({ kind: 'crashLoop', upMs: 1000 }, [2]), { kind: 'kill' }).refusals.join()).toContain(
+  expect(reported(holding({ kind: 'crashLoop', upMs: 1000 }, [2]), { kind: 'kill' }).refusals.join()).toContain(
     'heal that fault first',
   );
 });
 
 it('leaves a stopped node out of a power cut, and says what is not lost', () => {
-  const { runs, refusals, warnings } = told(oneStopped, { kind: 'powerCut' });
+  const { runs, refusals, warnings } = reported(oneStopped, { kind: 'powerCut' });
   expect([runs.map(({ host }) => host), refusals]).toEqual([['host-1', 'host-2'], []]);
   expect(warnings.join()).toContain('without root');
 });
 
 it('doubts the quorum where it needs a disk that takes seconds', () => {
   const slow = { kind: 'slowDisk', delayMs: 10_000 };
-  expect(told(whole, slow).after.writable).toBe(true);
-  expect(told(oneStopped, slow).after.writable).toBe(null);
+  expect(reported(whole, slow).after.writable).toBe(true);
+  expect(reported(oneStopped, slow).after.writable).toBe(null);
 });
 
 const withRoot: ObservedCluster = {
@@ -103,7 +103,7 @@ it.each([
   [withRoot, { kind: 'cutClients', clients: ['DB9'] }, 'db9 is known as 192.0.2.9 and fd00::9.'],
   [withRoot, { kind: 'cutClients', clients: ['lab8'] }, 'usually connect from 127.0.0.1'],
 ])('says where a fault of clients acts (%#)', (observed, fields, words) => {
-  expect(told(observed, fields).warnings.join()).toContain(words);
+  expect(reported(observed, fields).warnings.join()).toContain(words);
 });
 
 it.each([
@@ -113,17 +113,17 @@ it.each([
   [withRoot, { ...faultFields('slowClients', {}), actsIn: 'kernel' }, 'cannot be injected in the kernel'],
   [withRoot, { kind: 'cutClients', clients: ['192.0.2.300'] }, '"192.0.2.300" is neither'],
 ])('refuses a fault of the network that cannot act as asked (%#)', (observed, fields, words) => {
-  expect(told(observed, fields).refusals.join()).toContain(words);
+  expect(reported(observed, fields).refusals.join()).toContain(words);
 });
 
 it('counts packets that are dropped one way as a cut of both', () => {
-  const { cutLinks, after } = told(withRoot, { kind: 'dropPackets', links: [1, 3].map((to) => ({ from: 2, to })) });
+  const { cutLinks, after } = reported(withRoot, { kind: 'dropPackets', links: [1, 3].map((to) => ({ from: 2, to })) });
   expect([cutLinks.length, after.working]).toEqual([4, 2]);
 });
 
 it('doubts writes where no running node is left for clients', () => {
   const cut = { kind: 'cutClients', nodeIds: [1, 2].map(nodeIdOf) };
   const thirdCut = holding({ kind: 'cutClients', clients: [], networks: ['::/0'], actsIn: 'node' }, [3]);
-  expect([whole, oneStopped, thirdCut].map((one) => told(one, cut).after.writable)).toEqual([true, null, null]);
-  expect(told(oneStopped, { ...cut, clients: ['192.0.2.7'] }).after.writable).toBe(true);
+  expect([whole, oneStopped, thirdCut].map((one) => reported(one, cut).after.writable)).toEqual([true, null, null]);
+  expect(reported(oneStopped, { ...cut, clients: ['192.0.2.7'] }).after.writable).toBe(true);
 });

@@ -3,7 +3,7 @@ import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import type { FaultPort } from '../fault-port.ts';
-import { seenBy } from './on-clients.ts';
+import { clientAddressesSeenBy } from './on-clients.ts';
 
 const holder = clusterStatusOf(observedExample({ voters: 3 })).members[0] as MemberStatus;
 const agents = {
@@ -13,7 +13,12 @@ const agents = {
   }),
 };
 const seenAt = (address: string) =>
-  seenBy({ agents } as unknown as FaultPort, holder, { hostId: 'h-00000009', name: 'db9', address, port: 22 });
+  clientAddressesSeenBy({ agents } as unknown as FaultPort, holder, {
+    hostId: 'h-00000009',
+    name: 'db9',
+    address,
+    port: 22,
+  });
 
 it("refuses the clients of a host whose only name the node's host cannot resolve", async () => {
   expect(await seenAt('192.0.2.9')).toEqual(['192.0.2.9']);

@@ -5,13 +5,16 @@ import {
   faultSchema,
   faultTitle,
 } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
-import { type FaultLayer, layerWords } from '../../../../../cluster-node/shared/contract/faults/fault-description.ts';
-import { layersOf } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { EVERYWHERE, isNetwork } from '../../../../../cluster-node/shared/contract/faults/fault-traffic.ts';
+import {
+  type FaultLayer,
+  faultLayerLabels,
+} from '../../../../../cluster-node/shared/contract/faults/fault-description.ts';
+import { faultLayersOf } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { ALL_NETWORKS, isNetwork } from '../../../../../cluster-node/shared/contract/faults/fault-traffic.ts';
 import { clientAddressOf, isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { formatDuration, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { networkFields } from '../../../../contract/host-network.ts';
-import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
+import type { FaultTraits } from '../../../monitoring/faults/pure/fault-state.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
@@ -19,12 +22,21 @@ import type { FleetHost } from '../../../monitoring/status/observed-cluster.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
-import type { Draft } from '../draft.ts';
-import { whyIdle } from '../holders.ts';
-import { undoOf } from '../inject.ts';
-import { noSuchNode, refused, runsOn, unaskable } from '../on-node.ts';
-import { chosenInForm, injectAndProve } from './prove-bite.ts';
-import { described, hasRoot, layerNotes, needsRoot, proofs, sourcesOf, sshPortOf, summaryOf } from './traffic.ts';
+import type { ConsequenceDraft } from '../draft.ts';
+import { whyCannotInject } from '../holders.ts';
+import { describeFaultExpiry } from '../inject.ts';
+import { noSuchNode, refusedDraft, hostCommandPreview, unreachableRefusals } from '../on-node.ts';
+import { formFaultDefaults, injectAndVerify } from './prove-bite.ts';
+import {
+  trafficFaultDescription,
+  hasRoot,
+  layerNotes,
+  needsRoot,
+  faultEffectChecks,
+  sourceAddressesOf,
+  sshPortOf,
+  faultSummaryOf,
+} from './traffic.ts';
 
 type Kind = Extract<Fault, { clients: unknown }>['kind'];
 type Order = ActionOf<Kind>;
@@ -35,11 +47,11 @@ const HOPELESS_LOSS = 0.3;
 const LOOPBACK = ['127.0.0.1', '::1'];
 
 function title(status: ClusterStatus, order: Order): string {
-  return `${described(order).verb} ${whose(order, targetsOf(status, order))}`;
+  return `${trafficFaultDescription(order).verb} ${whose(order, targetsOf(status, order))}`;
 }
 
 export const faultOnClients: ActionKind<Order> & FaultKind<Kind> = {
-  ...chosenInForm,
+  ...formFaultDefaults,
   title,
   words: (status, order) => ({
     title: `${title(status, order)} for ${formatDuration(order.ttlMs)}`,
@@ -61,24 +73,24 @@ function targetsOf({ members }: ClusterStatus, { nodeIds }: Order): MemberStatus
 }
 
 function whose({ clients = [] }: Pick<Order, 'clients'>, nodes: Named): string {
-  const names = listed(nodes.map(({ name }) => name)) || 'no node';
-  return clients.length === 0 ? `all clients of ${names}` : `clients of ${names} from ${listed(clients)}`;
+  const names = formatList(nodes.map(({ name }) => name)) || 'no node';
+  return clients.length === 0 ? `all clients of ${names}` : `clients of ${names} from ${formatList(clients)}`;
 }
 
 function layerOf(status: ClusterStatus, { kind, actsIn }: Order): FaultLayer {
-  return actsIn ?? layersOf(kind).find((layer) => layer === 'node' || hasRoot(status)) ?? 'kernel';
+  return actsIn ?? faultLayersOf(kind).find((layer) => layer === 'node' || hasRoot(status)) ?? 'kernel';
 }
 
 function shutsOutClients(fault: Order | FaultOf<Kind>): boolean {
   const { clients = [] } = fault;
-  const lost = described(fault).loses(fault);
+  const lost = trafficFaultDescription(fault).loses(fault);
   const hitsAll = clients.length === 0 || clients.some((network) => network.endsWith('/0'));
   return hitsAll && (lost === 'all' || lost >= HOPELESS_LOSS);
 }
 
-function natureOf(fault: FaultOf<Kind>, nodes: Named): FaultNature {
+function natureOf(fault: FaultOf<Kind>, nodes: Named): FaultTraits {
   const { kind, actsIn } = fault;
-  const title = `${whose(fault, nodes)} (${summaryOf(fault, actsIn)})`;
+  const title = `${whose(fault, nodes)} (${faultSummaryOf(fault, actsIn)})`;
   return { kind, links: [], pausesNodes: false, title, actsIn, shutsOutClients: shutsOutClients(fault) };
 }
 
@@ -93,7 +105,7 @@ function addressesOf(host: FleetHost): string[] {
 
 function knownAs(host: FleetHost): string {
   const addresses = addressesOf(host);
-  const known = `${host.name} is known as ${listed(addresses)}.`;
+  const known = `${host.name} is known as ${formatList(addresses)}.`;
   return addresses.every((address) => address.startsWith('127.'))
     ? `${known} Clients on a loopback host usually connect from 127.0.0.1; specify that address to affect them on every node.`
     : known;
@@ -105,21 +117,21 @@ function flawOf(status: ClusterStatus, order: Order): string | null {
   if (missing) return noSuchNode(status, missing);
   const unknown = order.clients?.find((one) => !isNetwork(one) && hostsNamed(status, [one]).length === 0);
   if (unknown) return `"${unknown}" is neither an IP address, nor a network, nor one of this console's hosts.`;
-  if (!layersOf(order.kind).includes(layer))
-    return `"${faultTitle(order.kind)}" cannot be injected ${layerWords[layer]}.`;
+  if (!faultLayersOf(order.kind).includes(layer))
+    return `"${faultTitle(order.kind)}" cannot be injected ${faultLayerLabels[layer]}.`;
   return layer === 'kernel' && !hasRoot(status) ? needsRoot(status, 'clients can be cut off, slowed and reset') : null;
 }
 
-function consequence(status: ClusterStatus, order: Order): Draft {
+function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
   const flaw = flawOf(status, order);
-  if (flaw !== null) return refused(status, flaw);
+  if (flaw !== null) return refusedDraft(status, flaw);
   const [actsIn, targets, now] = [layerOf(status, order), targetsOf(status, order), connectivityNow(status)];
   const deadline = `set a deadline in ${formatDuration(order.ttlMs)}`;
   return {
     refusals: targets.flatMap((member) =>
       actsIn === 'node' && member.alive !== true
-        ? `${member.name} ${whyIdle(status, member)}, so the fault cannot be injected there.`
-        : unaskable(status, member),
+        ? `${member.name} ${whyCannotInject(status, member)}, so the fault cannot be injected there.`
+        : unreachableRefusals(status, member),
     ),
     warnings: [
       layerNotes[actsIn],
@@ -130,27 +142,35 @@ function consequence(status: ClusterStatus, order: Order): Draft {
         : []),
     ],
     runs: targets.map((member) =>
-      runsOn(status, member, `${deadline}, then on port ${member.clientPort}: ${summaryOf(order, actsIn)}`),
+      hostCommandPreview(
+        status,
+        member,
+        `${deadline}, then on port ${member.clientPort}: ${faultSummaryOf(order, actsIn)}`,
+      ),
     ),
     after: now,
     quorumBackMs: availabilityAt(now, status.quorumSize).candidates.length > 0 ? order.ttlMs : null,
-    undo: undoOf(order.ttlMs),
+    undo: describeFaultExpiry(order.ttlMs),
     shutsOut: shutsOutClients(order) ? targets.map(({ memberSlot }) => memberSlot) : [],
     actsIn,
   };
 }
 
 /** The addresses of a host's clients as a node sees them. Throws FailureError if the fault would spare them. */
-export async function seenBy(faults: ActionPort['faults'], holder: MemberStatus, host: FleetHost): Promise<string[]> {
-  const sources = await sourcesOf(faults, host.hostId, clientAddressOf(holder));
+export async function clientAddressesSeenBy(
+  faults: ActionPort['faults'],
+  holder: MemberStatus,
+  host: FleetHost,
+): Promise<string[]> {
+  const sources = await sourceAddressesOf(faults, host.hostId, clientAddressOf(holder));
   const foreign = sources.filter((source) => !LOOPBACK.includes(source));
   const all = [...addressesOf(host), ...foreign, ...(host.hostId === holder.hostId ? LOOPBACK : [])];
   if (all.some(isNetwork)) return all;
-  const routes = await Promise.all(all.map((name) => sourcesOf(faults, holder.hostId, name)));
+  const routes = await Promise.all(all.map((name) => sourceAddressesOf(faults, holder.hostId, name)));
   if (routes.flat().length > 0) return all;
   throw new FailureError({
     kind: 'notInjected',
-    message: `The host of ${holder.name} cannot resolve ${host.name} (${listed(all)}), so its clients would not be affected.`,
+    message: `The host of ${holder.name} cannot resolve ${host.name} (${formatList(all)}), so its clients would not be affected.`,
     nextStep: 'Specify the IP address of these clients instead.',
   });
 }
@@ -159,22 +179,24 @@ async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: O
   const { clusterId, ttlMs, clients = [] } = order;
   const status = nodes.status(clusterId);
   const [actsIn, holders] = [layerOf(status, order), targetsOf(status, order)];
-  const fault = faultSchema.parse({ ...order, clients, actsIn, networks: EVERYWHERE }) as FaultOf<Kind>;
+  const fault = faultSchema.parse({ ...order, clients, actsIn, networks: ALL_NETWORKS }) as FaultOf<Kind>;
   const nature = natureOf(fault, holders);
   const ownOf = async (holder: MemberStatus) => {
-    const ofHosts = await Promise.all(hostsNamed(status, clients).map((host) => seenBy(faults, holder, host)));
-    const networks = clients.length === 0 ? EVERYWHERE : [...clients.filter(isNetwork), ...ofHosts.flat()];
+    const ofHosts = await Promise.all(
+      hostsNamed(status, clients).map((host) => clientAddressesSeenBy(faults, holder, host)),
+    );
+    const networks = clients.length === 0 ? ALL_NETWORKS : [...clients.filter(isNetwork), ...ofHosts.flat()];
     const aim = { sshPort: sshPortOf(status, holder), senders: [] };
     return [holder.nodeId, { fault: { ...fault, networks }, aim }] as const;
   };
-  return injectAndProve(faults, run, {
+  return injectAndVerify(faults, run, {
     clusterId,
     fault,
     nature,
     ttlMs,
     holders,
     own: new Map(await Promise.all(holders.map(ownOf))),
-    step: `Set the deadline and apply the fault to the clients ${layerWords[actsIn]}`,
-    proof: proofs[actsIn],
+    step: `Set the deadline and apply the fault to the clients ${faultLayerLabels[actsIn]}`,
+    proof: faultEffectChecks[actsIn],
   });
 }

@@ -1,5 +1,5 @@
 /** The action for a fault that impairs links without cutting them. The sender of each link holds it. */
-import { counted, formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize, formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type Fault,
   type FaultOf,
@@ -7,21 +7,24 @@ import {
   faultSchema,
 } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { LinkFaultDescription } from '../../../../../cluster-node/shared/contract/faults/fault-description.ts';
-import { faultDescriptions, type KindIn } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import type { FoundAt } from '../../../monitoring/faults/ledger.ts';
-import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
+import {
+  faultDescriptions,
+  type FaultKindInLayer,
+} from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import type { FaultLocation } from '../../../monitoring/faults/ledger.ts';
+import type { FaultTraits } from '../../../monitoring/faults/pure/fault-state.ts';
 import { partitionTitle } from '../../../monitoring/faults/pure/fault-title.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../../../monitoring/status/connectivity.ts';
-import { type Impairment, unreliableLinks } from '../../../monitoring/status/impairments.ts';
+import { type LinkImpairment, unreliableLinks } from '../../../monitoring/status/impairments.ts';
 import type { ActionKind, ActionOf, FaultKind } from '../action-kind.ts';
-import type { Draft } from '../draft.ts';
-import { holdersOf, whyIdle } from '../holders.ts';
-import { undoOf } from '../inject.ts';
-import { electionMs, refused, runsOn } from '../on-node.ts';
-import { chosenInForm, injectAndProve } from './prove-bite.ts';
+import type { ConsequenceDraft } from '../draft.ts';
+import { faultHoldersOf, whyCannotInject } from '../holders.ts';
+import { describeFaultExpiry } from '../inject.ts';
+import { electionMs, refusedDraft, hostCommandPreview } from '../on-node.ts';
+import { formFaultDefaults, injectAndVerify } from './prove-bite.ts';
 
-type Kind = Exclude<Extract<Fault, { links: unknown }>['kind'], 'partition' | KindIn<'kernel'>>;
+type Kind = Exclude<Extract<Fault, { links: unknown }>['kind'], 'partition' | FaultKindInLayer<'kernel'>>;
 type Order = ActionOf<Kind>;
 
 function described({ kind }: FaultOf<Kind>): LinkFaultDescription {
@@ -29,15 +32,15 @@ function described({ kind }: FaultOf<Kind>): LinkFaultDescription {
 }
 
 function title(order: Order): string {
-  return `${described(order).verb} ${counted(order.links.length, 'link')}`;
+  return `${described(order).verb} ${pluralize(order.links.length, 'link')}`;
 }
 
-function impairmentOf(fault: FaultOf<Kind>): Impairment {
+function impairmentOf(fault: FaultOf<Kind>): LinkImpairment {
   return { links: fault.links, ...described(fault).impairs(fault) };
 }
 
 export const faultOnLinks: ActionKind<Order> & FaultKind<Kind> = {
-  ...chosenInForm,
+  ...formFaultDefaults,
   title: (_, order) => title(order),
   words: (_, order) => ({ title: `${title(order)} for ${formatDuration(order.ttlMs)}`, tone: 'fault' }),
   consequence,
@@ -47,7 +50,7 @@ export const faultOnLinks: ActionKind<Order> & FaultKind<Kind> = {
     const status = nodes.status(clusterId);
     const { holders } = sendersOf(status, order);
     const nature = natureOf(order, status.members);
-    return injectAndProve(faults, run, {
+    return injectAndVerify(faults, run, {
       clusterId,
       fault: faultSchema.parse(order),
       nature,
@@ -60,19 +63,19 @@ export const faultOnLinks: ActionKind<Order> & FaultKind<Kind> = {
 };
 
 function sendersOf(status: ClusterStatus, { links }: Order) {
-  return holdersOf(
+  return faultHoldersOf(
     status,
     status.members.filter(({ memberSlot }) => links.some(({ from }) => from === memberSlot)),
   );
 }
 
-function natureOf(fault: FaultOf<Kind>, members: FoundAt['members']): FaultNature {
+function natureOf(fault: FaultOf<Kind>, members: FaultLocation['members']): FaultTraits {
   const title = `${partitionTitle(fault.links, members, false)} (${faultName(fault.kind)}, ${described(fault).figures(fault)})`;
   return { kind: fault.kind, links: [], pausesNodes: false, impairs: impairmentOf(fault), title };
 }
 
 /** null: the cluster has all these links. */
-export function flawOfLinks({ members }: ClusterStatus, links: Order['links']): string | null {
+export function validateLinks({ members }: ClusterStatus, links: Order['links']): string | null {
   const strange = links
     .flatMap(({ from, to }) => [from, to])
     .find((slot) => !members.some((one) => one.memberSlot === slot));
@@ -80,16 +83,16 @@ export function flawOfLinks({ members }: ClusterStatus, links: Order['links']): 
   return links.some(({ from, to }) => from === to) ? 'A node has no link to itself.' : null;
 }
 
-function consequence(status: ClusterStatus, order: Order): Draft {
+function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
   const { links, ttlMs } = order;
   const { quorumSize, cluster } = status;
-  const flaw = flawOfLinks(status, links);
-  if (flaw !== null) return refused(status, flaw);
+  const flaw = validateLinks(status, links);
+  if (flaw !== null) return refusedDraft(status, flaw);
   const { holders, idle } = sendersOf(status, order);
   const unheld = idle.map(
-    (one) => `${one.name} ${whyIdle(status, one)} and cannot apply the fault to its outgoing messages.`,
+    (one) => `${one.name} ${whyCannotInject(status, one)} and cannot apply the fault to its outgoing messages.`,
   );
-  if (holders.length === 0) return refused(status, unheld.join(' '));
+  if (holders.length === 0) return refusedDraft(status, unheld.join(' '));
   const now = connectivityNow(status);
   const after = { ...now, impairments: [...now.impairments, impairmentOf(order)] };
   const unreliable = unreliableLinks(after.impairments, cluster);
@@ -106,7 +109,7 @@ function consequence(status: ClusterStatus, order: Order): Draft {
       ...unheld,
     ],
     runs: holders.map((member) =>
-      runsOn(
+      hostCommandPreview(
         status,
         member,
         `${member.name} sets the fault to expire in ${formatDuration(ttlMs)}, then ${described(order).does} (${described(order).figures(order)})`,
@@ -115,7 +118,7 @@ function consequence(status: ClusterStatus, order: Order): Draft {
     after: mayLoseLeader ? { ...after, leader: null } : after,
     interruptionMs: mayLoseLeader ? electionMs(status) : 0,
     quorumBackMs: availabilityAt(now, quorumSize).candidates.length > 0 ? ttlMs + electionMs(status) : null,
-    undo: undoOf(ttlMs),
+    undo: describeFaultExpiry(ttlMs),
     actsIn: 'node',
   };
 }

@@ -8,8 +8,8 @@ import {
 } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { NodeFaultDescription } from '../../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import { faultDescriptions } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { formatDuration, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
+import { formatDuration, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { FaultTraits } from '../../../monitoring/faults/pure/fault-state.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
@@ -17,13 +17,21 @@ import { type Advice } from '../../../state/failures/pure/advice.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
 import { nodePart } from '../../runner/conflicts.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
-import type { Draft } from '../draft.ts';
-import { whyIdle } from '../holders.ts';
-import { injectFault, undoOf } from '../inject.ts';
-import { beginning, markEnd } from '../node-service.ts';
-import { backMs, electionMs, goneFrom, noSuchNode, refused, runsOn, unaskable } from '../on-node.ts';
-import { PROVE } from '../prove-cut.ts';
-import { chosenInForm, proveBite } from './prove-bite.ts';
+import type { ConsequenceDraft } from '../draft.ts';
+import { whyCannotInject } from '../holders.ts';
+import { injectFault, describeFaultExpiry } from '../inject.ts';
+import { nodeActionContext, markLeaderStopped } from '../node-service.ts';
+import {
+  estimatedRestartMs,
+  electionMs,
+  connectivityWithout,
+  noSuchNode,
+  refusedDraft,
+  hostCommandPreview,
+  unreachableRefusals,
+} from '../on-node.ts';
+import { VERIFY_STEP } from '../prove-cut.ts';
+import { formFaultDefaults, verifyFaultEffect } from './prove-bite.ts';
 
 type Kind = Exclude<Fault, { links: unknown } | { clients: unknown } | { kind: 'pause' }>['kind'];
 type Order = ActionOf<Kind>;
@@ -37,7 +45,7 @@ function title(status: ClusterStatus, order: Order): string {
 }
 
 export const faultOnNodes: ActionKind<Order> & FaultKind<Kind> = {
-  ...chosenInForm,
+  ...formFaultDefaults,
   title,
   words: (status, order) => ({
     title: `${title(status, order)} for ${formatDuration(order.ttlMs)}`,
@@ -64,23 +72,23 @@ function targetsOf({ members }: ClusterStatus, order: Order): MemberStatus[] {
 }
 
 function namesOf(nodes: readonly { readonly name: string }[]): string {
-  return listed(nodes.map(({ name }) => name)) || 'no node';
+  return formatList(nodes.map(({ name }) => name)) || 'no node';
 }
 
-function natureOf(fault: FaultOf<Kind>, nodes: readonly { readonly name: string }[]): FaultNature {
+function natureOf(fault: FaultOf<Kind>, nodes: readonly { readonly name: string }[]): FaultTraits {
   const spec = described(fault);
   const figures = spec.figures ? `, ${spec.figures(fault)}` : '';
   const title = `${namesOf(nodes)} (${faultName(fault.kind)}${figures})`;
   return { kind: fault.kind, links: [], pausesNodes: false, disables: spec.disables, title };
 }
 
-function consequence(status: ClusterStatus, order: Order): Draft {
+function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
   const targets = targetsOf(status, order);
   const missing = 'nodeIds' in order && order.nodeIds.find((id) => !targets.some(({ nodeId }) => nodeId === id));
-  if (missing) return refused(status, noSuchNode(status, missing));
-  if (targets.length === 0) return refused(status, 'No node is running.');
+  if (missing) return refusedDraft(status, noSuchNode(status, missing));
+  if (targets.length === 0) return refusedDraft(status, 'No node is running.');
   const now = connectivityNow(status);
-  const without = targets.reduce((left, { memberSlot }) => goneFrom(left, memberSlot), now);
+  const without = targets.reduce((left, { memberSlot }) => connectivityWithout(left, memberSlot), now);
   const doubtful = {
     ...without,
     unheard: [...now.unheard, ...now.alive.filter((slot) => !without.alive.includes(slot))],
@@ -102,12 +110,16 @@ function consequence(status: ClusterStatus, order: Order): Draft {
       ...(spec.warnings?.(order, { hitsLeader: leader !== undefined, isInEveryQuorum }) ?? []),
     ],
     runs: targets.map((member) =>
-      runsOn(status, member, `${member.name} sets a deadline in ${formatDuration(order.ttlMs)}, then ${spec.does}`),
+      hostCommandPreview(
+        status,
+        member,
+        `${member.name} sets a deadline in ${formatDuration(order.ttlMs)}, then ${spec.does}`,
+      ),
     ),
     after: disables ? without : spec.votesTooLate?.(order) ? doubtful : now,
     interruptionMs: gapMs,
-    quorumBackMs: hasQuorum ? order.ttlMs + backMs(status) : null,
-    undo: undoOf(order.ttlMs),
+    quorumBackMs: hasQuorum ? order.ttlMs + estimatedRestartMs(status) : null,
+    undo: describeFaultExpiry(order.ttlMs),
   };
 }
 
@@ -119,11 +131,11 @@ function leaderGapMs(status: ClusterStatus, { handsOverAfterHeartbeats: beats }:
 
 function refusals(status: ClusterStatus, member: MemberStatus, { kind }: Order): Advice[] {
   if (member.alive !== true)
-    return [`${member.name} ${whyIdle(status, member)}, so the fault cannot be injected there.`];
+    return [`${member.name} ${whyCannotInject(status, member)}, so the fault cannot be injected there.`];
   const other = member.disabledBy.find(({ disables }) => disables === 'process');
   if (other && endsProcess(kind))
     return [`${member.name} already has the fault ${other.faultId} (${faultName(other.kind)}); heal that fault first.`];
-  return unaskable(status, member);
+  return unreachableRefusals(status, member);
 }
 
 function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) {
@@ -132,7 +144,7 @@ function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) 
   const holders = targetsOf(nodes.status(clusterId), order);
   const fault = faultSchema.parse(order);
   const nature = natureOf(order, holders);
-  const ending = signal ? holders.map(({ nodeId }) => beginning(nodes, { clusterId, nodeId })) : [];
+  const ending = signal ? holders.map(({ nodeId }) => nodeActionContext(nodes, { clusterId, nodeId })) : [];
   return injectFault(faults, run, {
     clusterId,
     fault,
@@ -140,10 +152,10 @@ function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) 
     ttlMs,
     holders,
     step: `Set the deadline and inject the ${faultName(fault.kind)}`,
-    proofs: [PROVE],
+    proofs: [VERIFY_STEP],
     proven: async (faultId) => {
-      for (const began of ending) markEnd(nodes, began);
-      const { outcome, bitten } = await proveBite(faults, run, { faultId, holders, proof, ttlMs, nature });
+      for (const began of ending) markLeaderStopped(nodes, began);
+      const { outcome, bitten } = await verifyFaultEffect(faults, run, { faultId, holders, proof, ttlMs, nature });
       // The last sample still shows these nodes running, and the next action would be judged by it.
       for (const { service } of nature.disables === 'process' ? bitten : [])
         if (service) nodes.observations.takeAnswer({ ...service, state: 'restarting', pid: null }, nodes.clock());

@@ -1,14 +1,14 @@
 /** The action for a fault of the packets between nodes. The kernel at the receiving end of each link holds it. */
-import { counted, formatDuration, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize, formatDuration, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type FaultOf,
   faultSchema,
   type KernelFault,
   type Link,
 } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { PacketAim } from '../../../../../cluster-node/shared/contract/faults/fault-traffic.ts';
-import type { FoundAt } from '../../../monitoring/faults/ledger.ts';
-import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
+import type { PacketMatch } from '../../../../../cluster-node/shared/contract/faults/fault-traffic.ts';
+import type { FaultLocation } from '../../../monitoring/faults/ledger.ts';
+import type { FaultTraits } from '../../../monitoring/faults/pure/fault-state.ts';
 import { partitionTitle } from '../../../monitoring/faults/pure/fault-title.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../../../monitoring/status/connectivity.ts';
@@ -17,23 +17,32 @@ import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
-import type { Draft } from '../draft.ts';
+import type { ConsequenceDraft } from '../draft.ts';
 import type { FaultPort } from '../fault-port.ts';
-import { undoOf } from '../inject.ts';
-import { electionMs, refused, runsOn } from '../on-node.ts';
-import { flawOfLinks } from './on-links.ts';
-import { chosenInForm, injectAndProve } from './prove-bite.ts';
-import { described, hasRoot, layerNotes, needsRoot, proofs, sourcesOf, sshPortOf, summaryOf } from './traffic.ts';
+import { describeFaultExpiry } from '../inject.ts';
+import { electionMs, refusedDraft, hostCommandPreview } from '../on-node.ts';
+import { validateLinks } from './on-links.ts';
+import { formFaultDefaults, injectAndVerify } from './prove-bite.ts';
+import {
+  trafficFaultDescription,
+  hasRoot,
+  layerNotes,
+  needsRoot,
+  faultEffectChecks,
+  sourceAddressesOf,
+  sshPortOf,
+  faultSummaryOf,
+} from './traffic.ts';
 
 type Kind = Extract<KernelFault, { links: unknown }>['kind'];
 type Order = ActionOf<Kind>;
 
 function title(order: Order): string {
-  return `${described(order).verb} ${counted(order.links.length, 'link')}`;
+  return `${trafficFaultDescription(order).verb} ${pluralize(order.links.length, 'link')}`;
 }
 
 export const faultOnPackets: ActionKind<Order> & FaultKind<Kind> = {
-  ...chosenInForm,
+  ...formFaultDefaults,
   title: (_, order) => title(order),
   words: (_, order) => ({ title: `${title(order)} for ${formatDuration(order.ttlMs)}`, tone: 'fault' }),
   consequence,
@@ -42,17 +51,17 @@ export const faultOnPackets: ActionKind<Order> & FaultKind<Kind> = {
 };
 
 /** TCP needs its acknowledgements, so a cut in one direction stops the messages of both. */
-function bothWays(links: readonly Link[]): Link[] {
+function bothRoutes(links: readonly Link[]): Link[] {
   const back = links.map(({ from, to }) => ({ from: to, to: from }));
   return [...links, ...back.filter((one) => !links.some(({ from, to }) => from === one.from && to === one.to))];
 }
 
-function natureOf(fault: FaultOf<Kind>, members: FoundAt['members']): FaultNature {
+function natureOf(fault: FaultOf<Kind>, members: FaultLocation['members']): FaultTraits {
   const { kind, links } = fault;
-  const lost = described(fault).loses(fault);
+  const lost = trafficFaultDescription(fault).loses(fault);
   const effect =
-    lost === 'all' ? { links: bothWays(links) } : { links: [], impairs: { links, delayMs: 0, lossRatio: lost } };
-  const title = `${partitionTitle(links, members, false)} (${summaryOf(fault, 'kernel')})`;
+    lost === 'all' ? { links: bothRoutes(links) } : { links: [], impairs: { links, delayMs: 0, lossRatio: lost } };
+  const title = `${partitionTitle(links, members, false)} (${faultSummaryOf(fault, 'kernel')})`;
   return { kind, pausesNodes: false, title, actsIn: 'kernel', ...effect };
 }
 
@@ -70,14 +79,14 @@ function sendersTo(holder: MemberStatus, { members }: ClusterStatus, links: read
   );
 }
 
-function consequence(status: ClusterStatus, order: Order): Draft {
+function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
   const flaw = hasRoot(status)
-    ? flawOfLinks(status, order.links)
+    ? validateLinks(status, order.links)
     : needsRoot(status, 'partitions and slow or lossy links can be injected');
-  if (flaw !== null) return refused(status, flaw);
+  if (flaw !== null) return refusedDraft(status, flaw);
   const { holders, idle, held } = receiversOf(status, order);
   const unheld = idle.map(({ name }) => `The host of ${name} cannot be reached, so packets to it are not affected.`);
-  if (holders.length === 0) return refused(status, unheld.join(' '));
+  if (holders.length === 0) return refusedDraft(status, unheld.join(' '));
   const { links: cut, impairs } = natureOf(held, status.members);
   const now = connectivityNow(status);
   const after = { ...now, cut: [...now.cut, ...cut], impairments: now.impairments.concat(impairs ?? []) };
@@ -96,15 +105,15 @@ function consequence(status: ClusterStatus, order: Order): Draft {
       ...unheld,
     ],
     runs: holders.map((holder) => {
-      const senders = listed(sendersTo(holder, status, held.links).map(({ name }) => name));
+      const senders = formatList(sendersTo(holder, status, held.links).map(({ name }) => name));
       const rules = `rules that expire in ${formatDuration(order.ttlMs)}, for packets from ${senders}`;
-      return runsOn(status, holder, `nft loads ${rules}: ${summaryOf(order, 'kernel')}`);
+      return hostCommandPreview(status, holder, `nft loads ${rules}: ${faultSummaryOf(order, 'kernel')}`);
     }),
     after: mayLoseLeader ? { ...after, leader: null } : after,
     interruptionMs: mayLoseLeader ? electionMs(status) : 0,
     quorumBackMs:
       availabilityAt(now, status.quorumSize).candidates.length > 0 ? order.ttlMs + electionMs(status) : null,
-    undo: undoOf(order.ttlMs),
+    undo: describeFaultExpiry(order.ttlMs),
     cutLinks: cut,
     actsIn: 'kernel',
   };
@@ -115,11 +124,11 @@ async function aimAt(
   port: FaultPort,
   holder: MemberStatus,
   { status, links }: { status: ClusterStatus; links: readonly Link[] },
-): Promise<PacketAim> {
+): Promise<PacketMatch> {
   const seen = await Promise.all(
     status.members.map(async (member) => ({
       member,
-      sources: [member.address, ...(await sourcesOf(port, member.hostId, holder.address))],
+      sources: [member.address, ...(await sourceAddressesOf(port, member.hostId, holder.address))],
     })),
   );
   const senders = sendersTo(holder, status, links);
@@ -147,7 +156,7 @@ async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: O
   const nature = natureOf(held, status.members);
   const ownOf = async (holder: MemberStatus) =>
     [holder.nodeId, { aim: await aimAt(faults, holder, { status, links: held.links }) }] as const;
-  return injectAndProve(faults, run, {
+  return injectAndVerify(faults, run, {
     clusterId,
     fault: faultSchema.parse(held),
     nature,
@@ -155,6 +164,6 @@ async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: O
     holders,
     own: new Map(await Promise.all(holders.map(ownOf))),
     step: 'Load the rules with their deadline',
-    proof: proofs.kernel,
+    proof: faultEffectChecks.kernel,
   });
 }

@@ -2,23 +2,26 @@
 import { type Fault, faultName } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
 import {
   type FaultLayer,
-  layerWords,
-  type Proof,
+  faultLayerLabels,
+  type FaultEffectCheck,
   type TrafficFaultDescription,
 } from '../../../../../cluster-node/shared/contract/faults/fault-description.ts';
-import { faultDescriptions, type KindIn } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import {
+  faultDescriptions,
+  type FaultKindInLayer,
+} from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
-import { holdingFaults } from '../../../monitoring/status/observed-cluster.ts';
-import type { Draft } from '../draft.ts';
+import { possiblyActiveFaults } from '../../../monitoring/status/observed-cluster.ts';
+import type { ConsequenceDraft } from '../draft.ts';
 import type { FaultPort } from '../fault-port.ts';
-import { isOfEarlierRelease } from '../inject.ts';
+import { isOldReleaseError } from '../inject.ts';
 
 interface TrafficFault {
-  readonly kind: KindIn<'kernel'> | Extract<Fault, { clients: unknown }>['kind'];
+  readonly kind: FaultKindInLayer<'kernel'> | Extract<Fault, { clients: unknown }>['kind'];
 }
 
-export const proofs: Readonly<Record<FaultLayer, Proof>> = {
+export const faultEffectChecks: Readonly<Record<FaultLayer, FaultEffectCheck>> = {
   kernel: { withinMs: 1000, seen: 'the kernel is blocking packets', unseen: 'no packet has been blocked yet' },
   node: {
     withinMs: 1000,
@@ -32,13 +35,15 @@ export const layerNotes: Readonly<Record<FaultLayer, string>> = {
   node: 'The fault acts inside the node, not on packets: TCP and TLS handshakes still succeed.',
 };
 
-export function described({ kind }: TrafficFault): TrafficFaultDescription {
+export function trafficFaultDescription({ kind }: TrafficFault): TrafficFaultDescription {
   return faultDescriptions[kind];
 }
 
 /** "lose packets, 10 %, in the kernel". */
-export function summaryOf(fault: TrafficFault, layer: FaultLayer): string {
-  return [faultName(fault.kind), described(fault).figures?.(fault) ?? [], layerWords[layer]].flat().join(', ');
+export function faultSummaryOf(fault: TrafficFault, layer: FaultLayer): string {
+  return [faultName(fault.kind), trafficFaultDescription(fault).figures?.(fault) ?? [], faultLayerLabels[layer]]
+    .flat()
+    .join(', ');
 }
 
 /** In the place `home`, Synod changes nothing but its own files, even if the login is root. */
@@ -55,12 +60,12 @@ export function sshPortOf({ fleet }: ClusterStatus, { hostId }: MemberStatus): n
 }
 
 /** A host with several addresses may connect from another one than Synod knows. Empty: it has no agent that can say. */
-export async function sourcesOf({ agents }: FaultPort, hostId: string, towards: string): Promise<string[]> {
+export async function sourceAddressesOf({ agents }: FaultPort, hostId: string, towards: string): Promise<string[]> {
   if (agents.stateOf(hostId)?.kind !== 'ready') return [];
   try {
     return (await agents.call(hostId, 'sourceAddresses', { towards })).sources;
   } catch (error) {
-    if (isOfEarlierRelease(error)) return [];
+    if (isOldReleaseError(error)) return [];
     throw error;
   }
 }
@@ -70,9 +75,9 @@ export const NO_CLIENT_SERVED = 'the cluster keeps its quorum, but no running no
 /** True if an action shuts clients out, and with the faults that hold already, of every running node. */
 export function servesNoClient(
   { faults, members }: ClusterStatus,
-  { after, shutsOut = [] }: Pick<Draft, 'after' | 'shutsOut'>,
+  { after, shutsOut = [] }: Pick<ConsequenceDraft, 'after' | 'shutsOut'>,
 ): boolean {
-  const held = holdingFaults(faults).flatMap(({ shutsOutClients, nodes }) => (shutsOutClients ? nodes : []));
+  const held = possiblyActiveFaults(faults).flatMap(({ shutsOutClients, nodes }) => (shutsOutClients ? nodes : []));
   const serves = ({ memberSlot, nodeId }: MemberStatus) =>
     after.alive.includes(memberSlot) &&
     !shutsOut.includes(memberSlot) &&

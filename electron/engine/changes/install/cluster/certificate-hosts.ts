@@ -1,28 +1,32 @@
 /** The steps that bring a cluster's nodes their certificates. Nodes that are down are started with them. */
-import { formatDuration, listed, roughly } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  formatDuration,
+  formatList,
+  roundDuration,
+} from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { unfinishedGeneration } from '../../../monitoring/status/unfinished-order.ts';
-import type { NodeKeys, Renews } from '../../../state/certificates/node-keys.ts';
-import { howHostSeesNew } from '../../../state/certificates/validity.ts';
+import type { NodeKeys, RenewalPolicy } from '../../../state/certificates/node-keys.ts';
+import { validityOnHostClock } from '../../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { asNextStep, seeLog } from '../../../state/failures/pure/advice.ts';
+import { asNextStep, seeLogAdvice } from '../../../state/failures/pure/advice.ts';
 import type { OperationRun, StepResult } from '../../../state/operations/operations.ts';
 import { memberOf } from '../../runner/follow.ts';
 import { stoppedOnPurpose } from '../../runner/stopped-nodes.ts';
 import { HostApply, stepName } from '../host/host-apply.ts';
 import { sha256 } from '../host/look.ts';
 import { certificateResources } from '../plan/desired.ts';
-import { allHosts } from './all-hosts.ts';
-import { deliverFiles, type Loading, type NodeOnHost, onEachHost, type Recipients } from './node-files.ts';
+import { mapHostsInParallel } from './all-hosts.ts';
+import { deliverFiles, type FileLoadResult, type NodeOnHost, onEachHost, type FileRecipients } from './node-files.ts';
 import { restartOneByOne } from './rolling.ts';
-import type { ClusterStep, ClusterWork } from './rollout.ts';
+import type { ClusterStep, ClusterStepContext } from './rollout.ts';
 
 /** What a node reports once it uses these files. */
 export function loadedDigestOf({ authority, peer, client, trust = '' }: NodeKeys): string {
   return sha256(`${authority}${peer.certificate}${client.certificate}${trust}`);
 }
 
-export interface CertificateHosts extends Recipients {
+export interface CertificateHosts extends FileRecipients {
   /** Nodes of earlier releases that were restarted. */
   readonly restarted: Set<NodeOnHost>;
   /** Nodes that were down when they last got files. `failed`: they could not start, and are not tried again. */
@@ -37,17 +41,17 @@ export function certificateHosts(all: readonly NodeOnHost[]): CertificateHosts {
  * `authority`: the one that will sign, null for a new one. Fails with `wrongClock`, and with the first host's error if
  * none answers.
  */
-export function checkClocks(to: Recipients, authority: string | null): ClusterStep {
-  const run = async (work: ClusterWork) => {
+export function checkClocks(to: FileRecipients, authority: string | null): ClusterStep {
+  const run = async (work: ClusterStepContext) => {
     const { port, clock } = work.parts;
     const wrong: { host: string; text: string }[] = [];
     await onEachHost(work, { to, row: 'Check host' }, async ({ host }) => {
       const { hostUnixMs } = await port.gather(host.hostId, work.run.signal, { again: true });
       if (hostUnixMs === null) return { state: 'unknown', detail: 'the host did not report its time' };
       const nowUnixMs = clock();
-      const seen = howHostSeesNew({ hostUnixMs, nowUnixMs, authority });
+      const seen = validityOnHostClock({ hostUnixMs, nowUnixMs, authority });
       if (seen === null) return { state: 'succeeded', detail: 'new certificates are valid according to its clock' };
-      const off = `${formatDuration(roughly(Math.abs(hostUnixMs - nowUnixMs)))} ${hostUnixMs < nowUnixMs ? 'behind' : 'ahead of'}`;
+      const off = `${formatDuration(roundDuration(Math.abs(hostUnixMs - nowUnixMs)))} ${hostUnixMs < nowUnixMs ? 'behind' : 'ahead of'}`;
       const verdict = seen === 'expired' ? 'expired or about to expire' : 'not valid yet';
       wrong.push({ host: host.name, text: `${off} this computer's: new certificates would be ${verdict} there` });
       return { state: 'skipped', detail: `its clock is ${off} this computer's` };
@@ -57,7 +61,7 @@ export function checkClocks(to: Recipients, authority: string | null): ClusterSt
     throw new FailureError({
       kind: 'wrongClock',
       message: `${wrong.map(({ host, text }) => `The clock of ${host} is ${text}.`).join(' ')} Nothing was changed.`,
-      nextStep: `Compare \`date -u\` on ${listed(names)} and on this computer, and correct the clock that is wrong. Then run this again.`,
+      nextStep: `Compare \`date -u\` on ${formatList(names)} and on this computer, and correct the clock that is wrong. Then run this again.`,
       remedies: [{ kind: 'checkHosts', hosts: names }],
     });
   };
@@ -74,7 +78,7 @@ interface Installation {
   readonly stage: string;
   /** Its line in the preview. */
   readonly says: string;
-  readonly renews: Renews;
+  readonly renews: RenewalPolicy;
   /** Clients cannot connect anyway, and a restarted node would find no peer that it can trust. */
   readonly isExpired: boolean;
 }
@@ -86,7 +90,7 @@ export function installCertificates(
 ): [deliver: ClusterStep, restart: ClusterStep] {
   const { stage, says, renews } = installation;
   const earlier: NodeOnHost[] = [];
-  const judge = async (work: ClusterWork, one: NodeOnHost, loading: Loading): Promise<StepResult> => {
+  const judge = async (work: ClusterStepContext, one: NodeOnHost, loading: FileLoadResult): Promise<StepResult> => {
     if (loading === 'notSeen') throw notLoaded(work, one);
     if (loading === 'down') return start(work, one, to.down);
     to.down.delete(one);
@@ -122,7 +126,7 @@ export function installCertificates(
   ];
 }
 
-function notLoaded({ parts, cluster }: ClusterWork, { member, host }: NodeOnHost): FailureError {
+function notLoaded({ parts, cluster }: ClusterStepContext, { member, host }: NodeOnHost): FailureError {
   const { sample, service } = memberOf(parts.nodes.status(cluster.clusterId), member.nodeId);
   const alarm = sample?.activeAlarms.find(({ kind }) => kind === 'certificatesUnusable')?.text;
   const why =
@@ -131,12 +135,12 @@ function notLoaded({ parts, cluster }: ClusterWork, { member, host }: NodeOnHost
     kind: 'notAsWanted',
     host: host.name,
     message: `${member.name} received the certificate files, but did not confirm loading them: ${why}.`,
-    ...asNextStep(seeLog({ cluster: cluster.name, node: member.name })),
+    ...asNextStep(seeLogAdvice({ cluster: cluster.name, node: member.name })),
   });
 }
 
 /** Its old files may be the reason that it is down. */
-async function start(work: ClusterWork, one: NodeOnHost, down: CertificateHosts['down']): Promise<StepResult> {
+async function start(work: ClusterStepContext, one: NodeOnHost, down: CertificateHosts['down']): Promise<StepResult> {
   const { parts, cluster, run } = work;
   const { name, nodeId } = one.member;
   const { disabledBy } = memberOf(parts.nodes.status(cluster.clusterId), nodeId);
@@ -158,18 +162,19 @@ async function start(work: ClusterWork, one: NodeOnHost, down: CertificateHosts[
   }
 }
 
-async function restartAll(work: ClusterWork, nodes: readonly NodeOnHost[], { stage, isExpired }: Installation) {
+async function restartAll(work: ClusterStepContext, nodes: readonly NodeOnHost[], { stage, isExpired }: Installation) {
   const { parts, cluster, run, consent } = work;
   const { clusterId } = cluster;
   const step: OperationRun['step'] = (named, action) => run.step({ ...named, step: `${stage}: ${named.step}` }, action);
   const restart = async (one: NodeOnHost) =>
     void (await step({ ...stepName(one.host, 'Restart node'), verb: 'restart' }, () => ask(work, one, 'restart')));
-  if (isExpired || isServing(parts.nodes.status(clusterId)) === false) return void (await allHosts(nodes, restart));
+  if (isExpired || isServing(parts.nodes.status(clusterId)) === false)
+    return void (await mapHostsInParallel(nodes, restart));
   const restarts = nodes.map((one) => ({ ...one, restart: () => restart(one), goBack: () => Promise.resolve(null) }));
   await restartOneByOne(parts.nodes, { clusterId, nodes: restarts, consent }, { ...run, step });
 }
 
-function ask({ parts, cluster, claim, run, log }: ClusterWork, one: NodeOnHost, call: 'start' | 'restart') {
+function ask({ parts, cluster, claim, run, log }: ClusterStepContext, one: NodeOnHost, call: 'start' | 'restart') {
   const desired = { ...one, intent: 'present', cluster, members: [], moved: [], keys: null, seed: null } as const;
   return new HostApply(parts, desired, { run, log, fence: claim.fence }).ask(call);
 }

@@ -7,7 +7,7 @@ import type { OperationRun } from '../../../state/operations/operations.ts';
 import { down, ScriptedCluster } from '../../actions/cluster-under-test.ts';
 import { NO_DUTIES, planDuties } from './duties.ts';
 import { cluster, nodes } from './nodes-under-test.ts';
-import type { ClusterWork } from './rollout.ts';
+import type { ClusterStepContext } from './rollout.ts';
 
 const loaded: Change = { sample: { dutiesRevision: 0 } };
 const failing = (kind: 'unreachable' | 'lockLost') => new FailureError({ kind, message: `${kind}.`, nextStep: '' });
@@ -32,7 +32,7 @@ async function deliver(change: Record<number, Change>, errors: Record<number, Fa
   };
   const { signal } = new AbortController();
   const claim = { fence: () => null, guardOn: () => (isLocked ? {} : null) };
-  const work = { parts, cluster, claim, run: { signal, step } } as unknown as ClusterWork;
+  const work = { parts, cluster, claim, run: { signal, step } } as unknown as ClusterStepContext;
   const edit = { title: 'Change', edit: () => NO_DUTIES, outcome: () => 'Done.' };
   const plan = planDuties({ cluster, nodes, present: NO_DUTIES }, edit);
   await plan.steps.at(-1)!.run(work);

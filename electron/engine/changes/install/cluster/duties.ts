@@ -4,36 +4,36 @@
  */
 
 import {
-  type Duties,
+  type NodeDuties,
   type DutiesFile,
-  dutiesText,
+  serializeDuties,
   type Secrets,
 } from '../../../../../cluster-node/shared/contract/services/duties.ts';
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { dutiesOf, keepSecrets } from '../../../state/certificates/duty-secrets.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { loadDuties, saveDutySecrets } from '../../../state/certificates/duty-secrets.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import type { StepResult } from '../../../state/operations/operations.ts';
 import { newestDuties } from '../../adoption/adopted-keys.ts';
-import { findOnHost } from '../../adoption/found-on-host.ts';
-import { refusalBy } from '../../runner/admission.ts';
-import type { Plan } from '../../runner/change.ts';
-import { explained } from '../../runner/outcomes.ts';
+import { scanHost } from '../../adoption/found-on-host.ts';
+import { catchRefusal } from '../../runner/admission.ts';
+import type { ChangePlan } from '../../runner/change.ts';
+import { mapStepErrors } from '../../runner/outcomes.ts';
 import type { ClusterContext } from '../host/context.ts';
 import { sha256 } from '../host/look.ts';
 import { dutiesResources } from '../plan/desired.ts';
 import {
   deliverFiles,
-  type Loading,
+  type FileLoadResult,
   type NodeFacts,
   type NodeOnHost,
   observeNodes,
-  type Recipients,
-  reachedOf,
+  type FileRecipients,
+  reachedRecipients,
 } from './node-files.ts';
-import type { ClusterWork, ProvisioningParts } from './rollout.ts';
+import type { ClusterStepContext, ProvisioningParts } from './rollout.ts';
 
 export interface WantedDuties {
-  readonly duties: Omit<Duties, 'revision'>;
+  readonly duties: Omit<NodeDuties, 'revision'>;
   readonly secrets: Secrets;
 }
 
@@ -54,22 +54,22 @@ interface DutiesEdit {
 
 /** With their secrets. null: there are none. */
 export function storedDuties({ store, keysOf }: Pick<ProvisioningParts, 'store' | 'keysOf'>, clusterId: string) {
-  return dutiesOf(keysOf(clusterId).dir, store.cluster(clusterId));
+  return loadDuties(keysOf(clusterId).dir, store.cluster(clusterId));
 }
 
 /** Throws FailureError `notFound`. */
 export async function observeDuties(parts: ClusterContext, clusterId: string): Promise<DutiesFacts> {
   const facts = observeNodes(parts, clusterId);
   // Only a signed record tells other consoles that they are behind.
-  const missingKey = await refusalBy(parts.keysOf(clusterId).refuseWithoutKey(facts.cluster.name));
+  const missingKey = await catchRefusal(parts.keysOf(clusterId).refuseWithoutKey(facts.cluster.name));
   return { ...facts, missingKey, present: (await storedDuties(parts, clusterId)) ?? NO_DUTIES };
 }
 
 /** Throws what `edit` throws. */
-export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesEdit): Plan<ProvisioningParts> {
+export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesEdit): ChangePlan<ProvisioningParts> {
   const { cluster, nodes, present } = facts;
   const done = outcome(edit(present));
-  const to: Recipients = { all: nodes, leftOut: new Map() };
+  const to: FileRecipients = { all: nodes, leftOut: new Map() };
   const stored = { text: '', revision: 0 };
   const deliver = deliverFiles({
     title: 'Bring the nodes their settings',
@@ -97,15 +97,17 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
         says: 'store the settings on this computer',
         async run(work) {
           const file = await store(work, edit, await newest(work, nodes));
-          Object.assign(stored, { text: dutiesText(file), revision: file.duties.revision });
+          Object.assign(stored, { text: serializeDuties(file), revision: file.duties.revision });
           // Other consoles take the duties that the record names.
           await work.claim.recordProgress();
         },
       },
-      explained(deliver, (error) => (reachedOf(to).length > 0 ? error : inEffectNowhere(cluster.name, error))),
+      mapStepErrors(deliver, (error) =>
+        reachedRecipients(to).length > 0 ? error : inEffectNowhere(cluster.name, error),
+      ),
     ],
     outcome() {
-      const names = listed(nodes.filter((one) => to.leftOut.has(one)).map(({ member }) => member.name));
+      const names = formatList(nodes.filter((one) => to.leftOut.has(one)).map(({ member }) => member.name));
       return names === ''
         ? done
         : `${done} The change is not in effect on ${names} until the cluster's plan is applied.`;
@@ -114,27 +116,30 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
 }
 
 /** The hosts are ahead if a console of an earlier release has rewritten this console's store. */
-async function newest({ parts, cluster, run }: ClusterWork, all: readonly NodeOnHost[]): Promise<DutiesFile | null> {
+async function newest(
+  { parts, cluster, run }: ClusterStepContext,
+  all: readonly NodeOnHost[],
+): Promise<DutiesFile | null> {
   const { clusterId } = cluster;
   const here = await storedDuties(parts, clusterId);
   if (here !== null) return here;
   const options = { withKeys: true, signal: run.signal };
   const reached = all.filter(({ host }) => parts.port.isReachable(host.hostId));
-  const found = (await Promise.all(reached.map(({ host }) => findOnHost(parts, host, options)))).flat();
+  const found = (await Promise.all(reached.map(({ host }) => scanHost(parts, host, options)))).flat();
   return newestDuties(found.flatMap(({ nodes }) => nodes).filter(({ config }) => config?.clusterId === clusterId));
 }
 
-async function store({ parts, cluster }: ClusterWork, edit: DutiesEdit['edit'], before: DutiesFile | null) {
+async function store({ parts, cluster }: ClusterStepContext, edit: DutiesEdit['edit'], before: DutiesFile | null) {
   const { dir } = parts.keysOf(cluster.clusterId);
   const { duties, secrets } = edit(before ?? NO_DUTIES);
   const file = { duties: { ...duties, revision: (before?.duties.revision ?? 0) + 1 }, secrets };
-  await keepSecrets(dir, file, () =>
+  await saveDutySecrets(dir, file, () =>
     parts.store.putCluster({ ...parts.store.cluster(cluster.clusterId), duties: file.duties }),
   );
   return file;
 }
 
-function judge({ cluster }: ClusterWork, { member, host }: NodeOnHost, loading: Loading): StepResult {
+function judge({ cluster }: ClusterStepContext, { member, host }: NodeOnHost, loading: FileLoadResult): StepResult {
   if (loading === 'down') return { state: 'succeeded', detail: `${member.name} will load the settings when it starts` };
   if (loading === 'loaded') return { state: 'succeeded', detail: `${member.name} has loaded the settings` };
   const why = loading === 'notSeen' ? 'did not confirm loading them' : 'runs an earlier release, which ignores them';

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { ClusterSettings } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../../monitoring/status/observed-under-test.ts';
-import { settingLosses, settingRefusals } from './new-settings.ts';
+import { settingLossWarnings, settingRefusals } from './new-settings.ts';
 
 const changed = (before: ClusterSettings, settings: ClusterSettings, electionTimeoutMs = 1000) => ({
   electionTimeoutMs,
@@ -49,13 +49,13 @@ it.each<[ClusterSettings, ClusterSettings]>([
   [{ backupEveryMs: 60_000 }, {}],
   [{ tlsSans: ['a', 'b'] }, { tlsSans: ['a'] }],
 ])('names a loss from %j to %j, and none the other way', (more, less) => {
-  const ways = [changed(more, less), changed(less, more), changed(more, more)];
-  expect(ways.map((way) => settingLosses(way).length)).toEqual([1, 0, 0]);
+  const routes = [changed(more, less), changed(less, more), changed(more, more)];
+  expect(routes.map((route) => settingLossWarnings(route).length)).toEqual([1, 0, 0]);
 });
 
 it('names what recording changes ends, and what it costs to stop', () => {
-  const ways = [changed({}, { recordChanges: true }), changed({ recordChanges: true }, {})];
-  expect(ways.map((way) => settingLosses(way).length)).toEqual([1, 1]);
+  const routes = [changed({}, { recordChanges: true }), changed({ recordChanges: true }, {})];
+  expect(routes.map((route) => settingLossWarnings(route).length)).toEqual([1, 1]);
 });
 
 it.each([

@@ -1,10 +1,10 @@
 /** Holds the settings that wait for an apply against what the nodes store and serve now. */
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
-import { DEFAULT_CONNECTIONS } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { DEFAULT_MAX_CONNECTIONS } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { formatBytes, formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { isLower, settingNames, settingTexts } from '../../../../contract/settings.ts';
 import { type ClusterStatus, isServing } from '../../../monitoring/status/cluster-status.ts';
-import { type Advice, advice, asLoss } from '../../../state/failures/pure/advice.ts';
+import { type Advice, advice, asLossWarning } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { awaitReports } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
@@ -15,11 +15,11 @@ type Configured = Pick<StoredCluster, 'electionTimeoutMs' | 'settings' | 'lastAp
 
 const BEFORE_RECORDING = /^0\.[0-3]\./;
 
-export function settingLosses({ settings: now = {}, lastApplied }: Configured): Advice[] {
+export function settingLossWarnings({ settings: now = {}, lastApplied }: Configured): Advice[] {
   return settingNames.flatMap((name) => {
     const [{ label, show, lossOf }, before] = [settingTexts[name], lastApplied?.settings ?? now];
     const loss = show(now) !== show(before) && lossOf(now, before);
-    return loss ? asLoss(`“${label}” changes from ${show(before)} to ${show(now)}: ${loss}.`) : [];
+    return loss ? asLossWarning(`“${label}” changes from ${show(before)} to ${show(now)}: ${loss}.`) : [];
   });
 }
 
@@ -29,7 +29,7 @@ export function settingRefusals(
   cluster: Configured,
 ): Advice[] {
   const { settings = {}, electionTimeoutMs, lastApplied = cluster, releaseVersion = '' } = cluster;
-  const { quotaBytes = Infinity, maxConnections = DEFAULT_CONNECTIONS } = settings;
+  const { quotaBytes = Infinity, maxConnections = DEFAULT_MAX_CONNECTIONS } = settings;
   const samples = members.flatMap(({ observation }) => observation?.sample ?? []);
   const held = Math.max(
     0,
@@ -51,7 +51,7 @@ export function settingRefusals(
         { kind: 'readRunbook', runbook: 'quota-reached' },
       ),
     connections > maxConnections &&
-      isLower(maxConnections, lastApplied.settings?.maxConnections, DEFAULT_CONNECTIONS) &&
+      isLower(maxConnections, lastApplied.settings?.maxConnections, DEFAULT_MAX_CONNECTIONS) &&
       `A node has ${connections} connections, so a limit of ${maxConnections} would lock clients out. Set a higher limit, or close connections first.`,
     electionTimeoutMs < lastApplied.electionTimeoutMs &&
       samples.length > 0 &&

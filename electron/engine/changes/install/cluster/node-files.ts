@@ -3,24 +3,24 @@
  * whatever else is pending, and needs no quorum. A host that fails is left out with its reason, and the others go on.
  */
 import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { HostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { agentTarget } from '../../../hosts/agents/agents.ts';
 import { loginFor } from '../../../hosts/port/host-port.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { limitMs } from '../../../state/failures/limits.ts';
+import { timeoutsMs } from '../../../state/failures/limits.ts';
 import type { StepResult } from '../../../state/operations/operations.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
 import { memberOf } from '../../runner/follow.ts';
-import { followWork } from '../../runner/work-watch.ts';
-import { agentReady } from '../host/agent-ready.ts';
+import { waitWhileProgressing } from '../../runner/work-watch.ts';
+import { waitForAgentReady } from '../host/agent-ready.ts';
 import { stepName } from '../host/host-apply.ts';
-import { placeOf } from '../host/look.ts';
+import { hostPathsOf } from '../host/look.ts';
 import { scriptFailure } from '../host/script-failure.ts';
 import { applySteps } from '../host/step-script.ts';
-import { type Resource, targetOf } from '../plan/resources.ts';
-import { allHosts } from './all-hosts.ts';
-import type { ClusterStep, ClusterWork, ProvisioningParts } from './rollout.ts';
+import { type HostResource, resourceLabel } from '../plan/resources.ts';
+import { mapHostsInParallel } from './all-hosts.ts';
+import type { ClusterStep, ClusterStepContext, ProvisioningParts } from './rollout.ts';
 
 export interface NodeOnHost {
   readonly member: StoredMember;
@@ -39,17 +39,17 @@ export function observeNodes({ store, hosts }: Pick<ProvisioningParts, 'store' |
 }
 
 /** The nodes that one change brings files to. A node that is left out stays so for all later steps. */
-export interface Recipients {
+export interface FileRecipients {
   readonly all: readonly NodeOnHost[];
   /** Each with its error. */
   readonly leftOut: Map<NodeOnHost, unknown>;
 }
 
-export function reachedOf({ all, leftOut }: Recipients): NodeOnHost[] {
+export function reachedRecipients({ all, leftOut }: FileRecipients): NodeOnHost[] {
   return all.filter((one) => !leftOut.has(one));
 }
 
-export function sayLeftOut({ leftOut }: Recipients): string[] {
+export function describeSkippedNodes({ leftOut }: FileRecipients): string[] {
   return [...leftOut].map(
     ([{ member }, error]) => `${member.name} was skipped: ${asSentence(failureOf(error).message)}`,
   );
@@ -57,8 +57,8 @@ export function sayLeftOut({ leftOut }: Recipients): string[] {
 
 /** Fills the row `row` of each host that is not left out. Throws the first error if none remains. */
 export async function onEachHost(
-  { run }: ClusterWork,
-  { to, row }: { to: Recipients; row: string },
+  { run }: ClusterStepContext,
+  { to, row }: { to: FileRecipients; row: string },
   action: (one: NodeOnHost) => Promise<StepResult>,
 ): Promise<void> {
   const orLeftOut = (one: NodeOnHost) =>
@@ -68,32 +68,39 @@ export async function onEachHost(
       to.leftOut.set(one, error);
       return { state: 'skipped', detail: message };
     });
-  await allHosts(reachedOf(to), async (one) => void (await run.step(stepName(one.host, row), () => orLeftOut(one))));
-  if (reachedOf(to).length === 0) throw [...to.leftOut.values()][0];
+  await mapHostsInParallel(
+    reachedRecipients(to),
+    async (one) => void (await run.step(stepName(one.host, row), () => orLeftOut(one))),
+  );
+  if (reachedRecipients(to).length === 0) throw [...to.leftOut.values()][0];
 }
 
 type Sample = NonNullable<MemberStatus['sample']>;
 
 interface NodeFiles {
-  readonly resourcesIn: (place: HostPlace) => Resource[];
+  readonly resourcesIn: (place: HostPaths) => HostResource[];
   /** What the node reports once it uses them. */
   readonly version: string | number;
 }
 
 /** `earlierRelease`: it does not follow these files. `notSeen`: it reports others, or nothing, until the timeout. */
-export type Loading = 'loaded' | 'down' | 'earlierRelease' | 'notSeen';
+export type FileLoadResult = 'loaded' | 'down' | 'earlierRelease' | 'notSeen';
 
 interface Delivery {
   readonly title: string;
   readonly says: string;
-  readonly to: Recipients;
+  readonly to: FileRecipients;
   /** Without `write`, one row stands for both. */
   readonly rows: { readonly write?: string; readonly load: string };
-  readonly filesOf: (work: ClusterWork, member: StoredMember) => NodeFiles | Promise<NodeFiles>;
+  readonly filesOf: (work: ClusterStepContext, member: StoredMember) => NodeFiles | Promise<NodeFiles>;
   /** undefined: the node is of an earlier release. */
   readonly versionIn: (sample: Sample) => NodeFiles['version'] | undefined;
   /** An error leaves the node out. */
-  readonly judge: (work: ClusterWork, one: NodeOnHost, loading: Loading) => StepResult | Promise<StepResult>;
+  readonly judge: (
+    work: ClusterStepContext,
+    one: NodeOnHost,
+    loading: FileLoadResult,
+  ) => StepResult | Promise<StepResult>;
 }
 
 /** Writes the files on the hosts, and sees the nodes load them. */
@@ -122,14 +129,14 @@ export function deliverFiles({ title, says, to, rows, filesOf, versionIn, judge 
 
 /** Fails if the node is not installed. Throws SshError, FailureError. */
 async function writeOnHost(
-  { parts, cluster, claim, log, run: { signal } }: ClusterWork,
+  { parts, cluster, claim, log, run: { signal } }: ClusterStepContext,
   { member, host }: NodeOnHost,
   resourcesIn: NodeFiles['resourcesIn'],
 ): Promise<void> {
-  const place = placeOf(cluster, parts.hosts.get(host.hostId).facts?.home ?? '');
+  const place = hostPathsOf(cluster, parts.hosts.get(host.hostId).facts?.home ?? '');
   const { config, runDir } = place.node(member.nodeId);
   const resources = resourcesIn(place);
-  const [what = ''] = resources.map(targetOf);
+  const [what = ''] = resources.map(resourceLabel);
   const steps = resources.map((resource) => ({ resource, change: 'update', diff: null, why: '' }) as const);
   const input = { steps, place: place.name, runDir, fence: claim.fence(place), onlyWith: config };
   const call = { login: loginFor(cluster, host), signal, log, what: `update ${what}` };
@@ -149,19 +156,19 @@ function notLocked({ name }: StoredHost): FailureError {
 function loadingOf(
   { sample, service }: MemberStatus,
   { version, versionIn }: Pick<Delivery, 'versionIn'> & { version: NodeFiles['version'] | undefined },
-): Loading | null {
+): FileLoadResult | null {
   if (sample === null) return service === null || ['running', 'unknown'].includes(service.state) ? null : 'down';
   const reported = versionIn(sample);
   return reported === undefined ? 'earlierRelease' : reported === version ? 'loaded' : null;
 }
 
 async function awaitLoading(
-  { parts, cluster, run: { signal } }: ClusterWork,
+  { parts, cluster, run: { signal } }: ClusterStepContext,
   { member, host }: NodeOnHost,
-  loadingIn: (status: MemberStatus) => Loading | null,
-): Promise<Loading> {
+  loadingIn: (status: MemberStatus) => FileLoadResult | null,
+): Promise<FileLoadResult> {
   parts.agents.attach(agentTarget(host, cluster));
-  await agentReady(parts.agents, host, signal);
-  const wait = { clusterId: cluster.clusterId, timeoutMs: limitMs.start, signal };
-  return (await followWork(parts.nodes, wait, (now) => loadingIn(memberOf(now, member.nodeId)))) ?? 'notSeen';
+  await waitForAgentReady(parts.agents, host, signal);
+  const wait = { clusterId: cluster.clusterId, timeoutMs: timeoutsMs.start, signal };
+  return (await waitWhileProgressing(parts.nodes, wait, (now) => loadingIn(memberOf(now, member.nodeId)))) ?? 'notSeen';
 }

@@ -3,50 +3,50 @@ import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { hasUnrecordedMembers } from '../../../monitoring/status/unmanaged.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { limitMs } from '../../../state/failures/limits.ts';
-import { addressOf, dataFoldersOf, type StoredMember } from '../../../state/store/records.ts';
-import type { Claim } from '../../record/claim.ts';
-import type { Step } from '../../runner/change.ts';
+import { timeoutsMs } from '../../../state/failures/limits.ts';
+import { memberAddressOf, dataFoldersOf, type StoredMember } from '../../../state/store/records.ts';
+import type { ClusterClaim } from '../../record/claim.ts';
+import type { ChangeStep } from '../../runner/change.ts';
 import { memberOf } from '../../runner/follow.ts';
 import { stoppedOnPurpose } from '../../runner/stopped-nodes.ts';
-import { followWork } from '../../runner/work-watch.ts';
-import { takeCapture } from '../host/capture.ts';
+import { waitWhileProgressing } from '../../runner/work-watch.ts';
+import { saveHostBaseline } from '../host/capture.ts';
 import type { ApplyContext, ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
 import type { HostApply } from '../host/host-apply.ts';
 import { awaitStarts, verifyServing, waitForQuorum } from '../host/serving.ts';
-import { type PlanRecord, plannedOnHost, whatChanged } from '../plan/plan-record.ts';
-import { allHosts } from './all-hosts.ts';
+import { type PlanRecord, plannedOnHost, describePlanDrift } from '../plan/plan-record.ts';
+import { mapHostsInParallel } from './all-hosts.ts';
 import { loadedDigestOf } from './certificate-hosts.ts';
-import { hostsLeft } from './hosts-away.ts';
+import { skippedHostsError } from './hosts-away.ts';
 import { type NodeRestart, restartOneByOne } from './rolling.ts';
-import { type ClusterWork, type Rollout, type RolloutStep, WHOLE } from './rollout.ts';
+import { type ClusterStepContext, type Rollout, type RolloutStep, CLUSTER_WIDE_STEP } from './rollout.ts';
 
-export const QUORUM = { ...WHOLE, step: 'Quorum' };
-export const WRITE_AND_READ = { ...WHOLE, step: 'Write and read' };
+export const QUORUM_STEP = { ...CLUSTER_WIDE_STEP, step: 'Quorum' };
+export const WRITE_AND_READ_STEP = { ...CLUSTER_WIDE_STEP, step: 'Write and read' };
 
 /** Comes first, because changes by another console would look like pending changes. */
-export const readRecord: Step<ClusterWork & { isRecorded?: boolean }> = {
+export const readRecordStep: ChangeStep<ClusterStepContext & { isRecorded?: boolean }> = {
   title: "Read the cluster's record",
   risk: 'none',
-  run: async (work) => (work.isRecorded = await work.claim.look()),
+  run: async (work) => (work.isRecorded = await work.claim.poll()),
 };
 
 export const refuseStalePlan = (agreed: PlanRecord): RolloutStep => ({
   title: 'Compare with the agreed plan',
   risk: 'none',
   run({ hosts }) {
-    const now = hosts.map((one) => plannedOnHost(one.desired.host, one.looked));
+    const now = hosts.map((one) => plannedOnHost(one.desired.host, one.inspected));
     if (JSON.stringify(now) === JSON.stringify(agreed.hosts)) return;
     throw new FailureError({
       kind: 'stalePlan',
-      message: `The plan ${agreed.hash} is out of date: ${whatChanged(agreed.hosts, now)}. Nothing was changed.`,
+      message: `The plan ${agreed.hash} is out of date: ${describePlanDrift(agreed.hosts, now)}. Nothing was changed.`,
       nextStep: 'Plan again, review the new plan, and apply it.',
     });
   },
 });
 
-export const leaveStopped: RolloutStep = {
+export const skipStoppedNodes: RolloutStep = {
   title: 'Leave nodes alone that were stopped on purpose',
   risk: 'none',
   async run(rollout) {
@@ -54,21 +54,21 @@ export const leaveStopped: RolloutStep = {
     if (rollout.cluster.beginnings?.at(-1)?.hasServed === false) return;
     const purpose = stoppedOnPurpose(rollout.parts, rollout.cluster.clusterId);
     rollout.stopped = rollout.hosts.filter((one) => one.mustStart && purpose.has(one.desired.member.nodeId));
-    await allHosts(rollout.stopped, (one) => one.planWith({ staysStopped: true }));
+    await mapHostsInParallel(rollout.stopped, (one) => one.planWith({ staysStopped: true }));
   },
 };
 
 export const countChanges: RolloutStep = {
   title: 'Count the changes',
   risk: 'none',
-  run: (rollout) => (rollout.changes = rollout.hosts.reduce((sum, one) => sum + one.looked.steps.length, 0)),
+  run: (rollout) => (rollout.changes = rollout.hosts.reduce((sum, one) => sum + one.inspected.steps.length, 0)),
 };
 
 /** Comes before the lock, which is the first file that Synod creates on a host. */
-export const captureHosts: RolloutStep = {
+export const captureHostBaselines: RolloutStep = {
   title: 'Note the state of the hosts before the first change',
   risk: 'none',
-  run: ({ parts, hosts }) => capture(parts, hosts),
+  run: ({ parts, hosts }) => captureBaseline(parts, hosts),
 };
 
 export const ensureAuthority: RolloutStep = {
@@ -82,7 +82,7 @@ export const issueCertificates: RolloutStep = {
   risk: 'none',
   run({ parts, cluster, hosts }) {
     const keys = parts.keysOf(cluster.clusterId);
-    return allHosts(hosts, async (one) => one.planWith({ keys: await keys.ofNode(one.desired.member) }));
+    return mapHostsInParallel(hosts, async (one) => one.planWith({ keys: await keys.ofNode(one.desired.member) }));
   },
 };
 
@@ -90,7 +90,7 @@ export const installFiles: RolloutStep = {
   title: 'Install the files',
   risk: 'changesHost',
   async run({ parts, cluster, hosts }) {
-    await allHosts(hosts, (one) => one.put());
+    await mapHostsInParallel(hosts, (one) => one.put());
     await parts.keysOf(cluster.clusterId).noteInstalled(hosts.map(({ desired }) => desired.member.nodeId));
   },
 };
@@ -101,7 +101,7 @@ export const startNodes: RolloutStep = {
   run: (rollout) =>
     startAll(rollout).catch((error: unknown) => {
       const { kind, message } = failureOf(error);
-      throw isPartial(rollout) && kind === 'wouldLoseQuorum' ? hostsLeft(rollout, message) : error;
+      throw isPartial(rollout) && kind === 'wouldLoseQuorum' ? skippedHostsError(rollout, message) : error;
     }),
 };
 
@@ -123,14 +123,14 @@ export const awaitCertificates: RolloutStep = {
   risk: 'none',
   async run(rollout) {
     const { parts, cluster, hosts, run } = rollout;
-    const wait = { clusterId: cluster.clusterId, timeoutMs: limitMs.start, signal: run.signal };
+    const wait = { clusterId: cluster.clusterId, timeoutMs: timeoutsMs.start, signal: run.signal };
     const renewed = hosts.filter(
       (one) =>
         !one.mustStart &&
         !one.mustRestart &&
-        one.looked.steps.some(({ resource }) => resource.phase === 'Certificates'),
+        one.inspected.steps.some(({ resource }) => resource.phase === 'Certificates'),
     );
-    await followWork(parts.nodes, wait, (status) => {
+    await waitWhileProgressing(parts.nodes, wait, (status) => {
       rollout.behind = renewed.filter(({ desired: { member, keys } }) => {
         const { sample, service } = memberOf(status, member.nodeId);
         if (sample === null) return service === null || service.state === 'running';
@@ -146,22 +146,22 @@ export const awaitCertificates: RolloutStep = {
 export const verifyHosts: RolloutStep = {
   title: 'Check the hosts again',
   risk: 'none',
-  run: ({ hosts }) => allHosts(hosts, (one) => one.verify()),
+  run: ({ hosts }) => mapHostsInParallel(hosts, (one) => one.verify()),
 };
 
 export const awaitQuorum: RolloutStep = {
   title: 'Wait for a quorum',
   risk: 'none',
-  rows: [QUORUM],
+  rows: [QUORUM_STEP],
   applies: shouldServe,
   run: ({ parts, cluster: { clusterId }, run }) =>
-    run.step(QUORUM, async (report) => {
+    run.step(QUORUM_STEP, async (report) => {
       await awaitStarts(parts.nodes, { clusterId, report, signal: run.signal });
       return waitForQuorum(parts.nodes, { clusterId, report }, run.signal);
     }),
 };
 
-export const noteServing: RolloutStep = {
+export const markClusterServing: RolloutStep = {
   title: 'Note that the generation serves',
   risk: 'none',
   run: ({ parts, cluster, away, emptied }) =>
@@ -171,13 +171,13 @@ export const noteServing: RolloutStep = {
 export const testWrite: RolloutStep = {
   title: 'Write a key and read it from every node',
   risk: 'touchesData',
-  rows: [WRITE_AND_READ],
+  rows: [WRITE_AND_READ_STEP],
   applies: shouldServe,
   run(rollout) {
     const { parts, cluster, run } = rollout;
-    return run.step(WRITE_AND_READ, async () =>
+    return run.step(WRITE_AND_READ_STEP, async () =>
       verifyServing(
-        await parts.ways.toPorts(cluster, startedMembers(rollout)),
+        await parts.routes.toPorts(cluster, startedMembers(rollout)),
         parts.nodes.status(cluster.clusterId),
         run.signal,
       ),
@@ -190,7 +190,7 @@ export const recordOtherMembers: RolloutStep = {
   risk: 'changesHost',
   applies: shouldServe,
   async run(rollout) {
-    if (await recordUnmanaged(rollout.parts, rollout.cluster.clusterId, rollout.claim)) rollout.changes++;
+    if (await recordUnmanagedMembers(rollout.parts, rollout.cluster.clusterId, rollout.claim)) rollout.changes++;
   },
 };
 
@@ -213,7 +213,7 @@ async function startAll(rollout: Rollout): Promise<void> {
   const { clusterId } = rollout.cluster;
   const running = hosts.filter((one) => one.mustRestart);
   const isDown = !hosts.some((one) => one.mustStart) && isServing(parts.nodes.status(clusterId)) === false;
-  await allHosts(
+  await mapHostsInParallel(
     hosts.filter((one) => !running.includes(one)),
     (one) => one.start(),
   );
@@ -238,18 +238,18 @@ function restartOf(one: HostApply, restart: () => Promise<void>): NodeRestart {
   return { member, host, restart, goBack: () => one.goBack() };
 }
 
-export async function capture(parts: ClusterContext, work: readonly HostApply[]): Promise<void> {
-  await allHosts(work, async ({ desired, looked }) => {
-    if (looked.steps.length === 0) return;
-    await takeCapture(parts, {
-      ...captureOf(desired, looked),
+export async function captureBaseline(parts: ClusterContext, work: readonly HostApply[]): Promise<void> {
+  await mapHostsInParallel(work, async ({ desired, inspected }) => {
+    if (inspected.steps.length === 0) return;
+    await saveHostBaseline(parts, {
+      ...baselineRequestOf(desired, inspected),
       nowUnixMs: parts.clock(),
-      isUntouched: !looked.place.roots.some((root) => looked.observed.entries.has(root)),
+      isUntouched: !inspected.place.roots.some((root) => inspected.observed.entries.has(root)),
     });
   });
 }
 
-export function captureOf({ host, member }: DesiredHost, { place, gathered }: HostApply['looked']) {
+export function baselineRequestOf({ host, member }: DesiredHost, { place, gathered }: HostApply['inspected']) {
   return { hostId: host.hostId, place, home: gathered.facts.home, dataFolders: dataFoldersOf(member) };
 }
 
@@ -258,13 +258,17 @@ export function captureOf({ host, member }: DesiredHost, { place, gathered }: Ho
  * If it finds changes, takes the claim so that the operation writes the record at its end. Returns whether it found
  * any.
  */
-async function recordUnmanaged({ store, nodes }: ApplyContext, clusterId: string, claim: Claim): Promise<boolean> {
+async function recordUnmanagedMembers(
+  { store, nodes }: ApplyContext,
+  clusterId: string,
+  claim: ClusterClaim,
+): Promise<boolean> {
   const status = nodes.status(clusterId);
   const witness = status.members.find(({ sample }) => sample?.configuration.configId === status.configId);
   if (witness === undefined || !hasUnrecordedMembers(status)) return false;
   await claim.take();
   const { configuration } = await nodes.agents.call(witness.hostId, 'configuration', { nodeId: witness.nodeId });
-  const unmanaged = configuration.members.filter(({ nodeId }) => store.getMember(nodeId) === null).map(addressOf);
+  const unmanaged = configuration.members.filter(({ nodeId }) => store.getMember(nodeId) === null).map(memberAddressOf);
   store.putCluster({ ...store.cluster(clusterId), unmanaged });
   return true;
 }

@@ -1,11 +1,11 @@
 /** What a plan says about a company's authorities. */
 import type { NodeAddresses } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../contract/certificates.ts';
-import { clientCasIn, sayClientCas } from '../../../state/certificates/client-trust.ts';
+import { clientCasIn, describeClientCas } from '../../../state/certificates/client-trust.ts';
 import type { ClusterKeys } from '../../../state/certificates/cluster-keys.ts';
-import { refuseWhatGoRefuses } from '../../../state/certificates/go-rules.ts';
-import { dayOf, type Issuer, viewOf, whyCannotSign } from '../../../state/certificates/issuer.ts';
-import type { KeptCas } from '../../../state/certificates/kept-cas.ts';
+import { checkGoCompatibility } from '../../../state/certificates/go-rules.ts';
+import { isoDayOf, type IntermediateIssuer, issuerViewOf, whyCannotSign } from '../../../state/certificates/issuer.ts';
+import type { CaStore } from '../../../state/certificates/kept-cas.ts';
 import { namesForClients } from '../../../state/certificates/names.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import { type Advice, failureAsAdvice } from '../../../state/failures/pure/advice.ts';
@@ -22,7 +22,10 @@ interface Nodes {
 }
 
 /** Why the intermediate cannot sign for these nodes. */
-export async function unsignable(issuer: Issuer | null, { members, tlsSans = [], ...at }: Nodes): Promise<Advice[]> {
+export async function signingRefusals(
+  issuer: IntermediateIssuer | null,
+  { members, tlsSans = [], ...at }: Nodes,
+): Promise<Advice[]> {
   if (issuer === null || members.length === 0) return [];
   const hosts = [...new Set(members.flatMap((member) => namesForClients(member, tlsSans)))];
   const failure = await whyCannotSign(issuer, { ...at, hosts });
@@ -30,8 +33,8 @@ export async function unsignable(issuer: Issuer | null, { members, tlsSans = [],
 }
 
 /** Why the intermediate cannot sign for a node after its move. A move that keeps its names needs no signature. */
-export async function unsignableMove(
-  issuer: Issuer | null,
+export async function signingRefusalsForMove(
+  issuer: IntermediateIssuer | null,
   { before, moved, ...at }: Omit<Nodes, 'members'> & Record<'before' | 'moved', Moving>,
 ): Promise<Advice[]> {
   const [was, is] = [before, moved].map((member) =>
@@ -39,7 +42,7 @@ export async function unsignableMove(
       .toSorted()
       .join(),
   );
-  return unsignable(issuer, { ...at, members: was === is ? [] : [moved] });
+  return signingRefusals(issuer, { ...at, members: was === is ? [] : [moved] });
 }
 
 type Moving = NodeAddresses & Pick<StoredMember, 'formerAddresses'>;
@@ -47,14 +50,14 @@ type Moving = NodeAddresses & Pick<StoredMember, 'formerAddresses'>;
 /**
  * Why the intermediate cannot sign for these further names. Members whose certificates have them already do not count.
  */
-export async function unsignableNames(
+export async function signingRefusalsForNames(
   keys: ClusterKeys,
   { members, ...rest }: Omit<Nodes, 'members'> & { readonly members: readonly StoredMember[] },
 ): Promise<Advice[]> {
   const issuer = await keys.issuer();
   if (issuer === null) return [];
   const known = await Promise.all(members.map((member) => keys.known(member, rest.tlsSans ?? [])));
-  return unsignable(issuer, { ...rest, members: members.filter((_, at) => known[at] === null) });
+  return signingRefusals(issuer, { ...rest, members: members.filter((_, at) => known[at] === null) });
 }
 
 interface PlannedCas {
@@ -65,19 +68,19 @@ interface PlannedCas {
 
 /** For a new cluster. */
 export async function plannedCas(
-  cas: KeptCas,
+  cas: CaStore,
   { ca, clientCas: files = [] }: { ca?: string | undefined; clientCas?: readonly string[] | undefined },
   nodes: Nodes,
 ): Promise<PlannedCas> {
   try {
     const issuer = ca === undefined ? null : cas.get(ca);
-    if (issuer !== null) refuseWhatGoRefuses(issuer.chain);
+    if (issuer !== null) checkGoCompatibility(issuer.chain);
     const clientCas = await clientCasIn(files, nodes.nowUnixMs);
     return {
-      refusals: await unsignable(issuer, nodes),
+      refusals: await signingRefusals(issuer, nodes),
       warnings: [
-        ...(issuer === null ? [] : [sayIssuer(issuer, nodes.nowUnixMs)]),
-        ...(clientCas.length === 0 ? [] : [sayClientCas(clientCas)]),
+        ...(issuer === null ? [] : [describeIssuer(issuer, nodes.nowUnixMs)]),
+        ...(clientCas.length === 0 ? [] : [describeClientCas(clientCas)]),
       ],
       draft: { ...(ca !== undefined && { ca }), ...(clientCas.length > 0 && { clientCas }) },
     };
@@ -86,9 +89,9 @@ export async function plannedCas(
   }
 }
 
-export function sayIssuer(issuer: Issuer, nowUnixMs: number): string {
-  const { subject, root, untilUnixMs } = viewOf(issuer);
+export function describeIssuer(issuer: IntermediateIssuer, nowUnixMs: number): string {
+  const { subject, root, untilUnixMs } = issuerViewOf(issuer);
   const isSoon = untilUnixMs - nowUnixMs < RENEW_CERTIFICATES_BEFORE_MS;
-  const end = `The intermediate expires on ${dayOf(untilUnixMs)}, and no certificate that it signs is valid after that date${isSoon ? ': replace it before then' : ''}.`;
+  const end = `The intermediate expires on ${isoDayOf(untilUnixMs)}, and no certificate that it signs is valid after that date${isSoon ? ': replace it before then' : ''}.`;
   return `Clients verify the nodes with the root ${root}, through the intermediate ${subject}. ${end}`;
 }

@@ -9,41 +9,47 @@ import {
   DEFAULT_ELECTION_TIMEOUT_MS,
   DEFAULT_HEARTBEAT_MS,
 } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { dutiesText } from '../../../../../cluster-node/shared/contract/services/duties.ts';
+import { serializeDuties } from '../../../../../cluster-node/shared/contract/services/duties.ts';
 import type { ClusterPlan, clusterRequestSchema } from '../../../../contract/clusters.ts';
 import { describeDowngrade, downgradeTo } from '../../../../contract/downgrade.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { HostAddress } from '../../../../contract/model.ts';
 import { changedSettings, newClusterSettings } from '../../../../contract/settings.ts';
-import { wayWithout } from '../../../hosts/registry/host-in-use.ts';
+import { lostHostAdvice } from '../../../hosts/registry/host-in-use.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
-import { emptySite } from '../../../monitoring/status/leader-site.ts';
-import { plannedSurvival, risksIn } from '../../../monitoring/status/survival.ts';
+import { emptySiteWarning } from '../../../monitoring/status/leader-site.ts';
+import { plannedDomainTolerance, domainLossWarnings } from '../../../monitoring/status/survival.ts';
 import { unfinishedGeneration } from '../../../monitoring/status/unfinished-order.ts';
 import { certificateWarnings } from '../../../state/certificates/certificate-dates.ts';
-import { dutiesOf } from '../../../state/certificates/duty-secrets.ts';
+import { loadDuties } from '../../../state/certificates/duty-secrets.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../../state/failures/failure.ts';
 import {
   type Advice,
   failureAsAdvice,
-  joined,
-  objections,
+  joinAdvice,
+  objectionFields,
   remediesOf,
-  textOf,
+  adviceText,
 } from '../../../state/failures/pure/advice.ts';
 import { newId } from '../../../state/store/ids.ts';
-import { saySettingsConflict } from '../../../state/store/pure/pending-settings.ts';
-import { addressOf, asFounder, hasMoved, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
+import { describeSettingsConflict } from '../../../state/store/pure/pending-settings.ts';
+import {
+  memberAddressOf,
+  foundingMemberFields,
+  hasMoved,
+  type StoredCluster,
+  type StoredMember,
+} from '../../../state/store/records.ts';
 import { awaitReports } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
-import { type LookedHost, lookAtHost, sha256 } from '../host/look.ts';
+import { type InspectedHost, inspectHost, sha256 } from '../host/look.ts';
 import { plannedHost } from '../host/planned-host.ts';
 import { canonicalJson } from '../plan/canonical-json.ts';
-import { type JudgedPlan, planCluster } from '../plan/cluster-plan.ts';
-import { emptiedRefusal, sayReinstalled } from '../plan/emptied-hosts.ts';
+import { type PreliminaryPlan, planCluster } from '../plan/cluster-plan.ts';
+import { wipedHostsRefusal, describeReinstalledHosts } from '../plan/emptied-hosts.ts';
 import { firewallHints } from '../plan/firewall.ts';
-import { objectionsTo } from '../plan/fitness.ts';
+import { objectionsToHost } from '../plan/fitness.ts';
 import { targetOfStep } from '../plan/host-plan.ts';
 import {
   type ClusterDraft,
@@ -52,19 +58,19 @@ import {
   plannedOnHost,
   planRecordSchema,
 } from '../plan/plan-record.ts';
-import { allHosts } from './all-hosts.ts';
-import { observeSettings, settingLosses } from './new-settings.ts';
-import { plannedCas, unsignable } from './planned-cas.ts';
+import { mapHostsInParallel } from './all-hosts.ts';
+import { observeSettings, settingLossWarnings } from './new-settings.ts';
+import { plannedCas, signingRefusals } from './planned-cas.ts';
 import { hasStoppedWriting } from './some-hosts.ts';
 
 /** With its defaults. */
-export type ClusterRequest = z.output<typeof clusterRequestSchema>;
+export type ParsedClusterRequest = z.output<typeof clusterRequestSchema>;
 
 const PLANS = 'plan';
 const PLANS_SEARCHED = 50;
 
 /** Plans a new cluster. */
-export async function planRequest(parts: ClusterContext, request: ClusterRequest): Promise<ClusterPlan> {
+export async function planRequest(parts: ClusterContext, request: ParsedClusterRequest): Promise<ClusterPlan> {
   const judged = await judge(parts, request);
   if (judged.refusals.length > 0) return refusedPlan(judged, []);
   const plain = draftOf(parts, request, judged);
@@ -90,7 +96,7 @@ export async function planStoredCluster(
   const { hosts, store, dates, clock } = parts;
   const members = store.listMembers(cluster.clusterId);
   const placed = wanted ?? members.map(({ hostId }) => hosts.get(hostId));
-  const survival = plannedSurvival(placed);
+  const survival = plannedDomainTolerance(placed);
   const judged = {
     ...(survival.length > 0 && { survival }),
     name: cluster.name,
@@ -103,19 +109,19 @@ export async function planStoredCluster(
       clientPort: member.clientPort,
     })),
     puts: [],
-    ...objections(
+    ...objectionFields(
       [],
       [
         (cluster.order ? null : unfinishedGeneration(cluster)) ?? [],
         certificateWarnings(cluster, { dates, nowUnixMs: clock() }),
-        settingLosses(cluster),
-        risksIn(survival),
-        emptySite(cluster.settings?.leaderSite, placed),
+        settingLossWarnings(cluster),
+        domainLossWarnings(survival),
+        emptySiteWarning(cluster.settings?.leaderSite, placed),
       ].flat(),
     ),
   };
   const desiredHosts = await desiredHostsOf(parts, withVersions(parts, cluster), members);
-  const refusals = await unsignableNodes(
+  const refusals = await signingRefusalsForNodes(
     parts,
     cluster,
     desiredHosts.flatMap(({ keys, member }) => (keys === null ? member : [])),
@@ -127,13 +133,13 @@ export async function planStoredCluster(
 }
 
 /** Why the cluster's intermediate cannot sign for nodes with these addresses. */
-export async function unsignableNodes(
+export async function signingRefusalsForNodes(
   { keysOf, clock }: ClusterContext,
   { clusterId, name, settings }: StoredCluster,
   members: readonly NodeAddresses[],
 ): Promise<Advice[]> {
   const nodes = { members, tlsSans: settings?.tlsSans, cluster: name, nowUnixMs: clock() };
-  return unsignable(await keysOf(clusterId).issuer(), nodes);
+  return signingRefusals(await keysOf(clusterId).issuer(), nodes);
 }
 
 /** Uses the versions of this build, whether they are later or earlier. A change that calls this must set `Plan.downgrade`. */
@@ -149,7 +155,7 @@ export async function desiredHostsOf(
   members: readonly StoredMember[],
 ): Promise<DesiredHost[]> {
   const keys = keysOf(cluster.clusterId);
-  const duties = await dutiesOf(keys.dir, cluster);
+  const duties = await loadDuties(keys.dir, cluster);
   const outside = members.some(({ joined }) => joined !== null) ? await nodesOutside(nodes, cluster) : [];
   const moved = store.listMembers(cluster.clusterId).filter(hasMoved);
   return Promise.all(
@@ -159,9 +165,9 @@ export async function desiredHostsOf(
       cluster,
       member,
       members,
-      moved: moved.map(addressOf),
+      moved: moved.map(memberAddressOf),
       keys: await keys.known(member, cluster.settings?.tlsSans ?? []),
-      duties: duties === null ? undefined : dutiesText(duties),
+      duties: duties === null ? undefined : serializeDuties(duties),
       // Nodes that were added later get the data from the others.
       seed: member.joined ? null : seeds.of(cluster),
       staysStopped: member.joined !== null && outside.includes(member.nodeId),
@@ -194,7 +200,7 @@ export function findPlan(parts: ClusterContext, name: string, hash: string | nul
   return plans[0] ?? null;
 }
 
-async function judge(parts: ClusterContext, request: ClusterRequest) {
+async function judge(parts: ClusterContext, request: ParsedClusterRequest) {
   const { hosts, store, resources } = parts;
   for (const hostId of request.hostIds) hosts.get(hostId);
   // A failure appears in the host's reachability, which is then the reason for the refusal.
@@ -204,7 +210,7 @@ async function judge(parts: ClusterContext, request: ClusterRequest) {
   const planned = [];
   for (const hostId of request.hostIds)
     planned.push(await plannedHost(parts, hostId, request.ports?.[hostId] ?? request));
-  const elsewhere = request.hostIds.flatMap((hostId) => otherPlace(parts, hostId, request.place));
+  const elsewhere = request.hostIds.flatMap((hostId) => installModeConflicts(parts, hostId, request.place));
   const judged = planCluster({
     name: request.name,
     hosts: planned,
@@ -218,7 +224,11 @@ async function judge(parts: ClusterContext, request: ClusterRequest) {
 }
 
 /** A host has one agent, which only manages one place. */
-export function otherPlace({ hosts, store }: ClusterContext, hostId: string, place: ClusterRequest['place']): string[] {
+export function installModeConflicts(
+  { hosts, store }: ClusterContext,
+  hostId: string,
+  place: ParsedClusterRequest['place'],
+): string[] {
   return store.listMembersOnHost(hostId).flatMap((member) => {
     const other = store.getCluster(member.clusterId);
     if (!other || other.place === place) return [];
@@ -230,7 +240,11 @@ export function otherPlace({ hosts, store }: ClusterContext, hostId: string, pla
 }
 
 /** Repeated requests get the same ids, so that equal plans have equal hashes. */
-function draftOf(parts: ClusterContext, request: ClusterRequest, judged: Pick<ClusterPlan, 'members'>): ClusterDraft {
+function draftOf(
+  parts: ClusterContext,
+  request: ParsedClusterRequest,
+  judged: Pick<ClusterPlan, 'members'>,
+): ClusterDraft {
   const { store } = parts;
   const before = findPlan(parts, request.name, null)?.draft ?? null;
   const isFree = before !== null && store.getCluster(before.clusterId) === null;
@@ -282,43 +296,45 @@ export function clusterOfDraft(
   });
   return {
     cluster,
-    members: draft.members.map((member, at) => ({ ...member, ...asFounder, clusterId, memberSlot: at + 1 })),
+    members: draft.members.map((member, at) => ({ ...member, ...foundingMemberFields, clusterId, memberSlot: at + 1 })),
   };
 }
 
 /** `release`: the stored one of a cluster that exists. */
 async function planOnHosts(
   parts: ClusterContext,
-  judged: JudgedPlan,
+  judged: PreliminaryPlan,
   {
     draft,
     desiredHosts,
     release = '',
   }: { draft: ClusterDraft | null; desiredHosts: readonly DesiredHost[]; release?: string },
 ): Promise<ClusterPlan> {
-  const looked = await allHosts(desiredHosts, (desired) => lookOrRefuse(parts, desired, draft === null));
-  const left = draft === null ? await leftForLater(parts, looked) : [];
+  const inspected = await mapHostsInParallel(desiredHosts, (desired) =>
+    inspectHostsOrRefuse(parts, desired, draft === null),
+  );
+  const left = draft === null ? await deferredHosts(parts, inspected) : [];
   const refusalsOf = (isLeft: boolean) =>
-    looked.flatMap(({ desired, refusal }) =>
+    inspected.flatMap(({ desired, refusal }) =>
       refusal === null || left.includes(desired) !== isLeft
         ? []
-        : [joined([refusal, ...(draft === null ? wayWithoutHost(parts, desired) : [])])],
+        : [joinAdvice([refusal, ...(draft === null ? unreachableHostAdvice(parts, desired) : [])])],
     );
   const refusals = refusalsOf(false);
   if (refusals.length > 0) return refusedPlan(judged, refusals);
-  const seen = looked.map(({ desired, found }) => ({
+  const seen = inspected.map(({ desired, found }) => ({
     ...desired.member,
     host: desired.host.name,
     holds: found?.holds,
   }));
-  const emptied = desiredHosts[0] && emptiedRefusal(desiredHosts[0].cluster, seen);
+  const emptied = desiredHosts[0] && wipedHostsRefusal(desiredHosts[0].cluster, seen);
   if (emptied) return refusedPlan(judged, [emptied]);
-  const inOrder = looked.flatMap(({ desired, found }) => (found ? [{ desired, found }] : []));
+  const inOrder = inspected.flatMap(({ desired, found }) => (found ? [{ desired, found }] : []));
   const planned = inOrder.map(({ desired, found }) => plannedOnHost(desired.host, found));
   const record = planRecordOf(judged.name, draft, planned);
   parts.store.putDocument(PLANS, record.hash, record);
   const later = refusalsOf(true);
-  const doubts = inOrder.flatMap(({ desired, found }) => objectionsTo(desired.host.name, found.findings).warnings);
+  const doubts = inOrder.flatMap(({ desired, found }) => objectionsToHost(desired.host.name, found.findings).warnings);
   const downgrade = downgradeTo(parts.resources.nodeBundleVersion, [
     release,
     ...inOrder.map(({ found }) => found.release),
@@ -329,10 +345,10 @@ async function planOnHosts(
     warnings: [
       ...(downgrade ? [describeDowngrade(downgrade)] : []),
       ...judged.warnings,
-      ...desiredHosts.slice(0, 1).flatMap(({ cluster }) => saySettingsConflict(cluster) ?? []),
-      ...sayReinstalled(seen),
-      ...doubts.map(textOf),
-      ...later.map((why) => `Deferred to a later apply: ${textOf(why)}`),
+      ...desiredHosts.slice(0, 1).flatMap(({ cluster }) => describeSettingsConflict(cluster) ?? []),
+      ...describeReinstalledHosts(seen),
+      ...doubts.map(adviceText),
+      ...later.map((why) => `Deferred to a later apply: ${adviceText(why)}`),
     ],
     ...remediesOf([judged, ...later]),
     puts:
@@ -358,50 +374,50 @@ export function planRecordOf(name: string, draft: ClusterDraft | null, hosts: re
 }
 
 /** The plan without steps, with these refusals added. */
-export function refusedPlan(plan: JudgedPlan, more: readonly Advice[]): ClusterPlan {
-  const refusals = [...plan.refusals, ...more.map(textOf)];
+export function refusedPlan(plan: PreliminaryPlan, more: readonly Advice[]): ClusterPlan {
+  const refusals = [...plan.refusals, ...more.map(adviceText)];
   return { ...plan, refusals, ...remediesOf([plan, ...more]), hash: null, hosts: [], changes: 0 };
 }
 
 /** Advice for a host that does not answer and may never return, if the cluster works without it. */
-function wayWithoutHost({ hosts, nodes }: ClusterContext, { cluster, member, host }: DesiredHost): Advice[] {
+function unreachableHostAdvice({ hosts, nodes }: ClusterContext, { cluster, member, host }: DesiredHost): Advice[] {
   if (hosts.isReachable(host.hostId) || isServing(nodes.status(cluster.clusterId)) !== true) return [];
-  return [wayWithout({ cluster: cluster.name, node: member.name, host: host.name })];
+  return [lostHostAdvice({ cluster: cluster.name, node: member.name, host: host.name })];
 }
 
 /**
  * Hosts that do not answer, if the cluster has lost its quorum and the others can restore it. Same rule as in
  * `checkHosts`.
  */
-async function leftForLater(
+async function deferredHosts(
   { hosts, nodes }: ClusterContext,
-  looked: readonly { desired: DesiredHost; found: LookedHost | null }[],
+  inspected: readonly { desired: DesiredHost; found: InspectedHost | null }[],
 ): Promise<DesiredHost[]> {
-  const away = looked.flatMap(({ desired, found }) =>
+  const away = inspected.flatMap(({ desired, found }) =>
     found === null && !hosts.isReachable(desired.host.hostId) ? [desired] : [],
   );
   const [first] = away;
-  if (first === undefined || !isMajority(looked.length - away.length, looked.length)) return [];
+  if (first === undefined || !isMajority(inspected.length - away.length, inspected.length)) return [];
   return (await hasStoppedWriting(nodes, first.cluster.clusterId, new AbortController().signal)) ? away : [];
 }
 
 /** `isStale`: the host's facts are not recent. */
-async function lookOrRefuse(
+async function inspectHostsOrRefuse(
   parts: ClusterContext,
   desired: DesiredHost,
   isStale: boolean,
-): Promise<{ desired: DesiredHost; found: LookedHost | null; refusal: Advice | null }> {
+): Promise<{ desired: DesiredHost; found: InspectedHost | null; refusal: Advice | null }> {
   const { hosts } = parts;
   try {
     const gathered = (isStale ? null : hosts.gathered(desired.host.hostId)) ?? undefined;
-    const found = await lookAtHost(parts, desired, { gathered });
-    return { desired, found, refusal: found.obstacle && sayRefusal(desired.host.name, found.obstacle) };
+    const found = await inspectHost(parts, desired, { gathered });
+    return { desired, found, refusal: found.obstacle && describeRefusal(desired.host.name, found.obstacle) };
   } catch (error) {
-    return { desired, found: null, refusal: sayRefusal(desired.host.name, failureOf(error)) };
+    return { desired, found: null, refusal: describeRefusal(desired.host.name, failureOf(error)) };
   }
 }
 
-function sayRefusal(host: string, failure: FailureFacts): Advice {
+function describeRefusal(host: string, failure: FailureFacts): Advice {
   const { message } = failure;
   return failureAsAdvice({ ...failure, message: message.includes(host) ? message : `${host}: ${message}` });
 }

@@ -1,23 +1,23 @@
 /** Destroys a cluster, or continues that. Members leave the store as soon as their hosts are clean, and the keys last. */
-import { hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { wayToForget } from '../../../hosts/registry/host-in-use.ts';
+import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { forgetHostAdvice } from '../../../hosts/registry/host-in-use.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { advice, asNextStep, joined, nextStepOf } from '../../../state/failures/pure/advice.ts';
+import { advice, asNextStep, joinAdvice, nextStepOf } from '../../../state/failures/pure/advice.ts';
 import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import { forgetKnownRecord } from '../../../state/store/known-records.ts';
 import { planChange } from '../../runner/admission.ts';
-import type { Change, Looking } from '../../runner/change.ts';
+import type { Change, ReadOnlyContext } from '../../runner/change.ts';
 import { REPLACES_DATA } from '../../runner/conflicts.ts';
-import { compareWithCapture, forgetCapture } from '../host/capture.ts';
+import { compareWithBaseline, deleteHostBaseline } from '../host/capture.ts';
 import type { ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
 import { HostApply, hostStepsOf } from '../host/host-apply.ts';
-import { isAlone, nodeFolderOn } from '../plan/gone.ts';
-import { allHosts } from './all-hosts.ts';
+import { isOnlyNodeOnHost, nodeFolderOn } from '../plan/gone.ts';
+import { mapHostsInParallel } from './all-hosts.ts';
 import type { NodeOnHost } from './node-files.ts';
-import { captureOf } from './phases.ts';
-import { type ClusterWork, type ProvisioningParts, rowsOn, WHOLE } from './rollout.ts';
+import { baselineRequestOf } from './phases.ts';
+import { type ClusterStepContext, type ProvisioningParts, stepNamesForHosts, CLUSTER_WIDE_STEP } from './rollout.ts';
 
 interface Facts {
   readonly before: StoredCluster;
@@ -25,7 +25,7 @@ interface Facts {
   readonly nodes: readonly NodeOnHost[];
 }
 
-export const destroy: Change<{ clusterId: string }, Facts, ProvisioningParts> = {
+export const destroyClusterChange: Change<{ clusterId: string }, Facts, ProvisioningParts> = {
   name: 'destroy',
   observe: (parts, { clusterId }) => ({
     before: parts.store.cluster(clusterId),
@@ -58,8 +58,11 @@ export const destroy: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
         {
           title: 'Take the nodes off their hosts',
           risk: 'touchesData',
-          saysOnHosts: nodes.flatMap((node) => sayTakingOff(before, node)),
-          rows: [{ ...WHOLE, step: 'Lock' }, ...hosts.flatMap((host) => rowsOn([host], ...hostStepsOf('gone', place)))],
+          saysOnHosts: nodes.flatMap((node) => describeTakingOff(before, node)),
+          rows: [
+            { ...CLUSTER_WIDE_STEP, step: 'Lock' },
+            ...hosts.flatMap((host) => stepNamesForHosts([host], ...hostStepsOf('gone', place))),
+          ],
           run(work) {
             isBegun = true;
             return takeAllOff(work, proofs);
@@ -76,17 +79,17 @@ export const destroy: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
   },
 };
 
-export async function previewDestruction(parts: Looking<ProvisioningParts>, clusterId: string) {
-  const { plan } = await planChange(parts, destroy, { order: { clusterId } });
+export async function previewDestruction(parts: ReadOnlyContext<ProvisioningParts>, clusterId: string) {
+  const { plan } = await planChange(parts, destroyClusterChange, { order: { clusterId } });
   return plan.steps.flatMap(({ saysOnHosts = [] }) => saysOnHosts);
 }
 
-function sayTakingOff({ place }: StoredCluster, { member, host }: NodeOnHost) {
-  const { configDir, stateDir } = hostPlace(place, '~').node(member.nodeId);
+function describeTakingOff({ place }: StoredCluster, { member, host }: NodeOnHost) {
+  const { configDir, stateDir } = hostPaths(place, '~').node(member.nodeId);
   const chosen = dataFoldersOf(member).map((folder) => nodeFolderOn(folder, member.nodeId));
   const programs = place === 'home' ? '~/.synod' : '/opt/synod';
   return [
-    `stop ${member.name} and delete ${listed([...new Set([configDir, stateDir, ...chosen])])}`,
+    `stop ${member.name} and delete ${formatList([...new Set([configDir, stateDir, ...chosen])])}`,
     ...(place === 'system' ? ['remove the timer that checks drive health for the node'] : []),
     `remove the programs (runtime, release) in ${programs} that no other node there uses`,
     'check that the node is completely removed',
@@ -105,13 +108,13 @@ export async function forgetCluster({ store, seeds, keysOf }: ClusterContext, cl
  * Each host goes its own way, so that one that fails does not hold up the others. Adds to `proofs`. Throws FailureError
  * `incomplete` with what remains.
  */
-async function takeAllOff({ parts, cluster, claim, run, log }: ClusterWork, proofs: string[]): Promise<void> {
+async function takeAllOff({ parts, cluster, claim, run, log }: ClusterStepContext, proofs: string[]): Promise<void> {
   const { clusterId } = cluster;
   const nodes = parts.store
     .listNodes(clusterId)
     .map((member) => new HostApply(parts, desiredRemoval(parts, cluster, member), { run, log, fence: claim.fence }));
   try {
-    await allHosts([...Map.groupBy(nodes, (one) => one.desired.host.hostId).values()], async (onHost) => {
+    await mapHostsInParallel([...Map.groupBy(nodes, (one) => one.desired.host.hostId).values()], async (onHost) => {
       // If a host has two nodes, the second one also removes the files that both used.
       for (const one of onHost) proofs.push(...(await takeOff(parts, one)));
     });
@@ -122,7 +125,7 @@ async function takeAllOff({ parts, cluster, claim, run, log }: ClusterWork, proo
     );
     throw incomplete(
       parts.store.cluster(clusterId),
-      { left: await Promise.all(left.map(sayLeft)), away: away.map(({ name }) => name) },
+      { left: await Promise.all(left.map(describeLeft)), away: away.map(({ name }) => name) },
       error,
     );
   }
@@ -139,7 +142,7 @@ async function takeOff(parts: ClusterContext, one: HostApply): Promise<string[]>
       store.putCluster({ ...now, beforeDestroy: phase === 'Stop node' ? 'incomplete' : undefined });
   });
   await one.verify();
-  const proof = await prove(parts, one);
+  const proof = await verifyHostClean(parts, one);
   store.removeMember(one.desired.member.nodeId);
   return proof === null ? [] : [proof];
 }
@@ -160,12 +163,15 @@ export function desiredRemoval(parts: ClusterContext, cluster: StoredCluster, me
 /**
  * Compares the host with its state before Synod, in one sentence. null: other nodes remain, or that state is unknown.
  */
-export async function prove(parts: ClusterContext, { desired, looked }: HostApply): Promise<string | null> {
-  if (!isAlone(looked.gone, looked.observed)) return null;
-  const request = captureOf(desired, looked);
-  const proof = await compareWithCapture(parts, request);
+export async function verifyHostClean(
+  parts: ClusterContext,
+  { desired, inspected }: HostApply,
+): Promise<string | null> {
+  if (!isOnlyNodeOnHost(inspected.gone, inspected.observed)) return null;
+  const request = baselineRequestOf(desired, inspected);
+  const proof = await compareWithBaseline(parts, request);
   if (proof === null) return null;
-  forgetCapture(parts.store, desired.host.hostId);
+  deleteHostBaseline(parts.store, desired.host.hostId);
   const since = new Date(proof.takenAtUnixMs).toISOString();
   const { name } = desired.host;
   return proof.differences.length === 0
@@ -174,7 +180,7 @@ export async function prove(parts: ClusterContext, { desired, looked }: HostAppl
 }
 
 /** Describes what remains on a host. */
-async function sayLeft(one: HostApply): Promise<string> {
+async function describeLeft(one: HostApply): Promise<string> {
   const { host, member, cluster } = one.desired;
   const left = await one.left();
   const where = cluster.place === 'home' ? `~/.synod/nodes/${member.nodeId}` : `/etc/synod/nodes/${member.nodeId}`;
@@ -195,11 +201,11 @@ function incomplete(
       kind: 'incomplete',
       message: `${cluster.name} was not completely removed: ${failure.message.replace(/\.?$/, '.')} Left on the hosts: ${left.join('; ')}.`,
       ...asNextStep(
-        joined([nextStepOf(failure), 'Then destroy the cluster again to remove the rest.']),
+        joinAdvice([nextStepOf(failure), 'Then destroy the cluster again to remove the rest.']),
         ...(cluster.beforeDestroy
           ? [advice('Nothing was deleted yet, so you can also abandon the operation.', abandon)]
           : []),
-        ...away.map(wayToForget),
+        ...away.map(forgetHostAdvice),
       ),
     },
     { cause },

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { type ClusterStatus, clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
-import { runsOf } from '../../runner/admission.ts';
-import { refusePending, restart } from './restart.ts';
+import { previewStepsOf } from '../../runner/admission.ts';
+import { refusePendingChanges, rollingRestartChange } from './restart.ts';
 import type { ProvisioningParts, Rollout } from './rollout.ts';
 
 async function continuedWith(working: ClusterStatus['working']) {
@@ -14,7 +14,7 @@ async function continuedWith(working: ClusterStatus['working']) {
     nodes: { status: () => status },
   } as unknown as ProvisioningParts;
   const order = { clusterId: status.cluster.clusterId };
-  return runsOf(restart.plan(order, await restart.observe(parts, order))).at(-1);
+  return previewStepsOf(rollingRestartChange.plan(order, await rollingRestartChange.observe(parts, order))).at(-1);
 }
 
 it('a continued restart skips only the restarted nodes that work', async () => {
@@ -25,8 +25,8 @@ it('a continued restart skips only the restarted nodes that work', async () => {
 it('is not refused for a missing supervisor, and calls only a stopped node not running', () => {
   const check = (step: object, mustStart = false) => {
     const desired = { member: { name: 'node-2' }, host: { name: 'db2' } };
-    const hosts = [{ desired, mustStart, looked: { steps: [{ change: 'start', ...step }] } }];
-    return () => refusePending.run({ cluster: { name: 'orders' }, hosts } as unknown as Rollout);
+    const hosts = [{ desired, mustStart, inspected: { steps: [{ change: 'start', ...step }] } }];
+    return () => refusePendingChanges.run({ cluster: { name: 'orders' }, hosts } as unknown as Rollout);
   };
   expect(check({ resource: { kind: 'service' }, onlySupervises: true })).not.toThrow();
   expect(check({ resource: { kind: 'service' } }, true)).toThrow('node-2 is not running');

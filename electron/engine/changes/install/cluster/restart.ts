@@ -1,13 +1,13 @@
 /** Restarts all nodes one by one, the leader last. There must be no pending changes. */
-import { counted, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
 import type { Change } from '../../runner/change.ts';
 import { memberOf } from '../../runner/follow.ts';
-import { checkHosts, notRestarted, reportHostsAway } from './hosts-away.ts';
+import { checkHosts, notRestartedError, reportUnreachableHosts } from './hosts-away.ts';
 import { type NodeOnHost, observeNodes } from './node-files.ts';
-import { readRecord, restartNodes } from './phases.ts';
-import { onAllHosts, type ProvisioningParts, type RolloutStep, rowsOn } from './rollout.ts';
+import { readRecordStep, restartNodes } from './phases.ts';
+import { onAllHosts, type ProvisioningParts, type RolloutStep, stepNamesForHosts } from './rollout.ts';
 
 interface Facts {
   readonly cluster: StoredCluster;
@@ -22,9 +22,11 @@ interface Pending extends NodeOnHost {
   readonly needsOnlyStart: boolean;
 }
 
-export const restart: Change<{ clusterId: string }, Facts, ProvisioningParts> = {
+export const rollingRestartChange: Change<{ clusterId: string }, Facts, ProvisioningParts> = {
   name: 'restart',
-  planLater: { outline: ({ store }, { clusterId }) => ({ ...headOf(store.cluster(clusterId)), steps: [readRecord] }) },
+  planLater: {
+    outline: ({ store }, { clusterId }) => ({ ...headOf(store.cluster(clusterId)), steps: [readRecordStep] }),
+  },
   observe(parts, { clusterId }) {
     const { cluster, nodes } = observeNodes(parts, clusterId);
     const status = parts.nodes.status(clusterId);
@@ -38,27 +40,27 @@ export const restart: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
   },
   plan(_, { cluster, nodes, skipped, pending }) {
     const left = nodes.filter(({ member }) => !skipped.includes(member));
-    const which = left.length === nodes.length ? 'the nodes' : listed(left.map(({ member }) => member.name));
+    const which = left.length === nodes.length ? 'the nodes' : formatList(left.map(({ member }) => member.name));
     const hostsOf = (some: Facts['nodes']) => some.map(({ host }) => host);
     return {
       ...headOf(cluster),
       refusals: pending.length === 0 ? [] : [pendingChanges(cluster, pending)],
       resume: { order: { kind: 'restartCluster', cluster: cluster.name }, skipsDone: true },
       steps: onAllHosts([
-        { ...checkHosts('majority'), rows: rowsOn(hostsOf(nodes), 'Connect', 'Check host') },
-        { ...refusePending, says: 'check that the nodes run, and that no host has pending changes' },
+        { ...checkHosts('majority'), rows: stepNamesForHosts(hostsOf(nodes), 'Connect', 'Check host') },
+        { ...refusePendingChanges, says: 'check that the nodes run, and that no host has pending changes' },
         {
           ...restartNodes(skipped.map(({ nodeId }) => nodeId)),
           says: `restart ${which} one after the other, the leader last, and wait until each has caught up`,
           isDone: left.length === 0,
-          rows: rowsOn(hostsOf(left), 'Restart node', 'Catch up'),
+          rows: stepNamesForHosts(hostsOf(left), 'Restart node', 'Catch up'),
         },
-        reportHostsAway(notRestarted),
+        reportUnreachableHosts(notRestartedError),
       ]).steps,
       outcome: () =>
         skipped.length === 0
-          ? `All ${counted(nodes.length, 'node')} of ${cluster.name} were restarted.`
-          : `The restart of ${cluster.name} is finished. It skipped ${listed(skipped.map(({ name }) => name))}, which the interrupted run had restarted.`,
+          ? `All ${pluralize(nodes.length, 'node')} of ${cluster.name} were restarted.`
+          : `The restart of ${cluster.name} is finished. It skipped ${formatList(skipped.map(({ name }) => name))}, which the interrupted run had restarted.`,
     };
   },
 };
@@ -69,15 +71,15 @@ function headOf(cluster: StoredCluster) {
 }
 
 /** A restart must not apply a plan on the way. It does replace a missing supervisor. */
-export const refusePending: RolloutStep = {
+export const refusePendingChanges: RolloutStep = {
   title: 'Refuse pending changes',
   risk: 'none',
   run({ cluster, hosts }) {
     const pending = hosts
-      .filter(({ looked }) => looked.steps.some(({ onlySupervises }) => !onlySupervises))
-      .map(({ desired, looked, mustStart }) => ({
+      .filter(({ inspected }) => inspected.steps.some(({ onlySupervises }) => !onlySupervises))
+      .map(({ desired, inspected, mustStart }) => ({
         ...desired,
-        needsOnlyStart: mustStart && looked.steps.every(({ change }) => change === 'start'),
+        needsOnlyStart: mustStart && inspected.steps.every(({ change }) => change === 'start'),
       }));
     if (pending.length > 0) throw pendingChanges(cluster, pending);
   },
@@ -85,7 +87,7 @@ export const refusePending: RolloutStep = {
 
 function pendingChanges({ name }: StoredCluster, pending: readonly Pending[]): FailureError {
   const why = pending.every(({ needsOnlyStart }) => needsOnlyStart)
-    ? `${listed(pending.map(({ member }) => member.name))} ${pending.length === 1 ? 'is' : 'are'} not running`
+    ? `${formatList(pending.map(({ member }) => member.name))} ${pending.length === 1 ? 'is' : 'are'} not running`
     : `Changes are pending on ${pending.map(({ host }) => host.name).join(', ')}: a restart would change what runs there`;
   return new FailureError({
     kind: 'pendingChanges',

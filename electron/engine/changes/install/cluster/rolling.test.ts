@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Change, Example } from '../../../monitoring/status/observed-under-test.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
-import { asFounder } from '../../../state/store/records.ts';
+import { foundingMemberFields } from '../../../state/store/records.ts';
 import { down, ScriptedCluster } from '../../actions/cluster-under-test.ts';
 import { restartOneByOne, type NodeRestart } from './rolling.ts';
 
@@ -12,7 +12,7 @@ const leaderless: Change = { sample: { role: 'follower', quorumConnected: false,
 const run = { signal: new AbortController().signal, step: async () => undefined } as unknown as OperationRun;
 
 function restartOf(cluster: ScriptedCluster, slot: number, then = () => {}): NodeRestart {
-  const member = { ...cluster.status().members[slot - 1]!, ...asFounder, clusterId, dataFolder: null };
+  const member = { ...cluster.status().members[slot - 1]!, ...foundingMemberFields, clusterId, dataFolder: null };
   const note = (what: string) => void cluster.happened.push(`${what} ${slot}`);
   return {
     member,

@@ -3,24 +3,24 @@
  * it has handed over. The next node waits until the previous one has caught up. If a node does not recover, all nodes
  * get their previous files back, and those that the quorum can spare are restarted with them.
  */
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Consent } from '../../../../contract/consent.ts';
 import { inRestartOrder } from '../../../../shared/restart-order.ts';
 import type { NodePort } from '../../../monitoring/live/node-port.ts';
 import { type ClusterStatus, memberBySlot } from '../../../monitoring/status/cluster-status.ts';
 import { isCutByFault } from '../../../monitoring/status/node-words.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { limitMs } from '../../../state/failures/limits.ts';
+import { timeoutsMs } from '../../../state/failures/limits.ts';
 import { asNextStep } from '../../../state/failures/pure/advice.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
 import type { StoredMember } from '../../../state/store/records.ts';
-import { heirOf, runFailover } from '../../actions/hand-over.ts';
+import { successorOf, runFailover } from '../../actions/hand-over.ts';
 import { awaitCatchUp, requireCatchUp } from '../../runner/catch-up.ts';
 import { consentOf, needsEveryVoter } from '../../runner/consent.ts';
-import { follow, headNow, memberOf } from '../../runner/follow.ts';
-import { canSpare, healFirst, staysWithoutQuorum } from '../../runner/stop-obstacles.ts';
-import { checkStop, type Stopping, stopVoter } from '../../runner/stop-voter.ts';
-import { followWork } from '../../runner/work-watch.ts';
+import { waitForStatus, catchUpTargetSlot, memberOf } from '../../runner/follow.ts';
+import { canSpareNode, healFirstAdvice, staysWithoutQuorum } from '../../runner/stop-obstacles.ts';
+import { checkStop, type StopRequest, stopVoter } from '../../runner/stop-voter.ts';
+import { waitWhileProgressing } from '../../runner/work-watch.ts';
 
 /** Number of unexpected changes of leader before the operation fails. */
 const HAND_OVERS = 10;
@@ -34,7 +34,7 @@ export interface NodeRestart {
   readonly goBack: () => Promise<(() => Promise<void>) | null>;
 }
 
-export interface Rolling {
+export interface RollingRestart {
   readonly clusterId: string;
   readonly nodes: readonly NodeRestart[];
   /** Missing: writes may stop only if the quorum needs every voter. */
@@ -44,10 +44,10 @@ export interface Rolling {
 }
 
 /** What the restarts of one operation share. */
-type Restarts = Omit<Stopping, 'nodeId'>;
+type Restarts = Omit<StopRequest, 'nodeId'>;
 
 /** Throws the errors of `stopVoter` and FailureError `cutByFault` before the next restart, `notLevel`, and those of a restart. */
-export async function restartOneByOne(port: NodePort, rolling: Rolling, run: OperationRun): Promise<void> {
+export async function restartOneByOne(port: NodePort, rolling: RollingRestart, run: OperationRun): Promise<void> {
   const { clusterId, away } = rolling;
   const restarted: NodeRestart[] = [];
   const left = [...rolling.nodes];
@@ -83,8 +83,10 @@ export async function restartOneByOne(port: NodePort, rolling: Rolling, run: Ope
 
 /** The status once it shows a leader, or once waiting for one is in vain. */
 async function leaderAwaited(port: NodePort, clusterId: string, { signal }: OperationRun): Promise<ClusterStatus> {
-  const wait = { clusterId, timeoutMs: limitMs.election, signal };
-  const status = await followWork(port, wait, (now) => (now.leader !== null || staysWithoutQuorum(now) ? now : null));
+  const wait = { clusterId, timeoutMs: timeoutsMs.election, signal };
+  const status = await waitWhileProgressing(port, wait, (now) =>
+    now.leader !== null || staysWithoutQuorum(now) ? now : null,
+  );
   return status ?? port.status(clusterId);
 }
 
@@ -98,16 +100,20 @@ function next({ working, leader }: ClusterStatus, left: readonly NodeRestart[]):
 }
 
 /** Hands leadership over if the node leads and can be spared. Returns false if the leader has changed meanwhile. */
-async function handOver(port: NodePort, at: { stop: Stopping; isLast: boolean }, run: OperationRun): Promise<boolean> {
+async function handOver(
+  port: NodePort,
+  at: { stop: StopRequest; isLast: boolean },
+  run: OperationRun,
+): Promise<boolean> {
   const {
     nodeId,
     consent: { clusterId },
   } = at.stop;
   const status = port.status(clusterId);
   const { memberSlot } = memberOf(status, nodeId);
-  const heir = heirOf(status, memberSlot);
-  if (status.leader?.memberSlot !== memberSlot || !heir || !canSpare(status, nodeId)) return true;
-  const wait = { clusterId, timeoutMs: limitMs.election, signal: run.signal };
+  const heir = successorOf(status, memberSlot);
+  if (status.leader?.memberSlot !== memberSlot || !heir || !canSpareNode(status, nodeId)) return true;
+  const wait = { clusterId, timeoutMs: timeoutsMs.election, signal: run.signal };
   try {
     await runFailover(port, run, { clusterId, target: heir.nodeId });
     return true;
@@ -115,7 +121,7 @@ async function handOver(port: NodePort, at: { stop: Stopping; isLast: boolean },
     const hasMoved = error instanceof FailureError && ['notLeader', 'transferFailed'].includes(error.failure.kind);
     if (at.isLast || !hasMoved) throw error;
     // The current observations are older than the hand-over. So waits for newer ones that show who leads.
-    await follow(port, wait, (now) => (isHeardAgain(now, status, memberSlot) ? now : null));
+    await waitForStatus(port, wait, (now) => (isHeardAgain(now, status, memberSlot) ? now : null));
     return false;
   }
 }
@@ -137,7 +143,7 @@ function isUnavoidable(status: ClusterStatus): boolean {
 /** True if the node is cut off, so its recovery could not be seen with any files. */
 function isKeptOut(status: ClusterStatus, { member: { memberSlot, nodeId } }: NodeRestart): boolean {
   // A fault is known a moment before the node is seen to suffer from it.
-  const reached = status.voters.filter((other) => status.cut.bothWays(memberSlot, other));
+  const reached = status.voters.filter((other) => status.cut.bothDirections(memberSlot, other));
   if (reached.length < status.quorumSize) return true;
   return !status.working.includes(memberSlot) && isCutByFault(memberOf(status, nodeId), status);
 }
@@ -147,7 +153,7 @@ function cutByFault(status: ClusterStatus, { member, host }: NodeRestart): Failu
     kind: 'cutByFault',
     host: host.name,
     message: `An injected fault cuts ${member.name} off from the other nodes, so Synod would be unable to verify that it works after a restart.`,
-    ...asNextStep(healFirst(status)),
+    ...asNextStep(healFirstAdvice(status)),
   });
 }
 
@@ -155,7 +161,7 @@ async function restart(port: NodePort, at: { clusterId: string; node: NodeRestar
   const { clusterId, node } = at;
   const before = port.status(clusterId);
   const exceptPid = memberOf(before, node.member.nodeId).service?.pid ?? null;
-  const head = headNow(before);
+  const head = catchUpTargetSlot(before);
   await node.restart();
   await run.step({ ...node.host, host: node.host.name, step: 'Catch up' }, async (report) => {
     const wanted = { clusterId, nodeId: node.member.nodeId, head, exceptPid, report, signal: run.signal };
@@ -193,7 +199,7 @@ async function allBack(
   const said = [
     back.length > 0 ? ` The previous files of ${back.join(', ')} were restored.` : '',
     needed.length > 0
-      ? ` The previous files of ${listed(needed)} were also restored, but take effect only with a restart, which could stop writes now.`
+      ? ` The previous files of ${formatList(needed)} were also restored, but take effect only with a restart, which could stop writes now.`
       : '',
     failed.length > 0 ? ` The rollback failed on ${failed.join(', ')}.` : '',
   ];
@@ -203,7 +209,7 @@ async function allBack(
 /** Returns false if the node may not be stopped. */
 async function restartBack(
   port: NodePort,
-  { stop, again }: { stop: Stopping; again: () => Promise<void> },
+  { stop, again }: { stop: StopRequest; again: () => Promise<void> },
   run: OperationRun,
 ): Promise<boolean> {
   const {
@@ -219,7 +225,7 @@ async function restartBack(
     await awaitCatchUp(port, {
       clusterId,
       nodeId,
-      head: headNow(before),
+      head: catchUpTargetSlot(before),
       exceptPid: service?.pid ?? null,
       signal: run.signal,
     });

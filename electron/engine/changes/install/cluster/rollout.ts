@@ -2,33 +2,33 @@
 
 import type { StepName } from '../../../state/operations/operations.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
-import type { Claim } from '../../record/claim.ts';
+import type { ClusterClaim } from '../../record/claim.ts';
 import {
-  type ClaimPlace,
+  type ClaimContext,
   type ClaimRequest,
-  handedOn,
+  sharedStepValue,
   type RunnerContext,
-  type Step,
-  type Work,
+  type ChangeStep,
+  type StepContext,
 } from '../../runner/change.ts';
 import type { ApplyContext } from '../host/context.ts';
 import { HostApply, stepName } from '../host/host-apply.ts';
 import { desiredHostsOf } from './planning.ts';
 
-export const WHOLE = { hostId: null, host: null };
+export const CLUSTER_WIDE_STEP = { hostId: null, host: null };
 
 export interface ProvisioningParts extends ApplyContext {
-  readonly newClaim: (request: ClaimRequest, at: ClaimPlace) => Claim;
+  readonly newClaim: (request: ClaimRequest, at: ClaimContext) => ClusterClaim;
   readonly newLock: RunnerContext['newLock'];
   readonly refuseWhileHeld: RunnerContext['refuseWhileHeld'];
 }
 
-export type ClusterWork = Work<ProvisioningParts>;
-export type ClusterStep = Step<ClusterWork>;
-export type RolloutStep = Step<Rollout>;
+export type ClusterStepContext = StepContext<ProvisioningParts>;
+export type ClusterStep = ChangeStep<ClusterStepContext>;
+export type RolloutStep = ChangeStep<Rollout>;
 
 /** What the steps of one change share about its hosts. */
-export interface Rollout extends ClusterWork {
+export interface Rollout extends ClusterStepContext {
   /** The hosts that are worked on. Invariant: with `away` and `emptied`, one for each member. */
   hosts: readonly HostApply[];
   /** Hosts that do not answer, and are left for later. */
@@ -45,12 +45,15 @@ export interface Rollout extends ClusterWork {
 }
 
 /** The desired state that the hosts are compared with. Missing: the planned cluster, and its stored members. */
-type Target = (work: ClusterWork) => { readonly cluster?: StoredCluster; readonly members?: readonly StoredMember[] };
+type Target = (work: ClusterStepContext) => {
+  readonly cluster?: StoredCluster;
+  readonly members?: readonly StoredMember[];
+};
 
 /** Puts a step in front of these that makes their `Rollout`, without contacting a host. `rollout` is known after it. */
 export function onAllHosts(steps: readonly RolloutStep[], target?: Target) {
-  const [rollout, handOn] = handedOn<Rollout>();
-  const open = async (work: ClusterWork) => {
+  const [rollout, handOn] = sharedStepValue<Rollout>();
+  const open = async (work: ClusterStepContext) => {
     const { parts, run, log, claim } = work;
     const { cluster = work.cluster, members = parts.store.listMembers(cluster.clusterId) } = target?.(work) ?? {};
     const desiredHosts = await desiredHostsOf(parts, cluster, members);
@@ -68,6 +71,9 @@ export function onAllHosts(steps: readonly RolloutStep[], target?: Target) {
 }
 
 /** The rows of these steps for all hosts, step by step. */
-export function rowsOn(hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[], ...steps: string[]): StepName[] {
+export function stepNamesForHosts(
+  hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[],
+  ...steps: string[]
+): StepName[] {
   return steps.flatMap((step) => hosts.map((host) => stepName(host, step)));
 }

@@ -1,8 +1,8 @@
 /** Helps to change a cluster if some hosts do not answer or it takes no writes. */
 import type { NodeReader } from '../../../monitoring/live/node-port.ts';
 import { type ClusterStatus, isServing } from '../../../monitoring/status/cluster-status.ts';
-import { limitMs } from '../../../state/failures/limits.ts';
-import { followWork } from '../../runner/work-watch.ts';
+import { timeoutsMs } from '../../../state/failures/limits.ts';
+import { waitWhileProgressing } from '../../runner/work-watch.ts';
 
 /** True if every working node refuses puts for its quota. A new quota takes effect with a restart. */
 export function isAboveQuota({ members, working }: ClusterStatus): boolean {
@@ -14,8 +14,8 @@ export function isAboveQuota({ members, working }: ClusterStatus): boolean {
 
 /** True if the cluster has worked before but takes no writes now. Then work on the reachable hosts cannot make it worse. */
 export async function hasStoppedWriting(port: NodeReader, clusterId: string, signal: AbortSignal): Promise<boolean> {
-  const wait = { clusterId, timeoutMs: limitMs.election, signal };
-  const serving = await followWork(port, wait, (now) => (isServing(now) ? now : null));
+  const wait = { clusterId, timeoutMs: timeoutsMs.election, signal };
+  const serving = await waitWhileProgressing(port, wait, (now) => (isServing(now) ? now : null));
   if (serving !== null) return isAboveQuota(serving);
   const status = port.status(clusterId);
   // After an interrupted restore or recovery, no node has run in the present generation.

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
-  ownAddressLines,
-  parseBadNames,
+  ownAddressScript,
+  parseUnusableHostNames,
   parseOwnAddress,
-  peerNamesLines,
+  resolvePeersScript,
 } from '../../../hosts/registry/own-address.ts';
 import { addressFindings } from '../plan/address-fitness.ts';
 
@@ -25,7 +25,7 @@ function shell(lines: string, programs: readonly string[], reachedAt = '192.0.2.
 describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
   it.for(['python3', 'perl'])('is resolved and bound by %s', (program) => {
     const tried = (address: string, reachedAt?: string) =>
-      parseOwnAddress(shell(ownAddressLines(address), [program], reachedAt));
+      parseOwnAddress(shell(ownAddressScript(address), [program], reachedAt));
     expect(tried('0x7f000101')).toMatchObject({ state: 'local', resolved: '127.0.1.1' });
     expect(tried('0x7f000101', '127.0.1.1').state).toBe('usable');
     expect(tried('203.0.113.77').state).toBe('foreign');
@@ -33,7 +33,7 @@ describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
   });
 
   it('is still resolved without an interpreter', () => {
-    const lines = ownAddressLines('0x7f000101');
+    const lines = ownAddressScript('0x7f000101');
     expect(parseOwnAddress(shell(lines, ['timeout', 'getent', 'awk'])).state).toBe('local');
     expect(parseOwnAddress(shell(lines, [])).state).toBe('untried');
   });
@@ -43,12 +43,14 @@ describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
     ['fe80::1%2 fe80::2%3', 'fe80::1%2', ['db1']],
   ] as const)('is link-local only if there is no other among %s', ([results, resolved, bad]) => {
     const resolver = `timeout() { printf '%s STREAM db1\\n' ${results}; }\n`;
-    expect(parseOwnAddress(shell(resolver + ownAddressLines('db1'), [])).resolved).toBe(resolved);
-    expect(parseBadNames(shell(resolver + peerNamesLines(['db1']), [])).map(({ name }) => name)).toEqual(bad);
+    expect(parseOwnAddress(shell(resolver + ownAddressScript('db1'), [])).resolved).toBe(resolved);
+    expect(parseUnusableHostNames(shell(resolver + resolvePeersScript(['db1']), [])).map(({ name }) => name)).toEqual(
+      bad,
+    );
   });
 
   it.for(['192.0.2.11', '127.0.0.21', 'localhost'])('needs no program if it is %s', (address) => {
-    expect(parseOwnAddress(shell(ownAddressLines(address), []))).toMatchObject({ state: 'usable', resolved: address });
+    expect(parseOwnAddress(shell(ownAddressScript(address), []))).toMatchObject({ state: 'usable', resolved: address });
   });
 
   it('is refused with the line of /etc/hosts that gives it', () => {
@@ -63,8 +65,8 @@ describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
   });
 
   it("and its peers' names are bad if they are unknown or lead back to the host", () => {
-    const lines = peerNamesLines(['0x7f000101', '0xc000020c', 'a..b', '127.0.0.1', '2001:db8::1']);
-    expect(parseBadNames(shell(lines, ['timeout', 'getent']))).toEqual([
+    const lines = resolvePeersScript(['0x7f000101', '0xc000020c', 'a..b', '127.0.0.1', '2001:db8::1']);
+    expect(parseUnusableHostNames(shell(lines, ['timeout', 'getent']))).toEqual([
       { name: '0x7f000101', resolved: '127.0.1.1' },
       { name: 'a..b', resolved: null },
     ]);

@@ -1,16 +1,16 @@
 /** Waits until a host's agent answers. */
-import { Patience } from '../../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/patience.ts';
 import type { AgentState } from '../../../hosts/agents/agent-session.ts';
-import type { Agents } from '../../../hosts/agents/agents.ts';
+import type { AgentPool } from '../../../hosts/agents/agents.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { limitMs } from '../../../state/failures/limits.ts';
+import { timeoutsMs } from '../../../state/failures/limits.ts';
 
 /** The session reconnects automatically. After this many failures, waiting does not help. */
 const HOPELESS_AFTER_LOSSES = 3;
 
 /** Throws FailureError `agentNotReady` with the agent's last error. Call `agents.attach` before. */
-export async function agentReady(
-  agents: Agents,
+export async function waitForAgentReady(
+  agents: AgentPool,
   host: { hostId: string; name: string },
   signal: AbortSignal,
 ): Promise<void> {
@@ -28,7 +28,7 @@ export async function agentReady(
   // An attempt that is under way ends by itself if the host is dead.
   const isSlow = () => agents.stateOf(host.hostId)?.kind === 'connecting';
   const onLate = () => reject(notReady(host.name, agents.stateOf(host.hostId)));
-  const patience = new Patience(limitMs.start, onLate, { isSlow });
+  const patience = new ProgressTimeout(timeoutsMs.start, onLate, { isSlow });
   const onAbort = () => reject(signal.reason);
   signal.addEventListener('abort', onAbort);
   if (signal.aborted) onAbort();

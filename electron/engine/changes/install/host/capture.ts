@@ -5,7 +5,7 @@
  * files, caches and changes by others are not included.
  */
 import * as z from 'zod';
-import type { HostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { HostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type HostReader, loginFor } from '../../../hosts/port/host-port.ts';
 import type { ReadingScript } from '../../../hosts/port/script.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
@@ -26,7 +26,7 @@ const stat = `-exec stat -c 'file %n %F %a %U:%G' {} +`;
 /** The shadow tools leave backup copies and a lock file. */
 const notTheTools = `! -path '/etc/*-' ! -path '/etc/.pwd.lock'`;
 
-function ownPlaces({ place, home }: Pick<CaptureRequest, 'place' | 'home'>): string {
+function ownPlaces({ place, home }: Pick<BaselineRequest, 'place' | 'home'>): string {
   return place.name === 'home'
     ? `find ${shellQuote(home)} -maxdepth 1 ${stat} 2>/dev/null
 find ${shellQuote(`${home}/.config`)} -maxdepth 4 ${stat} 2>/dev/null
@@ -49,9 +49,9 @@ ${finds.join('\n')}
 `;
 }
 
-export interface CaptureRequest {
+export interface BaselineRequest {
   readonly hostId: string;
-  readonly place: HostPlace;
+  readonly place: HostPaths;
   readonly home: string;
   /** Data folders that the operator has chosen. */
   readonly dataFolders: readonly string[];
@@ -61,14 +61,14 @@ function inFolders(folders: readonly string[]): string[] {
   return folders.map((folder) => `find ${shellQuote(folder)} -maxdepth 2 ${stat} 2>/dev/null`);
 }
 
-export interface CaptureInput {
+export interface BaselineInput {
   /** null: only the folders. */
-  readonly whole: Pick<CaptureRequest, 'place' | 'home'> | null;
+  readonly whole: Pick<BaselineRequest, 'place' | 'home'> | null;
   readonly folders: readonly string[];
 }
 
 /** Returns sorted lines, such as `file PATH directory 755 root:root`. */
-export const captureHost: ReadingScript<CaptureInput, string[]> = {
+export const captureHost: ReadingScript<BaselineInput, string[]> = {
   name: 'capture',
   effect: 'reads',
   limits: { maxOutputBytes: 32 << 20 },
@@ -77,7 +77,7 @@ export const captureHost: ReadingScript<CaptureInput, string[]> = {
   read: (stdout) => stdout.split('\n').filter((line) => /^(file|user|group|unit|nft|iptables|linger) /.test(line)),
 };
 
-function capture(port: HostReader, request: CaptureRequest, input: CaptureInput): Promise<string[]> {
+function capture(port: HostReader, request: BaselineRequest, input: BaselineInput): Promise<string[]> {
   return port.read(captureHost, input, { login: loginFor({ place: request.place.name }, request) });
 }
 
@@ -85,9 +85,9 @@ function capture(port: HostReader, request: CaptureRequest, input: CaptureInput)
  * Takes the capture. If there is one already, only adds missing folders. `isUntouched`: Synod has not changed the
  * host yet.
  */
-export async function takeCapture(
+export async function saveHostBaseline(
   parts: ClusterContext,
-  request: CaptureRequest & { nowUnixMs: number; isUntouched: boolean },
+  request: BaselineRequest & { nowUnixMs: number; isUntouched: boolean },
 ): Promise<void> {
   const { store, port } = parts;
   const { hostId, place, dataFolders, nowUnixMs: takenAtUnixMs } = request;
@@ -101,7 +101,7 @@ export async function takeCapture(
 
 async function addFolders(
   { store, port }: ClusterContext,
-  { request, known }: { request: CaptureRequest; known: Capture },
+  { request, known }: { request: BaselineRequest; known: Capture },
 ): Promise<void> {
   const covered = foldersIn(known, request);
   const added = request.dataFolders.filter((folder) => !covered.includes(folder));
@@ -110,11 +110,11 @@ async function addFolders(
   store.putDocument(CAPTURES, request.hostId, { ...known, lines, folders: [...covered, ...added] });
 }
 
-function foldersIn({ folders, lines }: Capture, { dataFolders }: CaptureRequest): readonly string[] {
+function foldersIn({ folders, lines }: Capture, { dataFolders }: BaselineRequest): readonly string[] {
   return folders ?? dataFolders.filter((folder) => lines.some((line) => line.startsWith(`file ${folder} directory `)));
 }
 
-export interface Proof {
+export interface BaselineComparison {
   readonly takenAtUnixMs: number;
   /** Number of compared entries. */
   readonly compared: number;
@@ -123,10 +123,10 @@ export interface Proof {
 }
 
 /** null: there is no capture, because the host was adopted from another console. */
-export async function compareWithCapture(
+export async function compareWithBaseline(
   { store, port }: ClusterContext,
-  request: CaptureRequest,
-): Promise<Proof | null> {
+  request: BaselineRequest,
+): Promise<BaselineComparison | null> {
   const before = store.getDocument(CAPTURES, request.hostId, captureSchema);
   if (before === null || before.place !== request.place.name) return null;
   const found = await capture(port, request, { whole: request, folders: foldersIn(before, request) });
@@ -146,12 +146,12 @@ export async function compareWithCapture(
   };
 }
 
-export function forgetCapture(store: FleetStore, hostId: string): void {
+export function deleteHostBaseline(store: FleetStore, hostId: string): void {
   store.removeDocument(CAPTURES, hostId);
 }
 
 /** Folders that existed before Synod, according to the capture. Empty without one. */
-export function keptFolders(store: FleetStore, hostId: string): ReadonlySet<string> {
+export function preexistingFolders(store: FleetStore, hostId: string): ReadonlySet<string> {
   const { lines } = store.getDocument(CAPTURES, hostId, captureSchema) ?? { lines: [] };
   const folders = lines.flatMap((line) => /^file (.+) directory \d+ \S+$/.exec(line)?.[1] ?? []);
   return new Set(folders);

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { closedFolderFinding, closedFolderLines, parseClosed } from './closed-folder.ts';
+import { folderAccessFinding, folderAccessScript, parseFolderAccess } from './closed-folder.ts';
 
-const said = (folder: string) => execFileSync('sh', ['-s'], { input: closedFolderLines(folder), encoding: 'utf8' });
-const found = (folder: string) => closedFolderFinding(parseClosed(said(folder)), folder)?.found;
+const said = (folder: string) => execFileSync('sh', ['-s'], { input: folderAccessScript(folder), encoding: 'utf8' });
+const found = (folder: string) => folderAccessFinding(parseFolderAccess(said(folder)), folder)?.found;
 
 it.skipIf(process.platform !== 'linux')('finds folders that the unit hides or the user may not enter', () => {
   expect(found('/home/ops/data')).toContain('its systemd unit hides /home');

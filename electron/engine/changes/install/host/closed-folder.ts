@@ -2,28 +2,28 @@
 import { SYSTEM_USER } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ReadingScript } from '../../../hosts/port/script.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
-import { type Finding, fail, refusing } from '../plan/check-item.ts';
+import { type CheckFinding, failedCheck, blockingFinding } from '../plan/check-item.ts';
 import { HIDDEN_FOLDERS } from '../plan/unit.ts';
 
 /** What keeps the node out: its unit hides `path`, or the mode of `path` does not let its user in. */
-export interface Closed {
+export interface FolderAccessProblem {
   readonly why: 'hidden' | 'mode';
   readonly path: string;
 }
 
 /** For root. null: the node can use the folder. */
-export const closedFolder: ReadingScript<string, Closed | null> = {
+export const checkFolderAccess: ReadingScript<string, FolderAccessProblem | null> = {
   name: 'closedFolder',
   effect: 'reads',
-  shell: closedFolderLines,
-  read: parseClosed,
+  shell: folderAccessScript,
+  read: parseFolderAccess,
 };
 
 /**
  * Shell lines for root. They change nothing. Links count on both sides: /data may lead into /home, and /home to
  * /var/home. A folder with an access list counts as open.
  */
-export function closedFolderLines(folder: string): string {
+export function folderAccessScript(folder: string): string {
   return `folder=${shellQuote(folder)}
 real=$(readlink -m "$folder")
 for top in ${HIDDEN_FOLDERS.join(' ')} $(readlink -m ${HIDDEN_FOLDERS.join(' ')}); do
@@ -41,12 +41,12 @@ for path in "$folder" "$real"; do
 done`;
 }
 
-export function parseClosed(stdout: string): Closed | null {
+export function parseFolderAccess(stdout: string): FolderAccessProblem | null {
   const [, why, path = ''] = /^closed\t(hidden|mode)\t(.+)$/m.exec(stdout) ?? [];
   return why === 'hidden' || why === 'mode' ? { why, path } : null;
 }
 
-export function closedFolderFinding(closed: Closed | null, folder: string): Finding | null {
+export function folderAccessFinding(closed: FolderAccessProblem | null, folder: string): CheckFinding | null {
   if (closed === null) return null;
   const { why, path } = closed;
   const [found, nextStep] =
@@ -56,8 +56,8 @@ export function closedFolderFinding(closed: Closed | null, folder: string): Find
           `the user ${SYSTEM_USER} has no permission to access ${path}`,
           `Grant access (\`chmod o+x ${shellQuote(path)}\`), or choose another directory.`,
         ];
-  return refusing(
+  return blockingFinding(
     'noRights',
-    fail('data folder', `A node in the system installation mode cannot use ${folder}: ${found}`, nextStep),
+    failedCheck('data folder', `A node in the system installation mode cannot use ${folder}: ${found}`, nextStep),
   );
 }

@@ -3,14 +3,14 @@
 import type { HostPort } from '../../../hosts/port/host-port.ts';
 import type { LiveContext } from '../../../monitoring/live/context.ts';
 import type { NodePort } from '../../../monitoring/live/node-port.ts';
-import type { Looking } from '../../runner/change.ts';
-import type { Seeds } from './seeds.ts';
-import type { Shipping } from './shipped-files.ts';
+import type { ReadOnlyContext } from '../../runner/change.ts';
+import type { SeedSnapshots } from './seeds.ts';
+import type { ProgramUploader } from './shipped-files.ts';
 
 /** For previews, and for everything else that only looks at a cluster's hosts. */
-export interface ClusterContext extends Looking<LiveContext> {
-  readonly shipping: Shipping;
-  readonly seeds: Seeds;
+export interface ClusterContext extends ReadOnlyContext<LiveContext> {
+  readonly uploader: ProgramUploader;
+  readonly seeds: SeedSnapshots;
   /** Replaces the default timeouts of a new cluster. */
   readonly timeouts?: { readonly heartbeatMs: number; readonly electionTimeoutMs: number } | undefined;
 }

@@ -3,38 +3,38 @@
  * both to install and to remove a node. If the connection breaks, reconnects and plans the remaining steps again.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { counted, formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { pluralize, formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { HostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { agentTarget } from '../../../hosts/agents/agents.ts';
 import { type HostCall, loginFor } from '../../../hosts/port/host-port.ts';
 import { isConnectionBroken } from '../../../hosts/ssh/basics/ssh-error.ts';
 import type { CommandLog } from '../../../state/audit/command-log.ts';
 import { consoleIdOf } from '../../../state/audit/this-console.ts';
-import { beforeChanges, FailureError, type FailureFacts } from '../../../state/failures/failure.ts';
-import { asNextStep, seeLog } from '../../../state/failures/pure/advice.ts';
+import { asFailureBeforeChanges, FailureError, type FailureFacts } from '../../../state/failures/failure.ts';
+import { asNextStep, seeLogAdvice } from '../../../state/failures/pure/advice.ts';
 import type { OperationRun, StepName, StepReport, StepResult } from '../../../state/operations/operations.ts';
 import { transferReport } from '../../../state/operations/transfer.ts';
-import { askService, sayService } from '../../actions/node-service.ts';
-import { isAlone, residueIn } from '../plan/gone.ts';
+import { requestServiceState, describeService } from '../../actions/node-service.ts';
+import { isOnlyNodeOnHost, leftoverPaths } from '../plan/gone.ts';
 import { type HostStep, SEEN_AS_NEWER_SECONDS, targetOfStep } from '../plan/host-plan.ts';
 import { shownPath } from '../plan/obstacles.ts';
-import { absentPhases, type Phase, presentPhases } from '../plan/resources.ts';
-import { undoOf } from '../plan/undo.ts';
-import { agentReady } from './agent-ready.ts';
+import { removalPhases, type HostPhase, installPhases } from '../plan/resources.ts';
+import { undoStepsFor } from '../plan/undo.ts';
+import { waitForAgentReady } from './agent-ready.ts';
 import type { ApplyContext } from './context.ts';
 import type { DesiredHost } from './desired-host.ts';
 import type { LockFence } from './lock-fence.ts';
-import { type LookedHost, lookAtHost, planAgain, rememberDigest } from './look.ts';
+import { type InspectedHost, inspectHost, replanHost, rememberDigest } from './look.ts';
 import { scriptFailure } from './script-failure.ts';
-import { applySteps, isScripted } from './step-script.ts';
+import { applySteps, isScriptedStep } from './step-script.ts';
 
 /** How often to plan again after a broken connection. */
 const TRIES = 3;
 
 /** Names of the operation's steps on one host. */
 export function hostStepsOf(intent: DesiredHost['intent'], place: 'home' | 'system'): string[] {
-  if (intent === 'gone') return ['Connect', ...absentPhases, 'Verify'];
-  const phases = presentPhases.filter((phase) => place === 'system' || phase !== 'System user');
+  if (intent === 'gone') return ['Connect', ...removalPhases, 'Verify'];
+  const phases = installPhases.filter((phase) => place === 'system' || phase !== 'System user');
   return ['Connect', 'Check host', ...phases, 'Verify'];
 }
 
@@ -46,7 +46,7 @@ export function stepName(host: { hostId: string; name: string }, step: string): 
 export interface ApplyRun {
   readonly run: OperationRun;
   readonly log: CommandLog;
-  readonly fence: (place: HostPlace) => LockFence;
+  readonly fence: (place: HostPaths) => LockFence;
   /** The operation has changed something before. */
   readonly isMidway?: boolean;
 }
@@ -56,9 +56,9 @@ export class HostApply {
   readonly #run: OperationRun;
   readonly #at: ApplyRun;
   #desired: DesiredHost;
-  #looked: LookedHost | null = null;
+  #inspected: InspectedHost | null = null;
   /** The host before the first change. */
-  #before: LookedHost | null = null;
+  #before: InspectedHost | null = null;
   #changed = 0;
 
   constructor(parts: ApplyContext, desired: DesiredHost, at: ApplyRun) {
@@ -73,21 +73,21 @@ export class HostApply {
   }
 
   /** The last look with its plan. Throws Error before the first look. */
-  get looked(): LookedHost {
-    if (this.#looked === null) throw new Error('the host was not looked at yet');
-    return this.#looked;
+  get inspected(): InspectedHost {
+    if (this.#inspected === null) throw new Error('the host was not looked at yet');
+    return this.#inspected;
   }
 
   /** True if the node is not running but should be. */
   get mustStart(): boolean {
-    return this.looked.steps.some(
+    return this.inspected.steps.some(
       (step) => step.resource.kind === 'service' && step.change === 'start' && !step.onlySupervises,
     );
   }
 
   /** True if the node is running with files that will change. */
   get mustRestart(): boolean {
-    return this.looked.steps.some((step) => step.resource.kind === 'service' && step.change === 'restart');
+    return this.inspected.steps.some((step) => step.resource.kind === 'service' && step.change === 'restart');
   }
 
   /** Connects and plans without changing anything. Throws FailureError, also for obstacles. */
@@ -95,30 +95,30 @@ export class HostApply {
     const { host } = this.#desired;
     await this.#step('Connect', async () => {
       await this.#parts.port.connect({ hostId: host.hostId, asRoot: false }, this.#run.signal);
-      if (this.#desired.intent === 'gone') await this.#look();
+      if (this.#desired.intent === 'gone') await this.#inspect();
       return { state: 'succeeded', detail: `${host.user}@${host.address}` };
     });
     if (this.#desired.intent === 'gone') return;
     await this.#step('Check host', async () => {
-      const { gathered, steps } = await this.#look();
-      const changes = steps.length === 0 ? 'nothing to do' : counted(steps.length, 'change');
+      const { gathered, steps } = await this.#inspect();
+      const changes = steps.length === 0 ? 'nothing to do' : pluralize(steps.length, 'change');
       return { state: 'succeeded', detail: `${gathered.facts.os}, ${gathered.facts.architecture}; ${changes}` };
     });
   }
 
-  async #look(): Promise<LookedHost> {
-    const gathered = this.#looked?.gathered;
-    this.#looked = await lookAtHost(this.#parts, this.#desired, { gathered, signal: this.#run.signal });
-    const { obstacle } = this.#looked;
-    if (obstacle === null) return this.#looked;
+  async #inspect(): Promise<InspectedHost> {
+    const gathered = this.#inspected?.gathered;
+    this.#inspected = await inspectHost(this.#parts, this.#desired, { gathered, signal: this.#run.signal });
+    const { obstacle } = this.#inspected;
+    if (obstacle === null) return this.#inspected;
     const isMidway = this.#at.isMidway || this.#before !== null || this.#changed > 0;
-    throw new FailureError(isMidway ? obstacle : beforeChanges(obstacle));
+    throw new FailureError(isMidway ? obstacle : asFailureBeforeChanges(obstacle));
   }
 
   /** Plans again without a new look: with keys that were created meanwhile, or for a node that is not to start. */
   async planWith(change: Partial<Pick<DesiredHost, 'keys' | 'staysStopped'>>): Promise<void> {
     this.#desired = { ...this.#desired, ...change };
-    this.#looked = await planAgain(this.#parts, this.#desired, this.looked);
+    this.#inspected = await replanHost(this.#parts, this.#desired, this.inspected);
   }
 
   /** The next check of the host plans for this desired state. */
@@ -127,16 +127,18 @@ export class HostApply {
   }
 
   /** With new facts, because the node's ports may have become free. */
-  async lookAgain(): Promise<void> {
+  async recheck(): Promise<void> {
     const gathered = await this.#parts.port.gather(this.#desired.host.hostId, this.#run.signal, { again: true });
-    this.#looked = { ...this.looked, gathered };
-    await this.#look();
+    this.#inspected = { ...this.inspected, gathered };
+    await this.#inspect();
   }
 
   /** Executes the steps up to the last upload, but changes no file that the node uses. Throws FailureError. */
   async upload(): Promise<void> {
     await this.#step('Upload', async (report) => {
-      const steps = this.looked.steps.filter(({ resource }) => ['user', 'folder', 'shipped'].includes(resource.kind));
+      const steps = this.inspected.steps.filter(({ resource }) =>
+        ['user', 'folder', 'shipped'].includes(resource.kind),
+      );
       await this.#carryOut(steps, report);
       return { state: steps.length > 0 ? 'succeeded' : 'unchanged', detail: 'the programs and data are present' };
     });
@@ -152,36 +154,36 @@ export class HostApply {
 
   /** Executes all steps except the start. Throws FailureError. Completed steps are kept. */
   async put(): Promise<void> {
-    this.#before = this.looked;
+    this.#before = this.inspected;
     // If this run is interrupted, the next one must see that the node still has to be restarted.
     const { ageSeconds = Number.POSITIVE_INFINITY } =
-      this.looked.observed.services.get(this.#desired.member.nodeId) ?? {};
+      this.inspected.observed.services.get(this.#desired.member.nodeId) ?? {};
     const waitMs = (SEEN_AS_NEWER_SECONDS - Math.max(0, ageSeconds)) * 1000;
     if (this.mustRestart && waitMs > 0) await sleep(waitMs, undefined, { signal: this.#run.signal });
-    for (const phase of presentPhases) if (this.#hasPhase(phase)) await this.#phase(phase);
+    for (const phase of installPhases) if (this.#hasPhase(phase)) await this.#phase(phase);
   }
 
-  #hasPhase(phase: Phase): boolean {
+  #hasPhase(phase: HostPhase): boolean {
     return phase !== 'Start node' && (phase !== 'System user' || this.#desired.cluster.place === 'system');
   }
 
   /** Removes the node from the host. `beforePhase` is told of each phase first. Throws FailureError. */
-  async remove(beforePhase?: (phase: (typeof absentPhases)[number]) => void): Promise<void> {
-    for (const phase of absentPhases) {
+  async remove(beforePhase?: (phase: (typeof removalPhases)[number]) => void): Promise<void> {
+    for (const phase of removalPhases) {
       beforePhase?.(phase);
       if (phase === 'Remove programs') {
         // Another cluster may have started to use the same files.
-        const { gone, observed } = await this.#look();
+        const { gone, observed } = await this.#inspect();
         // The agent runs from files that are removed here.
-        if (isAlone(gone, observed)) await this.#parts.agents.detach(this.#desired.host.hostId);
+        if (isOnlyNodeOnHost(gone, observed)) await this.#parts.agents.detach(this.#desired.host.hostId);
       }
       await this.#phase(phase);
     }
   }
 
-  async #phase(phase: Phase): Promise<void> {
+  async #phase(phase: HostPhase): Promise<void> {
     await this.#step(phase, async (report) => {
-      const all = this.looked.resources.filter((resource) => resource.phase === phase);
+      const all = this.inspected.resources.filter((resource) => resource.phase === phase);
       const before = this.#changed;
       await this.#resuming(phase, (steps) => this.#carryOut(steps, report));
       const changed = this.#changed - before;
@@ -189,8 +191,8 @@ export class HostApply {
     });
   }
 
-  #sayPhase(phase: Phase, changed: number, all: number): string {
-    const { resources, gathered } = this.looked;
+  #sayPhase(phase: HostPhase, changed: number, all: number): string {
+    const { resources, gathered } = this.inspected;
     const shipped = resources.find((resource) => resource.phase === phase && resource.kind === 'shipped');
     if (shipped?.kind === 'shipped')
       return `${shownPath(shipped.path, gathered.facts.home)}, ${formatBytes(shipped.bytes)}`;
@@ -198,14 +200,14 @@ export class HostApply {
   }
 
   /** Executes the steps of a phase. If the connection breaks, looks again and continues with the remaining steps. */
-  async #resuming(phase: Phase, work: (steps: readonly HostStep[]) => Promise<void>): Promise<void> {
+  async #resuming(phase: HostPhase, work: (steps: readonly HostStep[]) => Promise<void>): Promise<void> {
     for (let tried = 1; ; tried++) {
       try {
-        await work(this.looked.steps.filter((step) => step.resource.phase === phase));
+        await work(this.inspected.steps.filter((step) => step.resource.phase === phase));
         return;
       } catch (error) {
         if (tried === TRIES || !isConnectionBroken(error) || this.#run.signal.aborted) throw error;
-        await this.#look();
+        await this.#inspect();
       }
     }
   }
@@ -219,7 +221,7 @@ export class HostApply {
         at++;
         continue;
       }
-      const length = steps.slice(at).findIndex((one) => !isScripted(one));
+      const length = steps.slice(at).findIndex((one) => !isScriptedStep(one));
       const batch = steps.slice(at, length === -1 ? undefined : at + length);
       await this.#script(batch);
       at += batch.length;
@@ -232,7 +234,7 @@ export class HostApply {
   }
 
   async #script(steps: readonly HostStep[]): Promise<void> {
-    const { place, gathered } = this.looked;
+    const { place, gathered } = this.inspected;
     const { runDir } = place.node(this.#desired.member.nodeId);
     const at = { place: place.name, runDir, fence: this.#at.fence(place) };
     const what = steps.map((step) => `${step.change} ${shownPath(targetOfStep(step), gathered.facts.home)}`).join('; ');
@@ -249,10 +251,10 @@ export class HostApply {
 
   async #ship({ resource }: HostStep, report: StepReport): Promise<void> {
     if (resource.kind !== 'shipped') return;
-    const { identity } = await this.#parts.shipping.ship(this.#parts.port, resource, {
+    const { identity } = await this.#parts.uploader.ship(this.#parts.port, resource, {
       ...this.#call(`upload ${resource.source} to ${resource.path}`),
       host: this.#desired.host.name,
-      architecture: this.looked.gathered.facts.architecture,
+      architecture: this.inspected.gathered.facts.architecture,
       seedPath: resource.source === 'seed' ? this.#parts.seeds.fileFor(this.#desired) : null,
       consoleId: consoleIdOf(this.#parts.store),
       onProgress: transferReport(report),
@@ -267,7 +269,7 @@ export class HostApply {
     const { cluster, host } = this.#desired;
     if (this.#parts.agents.stateOf(host.hostId)?.kind === 'ready') return;
     this.#parts.agents.attach(agentTarget(host, cluster));
-    await agentReady(this.#parts.agents, host, this.#run.signal);
+    await waitForAgentReady(this.#parts.agents, host, this.#run.signal);
   }
 
   /** Starts or restarts the node as planned. Call `put` before. Throws FailureError. */
@@ -275,10 +277,10 @@ export class HostApply {
     await this.#startingStep('Start node', async () => {
       const { cluster, member, host, staysStopped } = this.#desired;
       if (staysStopped) return { state: 'skipped', detail: `${member.name} was already stopped and stays stopped` };
-      const step = this.looked.steps.find((one) => one.resource.kind === 'service');
+      const step = this.inspected.steps.find((one) => one.resource.kind === 'service');
       this.#parts.agents.attach(agentTarget(host, cluster));
       if (!step) return { state: 'unchanged', detail: `${member.name} is running` };
-      await agentReady(this.#parts.agents, host, this.#run.signal);
+      await waitForAgentReady(this.#parts.agents, host, this.#run.signal);
       const result = await this.ask(step.change === 'restart' ? 'restart' : 'start');
       this.#changed++;
       return result;
@@ -290,13 +292,14 @@ export class HostApply {
     const { cluster, member, host } = this.#desired;
     const at = { clusterId: cluster.clusterId, nodeId: member.nodeId, hostId: host.hostId };
     const service = await this.#at.log.record(host.name, `agent: ${call} ${member.nodeId}`, () =>
-      askService(this.#parts.nodes, { ...at, call, wanted: 'running' }, this.#run.signal),
+      requestServiceState(this.#parts.nodes, { ...at, call, wanted: 'running' }, this.#run.signal),
     );
-    if (service?.state === 'running') return { state: 'succeeded', detail: `${member.name} is ${sayService(service)}` };
+    if (service?.state === 'running')
+      return { state: 'succeeded', detail: `${member.name} is ${describeService(service)}` };
     throw this.#failure({
       kind: 'nodeNotRunning',
       message: `${member.name} is not running: ${service === null ? 'its host is not reporting' : (service.reason ?? service.state)}.`,
-      ...asNextStep(seeLog({ cluster: cluster.name, node: member.name }, ', then run this again')),
+      ...asNextStep(seeLogAdvice({ cluster: cluster.name, node: member.name }, ', then run this again')),
     });
   }
 
@@ -305,7 +308,7 @@ export class HostApply {
    * was replaced. Throws FailureError.
    */
   async goBack(): Promise<(() => Promise<void>) | null> {
-    const undo = this.#before === null ? [] : undoOf(this.#before.steps, this.#before.observed);
+    const undo = this.#before === null ? [] : undoStepsFor(this.#before.steps, this.#before.observed);
     if (undo.length === 0) return null;
     await this.#step('Roll back', async () => {
       await this.#script(undo);
@@ -319,36 +322,36 @@ export class HostApply {
     await this.#startingStep('Restart node', async () => {
       const { cluster, host } = this.#desired;
       this.#parts.agents.attach(agentTarget(host, cluster));
-      await agentReady(this.#parts.agents, host, this.#run.signal);
+      await waitForAgentReady(this.#parts.agents, host, this.#run.signal);
       return this.ask('restart');
     });
   }
 
   /**
    * Looks again. Anything that is not as wanted is a failure, even if all steps succeeded. Throws FailureError
-   * `notAsWanted`, `residue`.
+   * `stateMismatchFailure`, `residue`.
    */
   async verify(): Promise<void> {
     await this.#step('Verify', async () => {
-      if (this.#changed === 0 && this.looked.steps.length === 0)
+      if (this.#changed === 0 && this.inspected.steps.length === 0)
         return { state: 'unchanged', detail: 'the host matches the plan' };
-      const { steps, gathered, observed, gone } = await this.#look();
+      const { steps, gathered, observed, gone } = await this.#inspect();
       const left =
-        this.#desired.intent === 'gone' ? residueIn({ ...gone, observed }, observed) : steps.map(targetOfStep);
+        this.#desired.intent === 'gone' ? leftoverPaths({ ...gone, observed }, observed) : steps.map(targetOfStep);
       const detail = this.#desired.intent === 'gone' ? 'nothing is left' : 'the host matches the plan';
       if (left.length === 0 && steps.length === 0) return { state: 'succeeded', detail };
       const shown = [...new Set([...left, ...steps.map(targetOfStep)])].map((path) =>
         shownPath(path, gathered.facts.home),
       );
-      throw this.#failure(notAsWanted(this.#desired.intent, shown));
+      throw this.#failure(stateMismatchFailure(this.#desired.intent, shown));
     });
   }
 
   /** Remains of this node on the host, as text. null: the host cannot be examined. */
   async left(): Promise<string[] | null> {
     try {
-      const { gone, observed, gathered } = await lookAtHost(this.#parts, this.#desired, { signal: this.#run.signal });
-      return residueIn(gone, observed).map((path) => shownPath(path, gathered.facts.home));
+      const { gone, observed, gathered } = await inspectHost(this.#parts, this.#desired, { signal: this.#run.signal });
+      return leftoverPaths(gone, observed).map((path) => shownPath(path, gathered.facts.home));
     } catch {
       return null;
     }
@@ -368,7 +371,7 @@ export class HostApply {
 }
 
 /** `shown`: what still differs after all steps. */
-function notAsWanted(intent: DesiredHost['intent'], shown: readonly string[]): FailureFacts {
+function stateMismatchFailure(intent: DesiredHost['intent'], shown: readonly string[]): FailureFacts {
   if (intent === 'gone')
     return {
       kind: 'residue',

@@ -2,7 +2,7 @@
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
 
 /** Exit code if the operation no longer holds the host's lock. */
-export const LOCK_LOST = 77;
+export const LOCK_LOST_EXIT_CODE = 77;
 
 export interface LockFence {
   /** The file of the lock. */
@@ -13,11 +13,11 @@ export interface LockFence {
 }
 
 /** Shell lines that end a script if the operation does not hold the lock. Empty without a fence. */
-export function fenceLines(fence: LockFence | null | undefined): string {
+export function lockFenceScript(fence: LockFence | null | undefined): string {
   if (!fence) return '';
   const lock = shellQuote(fence.path);
   const isThere = fence.mayVanish ? `[ -f ${lock} ] && ` : '';
   return `if ${isThere}! grep -q ${shellQuote(`^  "token": "${fence.token}",$`)} ${lock} 2>/dev/null; then
-  echo 'this operation no longer holds the lock on this host' >&2; exit ${LOCK_LOST}
+  echo 'this operation no longer holds the lock on this host' >&2; exit ${LOCK_LOST_EXIT_CODE}
 fi`;
 }

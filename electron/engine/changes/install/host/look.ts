@@ -6,50 +6,50 @@ import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import * as z from 'zod';
 import {
-  birthOf,
-  type HostPlace,
-  hostPlace,
+  firstStartPathOf,
+  type HostPaths,
+  hostPaths,
   KNOWN_DISKS_FILE,
-  type NodePlace,
+  type NodePaths,
   nodeLayout,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { loginFor } from '../../../hosts/port/host-port.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
-import { jsonAs } from '../../../state/basics/attempt.ts';
+import { parseJsonAs } from '../../../state/basics/attempt.ts';
 import type { FailureFacts } from '../../../state/failures/failure.ts';
 import {
   dataFoldersOf,
   generationOf,
-  loggedOf,
+  loggedAddressOf,
   type StoredCluster,
   type StoredMember,
 } from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
 import { consoleTooOld } from '../../runner/downgrade.ts';
-import type { Finding } from '../plan/check-item.ts';
-import { type DesiredInput, dataDirOf, desiredOfHost } from '../plan/desired.ts';
-import { type Holding, membersMetIn } from '../plan/emptied-hosts.ts';
-import { type GoneInput, goneFromHost } from '../plan/gone.ts';
+import type { CheckFinding } from '../plan/check-item.ts';
+import { type DesiredStateInput, dataDirOf, desiredHostResources } from '../plan/desired.ts';
+import { type NodeFilesOnHost, parseKnownMemberSlots } from '../plan/emptied-hosts.ts';
+import { type RemovalInput, resourcesToRemove } from '../plan/gone.ts';
 import { type HostStep, planHost } from '../plan/host-plan.ts';
 import type { ObservedHost } from '../plan/observed-host.ts';
-import { obstacleIn } from '../plan/obstacles.ts';
-import type { Resource } from '../plan/resources.ts';
-import { keptFolders } from './capture.ts';
+import { findInstallObstacle } from '../plan/obstacles.ts';
+import type { HostResource } from '../plan/resources.ts';
+import { preexistingFolders } from './capture.ts';
 import type { ClusterContext } from './context.ts';
 import type { DesiredHost } from './desired-host.ts';
-import { findingsFor, questionsFor } from './node-fitness.ts';
+import { fitnessFindingsFor, fitnessChecksFor } from './node-fitness.ts';
 import { type KnownDigest, observeHost } from './observe-script.ts';
 
-export interface LookedHost {
-  readonly place: HostPlace;
+export interface InspectedHost {
+  readonly place: HostPaths;
   readonly gathered: GatheredFacts;
   readonly observed: ObservedHost;
-  readonly resources: readonly Resource[];
+  readonly resources: readonly HostResource[];
   readonly steps: readonly HostStep[];
-  readonly findings: readonly Finding[];
+  readonly findings: readonly CheckFinding[];
   readonly obstacle: (FailureFacts & { host: string }) | null;
-  readonly gone: GoneInput;
-  readonly holds: Holding;
+  readonly gone: RemovalInput;
+  readonly holds: NodeFilesOnHost;
   /** The version of the release that the node's files name. Empty: it is not installed. */
   readonly release: string;
 }
@@ -59,17 +59,17 @@ const DIGESTS = 'digests';
 const digestsSchema = z.array(z.object({ path: z.string(), identity: z.string(), digest: z.string() }));
 
 /** `gathered`: recent facts. Throws SshError, FailureError. */
-export async function lookAtHost(
+export async function inspectHost(
   parts: ClusterContext,
   desired: DesiredHost,
   options: { gathered?: GatheredFacts | undefined; signal?: AbortSignal | undefined } = {},
-): Promise<LookedHost> {
+): Promise<InspectedHost> {
   const { hostId } = desired.host;
   const gathered = options.gathered ?? (await parts.port.gather(hostId, options.signal, { again: true }));
-  const place = placeOf(desired.cluster, gathered.facts.home);
-  const shipped = await parts.shipping.describe(gathered.facts.architecture, desired.host.name);
+  const place = hostPathsOf(desired.cluster, gathered.facts.home);
+  const shipped = await parts.uploader.describe(gathered.facts.architecture, desired.host.name);
   const input = { ...inputOf(desired, gathered), place, shipped };
-  const gone: GoneInput = {
+  const gone: RemovalInput = {
     place,
     nodeId: desired.member.nodeId,
     clusterId: desired.cluster.clusterId,
@@ -78,11 +78,11 @@ export async function lookAtHost(
       (one) => one.clusterId === desired.member.clusterId,
     ),
     keepVersions: versionsOfOthers(parts.store, desired.member),
-    kept: keptFolders(parts.store, hostId),
+    kept: preexistingFolders(parts.store, hostId),
     observed: null,
   };
   const isGone = desired.intent === 'gone';
-  const asked = isGone ? goneFromHost(gone) : desiredOfHost(input);
+  const asked = isGone ? resourcesToRemove(gone) : desiredHostResources(input);
   const known = parts.store.getDocument(DIGESTS, hostId, digestsSchema) ?? [];
   const request = {
     host: desired.host.name,
@@ -93,22 +93,24 @@ export async function lookAtHost(
     dataDir: dataDirOf(input),
     checked: [gathered.facts.home, ...dataFoldersOf(desired.member)],
     known,
-    ...(!isGone && questionsFor(desired)),
+    ...(!isGone && fitnessChecksFor(desired)),
   };
   const login = loginFor(desired.cluster, desired.host);
   const observation = await parts.port.read(observeHost, request, { login, signal: options.signal });
   const { observed } = observation;
   // When a node is removed, no digests are read, so the known ones must be kept.
   if (!isGone) rememberDigests(parts.store, hostId, { observed, known });
-  const resources = isGone ? goneFromHost({ ...gone, observed }) : desiredGiven(parts.store, input, observed);
+  const resources = isGone ? resourcesToRemove({ ...gone, observed }) : desiredGiven(parts.store, input, observed);
   const steps = planHost(resources, observed);
   const at = { place, home: gathered.facts.home, clusterId: desired.cluster.clusterId, nodeId: desired.member.nodeId };
   const seen = { ...observation, place, gathered, steps, dataDir: dataDirOf(input) };
-  const findings = isGone ? [] : findingsFor(parts.store, desired, seen);
+  const findings = isGone ? [] : fitnessFindingsFor(parts.store, desired, seen);
   // This console's program would be written under the name of the later release.
   const tooOld = isGone ? null : consoleTooOld(desired.cluster, parts.resources.nodeBundleVersion);
   const problem =
-    tooOld ?? obstacleIn({ ...at, dataDir: seen.dataDir, desired: resources, observed }) ?? firstRefusal(findings);
+    tooOld ??
+    findInstallObstacle({ ...at, dataDir: seen.dataDir, desired: resources, observed }) ??
+    firstRefusal(findings);
   return {
     place,
     gathered,
@@ -124,21 +126,21 @@ export async function lookAtHost(
       data: observed.filled.has(seen.dataDir),
       generationId: observed.dataOwner?.clusterId,
       seed: resources.some(isSeed) && !steps.some(({ resource }) => isSeed(resource)),
-      met: membersMetIn(observed.contents.get(`${seen.dataDir}/${KNOWN_DISKS_FILE}`)),
+      met: parseKnownMemberSlots(observed.contents.get(`${seen.dataDir}/${KNOWN_DISKS_FILE}`)),
     },
   };
 }
 
-function releaseIn({ contents, links }: ObservedHost, { configDir, versionLinks }: NodePlace): string {
-  const launch = jsonAs(launchSchema, contents.get(`${configDir}/${nodeLayout.launch}`));
+function releaseIn({ contents, links }: ObservedHost, { configDir, versionLinks }: NodePaths): string {
+  const launch = parseJsonAs(launchSchema, contents.get(`${configDir}/${nodeLayout.launch}`));
   return posix.basename(launch ? posix.dirname(launch.release) : (links.get(versionLinks.release) ?? ''));
 }
 
-function isSeed(resource: Resource): boolean {
+function isSeed(resource: HostResource): boolean {
   return resource.kind === 'shipped' && resource.source === 'seed';
 }
 
-function firstRefusal(findings: readonly Finding[]): FailureFacts | null {
+function firstRefusal(findings: readonly CheckFinding[]): FailureFacts | null {
   for (const { refusal, found, nextStep, remedies } of findings)
     if (refusal !== undefined)
       return {
@@ -163,21 +165,25 @@ function versionsOfOthers(store: FleetStore, member: StoredMember): string[] {
 }
 
 /** Plans again for a different wanted state, without examining the host again. */
-export async function planAgain(parts: ClusterContext, desired: DesiredHost, looked: LookedHost): Promise<LookedHost> {
-  const { place, observed, gathered } = looked;
-  const shipped = await parts.shipping.describe(gathered.facts.architecture, desired.host.name);
+export async function replanHost(
+  parts: ClusterContext,
+  desired: DesiredHost,
+  inspected: InspectedHost,
+): Promise<InspectedHost> {
+  const { place, observed, gathered } = inspected;
+  const shipped = await parts.uploader.describe(gathered.facts.architecture, desired.host.name);
   const input = { ...inputOf(desired, gathered), place, shipped };
   const resources = desiredGiven(parts.store, input, observed);
-  return { ...looked, resources, steps: planHost(resources, observed) };
+  return { ...inspected, resources, steps: planHost(resources, observed) };
 }
 
 /** The wanted state, which keeps a configuration file that is as good as the one that would replace it. */
-function desiredGiven(store: FleetStore, input: DesiredInput, observed: ObservedHost): Resource[] {
+function desiredGiven(store: FleetStore, input: DesiredStateInput, observed: ObservedHost): HostResource[] {
   const node = input.place.node(input.member.nodeId);
   const config = observed.contents.get(node.config);
-  const hasRun = observed.filled.size > 0 || observed.entries.has(birthOf(node, generationOf(input.cluster)));
+  const hasRun = observed.filled.size > 0 || observed.entries.has(firstStartPathOf(node, generationOf(input.cluster)));
   const nodeIds = store.listMembers(input.cluster.clusterId).map(({ nodeId }) => nodeId);
-  return desiredOfHost({
+  return desiredHostResources({
     ...input,
     ...(config === undefined ? { isReinstalled: hasRun } : { onHost: { config, nodeIds } }),
   });
@@ -186,14 +192,14 @@ function desiredGiven(store: FleetStore, input: DesiredInput, observed: Observed
 function inputOf(desired: DesiredHost, { life: { lingering }, facts: { user } }: GatheredFacts) {
   const { cluster, member, members } = desired;
   const { dataFolder, joined } = member;
-  const founders = cluster.founders.length > 0 ? cluster.founders : members.map(loggedOf);
+  const founders = cluster.founders.length > 0 ? cluster.founders : members.map(loggedAddressOf);
   const userUnit = lingering !== 'off';
   const linger = userUnit && lingering !== 'on' ? { user, bySudo: lingering === 'bySudo' } : undefined;
   return { ...desired, members: founders, dataFolder, joined, userUnit, linger, digest: sha256 };
 }
 
-export function placeOf(cluster: Pick<StoredCluster, 'place'>, home: string): HostPlace {
-  return cluster.place === 'system' ? hostPlace('system') : hostPlace('home', home);
+export function hostPathsOf(cluster: Pick<StoredCluster, 'place'>, home: string): HostPaths {
+  return cluster.place === 'system' ? hostPaths('system') : hostPaths('home', home);
 }
 
 export function sha256(text: string): string {

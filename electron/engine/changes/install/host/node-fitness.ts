@@ -1,24 +1,24 @@
 /** Works out what a node still needs of its host after a look at it, and has that judged. */
 import { isDeepStrictEqual } from 'node:util';
-import type { HostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { HostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { listenAddressesOf } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
-import type { Disk } from '../../../hosts/registry/disk.ts';
+import type { FileSystemInfo } from '../../../hosts/registry/disk.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
 import { isLocalOnly } from '../../../hosts/registry/own-address.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
 import { sharesPort } from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
 import { addressFindings, peerNameFinding } from '../plan/address-fitness.ts';
-import { type Finding, fail, refusing } from '../plan/check-item.ts';
-import { diskFindings, type Folder } from '../plan/disk-fitness.ts';
-import { judgeFitness, NEEDED_FOR_DATA_BYTES, NEEDED_FREE_BYTES } from '../plan/fitness.ts';
+import { type CheckFinding, failedCheck, blockingFinding } from '../plan/check-item.ts';
+import { diskFindings, type FolderRequirement } from '../plan/disk-fitness.ts';
+import { judgeHostFitness, NEEDED_FOR_DATA_BYTES, NEEDED_FREE_BYTES } from '../plan/fitness.ts';
 import type { HostStep } from '../plan/host-plan.ts';
 import { lifetimeFinding } from '../plan/lifetime-fitness.ts';
 import { metricsPortProblem } from '../plan/metrics-port.ts';
-import { closedFolderFinding } from './closed-folder.ts';
+import { folderAccessFinding } from './closed-folder.ts';
 import type { DesiredHost } from './desired-host.ts';
-import type { Observation, ObserveRequest } from './observe-script.ts';
+import type { InstallObservation, ObserveRequest } from './observe-script.ts';
 import { memberPortsAt } from './planned-host.ts';
 
 const SYSTEM_PROGRAMS = '/opt/synod';
@@ -26,15 +26,15 @@ const SYSTEM_STATE = '/var/lib/synod';
 /** If the data already exists, only small files are written. */
 const NEEDED_FOR_FILES_BYTES = 2 ** 20;
 
-interface Seen extends Observation {
-  readonly place: HostPlace;
+interface Seen extends InstallObservation {
+  readonly place: HostPaths;
   readonly gathered: GatheredFacts;
   readonly steps: readonly HostStep[];
   readonly dataDir: string;
 }
 
 /** What a look has to ask beside the node's files. */
-export function questionsFor({
+export function fitnessChecksFor({
   cluster,
   member,
   members,
@@ -51,13 +51,13 @@ export function questionsFor({
   };
 }
 
-export function findingsFor(store: FleetStore, desired: DesiredHost, seen: Seen): Finding[] {
+export function fitnessFindingsFor(store: FleetStore, desired: DesiredHost, seen: Seen): CheckFinding[] {
   const { place, gathered, observed } = seen;
   const { cluster, member, members, freed } = desired;
   const isRunning = observed.services.get(member.nodeId)?.hasProcess === true;
   const listeners = gathered.listeners.filter(({ port }) => !freed?.ports.includes(port));
   const { state, ...folders } = foldersOf(desired, seen);
-  const findings = judgeFitness({
+  const findings = judgeHostFitness({
     place: place.name,
     gathered: { ...gathered, listeners },
     ...folders,
@@ -73,7 +73,7 @@ export function findingsFor(store: FleetStore, desired: DesiredHost, seen: Seen)
     sharesNetwork: cluster.origin === 'lab' && members.length > 1,
     runningConfig: isRunning ? (observed.contents.get(place.node(member.nodeId).config) ?? '') : null,
   });
-  const closed = isRunning || member.dataFolder === null ? null : closedFolderFinding(seen.closed, member.dataFolder);
+  const closed = isRunning || member.dataFolder === null ? null : folderAccessFinding(seen.closed, member.dataFolder);
   return [
     ...[replacedFinding(store, desired), closed].filter((one) => one !== null),
     ...findings,
@@ -87,16 +87,20 @@ export function findingsFor(store: FleetStore, desired: DesiredHost, seen: Seen)
 function replacedFinding(
   store: FleetStore,
   { cluster, member, host, isNewcomer, members }: DesiredHost,
-): Finding | null {
+): CheckFinding | null {
   const old = store.listMembers(cluster.clusterId).find((one) => sharesPort(one, member));
   if (old === undefined || old.nodeId === member.nodeId || isNewcomer) return null;
   if (!members.some(({ nodeId }) => nodeId === old.nodeId)) return null;
   const nextStep = 'Run the replacement again to continue, or abandon it. Without a quorum, recover the cluster.';
   const folder = member.dataFolder ?? undefined;
   return {
-    ...refusing(
+    ...blockingFinding(
       'portInUse',
-      fail('ports', `${member.name} is the pending replacement for ${old.name} and uses the same ports`, nextStep),
+      failedCheck(
+        'ports',
+        `${member.name} is the pending replacement for ${old.name} and uses the same ports`,
+        nextStep,
+      ),
     ),
     remedies: [
       { kind: 'replaceNode', cluster: cluster.name, node: old.name, host: host.name, folder },
@@ -106,7 +110,7 @@ function replacedFinding(
 }
 
 /** Only a new cluster is refused for these. One that exists must remain repairable, so its plan only warns. */
-function surroundings({ host, member }: DesiredHost, seen: Seen, isNew: boolean): Finding[] {
+function surroundings({ host, member }: DesiredHost, seen: Seen, isNew: boolean): CheckFinding[] {
   const { place, gathered } = seen;
   // The facts are about the host's addresses.
   const isAsked = isDeepStrictEqual(nodeAddressesOf(host), nodeAddressesOf(member));
@@ -122,10 +126,10 @@ function surroundings({ host, member }: DesiredHost, seen: Seen, isNew: boolean)
 }
 
 interface Folders {
-  readonly programs: Folder;
-  readonly data: (Folder & { readonly exists: boolean }) | null;
+  readonly programs: FolderRequirement;
+  readonly data: (FolderRequirement & { readonly exists: boolean }) | null;
   /** Where a backup is put before the node reads it, if that is neither of the two. */
-  readonly state: Folder | null;
+  readonly state: FolderRequirement | null;
 }
 
 function foldersOf({ member: { dataFolder }, freed }: DesiredHost, seen: Seen): Folders {
@@ -135,12 +139,13 @@ function foldersOf({ member: { dataFolder }, freed }: DesiredHost, seen: Seen): 
   // The node stores a copy of the seed as its first snapshot.
   const seedBytes = uploads.find(({ source }) => source === 'seed')?.bytes ?? 0;
   const forData = (observed.filled.size > 0 ? NEEDED_FOR_FILES_BYTES : NEEDED_FOR_DATA_BYTES) + seedBytes;
-  const folder = (path: string, disk: Disk | null, bytes: number): Folder => ({
+  const folder = (path: string, disk: FileSystemInfo | null, bytes: number): FolderRequirement => ({
     path,
     disk,
     neededBytes: steps.length === 0 ? 0 : bytes,
   });
-  const withFreed = (disk: Disk | null) => disk && { ...disk, freeBytes: disk.freeBytes + (freed?.bytes ?? 0) };
+  const withFreed = (disk: FileSystemInfo | null) =>
+    disk && { ...disk, freeBytes: disk.freeBytes + (freed?.bytes ?? 0) };
   const [path, disk] = place.name === 'home' ? [gathered.facts.home, gathered.homeDisk] : [SYSTEM_PROGRAMS, ofPrograms];
   const data =
     dataFolder === null ? null : { ...folder(dataFolder, withFreed(chosen), forData), exists: chosen !== null };

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
-import { notServing } from './not-serving.ts';
+import { notServingError } from './not-serving.ts';
 
 const member = { clusterId: 'c-00000001', name: 'node-1', address: '10.0.0.1', clientPort: 2379 };
 const notSent = (code?: string) => new EtcdCallError('notSent', '', { cause: Object.assign(new Error(), { code }) });
@@ -12,7 +12,7 @@ it.for([
   ['a full disk', new EtcdCallError('refused', '', { refusal: 'noSpace' }), 'readRunbook', false],
   ['no leader', new EtcdCallError('unavailable', ''), 'showStatus', false],
 ] as const)('advises by the cause: %s', ([, error, remedy, namesFirewall]) => {
-  const { remedies, nextStep } = notServing(member, error, { kind: 'replaceAuthority' }).failure;
+  const { remedies, nextStep } = notServingError(member, error, { kind: 'replaceAuthority' }).failure;
   expect(remedies?.map(({ kind }) => kind)).toEqual([remedy]);
   expect(nextStep.includes('firewall')).toBe(namesFirewall);
 });

@@ -2,7 +2,7 @@
 import type { Remedy } from '../../../../contract/remedies.ts';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { type Advice, advice, asNextStep, joined, seeLog } from '../../../state/failures/pure/advice.ts';
+import { type Advice, advice, asNextStep, joinAdvice, seeLogAdvice } from '../../../state/failures/pure/advice.ts';
 import { endpointOf, type StoredMember } from '../../../state/store/records.ts';
 
 type Asked = Pick<StoredMember, 'clusterId' | 'name' | 'address' | 'clientPort' | 'formerAddresses'>;
@@ -20,22 +20,22 @@ export function failedInTls(error: unknown): boolean {
 const codeOf = (cause: unknown) => (cause as NodeJS.ErrnoException | undefined)?.code ?? '';
 
 /** `renew`: the cluster's way to new certificates. */
-export function notServing(member: Asked, cause: unknown, renew: Remedy): FailureError {
+export function notServingError(member: Asked, cause: unknown, renew: Remedy): FailureError {
   return new FailureError(
     {
       kind: 'notServing',
       host: member.name,
       message: `${member.name} does not serve clients at ${endpointOf(member)}: ${(cause as Error).message}.`,
-      ...asNextStep(joined([adviceFor(member, cause, renew), 'Then run this again.'])),
+      ...asNextStep(joinAdvice([adviceFor(member, cause, renew), 'Then run this again.'])),
     },
     { cause },
   );
 }
 
 function adviceFor({ clusterId: cluster, name: node, formerAddresses }: Asked, error: unknown, renew: Remedy): Advice {
-  if (!(error instanceof EtcdCallError)) return seeLog({ cluster, node });
+  if (!(error instanceof EtcdCallError)) return seeLogAdvice({ cluster, node });
   if (error.kind === 'notSent' && formerAddresses !== undefined && codeOf(error.cause) === 'ECONNREFUSED')
-    return joined([
+    return joinAdvice([
       advice(`If ${node} is not yet configured for this address of its host, apply the plan.`, {
         kind: 'applyPlan',
         cluster,

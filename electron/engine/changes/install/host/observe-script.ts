@@ -4,22 +4,26 @@
  */
 
 import {
-  type HostPlace,
+  type HostPaths,
   KNOWN_DISKS_FILE,
   SYSTEM_USER,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ReadingScript } from '../../../hosts/port/script.ts';
-import { type Disk, diskFunction, parseDisk } from '../../../hosts/registry/disk.ts';
-import { type BadName, parseBadNames, peerNamesLines } from '../../../hosts/registry/own-address.ts';
+import { type FileSystemInfo, diskShellFunction, parseDisk } from '../../../hosts/registry/disk.ts';
+import {
+  type UnusableHostName,
+  parseUnusableHostNames,
+  resolvePeersScript,
+} from '../../../hosts/registry/own-address.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
-import { DIGEST_OF_FUNCTION, IDENTITY_FORMAT } from '../../../hosts/ssh/upload.ts';
+import { DIGEST_SHELL_FUNCTION, STAT_IDENTITY_FORMAT } from '../../../hosts/ssh/upload.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { superblockLines } from '../plan/data-owner.ts';
+import { readSuperblockScript } from '../plan/data-owner.ts';
 import { type ObservedHost, parseObserved } from '../plan/observed-host.ts';
 import { recordedProcessFunctions } from '../plan/recorded-process.ts';
-import { type Resource, unitsOf } from '../plan/resources.ts';
-import { type Closed, closedFolderLines, parseClosed } from './closed-folder.ts';
-import { groupMembers } from './system-user.ts';
+import { type HostResource, resourceUnitsOf } from '../plan/resources.ts';
+import { type FolderAccessProblem, folderAccessScript, parseFolderAccess } from './closed-folder.ts';
+import { groupMembersScript } from './system-user.ts';
 
 /** A known digest, and the file that it belongs to. */
 export interface KnownDigest {
@@ -29,9 +33,9 @@ export interface KnownDigest {
 }
 
 export interface ObserveRequest {
-  readonly place: HostPlace;
+  readonly place: HostPaths;
   readonly nodeId: string;
-  readonly resources: readonly Resource[];
+  readonly resources: readonly HostResource[];
   /** Folder in which to look for data. */
   readonly dataDir: string;
   readonly known: readonly KnownDigest[];
@@ -45,24 +49,24 @@ export interface ObserveRequest {
   readonly checked?: readonly string[];
 }
 
-export interface Observation {
+export interface InstallObservation {
   readonly observed: ObservedHost;
   /** The key is the name in the request. null: none of the folders exists. */
-  readonly disks: Readonly<Record<string, Disk | null>>;
-  readonly badNames: readonly BadName[];
-  readonly closed: Closed | null;
+  readonly disks: Readonly<Record<string, FileSystemInfo | null>>;
+  readonly badNames: readonly UnusableHostName[];
+  readonly closed: FolderAccessProblem | null;
 }
 
 /** `host`: its name. `login`: the user of its login. Throws FailureError `badObservation`. */
-export const observeHost: ReadingScript<ObserveRequest & { host: string; login: string }, Observation> = {
+export const observeHost: ReadingScript<ObserveRequest & { host: string; login: string }, InstallObservation> = {
   name: 'observe',
   effect: 'reads',
   shell: observeScript,
   read: (stdout, { disks = {}, host, login }) => ({
     observed: parse(stdout, { host, login }),
     disks: Object.fromEntries(Object.keys(disks).map((name) => [name, parseDisk(stdout, name)])),
-    badNames: parseBadNames(stdout),
-    closed: parseClosed(stdout),
+    badNames: parseUnusableHostNames(stdout),
+    closed: parseFolderAccess(stdout),
   }),
 };
 
@@ -108,10 +112,10 @@ export function observeScript(request: ObserveRequest): string {
 exec 9<${place.name === 'home' ? '"$HOME"' : '/'}
 ! command -v flock >/dev/null 2>&1 || flock -s -w 20 9
 text() { [ ! -f "$1" ] || [ -L "$1" ] || { printf 'c\\t%s\\t' "$1"; base64 -w 0 < "$1"; echo; }; }
-${DIGEST_OF_FUNCTION}
+${DIGEST_SHELL_FUNCTION}
 shipped() { # path, known identity, known digest
   [ -f "$1" ] && [ ! -L "$1" ] || return 0
-  identity=$(stat -c '${IDENTITY_FORMAT}' "$1")
+  identity=$(stat -c '${STAT_IDENTITY_FORMAT}' "$1")
   if [ "$identity" = "$2" ]; then digest=$3; else digest=$(digest_of "$1"); fi
   printf 'd\\t%s\\t%s\\ni\\t%s\\t%s\\n' "$1" "$digest" "$1" "$identity"
 }
@@ -133,7 +137,7 @@ done
 ${withThose(files, `sha256sum -- "$@" | sed 's/^\\(.\\{64\\}\\)  \\(.*\\)/d\t\\2\t\\1/'`)}
 for file in ${texts.map(shellQuote).join(' ')} ${shellQuote(place.nodesDir)}/*/launch.json ${shellQuote(`${configDir}/config.json`)}; do text "$file"; done
 ${isRemoval ? '' : `text ${shellQuote(`${dataDir}/${KNOWN_DISKS_FILE}`)} 2>/dev/null`}
-${isRemoval ? '' : `data=${shellQuote(dataDir)}\n${superblockLines}`}
+${isRemoval ? '' : `data=${shellQuote(dataDir)}\n${readSuperblockScript}`}
 ${shipped.map((path) => `shipped ${shellQuote(path)} ${shellQuote(identityOf(path)?.identity ?? '')} ${shellQuote(identityOf(path)?.digest ?? '')}`).join('\n')}
 [ ! -d ${shellQuote(dataDir)} ] || [ -z "$(ls -A ${shellQuote(dataDir)})" ] || printf 'n\\t%s\\n' ${shellQuote(dataDir)}
 ${place.name === 'home' ? homeService(nodeId, { place, isRemoval }) : systemService(nodeId, unit.name)}
@@ -143,15 +147,15 @@ elif [ -r /etc/ufw/ufw.conf ] && grep -q '^ENABLED=yes' /etc/ufw/ufw.conf; then 
 elif [ -O / ] && { nft list ruleset; iptables-save; } 2>/dev/null | grep -Eq 'hook input.*policy drop|^:INPUT DROP|^-A INPUT -j (DROP|REJECT)'; then
   printf 'w\\tnft\\n'
 fi
-${diskFunction}
+${diskShellFunction}
 ${Object.entries(disks)
   .map(
     ([name, folders]) =>
       `for at in ${folders.map(shellQuote).join(' ')}; do [ ! -e "$at" ] || { disk ${name} "$at"; break; }; done`,
   )
   .join('\n')}
-${peerNamesLines(peers)}
-${mustEnter === undefined ? '' : closedFolderLines(mustEnter)}
+${resolvePeersScript(peers)}
+${mustEnter === undefined ? '' : folderAccessScript(mustEnter)}
 exit 0
 `;
 }
@@ -165,8 +169,8 @@ function withThose(paths: readonly string[], command: string): string {
 [ $# = 0 ] || { ${command}; } 2>/dev/null`;
 }
 
-function unitStates(resource: Resource): string[] {
-  return unitsOf(resource).map(
+function unitStates(resource: HostResource): string[] {
+  return resourceUnitsOf(resource).map(
     (unit) => `printf 's\\t${unit}\\t%s\\n' "$(systemctl show -p ActiveState --value ${unit} 2>/dev/null)"`,
   );
 }
@@ -175,7 +179,7 @@ function systemService(nodeId: string, unit: string): string {
   return `grep '^synod:' /etc/passwd 2>/dev/null | while IFS=: read -r name _ _ _ comment _ shell; do
   printf 'u\\t%s\\t%s\\t%s\\n' "$name" "$comment" "$shell"
 done
-${groupMembers(SYSTEM_USER)} | sed 's/^/g\t/'
+${groupMembersScript(SYSTEM_USER)} | sed 's/^/g\t/'
 if command -v systemctl >/dev/null 2>&1; then
   active=; reload=; pid=
   for shown in $(systemctl show -p ActiveState -p NeedDaemonReload -p MainPID ${unit} 2>/dev/null); do
@@ -186,7 +190,7 @@ if command -v systemctl >/dev/null 2>&1; then
 fi`;
 }
 
-function homeService(nodeId: string, { place, isRemoval }: { place: HostPlace; isRemoval: boolean }): string {
+function homeService(nodeId: string, { place, isRemoval }: { place: HostPaths; isRemoval: boolean }): string {
   const { runDir, unit } = place.node(nodeId);
   return `${recordedProcessFunctions}running=inactive
 if [ -f ${shellQuote(`${runDir}/supervisor.json`)} ] && recorded ${shellQuote(`${runDir}/supervisor.json`)} && lives "$pid" "$start"; then running=active

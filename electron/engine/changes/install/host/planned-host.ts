@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import { canBind } from '../../../hosts/lab/ports.ts';
-import type { Hosts } from '../../../hosts/registry/hosts.ts';
+import type { HostRegistry } from '../../../hosts/registry/hosts.ts';
 import { portsOf, type StoredHost } from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
 import { DEFAULT_CLIENT_PORT, DEFAULT_PEER_PORT, type PlannedHost } from '../plan/cluster-plan.ts';
@@ -20,7 +20,7 @@ export interface WantedPorts {
 
 /** Does not contact the host. */
 export async function plannedHost(
-  parts: { hosts: Hosts; store: FleetStore },
+  parts: { hosts: HostRegistry; store: FleetStore },
   hostId: string,
   ports: WantedPorts,
 ): Promise<PlannedHost> {

@@ -12,7 +12,7 @@ import type { RuntimePackage } from '../../../state/computer/host-runtime.ts';
 
 /** A slow line may take as long as it needs, but not fall silent for longer than this. */
 const SILENT_MS = 60_000;
-const MOST_REDIRECTS = 5;
+const MAX_REDIRECTS = 5;
 
 /** null: npm's registry is no URL. */
 export function downloadUrl({ name, version }: RuntimePackage): URL | null {
@@ -53,6 +53,6 @@ async function download(url: URL, redirects = 0): Promise<Readable> {
   if (response.statusCode === 200) return response;
   response.destroy();
   const { location } = response.headers;
-  if (location !== undefined && redirects < MOST_REDIRECTS) return download(new URL(location, url), redirects + 1);
+  if (location !== undefined && redirects < MAX_REDIRECTS) return download(new URL(location, url), redirects + 1);
   throw new Error(`${url.host} responded with status ${response.statusCode}`);
 }

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { sha256OfFile } from '../../../hosts/ssh/upload.ts';
 import type { RuntimePackage } from '../../../state/computer/host-runtime.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
@@ -14,7 +14,7 @@ import { runtimeArchitectures } from '../plan/platform.ts';
 
 type Resources = Pick<EngineResources, 'runtimes' | 'runtimePackages' | 'runtimeCacheDir'>;
 
-export interface FileFacts {
+export interface FileDigest {
   readonly digest: string;
   readonly bytes: number;
 }
@@ -23,7 +23,7 @@ const ASIDE = '.fetching-';
 /** A download that still runs, perhaps in another console, is never silent for so long. */
 const ABANDONED_MS = 600_000;
 
-export class Runtimes {
+export class HostRuntimes {
   readonly #resources: Resources;
   readonly #fetching = new Map<string, Promise<void>>();
   readonly #facts = new Map<string, { stamp: string; digest: Promise<string> }>();
@@ -33,7 +33,7 @@ export class Runtimes {
   }
 
   /** What a host must have. Needs no download. `machine`: output of `uname -m`. Throws FailureError `wrongArchitecture`. */
-  async describe(machine: string, host: string): Promise<FileFacts> {
+  async describe(machine: string, host: string): Promise<FileDigest> {
     const { pinned, installed } = this.#sourcesOf(machine, host);
     return pinned ? { digest: pinned.sha256, bytes: pinned.bytes } : this.factsOf(installed ?? '');
   }
@@ -77,7 +77,7 @@ export class Runtimes {
   }
 
   /** A file is read again only if it has changed. */
-  async factsOf(path: string): Promise<FileFacts> {
+  async factsOf(path: string): Promise<FileDigest> {
     const { size, ctimeMs, mtimeMs } = await stat(path);
     const stamp = `${size} ${ctimeMs} ${mtimeMs}`;
     const known = this.#facts.get(path);
@@ -96,7 +96,7 @@ export class Runtimes {
     throw new FailureError({
       kind: 'wrongArchitecture',
       host,
-      message: `${host} is ${machine}, but a runtime is available for ${listed(known)} only.`,
+      message: `${host} is ${machine}, but a runtime is available for ${formatList(known)} only.`,
       nextStep: 'Use a host with a supported architecture.',
     });
   }

@@ -2,8 +2,8 @@
 
 import { SshError } from '../../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError, type FailureFacts } from '../../../state/failures/failure.ts';
-import { LOCK_LOST } from './lock-fence.ts';
-import { NOT_OURS } from './step-script.ts';
+import { LOCK_LOST_EXIT_CODE } from './lock-fence.ts';
+import { FOREIGN_FILE_EXIT_CODE } from './step-script.ts';
 
 /** `what`: the files or the node that the script worked on. Other errors than its own are returned as they are. */
 export function scriptFailure(error: unknown, { host, what }: { host: string; what: string }): unknown {
@@ -19,15 +19,16 @@ export function scriptFailure(error: unknown, { host, what }: { host: string; wh
       nextStep:
         'Free some space on that file system (`df -h` shows it), then run this again. It continues where it stopped.',
     });
-  if (exitCode === LOCK_LOST)
+  if (exitCode === LOCK_LOST_EXIT_CODE)
     return failed({
       kind: 'lockLost',
       message: `This operation lost its lock on ${host}. The lock was not renewed in time (this computer was asleep or disconnected), and another operation took it. That step changed nothing.`,
       nextStep: 'Check what the other console is doing, and run this again when it has finished.',
     });
   return failed({
-    kind: exitCode === NOT_OURS ? 'foreignFiles' : 'stepFailed',
-    message: exitCode === NOT_OURS ? `${said}. Nothing was overwritten.` : `A step failed (${what}): ${said}.`,
+    kind: exitCode === FOREIGN_FILE_EXIT_CODE ? 'foreignFiles' : 'stepFailed',
+    message:
+      exitCode === FOREIGN_FILE_EXIT_CODE ? `${said}. Nothing was overwritten.` : `A step failed (${what}): ${said}.`,
     nextStep: 'Fix the problem that the host reports, then run this again. It continues where it stopped.',
   });
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { FleetStore } from '../../../state/store/store.ts';
 import { BackupWriter } from '../../backup/backup-file.ts';
-import { Seeds } from './seeds.ts';
+import { SeedSnapshots } from './seeds.ts';
 
 it.each([
   [0, 1],
@@ -20,6 +20,6 @@ it.each([
   const names = { clusterId, clusterName: 'orders', nodeName: 'node-1', nodeVersion: '0.1.0' };
   await writer.finish({ formatVersion: 1, ...names, slot, revision: 1, createdAtUnixMs: 0 });
   await file.close();
-  const seeds = new Seeds({ store: {} as FleetStore, clustersDir });
+  const seeds = new SeedSnapshots({ store: {} as FleetStore, clustersDir });
   expect((await seeds.take(clusterId, { path, revisionBump: 1000 })).seed.slot).toBe(expected);
 });

@@ -19,7 +19,7 @@ import type { DesiredHost } from './desired-host.ts';
 
 const SEEDS = 'seed';
 
-export class Seeds {
+export class SeedSnapshots {
   /** Restores as new begin one at a time. Equal plans have the same cluster id, and so the same file. */
   readonly newClusters = pLimit(1);
   readonly #store: FleetStore;
@@ -70,7 +70,7 @@ export class Seeds {
   async take(
     clusterId: string,
     { path: backupPath, revisionBump }: Pick<RestoreRequest, 'path' | 'revisionBump'>,
-    { generation = 1, onPiece }: { generation?: number; onPiece?: (bytes: Uint8Array) => void } = {},
+    { generation = 1, onChunk }: { generation?: number; onChunk?: (bytes: Uint8Array) => void } = {},
   ): Promise<{ seed: SeedFile; manifest: BackupContent }> {
     const path = this.pathOf(clusterId, generation);
     const aside = `${path}.part`;
@@ -79,7 +79,7 @@ export class Seeds {
     let manifest: BackupContent;
     try {
       manifest = await readBackup(backupPath, (bytes) => {
-        onPiece?.(bytes);
+        onChunk?.(bytes);
         return file.writeFile(bytes);
       });
       await file.sync();

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { type Example, observedExample } from '../../../monitoring/status/observed-under-test.ts';
-import { Observations } from '../../../monitoring/telemetry/observations.ts';
+import { ObservationStore } from '../../../monitoring/telemetry/observations.ts';
 import { waitForQuorum } from './serving.ts';
 
 const clusterId = 'c-00000001';
@@ -14,7 +14,7 @@ const stale = { ageMs: 4000 };
 async function quorumOf(example: Example, including?: number): Promise<string> {
   const status = clusterStatusOf(observedExample(example));
   const member = status.members.find((one: MemberStatus) => one.memberSlot === including);
-  const observations = new Observations();
+  const observations = new ObservationStore();
   observations.waitFor = async (probe) => probe();
   const port = { observations, status: () => status };
   const wanted = member ? { clusterId, including: { ...member, clusterId } } : { clusterId };

@@ -4,25 +4,30 @@
  */
 import { randomBytes } from 'node:crypto';
 import { VERIFY_PREFIX } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
-import { formatDuration, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { wayToRenew } from '../../../../contract/certificates.ts';
+import { formatDuration, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { renewalRemedy } from '../../../../contract/certificates.ts';
 import type { Remedy } from '../../../../contract/remedies.ts';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
 import { DEFAULT_TIMEOUTS, EtcdClient } from '../../../hosts/etcd/client.ts';
-import type { KeptWay } from '../../../hosts/registry/client-ways.ts';
+import type { PinnedRoute } from '../../../hosts/registry/client-ways.ts';
 import type { ServicePort } from '../../../monitoring/live/node-port.ts';
 import { type ClusterStatus, leaderMember } from '../../../monitoring/status/cluster-status.ts';
-import { isSilent, type MemberStatus } from '../../../monitoring/status/member-status.ts';
-import { nextStepsOr } from '../../../monitoring/status/next-steps.ts';
-import type { Wait } from '../../../monitoring/telemetry/observations.ts';
+import { isSilentMember, type MemberStatus } from '../../../monitoring/status/member-status.ts';
+import { nextStepsOrDefault } from '../../../monitoring/status/next-steps.ts';
+import type { StatusWait } from '../../../monitoring/telemetry/observations.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { limitMs } from '../../../state/failures/limits.ts';
-import { advice, asNextStep, joined } from '../../../state/failures/pure/advice.ts';
+import { timeoutsMs } from '../../../state/failures/limits.ts';
+import { advice, asNextStep, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import type { StepReport, StepResult } from '../../../state/operations/operations.ts';
 import type { StoredMember } from '../../../state/store/records.ts';
-import type { Followed } from '../../runner/follow.ts';
-import { followWork, isTooBusyToTell, sayWork, type Watched } from '../../runner/work-watch.ts';
-import { notServing } from './not-serving.ts';
+import type { StatusSource } from '../../runner/follow.ts';
+import {
+  waitWhileProgressing,
+  isTooBusyToReport,
+  describeNodeWork,
+  type ProgressTarget,
+} from '../../runner/work-watch.ts';
+import { notServingError } from './not-serving.ts';
 
 const RETRY_MS = 100;
 
@@ -36,23 +41,30 @@ export async function waitForQuorum(
   signal: AbortSignal,
 ): Promise<StepResult> {
   const { clusterId, including, report } = wanted;
-  const wait = { clusterId, report, timeoutMs: limitMs.agreement, signal };
-  const leader = await followWork(port, wait, (status) => agreedLeader(status, including));
+  const wait = { clusterId, report, timeoutMs: timeoutsMs.agreement, signal };
+  const leader = await waitWhileProgressing(port, wait, (status) => agreedLeader(status, including));
   if (leader) return { state: 'succeeded', detail: `${leader.name} is the leader` };
   throw noQuorum(port.status(clusterId));
 }
 
 /** For a test write that needs every node: one may load longer than the quorum does. */
-export async function awaitStarts(port: Followed, wait: Omit<Wait, 'timeoutMs'> & Watched): Promise<void> {
-  await followWork(port, { ...wait, timeoutMs: limitMs.start }, ({ members }) => !members.some(isStarting) || null);
+export async function awaitStarts(
+  port: StatusSource,
+  wait: Omit<StatusWait, 'timeoutMs'> & ProgressTarget,
+): Promise<void> {
+  await waitWhileProgressing(
+    port,
+    { ...wait, timeoutMs: timeoutsMs.start },
+    ({ members }) => !members.some(isStarting) || null,
+  );
 }
 
 function isStarting(member: MemberStatus): boolean {
   // A busy host's samples come late, and its node is slow to say that it starts.
   const { sample, service, isHostBusy = false } = member.observation ?? {};
-  if (isTooBusyToTell(member)) return true;
+  if (isTooBusyToReport(member)) return true;
   if (sample !== null || service?.state !== 'running' || member.pausedBy !== null) return false;
-  return isHostBusy || (member.fresh && (sayWork(member) !== null || !isSilent(member)));
+  return isHostBusy || (member.fresh && (describeNodeWork(member) !== null || !isSilentMember(member)));
 }
 
 function agreedLeader(
@@ -68,7 +80,7 @@ function noQuorum(status: ClusterStatus): FailureError {
   const { members, hosts, cluster } = status;
   const words = members.map((member) => {
     const { name, sample, service } = member;
-    if (!sample && sayWork(member) !== null) return `${name} ${sayWork(member)}`;
+    if (!sample && describeNodeWork(member) !== null) return `${name} ${describeNodeWork(member)}`;
     if (!sample) return `${name} does not respond${service?.reason ? ` (${service.reason})` : ''}`;
     const leader = members.find((other) => other.memberSlot === sample.believedLeader)?.name ?? 'no leader';
     const reached = sample.peers.filter((peer) => peer.connected).length;
@@ -87,29 +99,29 @@ function noQuorum(status: ClusterStatus): FailureError {
     : advice("Read the nodes' logs.", showLog);
   return new FailureError({
     kind: 'noQuorum',
-    message: `The nodes did not agree on a leader, and no progress was observed for at least ${formatDuration(limitMs.agreement)}: ${words.join('; ')}.`,
-    ...asNextStep(joined([...nextStepsOr(status, otherwise), 'Then run this again.'])),
+    message: `The nodes did not agree on a leader, and no progress was observed for at least ${formatDuration(timeoutsMs.agreement)}: ${words.join('; ')}.`,
+    ...asNextStep(joinAdvice([...nextStepsOrDefault(status, otherwise), 'Then run this again.'])),
   });
 }
 
 /**
- * Writes and reads a test key. Throws FailureError `notServing` with the node that failed. Deletes the key, after a
+ * Writes and reads a test key. Throws FailureError `notServingError` with the node that failed. Deletes the key, after a
  * failure through each node once. So a key in `synod/verify/` only remains if no node works.
  *
  * The quota and a client's alarm are no failure of the operation, which may be their very repair. Where puts are
  * refused, the deletion shows that writes are decided.
  */
 export async function verifyServing(
-  ways: readonly KeptWay[],
+  routes: readonly PinnedRoute[],
   { cluster, keys }: ClusterStatus,
   signal: AbortSignal,
 ): Promise<StepResult> {
-  const clients = ways.map((way) => ({ member: way.member, client: new EtcdClient(way) }));
+  const clients = routes.map((route) => ({ member: route.member, client: new EtcdClient(route) }));
   const probe = { key: `${VERIFY_PREFIX}${randomBytes(6).toString('hex')}`, value: randomBytes(12).toString('hex') };
-  const trying = { signal, renew: wayToRenew(cluster.name, keys) };
+  const trying = { signal, renew: renewalRemedy(cluster.name, keys) };
   const remove = (client: EtcdClient) => client.deleteRange({ key: Buffer.from(probe.key) });
   let isRemoved = false;
-  const each = ways.length === 1 ? 'its node' : 'each node';
+  const each = routes.length === 1 ? 'its node' : 'each node';
   const close = () => clients.forEach(({ client }) => client.close());
   signal.addEventListener('abort', close);
   try {
@@ -131,20 +143,22 @@ export async function verifyServing(
     await persist({ member: first.member, ...trying }, () => remove(first.client));
     isRemoved = true;
     const how = refusal === null ? 'test key written' : 'the quota or an alarm refuses puts; test key deleted';
-    return { state: 'succeeded', detail: `${how}, read on ${each}${sayRelayed(ways)}` };
+    return { state: 'succeeded', detail: `${how}, read on ${each}${describeRelayed(routes)}` };
   } finally {
     signal.removeEventListener('abort', close);
     close();
-    const tidying = isRemoved ? [] : ways.map((way) => new EtcdClient(way, { ...DEFAULT_TIMEOUTS, isPatient: false }));
+    const tidying = isRemoved
+      ? []
+      : routes.map((route) => new EtcdClient(route, { ...DEFAULT_TIMEOUTS, isPatient: false }));
     await Promise.any(tidying.map(remove)).catch(() => undefined);
     for (const client of tidying) client.close();
   }
 }
 
 /** A firewall that keeps this computer out may keep the clients out too, so the operator is told. */
-function sayRelayed(ways: readonly KeptWay[]): string {
-  const names = ways.filter(({ routeTaken }) => routeTaken() === 'tunnel').map(({ member }) => member.name);
-  return names.length === 0 ? '' : `; through SSH to ${listed(names)}, since this computer cannot connect directly`;
+function describeRelayed(routes: readonly PinnedRoute[]): string {
+  const names = routes.filter(({ routeTaken }) => routeTaken() === 'tunnel').map(({ member }) => member.name);
+  return names.length === 0 ? '' : `; through SSH to ${formatList(names)}, since this computer cannot connect directly`;
 }
 
 /** null: it was written. */
@@ -164,14 +178,14 @@ async function persist<T>(
   at: { member: StoredMember; signal: AbortSignal; renew: Remedy },
   attempt: () => Promise<T>,
 ): Promise<T> {
-  const deadline = performance.now() + limitMs.start;
+  const deadline = performance.now() + timeoutsMs.start;
   for (;;) {
     at.signal.throwIfAborted();
     try {
       return await attempt();
     } catch (error) {
       at.signal.throwIfAborted();
-      if (performance.now() > deadline) throw notServing(at.member, error, at.renew);
+      if (performance.now() > deadline) throw notServingError(at.member, error, at.renew);
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
   }

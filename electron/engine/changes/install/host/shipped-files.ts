@@ -6,15 +6,15 @@
 import pLimit, { type LimitFunction } from 'p-limit';
 import { SYSTEM_USER } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { HostCall, HostPort } from '../../../hosts/port/host-port.ts';
-import type { Uploaded } from '../../../hosts/port/transport.ts';
-import { enter } from '../../../hosts/ssh/basics/concurrency-limit.ts';
+import type { UploadedFile } from '../../../hosts/port/transport.ts';
+import { acquireSlot } from '../../../hosts/ssh/basics/concurrency-limit.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
-import type { ShippedResource } from '../plan/resources.ts';
-import type { FileFacts, Runtimes } from './runtimes.ts';
+import type { UploadedResource } from '../plan/resources.ts';
+import type { FileDigest, HostRuntimes } from './runtimes.ts';
 
-export type ShippedFacts = Readonly<Record<'runtime' | 'release', FileFacts>>;
+export type ProgramDigests = Readonly<Record<'runtime' | 'release', FileDigest>>;
 
-export interface ShipOptions extends HostCall {
+export interface ProgramUploadOptions extends HostCall {
   /** The host's name. */
   readonly host: string;
   /** Path of the snapshot for a restored cluster. null: none. */
@@ -27,19 +27,19 @@ export interface ShipOptions extends HostCall {
   readonly onProgress: (progress: { sentBytes: number; totalBytes: number }) => void;
 }
 
-export class Shipping {
+export class ProgramUploader {
   readonly #resources: EngineResources;
-  readonly #runtimes: Runtimes;
+  readonly #runtimes: HostRuntimes;
   /** Keyed by host and path. */
   readonly #limits = new Map<string, LimitFunction>();
 
-  constructor(parts: { resources: EngineResources; runtimes: Runtimes }) {
+  constructor(parts: { resources: EngineResources; runtimes: HostRuntimes }) {
     this.#resources = parts.resources;
     this.#runtimes = parts.runtimes;
   }
 
   /** The files for a host with this architecture. Throws FailureError `wrongArchitecture`. */
-  async describe(architecture: string, host: string): Promise<ShippedFacts> {
+  async describe(architecture: string, host: string): Promise<ProgramDigests> {
     const [runtime, release] = await Promise.all([
       this.#runtimes.describe(architecture, host),
       this.#runtimes.factsOf(this.#resources.nodeBundlePath),
@@ -51,11 +51,15 @@ export class Shipping {
    * Uploads a file. Does nothing if the host has it already. If several clusters are created on a host at the same
    * time, the second one waits and then finds the files. Throws SshError, and FailureError `noRuntime`.
    */
-  async ship(port: Pick<HostPort, 'upload'>, file: ShippedResource, options: ShipOptions): Promise<Uploaded> {
+  async ship(
+    port: Pick<HostPort, 'upload'>,
+    file: UploadedResource,
+    options: ProgramUploadOptions,
+  ): Promise<UploadedFile> {
     const place = `${options.login.hostId} ${file.path}`;
     const limit = this.#limits.get(place) ?? pLimit(1);
     this.#limits.set(place, limit);
-    const release = await enter(limit, options.signal);
+    const release = await acquireSlot(limit, options.signal);
     try {
       const upload = {
         localPath: await this.#pathOf(file.source, options),
@@ -74,7 +78,7 @@ export class Shipping {
     }
   }
 
-  async #pathOf(source: ShippedResource['source'], options: ShipOptions): Promise<string> {
+  async #pathOf(source: UploadedResource['source'], options: ProgramUploadOptions): Promise<string> {
     if (source === 'release') return this.#resources.nodeBundlePath;
     if (source === 'runtime') return this.#runtimes.pathFor(options.architecture, options.host);
     if (options.seedPath === null) throw new Error('there is no seed to ship');

@@ -5,8 +5,8 @@
  */
 import { BACKUP_FOLDER } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import {
-  type NodePlace,
-  type PlaceName,
+  type NodePaths,
+  type InstallMode,
   SET_ASIDE_PREFIX,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { isNodeFolder, NODE_USER_FUNCTIONS } from '../../../../../cluster-node/shared/contract/host/node-user.ts';
@@ -14,53 +14,53 @@ import { FORMER_SUPERBLOCK } from '../../../../../cluster-node/shared/contract/c
 import { asNodeUser } from '../../../hosts/port/as-node-user.ts';
 import type { Script } from '../../../hosts/port/script.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
-import { limitMs } from '../../../state/failures/limits.ts';
+import { timeoutsMs } from '../../../state/failures/limits.ts';
 import type { HostStep } from '../plan/host-plan.ts';
 import { parentOf } from '../plan/observed-host.ts';
 import { recordedProcessFunctions } from '../plan/recorded-process.ts';
-import { type Access, type Resource, unitsOf } from '../plan/resources.ts';
-import { fenceLines, type LockFence } from './lock-fence.ts';
-import { addUser, deleteUser } from './system-user.ts';
+import { type FileAccess, type HostResource, resourceUnitsOf } from '../plan/resources.ts';
+import { lockFenceScript, type LockFence } from './lock-fence.ts';
+import { addUserScript, deleteUserScript } from './system-user.ts';
 
 /** Exit code if a foreign file is in the way. */
-export const NOT_OURS = 73;
+export const FOREIGN_FILE_EXIT_CODE = 73;
 /** Message of a script that waited too long for another one. */
-export const AT_WORK = 'another Synod script has been running here for a minute';
+export const SCRIPT_BUSY_MESSAGE = 'another Synod script has been running here for a minute';
 /** Exit code if a process survives SIGKILL, for example because its disk hangs. */
 const OUTLIVED = 75;
 
 /** True for steps that the script executes. The others are uploads and calls to the agent. */
-export function isScripted({ resource }: HostStep): boolean {
+export function isScriptedStep({ resource }: HostStep): boolean {
   return resource.kind !== 'shipped' && resource.kind !== 'service';
 }
 
-export interface ScriptPlace {
-  readonly place: PlaceName;
+export interface ScriptContext {
+  readonly place: InstallMode;
   /** The node's `run/` folder for nodes in the home folder. It has the records of the node's processes. */
   readonly runDir: string;
   readonly fence?: LockFence | null;
-  /** A file without which nothing is done, and the script ends with `NOT_OURS`. */
+  /** A file without which nothing is done, and the script ends with `FOREIGN_FILE_EXIT_CODE`. */
   readonly onlyWith?: string;
 }
 
-export interface StepsInput extends ScriptPlace {
-  /** Only those for which `isScripted` holds. */
+export interface StepsInput extends ScriptContext {
+  /** Only those for which `isScriptedStep` holds. */
   readonly steps: readonly HostStep[];
 }
 
 export const applySteps: Script<StepsInput> = {
   name: 'applySteps',
   effect: 'changes',
-  limits: { patienceMs: limitMs.queuedScript },
+  limits: { patienceMs: timeoutsMs.queuedScript },
   shell: ({ steps, ...at }) => stepScript(steps, at),
   read: (stdout, { steps }) => {
-    if (stepsDone(stdout) < steps.length)
-      throw new Error(`the host completed ${stepsDone(stdout)} of ${steps.length} steps`);
+    if (countStepsDone(stdout) < steps.length)
+      throw new Error(`the host completed ${countStepsDone(stdout)} of ${steps.length} steps`);
   },
 };
 
 /** Returns a script that prints `done<TAB><index>` after each step. */
-export function stepScript(steps: readonly HostStep[], at: ScriptPlace): string {
+export function stepScript(steps: readonly HostStep[], at: ScriptContext): string {
   const lines = steps.map((step, index) => `${commandOf(step, at)}\nprintf 'done\\t${index}\\n'`);
   const reload =
     at.place === 'system'
@@ -69,7 +69,7 @@ export function stepScript(steps: readonly HostStep[], at: ScriptPlace): string 
   // Also after a failure or a lost connection: the next plan finds the files right, and would neither reload nor sync.
   return `${head(at.place)}
 ${at.place === 'system' ? NODE_USER_FUNCTIONS : ''}
-${fenceLines(at.fence)}
+${lockFenceScript(at.fence)}
 ${at.onlyWith === undefined ? '' : requireFile(at.onlyWith)}
 finish() {
   [ -z "$pending" ] || rm -f -- "$pending"
@@ -85,9 +85,9 @@ trap - EXIT
 }
 
 /** Returns a script of shell lines that waits for other scripts on the host. */
-export function hostScript(lines: readonly string[], at: Pick<ScriptPlace, 'place' | 'fence'>): string {
+export function hostScript(lines: readonly string[], at: Pick<ScriptContext, 'place' | 'fence'>): string {
   return `${head(at.place)}
-${fenceLines(at.fence)}
+${lockFenceScript(at.fence)}
 ${lines.join('\n')}
 `;
 }
@@ -101,18 +101,18 @@ function touchesUnits({ resource }: HostStep): boolean {
 }
 
 /** Number of steps that the script has completed. */
-export function stepsDone(stdout: string): number {
+export function countStepsDone(stdout: string): number {
   return stdout.split('\n').filter((line) => /^done\t\d+$/.test(line)).length;
 }
 
-function head(place: PlaceName): string {
+function head(place: InstallMode): string {
   return `set -eu
 umask 077
 LC_ALL=C; export LC_ALL
 pending=
 exec 9<${place === 'home' ? '"$HOME"' : '/'}
-! command -v flock >/dev/null 2>&1 || flock -w 60 9 || { echo '${AT_WORK}' >&2; exit 1; }
-in_the_way() { echo "$1" >&2; exit ${NOT_OURS}; }
+! command -v flock >/dev/null 2>&1 || flock -w 60 9 || { echo '${SCRIPT_BUSY_MESSAGE}' >&2; exit 1; }
+in_the_way() { echo "$1" >&2; exit ${FOREIGN_FILE_EXIT_CODE}; }
 access() { # path, owner:group or nothing, mode
   [ -z "$2" ] || chown "$2" "$1"
   chmod "$3" "$1"
@@ -169,10 +169,10 @@ remove_tree() { # path, the command that removes it
 remove_empty() { [ -L "$1" ] || [ ! -d "$1" ] || rmdir -- "$1" 2>/dev/null || true; }`;
 }
 
-function commandOf({ resource, change, to }: HostStep, at: ScriptPlace): string {
+function commandOf({ resource, change, to }: HostStep, at: ScriptContext): string {
   switch (resource.kind) {
     case 'user':
-      return addUser(resource.name, resource.home);
+      return addUserScript(resource.name, resource.home);
     case 'folder': {
       // The operator may have given a chosen data folder, the parent of "synod", to the node's user too.
       const isExposed = at.place === 'system' && (isNodeFolder(resource.path) || resource.path.endsWith('/synod'));
@@ -190,7 +190,7 @@ function commandOf({ resource, change, to }: HostStep, at: ScriptPlace): string 
     case 'noLinger':
       return endLingering(resource);
     case 'setAside':
-      return `${stopLines(at.place, resource.node)}
+      return `${stopNodeScript(at.place, resource.node)}
 ${asNodeUser(at.place, [parentOf(resource.path)], setAside(resource.path, to ?? ''))}`;
     case 'noFile':
       return `remove_file ${words(resource.path)}`;
@@ -201,13 +201,13 @@ ${asNodeUser(at.place, [parentOf(resource.path)], setAside(resource.path, to ?? 
     case 'noEmptyFolder':
       return `remove_empty ${words(resource.path)}`;
     case 'noUser':
-      return deleteUser(resource.name);
+      return deleteUserScript(resource.name);
     case 'socket':
     case 'timer':
       return `systemctl daemon-reload\nsystemctl start ${words(resource.name)}`;
     case 'noSocket':
     case 'noTimer': {
-      const units = words(...unitsOf(resource));
+      const units = words(...resourceUnitsOf(resource));
       return `systemctl stop ${units} || ! systemctl is-active --quiet ${units} || exit 1
 systemctl reset-failed ${units} 2>/dev/null || true`;
     }
@@ -225,12 +225,12 @@ function words(...all: readonly string[]): string {
   return all.map(shellQuote).join(' ');
 }
 
-function accessWords({ owner, group, mode }: Access): [string, string] {
+function accessWords({ owner, group, mode }: FileAccess): [string, string] {
   return [owner === null ? '' : `${owner}:${group}`, mode.toString(8).padStart(4, '0')];
 }
 
 /** The note comes first, so that an interruption cannot make it look like the operator's own setting. */
-function startLingering({ path, note, user, bySudo }: Extract<Resource, { kind: 'linger' }>): string {
+function startLingering({ path, note, user, bySudo }: Extract<HostResource, { kind: 'linger' }>): string {
   return `if [ ! -e ${words(path)} ]; then
   put ${words(note)} '' 0600 ''
   ${bySudo ? 'sudo -n ' : ''}loginctl --no-ask-password enable-linger ${words(user)} </dev/null || { rm -f -- ${words(note)}; exit 1; }
@@ -239,7 +239,7 @@ fi`;
 }
 
 /** Lingering stays if other services of the login have come to need it, or if the login has lost the right. */
-function endLingering({ path, user }: Extract<Resource, { kind: 'noLinger' }>): string {
+function endLingering({ path, user }: Extract<HostResource, { kind: 'noLinger' }>): string {
   const disable = `loginctl --no-ask-password disable-linger ${words(user)} </dev/null 2>/dev/null`;
   return `needed=no
 for other in "$HOME"/.config/systemd/user/*.wants/* "$HOME"/.config/containers/systemd/*; do [ ! -e "$other" ] || needed=yes; done
@@ -253,7 +253,7 @@ remove_file ${words(path)}`;
  */
 function setAside(dataDir: string, to: string): string {
   return `to=${words(to)}
-${refuseLink('$to.part')}
+${refuseSymlinkScript('$to.part')}
 for entry in ${words(`${dataDir}/superblock`)} ${words(dataDir)}/*; do
   case "\${entry##*/}" in recorder|${BACKUP_FOLDER}|lost+found|${SET_ASIDE_PREFIX}*) continue ;; esac
   [ -e "$entry" ] || [ -L "$entry" ] || continue
@@ -269,11 +269,11 @@ fi`;
 }
 
 /** A shell line that ends the script if the folder is a link. `path` is expanded by the shell. */
-export function refuseLink(path: string): string {
-  return `[ ! -L "${path}" ] || { echo "${path} is a symbolic link, not a directory" >&2; exit ${NOT_OURS}; }`;
+export function refuseSymlinkScript(path: string): string {
+  return `[ ! -L "${path}" ] || { echo "${path} is a symbolic link, not a directory" >&2; exit ${FOREIGN_FILE_EXIT_CODE}; }`;
 }
 
-function deleteTables({ path, tablePrefix }: Extract<Resource, { kind: 'noTree' }>): string {
+function deleteTables({ path, tablePrefix }: Extract<HostResource, { kind: 'noTree' }>): string {
   if (tablePrefix === undefined) return '';
   return `for note in ${words(path)}/f-*.json; do
   table=${words(tablePrefix)}$(basename "$note" .json)
@@ -283,7 +283,7 @@ done
 }
 
 /** Shell lines that stop the node, whatever state it is in. It still starts with its host. */
-export function stopLines(place: PlaceName, { unit, runDir }: NodePlace): string {
+export function stopNodeScript(place: InstallMode, { unit, runDir }: NodePaths): string {
   if (place === 'home') return stopRecorded(runDir, unit, 'stop');
   return `systemctl stop ${words(unit.name)} || ! systemctl is-active --quiet ${words(unit.name)}`;
 }

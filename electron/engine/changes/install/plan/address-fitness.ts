@@ -6,8 +6,8 @@ import {
   type NodeAddresses,
 } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
-import type { BadName, OwnAddress } from '../../../hosts/registry/own-address.ts';
-import { type Finding, fail, pass, refusing, unknown } from './check-item.ts';
+import type { UnusableHostName, OwnAddress } from '../../../hosts/registry/own-address.ts';
+import { type CheckFinding, failedCheck, passedCheck, blockingFinding, unknownCheck } from './check-item.ts';
 
 const CHECK = 'node address';
 
@@ -16,7 +16,7 @@ interface Port {
   readonly check: string;
   readonly who: 'peers' | 'clients';
   /** Where they are told to connect. */
-  readonly told: string;
+  readonly advertised: string;
   readonly listen: string;
   /** The operator's name for `listen`. */
   readonly field: string;
@@ -26,43 +26,45 @@ interface Port {
 export function addressFindings(
   node: NodeAddresses,
   { ownAddress, ownClientAddress = ownAddress }: Pick<GatheredFacts, 'ownAddress' | 'ownClientAddress'>,
-): Finding[] {
+): CheckFinding[] {
   const { peer, client } = listenAddressesOf(node);
-  const told = clientAddressOf(node);
+  const advertised = clientAddressOf(node);
   const forPeers = node.listenPeer === undefined ? 'peer address' : 'listen address for peers';
   const forClients = node.listenClient === undefined ? 'client address' : 'listen address for clients';
   const first = findingOf(
-    { check: CHECK, who: 'peers', told: node.address, listen: peer, field: forPeers },
+    { check: CHECK, who: 'peers', advertised: node.address, listen: peer, field: forPeers },
     ownAddress,
   );
-  if (client === peer && told === node.address) return [first];
-  const second = { check: 'client address', who: 'clients', told, listen: client, field: forClients } as const;
+  if (client === peer && advertised === node.address) return [first];
+  const second = { check: 'client address', who: 'clients', advertised, listen: client, field: forClients } as const;
   return [first, findingOf(second, ownClientAddress)];
 }
 
-function findingOf(port: Port, { state, resolved, hostsLine, reachedAt }: OwnAddress): Finding {
-  const { check, who, told, listen, field } = port;
+function findingOf(port: Port, { state, resolved, hostsLine, reachedAt }: OwnAddress): CheckFinding {
+  const { check, who, advertised, listen, field } = port;
   const isName = resolved !== listen && !isWildcard(listen) && !listen.includes(':');
   const source = hostsLine === null ? '' : ` (line ${hostsLine} of /etc/hosts)`;
   const means = `On the host itself, ${listen} resolves to ${resolved}${source}`;
   const real = reachedAt ?? `an address of the host that ${who} can reach`;
   const translated =
-    listen === told
-      ? ` If ${told} is translated by NAT, set the listen address for ${who} to that address instead.`
+    listen === advertised
+      ? ` If ${advertised} is translated by NAT, set the listen address for ${who} to that address instead.`
       : '';
   const nextStep = isName
     ? `Map ${listen} to ${real} in /etc/hosts on the host, or change the host's ${field} to that address.`
     : `Change the host's ${field} to one of its own addresses${reachedAt === null ? '' : `, such as ${reachedAt}`}.${translated}`;
-  const refused = (found: string) => refusing('wrongAddress', fail(check, found, nextStep));
+  const refused = (found: string) => blockingFinding('wrongAddress', failedCheck(check, found, nextStep));
   switch (state) {
     case 'usable': {
       const found = isName ? `${listen} is ${resolved}` : listen;
-      return mismatchOf(port) ?? pass(check, listen === told ? found : `${told}, listening on ${found}`);
+      return (
+        mismatchOf(port) ?? passedCheck(check, listen === advertised ? found : `${advertised}, listening on ${found}`)
+      );
     }
     case 'untried':
       return (
         mismatchOf(port) ??
-        unknown(check, `listening on ${listen} could not be tested`, 'See `ip address` on the host.')
+        unknownCheck(check, `listening on ${listen} could not be tested`, 'See `ip address` on the host.')
       );
     case 'unresolved':
       return refused(`The host cannot resolve its own name ${listen}, so a node cannot listen there`);
@@ -76,19 +78,19 @@ function findingOf(port: Port, { state, resolved, hostsLine, reachedAt }: OwnAdd
 }
 
 /** A port that can be bound, but not for connections to the address that is told. */
-function mismatchOf({ check, who, told, listen, field }: Port): Finding | null {
+function mismatchOf({ check, who, advertised, listen, field }: Port): CheckFinding | null {
   const refused = (why: string, instead: string) =>
-    refusing(
+    blockingFinding(
       'wrongAddress',
-      fail(
+      failedCheck(
         check,
-        `A node that listens on ${listen} ${why}, so ${who} would not reach it at ${told}`,
+        `A node that listens on ${listen} ${why}, so ${who} would not reach it at ${advertised}`,
         `Change the host's ${field} to ${instead}.`,
       ),
     );
-  if (listen === '0.0.0.0' && told.includes(':')) return refused('accepts only IPv4 connections', '::');
+  if (listen === '0.0.0.0' && advertised.includes(':')) return refused('accepts only IPv4 connections', '::');
   // Clients may come through a proxy on the host. Peers must connect directly.
-  if (who === 'peers' && isLoopback(listen) && !isLoopback(told))
+  if (who === 'peers' && isLoopback(listen) && !isLoopback(advertised))
     return refused('is reachable only from its own host', 'the address of one of its network interfaces');
   return null;
 }
@@ -97,11 +99,11 @@ function isLoopback(address: string): boolean {
   return /^(127(\.\d+){3}|::1|localhost)$/.test(address);
 }
 
-export function peerNameFinding({ name, resolved }: BadName): Finding {
+export function peerNameFinding({ name, resolved }: UnusableHostName): CheckFinding {
   const found =
     resolved === null
       ? `The name ${name} cannot be resolved on this host`
       : `The name ${name} resolves to ${resolved} on this host`;
   const nextStep = `Map the name to the correct address in DNS or in /etc/hosts, or change the address of the peer's host to an IP address.`;
-  return refusing('wrongAddress', fail(CHECK, `${found}, so the node cannot reach its peer`, nextStep));
+  return blockingFinding('wrongAddress', failedCheck(CHECK, `${found}, so the node cannot reach its peer`, nextStep));
 }

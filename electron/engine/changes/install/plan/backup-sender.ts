@@ -3,24 +3,28 @@
  * the folder, so they start while its mount hangs, and another folder needs no apply.
  */
 import {
-  backupSenderOf,
-  hostPlace,
-  type NodePlace,
+  backupSenderUnits,
+  hostPaths,
+  type NodePaths,
   SYSTEM_USER,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { Resource } from './resources.ts';
+import type { HostResource } from './resources.ts';
 import { socketService } from './socket-service.ts';
-import { hardening, programOf } from './unit.ts';
+import { hardeningSettings, nodeProgramOf } from './unit.ts';
 
-export function backupSender(nodeId: string, node: NodePlace, digest: (text: string) => string): Resource[] {
-  const [, etc = '', state = '', run = ''] = hostPlace('system').roots;
-  return socketService(backupSenderOf(nodeId), {
+export function backupSenderResources(
+  nodeId: string,
+  node: NodePaths,
+  digest: (text: string) => string,
+): HostResource[] {
+  const [, etc = '', state = '', run = ''] = hostPaths('system').roots;
+  return socketService(backupSenderUnits(nodeId), {
     node,
     digest,
     socketTitle: `Socket for sending the backups of the Synod node ${nodeId}`,
     title: `Sending of backups of the Synod node ${nodeId}`,
     settings: [
-      ['ExecStart', `${programOf(node)} send`],
+      ['ExecStart', `${nodeProgramOf(node)} send`],
       ['StandardInput', 'socket'],
       ['StandardOutput', 'journal'],
       ['User', SYSTEM_USER],
@@ -33,7 +37,7 @@ export function backupSender(nodeId: string, node: NodePlace, digest: (text: str
       ['InaccessiblePaths', `${etc} -${run}`],
       ['ReadOnlyPaths', state],
       ['RestrictAddressFamilies', 'AF_UNIX'],
-      ...hardening(''),
+      ...hardeningSettings(''),
       // To give files the group of a shared directory. Without capabilities, that must be one of the user's own groups.
       ['SystemCallFilter', 'fchown'],
     ],

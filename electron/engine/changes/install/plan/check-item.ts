@@ -2,30 +2,30 @@
 import type { CheckFix, CheckItem } from '../../../../contract/checks.ts';
 import type { Failure } from '../../../../contract/model.ts';
 
-export interface Finding extends CheckItem {
+export interface CheckFinding extends CheckItem {
   /** The node cannot be installed as requested. `found` says why. */
   readonly refusal?: Failure['kind'];
 }
 
-export function refusing(refusal: Failure['kind'], item: CheckItem): Finding {
+export function blockingFinding(refusal: Failure['kind'], item: CheckItem): CheckFinding {
   return { ...item, refusal };
 }
 
-export function pass(check: string, found: string): CheckItem {
+export function passedCheck(check: string, found: string): CheckItem {
   return { check, verdict: 'pass', found, nextStep: null, fix: null };
 }
 
 /** It works, but may cause problems. */
-export function warn(check: string, found: string, nextStep: string, fix: CheckFix | null = null): CheckItem {
+export function warningCheck(check: string, found: string, nextStep: string, fix: CheckFix | null = null): CheckItem {
   return { check, verdict: 'warn', found, nextStep, fix };
 }
 
 /** No node should run there in this state. */
-export function fail(check: string, found: string, nextStep: string, fix: CheckFix | null = null): CheckItem {
+export function failedCheck(check: string, found: string, nextStep: string, fix: CheckFix | null = null): CheckItem {
   return { check, verdict: 'fail', found, nextStep, fix };
 }
 
 /** The host gave no answer, or could not be asked. */
-export function unknown(check: string, found: string, nextStep: string | null): CheckItem {
+export function unknownCheck(check: string, found: string, nextStep: string | null): CheckItem {
   return { check, verdict: 'unknown', found, nextStep, fix: null };
 }

@@ -7,31 +7,41 @@ import {
   type ClusterSettings,
   metricsListenerOf,
 } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   clientAddressOf,
   listenAddressesOf,
 } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { formatDuration, listed, roughly } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  formatDuration,
+  formatList,
+  roundDuration,
+} from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterPlan } from '../../../../contract/clusters.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { HostView } from '../../../../contract/model.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
-import { emptySite } from '../../../monitoring/status/leader-site.ts';
-import { plannedSurvival, risksIn } from '../../../monitoring/status/survival.ts';
-import { type Advice, advice, joined, nextStepOf, objections } from '../../../state/failures/pure/advice.ts';
+import { emptySiteWarning } from '../../../monitoring/status/leader-site.ts';
+import { plannedDomainTolerance, domainLossWarnings } from '../../../monitoring/status/survival.ts';
+import { type Advice, advice, joinAdvice, nextStepOf, objectionFields } from '../../../state/failures/pure/advice.ts';
 import type { StoredHost } from '../../../state/store/records.ts';
 import { addressFindings } from './address-fitness.ts';
-import { type FitnessInput, judgeFitness, NEEDED_FREE_BYTES, objectionsTo, WRONG_OFFSET_MS } from './fitness.ts';
+import {
+  type HostFitnessInput,
+  judgeHostFitness,
+  NEEDED_FREE_BYTES,
+  objectionsToHost,
+  MAX_CLOCK_OFFSET_MS,
+} from './fitness.ts';
 import { lifetimeFinding, rebootWarnings } from './lifetime-fitness.ts';
 
 /** The part of a plan that needs no look at the hosts' files. */
-export type JudgedPlan = Omit<ClusterPlan, 'hash' | 'hosts' | 'changes'>;
+export type PreliminaryPlan = Omit<ClusterPlan, 'hash' | 'hosts' | 'changes'>;
 
 export const DEFAULT_PEER_PORT = 2380;
 export const DEFAULT_CLIENT_PORT = 2379;
 
-export interface PlannedHost extends Pick<FitnessInput, 'memberPorts'> {
+export interface PlannedHost extends Pick<HostFitnessInput, 'memberPorts'> {
   readonly view: HostView;
   readonly place: StoredHost['place'];
   /** null: the host has not described itself since the engine started. */
@@ -54,7 +64,7 @@ export interface ClusterPlanInput {
   readonly releaseVersion: string;
 }
 
-export function planCluster(input: ClusterPlanInput): JudgedPlan {
+export function planCluster(input: ClusterPlanInput): PreliminaryPlan {
   const members = input.hosts.map((host, at) => ({
     hostId: host.view.hostId,
     host: host.view.name,
@@ -67,12 +77,12 @@ export function planCluster(input: ClusterPlanInput): JudgedPlan {
   const twice = namedTwice(input);
   if (twice.length > 0) return { name: input.name, members, puts: [], refusals: twice, warnings: [] };
   const refusals = [...refusalsOfWhole(input), ...input.hosts.flatMap((host) => refusalsOfHost(host, input))];
-  const survival = plannedSurvival(input.hosts.map(({ view }) => view));
+  const survival = plannedDomainTolerance(input.hosts.map(({ view }) => view));
   return {
     name: input.name,
     members,
     puts: putsOf(input),
-    ...objections(refusals, [...warningsOf(input), ...risksIn(survival)]),
+    ...objectionFields(refusals, [...warningsOf(input), ...domainLossWarnings(survival)]),
     ...(survival.length > 0 && { survival }),
   };
 }
@@ -85,22 +95,22 @@ function namedTwice({ hosts }: ClusterPlanInput): string[] {
 
 function putsOf(input: ClusterPlanInput): string[] {
   const isHome = input.place === 'home';
-  const place = isHome ? hostPlace('home', '~') : hostPlace('system');
+  const place = isHome ? hostPaths('home', '~') : hostPaths('system');
   return input.hosts.flatMap((host, at) => [
     `${host.view.name}: the Node ${input.runtimeVersion} runtime in ${place.runtime(input.runtimeVersion)}`,
     `${host.view.name}: the node program ${input.releaseVersion} in ${place.release(input.releaseVersion)}`,
     `${host.view.name}: node-${at + 1} with its configuration, certificates${isHome ? ', log and data' : ''} in ${place.nodesDir}/`,
-    `${host.view.name}: ${isHome ? 'one supervisor and one node process' : 'one systemd unit'}, listening on ${sayPorts(host)}${alsoListening(input, host)}`,
+    `${host.view.name}: ${isHome ? 'one supervisor and one node process' : 'one systemd unit'}, listening on ${describePorts(host)}${alsoListening(input, host)}`,
     ...(isHome ? alsoLingering(host) : []),
   ]);
 }
 
-function sayPorts({ view, peerPort, clientPort }: PlannedHost): string {
+function describePorts({ view, peerPort, clientPort }: PlannedHost): string {
   const node = nodeAddressesOf(view);
   const { peer, client } = listenAddressesOf(node);
   if (new Set([peer, client, node.address, clientAddressOf(node)]).size === 1)
     return `${peer} ports ${peerPort} (peers) and ${clientPort} (clients)`;
-  const as = (told: string, listen: string) => (told === listen ? '' : `, who connect to ${told}`);
+  const as = (advertised: string, listen: string) => (advertised === listen ? '' : `, who connect to ${advertised}`);
   return `${peer} port ${peerPort} (peers${as(node.address, peer)}) and ${client} port ${clientPort} (clients${as(clientAddressOf(node), client)})`;
 }
 
@@ -115,14 +125,14 @@ function alsoListening({ settings }: ClusterPlanInput, { view }: PlannedHost): s
 }
 
 function refusalsOfWhole(input: ClusterPlanInput): string[] {
-  const refusals = emptySite(
+  const refusals = emptySiteWarning(
     input.settings?.leaderSite,
     input.hosts.map(({ view }) => view),
   );
   if (input.takenNames.includes(input.name))
     refusals.push(`A cluster named ${input.name} already exists; choose another name.`);
   for (const [first, second] of pairs(input.hosts)) {
-    if (isSamePlace(first, second))
+    if (isSameMachineAndHome(first, second))
       refusals.push(
         `${first.view.name} and ${second.view.name} are the same machine and the same login: one failure would take down both nodes. Remove one of them.`,
       );
@@ -135,22 +145,22 @@ function refusalsOfHost(host: PlannedHost, input: ClusterPlanInput): Advice[] {
   if (reachability.state !== 'reachable') {
     const why = reachability.failure?.message ?? `it is ${reachability.state}`;
     const next = reachability.failure ? nextStepOf(reachability.failure) : 'Check the host, then try again.';
-    return [joined([`${name} cannot be used now: ${why.replace(/\.$/, '')}.`, next])];
+    return [joinAdvice([`${name} cannot be used now: ${why.replace(/\.$/, '')}.`, next])];
   }
   if (host.gathered === null) return [`${name} has not been checked yet; check it first.`];
-  return objectionsTo(name, [
-    ...judgeFitness(forNewNode(host, host.gathered, input.place)),
+  return objectionsToHost(name, [
+    ...judgeHostFitness(newNodeRequirements(host, host.gathered, input.place)),
     ...addressFindings(nodeAddressesOf(host.view), host.gathered),
     ...(input.place === 'home' ? [lifetimeFinding(host.gathered, host.view.origin)] : []),
   ]).refusals;
 }
 
 /** What a new node needs of the host, as far as its facts tell. */
-export function forNewNode(
+export function newNodeRequirements(
   { view, peerPort, clientPort, memberPorts }: PlannedHost,
   gathered: NonNullable<PlannedHost['gathered']>,
-  place: FitnessInput['place'],
-): FitnessInput {
+  place: HostFitnessInput['place'],
+): HostFitnessInput {
   const home = { path: gathered.facts.home, disk: gathered.homeDisk, neededBytes: NEEDED_FREE_BYTES };
   const programs = place === 'home' ? home : null;
   const listen = listenAddressesOf(nodeAddressesOf(view));
@@ -167,14 +177,14 @@ function warningsOf(input: ClusterPlanInput): Advice[] {
   for (const hosts of sharingMachineId(input.hosts).map((same) => same.map(({ view }) => view.name)))
     warnings.push(
       advice(
-        `${listed(hosts)} have the same machine id: they are the same machine, or copies of one image. Check the hosts to see how to generate a new id.`,
+        `${formatList(hosts)} have the same machine id: they are the same machine, or copies of one image. Check the hosts to see how to generate a new id.`,
         { kind: 'checkHosts', hosts },
       ),
     );
   for (const { view } of input.hosts)
-    if (view.clockOffsetMs !== null && Math.abs(view.clockOffsetMs) >= WRONG_OFFSET_MS)
+    if (view.clockOffsetMs !== null && Math.abs(view.clockOffsetMs) >= MAX_CLOCK_OFFSET_MS)
       warnings.push(
-        `The clock of ${view.name} is ${formatDuration(roughly(Math.abs(view.clockOffsetMs)))} ${view.clockOffsetMs < 0 ? 'behind' : 'ahead of'} this computer's: the times in its log are wrong. Nodes still work. Set the clock and turn on time synchronisation.`,
+        `The clock of ${view.name} is ${formatDuration(roundDuration(Math.abs(view.clockOffsetMs)))} ${view.clockOffsetMs < 0 ? 'behind' : 'ahead of'} this computer's: the times in its log are wrong. Nodes still work. Set the clock and turn on time synchronisation.`,
       );
   return input.place === 'home' ? [...warnings, ...rebootWarnings(input.hosts)] : warnings;
 }
@@ -187,12 +197,12 @@ function sharingMachineId(hosts: readonly PlannedHost[]): PlannedHost[][] {
   const known = hosts.filter(({ place, view }) => place?.machineId && view.origin !== 'lab');
   const groups = Map.groupBy(known, ({ place }) => place?.machineId);
   return [...groups.values()].filter(([first, ...others]) =>
-    others.some((other) => first !== undefined && !isSamePlace(first, other)),
+    others.some((other) => first !== undefined && !isSameMachineAndHome(first, other)),
   );
 }
 
 /** True if machine id, boot id and home folder are equal. Copies of an image have different boot ids. */
-export function isSamePlace(first: PlannedHost, second: PlannedHost): boolean {
+export function isSameMachineAndHome(first: PlannedHost, second: PlannedHost): boolean {
   const [a, b] = [first.place, second.place];
   if (a === null || b === null) return false;
   const isSameHome = a.homeDevice === b.homeDevice && a.homeInode === b.homeInode;

@@ -3,9 +3,9 @@ import { parseGenerationId } from '../../../../../cluster-node/shared/contract/c
 import { FORMER_SUPERBLOCK } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { SET_ASIDE_PREFIX } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
-  agreedCopy,
+  agreedSuperblockCopy,
   type DataOwner,
-  ownerIn,
+  parseOwnerJson,
   SUPERBLOCK_BYTES,
 } from '../../../../../cluster-node/shared/formats/superblock-format.ts';
 
@@ -13,18 +13,18 @@ import {
  * Shell lines that print the superblock of the folder in `$data`. A fence renames it, and it is the first file to move
  * when data is set aside.
  */
-export const superblockLines = `for file in "$data/superblock" "$data/${FORMER_SUPERBLOCK}" "$data"/${SET_ASIDE_PREFIX}*.part/superblock "$data"/${SET_ASIDE_PREFIX}*.part/${FORMER_SUPERBLOCK}; do
+export const readSuperblockScript = `for file in "$data/superblock" "$data/${FORMER_SUPERBLOCK}" "$data"/${SET_ASIDE_PREFIX}*.part/superblock "$data"/${SET_ASIDE_PREFIX}*.part/${FORMER_SUPERBLOCK}; do
   [ -f "$file" ] && [ ! -L "$file" ] || continue
   printf 'superblock\\t'; head -c ${SUPERBLOCK_BYTES} -- "$file" 2>/dev/null | base64 -w 0; echo; break
 done`;
 
-/** Reads the output of `superblockLines`. null: there is no intact superblock. */
+/** Reads the output of `readSuperblockScript`. null: there is no intact superblock. */
 export function parseDataOwner(stdout: string): DataOwner | null {
   const [, file = ''] = /^superblock\t(.*)$/m.exec(stdout) ?? [];
-  return ownerIn(agreedCopy(Buffer.from(file, 'base64')));
+  return parseOwnerJson(agreedSuperblockCopy(Buffer.from(file, 'base64')));
 }
 
 /** True for data of this node, in any generation. */
-export function belongsTo(owner: DataOwner, { clusterId, nodeId }: DataOwner): boolean {
+export function dataBelongsTo(owner: DataOwner, { clusterId, nodeId }: DataOwner): boolean {
   return parseGenerationId(owner.clusterId).clusterId === clusterId && owner.nodeId === nodeId;
 }

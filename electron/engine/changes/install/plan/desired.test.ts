@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { DesiredInput } from './desired.ts';
+import type { DesiredStateInput } from './desired.ts';
 import { planHost } from './host-plan.ts';
 import { desired, desiredInput, HostUnderTest, nodeId, placeOf } from './host-under-test.ts';
 
@@ -14,7 +14,7 @@ describe.each([
   ['newcomer', newcomer],
 ])('the file of a %s that names a moved member', (_, kind) => {
   const path = placeOf('home').node(nodeId).config;
-  const planned = (nodeIds: string[], change: Partial<DesiredInput> = {}, damage = '') => {
+  const planned = (nodeIds: string[], change: Partial<DesiredStateInput> = {}, damage = '') => {
     const host = new HostUnderTest();
     host.carryOut(planHost(desired('home', { ...kind, moved: [moved] }), host));
     const onHost = { config: `${host.contents.get(path)}${damage}`, nodeIds };

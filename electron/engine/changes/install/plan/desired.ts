@@ -7,28 +7,28 @@ import {
 } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { TRUST_FILE } from '../../../../../cluster-node/shared/contract/cluster/trust.ts';
 import {
-  birthOf,
+  firstStartPathOf,
   dataDirOn,
-  type HostPlace,
+  type HostPaths,
   lingerFileOf,
-  lingerNoteIn,
+  lingerMarkerPath,
   needrestartOverrideOf,
   nodeLayout,
   SYSTEM_USER,
-  wantsOf,
+  unitWantsLinkOf,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Labelled, labelOf } from '../../../../contract/labels.ts';
 import type { NodeKeys } from '../../../state/certificates/node-keys.ts';
-import type { Beginning, StoredCluster } from '../../../state/store/records.ts';
-import { backupSender } from './backup-sender.ts';
-import { drivesTimer } from './drives-timer.ts';
+import type { GenerationStart, StoredCluster } from '../../../state/store/records.ts';
+import { backupSenderResources } from './backup-sender.ts';
+import { drivesTimerResources } from './drives-timer.ts';
 import { parentOf } from './observed-host.ts';
-import type { Access, FileResource, Phase, Resource } from './resources.ts';
-import { storageReader } from './storage-reader.ts';
-import { DOWNGRADE_NOTE, unitOf } from './unit.ts';
+import type { FileAccess, FileResource, HostPhase, HostResource } from './resources.ts';
+import { storageReaderResources } from './storage-reader.ts';
+import { DOWNGRADE_NOTE, nodeUnitText } from './unit.ts';
 
-export interface DesiredInput {
-  readonly place: HostPlace;
+export interface DesiredStateInput {
+  readonly place: HostPaths;
   readonly cluster: Pick<StoredCluster, 'clusterId' | 'name' | 'generation' | 'runtimeVersion' | 'releaseVersion'> &
     Pick<StoredCluster, 'heartbeatMs' | 'electionTimeoutMs' | 'settings'>;
   readonly host?: Labelled;
@@ -62,25 +62,25 @@ export interface DesiredInput {
   readonly digest: (text: string) => string;
 }
 
-export type SeedFile = Beginning['seed'];
+export type SeedFile = GenerationStart['seed'];
 
 /** Folder of the node's data. */
-export function dataDirOf(input: Pick<DesiredInput, 'place' | 'member' | 'dataFolder'>): string {
+export function dataDirOf(input: Pick<DesiredStateInput, 'place' | 'member' | 'dataFolder'>): string {
   const { place, member, dataFolder } = input;
   return dataFolder === null ? place.node(member.nodeId).dataDir : dataDirOn(dataFolder, member.nodeId);
 }
 
-export function desiredOfHost(input: DesiredInput): Resource[] {
+export function desiredHostResources(input: DesiredStateInput): HostResource[] {
   return input.place.name === 'home' ? homeResources(input) : systemResources(input);
 }
 
-const login = (mode: number): Access => ({ owner: null, group: null, mode });
-const root = (mode: number): Access => ({ owner: 'root', group: 'root', mode });
+const login = (mode: number): FileAccess => ({ owner: null, group: null, mode });
+const root = (mode: number): FileAccess => ({ owner: 'root', group: 'root', mode });
 /** Readable by the node's user, writable only by root. */
-const shared = (mode: number): Access => ({ owner: 'root', group: SYSTEM_USER, mode });
-const own = (mode: number): Access => ({ owner: SYSTEM_USER, group: SYSTEM_USER, mode });
+const shared = (mode: number): FileAccess => ({ owner: 'root', group: SYSTEM_USER, mode });
+const own = (mode: number): FileAccess => ({ owner: SYSTEM_USER, group: SYSTEM_USER, mode });
 
-function homeResources(input: DesiredInput): Resource[] {
+function homeResources(input: DesiredStateInput): HostResource[] {
   const { place, cluster, member } = input;
   const node = place.node(member.nodeId);
   const launch = {
@@ -88,9 +88,9 @@ function homeResources(input: DesiredInput): Resource[] {
     runtime: place.runtime(cluster.runtimeVersion),
     release: place.release(cluster.releaseVersion),
   };
-  const configuration = (path: string, access: Access): Resource => folder('Configuration', path, access);
+  const configuration = (path: string, access: FileAccess): HostResource => folder('Configuration', path, access);
   return [
-    ...programs(input),
+    ...programResources(input),
     folder('Certificates', place.nodesDir, login(0o700)),
     folder('Certificates', node.configDir, login(0o700)),
     ...certificateResources(input),
@@ -108,13 +108,13 @@ function homeResources(input: DesiredInput): Resource[] {
   ];
 }
 
-function systemResources(input: DesiredInput): Resource[] {
+function systemResources(input: DesiredStateInput): HostResource[] {
   const { place, member } = input;
   const node = place.node(member.nodeId);
   const [, etc = '', state = ''] = place.roots;
   return [
     { phase: 'System user', kind: 'user', name: SYSTEM_USER, home: state },
-    ...programs(input),
+    ...programResources(input),
     folder('Certificates', etc, root(0o755)),
     folder('Certificates', place.nodesDir, root(0o755)),
     folder('Certificates', node.configDir, shared(0o750)),
@@ -129,29 +129,35 @@ function systemResources(input: DesiredInput): Resource[] {
     folder('Configuration', node.versionLinks.dir, root(0o755)),
     ...versionLinks(input),
     file(input, { path: node.config, access: shared(0o640), content: configTextOf(input) }),
-    folder('Configuration', parentOf(wantsOf(node.unit)), root(0o755)),
+    folder('Configuration', parentOf(unitWantsLinkOf(node.unit)), root(0o755)),
     ...unit(input, root(0o644)),
-    ...backupSender(member.nodeId, node, input.digest),
-    ...storageReader(member.nodeId, node, input.digest),
-    ...drivesTimer(member.nodeId, node, input.digest),
+    ...backupSenderResources(member.nodeId, node, input.digest),
+    ...storageReaderResources(member.nodeId, node, input.digest),
+    ...drivesTimerResources(member.nodeId, node, input.digest),
     needrestartOverride(member.nodeId, input.digest),
     ...service(input),
   ];
 }
 
 /** A node that is installed waits until its login lingers. Otherwise its cluster would have changes that may never succeed. */
-function wantsUnit(input: DesiredInput): boolean {
+function wantsUnit(input: DesiredStateInput): boolean {
   return input.userUnit && (input.linger === undefined || input.onHost === undefined);
 }
 
-function linger({ place, linger: wanted }: DesiredInput): Resource[] {
+function linger({ place, linger: wanted }: DesiredStateInput): HostResource[] {
   if (wanted === undefined) return [];
   return [
-    { phase: 'Configuration', kind: 'linger', path: lingerFileOf(wanted.user), note: lingerNoteIn(place), ...wanted },
+    {
+      phase: 'Configuration',
+      kind: 'linger',
+      path: lingerFileOf(wanted.user),
+      note: lingerMarkerPath(place),
+      ...wanted,
+    },
   ];
 }
 
-function versionLinks({ place, cluster, member }: DesiredInput): Resource[] {
+function versionLinks({ place, cluster, member }: DesiredStateInput): HostResource[] {
   const { runtime, release } = place.node(member.nodeId).versionLinks;
   return [
     link(runtime, parentOf(place.runtime(cluster.runtimeVersion))),
@@ -160,21 +166,25 @@ function versionLinks({ place, cluster, member }: DesiredInput): Resource[] {
 }
 
 /** The unit, and the link that starts it with the host. */
-function unit(input: DesiredInput, access: Access): Resource[] {
+function unit(input: DesiredStateInput, access: FileAccess): HostResource[] {
   const { place, cluster, member } = input;
   const { nodeId, name: nodeName, peerPort, clientPort } = member;
   const node = place.node(nodeId);
   const names = { nodeId, nodeName, clusterName: cluster.name };
-  const content = unitOf({ ...names, place: node, dataDir: dataDirOf(input), peerPort, clientPort });
-  return [file(input, { path: node.unit.path, access, content }), link(wantsOf(node.unit), node.unit.path)];
+  const content = nodeUnitText({ ...names, place: node, dataDir: dataDirOf(input), peerPort, clientPort });
+  return [file(input, { path: node.unit.path, access, content }), link(unitWantsLinkOf(node.unit), node.unit.path)];
 }
 
 /** The two large files, each in the folder of its version. */
-export function programs({ place, cluster, shipped }: Pick<DesiredInput, 'place' | 'cluster' | 'shipped'>): Resource[] {
+export function programResources({
+  place,
+  cluster,
+  shipped,
+}: Pick<DesiredStateInput, 'place' | 'cluster' | 'shipped'>): HostResource[] {
   const access = place.name === 'home' ? login : root;
   const [top = ''] = place.roots;
   const mode = place.name === 'home' ? 0o700 : 0o755;
-  const one = (phase: Phase, source: 'runtime' | 'release', path: string, fileMode: number): Resource[] => [
+  const one = (phase: HostPhase, source: 'runtime' | 'release', path: string, fileMode: number): HostResource[] => [
     folder(phase, parentOf(parentOf(path)), access(mode)),
     folder(phase, parentOf(path), access(mode)),
     { phase, kind: 'shipped', path, access: access(fileMode), source, ...shipped[source] },
@@ -187,7 +197,9 @@ export function programs({ place, cluster, shipped }: Pick<DesiredInput, 'place'
 }
 
 /** The node's folder `tls` with its files. */
-export function certificateResources(input: Pick<DesiredInput, 'place' | 'member' | 'keys' | 'digest'>): Resource[] {
+export function certificateResources(
+  input: Pick<DesiredStateInput, 'place' | 'member' | 'keys' | 'digest'>,
+): HostResource[] {
   const [ofFolder, access] =
     input.place.name === 'home' ? [login(0o700), login(0o600)] : [shared(0o750), shared(0o640)];
   const { tlsDir } = input.place.node(input.member.nodeId);
@@ -209,7 +221,9 @@ export function certificateResources(input: Pick<DesiredInput, 'place' | 'member
   ];
 }
 
-export function dutiesResources(input: Pick<DesiredInput, 'place' | 'member' | 'duties' | 'digest'>): Resource[] {
+export function dutiesResources(
+  input: Pick<DesiredStateInput, 'place' | 'member' | 'duties' | 'digest'>,
+): HostResource[] {
   const { place, member, duties: content } = input;
   if (content === undefined) return [];
   const path = `${place.node(member.nodeId).configDir}/${nodeLayout.duties}`;
@@ -218,16 +232,16 @@ export function dutiesResources(input: Pick<DesiredInput, 'place' | 'member' | '
 }
 
 /** Only needed until the node has run once. */
-function seed({ place, member, seed: wanted, cluster }: DesiredInput, access: Access): Resource[] {
+function seed({ place, member, seed: wanted, cluster }: DesiredStateInput, access: FileAccess): HostResource[] {
   if (wanted === null || wanted.isPlanted) return [];
-  const birth = birthOf(place.node(member.nodeId), cluster.generation?.number ?? 1);
+  const firstStart = firstStartPathOf(place.node(member.nodeId), cluster.generation?.number ?? 1);
   const { sha256: digest, bytes } = wanted;
   const path = seedPath(place, member.nodeId);
-  return [{ phase: 'Configuration', kind: 'shipped', path, access, source: 'seed', digest, bytes, until: birth }];
+  return [{ phase: 'Configuration', kind: 'shipped', path, access, source: 'seed', digest, bytes, until: firstStart }];
 }
 
 /** Follows the seed and precedes the configuration, so that a node has its old data or all that it needs for the new. */
-function setAside(input: DesiredInput): Resource[] {
+function setAside(input: DesiredStateInput): HostResource[] {
   const { place, member, joined, cluster } = input;
   if (cluster.generation === undefined || joined !== null) return [];
   const node = place.node(member.nodeId);
@@ -236,11 +250,11 @@ function setAside(input: DesiredInput): Resource[] {
   ];
 }
 
-export function seedPath(place: HostPlace, nodeId: string): string {
+export function seedPath(place: HostPaths, nodeId: string): string {
   return `${place.node(nodeId).stateDir}/seed.snapshot`;
 }
 
-function dataFolders(input: DesiredInput, access: (mode: number) => Access): Resource[] {
+function dataFolders(input: DesiredStateInput, access: (mode: number) => FileAccess): HostResource[] {
   const { dataFolder, member, place } = input;
   if (dataFolder === null) return [folder('Configuration', place.node(member.nodeId).dataDir, access(0o700))];
   const dataDir = dataDirOn(dataFolder, member.nodeId);
@@ -253,12 +267,12 @@ function dataFolders(input: DesiredInput, access: (mode: number) => Access): Res
 }
 
 /** Only root can take files over, and it does so only before it writes the configuration, which the node cannot delete. */
-function nodeFolder({ place, isReinstalled }: DesiredInput, path: string, access: Access): Resource {
+function nodeFolder({ place, isReinstalled }: DesiredStateInput, path: string, access: FileAccess): HostResource {
   const withFiles = isReinstalled === true && place.name === 'system';
   return { phase: 'Configuration', kind: 'folder', path, access, ...(withFiles && { withFiles }) };
 }
 
-function configTextOf(input: DesiredInput): string {
+function configTextOf(input: DesiredStateInput): string {
   const config = nodeConfigOf(input);
   if (input.onHost === undefined) return json(config);
   const { config: text, nodeIds } = input.onHost;
@@ -266,7 +280,7 @@ function configTextOf(input: DesiredInput): string {
   return contacts !== null && json({ ...config, contacts }) === text ? text : json(config);
 }
 
-function nodeConfigOf(input: DesiredInput): NodeConfig {
+function nodeConfigOf(input: DesiredStateInput): NodeConfig {
   const { place, cluster, member, members, joined, moved } = input;
   const hasMoved = ({ nodeId }: MemberAddress) => moved.some((one) => one.nodeId === nodeId);
   const contacts = [...(joined?.contacts ?? []).filter((one) => !hasMoved(one)), ...moved];
@@ -287,7 +301,7 @@ function nodeConfigOf(input: DesiredInput): NodeConfig {
     listenPeer: member.listenPeer,
     listenClient: member.listenClient,
     dataDir: below(dataDirOf(input)),
-    birthFile: below(birthOf(node, cluster.generation?.number ?? 1)),
+    birthFile: below(firstStartPathOf(node, cluster.generation?.number ?? 1)),
     adminSocket: below(node.adminSocket),
     ...(input.seed && {
       seed: {
@@ -311,22 +325,22 @@ function nodeConfigOf(input: DesiredInput): NodeConfig {
 }
 
 function file(
-  { digest }: Pick<DesiredInput, 'digest'>,
-  { path, access, content }: { path: string; access: Access; content: string | null },
+  { digest }: Pick<DesiredStateInput, 'digest'>,
+  { path, access, content }: { path: string; access: FileAccess; content: string | null },
 ): FileResource {
   const known = content === null ? null : digest(content);
   return { phase: 'Configuration', kind: 'file', path, access, content, digest: known, secret: false };
 }
 
-function folder(phase: Phase, path: string, access: Access): Resource {
+function folder(phase: HostPhase, path: string, access: FileAccess): HostResource {
   return { phase, kind: 'folder', path, access };
 }
 
-function link(path: string, to: string): Resource {
+function link(path: string, to: string): HostResource {
   return { phase: 'Configuration', kind: 'link', path, to };
 }
 
-function service({ member: { nodeId, name }, staysStopped }: DesiredInput): Resource[] {
+function service({ member: { nodeId, name }, staysStopped }: DesiredStateInput): HostResource[] {
   return staysStopped ? [] : [{ phase: 'Start node', kind: 'service', nodeId, name }];
 }
 

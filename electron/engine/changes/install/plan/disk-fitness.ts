@@ -1,12 +1,19 @@
 /** Judges the file system of a folder that a node needs. */
 import { formatBytes, formatBytesApart } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Disk } from '../../../hosts/registry/disk.ts';
-import { type Finding, fail, pass, refusing, unknown, warn } from './check-item.ts';
+import type { FileSystemInfo } from '../../../hosts/registry/disk.ts';
+import {
+  type CheckFinding,
+  failedCheck,
+  passedCheck,
+  blockingFinding,
+  unknownCheck,
+  warningCheck,
+} from './check-item.ts';
 
-export interface Folder {
+export interface FolderRequirement {
   readonly path: string;
   /** null: unknown. */
-  readonly disk: Disk | null;
+  readonly disk: FileSystemInfo | null;
   /** 0: nothing is to be written there. */
   readonly neededBytes: number;
 }
@@ -23,58 +30,69 @@ const slowSyncs: Readonly<Record<string, string>> = {
   zfs: 'syncs go through its intent log',
 };
 
-export function diskFindings({ path, disk, neededBytes }: Folder): Finding[] {
+export function diskFindings({ path, disk, neededBytes }: FolderRequirement): CheckFinding[] {
   if (neededBytes === 0) return [];
   if (disk !== null)
     return [fileSystemFinding(path, disk), spaceFinding({ path, neededBytes }, disk), inodesFinding(path, disk)];
   return ['file system', 'free space', 'inodes'].map((check) =>
-    unknown(check, 'not reported', `See \`df -T ${path}\` on the host.`),
+    unknownCheck(check, 'not reported', `See \`df -T ${path}\` on the host.`),
   );
 }
 
 /** Whether it takes writes, and syncs them reliably, as the log needs it. */
-function fileSystemFinding(path: string, { type, mountPoint, options }: Disk): Finding {
+function fileSystemFinding(path: string, { type, mountPoint, options }: FileSystemInfo): CheckFinding {
   const check = 'file system';
-  if (type === null) return unknown(check, 'not reported', `See \`df -T ${path}\` on the host.`);
+  if (type === null) return unknownCheck(check, 'not reported', `See \`df -T ${path}\` on the host.`);
   if (options.some((option) => READ_ONLY.has(option))) {
     const nextStep = 'A disk with errors is remounted read-only: see `dmesg`, repair it and mount it again.';
-    return refusing('readOnly', fail(check, `${path} is on a file system that is mounted read-only`, nextStep));
+    return blockingFinding(
+      'readOnly',
+      failedCheck(check, `${path} is on a file system that is mounted read-only`, nextStep),
+    );
   }
   const found = `${type} at ${mountPoint}`;
-  if (type === 'ext4' || type === 'xfs') return pass(check, found);
+  if (type === 'ext4' || type === 'xfs') return passedCheck(check, found);
   if (type === 'tmpfs' || type === 'ramfs')
-    return fail(check, `${found}: in memory, lost at a reboot`, 'Choose a directory on a disk.');
+    return failedCheck(check, `${found}: in memory, lost at a reboot`, 'Choose a directory on a disk.');
   if (REMOTE.test(type)) {
     const why = 'on the network: a sync may not be durable, and a network outage blocks the log';
-    return fail(check, `${found}: ${why}`, 'Choose a directory on a local disk.');
+    return failedCheck(check, `${found}: ${why}`, 'Choose a directory on a local disk.');
   }
   if (type === 'overlay')
-    return warn(
+    return warningCheck(
       check,
       `${found}: a container layer, deleted with the container`,
       'Choose a directory on a separate disk.',
     );
-  return warn(check, `${found}: ${slowSyncs[type] ?? 'not known to Synod'}`, 'Prefer ext4 or xfs.');
+  return warningCheck(check, `${found}: ${slowSyncs[type] ?? 'not known to Synod'}`, 'Prefer ext4 or xfs.');
 }
 
-function spaceFinding({ path, neededBytes }: Omit<Folder, 'disk'>, { freeBytes, totalBytes }: Disk): Finding {
+function spaceFinding(
+  { path, neededBytes }: Omit<FolderRequirement, 'disk'>,
+  { freeBytes, totalBytes }: FileSystemInfo,
+): CheckFinding {
   const check = 'free space';
   if (freeBytes < neededBytes) {
     const [free, needed] = formatBytesApart(freeBytes, neededBytes);
     const found = `${path} has ${free} free; ${needed} are needed`;
-    return refusing('noSpace', fail(check, found, 'Free space on that file system (`df -h` shows it).'));
+    return blockingFinding('noSpace', failedCheck(check, found, 'Free space on that file system (`df -h` shows it).'));
   }
   const found = `${formatBytes(freeBytes)} (${Math.round((100 * freeBytes) / totalBytes)} %) in ${path}`;
   const more = `Enough to start with; ${formatBytes(COMFORTABLE_FREE_BYTES)} would leave space for the log and snapshots.`;
-  return freeBytes < COMFORTABLE_FREE_BYTES ? warn(check, found, more) : pass(check, found);
+  return freeBytes < COMFORTABLE_FREE_BYTES ? warningCheck(check, found, more) : passedCheck(check, found);
 }
 
-function inodesFinding(path: string, { freeInodes, type }: Disk): Finding {
+function inodesFinding(path: string, { freeInodes, type }: FileSystemInfo): CheckFinding {
   const check = 'inodes';
   const nextStep = 'Remove files that are no longer needed.';
   if (freeInodes === 0 && ['ext4', 'ext3', 'xfs'].includes(type ?? ''))
-    return refusing('noSpace', fail(check, `No file can be created in ${path}: no inode is free`, nextStep));
+    return blockingFinding(
+      'noSpace',
+      failedCheck(check, `No file can be created in ${path}: no inode is free`, nextStep),
+    );
   // btrfs and others report 0.
-  if (freeInodes === null || freeInodes === 0) return pass(check, 'not counted by this file system');
-  return freeInodes < FEW_INODES ? warn(check, `${freeInodes} free`, nextStep) : pass(check, `${freeInodes} free`);
+  if (freeInodes === null || freeInodes === 0) return passedCheck(check, 'not counted by this file system');
+  return freeInodes < FEW_INODES
+    ? warningCheck(check, `${freeInodes} free`, nextStep)
+    : passedCheck(check, `${freeInodes} free`);
 }

@@ -1,25 +1,29 @@
 /** The timer that reads SMART as root for a node in the system place, which may not open any device itself. */
 import {
   drivesTimerOf,
-  hostPlace,
-  type NodePlace,
+  hostPaths,
+  type NodePaths,
   SYSTEM_USER,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { DRIVES_EVERY_MS } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
-import type { Resource } from './resources.ts';
-import { enabledUnits, noUnitFiles, programOf, unitText } from './unit.ts';
+import { DRIVES_INTERVAL_MS } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
+import type { HostResource } from './resources.ts';
+import { enabledUnits, absentUnitFiles, nodeProgramOf, unitText } from './unit.ts';
 
-export function drivesTimer(nodeId: string, node: NodePlace, digest: (text: string) => string): Resource[] {
+export function drivesTimerResources(
+  nodeId: string,
+  node: NodePaths,
+  digest: (text: string) => string,
+): HostResource[] {
   const { timer, service } = drivesTimerOf(nodeId);
   const texts = { [service.path]: serviceText(nodeId, node), [timer.path]: timerText(nodeId) };
   return [...enabledUnits(timer, texts, digest), { phase: 'Configuration', kind: 'timer', name: timer.name }];
 }
 
-export function noDrivesTimer(nodeId: string): Resource[] {
+export function absentDrivesTimer(nodeId: string): HostResource[] {
   const { timer, service, folder } = drivesTimerOf(nodeId);
   return [
     { phase: 'Stop node', kind: 'noTimer', name: timer.name, service: service.name },
-    ...noUnitFiles(timer, service),
+    ...absentUnitFiles(timer, service),
     // The host is examined again before this phase. Until the timer has stopped, it may create the folder.
     { phase: 'Remove programs', kind: 'noTree', path: folder },
   ];
@@ -30,7 +34,7 @@ function timerText(nodeId: string): string {
     Unit: [['Description', `Regular reading of SMART for the Synod node ${nodeId}`]],
     Timer: [
       ['OnActiveSec', '5'],
-      ['OnUnitActiveSec', String(DRIVES_EVERY_MS / 1000)],
+      ['OnUnitActiveSec', String(DRIVES_INTERVAL_MS / 1000)],
       ['AccuracySec', '5'],
     ],
     Install: [['WantedBy', 'multi-user.target']],
@@ -38,7 +42,7 @@ function timerText(nodeId: string): string {
 }
 
 /** PrivateDevices and ProtectClock cannot be used: both take the drives away. */
-function serviceText(nodeId: string, node: NodePlace): string {
+function serviceText(nodeId: string, node: NodePaths): string {
   const { name, reading } = drivesTimerOf(nodeId);
   return unitText({
     Unit: [
@@ -48,7 +52,7 @@ function serviceText(nodeId: string, node: NodePlace): string {
     ],
     Service: [
       ['Type', 'oneshot'],
-      ['ExecStart', `${programOf(node)} drives ${reading}`],
+      ['ExecStart', `${nodeProgramOf(node)} drives ${reading}`],
       // After a rollback, the program may not know this command.
       ['SuccessExitStatus', '2'],
       ['TimeoutStartSec', '180'],
@@ -64,7 +68,7 @@ function serviceText(nodeId: string, node: NodePlace): string {
       ['NoNewPrivileges', 'yes'],
       ['ProtectSystem', 'strict'],
       ['ProtectHome', 'yes'],
-      ['InaccessiblePaths', hostPlace('system').nodesDir],
+      ['InaccessiblePaths', hostPaths('system').nodesDir],
       ['RestrictAddressFamilies', 'AF_UNIX'],
       ['RestrictNamespaces', 'yes'],
       ['SystemCallFilter', '@system-service'],

@@ -6,13 +6,13 @@
 import * as z from 'zod';
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { isUnproven } from '../../../monitoring/status/unfinished-order.ts';
-import { type Advice, advice, joined } from '../../../state/failures/pure/advice.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { isUnprovenGeneration } from '../../../monitoring/status/unfinished-order.ts';
+import { type Advice, advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
 
 /** What a host has of its node. */
-export interface Holding {
+export interface NodeFilesOnHost {
   readonly config: boolean;
   readonly data: boolean;
   /** The generation of that data. Missing: it names none. */
@@ -26,7 +26,7 @@ export interface Holding {
 const knownDisksSchema = z.object({ disks: z.record(z.string(), z.unknown()) });
 
 /** The member slots in the text of `KNOWN_DISKS_FILE`. None if it is missing or damaged. */
-export function membersMetIn(text = ''): number[] {
+export function parseKnownMemberSlots(text = ''): number[] {
   try {
     return Object.keys(knownDisksSchema.parse(JSON.parse(text)).disks).map(Number);
   } catch {
@@ -37,7 +37,7 @@ export function membersMetIn(text = ''): number[] {
 interface SeenMember extends Pick<StoredMember, 'name' | 'joined' | 'memberSlot'> {
   readonly host: string;
   /** Missing: its host was not examined. */
-  readonly holds?: Holding | undefined;
+  readonly holds?: NodeFilesOnHost | undefined;
 }
 
 interface KnownCluster
@@ -46,14 +46,14 @@ interface KnownCluster
 }
 
 /** The members of which nothing is left, if one of them may have voted. They must not be installed again. */
-export function emptiedMembers<Member extends SeenMember>(known: KnownCluster, members: readonly Member[]): Member[] {
+export function wipedMembers<Member extends SeenMember>(known: KnownCluster, members: readonly Member[]): Member[] {
   const { lifecycle, founders, beginnings, wasProvisioned } = known;
   const isCreation = lifecycle !== 'provisioned' && wasProvisioned !== true && beginnings === undefined;
   // A creation starts no node before a majority is installed.
   if (isCreation && members.every(({ holds }) => holds?.data === false)) return [];
   // A host that was empty before a restore has its fence as data. From an earlier release it has only the seed.
-  const isLeft = ({ config, data, seed, generationId = generationIdOf(known) }: Holding) =>
-    config || (isUnproven(known) ? data || seed : data && generationId === generationIdOf(known));
+  const isLeft = ({ config, data, seed, generationId = generationIdOf(known) }: NodeFilesOnHost) =>
+    config || (isUnprovenGeneration(known) ? data || seed : data && generationId === generationIdOf(known));
   const emptied = members.filter(({ holds }) => holds !== undefined && !isLeft(holds));
   const founding = emptied.filter(({ joined }) => joined === null);
   // An unfinished creation or addition may not have reached a host yet.
@@ -63,15 +63,15 @@ export function emptiedMembers<Member extends SeenMember>(known: KnownCluster, m
 }
 
 /** Why an apply must not install the missing nodes. null: it may. */
-export function emptiedRefusal(known: KnownCluster, members: readonly SeenMember[]): Advice | null {
-  const emptied = emptiedMembers(known, members);
+export function wipedHostsRefusal(known: KnownCluster, members: readonly SeenMember[]): Advice | null {
+  const emptied = wipedMembers(known, members);
   const hasMajority = isMajority(members.length - emptied.length, members.length);
   // Only an apply finishes the restore of an earlier release, and no node can be replaced before that.
-  if (emptied.length === 0 || (hasMajority && isUnproven(known))) return null;
-  const refusal = sayEmptied(known.name, emptied, canReplace(emptied, members) ? 'replace' : 'recover');
+  if (emptied.length === 0 || (hasMajority && isUnprovenGeneration(known))) return null;
+  const refusal = describeWipedNodes(known.name, emptied, canReplace(emptied, members) ? 'replace' : 'recover');
   if (members.some(({ holds }) => holds === undefined || holds.config || holds.data)) return refusal;
   // A destruction leaves no record. It is not among the remedies, because it would delete the CA key of a lost cluster.
-  return joined([refusal, 'If another console has destroyed the cluster, destroy it here too.']);
+  return joinAdvice([refusal, 'If another console has destroyed the cluster, destroy it here too.']);
 }
 
 /** A replacement needs a quorum of installed nodes, and no apply installs the others before `lost` are replaced. */
@@ -81,7 +81,7 @@ function canReplace(lost: readonly SeenMember[], members: readonly SeenMember[])
 }
 
 /** For a plan that is not refused. */
-export function sayReinstalled(members: readonly SeenMember[]): string[] {
+export function describeReinstalledHosts(members: readonly SeenMember[]): string[] {
   return members
     .filter(({ holds }) => holds?.generationId !== undefined && !holds.config)
     .map(
@@ -91,21 +91,29 @@ export function sayReinstalled(members: readonly SeenMember[]): string[] {
 }
 
 /** For nodes whose data is an older copy, or from another disk, according to the other nodes. */
-export function sayOutdated(cluster: string, outdated: readonly SeenMember[], members: readonly SeenMember[]): Advice {
-  const nodes = listed(outdated.map(({ name, host }) => `${name} on ${host}`));
+export function describeOutdatedNodes(
+  cluster: string,
+  outdated: readonly SeenMember[],
+  members: readonly SeenMember[],
+): Advice {
+  const nodes = formatList(outdated.map(({ name, host }) => `${name} on ${host}`));
   const cause = `The data of ${nodes} is not the latest that the other nodes have seen there: it is an older copy, or from another disk. Such a node has forgotten its votes, and must not be started. If the latest data still exists, mount its disk.`;
-  return withWayOut(cause, cluster, canReplace(outdated, members) ? outdated : null);
+  return withRemedy(cause, cluster, canReplace(outdated, members) ? outdated : null);
 }
 
-export function sayEmptied(cluster: string, emptied: readonly SeenMember[], way: 'replace' | 'recover'): Advice {
-  const nodes = listed(emptied.map(({ name, host }) => `${name} on ${host}`));
+export function describeWipedNodes(
+  cluster: string,
+  emptied: readonly SeenMember[],
+  remedy: 'replace' | 'recover',
+): Advice {
+  const nodes = formatList(emptied.map(({ name, host }) => `${name} on ${host}`));
   const except = emptied.some(({ holds }) => holds?.generationId) ? ', except data of an earlier generation' : '';
-  const cause = `Nothing is left of ${nodes}${except}. Reinstalling would start ${way === 'replace' ? 'a voter' : cluster} without its data. If a disk is not mounted, mount it.`;
-  return withWayOut(cause, cluster, way === 'replace' ? emptied : null);
+  const cause = `Nothing is left of ${nodes}${except}. Reinstalling would start ${remedy === 'replace' ? 'a voter' : cluster} without its data. If a disk is not mounted, mount it.`;
+  return withRemedy(cause, cluster, remedy === 'replace' ? emptied : null);
 }
 
-function withWayOut(cause: string, cluster: string, toReplace: readonly SeenMember[] | null): Advice {
+function withRemedy(cause: string, cluster: string, toReplace: readonly SeenMember[] | null): Advice {
   if (toReplace === null) return advice(`${cause} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster });
-  const ways = toReplace.map(({ name: node, host }) => ({ kind: 'replaceNode', cluster, node, host }) as const);
-  return advice(`${cause} Otherwise replace each lost node.`, ...ways);
+  const remedies = toReplace.map(({ name: node, host }) => ({ kind: 'replaceNode', cluster, node, host }) as const);
+  return advice(`${cause} Otherwise replace each lost node.`, ...remedies);
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HostFacts } from '../../../../contract/host-facts.ts';
-import type { Disk } from '../../../hosts/registry/disk.ts';
-import { type FitnessInput, judgeFitness, objectionsTo, overlaps } from './fitness.ts';
+import type { FileSystemInfo } from '../../../hosts/registry/disk.ts';
+import { type HostFitnessInput, judgeHostFitness, objectionsToHost, listenerOverlaps } from './fitness.ts';
 
 const [MIB, GIB] = [2 ** 20, 2 ** 30];
 const facts: HostFacts = {
@@ -20,7 +20,7 @@ const facts: HostFacts = {
   privilege: 'sudo',
   gatheredAtUnixMs: 0,
 };
-const disk: Disk = {
+const disk: FileSystemInfo = {
   totalBytes: 100 * GIB,
   freeBytes: 60 * GIB,
   freeInodes: 6e6,
@@ -29,15 +29,15 @@ const disk: Disk = {
   options: ['rw'],
 };
 const gathered = { facts, homeWritable: true, listeners: [] };
-const home = (changed: Partial<Disk>, neededBytes = 512 * MIB) => ({
+const home = (changed: Partial<FileSystemInfo>, neededBytes = 512 * MIB) => ({
   programs: { path: '/home/ops', disk: { ...disk, ...changed }, neededBytes },
 });
-const data = (changed: Partial<Disk>, exists = true) => ({
+const data = (changed: Partial<FileSystemInfo>, exists = true) => ({
   data: { path: '/srv/data', disk: { ...disk, ...changed }, neededBytes: 48 * MIB, exists },
 });
 const system = (changed: Partial<HostFacts>) => ({ gathered: { ...gathered, facts: { ...facts, ...changed } } });
-const judged = (changed: Partial<FitnessInput>) =>
-  judgeFitness({
+const judged = (changed: Partial<HostFitnessInput>) =>
+  judgeHostFitness({
     place: 'home',
     gathered,
     ...home({}),
@@ -48,7 +48,7 @@ const judged = (changed: Partial<FitnessInput>) =>
     ...changed,
   });
 
-test.for<[string, Partial<FitnessInput>, ...string[]]>([
+test.for<[string, Partial<HostFitnessInput>, ...string[]]>([
   ['a good host', {}],
   ['arm64', system({ architecture: 'aarch64' })],
   ['RISC-V', system({ architecture: 'riscv64' }), 'architecture fail wrongArchitecture'],
@@ -88,14 +88,14 @@ test.for<[string, Partial<FitnessInput>, ...string[]]>([
 });
 
 test('a plan is refused by what prevents the node, and warns of what else fails', () => {
-  expect(objectionsTo('db1', judged(home({ type: 'tmpfs', freeBytes: 64 * MIB, freeInodes: 5 })))).toMatchObject({
+  expect(objectionsToHost('db1', judged(home({ type: 'tmpfs', freeBytes: 64 * MIB, freeInodes: 5 })))).toMatchObject({
     refusals: [{ text: expect.stringMatching(/^db1: \/home\/ops has 64 MiB free; 512 MiB are needed\. Free space/) }],
     warnings: [{ text: 'db1: tmpfs at /: in memory, lost at a reboot. Choose a directory on a disk.' }],
   });
 });
 
 test('a listener at another address is not in the way', () => {
-  expect(overlaps('127.0.0.1', '192.0.2.1')).toBe(false);
-  expect(overlaps('::', '192.0.2.1')).toBe(true);
-  expect(overlaps('127.0.0.1', 'db1.example')).toBe(true);
+  expect(listenerOverlaps('127.0.0.1', '192.0.2.1')).toBe(false);
+  expect(listenerOverlaps('::', '192.0.2.1')).toBe(true);
+  expect(listenerOverlaps('127.0.0.1', 'db1.example')).toBe(true);
 });

@@ -3,28 +3,35 @@
  * is refused by those with a `refusal`, and warns of the others that fail.
  */
 import { isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostFacts } from '../../../../contract/host-facts.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
-import { type Advice, advice, remediesOf, textOf } from '../../../state/failures/pure/advice.ts';
-import { type Finding, fail, pass, refusing, unknown, warn } from './check-item.ts';
-import { diskFindings, type Folder } from './disk-fitness.ts';
-import { OLDEST_GLIBC, runsRuntime, runtimeArchitectures } from './platform.ts';
+import { type Advice, advice, remediesOf, adviceText } from '../../../state/failures/pure/advice.ts';
+import {
+  type CheckFinding,
+  failedCheck,
+  passedCheck,
+  blockingFinding,
+  unknownCheck,
+  warningCheck,
+} from './check-item.ts';
+import { diskFindings, type FolderRequirement } from './disk-fitness.ts';
+import { OLDEST_GLIBC, isSupportedLibc, runtimeArchitectures } from './platform.ts';
 
 /** Space for the runtime (about 120 MB), the release and the beginning of the log. */
 export const NEEDED_FREE_BYTES = 512 * 2 ** 20;
 /** Space for two log segments and a snapshot. */
 export const NEEDED_FOR_DATA_BYTES = 48 * 2 ** 20;
 /** From this offset of a host's clock on, timelines are wrong, and new certificates are not valid yet. */
-export const WRONG_OFFSET_MS = 10_000;
+export const MAX_CLOCK_OFFSET_MS = 10_000;
 
-export interface FitnessInput {
+export interface HostFitnessInput {
   readonly place: 'home' | 'system';
   readonly gathered: Pick<GatheredFacts, 'facts' | 'homeWritable' | 'listeners'>;
   /** Holds the programs, and also the data if `data` is null. null: not examined yet. */
-  readonly programs: Folder | null;
+  readonly programs: FolderRequirement | null;
   /** The folder that was chosen for the data. */
-  readonly data: (Folder & { readonly exists: boolean }) | null;
+  readonly data: (FolderRequirement & { readonly exists: boolean }) | null;
   /** Where the node listens. */
   readonly listen: { readonly peer: string; readonly client: string };
   /** For peers and for clients. Empty: the node listens on them already. */
@@ -35,7 +42,7 @@ export interface FitnessInput {
   readonly otherPorts?: Advice;
 }
 
-export function judgeFitness(input: FitnessInput): Finding[] {
+export function judgeHostFitness(input: HostFitnessInput): CheckFinding[] {
   const { gathered, programs, data, ports } = input;
   const withData = data ?? programs;
   const missing = `The data directory ${data?.path} does not exist`;
@@ -43,15 +50,19 @@ export function judgeFitness(input: FitnessInput): Finding[] {
   return [
     ...platformFindings(gathered.facts),
     placeFinding(input),
-    ...(data?.exists === false ? [refusing('noFolder', warn('data folder', missing, make))] : []),
+    ...(data?.exists === false ? [blockingFinding('noFolder', warningCheck('data folder', missing, make))] : []),
     ...(withData === null ? [] : diskFindings(withData)),
     ...[...new Set(ports)].map((port) => portFinding(port, input)),
   ];
 }
 
 /** For a plan: why the host is refused, and what a check of it would fail. */
-export function objectionsTo(host: string, findings: readonly Finding[]): Record<'refusals' | 'warnings', Advice[]> {
-  const say = ({ found, nextStep, remedies = [] }: Finding) => advice(`${host}: ${found}. ${nextStep}`, ...remedies);
+export function objectionsToHost(
+  host: string,
+  findings: readonly CheckFinding[],
+): Record<'refusals' | 'warnings', Advice[]> {
+  const say = ({ found, nextStep, remedies = [] }: CheckFinding) =>
+    advice(`${host}: ${found}. ${nextStep}`, ...remedies);
   return {
     refusals: findings.filter(({ refusal }) => refusal !== undefined).map(say),
     warnings: findings.filter(({ refusal, verdict }) => refusal === undefined && verdict === 'fail').map(say),
@@ -59,51 +70,55 @@ export function objectionsTo(host: string, findings: readonly Finding[]): Record
 }
 
 /** Whether the runtime that Synod installs can run there. */
-function platformFindings({ architecture, kernel, libc }: HostFacts): Finding[] {
+function platformFindings({ architecture, kernel, libc }: HostFacts): CheckFinding[] {
   const judged = (check: string, found: string, needed: string | null) =>
     needed === null
-      ? pass(check, found)
-      : refusing('wrongArchitecture', fail(check, found, `Use a host with ${needed}.`));
+      ? passedCheck(check, found)
+      : blockingFinding('wrongArchitecture', failedCheck(check, found, `Use a host with ${needed}.`));
   const isKnown = kernel.startsWith('Linux') && architecture in runtimeArchitectures;
-  const linux = `Linux on ${listed([...new Set(Object.values(runtimeArchitectures))], 'or')}`;
+  const linux = `Linux on ${formatList([...new Set(Object.values(runtimeArchitectures))], 'or')}`;
   const glibc = `glibc ${OLDEST_GLIBC} or later`;
   return [
     judged('architecture', `${kernel}, ${architecture}`, isKnown ? null : linux),
     libc === null
-      ? unknown('C library', 'not reported', `Make sure that the host has ${glibc}.`)
-      : judged('C library', libc, runsRuntime(libc) ? null : glibc),
+      ? unknownCheck('C library', 'not reported', `Make sure that the host has ${glibc}.`)
+      : judged('C library', libc, isSupportedLibc(libc) ? null : glibc),
   ];
 }
 
 /** Whether the programs can be installed and run in the place. */
-function placeFinding({ place, gathered, programs, data }: FitnessInput): Finding {
+function placeFinding({ place, gathered, programs, data }: HostFitnessInput): CheckFinding {
   const { home, user, serviceManager } = gathered.facts;
   const check = place === 'home' ? 'home folder' : 'system folders';
   if (place === 'system' && serviceManager !== 'systemd') {
     const found = 'systemd is not running on the host, but the system installation mode requires it';
-    return refusing(
+    return blockingFinding(
       'noServiceManager',
-      fail(check, found, 'Use the home installation mode, which has its own supervisor.'),
+      failedCheck(check, found, 'Use the home installation mode, which has its own supervisor.'),
     );
   }
   if (place === 'home' && !gathered.homeWritable) {
     const nextStep = `Grant ${user} write permission (see \`ls -ld ${home}\` and \`mount\`), or log in as another user.`;
-    return refusing('noRights', fail(check, `${user} cannot write to ${home}`, nextStep));
+    return blockingFinding('noRights', failedCheck(check, `${user} cannot write to ${home}`, nextStep));
   }
   if (programs?.disk?.options.includes('noexec') && programs.neededBytes > 0) {
     const found = `Programs cannot be run from ${programs.path}: its file system is mounted noexec`;
-    return refusing('noexec', fail(check, found, 'Remount it with exec, or use the other installation mode.'));
+    return blockingFinding(
+      'noexec',
+      failedCheck(check, found, 'Remount it with exec, or use the other installation mode.'),
+    );
   }
   const refused = programs && data && diskFindings(programs).find(({ refusal }) => refusal !== undefined);
-  return refused ? { ...refused, check } : pass(check, `${programs?.path ?? 'it'} is writable`);
+  return refused ? { ...refused, check } : passedCheck(check, `${programs?.path ?? 'it'} is writable`);
 }
 
 /** A port that cannot be used refuses the node, but does not make the host unfit: other ports may be given. */
-function portFinding(port: number, input: FitnessInput): Finding {
+function portFinding(port: number, input: HostFitnessInput): CheckFinding {
   const { place, gathered, listen, ports, memberPorts, otherPorts = 'specify other ports' } = input;
   const address = port === ports[0] ? listen.peer : listen.client;
   const check = `port ${port}`;
-  const refused = (found: string, nextStep: string) => refusing('portInUse', warn(check, found, nextStep));
+  const refused = (found: string, nextStep: string) =>
+    blockingFinding('portInUse', warningCheck(check, found, nextStep));
   if (ports[0] === ports[1])
     return refused(`Peers and clients cannot share port ${port}`, 'Specify two different ports.');
   const cluster = memberPorts.find((one) => one.port === port)?.cluster;
@@ -112,8 +127,8 @@ function portFinding(port: number, input: FitnessInput): Finding {
       ...refused(`Port ${port} belongs to the cluster ${cluster}`, 'Choose different ports for an additional node.'),
       verdict: 'pass',
     };
-  if (gathered.listeners.some((one) => one.port === port && overlaps(one.address, address))) {
-    const nextStep = `Find the process (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or ${textOf(otherPorts)}.`;
+  if (gathered.listeners.some((one) => one.port === port && listenerOverlaps(one.address, address))) {
+    const nextStep = `Find the process (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or ${adviceText(otherPorts)}.`;
     return {
       ...refused(`Another process is listening on port ${port} of ${address}`, nextStep),
       ...remediesOf([otherPorts]),
@@ -125,11 +140,11 @@ function portFinding(port: number, input: FitnessInput): Finding {
       `Only root may listen on port ${port}`,
       'Specify port 1024 or higher, or use the system installation mode.',
     );
-  return pass(check, 'free');
+  return passedCheck(check, 'free');
 }
 
 /** True if a listener at `listening` prevents a node from using `wanted`. Host names count as overlapping. */
-export function overlaps(listening: string, wanted: string): boolean {
+export function listenerOverlaps(listening: string, wanted: string): boolean {
   const isPlainAddress = /^[\d.]+$/.test(wanted);
   return isWildcard(listening) || isWildcard(wanted) || !isPlainAddress || listening === wanted;
 }

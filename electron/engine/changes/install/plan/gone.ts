@@ -3,24 +3,24 @@
  * the programs, folders and user. Files of other nodes stay.
  */
 import {
-  backupSenderOf,
+  backupSenderUnits,
   dataDirOn,
-  type HostPlace,
-  lingerNoteIn,
+  type HostPaths,
+  lingerMarkerPath,
   needrestartOverrideOf,
   nodeLayout,
   packetFaultsOf,
   SYSTEM_USER,
-  storageReaderOf,
-  wantsOf,
+  storageReaderUnits,
+  unitWantsLinkOf,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { noDrivesTimer } from './drives-timer.ts';
+import { absentDrivesTimer } from './drives-timer.ts';
 import { childrenOf, type ObservedHost, parentOf } from './observed-host.ts';
-import type { Phase, Resource } from './resources.ts';
-import { noSocketService } from './socket-service.ts';
+import type { HostPhase, HostResource } from './resources.ts';
+import { absentSocketService } from './socket-service.ts';
 
-export interface GoneInput {
-  readonly place: HostPlace;
+export interface RemovalInput {
+  readonly place: HostPaths;
   readonly nodeId: string;
   readonly clusterId: string;
   /** The node's chosen data folders, including those of an unfinished move. */
@@ -35,22 +35,22 @@ export interface GoneInput {
   readonly observed: ObservedHost | null;
 }
 
-export function goneFromHost(input: GoneInput): Resource[] {
+export function resourcesToRemove(input: RemovalInput): HostResource[] {
   const { observed } = input;
   return [...service(input), ...data(input), ...(observed ? [...checks(observed), ...programs(input, observed)] : [])];
 }
 
 /** Files of disk checks that were interrupted by a power failure or a lost connection. */
-function checks(observed: ObservedHost): Resource[] {
+function checks(observed: ObservedHost): HostResource[] {
   return [...observed.entries.keys()]
     .filter((path) => /^\.synod-check-\w{8}$/.test(nameOf(path)))
     .map((path) => ({ phase: 'Remove data', kind: 'noFile', path }));
 }
 
-function service({ place, nodeId, kept }: GoneInput): Resource[] {
+function service({ place, nodeId, kept }: RemovalInput): HostResource[] {
   const { unit } = place.node(nodeId);
   const folder = parentOf(unit.path);
-  const wants = wantsOf(unit);
+  const wants = unitWantsLinkOf(unit);
   const overrides = place.name === 'system' ? [needrestartOverrideOf(nodeId)] : [];
   const files = [wants, unit.path, ...overrides].flatMap((path) => [path, `${path}.synod-new`]);
   const ours = unit.scope === 'system' ? [parentOf(wants)] : [parentOf(wants), ...ancestors(folder, 3)];
@@ -58,12 +58,12 @@ function service({ place, nodeId, kept }: GoneInput): Resource[] {
     { phase: 'Stop node', kind: 'noService', nodeId, unit },
     ...(place.name === 'system'
       ? [
-          ...noDrivesTimer(nodeId),
-          ...[backupSenderOf(nodeId), storageReaderOf(nodeId)].flatMap(noSocketService),
+          ...absentDrivesTimer(nodeId),
+          ...[backupSenderUnits(nodeId), storageReaderUnits(nodeId)].flatMap(absentSocketService),
           noPacketFaults(nodeId),
         ]
       : []),
-    ...files.map((path): Resource => ({ phase: 'Remove data', kind: 'noFile', path })),
+    ...files.map((path): HostResource => ({ phase: 'Remove data', kind: 'noFile', path })),
     ...ours.filter((path) => !kept.has(path)).map((path) => emptyFolder('Remove data', path)),
   ];
 }
@@ -73,20 +73,20 @@ function ancestors(folder: string, count: number): string[] {
   return count === 0 ? [] : [folder, ...ancestors(parentOf(folder), count - 1)];
 }
 
-function data({ place, nodeId, clusterId, isClusterStaying, dataFolders }: GoneInput): Resource[] {
+function data({ place, nodeId, clusterId, isClusterStaying, dataFolders }: RemovalInput): HostResource[] {
   const node = place.node(nodeId);
   const trees = new Set([node.configDir, node.stateDir, node.runDir]);
   if (place.name === 'system') trees.add(node.versionLinks.dir);
   const ofCluster = isClusterStaying ? [] : [place.clusterRecord(clusterId), place.operationLock(clusterId)];
   const inside = [...trees].filter((path) => ![...trees].some((other) => path.startsWith(`${other}/`)));
   return [
-    ...inside.map((path): Resource => ({ phase: 'Remove data', kind: 'noTree', path })),
+    ...inside.map((path): HostResource => ({ phase: 'Remove data', kind: 'noTree', path })),
     { phase: 'Remove data', kind: 'noTree', path: `${place.nodesDir}/.removing-${nodeId}` },
-    ...ofCluster.flatMap((path): Resource[] => [
+    ...ofCluster.flatMap((path): HostResource[] => [
       { phase: 'Remove data', kind: 'noFile', path },
       { phase: 'Remove data', kind: 'noFile', path: `${path}.synod-new` },
     ]),
-    ...dataFolders.flatMap((chosen): Resource[] => {
+    ...dataFolders.flatMap((chosen): HostResource[] => {
       const path = nodeFolderOn(chosen, nodeId);
       return [{ phase: 'Remove data', kind: 'noTree', path }, emptyFolder('Remove data', parentOf(path))];
     }),
@@ -98,7 +98,7 @@ export function nodeFolderOn(dataFolder: string, nodeId: string): string {
   return parentOf(dataDirOn(dataFolder, nodeId));
 }
 
-function programs(input: GoneInput, observed: ObservedHost): Resource[] {
+function programs(input: RemovalInput, observed: ObservedHost): HostResource[] {
   const { place, nodeId } = input;
   if (othersAreAtWork(input, observed)) return [];
   const used = usedVersions(input, observed);
@@ -107,10 +107,10 @@ function programs(input: GoneInput, observed: ObservedHost): Resource[] {
   const versions = families.flatMap((family, at) =>
     childrenOf(family, observed)
       .filter((folder) => !used.has(nameOf(folder)) && observed.entries.get(folder)?.type === 'folder')
-      .flatMap((folder): Resource[] => [
+      .flatMap((folder): HostResource[] => [
         ...childrenOf(folder, observed)
           .filter((path) => nameOf(path) === files[at] || nameOf(path).startsWith(`${files[at]}.part`))
-          .map((path): Resource => ({ phase: 'Remove programs', kind: 'noFile', path })),
+          .map((path): HostResource => ({ phase: 'Remove programs', kind: 'noFile', path })),
         emptyFolder('Remove programs', folder),
       ]),
   );
@@ -129,18 +129,18 @@ function programs(input: GoneInput, observed: ObservedHost): Resource[] {
   );
   return [
     ...versions,
-    ...(place.name === 'home' && isAlone(input, observed)
-      ? [{ phase: 'Remove programs', kind: 'noLinger', path: lingerNoteIn(place), user: observed.login } as const]
+    ...(place.name === 'home' && isOnlyNodeOnHost(input, observed)
+      ? [{ phase: 'Remove programs', kind: 'noLinger', path: lingerMarkerPath(place), user: observed.login } as const]
       : []),
     ...inside.toSorted((a, b) => b.length - a.length).map((path) => emptyFolder('Remove programs', path)),
-    ...(place.name === 'system' && isAlone(input, observed)
+    ...(place.name === 'system' && isOnlyNodeOnHost(input, observed)
       ? [{ phase: 'Remove programs', kind: 'noUser', name: SYSTEM_USER } as const]
       : []),
   ];
 }
 
 /** Folders of other nodes in this place. */
-function otherNodes({ place, nodeId }: GoneInput, observed: ObservedHost): string[] {
+function otherNodes({ place, nodeId }: RemovalInput, observed: ObservedHost): string[] {
   return childrenOf(place.nodesDir, observed)
     .map(nameOf)
     .filter((name) => /^n-[a-z0-9]{8}$/.test(name) && name !== nodeId);
@@ -149,32 +149,34 @@ function otherNodes({ place, nodeId }: GoneInput, observed: ObservedHost): strin
 /**
  * True if another cluster is being changed on this host, perhaps by another console. It may need any of the programs.
  */
-function othersAreAtWork({ place, clusterId }: GoneInput, observed: ObservedHost): boolean {
+function othersAreAtWork({ place, clusterId }: RemovalInput, observed: ObservedHost): boolean {
   const own = place.operationLock(clusterId);
   return childrenOf(parentOf(own), observed).some((path) => path.endsWith('.json') && path !== own);
 }
 
 /** True if no other node on this host needs files of Synod. */
-export function isAlone(input: GoneInput, observed: ObservedHost): boolean {
+export function isOnlyNodeOnHost(input: RemovalInput, observed: ObservedHost): boolean {
   const hasOthers = otherNodes(input, observed).length > 0 || input.keepVersions.length > 0;
   return !hasOthers && !othersAreAtWork(input, observed);
 }
 
-function usedVersions(input: GoneInput, observed: ObservedHost): Set<string> {
+function usedVersions(input: RemovalInput, observed: ObservedHost): Set<string> {
   const { place, keepVersions } = input;
-  const told = otherNodes(input, observed).flatMap((other) => {
+  const advertised = otherNodes(input, observed).flatMap((other) => {
     const { configDir, versionLinks } = place.node(other);
     const launch = observed.contents.get(`${configDir}/${nodeLayout.launch}`) ?? '';
     const links = [versionLinks.runtime, versionLinks.release].map((link) => observed.links.get(link) ?? '');
     return [...[...launch.matchAll(/\/([^/"]+)\/[^/"]+"/g)].map((found) => found[1] ?? ''), ...links.map(nameOf)];
   });
-  return new Set([...keepVersions, ...told]);
+  return new Set([...keepVersions, ...advertised]);
 }
 
 /** Paths that should be gone but still exist. */
-export function residueIn(input: GoneInput, observed: ObservedHost): string[] {
+export function leftoverPaths(input: RemovalInput, observed: ObservedHost): string[] {
   const { place, nodeId, dataFolders } = input;
-  const own = isAlone(input, observed) ? place.roots : [place.node(nodeId).configDir, place.node(nodeId).stateDir];
+  const own = isOnlyNodeOnHost(input, observed)
+    ? place.roots
+    : [place.node(nodeId).configDir, place.node(nodeId).stateDir];
   const mine = [...own, ...dataFolders.map((chosen) => nodeFolderOn(chosen, nodeId))];
   const left = [...observed.entries.keys()].filter((path) =>
     mine.some((own) => path === own || path.startsWith(`${own}/`)),
@@ -183,7 +185,7 @@ export function residueIn(input: GoneInput, observed: ObservedHost): string[] {
   return [...left, ...services];
 }
 
-function emptyFolder(phase: Phase, path: string): Resource {
+function emptyFolder(phase: HostPhase, path: string): HostResource {
   return { phase, kind: 'noEmptyFolder', path };
 }
 
@@ -191,7 +193,7 @@ function nameOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
-function noPacketFaults(nodeId: string): Resource {
+function noPacketFaults(nodeId: string): HostResource {
   const { folder, tablePrefix } = packetFaultsOf(nodeId);
   return { phase: 'Remove data', kind: 'noTree', path: folder, tablePrefix };
 }

@@ -1,16 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import { canonicalJson } from './canonical-json.ts';
-import { type GoneInput, goneFromHost, residueIn } from './gone.ts';
+import { type RemovalInput, resourcesToRemove, leftoverPaths } from './gone.ts';
 import { planHost, targetOfStep } from './host-plan.ts';
 import { desired, HostUnderTest, nodeId, placeOf } from './host-under-test.ts';
 import { parseObserved } from './observed-host.ts';
-import { plannedOnHost, whatChanged } from './plan-record.ts';
-import { undoOf } from './undo.ts';
+import { plannedOnHost, describePlanDrift } from './plan-record.ts';
+import { undoStepsFor } from './undo.ts';
 
 const places = ['home', 'system'] as const;
 const dataFolders = [null, '/srv/data'];
 
-function gone(place: (typeof places)[number], host: HostUnderTest | null, change: Partial<GoneInput> = {}): GoneInput {
+function gone(
+  place: (typeof places)[number],
+  host: HostUnderTest | null,
+  change: Partial<RemovalInput> = {},
+): RemovalInput {
   return {
     place: placeOf(place),
     nodeId,
@@ -53,7 +57,7 @@ describe.each(places)('a plan in the %s place', (place) => {
     const full = new HostUnderTest();
     full.carryOut(planHost(desired(place, { dataFolder }), full));
     const at = { dataFolders: dataFolder === null ? [] : [dataFolder] };
-    const removal = (host: HostUnderTest) => planHost(goneFromHost(gone(place, host, at)), host);
+    const removal = (host: HostUnderTest) => planHost(resourcesToRemove(gone(place, host, at)), host);
     const all = removal(full);
     for (let done = 0; done <= all.length; done++) {
       const host = new HostUnderTest();
@@ -62,7 +66,7 @@ describe.each(places)('a plan in the %s place', (place) => {
       host.carryOut(removal(host));
       expect([...host.entries.keys()].filter((path) => path.includes('synod'))).toEqual([]);
       expect(host.users.size + host.services.size).toBe(0);
-      expect(residueIn(gone(place, host, at), host)).toEqual([]);
+      expect(leftoverPaths(gone(place, host, at), host)).toEqual([]);
       expect(removal(host)).toEqual([]);
     }
   });
@@ -73,8 +77,8 @@ describe.each(places)('a plan in the %s place', (place) => {
     const left = [`/srv/old/synod/${nodeId}/data.moved`, `/srv/new/synod/${nodeId}/data.part`];
     for (const path of ['/srv/new/synod', `/srv/new/synod/${nodeId}`, ...left]) host.entry(path, 'folder');
     const at = { dataFolders: ['/srv/old', '/srv/new'] };
-    expect(residueIn(gone(place, host, at), host)).toEqual(expect.arrayContaining(left));
-    host.carryOut(planHost(goneFromHost(gone(place, host, at)), host));
+    expect(leftoverPaths(gone(place, host, at), host)).toEqual(expect.arrayContaining(left));
+    host.carryOut(planHost(resourcesToRemove(gone(place, host, at)), host));
     expect([...host.entries.keys()].filter((path) => path.includes('synod'))).toEqual([]);
   });
 
@@ -94,10 +98,10 @@ describe.each(places)('a plan in the %s place', (place) => {
     const host = new HostUnderTest();
     const failed = { isRunning: false, hasProcess: false, hasFailed: true, needsReload: false };
     host.services.set(nodeId, { ...failed, startedAtUnixSeconds: null });
-    const steps = planHost(goneFromHost(gone(place, host)), host);
+    const steps = planHost(resourcesToRemove(gone(place, host)), host);
     expect(steps).toMatchObject([{ change: 'stop', resource: { kind: 'noService' } }]);
     host.carryOut(steps);
-    expect(planHost(goneFromHost(gone(place, host)), host)).toEqual([]);
+    expect(planHost(resourcesToRemove(gone(place, host)), host)).toEqual([]);
   });
 
   it('leaves what other nodes of the host use, and what was there before', () => {
@@ -112,9 +116,9 @@ describe.each(places)('a plan in the %s place', (place) => {
       clientPort: 3379,
     };
     host.carryOut(planHost(desired(place, { member: other, members: [other] }), host));
-    host.carryOut(planHost(goneFromHost(gone(place, host)), host));
+    host.carryOut(planHost(resourcesToRemove(gone(place, host)), host));
     expect(planHost(desired(place, { member: other, members: [other] }), host)).toEqual([]);
-    expect(residueIn(gone(place, host), host)).toEqual([]);
+    expect(leftoverPaths(gone(place, host), host)).toEqual([]);
   });
 
   it('restarts a node whose configuration changes, and says so of one that was started before it did', () => {
@@ -169,7 +173,7 @@ it('goes back by files and links only, and to what they were', () => {
   const keys = { authority: 'other', peer: { certificate: 'p', key: 'p' }, client: { certificate: 'c', key: 'c' } };
   const wanted = desired('system', { cluster, keys });
   const steps = planHost(wanted, host);
-  const undo = undoOf(steps, host);
+  const undo = undoStepsFor(steps, host);
   expect(undo.map(targetOfStep)).toEqual([
     `/opt/synod/nodes/${nodeId}/release`,
     `/etc/synod/nodes/${nodeId}/config.json`,
@@ -203,7 +207,7 @@ describe('the hash of a plan', () => {
     const [before, after] = [new HostUnderTest(), new HostUnderTest()];
     after.entry('/etc/synod', 'folder');
     expect(text(after)).not.toBe(text(before));
-    expect(whatChanged([planned(before)], [planned(after)])).toBe(
+    expect(describePlanDrift([planned(before)], [planned(after)])).toBe(
       'db1: /etc/synod was absent, is now folder ops:ops 644',
     );
   });
@@ -242,7 +246,7 @@ describe('the system place', () => {
     expect(steps.map(({ change }) => change)).toEqual(['create']);
     host.carryOut(steps);
     expect(overrides()).toEqual([`/etc/needrestart/conf.d/synod-${nodeId}.conf`]);
-    host.carryOut(planHost(goneFromHost(gone('system', host)), host));
+    host.carryOut(planHost(resourcesToRemove(gone('system', host)), host));
     expect(overrides()).toEqual([]);
   });
 });

@@ -6,17 +6,23 @@
 import { structuredPatch } from 'diff';
 import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { childrenOf, type ObservedEntry, type ObservedHost, type ObservedService } from './observed-host.ts';
-import { type Access, type FileResource, type Resource, type ServiceResource, targetOf } from './resources.ts';
-import { setAsideTo } from './set-aside.ts';
+import {
+  type FileAccess,
+  type FileResource,
+  type HostResource,
+  type ServiceResource,
+  resourceLabel,
+} from './resources.ts';
+import { setAsideTarget } from './set-aside.ts';
 
 /** Only compares this many lines. Configurations have some dozens. */
-const MOST_LINES = 400;
+const MAX_LINES = 400;
 
-export type Change = 'create' | 'update' | 'remove' | 'start' | 'restart' | 'stop';
+export type ResourceChange = 'create' | 'update' | 'remove' | 'start' | 'restart' | 'stop';
 
 export interface HostStep {
-  readonly resource: Resource;
-  readonly change: Change;
+  readonly resource: HostResource;
+  readonly change: ResourceChange;
   /** What changes: lines, modes, digests. Secrets appear only as digests. null: nothing more to show. */
   readonly diff: string | null;
   readonly why: string;
@@ -27,7 +33,7 @@ export interface HostStep {
 }
 
 /** Steps in the order in which they are executed. */
-export function planHost(desired: readonly Resource[], observed: ObservedHost): HostStep[] {
+export function planHost(desired: readonly HostResource[], observed: ObservedHost): HostStep[] {
   const steps: HostStep[] = [];
   for (const resource of desired) {
     const step = stepFor(resource, observed, { desired, before: steps });
@@ -39,9 +45,9 @@ export function planHost(desired: readonly Resource[], observed: ObservedHost): 
 type Found = Omit<HostStep, 'resource'>;
 
 function stepFor(
-  resource: Resource,
+  resource: HostResource,
   seen: ObservedHost,
-  { desired, before }: { desired: readonly Resource[]; before: readonly HostStep[] },
+  { desired, before }: { desired: readonly HostResource[]; before: readonly HostStep[] },
 ): Found | null {
   switch (resource.kind) {
     case 'user':
@@ -57,7 +63,7 @@ function stepFor(
     case 'service':
       return serviceStep(resource, seen, { desired, before });
     case 'setAside': {
-      const to = setAsideTo(resource, seen);
+      const to = setAsideTarget(resource, seen);
       const why = 'it holds an earlier generation, which is set aside once the node is stopped';
       return to === null ? null : { change: 'update', diff: `+ ${to}`, why, to };
     }
@@ -96,27 +102,31 @@ function stepFor(
   }
 }
 
-function folderStep(resource: Extract<Resource, { kind: 'folder' }>, seen: ObservedHost): Found | null {
+function folderStep(resource: Extract<HostResource, { kind: 'folder' }>, seen: ObservedHost): Found | null {
   const entry = seen.entries.get(resource.path);
-  const wanted = sayAccess(resource.access);
+  const wanted = describeAccess(resource.access);
   if (!entry) return { change: 'create', diff: `+ ${wanted}`, why: 'it is missing' };
   if (!resource.withFiles) return accessStep(entry, resource.access, seen);
   const why = 'its files were kept from an earlier installation, where the user may have had another ID';
   return { change: 'update', diff: `+ ${wanted}, and the same owner for its files`, why };
 }
 
-function accessStep(entry: ObservedEntry, access: Access, seen: ObservedHost): Found | null {
+function accessStep(entry: ObservedEntry, access: FileAccess, seen: ObservedHost): Found | null {
   if (hasAccess(entry, access, seen)) return null;
-  const is = sayAccess({ owner: access.owner === null ? null : entry.owner, group: entry.group, mode: entry.mode });
-  return { change: 'update', diff: `- ${is}\n+ ${sayAccess(access)}`, why: 'its owner or mode differs' };
+  const is = describeAccess({
+    owner: access.owner === null ? null : entry.owner,
+    group: entry.group,
+    mode: entry.mode,
+  });
+  return { change: 'update', diff: `- ${is}\n+ ${describeAccess(access)}`, why: 'its owner or mode differs' };
 }
 
-function hasAccess(entry: ObservedEntry, access: Access, seen: ObservedHost): boolean {
+function hasAccess(entry: ObservedEntry, access: FileAccess, seen: ObservedHost): boolean {
   const isOwner = entry.owner === (access.owner ?? seen.login);
   return isOwner && (access.group === null || entry.group === access.group) && entry.mode === access.mode;
 }
 
-function sayAccess({ owner, group, mode }: Access): string {
+function describeAccess({ owner, group, mode }: FileAccess): string {
   const octal = mode.toString(8).padStart(4, '0');
   return owner === null ? octal : `${owner}:${group} ${octal}`;
 }
@@ -130,16 +140,16 @@ function fileStep(resource: FileResource, seen: ObservedHost): Found | null {
   if (!entry)
     return { change: 'create', diff: secret ? newDigest(digest) : lineDiff('', content ?? ''), why: 'it is missing' };
   const diff = secret
-    ? `- ${sayDigest(is)}\n${newDigest(digest)}`
+    ? `- ${describeDigest(is)}\n${newDigest(digest)}`
     : lineDiff(seen.contents.get(path) ?? '', content ?? '');
   return { change: 'update', diff, why: 'its content differs' };
 }
 
 function newDigest(digest: string | null): string {
-  return digest === null ? '+ generated when the plan is applied' : `+ ${sayDigest(digest)}`;
+  return digest === null ? '+ generated when the plan is applied' : `+ ${describeDigest(digest)}`;
 }
 
-function sayDigest(digest: string | null): string {
+function describeDigest(digest: string | null): string {
   return digest === null ? 'unreadable' : `sha256 ${digest.slice(0, 16)}…`;
 }
 
@@ -150,32 +160,36 @@ function linkStep(resource: { path: string; to: string }, seen: ObservedHost): F
   return { change: 'update', diff: `- → ${is}\n+ → ${resource.to}`, why: 'it points to a different target' };
 }
 
-function shippedStep(resource: Extract<Resource, { kind: 'shipped' }>, seen: ObservedHost): Found | null {
+function shippedStep(resource: Extract<HostResource, { kind: 'shipped' }>, seen: ObservedHost): Found | null {
   if (resource.until !== undefined && seen.entries.has(resource.until)) return null;
   const entry = seen.entries.get(resource.path);
   const is = seen.digests.get(resource.path) ?? null;
   const size = formatBytes(resource.bytes);
-  if (!entry) return { change: 'create', diff: `+ ${size}, ${sayDigest(resource.digest)}`, why: 'it is missing' };
+  if (!entry) return { change: 'create', diff: `+ ${size}, ${describeDigest(resource.digest)}`, why: 'it is missing' };
   // Earlier releases uploaded the seed as root. The node can use it, and this console may have no copy to send.
   const isEarlierSeed = resource.source === 'seed' && entry.owner === 'root' && entry.mode === 0o644;
   if (is === resource.digest) return isEarlierSeed ? null : accessStep(entry, resource.access, seen);
-  return { change: 'update', diff: `- ${sayDigest(is)}\n+ ${sayDigest(resource.digest)}`, why: 'it is damaged' };
+  return {
+    change: 'update',
+    diff: `- ${describeDigest(is)}\n+ ${describeDigest(resource.digest)}`,
+    why: 'it is damaged',
+  };
 }
 
 /** True if a node must be restarted when the resource changes. */
-function isReadAtStart(resource: Resource): boolean {
+function isReadAtStart(resource: HostResource): boolean {
   return resource.kind === 'file' || resource.kind === 'link' ? !resource.needsNoRestart : resource.kind === 'shipped';
 }
 
 /** Difference that is allowed between the host's clock and times of its file system, in seconds. */
-const SAME_MOMENT_SECONDS = 1;
+const SAME_TIME_SECONDS = 1;
 /** A file must change this long after a node's start to count as newer. File times are rounded down to seconds. */
-export const SEEN_AS_NEWER_SECONDS = SAME_MOMENT_SECONDS + 1.1;
+export const SEEN_AS_NEWER_SECONDS = SAME_TIME_SECONDS + 1.1;
 
 function serviceStep(
   resource: ServiceResource,
   seen: ObservedHost,
-  { desired, before }: { desired: readonly Resource[]; before: readonly HostStep[] },
+  { desired, before }: { desired: readonly HostResource[]; before: readonly HostStep[] },
 ): Found | null {
   const service = seen.services.get(resource.nodeId);
   if (service?.isRunning !== true) return { change: 'start', diff: null, why: 'it is not running' };
@@ -189,13 +203,13 @@ function serviceStep(
   const newer = desired.filter(
     (one) =>
       isReadAtStart(one) &&
-      (seen.entries.get(targetOf(one))?.changedAtUnixSeconds ?? 0) > startedAtUnixSeconds + SAME_MOMENT_SECONDS,
+      (seen.entries.get(resourceLabel(one))?.changedAtUnixSeconds ?? 0) > startedAtUnixSeconds + SAME_TIME_SECONDS,
   );
   if (newer.length > 0)
     return {
       change: 'restart',
       diff: null,
-      why: `it was started before these files changed: ${newer.map(targetOf).join(', ')}`,
+      why: `it was started before these files changed: ${newer.map(resourceLabel).join(', ')}`,
     };
   if (service.needsReload) return { change: 'restart', diff: null, why: 'its unit was changed since it was started' };
   if (service.isUnsupervised)
@@ -209,7 +223,7 @@ function noServiceStep(service: ObservedService | undefined): Found | null {
 }
 
 export function targetOfStep(step: HostStep): string {
-  return targetOf(step.resource);
+  return resourceLabel(step.resource);
 }
 
 /** True if the earlier steps remove everything that is in the folder. */
@@ -221,7 +235,7 @@ function emptiesWith(folder: string, seen: ObservedHost, before: readonly HostSt
 
 /** `- ` marks removed lines, `+ ` new ones, and two spaces one unchanged line before and after. */
 function lineDiff(before: string, after: string): string {
-  const head = (text: string) => text && `${text.replace(/\n$/, '').split('\n', MOST_LINES).join('\n')}\n`;
+  const head = (text: string) => text && `${text.replace(/\n$/, '').split('\n', MAX_LINES).join('\n')}\n`;
   const { hunks } = structuredPatch('', '', head(before), head(after), '', '', { context: 1 });
   return hunks.flatMap(({ lines }) => lines.map((line) => `${line[0]} ${line.slice(1)}`)).join('\n');
 }

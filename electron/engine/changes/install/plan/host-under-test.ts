@@ -1,15 +1,15 @@
 /** For tests: a simulated host that executes steps like the script. */
-import { type HostPlace, hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { type DesiredInput, desiredOfHost } from './desired.ts';
+import { type HostPaths, hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { type DesiredStateInput, desiredHostResources } from './desired.ts';
 import type { HostStep } from './host-plan.ts';
 import type { ObservedEntry, ObservedHost, ObservedService } from './observed-host.ts';
-import type { Access } from './resources.ts';
+import type { FileAccess } from './resources.ts';
 
 export const homePath = '/home/ops';
 export const nodeId = 'n-aaaaaaaa';
 const keyPair = (name: string) => ({ certificate: `${name} certificate\n`, key: `${name} key\n` });
 
-export function desiredInput(place: HostPlace, change: Partial<DesiredInput> = {}): DesiredInput {
+export function desiredInput(place: HostPaths, change: Partial<DesiredStateInput> = {}): DesiredStateInput {
   const member = { memberSlot: 1, nodeId, name: 'node-1', address: '192.0.2.1', peerPort: 2380, clientPort: 2379 };
   return {
     place,
@@ -40,10 +40,10 @@ export function desiredInput(place: HostPlace, change: Partial<DesiredInput> = {
 }
 
 export const placeOf = (name: 'home' | 'system') =>
-  name === 'home' ? hostPlace('home', homePath) : hostPlace('system');
+  name === 'home' ? hostPaths('home', homePath) : hostPaths('system');
 
-export function desired(name: 'home' | 'system', change: Partial<DesiredInput> = {}) {
-  return desiredOfHost(desiredInput(placeOf(name), change));
+export function desired(name: 'home' | 'system', change: Partial<DesiredStateInput> = {}) {
+  return desiredHostResources(desiredInput(placeOf(name), change));
 }
 
 export class HostUnderTest implements ObservedHost {
@@ -62,7 +62,11 @@ export class HostUnderTest implements ObservedHost {
   /** Seconds since 1970. */
   now = 1000;
 
-  entry(path: string, type: ObservedEntry['type'], access: Access = { owner: null, group: null, mode: 0o644 }): void {
+  entry(
+    path: string,
+    type: ObservedEntry['type'],
+    access: FileAccess = { owner: null, group: null, mode: 0o644 },
+  ): void {
     const owner = access.owner ?? this.login;
     const group = access.group ?? this.login;
     this.entries.set(path, { type, owner, group, mode: access.mode, bytes: 1, changedAtUnixSeconds: this.now });

@@ -1,27 +1,33 @@
 /** Judges whether a node in a login's home outlives the logout and a reboot. */
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostView } from '../../../../contract/model.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
-import { type Finding, fail, pass, refusing, warn } from './check-item.ts';
+import { type CheckFinding, failedCheck, passedCheck, blockingFinding, warningCheck } from './check-item.ts';
 
 type Login = Pick<GatheredFacts, 'facts' | 'life'>;
 
 const CHECK = 'service manager';
 
 /** Lab hosts are folders on this computer, and are not meant to outlive anything. */
-export function lifetimeFinding({ facts: { serviceManager, user }, life }: Login, origin: HostView['origin']): Finding {
+export function lifetimeFinding(
+  { facts: { serviceManager, user }, life }: Login,
+  origin: HostView['origin'],
+): CheckFinding {
   if (serviceManager !== 'systemd' || origin === 'lab')
-    return pass(CHECK, "none; Synod's own supervisor keeps nodes running, but not across a reboot");
+    return passedCheck(CHECK, "none; Synod's own supervisor keeps nodes running, but not across a reboot");
   if (life.lingering === 'on')
-    return pass(CHECK, `systemd; lingering is enabled for ${user}, so nodes survive logout and reboot`);
+    return passedCheck(CHECK, `systemd; lingering is enabled for ${user}, so nodes survive logout and reboot`);
   if (life.lingering !== 'off')
-    return pass(CHECK, `systemd; lingering will be enabled for ${user}, so that a new node survives logout and reboot`);
+    return passedCheck(
+      CHECK,
+      `systemd; lingering will be enabled for ${user}, so that a new node survives logout and reboot`,
+    );
   const nextStep = `Enable lingering (\`loginctl enable-linger ${user}\` as root), or use the system installation mode.`;
   const cannot = `lingering is disabled and ${user} cannot enable it`;
   if (!life.isKilledAtLogout)
-    return warn(CHECK, `Nodes in the home installation mode stay down after a reboot: ${cannot}`, nextStep);
+    return warningCheck(CHECK, `Nodes in the home installation mode stay down after a reboot: ${cannot}`, nextStep);
   const found = `Nodes in the home installation mode are terminated when the console disconnects: logind kills the user's processes (KillUserProcesses), and ${cannot}`;
-  return refusing('endsAtLogout', fail(CHECK, found, nextStep));
+  return blockingFinding('endsAtLogout', failedCheck(CHECK, found, nextStep));
 }
 
 /** What to know before nodes are put into the homes on these hosts. */
@@ -34,5 +40,8 @@ export function rebootWarnings(hosts: readonly { view: HostView; gathered: Login
     return verdict === 'warn' ? [`${view.name}: ${found}. ${nextStep}`] : [];
   });
   if (bare.length === 0) return warnings;
-  return [...warnings, `There is no systemd on ${listed(bare)}: after a reboot, a node stays down until you start it.`];
+  return [
+    ...warnings,
+    `There is no systemd on ${formatList(bare)}: after a reboot, a node stays down until you start it.`,
+  ];
 }

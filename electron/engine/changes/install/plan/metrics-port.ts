@@ -10,10 +10,10 @@ import {
   type NodeAddresses,
 } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { Listener } from '../../../hosts/registry/facts.ts';
-import { type Finding, fail, refusing } from './check-item.ts';
-import { type FitnessInput, overlaps } from './fitness.ts';
+import { type CheckFinding, failedCheck, blockingFinding } from './check-item.ts';
+import { type HostFitnessInput, listenerOverlaps } from './fitness.ts';
 
-export interface MetricsPortInput extends Pick<FitnessInput, 'memberPorts'> {
+export interface MetricsPortInput extends Pick<HostFitnessInput, 'memberPorts'> {
   readonly listeners: readonly Listener[];
   readonly cluster: { readonly name: string; readonly settings?: ClusterSettings | undefined };
   readonly member: NodeAddresses & { readonly peerPort: number; readonly clientPort: number };
@@ -23,21 +23,24 @@ export interface MetricsPortInput extends Pick<FitnessInput, 'memberPorts'> {
   readonly runningConfig: string | null;
 }
 
-export function metricsPortProblem(input: MetricsPortInput): Finding | null {
+export function metricsPortProblem(input: MetricsPortInput): CheckFinding | null {
   const { cluster, member, runningConfig } = input;
   const { client } = listenAddressesOf(member);
   const wanted = metricsListenerOf(cluster.settings, client);
   if (wanted === null) return null;
   const { address, port } = wanted;
   const refusal = (why: string, nextStep = 'Choose another metrics port.') =>
-    refusing('portInUse', fail(`port ${port}`, `The metrics port ${port} of ${address} ${why}`, nextStep));
+    blockingFinding(
+      'portInUse',
+      failedCheck(`port ${port}`, `The metrics port ${port} of ${address} ${why}`, nextStep),
+    );
   if (port === member.peerPort || port === member.clientPort) return refusal('is already the peer or client port');
   if (input.sharesNetwork && (address !== client || isWildcard(address)))
     return refusal('would be shared by all nodes on this computer', 'Specify the metrics port without an address.');
   const owner = input.memberPorts.find((one) => one.port === port && one.cluster !== cluster.name);
   if (owner) return refusal(`belongs to the cluster ${owner.cluster}`);
   if (runningConfig !== null && mayListenOn(port, runningConfig)) return null;
-  const isTaken = input.listeners.some((one) => one.port === port && overlaps(one.address, address));
+  const isTaken = input.listeners.some((one) => one.port === port && listenerOverlaps(one.address, address));
   if (!isTaken) return null;
   return refusal(
     'is in use',

@@ -4,43 +4,43 @@
  */
 import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
-  backupSenderOf,
+  backupSenderUnits,
   drivesTimerOf,
-  type HostPlace,
-  storageReaderOf,
+  type HostPaths,
+  storageReaderUnits,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { type DataOwner, ownerIn } from '../../../../../cluster-node/shared/formats/superblock-format.ts';
-import { belongsTo } from './data-owner.ts';
+import { type DataOwner, parseOwnerJson } from '../../../../../cluster-node/shared/formats/superblock-format.ts';
+import { dataBelongsTo } from './data-owner.ts';
 import type { ObservedHost } from './observed-host.ts';
-import type { Resource } from './resources.ts';
-import { generationIn, setAsideTo } from './set-aside.ts';
+import type { HostResource } from './resources.ts';
+import { generationInConfig, setAsideTarget } from './set-aside.ts';
 
-export interface Obstacle {
+export interface InstallObstacle {
   readonly kind: 'foreignFiles' | 'foreignData' | 'foreignUser';
   readonly message: string;
   readonly nextStep: string;
 }
 
 export interface ObstacleInput {
-  readonly place: HostPlace;
+  readonly place: HostPaths;
   /** The login's home folder. In messages, paths in it begin with `~`. */
   readonly home: string;
   readonly clusterId: string;
   readonly nodeId: string;
   readonly dataDir: string;
-  readonly desired: readonly Resource[];
+  readonly desired: readonly HostResource[];
   readonly observed: ObservedHost;
 }
 
 /** Names that Synod itself creates as root. */
 const ownNames = /^(runtime|releases|nodes|clusters|locks|n-[a-z0-9]{8}|\.removing-n-[a-z0-9]{8})$/;
-const NAMED_AT_MOST = 5;
+const MAX_NAMED = 5;
 
 /** The first obstacle, or null. */
-export function obstacleIn(input: ObstacleInput): Obstacle | null {
+export function findInstallObstacle(input: ObstacleInput): InstallObstacle | null {
   const strangers = [...strangersIn(input), ...misplaced(input)];
   if (strangers.length > 0)
-    return foreign([...new Set(strangers)].slice(0, NAMED_AT_MOST).map((path) => shownPath(path, input.home)));
+    return foreign([...new Set(strangers)].slice(0, MAX_NAMED).map((path) => shownPath(path, input.home)));
   return (
     ownerObstacle(input) ?? dataObstacle(input) ?? laterGeneration(input) ?? unitObstacle(input) ?? userObstacle(input)
   );
@@ -61,7 +61,7 @@ function strangersIn({ place, observed }: ObstacleInput): string[] {
   });
 }
 
-const wantedTypes: Partial<Record<Resource['kind'], string>> = {
+const wantedTypes: Partial<Record<HostResource['kind'], string>> = {
   folder: 'folder',
   file: 'file',
   shipped: 'file',
@@ -81,19 +81,19 @@ function misplaced({ desired, observed }: ObstacleInput): string[] {
 }
 
 /** The configuration says whose data it is. Without one, as on a host that was reinstalled, the data itself does. */
-function dataObstacle(input: ObstacleInput): Obstacle | null {
+function dataObstacle(input: ObstacleInput): InstallObstacle | null {
   const { place, clusterId, nodeId, observed, dataDir, desired } = input;
   const { config, configDir } = place.node(nodeId);
   const text = observed.contents.get(config);
-  const configured = ownerIn(text);
+  const configured = parseOwnerJson(text);
   const owner = configured ?? observed.dataOwner;
   if (owner !== null)
-    return belongsTo(owner, input)
+    return dataBelongsTo(owner, input)
       ? null
       : othersData(shownPath(configured ? configDir : dataDir, input.home), owner, input);
   // A damaged node can be removed, or begin a new generation, but not be started.
   const isRemoval = desired.some((one) => one.kind === 'noTree');
-  const isSetAside = desired.some((one) => one.kind === 'setAside' && setAsideTo(one, observed) !== null);
+  const isSetAside = desired.some((one) => one.kind === 'setAside' && setAsideTarget(one, observed) !== null);
   if (isRemoval || isSetAside || (text === undefined && !observed.filled.has(dataDir))) return null;
   return {
     kind: 'foreignData',
@@ -103,7 +103,7 @@ function dataObstacle(input: ObstacleInput): Obstacle | null {
   };
 }
 
-function othersData(where: string, owner: DataOwner, { clusterId, nodeId }: ObstacleInput): Obstacle {
+function othersData(where: string, owner: DataOwner, { clusterId, nodeId }: ObstacleInput): InstallObstacle {
   const cluster = parseGenerationId(owner.clusterId).clusterId;
   const whose =
     cluster === clusterId
@@ -117,11 +117,11 @@ function othersData(where: string, owner: DataOwner, { clusterId, nodeId }: Obst
 }
 
 /** Another console has restored or recovered the cluster, and could not record it. */
-function laterGeneration({ place, nodeId, desired, observed, home, dataDir }: ObstacleInput): Obstacle | null {
+function laterGeneration({ place, nodeId, desired, observed, home, dataDir }: ObstacleInput): InstallObstacle | null {
   const { config, configDir } = place.node(nodeId);
   const file = desired.find((one) => one.kind === 'file' && one.path === config);
-  const wanted = file?.kind === 'file' ? generationIn(file.content ?? undefined) : null;
-  const configured = generationIn(observed.contents.get(config));
+  const wanted = file?.kind === 'file' ? generationInConfig(file.content ?? undefined) : null;
+  const configured = generationInConfig(observed.contents.get(config));
   const found = configured ?? (observed.dataOwner && parseGenerationId(observed.dataOwner.clusterId).number);
   if (wanted === null || found === null || found <= wanted) return null;
   return {
@@ -132,7 +132,7 @@ function laterGeneration({ place, nodeId, desired, observed, home, dataDir }: Ob
 }
 
 /** An account that is created again may get another user ID. Only root can give it the files of the earlier account. */
-function ownerObstacle({ place, desired, observed }: ObstacleInput): Obstacle | null {
+function ownerObstacle({ place, desired, observed }: ObstacleInput): InstallObstacle | null {
   if (place.name === 'system') return null;
   const { entries, login } = observed;
   const others = desired.flatMap((resource) => {
@@ -144,29 +144,29 @@ function ownerObstacle({ place, desired, observed }: ObstacleInput): Obstacle | 
   return {
     kind: 'foreignFiles',
     message: `The SSH user ${login} does not own ${topmost.join(', ')}.`,
-    nextStep: `${sayGiveBack(login, topmost)} Then run this again. Two SSH users cannot share a data directory.`,
+    nextStep: `${chownAdvice(login, topmost)} Then run this again. Two SSH users cannot share a data directory.`,
   };
 }
 
-export function sayGiveBack(login: string, paths: readonly string[]): string {
-  const command = ['chown -R', ...[`${login}:`, ...paths].map(asWord)].join(' ');
+export function chownAdvice(login: string, paths: readonly string[]): string {
+  const command = ['chown -R', ...[`${login}:`, ...paths].map(quoteIfNeeded)].join(' ');
   return `If the account was created again or replaced, as after a reinstallation, run \`${command}\` as root on the host.`;
 }
 
 /** For a command in a message. */
-export function asWord(text: string): string {
+export function quoteIfNeeded(text: string): string {
   return /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
-function unitObstacle({ place, nodeId, observed, home }: ObstacleInput): Obstacle | null {
+function unitObstacle({ place, nodeId, observed, home }: ObstacleInput): InstallObstacle | null {
   const { timer, service } = drivesTimerOf(nodeId);
-  const ofSockets = [backupSenderOf(nodeId), storageReaderOf(nodeId)].flatMap((one) => [one.socket, one.service]);
+  const ofSockets = [backupSenderUnits(nodeId), storageReaderUnits(nodeId)].flatMap((one) => [one.socket, one.service]);
   const units = [place.node(nodeId).unit, timer, service, ...ofSockets];
   const other = units.find(({ path }) => observed.contents.get(path)?.includes(nodeId) === false);
   return other ? foreign([shownPath(other.path, home)]) : null;
 }
 
-function userObstacle({ desired, observed }: ObstacleInput): Obstacle | null {
+function userObstacle({ desired, observed }: ObstacleInput): InstallObstacle | null {
   const wanted = desired.find((one) => one.kind === 'user');
   if (!wanted) return null;
   const user = observed.users.get(wanted.name);
@@ -180,7 +180,7 @@ function userObstacle({ desired, observed }: ObstacleInput): Obstacle | null {
 }
 
 /** The group can read the nodes' keys. An empty one is used as it is. */
-function groupObstacle(name: string, { groupMembers }: ObservedHost): Obstacle | null {
+function groupObstacle(name: string, { groupMembers }: ObservedHost): InstallObstacle | null {
   if (groupMembers.length === 0) return null;
   return {
     kind: 'foreignUser',
@@ -189,7 +189,7 @@ function groupObstacle(name: string, { groupMembers }: ObservedHost): Obstacle |
   };
 }
 
-function foreign(paths: readonly string[]): Obstacle {
+function foreign(paths: readonly string[]): InstallObstacle {
   return {
     kind: 'foreignFiles',
     message: `Files that Synod did not create are in the way: ${paths.join(', ')}.`,

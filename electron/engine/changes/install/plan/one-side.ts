@@ -6,7 +6,7 @@ interface Compared {
   readonly survey: Pick<DiskSurvey, 'chosenUpTo' | 'differsAt' | 'differsFrom'>;
 }
 
-export interface Unused<Disk> {
+export interface UnusedDisk<Disk> {
   readonly disk: Disk;
   /**
    * - `odd`: its log differs from the majority's.
@@ -17,47 +17,47 @@ export interface Unused<Disk> {
   readonly why: 'odd' | 'noData' | 'leftOut' | 'undecided';
 }
 
-export interface Sides<Disk> {
+export interface DiskGroups<Disk> {
   /** Whether these disks give more than the generation began with. */
   readonly haveData: (disks: readonly Disk[]) => boolean;
   /** Member slots that give way where no majority has taken a side. */
   readonly without: readonly number[];
 }
 
-export function unusedOf<Disk extends Compared>(
+export function incompatibleDisks<Disk extends Compared>(
   disks: readonly Disk[],
-  { haveData, without }: Sides<Disk>,
-): Unused<Disk>[] {
-  const good = disks.filter((disk) => !isOdd(disk));
-  const isOddNeeded = good.length < disks.length && haveData(disks.filter(isOdd)) && !haveData(good);
+  { haveData, without }: DiskGroups<Disk>,
+): UnusedDisk<Disk>[] {
+  const good = disks.filter((disk) => !hasDivergedLog(disk));
+  const isOddNeeded = good.length < disks.length && haveData(disks.filter(hasDivergedLog)) && !haveData(good);
   // The scraps on the other disks cannot be added to an odd log either.
-  const out = isOddNeeded ? good : disks.filter(isOdd);
-  const unused = out.map((disk): Unused<Disk> => ({ disk, why: isOddNeeded ? 'noData' : 'odd' }));
+  const out = isOddNeeded ? good : disks.filter(hasDivergedLog);
+  const unused = out.map((disk): UnusedDisk<Disk> => ({ disk, why: isOddNeeded ? 'noData' : 'odd' }));
   const rank = (disk: Disk) => Number(without.includes(disk.memberSlot));
   const inOrder = disks
-    .filter((disk) => isOdd(disk) === isOddNeeded)
+    .filter((disk) => hasDivergedLog(disk) === isOddNeeded)
     .toSorted((a, b) => rank(a) - rank(b) || b.survey.chosenUpTo - a.survey.chosenUpTo);
   const used: Disk[] = [];
   for (const disk of inOrder) {
-    const rivals = used.filter((other) => differ(disk, other));
-    const givesWay = without.includes(disk.memberSlot) && rivals.some((one) => !without.includes(one.memberSlot));
+    const rivals = used.filter((other) => logsDiffer(disk, other));
+    const yields = without.includes(disk.memberSlot) && rivals.some((one) => !without.includes(one.memberSlot));
     if (rivals.length === 0) used.push(disk);
-    else unused.push({ disk, why: givesWay ? 'leftOut' : 'undecided' });
+    else unused.push({ disk, why: yields ? 'leftOut' : 'undecided' });
   }
   return unused;
 }
 
-export function isOdd({ survey }: Compared): boolean {
+export function hasDivergedLog({ survey }: Compared): boolean {
   return survey.differsAt !== undefined;
 }
 
 /** One node's word is enough: the other may have ended before it found out. */
-export function differ(one: Compared, other: Compared): boolean {
+export function logsDiffer(one: Compared, other: Compared): boolean {
   const names = (a: Compared, b: Compared) => a.survey.differsFrom?.includes(b.memberSlot) === true;
   return names(one, other) || names(other, one);
 }
 
-export function sayUnused(why: Unused<unknown>['why']): string {
+export function describeUnusedDisk(why: UnusedDisk<unknown>['why']): string {
   if (why === 'odd') return "its log differs from the majority's";
   if (why === 'noData') return "it provides no data, and the remaining log differs from the majority's";
   return "its log differs from another node's";

@@ -12,12 +12,12 @@ import {
   hostIdSchema,
   nameSchema,
   nodeIdSchema,
-  placeSchema,
+  installModeSchema,
 } from '../../../../contract/model.ts';
 import { planStepSchema } from '../../../../contract/plan.ts';
 import type { HostStep } from './host-plan.ts';
 import type { ObservedHost } from './observed-host.ts';
-import { type Resource, targetOf } from './resources.ts';
+import { type HostResource, resourceLabel } from './resources.ts';
 
 export const plannedOnHostSchema = z.object({
   hostId: hostIdSchema,
@@ -32,7 +32,7 @@ export type PlannedOnHost = z.infer<typeof plannedOnHostSchema>;
 export const clusterDraftSchema = z.object({
   name: nameSchema,
   clusterId: clusterIdSchema,
-  place: placeSchema,
+  place: installModeSchema,
   settings: clusterSettingsSchema.optional(),
   timeouts: timeoutsSchema.optional(),
   /** The name of its intermediate. */
@@ -65,18 +65,18 @@ export type PlanRecord = z.infer<typeof planRecordSchema>;
 
 export function plannedOnHost(
   host: { hostId: string; name: string },
-  looked: { resources: readonly Resource[]; observed: ObservedHost; steps: readonly HostStep[] },
+  inspected: { resources: readonly HostResource[]; observed: ObservedHost; steps: readonly HostStep[] },
 ): PlannedOnHost {
   return {
     hostId: host.hostId,
     host: host.name,
     seen: Object.fromEntries(
-      looked.resources.map((resource) => [targetOf(resource), seenOf(resource, looked.observed)]),
+      inspected.resources.map((resource) => [resourceLabel(resource), seenOf(resource, inspected.observed)]),
     ),
-    steps: looked.steps.map(({ resource, change, diff, why }) => ({
+    steps: inspected.steps.map(({ resource, change, diff, why }) => ({
       phase: resource.phase,
       kind: resource.kind,
-      target: targetOf(resource),
+      target: resourceLabel(resource),
       change,
       diff,
       why,
@@ -84,7 +84,7 @@ export function plannedOnHost(
   };
 }
 
-function seenOf(resource: Resource, observed: ObservedHost): string {
+function seenOf(resource: HostResource, observed: ObservedHost): string {
   switch (resource.kind) {
     case 'user':
     case 'noUser':
@@ -106,10 +106,10 @@ function seenOf(resource: Resource, observed: ObservedHost): string {
   }
 }
 
-const NAMED_AT_MOST = 5;
+const MAX_NAMED = 5;
 
 /** Describes what has changed since the plan. */
-export function whatChanged(planned: readonly PlannedOnHost[], now: readonly PlannedOnHost[]): string {
+export function describePlanDrift(planned: readonly PlannedOnHost[], now: readonly PlannedOnHost[]): string {
   const changes = now.flatMap((host) => {
     const before = planned.find((one) => one.hostId === host.hostId);
     if (!before) return [`${host.host} was not in the plan`];
@@ -119,8 +119,8 @@ export function whatChanged(planned: readonly PlannedOnHost[], now: readonly Pla
       .map((target) => `${host.host}: ${target} was ${say(before.seen[target])}, is now ${say(host.seen[target])}`);
   });
   if (changes.length === 0) return 'the desired state has changed (another version of Synod, other certificates)';
-  const more = changes.length - NAMED_AT_MOST;
-  return `${changes.slice(0, NAMED_AT_MOST).join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
+  const more = changes.length - MAX_NAMED;
+  return `${changes.slice(0, MAX_NAMED).join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
 }
 
 function say(seen: string | undefined): string {

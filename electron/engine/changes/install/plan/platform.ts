@@ -12,7 +12,7 @@ export const runtimeArchitectures: Readonly<Record<string, string>> = {
 export const OLDEST_GLIBC = '2.28';
 
 /** `libc`: "glibc 2.36", "musl". null: unknown, so it may work. */
-export function runsRuntime(libc: string | null): boolean {
+export function isSupportedLibc(libc: string | null): boolean {
   if (libc === null) return true;
   const version = /^glibc (\d+\.\d+)/.exec(libc)?.[1];
   return version !== undefined && version.localeCompare(OLDEST_GLIBC, 'en', { numeric: true }) >= 0;

@@ -4,9 +4,9 @@
  * returns steps, which `step-script.ts` executes. Creating, changing and removing nodes only differ in the list of
  * resources.
  */
-import type { NodePlace, NodeUnit } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { NodePaths, NodeUnit } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 
-export const presentPhases = [
+export const installPhases = [
   'System user',
   'Runtime',
   'Node program',
@@ -14,12 +14,12 @@ export const presentPhases = [
   'Configuration',
   'Start node',
 ] as const;
-export const absentPhases = ['Stop node', 'Remove data', 'Remove programs'] as const;
+export const removalPhases = ['Stop node', 'Remove data', 'Remove programs'] as const;
 /** All steps of a phase appear as one step of the operation. */
-export type Phase = (typeof presentPhases)[number] | (typeof absentPhases)[number];
+export type HostPhase = (typeof installPhases)[number] | (typeof removalPhases)[number];
 
 /** Owner null: the login. Then its umask and group do not matter. */
-export interface Access {
+export interface FileAccess {
   readonly owner: string | null;
   readonly group: string | null;
   /** Permission bits, such as 0o750. */
@@ -27,10 +27,10 @@ export interface Access {
 }
 
 export interface FileResource {
-  readonly phase: Phase;
+  readonly phase: HostPhase;
   readonly kind: 'file';
   readonly path: string;
-  readonly access: Access;
+  readonly access: FileAccess;
   /** null: created when the plan is applied, such as the certificates of a new cluster. */
   readonly content: string | null;
   /** SHA-256 of `content` as lower-case hex. null: no content yet. */
@@ -43,11 +43,11 @@ export interface FileResource {
   readonly onlyWith?: string;
 }
 
-export interface ShippedResource {
-  readonly phase: Phase;
+export interface UploadedResource {
+  readonly phase: HostPhase;
   readonly kind: 'shipped';
   readonly path: string;
-  readonly access: Access;
+  readonly access: FileAccess;
   readonly source: 'runtime' | 'release' | 'seed';
   readonly digest: string;
   readonly bytes: number;
@@ -56,7 +56,7 @@ export interface ShippedResource {
 }
 
 export interface ServiceResource {
-  readonly phase: Phase;
+  readonly phase: HostPhase;
   /** A running service. */
   readonly kind: 'service';
   readonly nodeId: string;
@@ -65,26 +65,26 @@ export interface ServiceResource {
 
 /** A data folder that holds nothing of an earlier generation, except in the folders for that. */
 export interface SetAsideResource {
-  readonly phase: Phase;
+  readonly phase: HostPhase;
   readonly kind: 'setAside';
   /** The data folder. */
   readonly path: string;
-  readonly node: NodePlace;
+  readonly node: NodePaths;
   /** The wanted generation. */
   readonly generation: number;
 }
 
-export type Resource =
+export type HostResource =
   | FileResource
-  | ShippedResource
+  | UploadedResource
   | ServiceResource
   | SetAsideResource
-  | ({ readonly phase: Phase } & Other);
+  | ({ readonly phase: HostPhase } & Other);
 
 type Other =
   | { readonly kind: 'user'; readonly name: string; readonly home: string }
   /** `withFiles`: the files in it go to its owner too. */
-  | { readonly kind: 'folder'; readonly path: string; readonly access: Access; readonly withFiles?: boolean }
+  | { readonly kind: 'folder'; readonly path: string; readonly access: FileAccess; readonly withFiles?: boolean }
   | { readonly kind: 'link'; readonly path: string; readonly to: string; readonly needsNoRestart?: boolean }
   /** An active timer of the host's systemd. */
   | { readonly kind: 'timer'; readonly name: string }
@@ -119,7 +119,7 @@ type Other =
   | { readonly kind: 'noUser'; readonly name: string };
 
 /** Text for people: a path, a user or a node. */
-export function targetOf(resource: Resource): string {
+export function resourceLabel(resource: HostResource): string {
   switch (resource.kind) {
     case 'user':
     case 'noUser':
@@ -138,7 +138,7 @@ export function targetOf(resource: Resource): string {
 }
 
 /** The units beside the node's own that a resource starts or stops. */
-export function unitsOf(resource: Resource): string[] {
+export function resourceUnitsOf(resource: HostResource): string[] {
   const { kind } = resource;
   if (kind === 'noTimer') return [resource.name, resource.service];
   return kind === 'timer' || kind === 'socket' || kind === 'noSocket' ? [resource.name] : [];

@@ -18,7 +18,7 @@ import {
   type DiskSurvey,
   type SlotRange,
 } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { isOdd, type Unused, unusedOf } from './one-side.ts';
+import { hasDivergedLog, type UnusedDisk, incompatibleDisks } from './one-side.ts';
 
 export interface SalvagedDisk {
   readonly memberSlot: number;
@@ -57,12 +57,12 @@ export interface SalvagePlan<Disk> {
   /** Logs are known to differ, so acknowledged writes of any age may be on another side. */
   readonly isOneSide: boolean;
   /** The disks that are left out for that reason. */
-  readonly unused: readonly Unused<Disk>[];
+  readonly unused: readonly UnusedDisk<Disk>[];
 }
 
 type Accepted = DiskSurvey['accepted'];
 
-export interface Choice {
+export interface SalvageOptions {
   /** Member slots whose disks give way where logs differ and no majority has taken a side. */
   readonly without?: readonly number[];
   /** The slot that the generation began with. All sides have that much. */
@@ -73,14 +73,14 @@ export interface Choice {
 export function planSalvage<Disk extends SalvagedDisk>(
   disks: readonly Disk[],
   first: Configuration,
-  { without = [], seedSlot = 0 }: Choice = {},
+  { without = [], seedSlot = 0 }: SalvageOptions = {},
 ): SalvagePlan<Disk> {
-  const unused = unusedOf(disks, { without, haveData: (some) => combine(some, first).upTo > seedSlot });
+  const unused = incompatibleDisks(disks, { without, haveData: (some) => combine(some, first).upTo > seedSlot });
   const plan = combine(
     disks.filter((disk) => !unused.some((one) => one.disk === disk)),
     first,
   );
-  const isOneSide = unused.length > 0 || disks.some(isOdd);
+  const isOneSide = unused.length > 0 || disks.some(hasDivergedLog);
   return { ...plan, isComplete: plan.isComplete && !isOneSide, isOneSide, unused };
 }
 
@@ -151,7 +151,7 @@ function isQuorum(disks: readonly SalvagedDisk[], first: Configuration): boolean
     ...seen.flatMap(({ configuration, isChosen }) => (isChosen ? configuration.configId : [])),
   );
   const whole = new Set(
-    disks.filter((disk) => disk.survey.isWhole && !hasForgotten(disk, disks)).map(({ memberSlot }) => memberSlot),
+    disks.filter((disk) => disk.survey.isWhole && !hasForgottenVotes(disk, disks)).map(({ memberSlot }) => memberSlot),
   );
   return [first, ...seen.map(({ configuration }) => configuration)]
     .filter(({ configId }) => configId >= newestId)
@@ -159,7 +159,10 @@ function isQuorum(disks: readonly SalvagedDisk[], first: Configuration): boolean
 }
 
 /** A disk that was set up again, or reset to an older copy, looks whole. Only its peers know that it had more. */
-export function hasForgotten({ memberSlot, survey: { mark } }: SalvagedDisk, disks: readonly SalvagedDisk[]): boolean {
+export function hasForgottenVotes(
+  { memberSlot, survey: { mark } }: SalvagedDisk,
+  disks: readonly SalvagedDisk[],
+): boolean {
   if (mark === undefined) return false;
   return disks
     .flatMap(({ survey }) => survey.peerMarks?.[memberSlot] ?? [])

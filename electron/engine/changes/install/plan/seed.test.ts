@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { nodeConfigSchema } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
-import { desiredOfHost, type SeedFile, seedPath } from './desired.ts';
+import { desiredHostResources, type SeedFile, seedPath } from './desired.ts';
 import { planHost } from './host-plan.ts';
 import { desired, desiredInput, HostUnderTest, nodeId, placeOf } from './host-under-test.ts';
 
@@ -24,7 +24,7 @@ it('keeps a seed that an earlier release has uploaded as root, if the node can r
 
 describe.each(['home', 'system'] as const)('a restored cluster in the %s place', (name) => {
   const place = placeOf(name);
-  const resourcesWith = (given: SeedFile | null) => desiredOfHost(desiredInput(place, { seed: given }));
+  const resourcesWith = (given: SeedFile | null) => desiredHostResources(desiredInput(place, { seed: given }));
   const seedIn = (given: SeedFile | null) =>
     resourcesWith(given).find((one) => one.kind === 'shipped' && one.source === 'seed');
   const configuredIn = (given: SeedFile | null) => {

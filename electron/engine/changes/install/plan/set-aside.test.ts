@@ -1,30 +1,30 @@
 import { describe, expect, it } from 'vitest';
-import { birthOf } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { desiredOfHost } from './desired.ts';
+import { firstStartPathOf } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { desiredHostResources } from './desired.ts';
 import { planHost, targetOfStep } from './host-plan.ts';
 import { desiredInput, HostUnderTest, homePath, nodeId, placeOf } from './host-under-test.ts';
-import { obstacleIn } from './obstacles.ts';
+import { findInstallObstacle } from './obstacles.ts';
 
 describe.each(['home', 'system'] as const)('a new generation in the %s place', (name) => {
   const place = placeOf(name);
   const node = place.node(nodeId);
   const wanted = (number: number) => {
     const first = desiredInput(place);
-    if (number === 1) return desiredOfHost(first);
+    if (number === 1) return desiredHostResources(first);
     const generation = { number, startedAtUnixMs: number, nextMemberSlot: 2 };
     const seed = { slot: 9, sha256: String(number).repeat(64), bytes: 1000, revisionBump: 1e9, isPlanted: false };
-    return desiredOfHost({ ...first, cluster: { ...first.cluster, generation }, seed });
+    return desiredHostResources({ ...first, cluster: { ...first.cluster, generation }, seed });
   };
   const run = (host: HostUnderTest, number: number) => {
     host.carryOut(planHost(wanted(number), host));
-    host.entry(birthOf(node, number), 'file');
+    host.entry(firstStartPathOf(node, number), 'file');
     host.filled.add(node.dataDir);
     return host;
   };
   const setAsideTo = (host: HostUnderTest, number: number) =>
     planHost(wanted(number), host).flatMap(({ to }) => to ?? []);
   const obstacle = (observed: HostUnderTest, number: number) =>
-    obstacleIn({
+    findInstallObstacle({
       place,
       home: homePath,
       clusterId: 'c-aaaaaaaa',

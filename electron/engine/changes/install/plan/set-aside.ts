@@ -4,27 +4,27 @@
  */
 import * as z from 'zod';
 import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { birthOf, setAsideIn } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { firstStartPathOf, setAsideFolder } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ObservedHost } from './observed-host.ts';
 import type { SetAsideResource } from './resources.ts';
 
 const configuredSchema = z.object({ generation: z.object({ number: z.number() }).optional() });
 
 /** The folder that the data goes to. null: the node is in the wanted generation, or was never installed. */
-export function setAsideTo({ path, node, generation }: SetAsideResource, seen: ObservedHost): string | null {
-  const hasRunIn = (one: number) => seen.entries.has(birthOf(node, one));
+export function setAsideTarget({ path, node, generation }: SetAsideResource, seen: ObservedHost): string | null {
+  const hasRunIn = (one: number) => seen.entries.has(firstStartPathOf(node, one));
   const config = seen.contents.get(node.config);
   const named = seen.dataOwner && parseGenerationId(seen.dataOwner.clusterId).number;
-  if (hasRunIn(generation) || (generationIn(config) ?? named) === generation) return null;
+  if (hasRunIn(generation) || (generationInConfig(config) ?? named) === generation) return null;
   if (config === undefined && !seen.filled.has(path)) return null;
-  if (named !== null && named < generation) return setAsideIn(path, named);
+  if (named !== null && named < generation) return setAsideFolder(path, named);
   let held = generation - 1;
   while (held > 1 && !hasRunIn(held)) held--;
-  return setAsideIn(path, held);
+  return setAsideFolder(path, held);
 }
 
 /** The generation in a node's configuration file. null: there is no file, or it is damaged. */
-export function generationIn(config: string | undefined): number | null {
+export function generationInConfig(config: string | undefined): number | null {
   try {
     return configuredSchema.parse(JSON.parse(config ?? '')).generation?.number ?? 1;
   } catch {

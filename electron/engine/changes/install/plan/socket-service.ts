@@ -1,21 +1,21 @@
 /** A service that systemd starts for each connection of a node, to do what the node's sandbox forbids. */
 import {
-  type NodePlace,
+  type NodePaths,
   type SocketUnits,
   SYSTEM_USER,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { Resource } from './resources.ts';
-import { enabledUnits, noUnitFiles, type Setting, unitText } from './unit.ts';
+import type { HostResource } from './resources.ts';
+import { enabledUnits, absentUnitFiles, type UnitSetting, unitText } from './unit.ts';
 
 interface SocketService {
-  readonly node: NodePlace;
+  readonly node: NodePaths;
   readonly digest: (text: string) => string;
   readonly socketTitle: string;
   readonly title: string;
-  readonly settings: readonly Setting[];
+  readonly settings: readonly UnitSetting[];
 }
 
-export function socketService({ socket, service, address }: SocketUnits, given: SocketService): Resource[] {
+export function socketService({ socket, service, address }: SocketUnits, given: SocketService): HostResource[] {
   const texts = {
     [service.path]: unitText({
       Unit: [
@@ -45,6 +45,6 @@ export function socketService({ socket, service, address }: SocketUnits, given: 
   return [...enabledUnits(socket, texts, given.digest), { phase: 'Configuration', kind: 'socket', name: socket.name }];
 }
 
-export function noSocketService({ socket, service }: SocketUnits): Resource[] {
-  return [{ phase: 'Stop node', kind: 'noSocket', name: socket.name }, ...noUnitFiles(socket, service)];
+export function absentSocketService({ socket, service }: SocketUnits): HostResource[] {
+  return [{ phase: 'Stop node', kind: 'noSocket', name: socket.name }, ...absentUnitFiles(socket, service)];
 }

@@ -3,30 +3,34 @@
  * root, and only while a node whose data lies on one of these is connected.
  */
 import {
-  hostPlace,
-  type NodePlace,
-  storageReaderOf,
+  hostPaths,
+  type NodePaths,
+  storageReaderUnits,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { STORAGE_SHELL } from '../../../../../cluster-node/shared/contract/host/storage-tools.ts';
-import type { Resource } from './resources.ts';
+import { STORAGE_TOOLS_SCRIPT } from '../../../../../cluster-node/shared/contract/host/storage-tools.ts';
+import type { HostResource } from './resources.ts';
 import { socketService } from './socket-service.ts';
-import { inCommand } from './unit.ts';
+import { quoteForUnit } from './unit.ts';
 
-export function storageReader(nodeId: string, node: NodePlace, digest: (text: string) => string): Resource[] {
-  return socketService(storageReaderOf(nodeId), {
+export function storageReaderResources(
+  nodeId: string,
+  node: NodePaths,
+  digest: (text: string) => string,
+): HostResource[] {
+  return socketService(storageReaderUnits(nodeId), {
     node,
     digest,
     socketTitle: `Socket for the state of the storage under the Synod node ${nodeId}`,
     title: `State of the storage under the Synod node ${nodeId}`,
     settings: [
-      ['ExecStart', `/bin/sh -c ${inCommand(STORAGE_SHELL)}`],
+      ['ExecStart', `/bin/sh -c ${quoteForUnit(STORAGE_TOOLS_SCRIPT)}`],
       ['StandardInput', 'socket'],
       ['Slice', 'system.slice'],
       ['TimeoutStopSec', '2'],
       ['CapabilityBoundingSet', 'CAP_SYS_ADMIN CAP_DAC_READ_SEARCH'],
       ['NoNewPrivileges', 'yes'],
       ['ProtectSystem', 'strict'],
-      ['InaccessiblePaths', hostPlace('system').nodesDir],
+      ['InaccessiblePaths', hostPaths('system').nodesDir],
       ['RestrictAddressFamilies', 'AF_UNIX'],
       ['RestrictNamespaces', 'yes'],
       ['SystemCallFilter', '@system-service'],

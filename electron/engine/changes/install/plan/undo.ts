@@ -7,7 +7,7 @@ import type { HostStep } from './host-plan.ts';
 import type { ObservedHost } from './observed-host.ts';
 
 /** `seen`: the host before the steps. Returns [] if there is nothing to restore. */
-export function undoOf(steps: readonly HostStep[], seen: ObservedHost): HostStep[] {
+export function undoStepsFor(steps: readonly HostStep[], seen: ObservedHost): HostStep[] {
   return steps
     .filter((step) => step.change === 'update')
     .flatMap(({ resource }): HostStep[] => {

@@ -2,30 +2,30 @@
  * Creates a node's systemd unit. The same node always gets the same text. Older versions of systemd ignore unknown
  * options and log that. Version 247 and later support all options used here.
  */
-import { SENDER_VARIABLE } from '../../../../../cluster-node/shared/contract/services/backup-jobs.ts';
-import { restartIsFutile } from '../../../../../cluster-node/shared/contract/common/exit-codes.ts';
+import { SENDER_SOCKET_VARIABLE } from '../../../../../cluster-node/shared/contract/services/backup-jobs.ts';
+import { noRestartExitCodes } from '../../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import {
-  backupSenderOf,
+  backupSenderUnits,
   drivesTimerOf,
-  hostPlace,
+  hostPaths,
   MAX_LOGGED_EXITS,
-  type NodePlace,
+  type NodePaths,
   type NodeUnit,
   nodeLayout,
   SYSTEM_USER,
-  storageReaderOf,
+  storageReaderUnits,
   WATCHDOG_SECONDS,
-  wantsOf,
+  unitWantsLinkOf,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { DRIVES_FILE_VARIABLE } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
 import { STORAGE_SOCKET_VARIABLE } from '../../../../../cluster-node/shared/contract/host/storage-tools.ts';
-import type { Resource } from './resources.ts';
+import type { HostResource } from './resources.ts';
 
 export interface UnitInput {
   readonly nodeId: string;
   readonly clusterName: string;
   readonly nodeName: string;
-  readonly place: NodePlace;
+  readonly place: NodePaths;
   /** The data folder, if it is not in `place.dataDir`. */
   readonly dataDir: string;
   readonly peerPort: number;
@@ -35,7 +35,7 @@ export interface UnitInput {
 /** Consoles up to 0.5.0 do not know what a downgrade is, but their plans show each line that they remove from a file. */
 export const DOWNGRADE_NOTE = 'A plan that removes this line is a downgrade to Synod 0.5.0 or earlier.';
 
-export function unitOf(node: UnitInput): string {
+export function nodeUnitText(node: UnitInput): string {
   return node.place.unit.scope === 'system' ? `${systemUnit(node)}# ${DOWNGRADE_NOTE}\n` : userUnit(node);
 }
 
@@ -69,13 +69,16 @@ function systemUnit(node: UnitInput): string {
       ['Type', 'notify'],
       // The node notifies systemd through a child process.
       ['NotifyAccess', 'all'],
-      ['ExecStart', `${programOf(place)} run --config ${inCommand(place.config)}`],
-      ['ExecStopPost', `-/bin/sh -c ${inCommand(LOG_EXIT)} ${inCommand(`${place.stateDir}/${nodeLayout.exits}`)}`],
+      ['ExecStart', `${nodeProgramOf(place)} run --config ${quoteForUnit(place.config)}`],
+      [
+        'ExecStopPost',
+        `-/bin/sh -c ${quoteForUnit(LOG_EXIT)} ${quoteForUnit(`${place.stateDir}/${nodeLayout.exits}`)}`,
+      ],
       // For the flight recorder. In a container, the node's own /proc shows the boot id of the machine around it.
       ['Environment', 'SYNOD_BOOT_ID=%b'],
       ['Environment', `${DRIVES_FILE_VARIABLE}=${drivesTimerOf(node.nodeId).reading}`],
-      ['Environment', `${SENDER_VARIABLE}=${backupSenderOf(node.nodeId).address}`],
-      ['Environment', `${STORAGE_SOCKET_VARIABLE}=${storageReaderOf(node.nodeId).address}`],
+      ['Environment', `${SENDER_SOCKET_VARIABLE}=${backupSenderUnits(node.nodeId).address}`],
+      ['Environment', `${STORAGE_SOCKET_VARIABLE}=${storageReaderUnits(node.nodeId).address}`],
       ['User', SYSTEM_USER],
       ['Group', SYSTEM_USER],
       ['UMask', '0077'],
@@ -84,12 +87,12 @@ function systemUnit(node: UnitInput): string {
       ['ProtectSystem', 'strict'],
       ['ReadWritePaths', writable.map(quoted).join(' ')],
       // All nodes of a host run as one user. This hides the keys and secrets of the others.
-      ['TemporaryFileSystem', `${hostPlace('system').nodesDir}:ro`],
+      ['TemporaryFileSystem', `${hostPaths('system').nodesDir}:ro`],
       ['BindReadOnlyPaths', place.configDir],
       ['RestrictAddressFamilies', 'AF_UNIX AF_INET AF_INET6'],
       ['Restart', 'always'],
       ['RestartSec', '1'], // The delay is fixed, because systemd would never reset a growing delay.
-      ['RestartPreventExitStatus', [...restartIsFutile].join(' ')],
+      ['RestartPreventExitStatus', [...noRestartExitCodes].join(' ')],
       // The node extends this time while it reads a long log.
       ['TimeoutStartSec', '60'],
       ['TimeoutStopSec', '10'],
@@ -103,7 +106,7 @@ function systemUnit(node: UnitInput): string {
       ['OOMScoreAdjust', '-500'],
       ['LogRateLimitIntervalSec', '30'],
       ['LogRateLimitBurst', '2000'],
-      ...hardening(capabilities),
+      ...hardeningSettings(capabilities),
     ],
     Install: [['WantedBy', 'multi-user.target']],
   });
@@ -113,7 +116,7 @@ function systemUnit(node: UnitInput): string {
  * Some options cannot be used. MemoryDenyWriteExecute: V8 compiles to machine code at run time. PrivateUsers: removes
  * the capability for low ports. ProcSubset: hides the memory size in /proc/meminfo.
  */
-export function hardening(capabilities: string): readonly Setting[] {
+export function hardeningSettings(capabilities: string): readonly UnitSetting[] {
   return [
     ['CapabilityBoundingSet', capabilities],
     ['AmbientCapabilities', capabilities],
@@ -150,7 +153,7 @@ function userUnit(node: UnitInput): string {
     Unit: heading(node),
     Service: [
       ['Type', 'exec'],
-      ['ExecStart', `${programOf(place)} supervise --node-dir ${inCommand(place.configDir)}`],
+      ['ExecStart', `${nodeProgramOf(place)} supervise --node-dir ${quoteForUnit(place.configDir)}`],
       ['UMask', '0077'],
       // The supervisor exits with 0 when it is stopped, and with 3 if another supervisor manages this node.
       ['Restart', 'on-failure'],
@@ -164,15 +167,15 @@ function userUnit(node: UnitInput): string {
   });
 }
 
-function heading(node: UnitInput): readonly Setting[] {
+function heading(node: UnitInput): readonly UnitSetting[] {
   return [['Description', `Synod node ${node.nodeName} (${node.nodeId}) of the cluster ${node.clusterName}`]];
 }
 
-export function programOf({ versionLinks }: NodePlace): string {
+export function nodeProgramOf({ versionLinks }: NodePaths): string {
   const runtime = `${versionLinks.runtime}/node`;
   // systemd does not support quotes and variables in the program's path. So `env` gets it as an argument.
-  const program = /['"$\\]/.test(runtime) ? `/usr/bin/env ${inCommand(runtime)}` : inCommand(runtime);
-  return `${program} ${inCommand(`${versionLinks.release}/synod-node.cjs`)}`;
+  const program = /['"$\\]/.test(runtime) ? `/usr/bin/env ${quoteForUnit(runtime)}` : quoteForUnit(runtime);
+  return `${program} ${quoteForUnit(`${versionLinks.release}/synod-node.cjs`)}`;
 }
 
 /** Unit files beside the node's, by their paths, and the link that starts `trigger` with the host. */
@@ -180,7 +183,7 @@ export function enabledUnits(
   trigger: NodeUnit,
   texts: Readonly<Record<string, string>>,
   digest: (text: string) => string,
-): Resource[] {
+): HostResource[] {
   const common = { phase: 'Configuration', needsNoRestart: true } as const;
   const file = {
     ...common,
@@ -190,20 +193,20 @@ export function enabledUnits(
   } as const;
   return [
     ...Object.entries(texts).map(([path, content]) => ({ ...file, path, content, digest: digest(content) })),
-    { ...common, kind: 'link', path: wantsOf(trigger), to: trigger.path },
+    { ...common, kind: 'link', path: unitWantsLinkOf(trigger), to: trigger.path },
   ];
 }
 
-export function noUnitFiles(trigger: NodeUnit, service: NodeUnit): Resource[] {
-  return [wantsOf(trigger), trigger.path, service.path]
+export function absentUnitFiles(trigger: NodeUnit, service: NodeUnit): HostResource[] {
+  return [unitWantsLinkOf(trigger), trigger.path, service.path]
     .flatMap((path) => [path, `${path}.synod-new`])
     .map((path) => ({ phase: 'Remove data', kind: 'noFile', path }));
 }
 
-export type Setting = readonly [name: string, value: string];
+export type UnitSetting = readonly [name: string, value: string];
 
 export function unitText(
-  sections: Partial<Record<'Unit' | 'Service' | 'Timer' | 'Socket' | 'Install', readonly Setting[]>>,
+  sections: Partial<Record<'Unit' | 'Service' | 'Timer' | 'Socket' | 'Install', readonly UnitSetting[]>>,
 ): string {
   const texts = Object.entries(sections).map(
     ([name, settings]) => `[${name}]\n${settings.map(([key, value]) => `${key}=${value}\n`).join('')}`,
@@ -218,6 +221,6 @@ function quoted(path: string): string {
 }
 
 /** In commands, dollar signs must be escaped as well, because they start variables (systemd.service(5)). */
-export function inCommand(path: string): string {
+export function quoteForUnit(path: string): string {
   return quoted(path).replaceAll('$', () => '$$');
 }

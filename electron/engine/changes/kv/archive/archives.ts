@@ -7,18 +7,25 @@ import type { KeySelection } from '../../../../../cluster-node/shared/contract/c
 import { generationIdOf, parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { HistoryJob } from '../../../../../cluster-node/shared/contract/services/archived-history.ts';
 import { currentHistoryOf } from '../../../../../cluster-node/shared/contract/services/histories.ts';
-import { bestReading } from '../../../../../cluster-node/shared/contract/services/verification.ts';
+import { bestVerifiedRead } from '../../../../../cluster-node/shared/contract/services/verification.ts';
 import { formatZonedTime } from '../../../../shared/times.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import { needsIdentity } from '../../backup/age.ts';
-import { fetchSnapshot, type Progress, type Work } from '../../restore/moment/fetch.ts';
-import { findStored, notRead, type Stored } from '../../restore/moment/find-store.ts';
-import type { MomentParts } from '../../restore/moment/moments.ts';
-import { flawOf, replayRoute, type StoredFile } from '../../restore/moment/reach.ts';
-import type { Flaw } from '../../restore/moment/refusals.ts';
+import { needsIdentityError } from '../../backup/age.ts';
+import { fetchSnapshot, type FetchProgress, type FetchContext } from '../../restore/moment/fetch.ts';
+import { findStoredArchive, unreadableLocationError, type StoredArchive } from '../../restore/moment/find-store.ts';
+import type { PointInTimeParts } from '../../restore/moment/moments.ts';
+import { fileDefectOf, runReplayPlan, type StoredFile } from '../../restore/moment/reach.ts';
+import type { FileDefect } from '../../restore/moment/refusals.ts';
 import type { ReplayProgram } from '../../restore/moment/replay-process.ts';
-import { type Archived, ArchiveGap, gapIn, isBehind, type Revisions, routeOver } from './coverage.ts';
-import { type HistoryProcess, type Started, startHistory } from './history-process.ts';
+import {
+  type ArchivedFiles,
+  ArchiveGap,
+  findArchiveGap,
+  isArchiveBehind,
+  type RevisionRange,
+  replayPlanCovering,
+} from './coverage.ts';
+import { type HistoryProcess, type StartedHistory, startHistoryProcess } from './history-process.ts';
 
 const POLL_MS = 2000;
 /** Nodes archive a segment every 30 seconds, so this allows for one failed attempt. */
@@ -40,7 +47,7 @@ export interface ArchivingCluster {
 export interface ArchiveParts {
   /** null: the cluster has no backup destination. */
   readonly describe: (clusterId: string) => ArchivingCluster | null;
-  readonly list: (clusterId: string) => Promise<Stored>;
+  readonly list: (clusterId: string) => Promise<StoredArchive>;
   readonly inFolder: <T>(work: (folder: string) => Promise<T>) => Promise<T>;
   /** Waits before the destination is listed again. */
   readonly pause: (signal: AbortSignal) => Promise<void>;
@@ -48,7 +55,7 @@ export interface ArchiveParts {
   readonly memory: HistoryJob['memory'];
 }
 
-export function archiveParts(parts: MomentParts): ArchiveParts {
+export function archiveParts(parts: PointInTimeParts): ArchiveParts {
   const maxBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2;
   return {
     describe(clusterId) {
@@ -59,10 +66,10 @@ export function archiveParts(parts: MomentParts): ArchiveParts {
         .status(clusterId)
         .members.flatMap(({ sample }) => sample?.backups?.verification ?? []);
       const fork = reports.flatMap(({ problem }) => problem ?? []).find(({ kind }) => kind === 'forked');
-      const historyId = bestReading(reports)?.chain.end.historyId;
+      const historyId = bestVerifiedRead(reports)?.chain.end.historyId;
       return { generationId: generationIdOf(cluster), isArchiving, historyId, fork };
     },
-    list: (cluster) => findStored(parts, { cluster, target: { kind: 'latest' } }),
+    list: (cluster) => findStoredArchive(parts, { cluster, target: { kind: 'latest' } }),
     inFolder: (work) => parts.fetched.inFolder(work),
     pause: (signal) => sleep(POLL_MS, undefined, { signal }),
     program: parts.resources,
@@ -87,12 +94,12 @@ interface Cached {
   idle?: NodeJS.Timeout;
 }
 
-export class Archives {
+export class LogArchives {
   readonly #parts: ArchiveParts;
   readonly #cached = new Set<Cached>();
   /** The first readable revision of each backup that was loaded, by name. */
   readonly #backupFrom = new Map<string, number>();
-  readonly #progress = new Map<string, () => Progress>();
+  readonly #progress = new Map<string, () => FetchProgress>();
   readonly #closing = new AbortController();
   #loading: Promise<unknown> = Promise.resolve();
 
@@ -104,11 +111,11 @@ export class Archives {
     return this.#parts.describe(clusterId) !== null;
   }
 
-  progress(clusterId: string): Progress | null {
+  progress(clusterId: string): FetchProgress | null {
     return this.#progress.get(clusterId)?.() ?? null;
   }
 
-  async list(clusterId: string): Promise<Archived> {
+  async list(clusterId: string): Promise<ArchivedFiles> {
     const all = await this.#parts.list(clusterId);
     const { generationId: generation = clusterId, fork } = this.#parts.describe(clusterId) ?? {};
     if (fork) throw new ArchiveGap({ message: fork.text, nextStep: fork.nextStep }, null);
@@ -122,8 +129,8 @@ export class Archives {
   }
 
   /** Throws ArchiveGap, and FailureError `identityNeeded`, `folderNotRead`, `notReplayed`. */
-  async use<T>(wanted: ArchiveRequest & Revisions, read: (history: HistoryProcess) => Promise<T>): Promise<T> {
-    const cached = this.#take(wanted) ?? (await this.#inTurn(wanted));
+  async use<T>(wanted: ArchiveRequest & RevisionRange, read: (history: HistoryProcess) => Promise<T>): Promise<T> {
+    const cached = this.#take(wanted) ?? (await this.#serially(wanted));
     try {
       return await read(cached.history);
     } finally {
@@ -142,7 +149,7 @@ export class Archives {
     return { owner, keys };
   }
 
-  #take(wanted: ArchiveRequest & Revisions): Cached | null {
+  #take(wanted: ArchiveRequest & RevisionRange): Cached | null {
     const { owner, keys } = this.#labelsOf(wanted);
     for (const one of this.#cached) {
       const { from, upTo, isNarrowed } = one.history.loaded;
@@ -161,18 +168,18 @@ export class Archives {
     return cached.history.end();
   }
 
-  #inTurn(wanted: ArchiveRequest & Revisions): Promise<Cached> {
+  #serially(wanted: ArchiveRequest & RevisionRange): Promise<Cached> {
     const loaded = this.#loading.then(() => this.#take(wanted) ?? this.#add(wanted));
     this.#loading = loaded.catch(() => undefined);
     return loaded;
   }
 
-  async #add(wanted: ArchiveRequest & Revisions): Promise<Cached> {
+  async #add(wanted: ArchiveRequest & RevisionRange): Promise<Cached> {
     const { clusterId, identity } = wanted;
     const signal = AbortSignal.any([this.#closing.signal, ...(wanted.signal ? [wanted.signal] : [])]);
     signal.throwIfAborted();
     const labels = this.#labelsOf(wanted);
-    const show: Work['show'] = (progress) => this.#progress.set(clusterId, progress);
+    const show: FetchContext['show'] = (progress) => this.#progress.set(clusterId, progress);
     try {
       const all = await this.#listUpTo(wanted, { signal, show });
       const history = await this.#parts.inFolder((folder) =>
@@ -201,43 +208,44 @@ export class Archives {
 
   /** A client may compact revisions before the nodes have archived them. They arrive with the next segment. */
   async #listUpTo(
-    { clusterId, upTo, identity }: ArchiveRequest & Revisions,
-    { signal, show }: Pick<Work, 'signal' | 'show'>,
+    { clusterId, upTo, identity }: ArchiveRequest & RevisionRange,
+    { signal, show }: Pick<FetchContext, 'signal' | 'show'>,
   ) {
     show(() => ({ text: 'listing the backup destination', fraction: null }));
     for (let polls = 0; ; polls++) {
       const all = await this.list(clusterId);
       const [backup] = all.backups;
       if (identity === '' && backup && all.backups.every(({ isEncrypted }) => isEncrypted))
-        throw needsIdentity(backup.name);
-      if (!isBehind(all, upTo) || polls === MAX_POLLS || !this.#parts.describe(clusterId)?.isArchiving) return all;
+        throw needsIdentityError(backup.name);
+      if (!isArchiveBehind(all, upTo) || polls === MAX_POLLS || !this.#parts.describe(clusterId)?.isArchiving)
+        return all;
       show(() => ({ text: `waiting for the nodes to archive revision ${upTo}`, fraction: null }));
       await this.#parts.pause(signal);
     }
   }
 
   /** A file that turns out to be bad is left out, and the route is chosen again. */
-  async #load(wanted: ArchiveRequest & Revisions, all: Archived, work: Work): Promise<HistoryProcess> {
+  async #load(wanted: ArchiveRequest & RevisionRange, all: ArchivedFiles, work: FetchContext): Promise<HistoryProcess> {
     const { program, memory } = this.#parts;
     const { from } = wanted;
     const keys = { ...wanted.keys, hidesTestKeys: false };
-    const flaws = new Map<StoredFile, Flaw>();
+    const flaws = new Map<StoredFile, FileDefect>();
     const unread = new Set<string>();
     for (;;) {
       const intact = <T extends StoredFile>(files: readonly T[]) => files.filter((file) => !flaws.has(file));
       const usable = { ...all, backups: intact(all.backups), pieces: intact(all.pieces) };
-      const gap = () => gapIn(wanted, { all, usable, flaws: [...flaws.values()] });
-      const route = routeOver(wanted, usable);
+      const gap = () => findArchiveGap(wanted, { all, usable, flaws: [...flaws.values()] });
+      const route = replayPlanCovering(wanted, usable);
       if (route === null || (this.#backupFrom.get(route.backup.name) ?? 0) > from) throw gap();
       await Promise.all([...this.#cached].filter(({ users }) => users === 0).map((one) => this.#drop(one)));
       const since = `from ${formatZonedTime(route.backup.createdAtUnixMs)}`;
-      const dated = ({ text, fraction }: Progress) => ({ text: `${since}, ${text}`, fraction });
-      const own: Work = { ...work, show: (progress) => work.show(() => dated(progress())) };
-      const result = await replayRoute<Started>(
+      const dated = ({ text, fraction }: FetchProgress) => ({ text: `${since}, ${text}`, fraction });
+      const own: FetchContext = { ...work, show: (progress) => work.show(() => dated(progress())) };
+      const result = await runReplayPlan<StartedHistory>(
         route,
         {
           snapshotOf: (backup, to) => fetchSnapshot(backup, to, own),
-          run: (job, watch) => startHistory(program, { ...job, keys, from, memory }, watch),
+          run: (job, watch) => startHistoryProcess(program, { ...job, keys, from, memory }, watch),
         },
         own,
       );
@@ -247,8 +255,9 @@ export class Archives {
       }
       const { file, trouble } = result;
       if (trouble === null) throw gap();
-      if (trouble.isUnread && unread.add(file.name).size >= MAX_UNREAD) throw notRead(file.place, trouble.reason);
-      flaws.set(file, flawOf(file, trouble));
+      if (trouble.isUnread && unread.add(file.name).size >= MAX_UNREAD)
+        throw unreadableLocationError(file.place, trouble.reason);
+      flaws.set(file, fileDefectOf(file, trouble));
     }
   }
 }

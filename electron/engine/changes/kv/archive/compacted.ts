@@ -7,17 +7,17 @@ import type { EtcdChannel, EtcdClient } from '../../../hosts/etcd/client.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { askNodes } from '../ask-nodes.ts';
 import type { DataParts } from '../nodes-to-ask.ts';
-import { anyChange, rawSelection } from '../selection.ts';
-import type { ArchiveRequest, Archives } from './archives.ts';
+import { matchAllChanges, rawSelection } from '../selection.ts';
+import type { ArchiveRequest, LogArchives } from './archives.ts';
 import type { HistoryProcess } from './history-process.ts';
 
 /** The parts for one call. */
-export interface HistoryParts extends DataParts {
-  readonly archives: Archives | null;
+export interface KeyHistoryParts extends DataParts {
+  readonly archives: LogArchives | null;
   readonly signal: AbortSignal | undefined;
 }
 
-export interface Asked {
+export interface KeyHistoryQuery {
   readonly clusterId: string;
   readonly asKnownBy?: string | null;
   readonly archive?: ArchiveAccess | undefined;
@@ -26,13 +26,13 @@ export interface Asked {
   readonly match?: string[] | undefined;
 }
 
-export interface Archive {
-  readonly archives: Archives;
+export interface ArchiveHandle {
+  readonly archives: LogArchives;
   readonly request: ArchiveRequest;
 }
 
 /** null: the cluster has no archive, or the call does not allow reading it. */
-export function archiveFor({ archives, signal }: HistoryParts, asked: Asked): Archive | null {
+export function archiveFor({ archives, signal }: KeyHistoryParts, asked: KeyHistoryQuery): ArchiveHandle | null {
   const { clusterId, archive, key = '', prefix = key, match } = asked;
   if (archive === undefined || !archives?.has(clusterId)) return null;
   const keys = rawSelection({ prefix, match });
@@ -61,15 +61,15 @@ export function compactionIn(list: Pick<ChangeList, 'oldest' | 'recordedFromUnix
 }
 
 /** The node's revision and its last compaction. */
-export async function historyEnds(client: EtcdClient, serializable: boolean) {
-  const list = await client.inspect('Changes', { ...anyChange, prefix: '', upTo: 0, limit: 1, serializable });
+export async function historyBounds(client: EtcdClient, serializable: boolean) {
+  const list = await client.inspect('Changes', { ...matchAllChanges, prefix: '', upTo: 0, limit: 1, serializable });
   return { revision: list.revision, compaction: compactionIn(list) };
 }
 
 /** null also for nodes before 0.4.0, which cannot tell. */
-export async function lastCompaction({ nodesFor }: DataParts, asked: Asked): Promise<Compaction | null> {
+export async function lastCompaction({ nodesFor }: DataParts, asked: KeyHistoryQuery): Promise<Compaction | null> {
   try {
-    const ends = await askNodes(await nodesFor(asked), (client) => historyEnds(client, Boolean(asked.asKnownBy)));
+    const ends = await askNodes(await nodesFor(asked), (client) => historyBounds(client, Boolean(asked.asKnownBy)));
     return ends.value.compaction;
   } catch (error) {
     if (error instanceof FailureError && error.failure.kind === 'nodeTooOld') return null;
@@ -86,7 +86,7 @@ export function describeCompaction({ revision, atUnixMs }: Compaction, { isArchi
   return `The history was compacted up to ${time === null ? `revision ${revision}` : `${time}, revision ${revision}`}. ${rest}.`;
 }
 
-export function notArchived(compaction: Compaction): FailureError {
+export function notArchivedError(compaction: Compaction): FailureError {
   return new FailureError({
     kind: 'noSuchRevision',
     message: describeCompaction(compaction),
@@ -99,7 +99,7 @@ export function notArchived(compaction: Compaction): FailureError {
 export const isCompacted = (error: unknown): boolean => error instanceof EtcdCallError && error.refusal === 'compacted';
 
 /** Returns parts whose calls go through `route`, which is given each connection to a node. */
-export function routed(parts: DataParts, route: (node: EtcdChannel) => EtcdChannel['unary']): DataParts {
+export function withCallRouter(parts: DataParts, route: (node: EtcdChannel) => EtcdChannel['unary']): DataParts {
   const through = (node: EtcdChannel): EtcdChannel => ({
     unary: route(node),
     stream: (path, message) => node.stream(path, message),
@@ -108,6 +108,6 @@ export function routed(parts: DataParts, route: (node: EtcdChannel) => EtcdChann
   return { ...parts, nodesFor: async (about) => ({ ...(await parts.nodesFor(about)), through }) };
 }
 
-export function answeredFrom(history: HistoryProcess, parts: DataParts): DataParts {
-  return routed(parts, () => (path, message) => history.unary(path, message));
+export function withArchiveSource(history: HistoryProcess, parts: DataParts): DataParts {
+  return withCallRouter(parts, () => (path, message) => history.unary(path, message));
 }

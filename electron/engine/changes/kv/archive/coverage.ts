@@ -1,13 +1,18 @@
 /** Chooses the backup and the segments that cover some revisions of one generation, or explains why none do. */
-import { piecesAfter } from '../../../../../cluster-node/shared/contract/services/periods.ts';
+import { segmentsAfter } from '../../../../../cluster-node/shared/contract/services/periods.ts';
 import { formatZonedTime } from '../../../../shared/times.ts';
 import { FailureError, type FailureFacts } from '../../../state/failures/failure.ts';
-import type { Stored } from '../../restore/moment/find-store.ts';
-import { type Mark, markOfBackup, markOfPiece, marksOf } from '../../restore/moment/pure/route.ts';
-import { type Flaw, sayFlaw } from '../../restore/moment/refusals.ts';
+import type { StoredArchive } from '../../restore/moment/find-store.ts';
+import {
+  type ArchivePosition,
+  positionOfBackup,
+  positionOfSegment,
+  archivePositionsOf,
+} from '../../restore/moment/pure/route.ts';
+import { type FileDefect, describeFileDefect } from '../../restore/moment/refusals.ts';
 
 /** The keys must be readable at these revisions, both inclusive. */
-export interface Revisions {
+export interface RevisionRange {
   readonly from: number;
   readonly upTo: number;
   /** Replay all later segments too, so that little is left to read from the nodes. */
@@ -15,53 +20,53 @@ export interface Revisions {
 }
 
 /** The files of the cluster's current generation and history. */
-export interface Archived extends Stored {
+export interface ArchivedFiles extends StoredArchive {
   readonly hasEarlierGeneration: boolean;
 }
 
 /** The archive lacks some revisions. */
 export class ArchiveGap extends FailureError {
   /** The last point before them that it has. null: it has nothing older. */
-  readonly before: Mark | null;
+  readonly before: ArchivePosition | null;
 
-  constructor(facts: Pick<FailureFacts, 'message' | 'nextStep'>, before: Mark | null) {
+  constructor(facts: Pick<FailureFacts, 'message' | 'nextStep'>, before: ArchivePosition | null) {
     super({ kind: 'noSuchRevision', ...facts, remedies: [{ kind: 'readRunbook', runbook: 'keys-deleted' }] });
     this.before = before;
   }
 }
 
-const inOrder = ({ backups }: Stored) => backups.toSorted((a, b) => (a.slot ?? 0) - (b.slot ?? 0));
+const inOrder = ({ backups }: StoredArchive) => backups.toSorted((a, b) => (a.slot ?? 0) - (b.slot ?? 0));
 
 /** A later backup is the second choice, because it contains the history that was not yet compacted when it was taken. */
-export function routeOver({ from, upTo, isToEnd }: Revisions, usable: Stored) {
+export function replayPlanCovering({ from, upTo, isToEnd }: RevisionRange, usable: StoredArchive) {
   const backups = inOrder(usable);
   const base = backups.findLastIndex(({ revision }) => revision <= from);
   for (const backup of backups.slice(Math.max(base, 0))) {
-    const pieces = piecesAfter(backup, usable.pieces).filter(({ firstSlot, lastSlot }) => firstSlot <= lastSlot);
-    const needed = [backup, ...pieces].findIndex(({ revision }) => revision >= upTo);
+    const segments = segmentsAfter(backup, usable.pieces).filter(({ firstSlot, lastSlot }) => firstSlot <= lastSlot);
+    const needed = [backup, ...segments].findIndex(({ revision }) => revision >= upTo);
     // One more segment has the writes that were in flight at the end of the last one.
-    if (needed !== -1) return { backup, pieces: isToEnd ? pieces : pieces.slice(0, needed + 1) };
+    if (needed !== -1) return { backup, pieces: isToEnd ? segments : segments.slice(0, needed + 1) };
   }
   return null;
 }
 
 /** `usable` is `all` without the files in `flaws`. */
-export function gapIn(
-  { from, upTo }: Revisions,
-  { all, usable, flaws }: { all: Archived; usable: Stored; flaws: readonly Flaw[] },
+export function findArchiveGap(
+  { from, upTo }: RevisionRange,
+  { all, usable, flaws }: { all: ArchivedFiles; usable: StoredArchive; flaws: readonly FileDefect[] },
 ): ArchiveGap {
   const backups = inOrder(usable);
   const base = backups.findLast(({ revision }) => revision <= from);
-  const last = base && piecesAfter(base, usable.pieces).at(-1);
-  const before = last ? markOfPiece(last) : base ? markOfBackup(base) : null;
+  const last = base && segmentsAfter(base, usable.pieces).at(-1);
+  const before = last ? positionOfSegment(last) : base ? positionOfBackup(base) : null;
   const next = backups.find(({ revision }) => revision > (before?.revision ?? 0));
   const archive = `The archived log of ${all.clusterName} in ${all.location}`;
   const gap = (message: string, nextStep: string) => {
-    const causes = [...flaws.map((flaw) => `Cause: ${sayFlaw(flaw)}.`), ...all.unknown];
+    const causes = [...flaws.map((flaw) => `Cause: ${describeFileDefect(flaw)}.`), ...all.unknown];
     return new ArchiveGap({ message: [message, ...causes].join(' '), nextStep }, before);
   };
   if (before === null) {
-    const start = next ? `begins with the backup at ${describe(markOfBackup(next))}` : 'has no usable backup';
+    const start = next ? `begins with the backup at ${describe(positionOfBackup(next))}` : 'has no usable backup';
     if (!all.hasEarlierGeneration)
       return gap(`${archive} ${start}. Earlier changes are unknown.`, 'Choose a later time or revision.');
     return gap(
@@ -69,19 +74,19 @@ export function gapIn(
       'To get keys of that generation, use point-in-time restore to create a new cluster, and export them from it.',
     );
   }
-  if (isBehind(all, upTo) && marksOf(all).at(-1)?.revision === before.revision)
+  if (isArchiveBehind(all, upTo) && archivePositionsOf(all).at(-1)?.revision === before.revision)
     return gap(
       `${archive} ends at ${describe(before)}. The changes from there to revision ${upTo} are not archived, so they are unknown.`,
       "Check log archiving in the cluster's status, and try again when it has caught up.",
     );
-  const end = next ? ` The next backup is at ${describe(markOfBackup(next))}.` : '';
+  const end = next ? ` The next backup is at ${describe(positionOfBackup(next))}.` : '';
   return gap(
     `${archive} has a gap after ${describe(before)}, and the changes in it are unknown.${end}`,
     'Put the missing files back, or choose a time outside the gap. An undo cannot cross a gap: export the keys at a revision before it, and import them.',
   );
 }
 
-export const isBehind = (all: Stored, revision: number): boolean =>
+export const isArchiveBehind = (all: StoredArchive, revision: number): boolean =>
   [...all.backups, ...all.pieces].every((file) => file.revision < revision);
 
-const describe = ({ revision, atUnixMs }: Mark) => `revision ${revision} (${formatZonedTime(atUnixMs)})`;
+const describe = ({ revision, atUnixMs }: ArchivePosition) => `revision ${revision} (${formatZonedTime(atUnixMs)})`;

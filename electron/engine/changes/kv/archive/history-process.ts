@@ -10,7 +10,7 @@ import {
 import type { UnusableFile } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { errorOfStatus } from '../../../hosts/etcd/call-error.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { type ReplayProgram, type ReplayWatch, startReplay } from '../../restore/moment/replay-process.ts';
+import { type ReplayProgram, type ReplayObserver, startReplay } from '../../restore/moment/replay-process.ts';
 
 type Child = ReturnType<typeof startReplay>;
 
@@ -38,17 +38,17 @@ export class HistoryProcess {
   }
 }
 
-export interface Started {
+export interface StartedHistory {
   readonly kind: 'loaded';
   readonly history: HistoryProcess;
 }
 
 /** Throws FailureError `notReplayed`. */
-export async function startHistory(
+export async function startHistoryProcess(
   program: ReplayProgram,
   job: HistoryJob,
-  watch: ReplayWatch,
-): Promise<Started | UnusableFile> {
+  watch: ReplayObserver,
+): Promise<StartedHistory | UnusableFile> {
   const child = startReplay(program, 'history');
   const outcome = await child.ask(job, historyOutcomeSchema, watch).catch(async (error: unknown) => {
     await child.end();

@@ -1,27 +1,27 @@
 /** Continues lists of changes and versions in the archived log, backwards, one backup with its segments at a time. */
-import type { Activity, ActivityRequest, ChangeList, ChangesRequest } from '../../../../contract/change-list.ts';
+import type { WriteActivity, ActivityRequest, ChangeList, ChangesRequest } from '../../../../contract/change-list.ts';
 import type { KeyVersions, KeyVersionsRequest } from '../../../../contract/key-history.ts';
-import type { Unread } from '../../../../contract/kv.ts';
+import type { MissingHistory } from '../../../../contract/kv.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { IN_FLIGHT_MS, marksOf } from '../../restore/moment/pure/route.ts';
-import { activityOf, joinedBuckets, listChanges } from '../change-list.ts';
+import { IN_FLIGHT_MS, archivePositionsOf } from '../../restore/moment/pure/route.ts';
+import { writeActivityOf, mergeBuckets, listChanges } from '../change-list.ts';
 import { versionsOfKey } from '../key-history.ts';
-import type { NodesFor } from '../nodes-to-ask.ts';
+import type { NodeSelector } from '../nodes-to-ask.ts';
 import {
-  type Archive,
-  type Asked,
-  answeredFrom,
+  type ArchiveHandle,
+  type KeyHistoryQuery,
+  withArchiveSource,
   archiveFor,
   type Compaction,
   compactionIn,
   describeCompaction,
-  type HistoryParts,
+  type KeyHistoryParts,
   lastCompaction,
-  notArchived,
+  notArchivedError,
 } from './compacted.ts';
 import { ArchiveGap } from './coverage.ts';
 
-export async function allChanges(parts: HistoryParts, asked: ChangesRequest): Promise<ChangeList> {
+export async function changesWithArchive(parts: KeyHistoryParts, asked: ChangesRequest): Promise<ChangeList> {
   const list = await listChanges(parts.nodesFor, asked);
   if (list.next !== null) return list;
   const { changes } = list;
@@ -40,8 +40,8 @@ export async function allChanges(parts: HistoryParts, asked: ChangesRequest): Pr
   return { ...list, ...rest };
 }
 
-export async function allActivity(parts: HistoryParts, asked: ActivityRequest): Promise<Activity> {
-  const activity = await activityOf(parts.nodesFor, asked);
+export async function activityWithArchive(parts: KeyHistoryParts, asked: ActivityRequest): Promise<WriteActivity> {
+  const activity = await writeActivityOf(parts.nodesFor, asked);
   if (asked.fromUnixMs === null || archiveFor(parts, asked) === null) return activity;
   const { unread } = await walkBack(parts, asked, {
     compaction: await lastCompaction(parts, asked),
@@ -49,8 +49,8 @@ export async function allActivity(parts: HistoryParts, asked: ActivityRequest): 
     count: () => activity.buckets.length,
     hasEnough: () => false,
     async read(nodesFor, upTo) {
-      const { buckets, largest } = await activityOf(nodesFor, asked, upTo);
-      activity.buckets = joinedBuckets([...buckets, ...activity.buckets]);
+      const { buckets, largest } = await writeActivityOf(nodesFor, asked, upTo);
+      activity.buckets = mergeBuckets([...buckets, ...activity.buckets]);
       if ((largest?.deletes ?? 0) > (activity.largest?.deletes ?? 0)) activity.largest = largest;
       return null;
     },
@@ -58,11 +58,11 @@ export async function allActivity(parts: HistoryParts, asked: ActivityRequest): 
   return { ...activity, ...(unread && { unread }) };
 }
 
-export async function allVersions(parts: HistoryParts, asked: KeyVersionsRequest): Promise<KeyVersions> {
+export async function versionsWithArchive(parts: KeyHistoryParts, asked: KeyVersionsRequest): Promise<KeyVersions> {
   const { revision, limit } = asked;
   const before = revision === null || asked.archive === undefined ? null : await lastCompaction(parts, asked);
   const isGone = revision !== null && before !== null && revision < before.revision;
-  if (isGone && archiveFor(parts, asked) === null) throw notArchived(before);
+  if (isGone && archiveFor(parts, asked) === null) throw notArchivedError(before);
   const live = await versionsOfKey(parts.nodesFor, isGone ? { ...asked, revision: null, limit: 1 } : asked);
   if (live.hasMore && !isGone) return live;
   const versions = isGone ? [] : live.versions;
@@ -83,7 +83,7 @@ export async function allVersions(parts: HistoryParts, asked: KeyVersionsRequest
   return { ...live, versions, hasMore: next !== null, ...(unread && { unread }) };
 }
 
-type Listing = Asked & { fromUnixMs?: number | null; toUnixMs?: number | null; limit?: number };
+type Listing = KeyHistoryQuery & { fromUnixMs?: number | null; toUnixMs?: number | null; limit?: number };
 
 interface Walk {
   readonly compaction: Compaction | null;
@@ -93,17 +93,17 @@ interface Walk {
   /** Whether a list without a start time may end here, although its page is not full. */
   readonly hasEnough: () => boolean;
   /** Reads backwards from `upTo`. Returns the revision to continue at if the page is full, or else null. */
-  readonly read: (nodesFor: NodesFor, upTo: number) => Promise<number | null>;
+  readonly read: (nodesFor: NodeSelector, upTo: number) => Promise<number | null>;
   /** The newest revision that may have further results, if the results so far tell. */
   readonly older?: () => number;
 }
 
 /** Results are returned even if the rest cannot be read. Without any, that is a failure. */
 async function walkBack(
-  parts: HistoryParts,
+  parts: KeyHistoryParts,
   asked: Listing,
   walk: Walk,
-): Promise<{ next: number | null; unread?: Unread }> {
+): Promise<{ next: number | null; unread?: MissingHistory }> {
   const { compaction } = walk;
   if (compaction === null || walk.upTo <= 1 || (asked.fromUnixMs ?? 0) > compaction.completeAfterUnixMs)
     return { next: null };
@@ -127,19 +127,19 @@ async function walkBack(
 }
 
 async function walkArchive(
-  parts: HistoryParts & { archive: Archive },
+  parts: KeyHistoryParts & { archive: ArchiveHandle },
   { fromUnixMs = null, toUnixMs = null, limit = Infinity }: Listing,
   walk: Walk & { onGap: (reason: string) => void },
 ): Promise<number | null> {
   const { archives, request } = parts.archive;
-  const marks = toUnixMs === null ? [] : marksOf(await archives.list(request.clusterId));
+  const marks = toUnixMs === null ? [] : archivePositionsOf(await archives.list(request.clusterId));
   const end = marks.find(({ atUnixMs }) => atUnixMs >= (toUnixMs ?? 0) + IN_FLIGHT_MS);
   for (let upTo = Math.min(walk.upTo, end?.revision ?? Infinity); upTo > 1; ) {
     if (walk.count() >= limit) return upTo;
     try {
       const start = upTo;
       const { next, loaded } = await archives.use({ ...request, from: upTo - 1, upTo }, async (history) => ({
-        next: await walk.read(answeredFrom(history, parts).nodesFor, start),
+        next: await walk.read(withArchiveSource(history, parts).nodesFor, start),
         loaded: history.loaded,
       }));
       if (next !== null || (loaded.fromUnixMs ?? Infinity) < (fromUnixMs ?? 0)) return next;

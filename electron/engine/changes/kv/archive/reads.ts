@@ -1,35 +1,35 @@
 /** Reads keys at a revision or a time from a node, or from the archived log if the node has compacted it. */
 import * as z from 'zod';
 import { RangeRequest } from '../../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import type { Moment } from '../../../../contract/change-list.ts';
+import type { RevisionTime } from '../../../../contract/change-list.ts';
 import { ARCHIVE_SOURCE } from '../../../../contract/kv.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
-import { marksOf } from '../../restore/moment/pure/route.ts';
+import { archivePositionsOf } from '../../restore/moment/pure/route.ts';
 import { revisionAt } from '../change-list.ts';
 import type { DataParts } from '../nodes-to-ask.ts';
 import {
-  type Archive,
-  type Asked,
-  answeredFrom,
+  type ArchiveHandle,
+  type KeyHistoryQuery,
+  withArchiveSource,
   archiveFor,
-  type HistoryParts,
+  type KeyHistoryParts,
   isCompacted,
   lastCompaction,
-  notArchived,
-  routed,
+  notArchivedError,
+  withCallRouter,
 } from './compacted.ts';
-import type { Revisions } from './coverage.ts';
+import type { RevisionRange } from './coverage.ts';
 
 export async function withArchive<T extends object>(
-  parts: HistoryParts,
-  asked: Asked,
+  parts: KeyHistoryParts,
+  asked: KeyHistoryQuery,
   read: (parts: DataParts) => Promise<T>,
 ): Promise<T> {
   if (asked.archive === undefined) return read(parts);
   const archive = archiveFor(parts, asked);
   const source: { node?: string } = {};
   const answer = await read(
-    routed(parts, (node) => async (path, message) => {
+    withCallRouter(parts, (node) => async (path, message) => {
       try {
         return await node.unary(path, message);
       } catch (error) {
@@ -37,7 +37,7 @@ export async function withArchive<T extends object>(
         if (revision === 0) throw error;
         if (archive === null) {
           const compaction = await lastCompaction(parts, asked);
-          throw compaction === null ? error : notArchived(compaction);
+          throw compaction === null ? error : notArchivedError(compaction);
         }
         source.node = ARCHIVE_SOURCE;
         const wanted = { ...archive.request, from: revision, upTo: revision };
@@ -56,24 +56,24 @@ function revisionIn(path: string, message: Uint8Array): number {
   return inspectedSchema.parse(JSON.parse(Buffer.from(message).toString())).revision ?? 0;
 }
 
-export async function revisionAtAnyTime(parts: HistoryParts, asked: Moment) {
+export async function revisionAtAnyTime(parts: KeyHistoryParts, asked: RevisionTime) {
   try {
     return await revisionAt(parts.nodesFor, asked);
   } catch (error) {
-    const { archive, compactedUpTo } = await archiveAfter(error, parts, asked);
+    const { archive, compactedUpTo } = await archiveFallbackFor(error, parts, asked);
     const revisions = await revisionsAround(archive, { atUnixMs: asked.atUnixMs, compactedUpTo });
     const found = await archive.archives.use({ ...archive.request, ...revisions }, (history) =>
-      revisionAt(answeredFrom(history, parts).nodesFor, asked),
+      revisionAt(withArchiveSource(history, parts).nodesFor, asked),
     );
     return { ...found, node: ARCHIVE_SOURCE };
   }
 }
 
 /** Returns the archive if a call has failed because its time or revision is compacted. Otherwise it throws. */
-export async function archiveAfter(
+export async function archiveFallbackFor(
   error: unknown,
-  parts: HistoryParts,
-  asked: Asked & ({ atUnixMs: number } | { revision: number }),
+  parts: KeyHistoryParts,
+  asked: KeyHistoryQuery & ({ atUnixMs: number } | { revision: number }),
 ) {
   if (asked.archive === undefined || failureOf(error).kind !== 'noSuchRevision') throw error;
   const compaction = await lastCompaction(parts, asked);
@@ -82,18 +82,18 @@ export async function archiveAfter(
   const isTime = 'atUnixMs' in asked;
   if (isTime ? asked.atUnixMs >= Math.min(completeAfterUnixMs, Date.now()) : asked.revision >= revision) throw error;
   const archive = archiveFor(parts, asked);
-  if (archive === null) throw isTime && atUnixMs === null ? error : notArchived(compaction);
+  if (archive === null) throw isTime && atUnixMs === null ? error : notArchivedError(compaction);
   return { archive, compactedUpTo: revision };
 }
 
 /** Loads revisions that include the one which the cluster had at a compacted time. */
 export async function revisionsAround(
-  { archives, request }: Archive,
+  { archives, request }: ArchiveHandle,
   { atUnixMs, compactedUpTo, isToEnd = false }: { atUnixMs: number; compactedUpTo: number; isToEnd?: boolean },
-): Promise<Revisions> {
+): Promise<RevisionRange> {
   const all = await archives.list(request.clusterId);
-  const first = marksOf({ backups: all.backups, pieces: [] })[0]?.slot ?? 0;
-  const marks = marksOf(all).filter(({ slot }) => slot >= first);
+  const first = archivePositionsOf({ backups: all.backups, pieces: [] })[0]?.slot ?? 0;
+  const marks = archivePositionsOf(all).filter(({ slot }) => slot >= first);
   const after = isToEnd ? undefined : marks.find((mark) => mark.atUnixMs >= atUnixMs);
   const upTo = Math.min(after?.revision ?? Infinity, compactedUpTo);
   const before = marks.findLast((mark) => mark.atUnixMs <= atUnixMs) ?? marks[0];

@@ -6,34 +6,41 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspectionPath, type TailChange } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
 import type { HistoryRequest } from '../../../../../cluster-node/shared/contract/services/archived-history.ts';
-import type { UndoPreview, UndoProgress, UndoQuestion, UndoStep } from '../../../../contract/key-undo.ts';
+import type { UndoPreview, UndoProgress, UndoPreviewRequest, UndoStep } from '../../../../contract/key-undo.ts';
 import { type EtcdChannel, EtcdClient } from '../../../hosts/etcd/client.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { previewUndo } from '../undo-preview.ts';
 import { undoStep } from '../undo-step.ts';
-import { type Archive, archiveFor, type HistoryParts, historyEnds, isCompacted, routed } from './compacted.ts';
+import {
+  type ArchiveHandle,
+  archiveFor,
+  type KeyHistoryParts,
+  historyBounds,
+  isCompacted,
+  withCallRouter,
+} from './compacted.ts';
 import type { HistoryProcess } from './history-process.ts';
-import { archiveAfter, revisionsAround } from './reads.ts';
+import { archiveFallbackFor, revisionsAround } from './reads.ts';
 
 const HISTORY_PATHS = new Set((['Undo', 'Changes', 'RevisionAt'] as const).map(inspectionPath));
-const FOLLOW_EVERY_MS = 250;
+const FOLLOW_INTERVAL_MS = 250;
 const MAX_FOLLOWED_BYTES = 128 * 2 ** 20;
 const CHANGE_OVERHEAD_BYTES = 200;
 
 type Append = Extract<HistoryRequest, { kind: 'append' }>;
 
-export async function previewAnyUndo(parts: HistoryParts, asked: UndoQuestion): Promise<UndoPreview> {
+export async function previewUndoWithArchive(parts: KeyHistoryParts, asked: UndoPreviewRequest): Promise<UndoPreview> {
   try {
     return await previewUndo(parts, asked);
   } catch (error) {
     const { target } = asked;
     const start = target.kind === 'since' ? { atUnixMs: target.atUnixMs } : { revision: revisionBefore(target) };
-    const { archive, compactedUpTo } = await archiveAfter(error, parts, { ...asked, ...start });
+    const { archive, compactedUpTo } = await archiveFallbackFor(error, parts, { ...asked, ...start });
     const from =
       target.kind === 'since'
         ? (await revisionsAround(archive, { atUnixMs: target.atUnixMs, compactedUpTo, isToEnd: true })).from
         : revisionBefore(target);
-    const joined = routed(
+    const joined = withCallRouter(
       parts,
       (node) => (path, message) =>
         HISTORY_PATHS.has(path)
@@ -46,11 +53,11 @@ export async function previewAnyUndo(parts: HistoryParts, asked: UndoQuestion): 
 }
 
 /** Also continues an undo whose history is compacted while it runs. */
-export function anyUndoStep(parts: HistoryParts, step: UndoStep): Promise<UndoProgress> {
+export function undoStepWithArchive(parts: KeyHistoryParts, step: UndoStep): Promise<UndoProgress> {
   const archive = archiveFor(parts, { ...step, ...step.plan });
   if (archive === null) return undoStep(parts, step);
   const wanted = { ...archive, from: revisionBefore(step.plan) };
-  const joined = routed(parts, (node) => async (path, message) => {
+  const joined = withCallRouter(parts, (node) => async (path, message) => {
     try {
       return await node.unary(path, message);
     } catch (error) {
@@ -66,7 +73,7 @@ const revisionBefore = ({ spans }: Pick<UndoStep['plan'], 'spans'>) => Math.max(
 /** Gives `read` the history from `from` up to now, without a hole. */
 async function useJoined<T>(
   node: EtcdChannel,
-  { archives, request, from }: Archive & { from: number },
+  { archives, request, from }: ArchiveHandle & { from: number },
   read: (history: HistoryProcess) => Promise<T>,
 ): Promise<T> {
   const client = new EtcdClient(node);
@@ -76,13 +83,13 @@ async function useJoined<T>(
     return read(history);
   };
   try {
-    const { compaction } = await historyEnds(client, false);
+    const { compaction } = await historyBounds(client, false);
     return await archives.use({ ...wanted, upTo: compaction?.revision ?? from }, catchUpAndRead);
   } catch (error) {
     if (!isCompacted(error)) throw error;
   }
   // A compaction has overtaken the replay, and could do so again. So the changes are collected during the next one.
-  const { revision } = await historyEnds(client, false);
+  const { revision } = await historyBounds(client, false);
   const loaded = new AbortController();
   const followed = follow(client, revision, loaded.signal);
   try {
@@ -109,7 +116,7 @@ async function follow(client: EtcdClient, revision: number, signal: AbortSignal)
   const parts: Append[] = [];
   let bytes = 0;
   try {
-    for (; bytes < MAX_FOLLOWED_BYTES; await sleep(FOLLOW_EVERY_MS, undefined, { signal }))
+    for (; bytes < MAX_FOLLOWED_BYTES; await sleep(FOLLOW_INTERVAL_MS, undefined, { signal }))
       for await (const { changes } of tailAfter(client, parts.at(-1)?.changes.at(-1)?.revision ?? revision)) {
         if (changes.length > 0) parts.push({ kind: 'append', changes, leases: null });
         for (const { key, value } of changes) bytes += CHANGE_OVERHEAD_BYTES + key.length + (value?.length ?? 0);

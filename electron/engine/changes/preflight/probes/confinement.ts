@@ -1,11 +1,11 @@
 /** Reads what may keep a node from running although its files are right: SELinux and fapolicyd. */
 import * as z from 'zod';
-import { hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 
-const [PROGRAMS = ''] = hostPlace('system').roots;
+const [PROGRAMS = ''] = hostPaths('system').roots;
 
 /** For `probeScript`, which defines `say`, `root` and `active`. */
-export const confinementLines = `
+export const confinementScript = `
 if [ "$(cat /sys/fs/selinux/enforce 2>/dev/null)" = 1 ]; then
   say selinux enforcing
   say selinuxLogin "$(id -Z 2>/dev/null | cut -d: -f3)"
@@ -23,7 +23,7 @@ if [ -n "$(active fapolicyd)" ]; then
 fi`;
 
 /** A field is missing if there is nothing to say. */
-export const confinementSchema = z.object({
+export const hostConfinementSchema = z.object({
   selinux: z.literal('enforcing').optional(),
   /** The type of the login's processes. */
   selinuxLogin: z.string().optional(),
@@ -34,4 +34,4 @@ export const confinementSchema = z.object({
   /** `oneFile`: it refuses, and has no rules.d, as before RHEL 8.6. */
   fapolicyd: z.enum(['unreadable', 'permissive', 'allows', 'oneFile', 'refuses']).optional(),
 });
-export type Confinement = z.infer<typeof confinementSchema>;
+export type HostConfinement = z.infer<typeof hostConfinementSchema>;

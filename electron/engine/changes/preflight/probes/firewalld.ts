@@ -1,11 +1,11 @@
 /** Reads firewalld's zones, with their services and rich rules. */
-import { linesAfter } from '../../../hosts/registry/script-output.ts';
+import { linesAfterPrefix } from '../../../hosts/registry/script-output.ts';
 
 /** Each call of firewall-cmd takes some tenths of a second. */
-const SERVICES_AT_MOST = 30;
+const MAX_SERVICES = 30;
 
 /** Shell lines that need `root`. They ask only for the services that zones in use name, and for those that these include. */
-export const firewalldLines = String.raw`if zones=$(root firewall-cmd --list-all-zones 2>/dev/null); then
+export const firewalldScript = String.raw`if zones=$(root firewall-cmd --list-all-zones 2>/dev/null); then
   standard=$(root sed -n 's/^DefaultZone *= *//p' /etc/firewalld/firewalld.conf 2>/dev/null)
   [ -n "$standard" ] || standard=public
   say defaultZone "$standard"
@@ -14,7 +14,7 @@ export const firewalldLines = String.raw`if zones=$(root firewall-cmd --list-all
   set -f
   set -- $(printf '%s\n' "$zones" | sed -n 's/^ *services://p; s/.* service name="\([^"]*\)".*/\1/p')
   asked=' '; count=0
-  while [ $# -gt 0 ] && [ $count -lt ${SERVICES_AT_MOST} ]; do
+  while [ $# -gt 0 ] && [ $count -lt ${MAX_SERVICES} ]; do
     service=$1; shift
     case "$asked" in *" $service "*) continue ;; esac
     asked="$asked$service "; count=$((count + 1))
@@ -27,7 +27,7 @@ export const firewalldLines = String.raw`if zones=$(root firewall-cmd --list-all
 fi`;
 
 /** A zone or a service: the words after each key, and the rich rules. */
-export interface Block {
+export interface FirewalldBlock {
   readonly name: string;
   readonly words: Map<string, string[]>;
   readonly rules: string[];
@@ -35,28 +35,28 @@ export interface Block {
 
 export interface Firewalld {
   readonly defaultZone: string;
-  readonly zones: readonly Block[];
-  readonly services: readonly Block[];
+  readonly zones: readonly FirewalldBlock[];
+  readonly services: readonly FirewalldBlock[];
   /** Names of interfaces by their addresses. */
   readonly interfaces: ReadonlyMap<string, string>;
 }
 
 /** null: the zones could not be read. */
 export function parseFirewalld(stdout: string): Firewalld | null {
-  const [defaultZone] = linesAfter(stdout, 'defaultZone=');
-  const zones = blocksOf(linesAfter(stdout, 'zone='));
+  const [defaultZone] = linesAfterPrefix(stdout, 'defaultZone=');
+  const zones = blocksOf(linesAfterPrefix(stdout, 'zone='));
   if (defaultZone === undefined || zones.length === 0) return null;
-  const interfaces = linesAfter(stdout, 'interface=').map((line) => line.split(' '));
+  const interfaces = linesAfterPrefix(stdout, 'interface=').map((line) => line.split(' '));
   return {
     defaultZone,
     zones,
-    services: blocksOf(linesAfter(stdout, 'service=')),
+    services: blocksOf(linesAfterPrefix(stdout, 'service=')),
     interfaces: new Map(interfaces.map(([name = '', address = '']) => [address, name])),
   };
 }
 
-function blocksOf(lines: readonly string[]): Block[] {
-  const blocks: Block[] = [];
+function blocksOf(lines: readonly string[]): FirewalldBlock[] {
+  const blocks: FirewalldBlock[] = [];
   for (const line of lines) {
     const [first = '', ...rest] = line.trim().split(/\s+/);
     if (/^\S/.test(line)) blocks.push({ name: first, words: new Map(), rules: [] });

@@ -7,7 +7,7 @@
  * `closed`: packets are dropped unless a rule accepts them. `partly`: some packets are dropped, but this does not
  * find out which.
  */
-export type InputRules = 'open' | 'closed' | 'partly';
+export type FirewallInputRules = 'open' | 'closed' | 'partly';
 
 interface Chain {
   isInput: boolean;
@@ -20,7 +20,7 @@ interface Chain {
 const READ = '# read';
 
 /** null: no program could read the rules, or the output is incomplete. */
-export function judgeInput(lines: readonly string[]): InputRules | null {
+export function judgeInputRules(lines: readonly string[]): FirewallInputRules | null {
   if (lines.at(-1) !== READ) return null;
   const chains = chainsOf(lines);
   const input = [...chains.values()].filter(({ isInput }) => isInput);

@@ -4,7 +4,7 @@
  * connects to the others. The word proves that it reached the listener, and not a firewall or another program. Both
  * programs are a few lines of Python or Perl, whichever the host has.
  */
-import { interpreted } from '../../../hosts/registry/interpreted.ts';
+import { pythonOrPerlCommand } from '../../../hosts/registry/interpreted.ts';
 import type { ShellCommand } from '../../../hosts/ssh/basics/shell-command.ts';
 
 /** The listener exits when its stdin ends, or after this time. */
@@ -112,16 +112,20 @@ for my $target (@targets) {
 
 /** Prints `taken PORT why` for each port that it cannot open, then `ready`. `word`: [a-z0-9]+. */
 export function listenCommand(at: { word: string; address: string; ports: readonly number[] }): ShellCommand {
-  return interpreted({ python: pythonListener, perl: perlListener }, [at.word, at.address, ...at.ports.map(String)]);
+  return pythonOrPerlCommand({ python: pythonListener, perl: perlListener }, [
+    at.word,
+    at.address,
+    ...at.ports.map(String),
+  ]);
 }
 
-/** Prints one line per target, for `parseCalls`. */
-export function callCommand(word: string, targets: readonly { address: string; port: number }[]): ShellCommand {
+/** Prints one line per target, for `parseConnectResults`. */
+export function connectCommand(word: string, targets: readonly { address: string; port: number }[]): ShellCommand {
   const named = targets.map(({ address, port }) => `${address}:${port}`);
-  return interpreted({ python: pythonCaller, perl: perlCaller }, [word, ...named]);
+  return pythonOrPerlCommand({ python: pythonCaller, perl: perlCaller }, [word, ...named]);
 }
 
-export type CallState =
+export type ConnectState =
   /** Every connection received the word of this check. */
   | 'open'
   /** Something else than this check's listener answered. */
@@ -133,17 +137,17 @@ export type CallState =
   | 'unresolved'
   | 'unreachable';
 
-export interface Call {
+export interface ConnectResult {
   readonly address: string;
   readonly port: number;
-  readonly state: CallState;
+  readonly state: ConnectState;
   /** Time to connect, for each successful connection. */
   readonly roundTripMs: readonly number[];
 }
 
 const callLine = /^call (.+):(\d+) (open|other|refused|reset|timeout|unresolved|unreachable) ([\d,]*)$/;
 
-export function parseCalls(stdout: string): Call[] {
+export function parseConnectResults(stdout: string): ConnectResult[] {
   return stdout.split('\n').flatMap((line) => {
     const found = callLine.exec(line);
     if (found === null) return [];
@@ -152,7 +156,7 @@ export function parseCalls(stdout: string): Call[] {
       {
         address: found[1] ?? '',
         port: Number(found[2]),
-        state: found[3] as CallState,
+        state: found[3] as ConnectState,
         roundTripMs: times.map((time) => Number(time) / 1000),
       },
     ];

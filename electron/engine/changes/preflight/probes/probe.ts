@@ -5,15 +5,15 @@
  */
 import * as z from 'zod';
 import type { Drive } from '../../../../../cluster-node/shared/contract/host/hardware.ts';
-import { hostLayout, hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { parseDrive, smartctlQuestion } from '../../../../../cluster-node/shared/formats/smartctl.ts';
-import { type Disk, diskFunction, parseDisk } from '../../../hosts/registry/disk.ts';
-import { kibibytes, linesAfter, numberIn, parseValues } from '../../../hosts/registry/script-output.ts';
+import { hostLayout, hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { parseDrive, smartctlArguments } from '../../../../../cluster-node/shared/formats/smartctl.ts';
+import { type FileSystemInfo, diskShellFunction, parseDisk } from '../../../hosts/registry/disk.ts';
+import { parseKibibytes, linesAfterPrefix, parseNumber, parseValues } from '../../../hosts/registry/script-output.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { type Confinement, confinementLines, confinementSchema } from './confinement.ts';
-import { type Firewalld, firewalldLines, parseFirewalld } from './firewalld.ts';
-import { type InputRules, judgeInput } from './input-rules.ts';
+import { type HostConfinement, confinementScript, hostConfinementSchema } from './confinement.ts';
+import { type Firewalld, firewalldScript, parseFirewalld } from './firewalld.ts';
+import { type FirewallInputRules, judgeInputRules } from './input-rules.ts';
 
 /**
  * A script for `sh -s`. `dataDir`: absolute path that may not exist yet. null: the home folder. `isKnownMachine`:
@@ -41,7 +41,7 @@ say load1 "$(cut -d' ' -f1 /proc/loadavg 2>/dev/null)"
 
 while [ ! -d "$data" ] && [ "$data" != / ]; do data=$(dirname "$data"); done
 say dataAt "$data"
-${diskFunction}
+${diskShellFunction}
 disk data "$data"
 number=$(stat -L -c %d "$data" 2>/dev/null || echo 0)
 device=$(readlink -f "/sys/dev/block/$((number >> 8 & 4095)):$((number & 255 | number >> 12 & 1048320))" 2>/dev/null)
@@ -66,13 +66,13 @@ say firewall "$firewall"
 case "$firewall" in
   ufw) said=$(root ufw status verbose 2>/dev/null) && say firewallPorts "any of: $(printf '%s\n' "$said" |
     awk '/^Default: allow .incoming/ {print "any"} / (ALLOW|LIMIT) IN / {print $1}')" ;;
-  firewalld) ${firewalldLines} ;;
+  firewalld) ${firewalldScript} ;;
   *) if root true; then for list in 'nft list ruleset' iptables-save ip6tables-save iptables-legacy-save; do
     ! command -v "\${list%% *}" >/dev/null || { root $list && echo '# read'; }
   done 2>/dev/null | head -c 1000000 | sed 's/^/rule=/'; fi ;;
 esac
-${confinementLines}
-say systemNodes "$(ls ${hostPlace('system').nodesDir} 2>/dev/null || root ls ${hostPlace('system').nodesDir} 2>/dev/null)"
+${confinementScript}
+say systemNodes "$(ls ${hostPaths('system').nodesDir} 2>/dev/null || root ls ${hostPaths('system').nodesDir} 2>/dev/null)"
 say virtual "$(systemd-detect-virt 2>/dev/null)"
 
 total() { cat "$@" 2>/dev/null | awk '{sum += $1; seen = 1} END {if (seen) print sum}'; }
@@ -85,14 +85,14 @@ below() {
   else echo "$1"; fi
 }
 [ -z "$device" ] || say smart "$(for drive in $(below "$device" | sort -u); do
-  root timeout 10 smartctl ${smartctlQuestion.join(' ')} "/dev/\${drive##*/}" 2>/dev/null
+  root timeout 10 smartctl ${smartctlArguments.join(' ')} "/dev/\${drive##*/}" 2>/dev/null
 done)"
 exit 0
 `;
 }
 
 const text = z.string().default('');
-const rawSchema = confinementSchema.extend({
+const rawSchema = hostConfinementSchema.extend({
   homeNodes: text,
   systemNodes: text,
   rights: z.enum(['root', 'sudo', 'password', 'none']),
@@ -131,7 +131,7 @@ export interface HostProbe {
   readonly data: {
     /** The folder, or its nearest existing parent. */
     readonly at: string;
-    readonly fileSystem: Disk | null;
+    readonly fileSystem: FileSystemInfo | null;
     /** Kernel's name of the disk, such as `sda`. */
     readonly disk: string | null;
     readonly model: string | null;
@@ -150,10 +150,10 @@ export interface HostProbe {
     /** null: unknown. */
     readonly zones: Firewalld | null;
     /** Judgement of the kernel's rules, if no firewall service manages them. null: unknown. */
-    readonly input: InputRules | null;
+    readonly input: FirewallInputRules | null;
   };
   readonly virtual: string | null;
-  readonly confinement: Confinement;
+  readonly confinement: HostConfinement;
   /** The nodes that have a folder here, in either place. */
   readonly nodeIds: readonly string[];
   readonly memoryErrors: { readonly corrected: number; readonly uncorrected: number } | null;
@@ -178,12 +178,12 @@ export function parseProbe(stdout: string, host: string): HostProbe {
   const raw = parsed.data;
   return {
     rights: raw.rights,
-    memoryAvailableBytes: kibibytes(raw.memoryAvailableKib),
-    swapBytes: kibibytes(raw.swapKib),
-    swappiness: numberIn(raw.swappiness),
+    memoryAvailableBytes: parseKibibytes(raw.memoryAvailableKib),
+    swapBytes: parseKibibytes(raw.swapKib),
+    swappiness: parseNumber(raw.swappiness),
     hugePages: z.enum(['always', 'madvise', 'never']).nullable().catch(null).parse(raw.hugePages),
-    openFiles: raw.openFiles === 'unlimited' ? Number.POSITIVE_INFINITY : numberIn(raw.openFiles),
-    load1: numberIn(raw.load1),
+    openFiles: raw.openFiles === 'unlimited' ? Number.POSITIVE_INFINITY : parseNumber(raw.openFiles),
+    load1: parseNumber(raw.load1),
     data: {
       at: raw.dataAt,
       fileSystem: parseDisk(stdout, 'data'),
@@ -200,10 +200,10 @@ export function parseProbe(stdout: string, host: string): HostProbe {
       service: z.enum(['firewalld', 'ufw']).nullable().catch(null).parse(raw.firewall),
       ports: raw.firewallPorts === '' ? null : (raw.firewallPorts.replace(/^any of:/, '').match(/\S+/g) ?? []),
       zones: parseFirewalld(stdout),
-      input: judgeInput(linesAfter(stdout, 'rule=')),
+      input: judgeInputRules(linesAfterPrefix(stdout, 'rule=')),
     },
     virtual: ['', 'none'].includes(raw.virtual) ? null : raw.virtual,
-    confinement: confinementSchema.parse(raw),
+    confinement: hostConfinementSchema.parse(raw),
     nodeIds: `${raw.homeNodes} ${raw.systemNodes}`.match(/n-[a-z0-9]{8}/g) ?? [],
     memoryErrors: memoryErrorsOf(raw),
     drives: drivesIn(raw.smart),
@@ -211,7 +211,7 @@ export function parseProbe(stdout: string, host: string): HostProbe {
 }
 
 function memoryErrorsOf(raw: { memoryCorrected: string; memoryUncorrected: string }): HostProbe['memoryErrors'] {
-  const [corrected, uncorrected] = [numberIn(raw.memoryCorrected), numberIn(raw.memoryUncorrected)];
+  const [corrected, uncorrected] = [parseNumber(raw.memoryCorrected), parseNumber(raw.memoryUncorrected)];
   return corrected === null || uncorrected === null ? null : { corrected, uncorrected };
 }
 

@@ -2,8 +2,8 @@
 import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckItem } from '../../../../contract/checks.ts';
 import { median } from '../../../../shared/statistics.ts';
-import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';
-import { WRONG_OFFSET_MS } from '../../install/plan/fitness.ts';
+import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
+import { MAX_CLOCK_OFFSET_MS } from '../../install/plan/fitness.ts';
 import type { HostProbe } from '../probes/probe.ts';
 import { startClockService } from './fixes.ts';
 
@@ -21,20 +21,21 @@ export interface ClockReading {
   readonly comparedHosts: number;
 }
 
-export function clockItems(reading: ClockReading, { clock }: HostProbe): CheckItem[] {
+export function clockCheckItems(reading: ClockReading, { clock }: HostProbe): CheckItem[] {
   return [offsetItem(reading), disciplineItem(clock)];
 }
 
 function offsetItem({ offsetMs, medianOffsetMs, comparedHosts }: ClockReading): CheckItem {
-  if (offsetMs === null) return unknown('clock', 'not reported', 'See `date` on the host.');
+  if (offsetMs === null) return unknownCheck('clock', 'not reported', 'See `date` on the host.');
   const fromMedian = offsetMs - medianOffsetMs;
   const reference = comparedHosts >= 3 ? `the median of ${comparedHosts} hosts` : "this computer's";
-  const found = `${sayOffset(fromMedian)} from ${reference}`;
+  const found = `${describeOffset(fromMedian)} from ${reference}`;
   const size = Math.abs(fromMedian);
-  if (size >= WRONG_OFFSET_MS)
-    return fail('clock', found, 'Set the clock and enable time synchronisation, then check again.');
-  if (size >= SMALL_OFFSET_MS) return warn('clock', found, 'Set up time synchronisation (chrony, systemd-timesyncd).');
-  return pass('clock', found);
+  if (size >= MAX_CLOCK_OFFSET_MS)
+    return failedCheck('clock', found, 'Set the clock and enable time synchronisation, then check again.');
+  if (size >= SMALL_OFFSET_MS)
+    return warningCheck('clock', found, 'Set up time synchronisation (chrony, systemd-timesyncd).');
+  return passedCheck('clock', found);
 }
 
 function disciplineItem(clock: HostProbe['clock']): CheckItem {
@@ -42,16 +43,20 @@ function disciplineItem(clock: HostProbe['clock']): CheckItem {
   if (clock.service === null) {
     const fix = clock.installed === null ? null : startClockService(clock.installed);
     const nextStep = fix ? `Start ${clock.installed}.` : 'Install chrony, or let the hypervisor synchronise the clock.';
-    return warn(check, 'no known time service is running', nextStep, fix);
+    return warningCheck(check, 'no known time service is running', nextStep, fix);
   }
   if (clock.isSynchronised === null)
-    return unknown(check, `${clock.service} is running, but does not report whether it is synchronised`, null);
+    return unknownCheck(check, `${clock.service} is running, but does not report whether it is synchronised`, null);
   return clock.isSynchronised
-    ? pass(check, `${clock.service}, synchronised`)
-    : warn(check, `${clock.service} is running, not synchronised yet`, 'Check that it can reach its time servers.');
+    ? passedCheck(check, `${clock.service}, synchronised`)
+    : warningCheck(
+        check,
+        `${clock.service} is running, not synchronised yet`,
+        'Check that it can reach its time servers.',
+      );
 }
 
-function sayOffset(milliseconds: number): string {
+function describeOffset(milliseconds: number): string {
   return `${milliseconds < 0 ? '-' : '+'}${formatDuration(Math.abs(milliseconds))}`;
 }
 

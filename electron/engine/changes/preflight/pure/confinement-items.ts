@@ -1,28 +1,28 @@
 /** Checks SELinux and fapolicyd. A host on which they enforce nothing has no such items. */
-import { hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CheckItem } from '../../../../contract/checks.ts';
-import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';
-import type { Confinement } from '../probes/confinement.ts';
+import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
+import type { HostConfinement } from '../probes/confinement.ts';
 
-const [PROGRAMS = ''] = hostPlace('system').roots;
+const [PROGRAMS = ''] = hostPaths('system').roots;
 const FAPOLICYD_RULE = `allow perm=any all : dir=${PROGRAMS}/`;
 /** It comes before the rules that deny, which begin at 30. */
 const RULES_FILE = '/etc/fapolicyd/rules.d/25-synod.rules';
 const RELOAD = 'systemctl restart fapolicyd.service';
 const SYSTEM_ONLY = 'Use the system installation mode, because programs in home directories are not allowed to run.';
 
-export function confinementItems(found: Confinement): CheckItem[] {
+export function confinementChecks(found: HostConfinement): CheckItem[] {
   return [
     ...(found.selinux ? [selinuxItem(found), ...labelItems(found), ...loginItems(found)] : []),
     ...(found.fapolicyd ? [fapolicydItem(found.fapolicyd)] : []),
   ];
 }
 
-function selinuxItem({ selinuxBoolean: name }: Confinement): CheckItem {
-  if (name === undefined) return pass('SELinux', 'enforcing, and allows executable memory');
+function selinuxItem({ selinuxBoolean: name }: HostConfinement): CheckItem {
+  if (name === undefined) return passedCheck('SELinux', 'enforcing, and allows executable memory');
   const [now, wanted] = name === 'allow_execmem' ? ['off', 'on'] : ['on', 'off'];
   const title = 'Allow executable memory for all programs that SELinux does not confine';
-  return fail('SELinux', `${name} is ${now}, and a node needs executable memory`, `${title}.`, {
+  return failedCheck('SELinux', `${name} is ${now}, and a node needs executable memory`, `${title}.`, {
     fixId: 'execmem',
     title,
     commands: [`setsebool -P ${name} ${wanted}`],
@@ -30,42 +30,42 @@ function selinuxItem({ selinuxBoolean: name }: Confinement): CheckItem {
   });
 }
 
-function labelItems({ selinuxLabel }: Confinement): CheckItem[] {
+function labelItems({ selinuxLabel }: HostConfinement): CheckItem[] {
   if (!selinuxLabel) return [];
   const found = `programs in ${PROGRAMS} get the type ${selinuxLabel}, which systemd may refuse to start`;
-  return [warn('SELinux labels', found, `As root, run \`restorecon /opt; restorecon -iR ${PROGRAMS}\`.`)];
+  return [warningCheck('SELinux labels', found, `As root, run \`restorecon /opt; restorecon -iR ${PROGRAMS}\`.`)];
 }
 
-function loginItems({ selinuxLogin }: Confinement): CheckItem[] {
+function loginItems({ selinuxLogin }: HostConfinement): CheckItem[] {
   if (!selinuxLogin || selinuxLogin === 'unconfined_t') return [];
   const found = `confined as ${selinuxLogin}, so it may be unable to run a node or the agent`;
-  return [warn('SELinux login', found, 'Use a login that `semanage login -l` maps to unconfined_u.')];
+  return [warningCheck('SELinux login', found, 'Use a login that `semanage login -l` maps to unconfined_u.')];
 }
 
-function fapolicydItem(state: NonNullable<Confinement['fapolicyd']>): CheckItem {
+function fapolicydItem(state: NonNullable<HostConfinement['fapolicyd']>): CheckItem {
   const check = 'fapolicyd';
   const refuses =
     'it has no rule for Synod, and its usual rules refuse programs that were not installed from a package';
   switch (state) {
     case 'permissive':
-      return pass(check, 'permissive');
+      return passedCheck(check, 'permissive');
     case 'allows':
-      return pass(check, `it allows ${PROGRAMS}, so use the system installation mode`);
+      return passedCheck(check, `it allows ${PROGRAMS}, so use the system installation mode`);
     case 'unreadable':
-      return unknown(
+      return unknownCheck(
         check,
         'it is running and may block a node; reading its rules requires root',
         `Check again as a user with sudo. ${SYSTEM_ONLY}`,
       );
     case 'oneFile':
-      return fail(
+      return failedCheck(
         check,
         refuses,
         `Make \`${FAPOLICYD_RULE}\` the first rule in /etc/fapolicyd/fapolicyd.rules, and restart fapolicyd. ${SYSTEM_ONLY}`,
       );
     case 'refuses': {
       const title = `Allow the programs in ${PROGRAMS}, which only root can write`;
-      return fail(check, refuses, `${title}. ${SYSTEM_ONLY}`, {
+      return failedCheck(check, refuses, `${title}. ${SYSTEM_ONLY}`, {
         fixId: 'fapolicyd',
         title,
         commands: [`echo '${FAPOLICYD_RULE}' > ${RULES_FILE}`, RELOAD],

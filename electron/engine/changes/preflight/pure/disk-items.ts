@@ -2,7 +2,7 @@
 import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { judgeDrive } from '../../../../../cluster-node/shared/judgement/drive-verdict.ts';
 import type { CheckItem } from '../../../../contract/checks.ts';
-import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';
+import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
 import type { DiskSync } from '../probes/disk-sync.ts';
 import type { HostProbe } from '../probes/probe.ts';
 
@@ -15,24 +15,24 @@ export interface DiskLimits {
   readonly electionTimeoutMs: number;
 }
 
-export function diskItems(probe: HostProbe, sync: DiskSync | null, limits: DiskLimits): CheckItem[] {
+export function diskCheckItems(probe: HostProbe, sync: DiskSync | null, limits: DiskLimits): CheckItem[] {
   return [kindItem(probe), syncItem(sync, limits), smartItem(probe)];
 }
 
 function kindItem({ data }: HostProbe): CheckItem {
   const check = 'disk';
-  if (data.disk === null) return unknown(check, 'not reported: no underlying block device', null);
+  if (data.disk === null) return unknownCheck(check, 'not reported: no underlying block device', null);
   const named = [data.disk, data.model].filter((part) => part !== null).join(', ');
   // Most hypervisors report their disks as rotating, whatever they are. The check "disk sync" measures the speed.
-  if (VIRTUAL_DISK.test(`${data.disk} ${data.model ?? ''}`)) return pass(check, `${named}: virtual`);
-  if (data.isRotational === null) return unknown(check, named, null);
+  if (VIRTUAL_DISK.test(`${data.disk} ${data.model ?? ''}`)) return passedCheck(check, `${named}: virtual`);
+  if (data.isRotational === null) return unknownCheck(check, named, null);
   return data.isRotational
-    ? warn(
+    ? warningCheck(
         check,
         `${named}: a hard disk`,
         'Each sync waits for the platter to rotate; a solid-state disk is several times faster.',
       )
-    : pass(check, `${named}: solid state`);
+    : passedCheck(check, `${named}: solid state`);
 }
 
 /**
@@ -42,7 +42,7 @@ function kindItem({ data }: HostProbe): CheckItem {
 function syncItem(sync: DiskSync | null, limits: DiskLimits): CheckItem {
   const check = 'disk sync';
   if (sync === null)
-    return unknown(
+    return unknownCheck(
       check,
       'not measured',
       'The measurement needs GNU dd and a writable directory; try `fio --fdatasync=1` on the host.',
@@ -50,18 +50,18 @@ function syncItem(sync: DiskSync | null, limits: DiskLimits): CheckItem {
   const { good, bearable } = syncLimitsMs(limits);
   const found = `fdatasync p50 ${formatDuration(sync.p50Ms)}, p99 ${formatDuration(sync.p99Ms)} in ${sync.count} samples`;
   if (sync.p99Ms > bearable)
-    return fail(
+    return failedCheck(
       check,
       `${found}; over ${formatDuration(bearable)}`,
       `With an election timeout of ${limits.electionTimeoutMs} ms this disk is slow enough to cause leader changes: use another disk, or longer timeouts.`,
     );
   if (sync.p99Ms > good)
-    return warn(
+    return warningCheck(
       check,
       `${found}; over ${formatDuration(good)}`,
       'Writes will be slow: check what else uses this disk.',
     );
-  return pass(check, `${found}; the limit is ${formatDuration(good)}`);
+  return passedCheck(check, `${found}; the limit is ${formatDuration(good)}`);
 }
 
 /**
@@ -79,7 +79,7 @@ function smartItem({ drives, rights, data }: HostProbe): CheckItem {
     const why = needsRoot
       ? 'not readable without root'
       : 'the drive or its controller reports no SMART data, or smartctl is missing';
-    return unknown(
+    return unknownCheck(
       check,
       why,
       needsRoot ? null : `Try \`smartctl --scan\` on the host, and \`smartctl -a\` on the drive that holds ${data.at}.`,
@@ -87,7 +87,7 @@ function smartItem({ drives, rights, data }: HostProbe): CheckItem {
   }
   const reasons = drives.flatMap((drive) => judgeDrive(drive, null).reasons);
   const worst = reasons.find(({ level }) => level === 'bad') ?? reasons[0];
-  if (worst === undefined) return pass(check, 'SMART passed');
+  if (worst === undefined) return passedCheck(check, 'SMART passed');
   const found = reasons.map(({ subject, text }) => (drives.length > 1 ? `${subject}: ${text}` : text)).join(' ');
-  return worst.level === 'bad' ? fail(check, found, worst.nextStep) : warn(check, found, worst.nextStep);
+  return worst.level === 'bad' ? failedCheck(check, found, worst.nextStep) : warningCheck(check, found, worst.nextStep);
 }

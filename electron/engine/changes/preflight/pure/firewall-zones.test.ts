@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseProbe } from '../probes/probe.ts';
-import { firewallItem } from './system-items.ts';
+import { firewallCheck } from './system-items.ts';
 
 const zone = (name: string, ...lines: string[]) => [name, ...lines].map((line) => `zone=${line}\n`).join('');
 const standard = (...lines: string[]) => zone('public (default, active)', '  target: default', ...lines);
@@ -22,7 +22,7 @@ const [open, shut] = [
 
 function judged(zones: string) {
   const stdout = `rights=root\ndataAt=/\nfirewall=firewalld\ndefaultZone=public\n${zones}${SERVICES}interface=eth1 10.1.0.5\n`;
-  return firewallItem(parseProbe(stdout, 'db1'), { address: '10.1.0.5', ports: [2380, 2379] });
+  return firewallCheck(parseProbe(stdout, 'db1'), { address: '10.1.0.5', ports: [2380, 2379] });
 }
 
 test.for<[string, string, string]>([

@@ -1,7 +1,7 @@
 /** Judges what firewalld does with a port (firewalld.zones(5), firewalld.richlanguage(5)). Pure. */
-import type { Block, Firewalld } from '../probes/firewalld.ts';
+import type { FirewalldBlock, Firewalld } from '../probes/firewalld.ts';
 
-export interface Passage {
+export interface FirewallAccess {
   /** For senders that no rule names. `unknown`: a service that might allow it could not be read. */
   readonly forOthers: 'open' | 'shut' | 'unknown';
   /** Senders that get through although others do not. */
@@ -19,7 +19,7 @@ export function zoneFor({ zones, interfaces, defaultZone }: Firewalld, address: 
 }
 
 /** What happens to TCP connections to a port at this address of the host. Zones for sources come before the interface's. */
-export function passageOf(firewalld: Firewalld, to: { address: string; port: number }): Passage {
+export function firewallAccessOf(firewalld: Firewalld, to: { address: string; port: number }): FirewallAccess {
   const name = zoneFor(firewalld, to.address);
   const main = firewalld.zones.find((zone) => zone.name === name);
   if (main === undefined) return { forOthers: 'unknown', only: [], except: [], deniedBy: null };
@@ -48,7 +48,11 @@ interface Rule {
 
 const DENY_AT_ZERO = -0.5;
 
-function throughZone(zone: Block, services: readonly Block[], to: { address: string; port: number }): Passage {
+function throughZone(
+  zone: FirewalldBlock,
+  services: readonly FirewalldBlock[],
+  to: { address: string; port: number },
+): FirewallAccess {
   const listed = { rank: 0, accepts: true, source: null, written: '' };
   const named = (zone.words.get('services') ?? []).map((name) => serviceHas(name, services, to.port));
   const rules: Rule[] = [
@@ -70,7 +74,11 @@ function throughZone(zone: Block, services: readonly Block[], to: { address: str
 }
 
 /** null: the rule neither accepts nor denies, or is for other traffic. */
-function richRule(written: string, services: readonly Block[], to: { address: string; port: number }): Rule | null {
+function richRule(
+  written: string,
+  services: readonly FirewalldBlock[],
+  to: { address: string; port: number },
+): Rule | null {
   // A log's prefix is free text.
   const rule = written.replace(/prefix="[^"]*"/, '');
   const value = (key: string) => new RegExp(` ${key}="([^"]*)"`).exec(rule)?.[1];
@@ -86,7 +94,7 @@ function richRule(written: string, services: readonly Block[], to: { address: st
     service !== undefined
       ? serviceHas(service, services, to.port)
       : ports !== undefined
-        ? allows(`${ports}/${value('protocol')}`, to.port)
+        ? ruleAllowsPort(`${ports}/${value('protocol')}`, to.port)
         : (protocol ?? 'tcp') === 'tcp';
   const isForAddress = at === undefined ? true : isDestination(at, to.address, notTo !== undefined);
   const accepts = action === 'accept';
@@ -110,7 +118,7 @@ function isDestination(network: string, address: string, isInverted: boolean): b
 }
 
 /** null: the service, or one that it includes, could not be read. */
-function serviceHas(name: string, services: readonly Block[], port: number): boolean | null {
+function serviceHas(name: string, services: readonly FirewalldBlock[], port: number): boolean | null {
   const names = new Set([name]);
   let isComplete = true;
   for (const next of names) {
@@ -122,9 +130,10 @@ function serviceHas(name: string, services: readonly Block[], port: number): boo
   return isComplete ? false : null;
 }
 
-function hasPort({ words }: Block, port: number): boolean {
+function hasPort({ words }: FirewalldBlock, port: number): boolean {
   return (
-    (words.get('ports') ?? []).some((one) => allows(one, port)) || words.get('protocols')?.includes('tcp') === true
+    (words.get('ports') ?? []).some((one) => ruleAllowsPort(one, port)) ||
+    words.get('protocols')?.includes('tcp') === true
   );
 }
 
@@ -132,7 +141,7 @@ function hasPort({ words }: Block, port: number): boolean {
  * Rules may be `2380/tcp`, `2379-2380/tcp`, `2379,2380/tcp` or `2380` (all protocols). `any` and ufw's `Anywhere`
  * mean all ports.
  */
-export function allows(rule: string, port: number): boolean {
+export function ruleAllowsPort(rule: string, port: number): boolean {
   if (rule === 'any' || rule === 'Anywhere') return true;
   const [ports = '', protocol = 'tcp'] = rule.split('/');
   const isWithin = (range: string): boolean => {

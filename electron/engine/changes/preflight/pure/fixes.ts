@@ -2,7 +2,7 @@
  * Fixes that a preflight can offer. The operator sees the exact commands, which run as root under `sh -e`. Each fix
  * can be repeated, changes only its own file or one setting, and says how to undo it.
  */
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckFix } from '../../../../contract/checks.ts';
 
 const SYSCTL_FILE = '/etc/sysctl.d/60-synod.conf';
@@ -38,7 +38,7 @@ export function startClockService(service: string): CheckFix {
   };
 }
 
-export function letLinger(user: string): CheckFix {
+export function enableLingering(user: string): CheckFix {
   return {
     fixId: 'linger',
     title: `Enable lingering for ${user}, so that nodes survive logout and reboot`,
@@ -62,7 +62,7 @@ export function openPorts(
   if (firewall === 'ufw')
     return {
       fixId: 'firewall',
-      title: `Allow ${listed(ports)} through the firewall (ufw)`,
+      title: `Allow ${formatList(ports)} through the firewall (ufw)`,
       commands: each((port) => `ufw allow ${port}/tcp comment synod`),
       undo: each((port) => `ufw delete allow ${port}/tcp`),
     };
@@ -71,7 +71,7 @@ export function openPorts(
     `${command} --permanent --${verb}-port=${port}/tcp; ${command} --${verb}-port=${port}/tcp`;
   return {
     fixId: 'firewall',
-    title: `Allow ${listed(ports)} through the firewall (firewalld)`,
+    title: `Allow ${formatList(ports)} through the firewall (firewalld)`,
     commands: each(both('add')),
     undo: each(both('remove')),
   };

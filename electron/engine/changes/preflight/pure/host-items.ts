@@ -7,19 +7,19 @@ import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
 import type { OwnAddress } from '../../../hosts/registry/own-address.ts';
 import { remediesOf } from '../../../state/failures/pure/advice.ts';
 import { addressFindings } from '../../install/plan/address-fitness.ts';
-import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';
-import { forNewNode, isSamePlace, type PlannedHost } from '../../install/plan/cluster-plan.ts';
-import { judgeFitness, NEEDED_FOR_DATA_BYTES } from '../../install/plan/fitness.ts';
+import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
+import { newNodeRequirements, isSameMachineAndHome, type PlannedHost } from '../../install/plan/cluster-plan.ts';
+import { judgeHostFitness, NEEDED_FOR_DATA_BYTES } from '../../install/plan/fitness.ts';
 import { lifetimeFinding } from '../../install/plan/lifetime-fitness.ts';
 import type { DiskSync } from '../probes/disk-sync.ts';
 import type { HostProbe } from '../probes/probe.ts';
-import { type ClockReading, clockItems } from './clock-items.ts';
-import { confinementItems } from './confinement-items.ts';
-import { type DiskLimits, diskItems } from './disk-items.ts';
-import { letLinger, newMachineId } from './fixes.ts';
-import { systemItems } from './system-items.ts';
+import { type ClockReading, clockCheckItems } from './clock-items.ts';
+import { confinementChecks } from './confinement-items.ts';
+import { type DiskLimits, diskCheckItems } from './disk-items.ts';
+import { enableLingering, newMachineId } from './fixes.ts';
+import { systemChecks } from './system-items.ts';
 
-export interface CheckInput {
+export interface HostCheckInput {
   readonly host: PlannedHost;
   readonly gathered: GatheredFacts;
   /** Planned data folder. null: below the login's home. */
@@ -35,62 +35,67 @@ export interface CheckInput {
 }
 
 /** Results for a host that cannot be reached. */
-export function unreachableItems(host: HostView): CheckItem[] {
+export function unreachableHostChecks(host: HostView): CheckItem[] {
   const { state, failure } = host.reachability;
   const isReached = !['unknown', 'connecting', 'unreachable'].includes(state);
   const found = failure?.message ?? state;
   const nextStep = failure?.nextStep ?? 'Check the address and the port, then check again.';
-  const failed = (check: string) => ({ ...fail(check, found, nextStep), ...remediesOf([failure]) });
-  if (failure?.kind === 'keyFileUnreadable') return [unknown('reachable', 'not tried', null), failed('login')];
+  const failed = (check: string) => ({ ...failedCheck(check, found, nextStep), ...remediesOf([failure]) });
+  if (failure?.kind === 'keyFileUnreadable') return [unknownCheck('reachable', 'not tried', null), failed('login')];
   if (!isReached) return [failed('reachable')];
   return [
-    pass('reachable', `${host.address} port ${host.port} responds`),
+    passedCheck('reachable', `${host.address} port ${host.port} responds`),
     failed(state === 'authFailed' ? 'login' : 'host key'),
   ];
 }
 
 /** Results for a host that accepts the login but cannot be examined. It must not pass for a suitable host. */
-export function silentItems(
+export function unresponsiveHostChecks(
   { address, port }: HostView,
   why: { problem: string; command: string | null; nextStep: string },
 ): CheckItem[] {
   const found = `not checked: ${why.problem}${why.command === null ? '' : ` (command: ${why.command})`}`;
-  return [pass('reachable', `${address} port ${port} responds`), fail('everything else', found, why.nextStep)];
+  return [
+    passedCheck('reachable', `${address} port ${port} responds`),
+    failedCheck('everything else', found, why.nextStep),
+  ];
 }
 
-export function checkItems(input: CheckInput): CheckItem[] {
+export function hostChecks(input: HostCheckInput): CheckItem[] {
   const { host, gathered, dataDir, probe } = input;
   const { at, fileSystem: disk } = probe.data;
   const node = nodeAddressesOf(host.view);
   // A node that listens everywhere is reached through the interface with the address that it tells.
-  const arrival = ({ resolved }: OwnAddress, told: string) =>
-    resolved === null || isWildcard(resolved) ? told : resolved;
+  const arrival = ({ resolved }: OwnAddress, advertised: string) =>
+    resolved === null || isWildcard(resolved) ? advertised : resolved;
   const address = arrival(gathered.ownAddress, node.address);
   const clientAddress = arrival(gathered.ownClientAddress ?? gathered.ownAddress, clientAddressOf(node));
   const data =
     dataDir === null ? null : { path: dataDir, exists: at === dataDir, disk, neededBytes: NEEDED_FOR_DATA_BYTES };
   return [
-    pass('reachable', `${host.view.address} port ${host.view.port} responds`),
-    pass('login', `as ${gathered.facts.user}`),
-    ...judgeFitness({ ...forNewNode(host, gathered, 'home'), data }),
+    passedCheck('reachable', `${host.view.address} port ${host.view.port} responds`),
+    passedCheck('login', `as ${gathered.facts.user}`),
+    ...judgeHostFitness({ ...newNodeRequirements(host, gathered, 'home'), data }),
     ...addressFindings(node, gathered),
-    ...diskItems(probe, input.sync, input.limits),
+    ...diskCheckItems(probe, input.sync, input.limits),
     identityItem(input),
     ...copyItems(input),
-    ...confinementItems(probe.confinement),
-    ...systemItems(gathered.facts, probe, { address, clientAddress, ports: [host.peerPort, host.clientPort] }),
+    ...confinementChecks(probe.confinement),
+    ...systemChecks(gathered.facts, probe, { address, clientAddress, ports: [host.peerPort, host.clientPort] }),
     lifetimeItem(input),
-    ...clockItems(input.clock, probe),
+    ...clockCheckItems(input.clock, probe),
   ];
 }
 
-function lifetimeItem({ host, gathered, probe }: CheckInput): CheckItem {
+function lifetimeItem({ host, gathered, probe }: HostCheckInput): CheckItem {
   const item = lifetimeFinding(gathered, host.view.origin);
-  return item.verdict === 'pass' || probe.rights === 'none' ? item : { ...item, fix: letLinger(gathered.facts.user) };
+  return item.verdict === 'pass' || probe.rights === 'none'
+    ? item
+    : { ...item, fix: enableLingering(gathered.facts.user) };
 }
 
 /** Two logins on one machine see the same nodes of the system place. */
-function copyItems({ host, others, members }: CheckInput): CheckItem[] {
+function copyItems({ host, others, members }: HostCheckInput): CheckItem[] {
   const copies = members.flatMap(({ nodeId, hostId, name, cluster }) => {
     const owner = others.find(({ view }) => view.hostId === hostId);
     if (owner === undefined || (host.place?.bootId != null && owner.place?.bootId === host.place.bootId)) return [];
@@ -101,13 +106,13 @@ function copyItems({ host, others, members }: CheckInput): CheckItem[] {
   const found = `the host has the keys and data of ${copies.join(', and of ')}: it is a clone, or the hosts share a home directory`;
   const nextStep =
     'On a clone, never run that node: disable the units and delete the directories that have its id in their names (in /etc/synod/nodes and /var/lib/synod, or in ~/.synod/nodes), or reinstall the machine. In a shared home directory, delete nothing and use the system installation mode.';
-  return [fail('copied nodes', found, nextStep)];
+  return [failedCheck('copied nodes', found, nextStep)];
 }
 
-function identityItem({ host, others }: CheckInput): CheckItem {
-  const twin = others.find((other) => isSamePlace(host, other));
+function identityItem({ host, others }: HostCheckInput): CheckItem {
+  const twin = others.find((other) => isSameMachineAndHome(host, other));
   if (twin)
-    return fail(
+    return failedCheck(
       'machine identity',
       `the same machine and login as ${twin.view.name}`,
       `Remove ${host.view.name} or ${twin.view.name}: two nodes of a cluster must not share a machine.`,
@@ -118,17 +123,17 @@ function identityItem({ host, others }: CheckInput): CheckItem {
   if (sibling && !isLab) {
     const isOneMachine = host.place?.bootId != null && host.place.bootId === sibling.place?.bootId;
     return isOneMachine
-      ? warn(
+      ? warningCheck(
           'machine identity',
           `the same machine as ${sibling.view.name}, with a different home directory`,
           'One failure would take down both hosts, so use only one of them in a cluster.',
         )
-      : warn(
+      : warningCheck(
           'machine identity',
           `the same machine id as ${sibling.view.name}: the hosts are copies of one image`,
           'Generate a separate machine id for each host, because journals and DHCP leases are identified by it.',
           newMachineId,
         );
   }
-  return pass('machine identity', machineId ?? 'no machine id; identified by host name and home directory');
+  return passedCheck('machine identity', machineId ?? 'no machine id; identified by host name and home directory');
 }

@@ -3,12 +3,12 @@ import { parseDrive } from '../../../../../cluster-node/shared/formats/smartctl.
 import type { HostFacts } from '../../../../contract/host-facts.ts';
 import type { HostView } from '../../../../contract/model.ts';
 import type { HostProbe } from '../probes/probe.ts';
-import { clockItems, medianOffset } from './clock-items.ts';
-import { confinementItems } from './confinement-items.ts';
-import { diskItems, syncLimitsMs } from './disk-items.ts';
-import { silentItems } from './host-items.ts';
-import { linkItem } from './link-items.ts';
-import { systemItems } from './system-items.ts';
+import { clockCheckItems, medianOffset } from './clock-items.ts';
+import { confinementChecks } from './confinement-items.ts';
+import { diskCheckItems, syncLimitsMs } from './disk-items.ts';
+import { unresponsiveHostChecks } from './host-items.ts';
+import { linkCheck } from './link-items.ts';
+import { systemChecks } from './system-items.ts';
 
 const GIB = 2 ** 30;
 const limits = { heartbeatMs: 50, electionTimeoutMs: 300 };
@@ -57,17 +57,17 @@ const facts: HostFacts = {
 };
 
 const disk = (data: Partial<HostProbe['data']>, rest: Partial<HostProbe> = {}) =>
-  diskItems({ ...good, ...rest, data: { ...good.data, ...data } }, { p50Ms: 1, p99Ms: 3, count: 95 }, limits);
+  diskCheckItems({ ...good, ...rest, data: { ...good.data, ...data } }, { p50Ms: 1, p99Ms: 3, count: 95 }, limits);
 const system = (probe: Partial<HostProbe>) =>
-  systemItems(facts, { ...good, ...probe }, { address: '192.0.2.1', ports: [2380, 2379] });
+  systemChecks(facts, { ...good, ...probe }, { address: '192.0.2.1', ports: [2380, 2379] });
 const verdictsOf = (items: readonly { check: string; verdict: string }[]) =>
   Object.fromEntries(items.filter((item) => item.verdict !== 'pass').map((item) => [item.check, item.verdict]));
 
 it('names SELinux and fapolicyd only where they are in the way', () => {
   const rhel = { selinux: 'enforcing', selinuxLogin: 'unconfined_t', selinuxLabel: '' } as const;
-  expect(confinementItems({})).toEqual([]);
-  expect(verdictsOf(confinementItems({ ...rhel, fapolicyd: 'allows' }))).toEqual({});
-  const strict = confinementItems({
+  expect(confinementChecks({})).toEqual([]);
+  expect(verdictsOf(confinementChecks({ ...rhel, fapolicyd: 'allows' }))).toEqual({});
+  const strict = confinementChecks({
     ...rhel,
     selinuxBoolean: 'deny_execmem',
     selinuxLogin: 'staff_t',
@@ -96,9 +96,9 @@ describe('judging a disk', () => {
 
   it('holds syncs against the timeouts', () => {
     expect(syncLimitsMs(limits)).toEqual({ good: 25, bearable: 100 });
-    const of = (p99Ms: number) => verdictsOf(diskItems(good, { p50Ms: 1, p99Ms, count: 95 }, limits));
+    const of = (p99Ms: number) => verdictsOf(diskCheckItems(good, { p50Ms: 1, p99Ms, count: 95 }, limits));
     expect([of(25), of(26), of(101)]).toEqual([{}, { 'disk sync': 'warn' }, { 'disk sync': 'fail' }]);
-    expect(verdictsOf(diskItems(good, null, limits))).toEqual({ 'disk sync': 'unknown' });
+    expect(verdictsOf(diskCheckItems(good, null, limits))).toEqual({ 'disk sync': 'unknown' });
   });
 
   it('reads SMART: failing, wearing out, and not to be had', () => {
@@ -149,20 +149,20 @@ describe('judging clocks', () => {
     const offsets = [600_000, 600_010, 600_020, null];
     const median = medianOffset(offsets);
     expect(median).toEqual({ medianOffsetMs: 600_010, comparedHosts: 3 });
-    const [clock] = clockItems({ ...median, offsetMs: 600_020 }, good);
+    const [clock] = clockCheckItems({ ...median, offsetMs: 600_020 }, good);
     expect(clock).toMatchObject({ verdict: 'pass', found: '+10 ms from the median of 3 hosts' });
-    const [wrong] = clockItems({ ...median, offsetMs: 0 }, good);
+    const [wrong] = clockCheckItems({ ...median, offsetMs: 0 }, good);
     expect(wrong).toMatchObject({ verdict: 'fail', found: '-10 min from the median of 3 hosts' });
   });
 
   it("two hosts are held against this computer's clock", () => {
     const median = medianOffset([600_000, 0]);
-    expect(clockItems({ ...median, offsetMs: 600_000 }, good)[0]).toMatchObject({ verdict: 'fail' });
+    expect(clockCheckItems({ ...median, offsetMs: 600_000 }, good)[0]).toMatchObject({ verdict: 'fail' });
   });
 
   it('offers to start a service that is installed', () => {
     const idle = { service: null, isSynchronised: null, installed: 'systemd-timesyncd' };
-    const items = clockItems({ offsetMs: 0, medianOffsetMs: 0, comparedHosts: 1 }, { ...good, clock: idle });
+    const items = clockCheckItems({ offsetMs: 0, medianOffsetMs: 0, comparedHosts: 1 }, { ...good, clock: idle });
     expect(items[1]).toMatchObject({
       verdict: 'warn',
       fix: { commands: ['systemctl enable --now systemd-timesyncd.service'] },
@@ -183,7 +183,7 @@ describe('judging calls', () => {
   });
 
   it('tells open, slow, dropped, rejected and translated', () => {
-    const of = (one: ReturnType<typeof call>) => linkItem({ ...link, listener: 'listening', call: one });
+    const of = (one: ReturnType<typeof call>) => linkCheck({ ...link, listener: 'listening', call: one });
     expect(of(call('open', [0.3, 0.2, 9]))).toMatchObject({ verdict: 'pass', roundTripMs: 0.3 });
     expect(of(call('open', [80, 81, 82]))).toMatchObject({ verdict: 'warn', roundTripMs: 81 });
     expect(of(call('timeout'))).toMatchObject({ verdict: 'fail', found: 'no response: packets are dropped' });
@@ -196,32 +196,32 @@ describe('judging calls', () => {
 
   it('suspects the name before the firewall, if a host is known by one', () => {
     const named = { ...link, listener: 'listening', named: { name: 'db2', bound: '127.0.1.1' } } as const;
-    expect(linkItem({ ...named, call: call('refused') })).toMatchObject({
+    expect(linkCheck({ ...named, call: call('refused') })).toMatchObject({
       verdict: 'fail',
       found: 'refused; a node would listen on 127.0.1.1, which db2 resolves to on its own host',
     });
-    expect(linkItem({ ...named, call: call('unresolved') }).found).toContain('name cannot be resolved');
+    expect(linkCheck({ ...named, call: call('unresolved') }).found).toContain('name cannot be resolved');
   });
 
   it('warns of a slow link to a running node, unless the heartbeat allows for it', () => {
     const slow = { ...link, listener: 'taken', why: 'Address already in use', call: call('other', [400]) } as const;
-    expect(linkItem(slow)).toMatchObject({ verdict: 'warn', nextStep: expect.stringContaining('heartbeat') });
-    expect(linkItem({ ...slow, heartbeatMs: 410 })).toMatchObject({ verdict: 'pass' });
+    expect(linkCheck(slow)).toMatchObject({ verdict: 'warn', nextStep: expect.stringContaining('heartbeat') });
+    expect(linkCheck({ ...slow, heartbeatMs: 410 })).toMatchObject({ verdict: 'pass' });
   });
 
   it('does not blame a firewall where nothing could listen', () => {
     const taken = { ...link, listener: 'taken', why: 'Address already in use' } as const;
-    expect(linkItem({ ...taken, call: call('other', [1]) })).toMatchObject({ verdict: 'pass' });
-    expect(linkItem({ ...link, listener: 'none', why: 'no perl', call: call('refused') })).toMatchObject({
+    expect(linkCheck({ ...taken, call: call('other', [1]) })).toMatchObject({ verdict: 'pass' });
+    expect(linkCheck({ ...link, listener: 'none', why: 'no perl', call: call('refused') })).toMatchObject({
       verdict: 'unknown',
     });
-    expect(linkItem({ ...link, listener: 'listening', call: null })).toMatchObject({ verdict: 'unknown' });
+    expect(linkCheck({ ...link, listener: 'listening', call: null })).toMatchObject({ verdict: 'unknown' });
   });
 });
 
 it('a host fails if its check was cut off', () => {
   const why = { problem: 'the script was cut off', command: 'sh -s (preflight)', nextStep: 'Try again.' };
-  expect(silentItems({ address: 'db1', port: 22 } as HostView, why).at(-1)).toMatchObject({
+  expect(unresponsiveHostChecks({ address: 'db1', port: 22 } as HostView, why).at(-1)).toMatchObject({
     verdict: 'fail',
     found: 'not checked: the script was cut off (command: sh -s (preflight))',
   });

@@ -1,9 +1,9 @@
 /** Judges connections from one host to another. */
 import { isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { CheckLink } from '../../../../contract/checks.ts';
+import type { LinkCheckResult } from '../../../../contract/checks.ts';
 import { median } from '../../../../shared/statistics.ts';
-import type { Call, CallState } from '../probes/link-probe.ts';
+import type { ConnectResult, ConnectState } from '../probes/link-probe.ts';
 
 export interface LinkContext {
   readonly fromHostId: string;
@@ -12,7 +12,7 @@ export interface LinkContext {
   /** State of the listener on the other host. `taken`: another program uses the port. */
   readonly listener: 'listening' | 'taken' | 'none';
   /** null: there is no result for this target. */
-  readonly call: Call | null;
+  readonly call: ConnectResult | null;
   /** If the other host listens on another address than the one that was called, or that was a name. */
   readonly named?: { readonly name: string; readonly bound: string };
   /** The address is one for clients, which the hosts need not reach. */
@@ -25,7 +25,7 @@ export interface LinkContext {
 
 const SLOW_MS = 50;
 
-export function linkItem(place: LinkContext): CheckLink {
+export function linkCheck(place: LinkContext): LinkCheckResult {
   const { fromHostId, toHostId, port } = place;
   const judged = judge(place);
   const excused = place.isOnlyForClients === true &&
@@ -43,7 +43,7 @@ export function linkItem(place: LinkContext): CheckLink {
   };
 }
 
-type Judgement = Pick<CheckLink, 'verdict' | 'found' | 'nextStep'>;
+type Judgement = Pick<LinkCheckResult, 'verdict' | 'found' | 'nextStep'>;
 
 function judge({ call, listener, port, why, heartbeatMs, named }: LinkContext): Judgement {
   if (call === null) return { verdict: 'unknown', found: why ?? 'not tried', nextStep: null };
@@ -75,7 +75,7 @@ function judge({ call, listener, port, why, heartbeatMs, named }: LinkContext): 
 }
 
 /** Judges the connection without our listener, by the answer of the other system or program. */
-function withoutListener(state: CallState, why: string | null): Judgement {
+function withoutListener(state: ConnectState, why: string | null): Judgement {
   if (isAnswered(state))
     return { verdict: 'pass', found: 'reached; another program is using the port', nextStep: null };
   if (state === 'refused')
@@ -87,11 +87,11 @@ function withoutListener(state: CallState, why: string | null): Judgement {
   return { verdict: 'fail', ...blocked(state, 0) };
 }
 
-function isAnswered(state: CallState): boolean {
+function isAnswered(state: ConnectState): boolean {
   return state === 'other' || state === 'reset';
 }
 
-function blocked(state: CallState, port: number): Pick<CheckLink, 'found' | 'nextStep'> {
+function blocked(state: ConnectState, port: number): Pick<LinkCheckResult, 'found' | 'nextStep'> {
   const open = `Allow this traffic: check the firewalls on both hosts and between them${port === 0 ? '' : ` (port ${port}/tcp)`}.`;
   switch (state) {
     case 'timeout':

@@ -1,11 +1,11 @@
 /** Checks the system: processor, memory, rights and firewall. */
-import { counted, formatBytes, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { pluralize, formatBytes, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckItem } from '../../../../contract/checks.ts';
 import type { HostFacts } from '../../../../contract/host-facts.ts';
-import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';
+import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
 import type { Firewalld } from '../probes/firewalld.ts';
 import type { HostProbe } from '../probes/probe.ts';
-import { allows, passageOf, zoneFor } from './firewall-zones.ts';
+import { ruleAllowsPort, firewallAccessOf, zoneFor } from './firewall-zones.ts';
 import { hugePagesOnRequest, lowerSwappiness, openPorts } from './fixes.ts';
 
 const MIB = 2 ** 20;
@@ -25,7 +25,7 @@ export interface NodePorts {
   readonly ports: readonly number[];
 }
 
-export function systemItems(facts: HostFacts, probe: HostProbe, node: NodePorts): CheckItem[] {
+export function systemChecks(facts: HostFacts, probe: HostProbe, node: NodePorts): CheckItem[] {
   return [
     processorItem(facts, probe),
     memoryItem(facts, probe),
@@ -34,62 +34,65 @@ export function systemItems(facts: HostFacts, probe: HostProbe, node: NodePorts)
     hugePagesItem(probe),
     openFilesItem(probe),
     rightsItem(probe, facts.user),
-    firewallItem(probe, node),
+    firewallCheck(probe, node),
   ];
 }
 
 function processorItem({ cpuCount }: HostFacts, { load1, virtual }: HostProbe): CheckItem {
   const where = virtual === null ? '' : `, virtual (${virtual})`;
-  if (cpuCount === null) return unknown('processor', 'not reported', null);
-  const found = `${counted(cpuCount, 'core')}, load ${load1 ?? 'not reported'}${where}`;
+  if (cpuCount === null) return unknownCheck('processor', 'not reported', null);
+  const found = `${pluralize(cpuCount, 'core')}, load ${load1 ?? 'not reported'}${where}`;
   if (cpuCount < 2)
-    return warn(
+    return warningCheck(
       'processor',
       found,
       'Use at least two cores, so that log writes and network traffic do not delay each other.',
     );
   if (load1 !== null && load1 > cpuCount * 2)
-    return warn('processor', found, 'The host is busy: check what is running there.');
-  return pass('processor', found);
+    return warningCheck('processor', found, 'The host is busy: check what is running there.');
+  return passedCheck('processor', found);
 }
 
 function memoryItem({ memoryBytes }: HostFacts, { memoryAvailableBytes }: HostProbe): CheckItem {
-  if (memoryAvailableBytes === null) return unknown('memory', 'not reported', null);
+  if (memoryAvailableBytes === null) return unknownCheck('memory', 'not reported', null);
   const of = memoryBytes === null ? '' : ` of ${formatBytes(memoryBytes)}`;
   const found = `${formatBytes(memoryAvailableBytes)}${of} available`;
   if (memoryAvailableBytes < NEEDED_MEMORY_BYTES)
-    return fail(
+    return failedCheck(
       'memory',
       found,
       `A node needs ${formatBytes(NEEDED_MEMORY_BYTES)}: free up memory, or use another host.`,
     );
   if (memoryAvailableBytes < COMFORTABLE_MEMORY_BYTES)
-    return warn('memory', found, 'Enough only for a small data set: keys are kept in memory.');
-  return pass('memory', found);
+    return warningCheck('memory', found, 'Enough only for a small data set: keys are kept in memory.');
+  return passedCheck('memory', found);
 }
 
 function memoryErrorsItem({ memoryErrors }: HostProbe): CheckItem {
-  if (memoryErrors === null) return unknown('memory errors', 'not counted: no ECC memory, or no driver for it', null);
+  if (memoryErrors === null)
+    return unknownCheck('memory errors', 'not counted: no ECC memory, or no driver for it', null);
   const { corrected, uncorrected } = memoryErrors;
   const found = `${corrected} corrected, ${uncorrected} uncorrected since boot`;
-  if (uncorrected > 0) return fail('memory errors', found, 'Replace the memory module before you run a node here.');
-  if (corrected > 0) return warn('memory errors', found, 'Identify the module (`edac-util -v`), and monitor it.');
-  return pass('memory errors', found);
+  if (uncorrected > 0)
+    return failedCheck('memory errors', found, 'Replace the memory module before you run a node here.');
+  if (corrected > 0)
+    return warningCheck('memory errors', found, 'Identify the module (`edac-util -v`), and monitor it.');
+  return passedCheck('memory errors', found);
 }
 
 function swapItem({ swapBytes, swappiness }: HostProbe): CheckItem {
-  if (swapBytes === null) return unknown('swap', 'not reported', null);
-  if (swapBytes === 0) return pass('swap', 'none');
+  if (swapBytes === null) return unknownCheck('swap', 'not reported', null);
+  if (swapBytes === 0) return passedCheck('swap', 'none');
   const found = `${formatBytes(swapBytes)}, swappiness ${swappiness ?? 'not reported'}`;
-  if (swappiness !== null && swappiness <= LOW_SWAPPINESS) return pass('swap', found);
+  if (swappiness !== null && swappiness <= LOW_SWAPPINESS) return passedCheck('swap', found);
   const why = 'A node that is swapped out responds too slowly to be the leader.';
-  return warn('swap', found, why, swappiness === null ? null : lowerSwappiness(swappiness));
+  return warningCheck('swap', found, why, swappiness === null ? null : lowerSwappiness(swappiness));
 }
 
 function hugePagesItem({ hugePages }: HostProbe): CheckItem {
-  if (hugePages === null) return pass('huge pages', 'not supported by the kernel');
-  if (hugePages !== 'always') return pass('huge pages', hugePages);
-  return warn(
+  if (hugePages === null) return passedCheck('huge pages', 'not supported by the kernel');
+  if (hugePages !== 'always') return passedCheck('huge pages', hugePages);
+  return warningCheck(
     'huge pages',
     'always',
     'The kernel may stall a node while it allocates a huge page.',
@@ -98,18 +101,18 @@ function hugePagesItem({ hugePages }: HostProbe): CheckItem {
 }
 
 function openFilesItem({ openFiles }: HostProbe): CheckItem {
-  if (openFiles === null) return unknown('open files', 'not reported', null);
+  if (openFiles === null) return unknownCheck('open files', 'not reported', null);
   const found = openFiles === Number.POSITIVE_INFINITY ? 'no limit' : `at most ${openFiles} for this user`;
   return openFiles < NEEDED_OPEN_FILES
-    ? warn(
+    ? warningCheck(
         'open files',
         found,
         `Raise the user's hard limit to ${NEEDED_OPEN_FILES} (/etc/security/limits.d); a system unit sets its own limit.`,
       )
-    : pass('open files', found);
+    : passedCheck('open files', found);
 }
 
-const sayRights: Readonly<Record<HostProbe['rights'], (user: string) => string>> = {
+const describeRights: Readonly<Record<HostProbe['rights'], (user: string) => string>> = {
   root: () => 'root',
   sudo: (user) => `${user} can become root with sudo`,
   password: (user) => `${user} can become root with sudo and a password`,
@@ -118,39 +121,39 @@ const sayRights: Readonly<Record<HostProbe['rights'], (user: string) => string>>
 };
 
 function rightsItem({ rights }: HostProbe, user: string): CheckItem {
-  return pass('privilege', sayRights[rights](user));
+  return passedCheck('privilege', describeRights[rights](user));
 }
 
-export function firewallItem({ firewall, rights }: HostProbe, node: NodePorts): CheckItem {
+export function firewallCheck({ firewall, rights }: HostProbe, node: NodePorts): CheckItem {
   const check = 'firewall';
   const { ports } = node;
   if (firewall.zones !== null) return firewalldItem(firewall.zones, node);
   if (firewall.service !== null) {
     if (firewall.ports === null)
-      return unknown(
+      return unknownCheck(
         check,
         `${firewall.service} is running; its rules could not be read`,
         'Check again as a user with sudo.',
       );
     const allowed = firewall.ports;
-    const shut = ports.filter((port) => !allowed.some((one) => allows(one, port)));
-    if (shut.length === 0) return pass(check, `${firewall.service} lets ${listed(ports)} through`);
+    const shut = ports.filter((port) => !allowed.some((one) => ruleAllowsPort(one, port)));
+    if (shut.length === 0) return passedCheck(check, `${firewall.service} lets ${formatList(ports)} through`);
     const fix = openPorts(firewall.service, shut);
-    return warn(check, `${firewall.service} has no rule that allows ${listed(shut)}`, `${fix.title}.`, fix);
+    return warningCheck(check, `${firewall.service} has no rule that allows ${formatList(shut)}`, `${fix.title}.`, fix);
   }
   switch (firewall.input) {
     case 'open':
-      return pass(check, 'none that blocks traffic');
+      return passedCheck(check, 'none that blocks traffic');
     case 'closed':
-      return warn(
+      return warningCheck(
         check,
         'custom rules drop all traffic that they do not explicitly allow',
-        `Allow the other hosts to reach ${listed(ports)}. ${TOGETHER}`,
+        `Allow the other hosts to reach ${formatList(ports)}. ${TOGETHER}`,
       );
     case 'partly':
-      return unknown(check, 'custom rules drop some incoming traffic', TOGETHER);
+      return unknownCheck(check, 'custom rules drop some incoming traffic', TOGETHER);
     case null:
-      return unknown(
+      return unknownCheck(
         check,
         rights === 'none' || rights === 'password' ? 'not readable without root' : 'no rules could be read',
         TOGETHER,
@@ -162,7 +165,7 @@ function firewalldItem(firewalld: Firewalld, { address, clientAddress = address,
   const check = 'firewall';
   const passages = ports.map((port, at) => {
     const to = { address: at === 0 ? address : clientAddress, port };
-    return { port, zone: zoneFor(firewalld, to.address), ...passageOf(firewalld, to) };
+    return { port, zone: zoneFor(firewalld, to.address), ...firewallAccessOf(firewalld, to) };
   });
   const shut = passages.filter(({ forOthers, only }) => forOthers === 'shut' && only.length === 0);
   const denied = shut.find(({ deniedBy }) => deniedBy !== null);
@@ -170,20 +173,26 @@ function firewalldItem(firewalld: Firewalld, { address, clientAddress = address,
   const zone = (denied ?? shut[0])?.zone ?? zoneFor(firewalld, address);
   if (denied !== undefined) {
     const nextStep = `Remove that rule from the zone ${zone}, or allow the port with a rich rule with a lower priority number.`;
-    return warn(check, `firewalld denies ${denied.port}: ${denied.deniedBy}`, nextStep);
+    return warningCheck(check, `firewalld denies ${denied.port}: ${denied.deniedBy}`, nextStep);
   }
   if (shut.length > 0) {
     const missing = shut.filter((one) => one.zone === zone).map(({ port }) => port);
     const fix = openPorts('firewalld', missing, zone === firewalld.defaultZone ? null : zone);
-    return warn(check, `firewalld has no rule that allows ${listed(missing)}`, `${fix.title}.`, fix);
+    return warningCheck(check, `firewalld has no rule that allows ${formatList(missing)}`, `${fix.title}.`, fix);
   }
   const unsure = passages.filter(({ forOthers }) => forOthers === 'unknown').map(({ port }) => port);
   if (unsure.length > 0)
-    return unknown(check, `firewalld has rules that may affect ${listed(unsure)} and could not be evaluated`, TOGETHER);
+    return unknownCheck(
+      check,
+      `firewalld has rules that may affect ${formatList(unsure)} and could not be evaluated`,
+      TOGETHER,
+    );
   const bySenders = Map.groupBy(passages, ({ only, except }) => {
-    if (only.length > 0) return ` only from ${listed([...new Set(only)])}`;
-    return except.length > 0 ? ` except from ${listed([...new Set(except)])}` : '';
+    if (only.length > 0) return ` only from ${formatList([...new Set(only)])}`;
+    return except.length > 0 ? ` except from ${formatList([...new Set(except)])}` : '';
   });
-  const parts = [...bySenders].map(([senders, same]) => `${listed(same.map(({ port }) => port))} through${senders}`);
-  return pass(check, `firewalld lets ${parts.join('; ')}`);
+  const parts = [...bySenders].map(
+    ([senders, same]) => `${formatList(same.map(({ port }) => port))} through${senders}`,
+  );
+  return passedCheck(check, `firewalld lets ${parts.join('; ')}`);
 }

@@ -30,7 +30,7 @@ const REPEATED_WITHIN_MS = 3_600_000;
 
 type Parts = Pick<ClusterContext, 'store' | 'seeds' | 'clock'>;
 
-export interface Begun extends Pick<Note, 'target' | 'manifest'> {
+export interface UnfinishedRestore extends Pick<Note, 'target' | 'manifest'> {
   /** null: the restore has stored no order, and its data must be made again. */
   readonly seed: {
     readonly path: string;
@@ -44,19 +44,19 @@ export function sourceNameOf({ revision, clusterId }: BackupManifest): string {
   return `revision ${revision} of ${clusterId}`;
 }
 
-export function noteReplay({ store }: Parts, request: ReplayRequest, manifest: BackupManifest): void {
+export function recordReplay({ store }: Parts, request: ReplayRequest, manifest: BackupManifest): void {
   const { target, typed, from, cluster } = request;
   const key = `${manifest.snapshotSha256} ${typed ?? target.kind}`;
   store.putDocument(NOTES.kind, key, { key, target, typed, from, cluster, manifest });
   for (const old of store.findDocuments(NOTES, () => true).slice(KEPT_NOTES)) store.removeDocument(NOTES.kind, old.key);
 }
 
-export function noteRun({ store }: Parts, clusterId: string, run: z.infer<typeof RUNS.schema>): void {
+export function recordRestoreRun({ store }: Parts, clusterId: string, run: z.infer<typeof RUNS.schema>): void {
   store.putDocument(RUNS.kind, clusterId, run);
 }
 
 /** null: the request continues nothing. */
-export function begunBy(parts: Parts, request: ReplayRequest): Begun | null {
+export function findUnfinishedRestore(parts: Parts, request: ReplayRequest): UnfinishedRestore | null {
   const cluster = parts.store.listClusters().find(({ name }) => name === request.into);
   if (cluster === undefined) return null;
   const seed = unfinishedSeed(parts, cluster);
@@ -66,8 +66,8 @@ export function begunBy(parts: Parts, request: ReplayRequest): Begun | null {
     const isSameText = typed !== undefined && typed === request.typed;
     if (seed === null) return sourceNameOf(manifest) === name && isSameText && isSameSource(note, request);
     const targets = [note.target, { kind: 'revision', revision: manifest.revision }];
-    const isSameMoment = isSameText || targets.some((one) => isDeepStrictEqual(one, request.target));
-    return manifest.snapshotSha256 === seed.sha256 && isSameMoment && isSameSource(note, request);
+    const isSameRestorePoint = isSameText || targets.some((one) => isDeepStrictEqual(one, request.target));
+    return manifest.snapshotSha256 === seed.sha256 && isSameRestorePoint && isSameSource(note, request);
   });
   return found === undefined ? null : { target: found.target, manifest: found.manifest, seed };
 }

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { locationOf } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { Failure } from '../../../../contract/model.ts';
-import { type LastRehearsals, lastRehearsalsSchema, type Rehearsal } from '../../../../contract/rehearsal.ts';
+import { type LastRehearsals, lastRehearsalsSchema, type RestoreRehearsal } from '../../../../contract/rehearsal.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 
@@ -13,7 +13,7 @@ const recordSchema = lastRehearsalsSchema
   .extend({ settings: z.string(), damageFoundAtUnixMs: z.number().optional() });
 const DAMAGE = new Set<Reason['kind']>(['unusableFiles', 'missingFiles', 'badPiece', 'badBackup']);
 
-type Reason = Failure | Rehearsal['problems'][number];
+type Reason = Failure | RestoreRehearsal['problems'][number];
 
 type Parts = Pick<ClusterContext, 'store' | 'clock'>;
 
@@ -27,9 +27,9 @@ function recordOf({ store }: Parts, clusterId: string): z.infer<typeof recordSch
 }
 
 /** `cluster`: as it was when the rehearsal began. */
-export function recordRehearsal(parts: Parts, cluster: StoredCluster, rehearsal: Rehearsal): void {
+export function recordRehearsal(parts: Parts, cluster: StoredCluster, rehearsal: RestoreRehearsal): void {
   const [problem] = rehearsal.problems;
-  if (problem) recordFailure(parts, cluster, problem);
+  if (problem) recordRehearsalFailure(parts, cluster, problem);
   else
     parts.store.putDocument(KIND, cluster.clusterId, {
       succeeded: rehearsal,
@@ -38,7 +38,7 @@ export function recordRehearsal(parts: Parts, cluster: StoredCluster, rehearsal:
     });
 }
 
-export function recordFailure(parts: Parts, { clusterId }: StoredCluster, { kind, message }: Reason): void {
+export function recordRehearsalFailure(parts: Parts, { clusterId }: StoredCluster, { kind, message }: Reason): void {
   const failed = { atUnixMs: parts.clock(), message };
   parts.store.putDocument(KIND, clusterId, {
     ...recordOf(parts, clusterId),

@@ -3,10 +3,10 @@ import { utcTime } from '../../../../../cluster-node/shared/contract/common/word
 import { firstSecondOf } from '../../../../../cluster-node/shared/contract/services/periods.ts';
 import type { RestoreTarget } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import type { Mark, NoRoute } from './pure/route.ts';
+import type { ArchivePosition, NoReplayPlan } from './pure/route.ts';
 
 /** A file of the store that cannot be used. */
-export interface Flaw {
+export interface FileDefect {
   readonly kind: 'badBackup' | 'badPiece';
   readonly location: string;
   readonly reason: string;
@@ -17,9 +17,9 @@ interface Wanted {
   readonly target: RestoreTarget;
 }
 
-const NAMED_AT_MOST = 3;
+const MAX_NAMED = 3;
 
-const causes: Readonly<Record<NoRoute['kind'], readonly [cause: string, advice?: string]>> = {
+const causes: Readonly<Record<NoReplayPlan['kind'], readonly [cause: string, advice?: string]>> = {
   beforeFirst: ['the destination has no backup from before that point'],
   afterLast: [
     'the archived log ends before that point',
@@ -37,37 +37,41 @@ const causes: Readonly<Record<NoRoute['kind'], readonly [cause: string, advice?:
   noLog: ['the destination has backups, but no archived log', 'The log is archived only while changes are recorded.'],
 };
 
-export function sayFlaw({ kind, location, reason }: Flaw): string {
+export function describeFileDefect({ kind, location, reason }: FileDefect): string {
   return `the ${kind === 'badPiece' ? 'archived segment' : 'backup'} ${location} cannot be used: ${reason}`;
 }
 
-function sayTarget(target: RestoreTarget): string {
+function describeTarget(target: RestoreTarget): string {
   if (target.kind === 'latest') return 'its latest point in time';
   return target.kind === 'time' ? utcTime(target.atUnixMs) : `revision ${target.revision}`;
 }
 
-const sayMark = ({ revision, atUnixMs }: Mark) => `revision ${revision}, as of ${utcTime(atUnixMs)}`;
+const describeMark = ({ revision, atUnixMs }: ArchivePosition) => `revision ${revision}, as of ${utcTime(atUnixMs)}`;
 
-export function noSuchMoment(wanted: Wanted, { kind, before, after }: NoRoute, flaws: readonly Flaw[]): FailureError {
+export function noRestorePointError(
+  wanted: Wanted,
+  { kind, before, after }: NoReplayPlan,
+  flaws: readonly FileDefect[],
+): FailureError {
   const [cause, advice] = causes[kind];
-  const more = flaws.length > NAMED_AT_MOST ? [`and ${flaws.length - NAMED_AT_MOST} more`] : [];
-  const why = flaws.length === 0 ? cause : [...flaws.slice(-NAMED_AT_MOST).map(sayFlaw), ...more].join('; ');
+  const more = flaws.length > MAX_NAMED ? [`and ${flaws.length - MAX_NAMED} more`] : [];
+  const why = flaws.length === 0 ? cause : [...flaws.slice(-MAX_NAMED).map(describeFileDefect), ...more].join('; ');
   const near = [before, after].filter((mark) => mark !== null);
   const sentences = [
-    `${wanted.clusterName} cannot be restored to ${sayTarget(wanted.target)}: ${why}.`,
-    before && `The closest earlier restorable point is ${sayMark(before)}.`,
+    `${wanted.clusterName} cannot be restored to ${describeTarget(wanted.target)}: ${why}.`,
+    before && `The closest earlier restorable point is ${describeMark(before)}.`,
     after &&
-      `The ${before ? 'next' : 'first'} restorable point is ${sayMark({ ...after, atUnixMs: firstSecondOf(after) })}.`,
+      `The ${before ? 'next' : 'first'} restorable point is ${describeMark({ ...after, atUnixMs: firstSecondOf(after) })}.`,
     'Nothing was changed.',
   ];
-  const ways = [
+  const remedies = [
     near.length === 0 ? 'Restore a backup from another location.' : 'Choose a restorable point.',
     flaws.length === 0 ? advice : 'Or put an intact copy of the file there, and run this again.',
   ];
   return new FailureError({
     kind: flaws.at(-1)?.kind ?? 'noSuchMoment',
     message: sentences.filter(Boolean).join(' '),
-    nextStep: ways.filter(Boolean).join(' '),
+    nextStep: remedies.filter(Boolean).join(' '),
     remedies: near.map(({ revision }) => ({ kind: 'restoreRevision', revision })),
   });
 }
@@ -81,19 +85,19 @@ export function withRehearsalAdvice(error: unknown): unknown {
 }
 
 /** The cluster has that revision, but the destination has only the revision of that number from a discarded history. */
-export function notArchivedYet({ clusterName, target }: Wanted): FailureError {
+export function notArchivedYetError({ clusterName, target }: Wanted): FailureError {
   const [cause, advice] = causes.discarded;
   return new FailureError({
     kind: 'noSuchMoment',
-    message: `${clusterName} cannot be restored to ${sayTarget(target)}: ${cause}. Nothing was changed.`,
+    message: `${clusterName} cannot be restored to ${describeTarget(target)}: ${cause}. Nothing was changed.`,
     nextStep: `Try again in a minute. ${advice}`,
   });
 }
 
-export function notRecorded({ clusterName, target }: Wanted, revision: number): FailureError {
+export function notRecordedError({ clusterName, target }: Wanted, revision: number): FailureError {
   return new FailureError({
     kind: 'noSuchMoment',
-    message: `${clusterName} cannot be restored to ${sayTarget(target)}: the times of the revisions around it are not recorded. The closest earlier restorable point is revision ${revision}. Nothing was changed.`,
+    message: `${clusterName} cannot be restored to ${describeTarget(target)}: the times of the revisions around it are not recorded. The closest earlier restorable point is revision ${revision}. Nothing was changed.`,
     nextStep: 'Specify a revision instead of a time.',
     remedies: [{ kind: 'restoreRevision', revision }],
   });

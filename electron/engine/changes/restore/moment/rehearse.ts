@@ -2,27 +2,34 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { backupTroubleIn } from '../../../../../cluster-node/shared/contract/services/backups.ts';
-import { MOUNT_SHARE, sayOwnDisk } from '../../../../../cluster-node/shared/contract/services/verification.ts';
-import type { Rehearsal } from '../../../../contract/rehearsal.ts';
+import { backupProblemIn } from '../../../../../cluster-node/shared/contract/services/backups.ts';
+import {
+  MOUNT_SHARE_ADVICE,
+  describeLocalDiskRisk,
+} from '../../../../../cluster-node/shared/contract/services/verification.ts';
+import type { RestoreRehearsal } from '../../../../contract/rehearsal.ts';
 import type { RehearsalRequest } from '../../../../contract/restore.ts';
 import { backupsViewOf } from '../../../monitoring/status/backups-view.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
-import { keysFor, secretKeysIn } from '../../backup/age.ts';
-import type { ScheduledParts } from '../../backup/scheduled.ts';
-import type { Work } from './fetch.ts';
-import { findStored, ownerOf } from './find-store.ts';
-import { recordFailure, recordRehearsal } from './last-rehearsals.ts';
-import { type ClusterFacts, verdictOf } from './pure/verdict.ts';
-import { type Reached, reach } from './reach.ts';
+import { matchingSecretKeys, secretKeysIn } from '../../backup/age.ts';
+import type { ScheduledBackupParts } from '../../backup/scheduled.ts';
+import type { FetchContext } from './fetch.ts';
+import { findStoredArchive, destinationOwnerOf } from './find-store.ts';
+import { recordRehearsalFailure, recordRehearsal } from './last-rehearsals.ts';
+import { type ClusterFacts, rehearsalVerdictOf } from './pure/verdict.ts';
+import { type ReplayResult, replayToTarget } from './reach.ts';
 import { withRehearsalAdvice } from './refusals.ts';
 
 const target = { kind: 'latest' } as const;
 
-/** Throws like `findStored` and `reach` if the latest recovery point cannot be restored at all. */
-export async function rehearse(parts: ScheduledParts, request: RehearsalRequest, work: Work): Promise<Rehearsal> {
-  const owner = await ownerOf(parts, { ...request, target });
+/** Throws like `findStoredArchive` and `replayToTarget` if the latest recovery point cannot be restored at all. */
+export async function rehearseRestore(
+  parts: ScheduledBackupParts,
+  request: RehearsalRequest,
+  work: FetchContext,
+): Promise<RestoreRehearsal> {
+  const owner = await destinationOwnerOf(parts, { ...request, target });
   try {
     const rehearsal = await restoreAndJudge(parts, { request, owner }, work);
     if (owner) recordRehearsal(parts, owner, rehearsal);
@@ -30,7 +37,7 @@ export async function rehearse(parts: ScheduledParts, request: RehearsalRequest,
   } catch (error) {
     const failure = failureOf(error);
     const wasNotTried = work.signal.aborted || (failure.kind === 'identityNeeded' && work.identity === '');
-    if (owner && !wasNotTried) recordFailure(parts, owner, failure);
+    if (owner && !wasNotTried) recordRehearsalFailure(parts, owner, failure);
     throw withRehearsalAdvice(error);
   } finally {
     await rm(work.folder, { recursive: true, force: true });
@@ -38,22 +45,22 @@ export async function rehearse(parts: ScheduledParts, request: RehearsalRequest,
 }
 
 async function restoreAndJudge(
-  parts: ScheduledParts,
+  parts: ScheduledBackupParts,
   { request, owner }: { request: RehearsalRequest; owner: StoredCluster | undefined },
-  work: Work,
-): Promise<Rehearsal> {
+  work: FetchContext,
+): Promise<RestoreRehearsal> {
   const startedAtUnixMs = parts.clock();
   // Taken before the listing, so that the destination must have all that the nodes report as archived.
-  const facts = new Map(parts.store.listClusters().map((one) => [one.clusterId, factsOf(parts, one)]));
-  const stored = await findStored(parts, { ...request, cluster: owner?.clusterId ?? request.cluster, target });
+  const facts = new Map(parts.store.listClusters().map((one) => [one.clusterId, clusterFactsOf(parts, one)]));
+  const stored = await findStoredArchive(parts, { ...request, cluster: owner?.clusterId ?? request.cluster, target });
   const order = { resources: parts.resources, target, to: join(work.folder, 'result') };
-  const restore = (identity: string) => reach(stored, order, { ...work, identity });
+  const restore = (identity: string) => replayToTarget(stored, order, { ...work, identity });
   const { description, keys, route, generationId, hasOtherKey } = owner
     ? await withCurrentKeys(owner, work.identity, restore)
     : { ...(await restore(work.identity)), hasOtherKey: false };
   const { clusterId, clusterName, revision, replayed } = description;
   const { location: destination, seen } = stored;
-  const verdict = verdictOf({
+  const verdict = rehearsalVerdictOf({
     destination,
     seen,
     hasOtherKey,
@@ -70,7 +77,7 @@ async function restoreAndJudge(
     durationMs: parts.clock() - startedAtUnixMs,
   };
   const isOnOwnDisk = owner && backupsViewOf(parts.nodes.status(owner.clusterId)).ownDiskOfHost !== undefined;
-  const warning = isOnOwnDisk && { warning: `${sayOwnDisk(destination)} ${MOUNT_SHARE}` };
+  const warning = isOnOwnDisk && { warning: `${describeLocalDiskRisk(destination)} ${MOUNT_SHARE_ADVICE}` };
   return { clusterId, clusterName, destination, ...restored, ...times, ...verdict, ...warning };
 }
 
@@ -78,10 +85,10 @@ async function restoreAndJudge(
 async function withCurrentKeys(
   { duties }: StoredCluster,
   identity: string,
-  restore: (identity: string) => Promise<Reached>,
-): Promise<Reached & { hasOtherKey: boolean }> {
+  restore: (identity: string) => Promise<ReplayResult>,
+): Promise<ReplayResult & { hasOtherKey: boolean }> {
   const recipients = duties?.backups?.recipients ?? [];
-  const current = await keysFor(recipients, identity);
+  const current = await matchingSecretKeys(recipients, identity);
   try {
     const reached = await restore(current.join('\n'));
     return { ...reached, hasOtherKey: recipients.length > 0 && !reached.route.backup.isEncrypted };
@@ -92,7 +99,7 @@ async function withCurrentKeys(
   }
 }
 
-export function factsOf({ nodes }: ScheduledParts, cluster: StoredCluster): ClusterFacts {
+export function clusterFactsOf({ nodes }: ScheduledBackupParts, cluster: StoredCluster): ClusterFacts {
   const { members, leader } = nodes.status(cluster.clusterId);
   const reports = members.flatMap(({ sample }) => sample?.backups ?? []);
   const { backupEveryMs = 0, recordChanges } = (cluster.lastApplied ?? cluster).settings ?? {};
@@ -107,7 +114,7 @@ export function factsOf({ nodes }: ScheduledParts, cluster: StoredCluster): Clus
     intervalMs: recordChanges ? 0 : backupEveryMs,
     // A directory on a host's own disk does not delay the archive.
     hasTrouble:
-      backupTroubleIn(
+      backupProblemIn(
         reports.map((one) =>
           one.verification?.problem?.kind === 'ownDisk' ? { ...one, verification: undefined } : one,
         ),

@@ -14,13 +14,13 @@ import { FailureError } from '../../../state/failures/failure.ts';
 
 export type ReplayProgram = Pick<EngineResources, 'nodeExecutable' | 'nodeBundlePath'>;
 
-export interface ReplayWatch {
+export interface ReplayObserver {
   readonly signal: AbortSignal;
   readonly onSlot: (slot: number) => void;
 }
 
 /** The process has ended when this settles. Throws FailureError `notReplayed`. */
-export async function runReplay(program: ReplayProgram, job: ReplayJob, watch: ReplayWatch): Promise<ReplayOutcome> {
+export async function runReplay(program: ReplayProgram, job: ReplayJob, watch: ReplayObserver): Promise<ReplayOutcome> {
   const child = startReplay(program, 'replay');
   return await child.ask(job, replayOutcomeSchema, watch).finally(child.end);
 }
@@ -36,7 +36,7 @@ export function startReplay({ nodeExecutable, nodeBundlePath }: ReplayProgram, c
   const kill = () => void child.kill();
 
   /** Sends one line and reads its answer. Aborting ends the process. Throws FailureError `notReplayed`. */
-  async function ask<T>(request: object, schema: z.ZodType<T>, watch?: ReplayWatch): Promise<T> {
+  async function ask<T>(request: object, schema: z.ZodType<T>, watch?: ReplayObserver): Promise<T> {
     watch?.signal.throwIfAborted();
     watch?.signal.addEventListener('abort', kill);
     child.stdin.write(`${JSON.stringify(request)}\n`);

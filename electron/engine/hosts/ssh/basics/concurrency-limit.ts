@@ -1,10 +1,10 @@
 import type { LimitFunction } from 'p-limit';
-import { orAborted } from '../../../../shared/or-aborted.ts';
+import { raceWithAbort } from '../../../../shared/or-aborted.ts';
 
 /** Waits for a place, and returns a function that releases it. Rejects with the signal's reason. */
-export async function enter(limit: LimitFunction, signal?: AbortSignal): Promise<() => void> {
+export async function acquireSlot(limit: LimitFunction, signal?: AbortSignal): Promise<() => void> {
   const { promise: released, resolve: release } = Promise.withResolvers<void>();
   const entered = new Promise<void>((resolve) => void limit(() => (resolve(), released)));
-  await orAborted(entered, signal).catch((error: unknown) => (release(), Promise.reject(error)));
+  await raceWithAbort(entered, signal).catch((error: unknown) => (release(), Promise.reject(error)));
   return release;
 }

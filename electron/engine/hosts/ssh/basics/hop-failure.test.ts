@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { atTheHop } from './hop-failure.ts';
+import { jumpHostError } from './hop-failure.ts';
 import { SshError } from './ssh-error.ts';
 
 it('recommends another SSH client for the host of the fleet, not for its jump host', () => {
@@ -10,6 +10,9 @@ it('recommends another SSH client for the host of the fleet, not for its jump ho
     nextStep: "Reach the host with the system's ssh.",
     remedies: [{ kind: 'useOpenSsh', host: 'bastion' }],
   });
-  const { remedies } = atTheHop({ name: 'db1', address: '127.0.0.1', port: 22, user: 'ops', auth: [] }, atJumpHost);
+  const { remedies } = jumpHostError(
+    { name: 'db1', address: '127.0.0.1', port: 22, user: 'ops', auth: [] },
+    atJumpHost,
+  );
   expect(remedies).toEqual([{ kind: 'useOpenSsh', host: 'db1' }]);
 });

@@ -3,7 +3,7 @@ import { SshError } from './ssh-error.ts';
 import { hostLabel, type SshTarget } from './target.ts';
 
 /** Converts a failure at a jump host into one of the host behind it. The jump host's key can still be trusted. */
-export function atTheHop(target: SshTarget, error: SshError): SshError {
+export function jumpHostError(target: SshTarget, error: SshError): SshError {
   return new SshError({
     kind: error.kind,
     host: hostLabel(target),

@@ -1,5 +1,5 @@
 /** A host refuses a key of a forbidden type just as an unknown one. This tells the two apart as far as possible. */
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 
 export const MAY_REFUSE_ED25519 =
   'If the key is already installed, the host may forbid its type, as FIPS mode forbids Ed25519: create a key with `ssh-keygen -t ecdsa`.';
@@ -10,7 +10,7 @@ export function adviceOnRefusedKeys(types: readonly string[], announced: readonl
     (one) => !one.includes('@'),
   );
   if (accepted.length > 0 && types.length > 0 && !types.some((type) => accepted.includes(type)))
-    return `The host does not accept keys of type ${listed(types, 'or')}. Specify a key of type ${listed(accepted, 'or')}, and put its public key into ~/.ssh/authorized_keys on the host.`;
+    return `The host does not accept keys of type ${formatList(types, 'or')}. Specify a key of type ${formatList(accepted, 'or')}, and put its public key into ~/.ssh/authorized_keys on the host.`;
   const usual =
     'Check the user name, and put the public key into ~/.ssh/authorized_keys on the host or specify another key.';
   return types.includes('ssh-ed25519') ? `${usual} ${MAY_REFUSE_ED25519}` : usual;

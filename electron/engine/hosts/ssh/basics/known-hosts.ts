@@ -56,13 +56,13 @@ export function offeredHostKey(wireKey: Buffer, place: HostKeyLocation): Offered
     port: place.port,
     hostKeyAlias: place.hostKeyAlias,
     keyType: keyTypeOf(wireKey) ?? 'unreadable',
-    fingerprint: fingerprintOf(wireKey),
+    fingerprint: hostKeyFingerprint(wireKey),
     publicKey: wireKey.toString('base64'),
   };
 }
 
 /** "SHA256:…" of a key in wire format. */
-export function fingerprintOf(wireKey: Buffer): string {
+export function hostKeyFingerprint(wireKey: Buffer): string {
   return `SHA256:${createHash('sha256').update(wireKey).digest('base64').replace(/=+$/, '')}`;
 }
 

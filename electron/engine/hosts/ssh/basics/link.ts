@@ -5,7 +5,7 @@ import { SshError } from './ssh-error.ts';
 import type { SshTarget } from './target.ts';
 
 /** Opens a byte stream to the target through its `via`. Throws SshError. */
-export type OpenWay = (target: SshTarget, signal: AbortSignal | undefined) => Promise<Duplex>;
+export type OpenProxyStream = (target: SshTarget, signal: AbortSignal | undefined) => Promise<Duplex>;
 
 export interface CommandExit {
   code: number | null;
@@ -46,7 +46,7 @@ export interface RunningShell extends RunningCommand {
 /** Hosts know this terminal type, and xterm.js behaves like it. */
 export const TERMINAL_TYPE = 'xterm-256color';
 
-export interface Link {
+export interface SshLink {
   /** Throws SshError `connectionLost` if the command was certainly not executed. See `isSessionShortage`. */
   start: (command: ShellCommand) => Promise<RunningCommand>;
   /** Like `start`, for the login's shell. */
@@ -66,16 +66,16 @@ export interface Link {
 export const LOGIN_SHELL = sh`$SHELL`;
 
 /** Opens a channel for a command. The command is named in errors. */
-export interface Opening<R extends RunningCommand> {
+export interface ChannelOpener<R extends RunningCommand> {
   command: ShellCommand;
-  start: (link: Link) => Promise<R>;
+  start: (link: SshLink) => Promise<R>;
 }
 
-export function toStart(command: ShellCommand): Opening<RunningCommand> {
+export function commandOpener(command: ShellCommand): ChannelOpener<RunningCommand> {
   return { command, start: (link) => link.start(command) };
 }
 
-export function toOpenShell(size: TerminalSize): Opening<RunningShell> {
+export function shellOpener(size: TerminalSize): ChannelOpener<RunningShell> {
   return { command: LOGIN_SHELL, start: (link) => link.openShell(size) };
 }
 
@@ -86,7 +86,7 @@ export function isSessionShortage(error: unknown): boolean {
   return reason === 2 || reason === 4;
 }
 
-export function notStarted(place: { host: string; command: ShellCommand }, cause: unknown): SshError {
+export function notStartedError(place: { host: string; command: ShellCommand }, cause: unknown): SshError {
   return new SshError({
     kind: 'connectionLost',
     ...place,
@@ -96,7 +96,7 @@ export function notStarted(place: { host: string; command: ShellCommand }, cause
   });
 }
 
-export function givenUp(host: string, signal: AbortSignal): SshError {
+export function abortedError(host: string, signal: AbortSignal): SshError {
   const timedOut = (signal.reason as Error | undefined)?.name === 'TimeoutError';
   return new SshError({
     kind: timedOut ? 'timeout' : 'aborted',
@@ -110,7 +110,7 @@ export function givenUp(host: string, signal: AbortSignal): SshError {
   });
 }
 
-export function noSessionFree(place: { host: string; command: ShellCommand }): SshError {
+export function noSessionFreeError(place: { host: string; command: ShellCommand }): SshError {
   return new SshError({
     kind: 'timeout',
     ...place,

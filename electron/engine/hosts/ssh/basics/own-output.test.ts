@@ -1,33 +1,33 @@
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
-import { BEGINNING, ownOutput, ownPart } from './own-output.ts';
+import { OUTPUT_MARKER, streamAfterMarker, outputAfterMarker } from './own-output.ts';
 
 const greeting = 'Welcome to db1\nno line feed at its end';
 
 it('leaves out what start files print, and nothing of the command', () => {
-  const own = `one\n${BEGINNING}\ntwo`;
-  expect(ownPart(Buffer.from(`${greeting}${BEGINNING}\n${own}`)).toString()).toBe(own);
-  expect(ownPart(Buffer.from(greeting)).toString()).toBe(greeting);
+  const own = `one\n${OUTPUT_MARKER}\ntwo`;
+  expect(outputAfterMarker(Buffer.from(`${greeting}${OUTPUT_MARKER}\n${own}`)).toString()).toBe(own);
+  expect(outputAfterMarker(Buffer.from(greeting)).toString()).toBe(greeting);
 });
 
 it('does so with a stream, however it is cut into pieces', async () => {
-  const whole = Buffer.from(`${greeting}${BEGINNING}\n{"kind":"hello"}\nmore`);
+  const whole = Buffer.from(`${greeting}${OUTPUT_MARKER}\n{"kind":"hello"}\nmore`);
   for (const bytes of [1, 7, whole.length]) {
     const source = new PassThrough();
     for (let at = 0; at < whole.length; at += bytes) source.write(whole.subarray(at, at + bytes));
     source.end();
-    expect(await text(ownOutput(source))).toBe('{"kind":"hello"}\nmore');
+    expect(await text(streamAfterMarker(source))).toBe('{"kind":"hello"}\nmore');
   }
 });
 
 it('ends with a source that is cut off, and lets go of it when nobody reads any more', async () => {
   const lost = new PassThrough();
-  lost.write(`${BEGINNING}\nhalf`);
+  lost.write(`${OUTPUT_MARKER}\nhalf`);
   setImmediate(() => lost.destroy());
-  expect(await text(ownOutput(lost))).toBe('half');
+  expect(await text(streamAfterMarker(lost))).toBe('half');
   const source = new PassThrough();
-  ownOutput(source).destroy();
+  streamAfterMarker(source).destroy();
   await new Promise((resolve) => source.once('close', resolve));
   expect(source.destroyed).toBe(true);
 });

@@ -5,33 +5,33 @@
 import { type Readable, Transform, type TransformCallback } from 'node:stream';
 
 /** Marker line. Every login shell can `echo` it without quotes. */
-export const BEGINNING = 'synod-output-begins-here';
+export const OUTPUT_MARKER = 'synod-output-begins-here';
 /** Begins the line before the marker, which has the id of the command's process. */
-export const PID_WORD = 'synod-process';
-const LINE = Buffer.from(`${BEGINNING}\n`);
-const LONGEST_GREETING_BYTES = 1 << 20;
+export const PID_MARKER = 'synod-process';
+const LINE = Buffer.from(`${OUTPUT_MARKER}\n`);
+const MAX_GREETING_BYTES = 1 << 20;
 
 /**
  * The output after the marker. All of it if the marker is missing, because the host ran something else than the
  * command.
  */
-export function ownPart(output: Buffer): Buffer {
+export function outputAfterMarker(output: Buffer): Buffer {
   const at = output.indexOf(LINE);
   return at === -1 ? output : output.subarray(at + LINE.length);
 }
 
 export function shellPidIn(output: Buffer): number | null {
-  const found = new RegExp(`${PID_WORD} (\\d{1,10})\\n${BEGINNING}`).exec(output.toString('latin1'));
+  const found = new RegExp(`${PID_MARKER} (\\d{1,10})\\n${OUTPUT_MARKER}`).exec(output.toString('latin1'));
   return found && Number(found[1]);
 }
 
 /** True if the command was started. */
-export function hasOwnPart(output: Buffer): boolean {
+export function hasOutputMarker(output: Buffer): boolean {
   return output.includes(LINE);
 }
 
-/** Like `ownPart`, for a stream. Each of the two streams ends with the other. */
-export function ownOutput(source: Readable): Readable {
+/** Like `outputAfterMarker`, for a stream. Each of the two streams ends with the other. */
+export function streamAfterMarker(source: Readable): Readable {
   const own = new OwnOutput();
   source.on('error', (error) => own.destroy(error));
   // If the connection is lost, a stream may close without an end.
@@ -47,12 +47,12 @@ class OwnOutput extends Transform {
     if (this.#before === null) return done(null, chunk);
     const seen = Buffer.concat([this.#before, chunk]);
     const hasBegun = seen.includes(LINE);
-    if (!hasBegun && seen.length < LONGEST_GREETING_BYTES) {
+    if (!hasBegun && seen.length < MAX_GREETING_BYTES) {
       this.#before = seen;
       return done();
     }
     this.#before = null;
-    done(null, ownPart(seen));
+    done(null, outputAfterMarker(seen));
   }
 
   override _flush(done: TransformCallback): void {

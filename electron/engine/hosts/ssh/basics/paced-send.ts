@@ -7,10 +7,10 @@ import type { Writable } from 'node:stream';
 const QUEUE_MS = 500;
 export const FIRST_WINDOW_BYTES = 32 << 10;
 const LEAST_WINDOW_BYTES = 8 << 10;
-const LARGEST_PIECE_BYTES = 512 << 10;
-const PIECES_PER_WINDOW = 4;
+const MAX_CHUNK_BYTES = 512 << 10;
+const CHUNKS_PER_WINDOW = 4;
 
-export interface Line {
+export interface PacedChannel {
   readonly to: Writable;
   /** Resolves when everything that was written before has reached the other side. */
   readonly confirm: () => Promise<unknown>;
@@ -19,9 +19,12 @@ export interface Line {
 }
 
 /** Resolves when all is written. Rejects with the source's errors. May never settle if the line breaks. */
-export async function sendPaced(source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, line: Line): Promise<void> {
+export async function sendPaced(
+  source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  line: PacedChannel,
+): Promise<void> {
   const window = new SendWindow();
-  const underWay: Promise<void>[] = [];
+  const inFlight: Promise<void>[] = [];
   let [sentBytes, arrivedBytes] = [0, 0];
   const confirm = async (bytes: number) => {
     const sentAtMs = performance.now();
@@ -31,12 +34,12 @@ export async function sendPaced(source: AsyncIterable<Uint8Array> | Iterable<Uin
   };
   for await (const chunk of source)
     for (let at = 0; at < chunk.length; ) {
-      while (sentBytes - arrivedBytes >= window.bytes) await underWay.shift();
-      const piece = chunk.subarray(at, at + Math.min(LARGEST_PIECE_BYTES, Math.ceil(window.bytes / PIECES_PER_WINDOW)));
-      if (await new Promise((written) => line.to.write(piece, written))) return;
-      at += piece.length;
-      sentBytes += piece.length;
-      underWay.push(confirm(piece.length));
+      while (sentBytes - arrivedBytes >= window.bytes) await inFlight.shift();
+      const part = chunk.subarray(at, at + Math.min(MAX_CHUNK_BYTES, Math.ceil(window.bytes / CHUNKS_PER_WINDOW)));
+      if (await new Promise((written) => line.to.write(part, written))) return;
+      at += part.length;
+      sentBytes += part.length;
+      inFlight.push(confirm(part.length));
     }
 }
 

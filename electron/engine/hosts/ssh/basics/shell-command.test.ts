@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { ownPart } from './own-output.ts';
+import { outputAfterMarker } from './own-output.ts';
 import { ShellFragment, scriptFromStdin, sh, shellQuote, underPosixShell } from './shell-command.ts';
 
 const nasty = [
@@ -36,12 +36,12 @@ describe('shell commands', () => {
   it.each(logins)('runs them unchanged for a login whose shell is %s', (login) => {
     for (const word of nasty) {
       const output = execFileSync(login, ['-c', underPosixShell(sh`printf %s ${word}`)]);
-      expect(ownPart(output).toString('utf8')).toBe(word);
+      expect(outputAfterMarker(output).toString('utf8')).toBe(word);
     }
     const script = { input: 'echo "!$((1 + 1))"\n' };
-    expect(ownPart(execFileSync(login, ['-c', underPosixShell(scriptFromStdin)], script)).toString('utf8')).toBe(
-      '!2\n',
-    );
+    expect(
+      outputAfterMarker(execFileSync(login, ['-c', underPosixShell(scriptFromStdin)], script)).toString('utf8'),
+    ).toBe('!2\n');
   });
 
   it('gives the login shell nothing to read that csh or fish would change', () => {

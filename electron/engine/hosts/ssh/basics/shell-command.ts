@@ -2,7 +2,7 @@
  * Builds commands for a host's shell. Only the `sh` template can create a `ShellCommand`, and it quotes all values.
  * So no unquoted value can reach a shell by accident.
  */
-import { BEGINNING, PID_WORD } from './own-output.ts';
+import { OUTPUT_MARKER, PID_MARKER } from './own-output.ts';
 
 declare const shellCommandBrand: unique symbol;
 
@@ -56,7 +56,7 @@ export function underPosixShell(command: ShellCommand): string {
   const isPlain = command === scriptFromStdin || !/['\\!\n\r]/.test(command);
   const program = isPlain ? (command === scriptFromStdin ? command : `/bin/sh -c '${command}'`) : decoding(command);
   // Not `$$`, which fish does not have.
-  return `/bin/sh -c 'echo ${PID_WORD} $PPID'; echo ${BEGINNING}; exec ${program}`;
+  return `/bin/sh -c 'echo ${PID_MARKER} $PPID'; echo ${OUTPUT_MARKER}; exec ${program}`;
 }
 
 /** Characters that a login shell might change are written as `\\0` and octal digits. /bin/sh decodes them. */

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 export type SecretCallback = (wasWrong: boolean) => Promise<string>;
 
 /** Questions of a host during the login, for example for a one-time code or a new password. */
-export interface Questions {
+export interface LoginQuestions {
   title: string;
   instructions: string;
   prompts: readonly { text: string; echo: boolean }[];
@@ -20,10 +20,10 @@ export type SshAuth =
   | { kind: 'agent'; socket?: string | undefined; first?: readonly string[] | undefined; only?: boolean | undefined }
   | { kind: 'password'; password: SecretCallback }
   /** One answer per prompt. null: nobody answers. */
-  | { kind: 'interactive'; answer: (questions: Questions) => Promise<readonly string[] | null> };
+  | { kind: 'interactive'; answer: (questions: LoginQuestions) => Promise<readonly string[] | null> };
 
 /** How to connect: with Synod's own SSH, or with the system's OpenSSH client. */
-export type Transport = 'builtin' | 'openssh';
+export type SshTransport = 'builtin' | 'openssh';
 
 /** The operator's choice. `default`: like ssh. */
 export type AuthChoice = { kind: 'default' } | { kind: 'key'; path: string } | { kind: 'agent' } | { kind: 'password' };
@@ -32,7 +32,7 @@ export type AuthChoice = { kind: 'default' } | { kind: 'key'; path: string } | {
 export interface LoginSecrets {
   passphrase: (keyPath: string) => SecretCallback;
   password: (login: string) => SecretCallback;
-  answer: (login: string) => (questions: Questions) => Promise<readonly string[] | null>;
+  answer: (login: string) => (questions: LoginQuestions) => Promise<readonly string[] | null>;
 }
 
 /** Settings for the system's OpenSSH client (`openssh/`). */
@@ -46,7 +46,7 @@ export interface OpenSshLogin {
 }
 
 /** How to reach a host indirectly. */
-export type Way = { kind: 'jump'; hop: SshTarget } | { kind: 'command'; command: string };
+export type SshProxy = { kind: 'jump'; hop: SshTarget } | { kind: 'command'; command: string };
 
 export interface SshTarget {
   /** Name of the host, used in errors. */
@@ -57,7 +57,7 @@ export interface SshTarget {
   user: string;
   /** Login methods in the order in which they are tried. */
   auth: readonly SshAuth[];
-  via?: Way | undefined;
+  via?: SshProxy | undefined;
   /** The only known_hosts file for this host, if set. The lab's hosts have their own. */
   knownHostsPath?: string | undefined;
   /** Read after Synod's own file, instead of the default files of user and system. */
@@ -107,9 +107,9 @@ export function hostLabel(target: SshTarget): string {
   return target.name === undefined ? targetLabel(target) : `${target.name} (${targetLabel(target)})`;
 }
 
-const USUAL_KEYS = ['id_rsa', 'id_ecdsa', 'id_ed25519'];
+const DEFAULT_KEYS = ['id_rsa', 'id_ecdsa', 'id_ed25519'];
 
 /** The user's default key files, if they exist. */
-export function usualKeyFiles(home: string = homedir()): string[] {
-  return USUAL_KEYS.map((name) => join(home, '.ssh', name)).filter((path) => existsSync(path));
+export function defaultKeyFiles(home: string = homedir()): string[] {
+  return DEFAULT_KEYS.map((name) => join(home, '.ssh', name)).filter((path) => existsSync(path));
 }

@@ -45,7 +45,7 @@ export interface OneByte {
 }
 
 /** Numbers are written as uint32, texts and bytes with their length in front. */
-export function wireOf(...parts: readonly (OneByte | number | string | Buffer)[]): Buffer {
+export function encodeWire(...parts: readonly (OneByte | number | string | Buffer)[]): Buffer {
   return Buffer.concat(
     parts.map((part) => {
       if (typeof part === 'number') return uint32(part);

@@ -4,7 +4,7 @@ interface Origin {
   readonly number: number;
 }
 
-export const located = ({ path, number }: Origin, text: string): string => `${path} line ${number}: ${text}`;
+export const withSourceLocation = ({ path, number }: Origin, text: string): string => `${path} line ${number}: ${text}`;
 
 /** An error in the operator's SSH configuration. `message` contains file and line, if known. */
 export class ConfigError extends Error {
@@ -12,7 +12,7 @@ export class ConfigError extends Error {
   readonly #origin: Origin | undefined;
 
   constructor(problem: string, origin?: Origin) {
-    super(origin ? located(origin, problem) : problem);
+    super(origin ? withSourceLocation(origin, problem) : problem);
     this.#origin = origin;
   }
 

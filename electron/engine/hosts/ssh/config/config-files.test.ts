@@ -2,16 +2,16 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { snapshotOf } from './config-files.ts';
+import { configSnapshotOf } from './config-files.ts';
 import { resolveSettings } from './settings.ts';
-import { type ConfigWorld, realWorld } from './world.ts';
+import { type SshConfigEnvironment, realWorld } from './world.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'synod-config-'));
 const path = join(home, '.ssh/config');
 mkdirSync(join(home, '.ssh'));
 afterAll(() => rmSync(home, { recursive: true }));
 
-function worldWith(config: string | Buffer, overrides: Partial<ConfigWorld> = {}): ConfigWorld {
+function worldWith(config: string | Buffer, overrides: Partial<SshConfigEnvironment> = {}): SshConfigEnvironment {
   writeFileSync(path, config);
   return realWorld({ home, files: [{ path, kind: 'user' }], ...overrides });
 }
@@ -21,7 +21,7 @@ it('reads a configuration and its included file in different encodings', async (
   const world = worldWith(
     Buffer.from('\ufeffInclude %d/.ssh/more\r\nHost db1\r\n\u00a0\u00a0Port 2201\r\n', 'utf16le'),
   );
-  expect((await snapshotOf(world)).aliases).toEqual(['db2', 'db1']);
+  expect((await configSnapshotOf(world)).aliases).toEqual(['db2', 'db1']);
   expect(await resolveSettings('db1', {}, world)).toMatchObject({ port: 2201, unknownKeywords: [] });
   expect(await resolveSettings('db2', {}, world)).toMatchObject({ user: 'jörg' });
 });

@@ -6,8 +6,8 @@ import { isAbsolute } from 'node:path';
 import { systemSshDir } from '../../../state/computer/folders.ts';
 import { ConfigError } from './config-error.ts';
 import { expandPath, type TokenValues } from './tokens.ts';
-import { argumentsOf, type ConfigLine, configLines } from './words.ts';
-import type { ConfigWorld } from './world.ts';
+import { splitArguments, type ConfigLine, configLines } from './words.ts';
+import type { SshConfigEnvironment } from './world.ts';
 
 /** Like ssh. Also ends files that include themselves. */
 const MAX_INCLUDE_DEPTH = 16;
@@ -30,7 +30,7 @@ export interface FileLine extends ConfigLine, Source {
 }
 
 /** The environment with the configuration as it was at one moment. It reads each file once. */
-export interface ConfigSnapshot extends ConfigWorld {
+export interface ConfigSnapshot extends SshConfigEnvironment {
   /** Names in the user's Host lines, without patterns, in file order. */
   readonly aliases: readonly string[];
   /** In file order. */
@@ -38,11 +38,11 @@ export interface ConfigSnapshot extends ConfigWorld {
 }
 
 /** Throws ConfigError. */
-export async function snapshotOf(world: ConfigWorld | ConfigSnapshot): Promise<ConfigSnapshot> {
+export async function configSnapshotOf(world: SshConfigEnvironment | ConfigSnapshot): Promise<ConfigSnapshot> {
   if ('linesFor' in world) return world;
   const lines: FileLine[] = [];
   for (const file of world.files) await readLines({ ...file, depth: 0, under: null }, world, lines);
-  const names = lines.flatMap((line) => (line.keyword === 'host' && line.kind === 'user' ? wordsOf(line) : []));
+  const names = lines.flatMap((line) => (line.keyword === 'host' && line.kind === 'user' ? configWordsOf(line) : []));
   const version = once(world.sshVersion);
   return {
     ...world,
@@ -77,14 +77,14 @@ function indexOf(lines: readonly FileLine[]): ConfigSnapshot['linesFor'] {
   };
 }
 
-async function readLines(source: Source, world: ConfigWorld, into: FileLine[]): Promise<void> {
+async function readLines(source: Source, world: SshConfigEnvironment, into: FileLine[]): Promise<void> {
   let block = source.under;
   for (const written of configLines((await world.read(source.path)) ?? '')) {
     const beginsBlock = written.keyword === 'host' || written.keyword === 'match';
     const under: FileLine | null = beginsBlock ? source.under : block;
     const line: FileLine = { ...written, ...source, under, prefixes: under?.prefixes ?? [''] };
     if (line.keyword === 'host') {
-      const own = wordsOf(line).flatMap((word) => (word.startsWith('!') ? [] : word.split(/[*?]/, 1)));
+      const own = configWordsOf(line).flatMap((word) => (word.startsWith('!') ? [] : word.split(/[*?]/, 1)));
       if (!own.includes('')) line.prefixes = own;
     }
     if (beginsBlock) block = line;
@@ -94,10 +94,10 @@ async function readLines(source: Source, world: ConfigWorld, into: FileLine[]): 
 }
 
 /** Adds the lines of the files that an Include line names. Throws ConfigError. */
-export async function readIncluded(line: FileLine, tokens: TokenValues, world: ConfigWorld, into: FileLine[]) {
+export async function readIncluded(line: FileLine, tokens: TokenValues, world: SshConfigEnvironment, into: FileLine[]) {
   const { kind, depth, under } = line;
   const folder = kind === 'user' ? `${world.home}/.ssh` : systemSshDir();
-  for (const pattern of wordsOf(line)) {
+  for (const pattern of configWordsOf(line)) {
     let path: string;
     try {
       path = expandPath(pattern, tokens, world);
@@ -113,8 +113,8 @@ export async function readIncluded(line: FileLine, tokens: TokenValues, world: C
   }
 }
 
-export function wordsOf(line: FileLine): string[] {
-  const words = argumentsOf(line.rest);
+export function configWordsOf(line: FileLine): string[] {
+  const words = splitArguments(line.rest);
   if (words === null) throw new ConfigError('a quote is not closed', line);
   return words;
 }

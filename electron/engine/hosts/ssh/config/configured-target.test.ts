@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { LoginSecrets } from '../basics/target.ts';
-import { configuredTarget, type TargetWish } from './configured-target.ts';
+import { configuredTarget, type TargetRequest } from './configured-target.ts';
 import { realWorld } from './world.ts';
 
 const secrets: LoginSecrets = {
@@ -9,8 +9,8 @@ const secrets: LoginSecrets = {
   answer: () => () => Promise.resolve(null),
 };
 const world = realWorld({ files: [], home: '/home/kim', homeOf: (user) => (user === 'ops' ? '/srv/ops' : null) });
-const targetOf = (wish: Partial<TargetWish>) =>
-  configuredTarget({ alias: 'db1', overrides: {}, auth: { kind: 'default' }, ...wish }, secrets, world);
+const targetOf = (request: Partial<TargetRequest>) =>
+  configuredTarget({ alias: 'db1', overrides: {}, auth: { kind: 'default' }, ...request }, secrets, world);
 
 it.each([
   ['~/.ssh/id_ed25519', '/home/kim/.ssh/id_ed25519'],

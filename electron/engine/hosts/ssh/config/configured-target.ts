@@ -1,6 +1,6 @@
 /** Determines from the SSH configuration how Synod logs in to a host and its jump hosts. */
 import { join } from 'node:path';
-import { usualSshAgent } from '../../../state/computer/programs.ts';
+import { defaultSshAgent } from '../../../state/computer/programs.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import {
   type AuthChoice,
@@ -8,19 +8,19 @@ import {
   type OpenSshLogin,
   type SshAuth,
   type SshTarget,
-  type Transport,
-  usualKeyFiles,
-  type Way,
+  type SshTransport,
+  defaultKeyFiles,
+  type SshProxy,
 } from '../basics/target.ts';
 import { ConfigError } from './config-error.ts';
 import { formatJumps } from './jumps.ts';
 import { resolveSettings, type SshOverrides, type SshSettings } from './settings.ts';
 import { expandTilde } from './tokens.ts';
-import type { ConfigWorld } from './world.ts';
+import type { SshConfigEnvironment } from './world.ts';
 
-const USUAL_SECURITY_KEYS = ['id_ecdsa_sk', 'id_ed25519_sk'];
+const DEFAULT_SECURITY_KEYS = ['id_ecdsa_sk', 'id_ed25519_sk'];
 
-export interface TargetWish {
+export interface TargetRequest {
   /** The host's name for ssh: an alias in the configuration, or an address. */
   alias: string;
   /** Name in the fleet. */
@@ -28,7 +28,7 @@ export interface TargetWish {
   overrides: SshOverrides;
   auth: AuthChoice;
   /** Default: `builtin`. */
-  transport?: Transport | undefined;
+  transport?: SshTransport | undefined;
 }
 
 /** Maximum number of jump hosts. Also ends a chain that leads back to itself. */
@@ -36,21 +36,21 @@ const MAX_HOPS = 8;
 
 /** Throws SshError `badConfiguration`. */
 export async function configuredTarget(
-  wish: TargetWish,
+  request: TargetRequest,
   secrets: LoginSecrets,
-  world: ConfigWorld,
+  world: SshConfigEnvironment,
 ): Promise<SshTarget> {
-  const { auth: given } = wish;
+  const { auth: given } = request;
   const auth = given.kind === 'key' ? { ...given, path: expandTilde(given.path, world) } : given;
   try {
-    return await targetOf({ ...wish, auth }, { secrets, world, hops: 0, transport: wish.transport ?? 'builtin' });
+    return await targetOf({ ...request, auth }, { secrets, world, hops: 0, transport: request.transport ?? 'builtin' });
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     throw new SshError({
       kind: 'badConfiguration',
-      host: wish.name ?? wish.alias,
+      host: request.name ?? request.alias,
       problem: `the SSH configuration of this computer cannot be used for this host: ${error.message}`,
-      nextStep: `Correct the configuration (ssh -G '${wish.alias}' shows what ssh reads) and check the host again; the host was not contacted.`,
+      nextStep: `Correct the configuration (ssh -G '${request.alias}' shows what ssh reads) and check the host again; the host was not contacted.`,
       cause: error,
     });
   }
@@ -58,23 +58,23 @@ export async function configuredTarget(
 
 interface Parts {
   secrets: LoginSecrets;
-  world: ConfigWorld;
+  world: SshConfigEnvironment;
   /** Number of jump hosts between the requested host and this one. */
   hops: number;
   /** Transport of the requested host, which also applies to its jump hosts. */
-  transport: Transport;
+  transport: SshTransport;
 }
 
-async function targetOf(wish: TargetWish, parts: Parts): Promise<SshTarget> {
-  const settings = await resolveSettings(wish.alias, wish.overrides, parts.world);
+async function targetOf(request: TargetRequest, parts: Parts): Promise<SshTarget> {
+  const settings = await resolveSettings(request.alias, request.overrides, parts.world);
   const { hostName, port, user, serverAliveIntervalS: aliveS, connectTimeoutS } = settings;
   return {
-    name: wish.name,
+    name: request.name,
     address: hostName,
     port,
     user,
-    auth: authOf(wish.auth, settings, parts),
-    via: await wayOf(settings, parts),
+    auth: authOf(request.auth, settings, parts),
+    via: await proxyOf(settings, parts),
     hostKeyAlias: settings.hostKeyAlias ?? undefined,
     knownHostsPaths: [...settings.userKnownHostsFiles, ...settings.globalKnownHostsFiles],
     revokedKeysPaths: settings.revokedHostKeysFiles,
@@ -85,20 +85,20 @@ async function targetOf(wish: TargetWish, parts: Parts): Promise<SshTarget> {
     keepaliveCountMax: aliveS === null || aliveS === 0 ? undefined : Math.max(1, settings.serverAliveCountMax),
     addressFamily: settings.addressFamily ?? undefined,
     localAddress: settings.bindAddress ?? undefined,
-    ...(parts.transport === 'openssh' ? { openSsh: openSshLogin(wish, parts) } : {}),
+    ...(parts.transport === 'openssh' ? { openSsh: openSshLogin(request, parts) } : {}),
     refusal: settings.refusal ?? undefined,
     passedOver: settings.unknownCriteria,
     unknownKeywords: settings.unknownKeywords,
-    onlyOpenSsh: (await onlyForOpenSsh(wish.auth, settings, parts.world)) ?? undefined,
+    onlyOpenSsh: (await whyNeedsOpenSsh(request.auth, settings, parts.world)) ?? undefined,
   };
 }
 
-function openSshLogin(wish: TargetWish, { world, secrets }: Parts): OpenSshLogin {
-  return { alias: wish.alias, configPaths: world.files.map(({ path }) => path), auth: wish.auth, secrets };
+function openSshLogin(request: TargetRequest, { world, secrets }: Parts): OpenSshLogin {
+  return { alias: request.alias, configPaths: world.files.map(({ path }) => path), auth: request.auth, secrets };
 }
 
 /** Like ssh: connects through the last jump host, which is reached through the others. */
-async function wayOf(settings: SshSettings, parts: Parts): Promise<Way | undefined> {
+async function proxyOf(settings: SshSettings, parts: Parts): Promise<SshProxy | undefined> {
   const { proxyJump, proxyCommand } = settings;
   if (proxyCommand !== null) return { kind: 'command', command: proxyCommand };
   const last = proxyJump.at(-1);
@@ -110,8 +110,8 @@ async function wayOf(settings: SshSettings, parts: Parts): Promise<Way | undefin
     port: last.port ?? undefined,
     proxyJump: before.length === 0 ? undefined : formatJumps(before),
   };
-  const wish: TargetWish = { alias: last.host, name: last.host, overrides, auth: { kind: 'default' } };
-  return { kind: 'jump', hop: await targetOf(wish, { ...parts, hops: parts.hops + 1 }) };
+  const request: TargetRequest = { alias: last.host, name: last.host, overrides, auth: { kind: 'default' } };
+  return { kind: 'jump', hop: await targetOf(request, { ...parts, hops: parts.hops + 1 }) };
 }
 
 function authOf(choice: AuthChoice, settings: SshSettings, { secrets, world }: Parts): SshAuth[] {
@@ -123,7 +123,7 @@ function authOf(choice: AuthChoice, settings: SshSettings, { secrets, world }: P
   const key = (path: string): SshAuth => ({ kind: 'key', path, passphrase: secrets.passphrase(path) });
   const password: SshAuth = { kind: 'password', password: secrets.password(login) };
   const questions: SshAuth = { kind: 'interactive', answer: secrets.answer(login) };
-  const socket = settings.identityAgent ?? usualSshAgent(world.environment) ?? 'none';
+  const socket = settings.identityAgent ?? defaultSshAgent(world.environment) ?? 'none';
   switch (choice.kind) {
     case 'key':
       return [key(choice.path)];
@@ -133,7 +133,7 @@ function authOf(choice: AuthChoice, settings: SshSettings, { secrets, world }: P
       return [password];
     case 'default': {
       const { methods, identitiesOnly } = settings;
-      const files = settings.identityFiles ?? usualKeyFiles(world.home);
+      const files = settings.identityFiles ?? defaultKeyFiles(world.home);
       const agent: SshAuth[] = socket === 'none' ? [] : [{ kind: 'agent', socket, first: files, only: identitiesOnly }];
       return [
         ...(methods.publicKey ? [...agent, ...files.map(key)] : []),
@@ -148,7 +148,11 @@ function authOf(choice: AuthChoice, settings: SshSettings, { secrets, world }: P
  * Finds configured login methods that Synod's own SSH does not support.
  * Describes them with their files. null: there are none.
  */
-async function onlyForOpenSsh(choice: AuthChoice, settings: SshSettings, world: ConfigWorld): Promise<string | null> {
+async function whyNeedsOpenSsh(
+  choice: AuthChoice,
+  settings: SshSettings,
+  world: SshConfigEnvironment,
+): Promise<string | null> {
   if (choice.kind === 'password') return null;
   const found: string[] = settings.pkcs11Provider === null ? [] : [`the smart card (${settings.pkcs11Provider})`];
   for (const file of settings.certificateFiles)
@@ -162,12 +166,12 @@ async function onlyForOpenSsh(choice: AuthChoice, settings: SshSettings, world: 
   return found.length === 0 ? null : [...new Set(found)].join(', ');
 }
 
-function keyFiles(choice: AuthChoice, settings: SshSettings, world: ConfigWorld): readonly string[] {
+function keyFiles(choice: AuthChoice, settings: SshSettings, world: SshConfigEnvironment): readonly string[] {
   if (choice.kind === 'key') return [choice.path];
-  const usual = ['id_rsa', 'id_ecdsa', 'id_ed25519', ...USUAL_SECURITY_KEYS];
+  const usual = ['id_rsa', 'id_ecdsa', 'id_ed25519', ...DEFAULT_SECURITY_KEYS];
   return settings.identityFiles ?? usual.map((name) => join(world.home, '.ssh', name));
 }
 
-async function textOf(path: string, world: ConfigWorld): Promise<string> {
+async function textOf(path: string, world: SshConfigEnvironment): Promise<string> {
   return (await world.read(path).catch(() => null)) ?? '';
 }

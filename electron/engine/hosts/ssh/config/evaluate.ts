@@ -8,12 +8,12 @@
 import { BlockList, isIP } from 'node:net';
 import { encodingProblem } from '../../../../contract/text-file.ts';
 import { matchesPattern, matchesPatternList } from '../basics/patterns.ts';
-import { ConfigError, located } from './config-error.ts';
-import { type ConfigSnapshot, type FileLine, readIncluded, wordsOf } from './config-files.ts';
+import { ConfigError, withSourceLocation } from './config-error.ts';
+import { type ConfigSnapshot, type FileLine, readIncluded, configWordsOf } from './config-files.ts';
 import { expandHostName, expandTokens } from './tokens.ts';
 
 /** Keywords that Synod does not use: those of ssh_config(5), older ones that ssh still accepts, and those of vendors. */
-const otherKeywords: ReadonlySet<string> = new Set(
+const ignoredSshKeywords: ReadonlySet<string> = new Set(
   `addkeystoagent afstokenpassing applemultipath batchmode bindinterface canonicalizepermittedcnames
   casignaturealgorithms channeltimeout checkhostip cipher ciphers clearallforwardings compression compressionlevel
   connectionattempts controlmaster controlpath controlpersist dynamicforward enableescapecommandline enablesshkeysign
@@ -83,7 +83,7 @@ const MAY_BE_EMPTY = new Set(['tagged', 'command']);
 /** Values by keyword (lower case), in file order. Except for `each`, only the words of the first line that applies. */
 export type RawSettings = Map<string, string[]>;
 
-export class Evaluation {
+export class SshConfigEvaluation {
   readonly settings: RawSettings;
   /** The files contain `Match final`, so they must be read again with the final host name. */
   wantsFinalPass = false;
@@ -118,7 +118,7 @@ export class Evaluation {
 
   async #heed(line: FileLine, mayApply: boolean): Promise<void> {
     if (line.keyword === 'host' || line.keyword === 'match') {
-      const holds = line.keyword === 'host' ? this.#isHost(wordsOf(line)) : await this.#matches(line, mayApply);
+      const holds = line.keyword === 'host' ? this.#isHost(configWordsOf(line)) : await this.#matches(line, mayApply);
       if (holds && mayApply) this.#applying.add(line);
     } else if (line.keyword === 'include') {
       const included: FileLine[] = [];
@@ -140,7 +140,7 @@ export class Evaluation {
     const name = olderNames[line.keyword] ?? line.keyword;
     const kind = keywords[name];
     if (kind === undefined) return this.#passOver(line);
-    const words = wordsOf(line);
+    const words = configWordsOf(line);
     assertDecoded(words);
     if (kind === 'rest') {
       this.#setProxy(name, line.rest.replace(/^[ \t=]+/, ''));
@@ -156,8 +156,10 @@ export class Evaluation {
 
   #passOver(line: FileLine): void {
     const ignored = this.settings.get('ignoreunknown')?.[0]?.toLowerCase() ?? '';
-    if (otherKeywords.has(line.keyword) || matchesPatternList(ignored, line.keyword)) return;
-    this.unknownKeywords.add(located(line, `"${line.written}" is not an ssh_config keyword, so the line is ignored`));
+    if (ignoredSshKeywords.has(line.keyword) || matchesPatternList(ignored, line.keyword)) return;
+    this.unknownKeywords.add(
+      withSourceLocation(line, `"${line.written}" is not an ssh_config keyword, so the line is ignored`),
+    );
   }
 
   /**
@@ -172,7 +174,7 @@ export class Evaluation {
   }
 
   async #matches(line: FileLine, mayApply: boolean): Promise<boolean> {
-    const words = wordsOf(line);
+    const words = configWordsOf(line);
     let holds = mayApply;
     let count = 0;
     for (let at = 0; at < words.length; at++) {
@@ -197,7 +199,7 @@ export class Evaluation {
       // Like ssh, does not run the command if the result is already known.
       if (criterion === 'exec' && !holds) continue;
       const held = await this.#holds(criterion, argument);
-      if (held === null && holds) this.unknownCriteria.add(located(line, `Match ${criterion}`));
+      if (held === null && holds) this.unknownCriteria.add(withSourceLocation(line, `Match ${criterion}`));
       if (held === null || held === negated) holds = false;
     }
     if (words.length === 0) throw new ConfigError('Match has no criteria');

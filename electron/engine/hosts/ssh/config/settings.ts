@@ -6,8 +6,8 @@
 import { join } from 'node:path';
 import { systemSshDir } from '../../../state/computer/folders.ts';
 import { ConfigError } from './config-error.ts';
-import { snapshotOf } from './config-files.ts';
-import { Evaluation, type RawSettings } from './evaluate.ts';
+import { configSnapshotOf } from './config-files.ts';
+import { SshConfigEvaluation, type RawSettings } from './evaluate.ts';
 import { type JumpHost, parseJumps } from './jumps.ts';
 import {
   expandHostName,
@@ -18,7 +18,7 @@ import {
   expandUser,
   type TokenValues,
 } from './tokens.ts';
-import { type ConfigWorld, realWorld } from './world.ts';
+import { type SshConfigEnvironment, realWorld } from './world.ts';
 
 export interface SshSettings {
   hostName: string;
@@ -75,18 +75,18 @@ export interface SshOverrides {
 export async function resolveSettings(
   host: string,
   overrides: SshOverrides = {},
-  computer: ConfigWorld = realWorld(),
+  computer: SshConfigEnvironment = realWorld(),
 ): Promise<SshSettings> {
-  const world = await snapshotOf(computer);
+  const world = await configSnapshotOf(computer);
   const settings = overridden(overrides);
-  const first = new Evaluation({ host, settings, finalHost: null }, world);
+  const first = new SshConfigEvaluation({ host, settings, finalHost: null }, world);
   await first.run();
   const named = settings.get('hostname')?.[0];
   const settled = plainAddress((named === undefined ? host : expandHostName(named, host)).toLowerCase());
   const canonical = await canonicalName(settled, settings, world);
   if (first.wantsFinalPass || canonical !== null) {
     settings.set('hostname', [(canonical ?? settled).replaceAll('%', '%%')]);
-    const final = new Evaluation({ host, settings, finalHost: canonical ?? settled }, world);
+    const final = new SshConfigEvaluation({ host, settings, finalHost: canonical ?? settled }, world);
     await final.run();
     for (const line of final.unknownCriteria) first.unknownCriteria.add(line);
     for (const line of final.unknownKeywords) first.unknownKeywords.add(line);
@@ -119,10 +119,10 @@ function overridden(overrides: SshOverrides): RawSettings {
 }
 
 /** CanonicalizeHostname: the name in the first domain in which it exists. null: not configured, or not found. */
-async function canonicalName(host: string, settings: RawSettings, world: ConfigWorld): Promise<string | null> {
-  const wish = settings.get('canonicalizehostname')?.[0]?.toLowerCase() ?? 'no';
+async function canonicalName(host: string, settings: RawSettings, world: SshConfigEnvironment): Promise<string | null> {
+  const configured = settings.get('canonicalizehostname')?.[0]?.toLowerCase() ?? 'no';
   const isProxied = settings.has('proxyjump') || settings.has('proxycommand');
-  if (wish !== 'always' && (wish !== 'yes' || isProxied)) return null;
+  if (configured !== 'always' && (configured !== 'yes' || isProxied)) return null;
   const maxDots = Number(settings.get('canonicalizemaxdots')?.[0] ?? 1);
   if (host.includes(':') || host.split('.').length - 1 > maxDots) return host;
   for (const domain of settings.get('canonicaldomains') ?? [])
@@ -139,7 +139,11 @@ interface Names {
   user: string | undefined;
 }
 
-function settingsFrom(raw: RawSettings, names: Names, world: ConfigWorld): Omit<SshSettings, `unknown${string}`> {
+function settingsFrom(
+  raw: RawSettings,
+  names: Names,
+  world: SshConfigEnvironment,
+): Omit<SshSettings, `unknown${string}`> {
   const first = (name: string): string | null => raw.get(name)?.[0] ?? null;
   const port = portNumber(first('port') ?? '22');
   const alias = first('hostkeyalias')?.toLowerCase() ?? null;
@@ -192,18 +196,18 @@ function settingsFrom(raw: RawSettings, names: Names, world: ConfigWorld): Omit<
 }
 
 /** Only `~` is expanded in these paths. */
-function globalFiles(raw: RawSettings, world: ConfigWorld): string[] {
+function globalFiles(raw: RawSettings, world: SshConfigEnvironment): string[] {
   const usual = ['ssh_known_hosts', 'ssh_known_hosts2'].map((name) => join(systemSshDir(), name));
   const files = raw.get('globalknownhostsfile') ?? usual;
   return files.filter((file) => file.toLowerCase() !== 'none').map((file) => expandTilde(file, world));
 }
 
-function proxyCommand(value: string | null, tokens: TokenValues, world: ConfigWorld): string | null {
+function proxyCommand(value: string | null, tokens: TokenValues, world: SshConfigEnvironment): string | null {
   if (value === null || value.toLowerCase() === 'none') return null;
   return expandTokens(value, tokens, world);
 }
 
-function agentSocket(value: string | null, tokens: TokenValues, world: ConfigWorld): string | null {
+function agentSocket(value: string | null, tokens: TokenValues, world: SshConfigEnvironment): string | null {
   if (value === null || value === 'SSH_AUTH_SOCK') return null;
   const variable = /^\$([A-Za-z_][A-Za-z0-9_]*)$/.exec(value)?.[1];
   if (variable !== undefined) return world.environment[variable] ?? 'none';

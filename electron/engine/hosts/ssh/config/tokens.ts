@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { ConfigError } from './config-error.ts';
 import type { JumpHost } from './jumps.ts';
-import type { ConfigWorld } from './world.ts';
+import type { SshConfigEnvironment } from './world.ts';
 
 /** Values of the tokens for one host. */
 export interface TokenValues {
@@ -20,7 +20,7 @@ export interface TokenValues {
   jumpHost: string;
 }
 
-type Person = Pick<ConfigWorld, 'home' | 'localUser' | 'uid' | 'localHostname' | 'environment' | 'homeOf'>;
+type Person = Pick<SshConfigEnvironment, 'home' | 'localUser' | 'uid' | 'localHostname' | 'environment' | 'homeOf'>;
 
 /** Throws ConfigError for an unknown token. */
 export function expandTokens(value: string, tokens: TokenValues, person: Person): string {

@@ -40,7 +40,7 @@ function keywordOf(text: string): { word: string; rest: string } {
 }
 
 /** The arguments of a keyword, without quotes, backslashes and comments. null: a quote is not closed. */
-export function argumentsOf(text: string): string[] | null {
+export function splitArguments(text: string): string[] | null {
   const words: string[] = [];
   for (let at = 0; at < text.length; at++) {
     if (text[at] === ' ' || text[at] === '\t') continue;

@@ -12,7 +12,7 @@ import { systemSshDir } from '../../../state/computer/folders.ts';
 import { ownUser } from '../../../state/computer/own-user.ts';
 import { findProgram, startInShell } from '../../../state/computer/programs.ts';
 
-export interface ConfigWorld {
+export interface SshConfigEnvironment {
   /** Configuration files in the order in which they are read. The first value counts. */
   files: readonly { path: string; kind: 'user' | 'system' }[];
   home: string;
@@ -37,7 +37,7 @@ export interface ConfigWorld {
 }
 
 /** This computer. `overrides` replaces parts of it. */
-export function realWorld(overrides: Partial<ConfigWorld> = {}): ConfigWorld {
+export function realWorld(overrides: Partial<SshConfigEnvironment> = {}): SshConfigEnvironment {
   const home = overrides.home ?? homedir();
   const { username, uid } = ownUser();
   return {

@@ -4,7 +4,7 @@
  */
 import ssh2, { type BaseAgent, type IdentityCallback, type ParsedKey } from 'ssh2';
 import { decodeText, SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
-import { attempt } from '../../../state/basics/attempt.ts';
+import { tryOrNull } from '../../../state/basics/attempt.ts';
 import { readSmallFile } from '../../../state/computer/small-file.ts';
 import { WireReader } from '../basics/wire.ts';
 import { openKey } from './private-key.ts';
@@ -47,10 +47,10 @@ export class ChosenKeysAgent extends ssh2.BaseAgent<Key> {
 /** Puts the keys of `first` before the others. With `only`, omits the others. Pure. */
 export function chooseKeys(
   keys: readonly string[],
-  wish: { first: readonly string[]; only: boolean },
+  request: { first: readonly string[]; only: boolean },
 ): readonly string[] {
-  const named = wish.first.filter((key) => keys.includes(key));
-  return wish.only ? named : [...named, ...keys.filter((key) => !named.includes(key))];
+  const named = request.first.filter((key) => keys.includes(key));
+  return request.only ? named : [...named, ...keys.filter((key) => !named.includes(key))];
 }
 
 /**
@@ -77,7 +77,7 @@ function publicPartOf(privateKey: string): string | null {
     return parsed instanceof Error ? null : wireOf(parsed) || null;
   }
   const reader = new WireReader(Buffer.from(body, 'base64').subarray('openssh-key-v1\0'.length));
-  return attempt(() => {
+  return tryOrNull(() => {
     for (let skipped = 0; skipped < 3; skipped++) reader.string();
     reader.uint32();
     return reader.string().toString('base64');

@@ -13,24 +13,24 @@ const USUAL: readonly ServerHostKeyAlgorithm[] = [
   'rsa-sha2-256',
 ];
 /** Uses SHA-1, so it is only offered if it is configured. */
-const BY_WISH: ServerHostKeyAlgorithm = 'ssh-rsa';
+const ON_REQUEST: ServerHostKeyAlgorithm = 'ssh-rsa';
 
 /**
  * Like ssh, offers the types of known keys first, so that a host with several keys uses a known one. A configured
  * list keeps its order. Empty: Synod's own SSH supports none of the configured algorithms.
  */
 export function hostKeyAlgorithms(target: SshTarget, knownHosts: readonly KnownHostLine[]): ServerHostKeyAlgorithm[] {
-  const wish = target.hostKeyAlgorithms ?? '';
-  const list = wish.replace(/^[+^-]/, '');
-  const named = [...USUAL, BY_WISH].filter((algorithm) => matchesPatternList(list, algorithm));
-  if (wish !== '' && !/^[+^-]/.test(wish)) return inOrderOf(list, named);
+  const configured = target.hostKeyAlgorithms ?? '';
+  const list = configured.replace(/^[+^-]/, '');
+  const named = [...USUAL, ON_REQUEST].filter((algorithm) => matchesPatternList(list, algorithm));
+  if (configured !== '' && !/^[+^-]/.test(configured)) return inOrderOf(list, named);
   const known = knownKeyTypes(knownHosts, target);
   const isKnown = (algorithm: ServerHostKeyAlgorithm): boolean =>
     known.includes(algorithm.startsWith('rsa-sha2-') ? 'ssh-rsa' : algorithm);
   const preferred = [...USUAL.filter(isKnown), ...USUAL.filter((algorithm) => !isKnown(algorithm))];
-  if (wish.startsWith('+')) return [...new Set([...preferred, ...named])];
-  if (wish.startsWith('^')) return [...new Set([...inOrderOf(list, named), ...preferred])];
-  return wish.startsWith('-') ? preferred.filter((algorithm) => !named.includes(algorithm)) : preferred;
+  if (configured.startsWith('+')) return [...new Set([...preferred, ...named])];
+  if (configured.startsWith('^')) return [...new Set([...inOrderOf(list, named), ...preferred])];
+  return configured.startsWith('-') ? preferred.filter((algorithm) => !named.includes(algorithm)) : preferred;
 }
 
 function inOrderOf(list: string, named: readonly ServerHostKeyAlgorithm[]): ServerHostKeyAlgorithm[] {

@@ -1,5 +1,5 @@
 /** Errors for host keys that are not trusted. */
-import { fingerprintOf, knownHostName, type OfferedHostKey } from '../basics/known-hosts.ts';
+import { hostKeyFingerprint, knownHostName, type OfferedHostKey } from '../basics/known-hosts.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import type { ShownKeyJudgement } from './revoked-keys.ts';
 
@@ -26,7 +26,7 @@ export function hostKeyError(about: { host: string; offered: OfferedHostKey; jud
     });
   }
   const { path, keyType, publicKey } = judgement.line;
-  const known = `${keyType} ${fingerprintOf(Buffer.from(publicKey, 'base64'))}`;
+  const known = `${keyType} ${hostKeyFingerprint(Buffer.from(publicKey, 'base64'))}`;
   const remove = `ssh-keygen -R '${knownHostName(offered)}' -f '${path}'`;
   return new SshError({
     ...place,

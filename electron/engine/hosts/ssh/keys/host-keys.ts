@@ -5,7 +5,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import {
-  fingerprintOf,
+  hostKeyFingerprint,
   judgeHostKey,
   type KnownHostLine,
   knownHostName,
@@ -32,7 +32,7 @@ export async function trustHostKey(request: {
   confirmedFingerprint: string;
 }): Promise<void> {
   const { path, offered } = request;
-  const fingerprint = fingerprintOf(Buffer.from(offered.publicKey, 'base64'));
+  const fingerprint = hostKeyFingerprint(Buffer.from(offered.publicKey, 'base64'));
   if (fingerprint !== request.confirmedFingerprint) {
     throw refusal(offered, 'the confirmed fingerprint does not match the key that the host presented');
   }

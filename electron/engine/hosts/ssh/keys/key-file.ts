@@ -4,7 +4,7 @@
  */
 import { decodeText, SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
 import { readSmallFile } from '../../../state/computer/small-file.ts';
-import { type Advice, advice, asNextStep, joined } from '../../../state/failures/pure/advice.ts';
+import { type Advice, advice, asNextStep, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
 import { openKey } from './private-key.ts';
@@ -33,7 +33,7 @@ export async function assertKeyFile(target: SshTarget): Promise<void> {
 }
 
 /** Advice for a key that ssh can read, but not Synod's own SSH. */
-export function waysWithKey({ name: host }: SshTarget, path: string): Advice {
+export function unsupportedKeyAdvice({ name: host }: SshTarget, path: string): Advice {
   return advice(
     `If ssh can log in with that key, convert it to OpenSSH's own format (ssh-keygen -p -f ${path}), or connect to the host with the system's ssh.`,
     { kind: 'useOpenSsh', host },
@@ -41,7 +41,7 @@ export function waysWithKey({ name: host }: SshTarget, path: string): Advice {
 }
 
 /** Advice for a login that needs a `feature` which Synod's own SSH lacks. */
-export function needsOpenSsh({ name: host }: SshTarget, feature: string): Advice {
+export function needsOpenSshAdvice({ name: host }: SshTarget, feature: string): Advice {
   return advice(`Connect to the host with the system's ssh: only that client can use ${feature}.`, {
     kind: 'useOpenSsh',
     host,
@@ -56,12 +56,14 @@ function unreadable(target: SshTarget, path: string, at: { why: string; cause: E
       host: target.name,
     },
   );
-  const ways = at.sshMayRead ? [otherFile, waysWithKey(target, path)] : [otherFile];
+  const remedies = at.sshMayRead ? [otherFile, unsupportedKeyAdvice(target, path)] : [otherFile];
   return new SshError({
     kind: 'keyFileUnreadable',
     host: hostLabel(target),
     problem: `the key file ${path} on this computer cannot be used: ${at.why}; the host was not contacted`,
-    ...asNextStep(target.onlyOpenSsh === undefined ? joined(ways) : needsOpenSsh(target, target.onlyOpenSsh)),
+    ...asNextStep(
+      target.onlyOpenSsh === undefined ? joinAdvice(remedies) : needsOpenSshAdvice(target, target.onlyOpenSsh),
+    ),
     cause: at.cause,
   });
 }

@@ -5,7 +5,7 @@
 import { createPrivateKey, type KeyObject, randomBytes } from 'node:crypto';
 import ssh2 from 'ssh2';
 import { decodeText } from '../../../../contract/text-file.ts';
-import { wireOf } from '../basics/wire.ts';
+import { encodeWire } from '../basics/wire.ts';
 
 /** `key`: text that ssh2 can read, with `passphrase` if it is encrypted. */
 export type OpenedKey =
@@ -56,11 +56,11 @@ function forSsh2(key: KeyObject): Buffer {
 function openSshFormOf(key: KeyObject): Buffer {
   const { x = '', d = '' } = key.export({ format: 'jwk' });
   const [point, seed] = [Buffer.from(x, 'base64url'), Buffer.from(d, 'base64url')];
-  const publicKey = wireOf('ssh-ed25519', point);
+  const publicKey = encodeWire('ssh-ed25519', point);
   const check = randomBytes(4);
-  const secret = Buffer.concat([check, check, publicKey, wireOf(Buffer.concat([seed, point]), '')]);
+  const secret = Buffer.concat([check, check, publicKey, encodeWire(Buffer.concat([seed, point]), '')]);
   const padding = Buffer.from(Array.from({ length: (8 - (secret.length % 8)) % 8 }, (_, at) => at + 1));
-  const fields = wireOf('none', 'none', '', 1, publicKey, Buffer.concat([secret, padding]));
+  const fields = encodeWire('none', 'none', '', 1, publicKey, Buffer.concat([secret, padding]));
   const whole = Buffer.concat([Buffer.from('openssh-key-v1\0'), fields]);
   const lines = whole.toString('base64').match(/.{1,70}/g) ?? [];
   return Buffer.from(

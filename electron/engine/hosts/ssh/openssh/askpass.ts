@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { shellQuote } from '../basics/shell-command.ts';
 import { type OpenSshLogin, type SecretCallback, type SshTarget, targetLabel } from '../basics/target.ts';
-import { chainOf } from './client-config.ts';
+import { jumpChainOf } from './client-config.ts';
 
 /** Node program that ssh starts. Must not contain single quotes, because the script has it between two. */
 const PROGRAM = `
@@ -147,7 +147,7 @@ export class Askpass {
 
   /** Converts ssh's "user@host" to "user@address:port". If it is none of the jump hosts, returns the host itself. */
   #loginOf(said: string | null): string {
-    const chain = chainOf(this.#parts.target);
+    const chain = jumpChainOf(this.#parts.target);
     const names = (one: SshTarget): (string | undefined)[] => [one.address, one.hostKeyAlias, one.openSsh?.alias];
     const named = chain.find((one) => names(one).some((name) => `${one.user}@${name}` === said));
     return targetLabel(named ?? this.#parts.target);

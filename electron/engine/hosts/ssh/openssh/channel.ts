@@ -1,8 +1,8 @@
 /** One channel of the SSH connection protocol (RFC 4254, 5), with flow control, as Node streams. */
 import { Duplex, Readable, Writable } from 'node:stream';
 import type { CommandExit, RunningShell, TerminalSize } from '../basics/link.ts';
-import { type OneByte, type WireReader, wireOf } from '../basics/wire.ts';
-import { Message } from './message.ts';
+import { type OneByte, type WireReader, encodeWire } from '../basics/wire.ts';
+import { SshMessageType } from './message.ts';
 
 /** How much the host may send before it was read, in bytes. Same as OpenSSH's sessions. */
 export const WINDOW_BYTES = 2 << 20;
@@ -12,21 +12,21 @@ const GRANT_BYTES = WINDOW_BYTES / 8;
 const STDERR = 1;
 
 /** The host's side of the channel. */
-export interface Peer {
+export interface RemoteChannel {
   channel: number;
   /** How many bytes may be sent now. */
   windowBytes: number;
   maxPacketBytes: number;
 }
 
-export class Channel implements RunningShell {
+export class SshChannel implements RunningShell {
   readonly stdin: Writable;
   readonly stdout = new HostOutput((bytes) => this.#grant(bytes));
   readonly stderr = new HostOutput((bytes) => this.#grant(bytes));
   exit: CommandExit | null = null;
   readonly closed: Promise<void>;
   readonly #send: (payload: Buffer) => void;
-  readonly #peer: Peer;
+  readonly #peer: RemoteChannel;
   /** Input that waits until the host accepts more. */
   #unsent: { rest: Buffer; done: () => void } | null = null;
   /** Bytes that were read but not yet reported to the host. */
@@ -36,7 +36,7 @@ export class Channel implements RunningShell {
   readonly #over = Promise.withResolvers<void>();
   readonly #answers: ((granted: boolean) => void)[] = [];
 
-  constructor(peer: Peer, send: (payload: Buffer) => void) {
+  constructor(peer: RemoteChannel, send: (payload: Buffer) => void) {
     this.#peer = peer;
     this.#send = send;
     this.stdin = new Writable({
@@ -45,7 +45,7 @@ export class Channel implements RunningShell {
         this.#sendWhatFits();
       },
       final: (done) => {
-        this.#toPeer(Message.channelEof);
+        this.#toPeer(SshMessageType.channelEof);
         done();
       },
     });
@@ -57,7 +57,7 @@ export class Channel implements RunningShell {
 
   /** Sends a request for this channel. Returns whether the host accepted it. */
   async request(name: string, ...argument: readonly (string | number)[]): Promise<boolean> {
-    this.#toPeer(Message.channelRequest, name, { byte: 1 }, ...argument);
+    this.#toPeer(SshMessageType.channelRequest, name, { byte: 1 }, ...argument);
     return await new Promise((resolve) => this.#answers.push(resolve));
   }
 
@@ -67,10 +67,10 @@ export class Channel implements RunningShell {
 
   /** RFC 4254, 6.7. The sizes in pixels are not sent. */
   readonly resize = ({ columns, rows }: TerminalSize): void =>
-    this.#toPeer(Message.channelRequest, 'window-change', { byte: 0 }, columns, rows, 0, 0);
+    this.#toPeer(SshMessageType.channelRequest, 'window-change', { byte: 0 }, columns, rows, 0, 0);
 
   readonly stop = (): void => {
-    this.#toPeer(Message.channelRequest, 'signal', { byte: 0 }, 'TERM');
+    this.#toPeer(SshMessageType.channelRequest, 'signal', { byte: 0 }, 'TERM');
     this.close();
   };
 
@@ -88,28 +88,28 @@ export class Channel implements RunningShell {
    */
   receive(type: number, reader: WireReader): boolean {
     switch (type) {
-      case Message.channelWindowAdjust:
+      case SshMessageType.channelWindowAdjust:
         this.#peer.windowBytes += reader.uint32();
         this.#sendWhatFits();
         return true;
-      case Message.channelData:
+      case SshMessageType.channelData:
         this.stdout.deliver(reader.string());
         return true;
-      case Message.channelExtendedData:
+      case SshMessageType.channelExtendedData:
         if (reader.uint32() === STDERR) this.stderr.deliver(reader.string());
         else this.#grant(reader.string().length);
         return true;
-      case Message.channelEof:
+      case SshMessageType.channelEof:
         this.#endOutputs();
         return true;
-      case Message.channelRequest:
+      case SshMessageType.channelRequest:
         this.#takeRequest(reader);
         return true;
-      case Message.channelSuccess:
-      case Message.channelFailure:
-        this.#answers.shift()?.(type === Message.channelSuccess);
+      case SshMessageType.channelSuccess:
+      case SshMessageType.channelFailure:
+        this.#answers.shift()?.(type === SshMessageType.channelSuccess);
         return true;
-      case Message.channelClose:
+      case SshMessageType.channelClose:
         this.#sayClose();
         this.end();
         return false;
@@ -139,7 +139,7 @@ export class Channel implements RunningShell {
     const wantsAnswer = reader.boolean();
     if (name === 'exit-status') this.exit = { code: reader.uint32(), signal: null };
     else if (name === 'exit-signal') this.exit = { code: null, signal: `SIG${reader.text()}` };
-    else if (wantsAnswer) this.#toPeer(Message.channelFailure);
+    else if (wantsAnswer) this.#toPeer(SshMessageType.channelFailure);
   }
 
   #sendWhatFits(): void {
@@ -147,7 +147,7 @@ export class Channel implements RunningShell {
     if (unsent === null) return;
     while (unsent.rest.length > 0 && this.#peer.windowBytes > 0) {
       const bytes = Math.min(unsent.rest.length, this.#peer.windowBytes, this.#peer.maxPacketBytes);
-      this.#toPeer(Message.channelData, unsent.rest.subarray(0, bytes));
+      this.#toPeer(SshMessageType.channelData, unsent.rest.subarray(0, bytes));
       this.#peer.windowBytes -= bytes;
       unsent.rest = unsent.rest.subarray(bytes);
     }
@@ -159,23 +159,23 @@ export class Channel implements RunningShell {
   #grant(bytes: number): void {
     this.#takenBytes += bytes;
     if (this.#takenBytes < GRANT_BYTES) return;
-    this.#toPeer(Message.channelWindowAdjust, this.#takenBytes);
+    this.#toPeer(SshMessageType.channelWindowAdjust, this.#takenBytes);
     this.#takenBytes = 0;
   }
 
   #sayClose(): void {
-    this.#toPeer(Message.channelClose);
+    this.#toPeer(SshMessageType.channelClose);
     this.#hasSentClose = true;
   }
 
   /** RFC 4254, 5.3: nothing may be sent after closing the channel. */
   #toPeer(type: number, ...parts: readonly (OneByte | number | string | Buffer)[]): void {
-    if (!this.#hasSentClose) this.#send(wireOf({ byte: type }, this.#peer.channel, ...parts));
+    if (!this.#hasSentClose) this.#send(encodeWire({ byte: type }, this.#peer.channel, ...parts));
   }
 }
 
 /** Combines the channel's stdin and stdout into one stream for a forwarded connection. */
-export function duplexOf(channel: Channel): Duplex {
+export function duplexOf(channel: SshChannel): Duplex {
   channel.stderr.resume();
   const stream = Duplex.from({ readable: channel.stdout, writable: channel.stdin });
   stream.on('close', () => channel.close());

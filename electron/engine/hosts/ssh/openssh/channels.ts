@@ -1,7 +1,7 @@
 /** Opens the channels of one connection and passes received packets to them (RFC 4254, 5.1). */
-import { type WireReader, wireOf } from '../basics/wire.ts';
-import { Channel, MAX_PACKET_BYTES, WINDOW_BYTES } from './channel.ts';
-import { Message } from './message.ts';
+import { type WireReader, encodeWire } from '../basics/wire.ts';
+import { SshChannel, MAX_PACKET_BYTES, WINDOW_BYTES } from './channel.ts';
+import { SshMessageType } from './message.ts';
 
 /** The host did not open a channel. `reason`: see RFC 4254, 5.1. undefined: the connection had ended. */
 export class ChannelRefused extends Error {
@@ -13,10 +13,10 @@ export class ChannelRefused extends Error {
   }
 }
 
-export class Channels {
+export class SshChannels {
   readonly #send: (payload: Buffer) => void;
-  readonly #opening = new Map<number, PromiseWithResolvers<Channel>>();
-  readonly #open = new Map<number, Channel>();
+  readonly #opening = new Map<number, PromiseWithResolvers<SshChannel>>();
+  readonly #open = new Map<number, SshChannel>();
   #lastId = 0;
   #hasEnded = false;
 
@@ -25,24 +25,24 @@ export class Channels {
   }
 
   /** `more`: further fields for this kind of channel. Throws ChannelRefused. */
-  async open(kind: string, more: readonly (string | number)[] = []): Promise<Channel> {
+  async open(kind: string, more: readonly (string | number)[] = []): Promise<SshChannel> {
     if (this.#hasEnded) throw new ChannelRefused('the connection is closed', undefined);
     const id = ++this.#lastId;
-    const opened = Promise.withResolvers<Channel>();
+    const opened = Promise.withResolvers<SshChannel>();
     this.#opening.set(id, opened);
-    this.#send(wireOf({ byte: Message.channelOpen }, kind, id, WINDOW_BYTES, MAX_PACKET_BYTES, ...more));
+    this.#send(encodeWire({ byte: SshMessageType.channelOpen }, kind, id, WINDOW_BYTES, MAX_PACKET_BYTES, ...more));
     return await opened.promise;
   }
 
   /** Throws RangeError if the packet is too short. */
   receive(reader: WireReader): void {
     const type = reader.byte();
-    if (type === Message.globalRequest) {
+    if (type === SshMessageType.globalRequest) {
       reader.string();
-      if (reader.boolean()) this.#send(wireOf({ byte: Message.requestFailure }));
+      if (reader.boolean()) this.#send(encodeWire({ byte: SshMessageType.requestFailure }));
       return;
     }
-    if (type < Message.channelOpenConfirmation || type > Message.channelFailure) return;
+    if (type < SshMessageType.channelOpenConfirmation || type > SshMessageType.channelFailure) return;
     const id = reader.uint32();
     const opening = this.#opening.get(id);
     if (opening === undefined) {
@@ -50,13 +50,13 @@ export class Channels {
       return;
     }
     this.#opening.delete(id);
-    if (type !== Message.channelOpenConfirmation) {
+    if (type !== SshMessageType.channelOpenConfirmation) {
       const reason = reader.uint32();
       opening.reject(new ChannelRefused(reader.text(), reason));
       return;
     }
     const peer = { channel: reader.uint32(), windowBytes: reader.uint32(), maxPacketBytes: reader.uint32() };
-    const channel = new Channel(peer, this.#send);
+    const channel = new SshChannel(peer, this.#send);
     this.#open.set(id, channel);
     opening.resolve(channel);
   }

@@ -49,7 +49,7 @@ export function clientConfig(target: SshTarget, parts: ClientConfigParts): strin
     `ConnectTimeout ${inSeconds(target.connectTimeoutMs ?? connectTimeoutMs)}`,
     `ServerAliveInterval ${inSeconds(target.keepaliveIntervalMs ?? keepaliveIntervalMs)}`,
     `ServerAliveCountMax ${target.keepaliveCountMax ?? 3}`,
-    ...chainOf(target).flatMap((one) => hostBlock(one, parts.knownHostsPaths)),
+    ...jumpChainOf(target).flatMap((one) => hostBlock(one, parts.knownHostsPaths)),
     // Ends the last host's block, so that the operator's files apply to all hosts.
     'Host *',
     ...(target.openSsh?.configPaths ?? []).map((path) => `Include ${quoted(path, target)}`),
@@ -58,8 +58,8 @@ export function clientConfig(target: SshTarget, parts: ClientConfigParts): strin
 }
 
 /** The host, then its jump hosts, last one first. */
-export function chainOf(target: SshTarget): SshTarget[] {
-  return [target, ...(target.via?.kind === 'jump' ? chainOf(target.via.hop) : [])];
+export function jumpChainOf(target: SshTarget): SshTarget[] {
+  return [target, ...(target.via?.kind === 'jump' ? jumpChainOf(target.via.hop) : [])];
 }
 
 /** The host's name for the client. Throws SshError `badConfiguration`. */
@@ -78,18 +78,18 @@ function hostBlock(target: SshTarget, usualKnownHosts: readonly string[]): strin
     ` User ${quoted(target.user, target)}`,
     ` UserKnownHostsFile ${knownHosts.join(' ') || '/dev/null'}`,
     ...(target.hostKeyAlias === undefined ? [] : [` HostKeyAlias ${quoted(target.hostKeyAlias, target)}`]),
-    ...wayLines(target),
+    ...proxyLines(target),
     ...loginLines(target),
   ];
 }
 
 /** A ProxyCommand is already in the operator's files. */
-function wayLines(target: SshTarget): string[] {
+function proxyLines(target: SshTarget): string[] {
   const { via } = target;
   if (via?.kind === 'command') return [];
   // Both are needed, because not all versions let one override the other.
   if (via === undefined) return [' ProxyJump none', ' ProxyCommand none'];
-  const hops = chainOf(via.hop).reverse();
+  const hops = jumpChainOf(via.hop).reverse();
   const jumps = hops.map((hop): JumpHost => ({ host: aliasOf(hop), user: hop.user, port: hop.port }));
   // ssh does not support quotes here.
   return [` ProxyJump ${plain(formatJumps(jumps), target)}`];

@@ -2,8 +2,8 @@
 import { MAY_REFUSE_ED25519 } from '../basics/key-types.ts';
 import { SshError, type SshErrorDetails } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
-import { TURNED_AWAY, WRONG_PASSWORD } from '../ssh2/connect.ts';
-import { chainOf } from './client-config.ts';
+import { CONNECTION_REJECTED, WRONG_PASSWORD_ADVICE } from '../ssh2/connect.ts';
+import { jumpChainOf } from './client-config.ts';
 
 type Reason = Pick<SshErrorDetails, 'kind' | 'problem' | 'nextStep' | 'isAtHop'>;
 
@@ -80,7 +80,7 @@ const RULES: readonly [RegExp, (match: RegExpExecArray) => Reason][] = [
         'Check that an SSH server listens on this port and that it shares algorithms with this ssh (ssh -v shows them).',
     }),
   ],
-  [/^kex_exchange_identification: /, () => TURNED_AWAY],
+  [/^kex_exchange_identification: /, () => CONNECTION_REJECTED],
   [
     /^unix_listener: .*|^ControlPath too long.*|^ControlSocket .*/,
     ([line]) => ({
@@ -117,7 +117,7 @@ function errorOf(target: SshTarget, reason: Reason, said: { line: string; stderr
   const hop = failedHop(target, said);
   const atHop = hop && { problem: `jump host ${hostLabel(hop)}: ${reason.problem}`, isAtHop: true };
   const hadPassword = hop === null && reason.kind === 'authFailed' && target.openSsh?.auth.kind === 'password';
-  const nextStep = hadPassword ? WRONG_PASSWORD : reason.nextStep;
+  const nextStep = hadPassword ? WRONG_PASSWORD_ADVICE : reason.nextStep;
   const isRefused = hop === null && reason.kind === 'authFailed';
   const remedies = isRefused ? [{ kind: 'changeUser', host: target.name } as const] : undefined;
   return new SshError({
@@ -135,7 +135,7 @@ function errorOf(target: SshTarget, reason: Reason, said: { line: string; stderr
  * port".
  */
 function failedHop(target: SshTarget, { line, stderr }: { line: string; stderr: string }): SshTarget | null {
-  const [, ...hops] = chainOf(target);
+  const [, ...hops] = jumpChainOf(target);
   if (hops.length === 0 || !/UNKNOWN port 65535/.test(stderr) || line.startsWith('channel ')) return null;
   const named = hops.find((hop) =>
     [hop.address, hop.openSsh?.alias].some((name) => name !== undefined && line.includes(name)),

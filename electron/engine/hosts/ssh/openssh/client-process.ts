@@ -11,9 +11,9 @@ import { callerEnvironment } from '../../../state/computer/caller.ts';
  */
 const LAUNCH = `(trap '' TERM; read -r line; kill -TERM 0; rm -rf -- "$0") <&3 >/dev/null 2>&1 & exec 3<&-; exec "$@"`;
 const MAX_STDERR_CHARACTERS = 16_384;
-const LONGEST_REST_MS = 1000;
+const MAX_REST_MS = 1000;
 /** On a dead network, the client would wait for an answer when it closes the connection. */
-const LONGEST_GOODBYE_MS = 2000;
+const MAX_GOODBYE_MS = 2000;
 
 export interface ClientCommand {
   program: string;
@@ -55,14 +55,14 @@ export class ClientProcess {
     const saidAll = new Promise<void>((resolve) => child.stderr?.once('close', () => resolve()));
     // The clients for jump hosts share this stderr and normally end as well. This does not wait for those that do not.
     this.ended = exited
-      .then(async () => await Promise.race([saidAll, delay(LONGEST_REST_MS, undefined, { ref: false })]))
+      .then(async () => await Promise.race([saidAll, delay(MAX_REST_MS, undefined, { ref: false })]))
       .then(() => this.#stderr);
   }
 
   /** Closes the connection properly. */
   end(): void {
     this.#lifeline.destroy();
-    const timer = setTimeout(() => this.kill(), LONGEST_GOODBYE_MS).unref();
+    const timer = setTimeout(() => this.kill(), MAX_GOODBYE_MS).unref();
     void this.ended.then(() => clearTimeout(timer));
   }
 

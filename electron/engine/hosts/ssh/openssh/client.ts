@@ -10,9 +10,9 @@ import type { ConnectOptions } from '../ssh2/connect.ts';
 import { Askpass } from './askpass.ts';
 import { aliasOf, clientConfig } from './client-config.ts';
 import { ClientProcess } from './client-process.ts';
-import type { LoginClock } from './login-clock.ts';
+import type { LoginTimer } from './login-clock.ts';
 
-export interface ClientOptions extends Omit<ConnectOptions, 'stream'> {
+export interface OpenSshClientOptions extends Omit<ConnectOptions, 'stream'> {
   /** Node executable, which answers the client's questions. */
   nodePath: string;
 }
@@ -21,11 +21,11 @@ export interface ClientStart {
   target: SshTarget;
   /** Path of the ssh program. */
   program: string;
-  options: ClientOptions;
-  clock: LoginClock;
+  options: OpenSshClientOptions;
+  clock: LoginTimer;
 }
 
-export interface Client {
+export interface OpenSshClient {
   folder: string;
   process: ClientProcess;
   askpass: Askpass;
@@ -34,7 +34,7 @@ export interface Client {
 /**
  * ssh first creates the socket with a name that is 17 bytes longer. Some systems only allow 104 bytes (sockaddr_un).
  */
-const LONGEST_FOLDER_BYTES = 104 - 17 - 2 - '/control'.length;
+const MAX_FOLDER_BYTES = 104 - 17 - 2 - '/control'.length;
 
 /** Path of ssh's control socket. */
 export function controlPath(folder: string): string {
@@ -45,7 +45,10 @@ export function controlPath(folder: string): string {
  * `args`: further arguments, in addition to configuration and host. Throws SshError `badConfiguration`, or the
  * system's error.
  */
-export async function startClient(start: ClientStart, args: (folder: string) => readonly string[]): Promise<Client> {
+export async function startClient(
+  start: ClientStart,
+  args: (folder: string) => readonly string[],
+): Promise<OpenSshClient> {
   const { target, program, options, clock } = start;
   const config = clientConfig(target, options);
   const folder = await makeFolder();
@@ -73,7 +76,7 @@ export async function startClient(start: ClientStart, args: (folder: string) => 
 async function makeFolder(): Promise<string> {
   const bases = [process.env['XDG_RUNTIME_DIR'] ?? '', tmpdir(), '/tmp'].filter((base) => base.startsWith('/'));
   const name = 'synod-ssh-';
-  const isShort = (base: string): boolean => Buffer.byteLength(join(base, `${name}XXXXXX`)) <= LONGEST_FOLDER_BYTES;
+  const isShort = (base: string): boolean => Buffer.byteLength(join(base, `${name}XXXXXX`)) <= MAX_FOLDER_BYTES;
   let problem: unknown = new Error('no directory for sockets');
   for (const base of bases.filter(isShort)) {
     try {

@@ -5,8 +5,8 @@
  */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { WireReader, wireOf } from '../basics/wire.ts';
-import { Channels } from './channels.ts';
+import { WireReader, encodeWire } from '../basics/wire.ts';
+import { SshChannels } from './channels.ts';
 
 const HELLO = 1;
 const VERSION = 4;
@@ -14,17 +14,17 @@ const REQUEST_PROXY = 0x1000_000f;
 const PROXY = 0x8000_000f;
 const REQUEST_ID = 1;
 /** OpenSSH's maximum packet size, in bytes (PACKET_MAX_SIZE). */
-const LONGEST_FRAME_BYTES = 256 << 10;
+const MAX_FRAME_BYTES = 256 << 10;
 
 export interface ControlConnection {
-  channels: Channels;
+  channels: SshChannels;
   socket: Socket;
 }
 
 /** Throws the system's error, or an Error if the client does not support proxy mode. */
 export async function connectControlSocket(path: string): Promise<ControlConnection> {
   const socket = connect(path);
-  const channels = new Channels((payload) => sendFrame(socket, Buffer.concat([Buffer.of(0), payload])));
+  const channels = new SshChannels((payload) => sendFrame(socket, Buffer.concat([Buffer.of(0), payload])));
   const agreed = new Promise<void>((resolve, reject) => {
     let isProxy = false;
     onFrames(socket, (payload) => {
@@ -36,7 +36,7 @@ export async function connectControlSocket(path: string): Promise<ControlConnect
         return;
       }
       const type = reader.uint32();
-      if (type === HELLO) sendFrame(socket, wireOf(REQUEST_PROXY, REQUEST_ID));
+      if (type === HELLO) sendFrame(socket, encodeWire(REQUEST_PROXY, REQUEST_ID));
       else if (type === PROXY) {
         isProxy = true;
         resolve();
@@ -48,7 +48,7 @@ export async function connectControlSocket(path: string): Promise<ControlConnect
   agreed.catch(() => {});
   try {
     await once(socket, 'connect');
-    sendFrame(socket, wireOf(HELLO, VERSION));
+    sendFrame(socket, encodeWire(HELLO, VERSION));
     await agreed;
     return { channels, socket };
   } catch (error) {
@@ -85,7 +85,7 @@ function takeWhole(bytes: Buffer, take: (payload: Buffer) => void): Buffer {
   let rest = bytes;
   while (rest.length >= 4) {
     const length = rest.readUInt32BE();
-    if (length > LONGEST_FRAME_BYTES) throw new RangeError(`a packet of ${length} bytes`);
+    if (length > MAX_FRAME_BYTES) throw new RangeError(`a packet of ${length} bytes`);
     if (rest.length < 4 + length) break;
     take(rest.subarray(4, 4 + length));
     rest = rest.subarray(4 + length);

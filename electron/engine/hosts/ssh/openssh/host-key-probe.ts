@@ -4,7 +4,7 @@
  * host's key to that file before the login. The keys of jump hosts are still verified.
  */
 import { join } from 'node:path';
-import { atTheHop } from '../basics/hop-failure.ts';
+import { jumpHostError } from '../basics/hop-failure.ts';
 import {
   type KnownHostLine,
   knownHostName,
@@ -21,7 +21,7 @@ import { readKnownHosts } from '../keys/host-keys.ts';
 import { judgeShownKey, readRevokedKeys } from '../keys/revoked-keys.ts';
 import { knownHostsPathsOf } from '../ssh2/connect.ts';
 import { type ClientStart, startClient } from './client.ts';
-import { chainOf } from './client-config.ts';
+import { jumpChainOf } from './client-config.ts';
 import { clientFailure } from './client-failure.ts';
 
 /** True if the key of the host or a jump host is not trusted. */
@@ -33,7 +33,7 @@ export function isHostKeyRefusal(stderr: string): boolean {
 export async function hostKeyRefusal(start: ClientStart, stderr: string): Promise<SshError> {
   const { target, options } = start;
   const name = /(?:is known|[Hh]ost key) for (\S+) (?:and|has|is)/.exec(stderr)?.[1];
-  const refused = chainOf(target).find((one) => knownHostName(one) === name) ?? target;
+  const refused = jumpChainOf(target).find((one) => knownHostName(one) === name) ?? target;
   const known = await readKnownHosts(knownHostsPathsOf(refused, options.knownHostsPaths));
   const revoked = await readRevokedKeys(refused.revokedKeysPaths ?? [], hostLabel(refused));
   const offered = await probe({ ...start, target: refused }, known);
@@ -42,7 +42,7 @@ export async function hostKeyRefusal(start: ClientStart, stderr: string): Promis
     judgement.verdict === 'known'
       ? refusedByOpenSsh(refused, stderr)
       : hostKeyError({ host: hostLabel(refused), offered, judgement });
-  return refused === target ? error : atTheHop(target, error);
+  return refused === target ? error : jumpHostError(target, error);
 }
 
 /** Throws SshError if the host offers no key. */

@@ -1,23 +1,23 @@
 /** Limits the time of a login, without the time spent waiting for the operator. Also ends when the caller aborts. */
-import { Patience } from '../../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/patience.ts';
 import { SshError } from '../basics/ssh-error.ts';
 
-export interface LoginClockParts {
+export interface LoginTimerParts {
   host: string;
   timeoutMs: number;
   signal: AbortSignal | undefined;
 }
 
-export class LoginClock {
+export class LoginTimer {
   /** Rejects with SshError `timeout` or `aborted`. Never resolves. */
   readonly expired: Promise<never>;
-  readonly #parts: LoginClockParts;
+  readonly #parts: LoginTimerParts;
   readonly #reject: (error: SshError) => void;
-  #patience: Patience | undefined;
+  #patience: ProgressTimeout | undefined;
   #secretsWaitedFor = 0;
   readonly #onAbort = (): void => this.#reject(this.#aborted());
 
-  constructor(parts: LoginClockParts) {
+  constructor(parts: LoginTimerParts) {
     this.#parts = parts;
     const { promise, reject } = Promise.withResolvers<never>();
     this.expired = promise;
@@ -40,7 +40,7 @@ export class LoginClock {
   }
 
   #start(): void {
-    this.#patience = new Patience(this.#parts.timeoutMs, () => this.#reject(this.#timedOut()));
+    this.#patience = new ProgressTimeout(this.#parts.timeoutMs, () => this.#reject(this.#timedOut()));
   }
 
   #timedOut(): SshError {

@@ -1,5 +1,5 @@
 /** Message numbers of the SSH connection protocol (RFC 4254, 9). */
-export const Message = {
+export const SshMessageType = {
   globalRequest: 80,
   requestFailure: 82,
   channelOpen: 90,

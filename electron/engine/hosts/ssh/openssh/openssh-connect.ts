@@ -1,26 +1,26 @@
 /** Connects to a host with the system's OpenSSH client. The client logs in and then provides a control socket. */
 import { watch } from 'node:fs/promises';
 import { basename } from 'node:path';
-import type { Link } from '../basics/link.ts';
+import type { SshLink } from '../basics/link.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
 import { assertKeyFile } from '../keys/key-file.ts';
 import { passphraseNeeded, tooManyKeys } from '../ssh2/connect.ts';
-import { type Client, type ClientOptions, type ClientStart, controlPath, startClient } from './client.ts';
+import { type OpenSshClient, type OpenSshClientOptions, type ClientStart, controlPath, startClient } from './client.ts';
 import { clientFailure } from './client-failure.ts';
 import { sshClient } from './client-program.ts';
 import { type ControlConnection, connectControlSocket } from './control-socket.ts';
 import { hostKeyRefusal, isHostKeyRefusal } from './host-key-probe.ts';
-import { LoginClock } from './login-clock.ts';
+import { LoginTimer } from './login-clock.ts';
 import { openSshLink } from './openssh-link.ts';
 
 /** Throws SshError. */
-export async function connectOpenSsh(target: SshTarget, options: ClientOptions): Promise<Link> {
+export async function connectOpenSsh(target: SshTarget, options: OpenSshClientOptions): Promise<SshLink> {
   await assertKeyFile(target);
   const host = hostLabel(target);
   const program = await sshClient(host);
   const timeoutMs = target.connectTimeoutMs ?? options.connectTimeoutMs;
-  const clock = new LoginClock({ host, timeoutMs, signal: options.signal });
+  const clock = new LoginTimer({ host, timeoutMs, signal: options.signal });
   try {
     return await logIn({ target, program, options, clock });
   } catch (error) {
@@ -30,7 +30,7 @@ export async function connectOpenSsh(target: SshTarget, options: ClientOptions):
   }
 }
 
-async function logIn(start: ClientStart): Promise<Link> {
+async function logIn(start: ClientStart): Promise<SshLink> {
   const client = await startClient(start, (folder) => ['-M', '-S', controlPath(folder), '-N', '-T']);
   const watching = new AbortController();
   try {
@@ -55,7 +55,7 @@ async function controlOf(folder: string, signal: AbortSignal): Promise<ControlCo
   return await connectControlSocket(path);
 }
 
-async function failureOf(start: ClientStart, client: Client, stderr: string): Promise<SshError> {
+async function failureOf(start: ClientStart, client: OpenSshClient, stderr: string): Promise<SshError> {
   if (isHostKeyRefusal(stderr)) return await hostKeyRefusal(start, stderr);
   if (/Too many authentication failures/i.test(stderr)) return tooManyKeys(start.target, new Error(stderr.trim()));
   const failure = clientFailure(start.target, stderr);

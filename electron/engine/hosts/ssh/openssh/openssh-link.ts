@@ -1,7 +1,7 @@
 /** A connection through the system's OpenSSH client. Each command uses a channel on its control socket. */
-import { type Link, LOGIN_SHELL, notStarted, TERMINAL_TYPE } from '../basics/link.ts';
+import { type SshLink, LOGIN_SHELL, notStartedError, TERMINAL_TYPE } from '../basics/link.ts';
 import { underPosixShell } from '../basics/shell-command.ts';
-import { notForwarded } from '../ssh2/ssh2-link.ts';
+import { notForwardedError } from '../ssh2/ssh2-link.ts';
 import { duplexOf } from './channel.ts';
 import type { ClientProcess } from './client-process.ts';
 import type { ControlConnection } from './control-socket.ts';
@@ -14,7 +14,7 @@ export interface OpenSshLinkParts {
 }
 
 /** Ends the control connection and the process together with this connection. */
-export function openSshLink({ control, process, host }: OpenSshLinkParts): Link {
+export function openSshLink({ control, process, host }: OpenSshLinkParts): SshLink {
   const { channels, socket } = control;
   let ending: { cause: Error | undefined } | null = null;
   const ended = new Promise<void>((resolve) => socket.once('close', () => resolve())).then(async () => {
@@ -28,7 +28,7 @@ export function openSshLink({ control, process, host }: OpenSshLinkParts): Link 
   return {
     start: async (command) => {
       const fail = (cause: unknown): never => {
-        throw notStarted({ host, command }, cause);
+        throw notStartedError({ host, command }, cause);
       };
       const channel = await channels.open('session').catch(fail);
       if (await channel.request('exec', underPosixShell(command))) return channel;
@@ -37,7 +37,7 @@ export function openSshLink({ control, process, host }: OpenSshLinkParts): Link 
     },
     openShell: async ({ columns, rows }) => {
       const fail = (cause: unknown): never => {
-        throw notStarted({ host, command: LOGIN_SHELL }, cause);
+        throw notStartedError({ host, command: LOGIN_SHELL }, cause);
       };
       const channel = await channels.open('session').catch(fail);
       // RFC 4254, 6.2. The size in pixels and the terminal's modes are not sent.
@@ -49,7 +49,7 @@ export function openSshLink({ control, process, host }: OpenSshLinkParts): Link 
     forward: async ({ address, port }) => {
       const opened = channels.open('direct-tcpip', [address, port, '127.0.0.1', 0]);
       return duplexOf(
-        await opened.catch((cause: Error) => Promise.reject(notForwarded(host, { address, port }, cause))),
+        await opened.catch((cause: Error) => Promise.reject(notForwardedError(host, { address, port }, cause))),
       );
     },
     ending: () => ending,

@@ -4,19 +4,19 @@
  */
 import type { Duplex } from 'node:stream';
 import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
-import { Patience } from '../../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/patience.ts';
 import { type Advice, advice, asNextStep } from '../../../state/failures/pure/advice.ts';
 import { adviceOnRefusedKeys } from '../basics/key-types.ts';
 import { type KnownHostLine, type OfferedHostKey, offeredHostKey } from '../basics/known-hosts.ts';
-import type { Link } from '../basics/link.ts';
+import type { SshLink } from '../basics/link.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
 import { hostKeyAlgorithms } from '../keys/host-key-algorithms.ts';
 import { hostKeyError } from '../keys/host-key-errors.ts';
 import { readKnownHosts } from '../keys/host-keys.ts';
-import { assertKeyFile, needsOpenSsh, waysWithKey } from '../keys/key-file.ts';
+import { assertKeyFile, needsOpenSshAdvice, unsupportedKeyAdvice } from '../keys/key-file.ts';
 import { judgeShownKey, type RevokedKeys, readRevokedKeys, type ShownKeyJudgement } from '../keys/revoked-keys.ts';
-import { Login } from './login.ts';
+import { Ssh2Login } from './login.ts';
 import { onLoginAlgorithms, ssh2Link, wrapInboundKey } from './ssh2-link.ts';
 
 export interface ConnectOptions {
@@ -32,12 +32,12 @@ export interface ConnectOptions {
 }
 
 /** Throws an SshError that names the failed step. */
-export async function connectOnce(target: SshTarget, options: ConnectOptions): Promise<Link> {
+export async function connectOnce(target: SshTarget, options: ConnectOptions): Promise<SshLink> {
   await assertKeyFile(target);
   const knownHosts = await readKnownHosts(knownHostsPathsOf(target, options.knownHostsPaths));
   const revokedKeys = await readRevokedKeys(target.revokedKeysPaths ?? [], hostLabel(target));
   if (options.signal?.aborted === true) throw abortedBeforeConnect(target);
-  return await new Promise<Link>((resolve, reject) => {
+  return await new Promise<SshLink>((resolve, reject) => {
     new Attempt({ target, options, knownHosts, revokedKeys, resolve, reject }).start();
   });
 }
@@ -53,25 +53,25 @@ interface AttemptParts {
   options: ConnectOptions;
   knownHosts: readonly KnownHostLine[];
   revokedKeys: readonly RevokedKeys[];
-  resolve: (link: Link) => void;
+  resolve: (link: SshLink) => void;
   reject: (error: SshError) => void;
 }
 
 class Attempt {
   readonly #parts: AttemptParts;
   readonly #client = new ssh2.Client();
-  readonly #login: Login;
+  readonly #login: Ssh2Login;
   #judgement: ShownKeyJudgement | null = null;
   #offered: OfferedHostKey | undefined;
   #stage: 'reaching' | 'greeting' | 'loggingIn' = 'reaching';
-  #patience: Patience | undefined;
+  #patience: ProgressTimeout | undefined;
   #loginAlgorithms: readonly string[] | null = null;
   #settled = false;
   readonly #onAbort = (): void => this.#fail(abortedBeforeConnect(this.#parts.target));
 
   constructor(parts: AttemptParts) {
     this.#parts = parts;
-    this.#login = new Login(parts.target, {
+    this.#login = new Ssh2Login(parts.target, {
       waitingForSecret: (waiting) => (waiting ? this.#patience?.stop() : this.#startTimer()),
     });
   }
@@ -146,7 +146,7 @@ class Attempt {
   #startTimer(): void {
     this.#patience?.stop();
     const timeoutMs = this.#parts.target.connectTimeoutMs ?? this.#parts.options.connectTimeoutMs;
-    this.#patience = new Patience(timeoutMs, () => this.#fail(this.#timeoutError(timeoutMs)));
+    this.#patience = new ProgressTimeout(timeoutMs, () => this.#fail(this.#timeoutError(timeoutMs)));
   }
 
   #succeed(): void {
@@ -195,7 +195,7 @@ class Attempt {
     const host = hostLabel(this.#parts.target);
     if (this.#stage === 'loggingIn') return this.#loginError(cause);
     if (this.#stage === 'reaching') return reachError(host, cause);
-    if (/lost before handshake/.test(cause.message)) return new SshError({ ...TURNED_AWAY, host, cause });
+    if (/lost before handshake/.test(cause.message)) return new SshError({ ...CONNECTION_REJECTED, host, cause });
     const unshared = /no matching (?:\S+>\S+ )?(key exchange|cipher|MAC|host key)/.exec(cause.message)?.[1];
     if (unshared !== undefined) {
       const problem = `the SSH handshake failed: the host accepts no ${unshared} algorithm that Synod's built-in SSH client supports`;
@@ -205,7 +205,7 @@ class Attempt {
         kind: 'protocol',
         host,
         problem,
-        ...asNextStep(needsOpenSsh(this.#parts.target, needed)),
+        ...asNextStep(needsOpenSshAdvice(this.#parts.target, needed)),
         cause,
       });
     }
@@ -237,15 +237,15 @@ class Attempt {
     const { target } = this.#parts;
     const { unsupportedKey, hadPassword } = this.#login;
     if (target.onlyOpenSsh !== undefined)
-      return needsOpenSsh(target, `${target.onlyOpenSsh}, which is configured for this host`);
-    if (unsupportedKey !== null) return waysWithKey(target, unsupportedKey);
-    const text = hadPassword ? WRONG_PASSWORD : adviceOnRefusedKeys(this.#login.keyTypes, this.#loginAlgorithms);
+      return needsOpenSshAdvice(target, `${target.onlyOpenSsh}, which is configured for this host`);
+    if (unsupportedKey !== null) return unsupportedKeyAdvice(target, unsupportedKey);
+    const text = hadPassword ? WRONG_PASSWORD_ADVICE : adviceOnRefusedKeys(this.#login.keyTypes, this.#loginAlgorithms);
     return advice(text, { kind: 'changeUser', host: target.name });
   }
 }
 
 /** Advice after a wrong password. */
-export const WRONG_PASSWORD =
+export const WRONG_PASSWORD_ADVICE =
   'Check the user name and the password, then enter the password again, or log in with a key that the host knows.';
 
 /** The host counts all offered keys, and ended the login before the right one was offered. */
@@ -264,7 +264,7 @@ export function tooManyKeys(target: SshTarget, cause: Error): SshError {
  * Since version 9.8, OpenSSH refuses addresses with several failed logins for a while (PerSourcePenalties). All
  * versions do it if there are too many simultaneous logins.
  */
-export const TURNED_AWAY = {
+export const CONNECTION_REJECTED = {
   kind: 'protocol',
   problem: 'the host closed the connection before the SSH handshake',
   nextStep:

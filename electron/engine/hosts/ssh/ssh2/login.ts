@@ -1,25 +1,25 @@
 /** Tries the target's login methods one after the other. Asks for a secret only when it is needed. */
 import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
 import { SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
-import { usualSshAgent } from '../../../state/computer/programs.ts';
+import { defaultSshAgent } from '../../../state/computer/programs.ts';
 import { readSmallFile } from '../../../state/computer/small-file.ts';
-import type { Questions, SshAuth, SshTarget } from '../basics/target.ts';
+import type { LoginQuestions, SshAuth, SshTarget } from '../basics/target.ts';
 import { ChosenKeysAgent, chooseKeys, publicKeyOf } from '../keys/agent-keys.ts';
 import { type OpenedKey, openKey } from '../keys/private-key.ts';
 
-export interface LoginWatch {
+export interface LoginObserver {
   /** Called before and after waiting for the operator, because that time does not count for the host. */
   waitingForSecret: (waiting: boolean) => void;
 }
 
 type Accepted = readonly AuthenticationType[] | null;
-type Way<K extends SshAuth['kind']> = Extract<SshAuth, { kind: K }>;
+type AuthOf<K extends SshAuth['kind']> = Extract<SshAuth, { kind: K }>;
 
 /** How often to ask for a secret before trying the next method. Same as ssh's NumberOfPasswordPrompts. */
 const MAX_TRIES = 3;
 
 /** One login. ssh2 calls `next` until it returns false. `tried` describes the result of each method. */
-export class Login {
+export class Ssh2Login {
   readonly tried: string[] = [];
   /** True if all methods were tried. */
   exhausted = false;
@@ -29,14 +29,14 @@ export class Login {
   #offered = false;
   readonly #keyFiles: Extract<OpenedKey, { kind: 'open' }>[] = [];
   readonly #target: SshTarget;
-  readonly #watch: LoginWatch;
+  readonly #watch: LoginObserver;
   readonly #left: SshAuth[];
   #askedForMethods = false;
   #agent: ChosenKeysAgent | null = null;
   #lastPassword: string | null = null;
   #passwords = 0;
 
-  constructor(target: SshTarget, watch: LoginWatch) {
+  constructor(target: SshTarget, watch: LoginObserver) {
     this.#target = target;
     this.#watch = watch;
     this.#left = [...target.auth];
@@ -95,7 +95,7 @@ export class Login {
     }
   }
 
-  async #keyMethod(auth: Way<'key'>): Promise<AnyAuthMethod | null> {
+  async #keyMethod(auth: AuthOf<'key'>): Promise<AnyAuthMethod | null> {
     const text = await readSmallFile(auth.path, SECRET_FILE_BYTES, { allowsPipe: true }).catch(
       (error: NodeJS.ErrnoException) => error,
     );
@@ -109,7 +109,7 @@ export class Login {
   }
 
   /** Asks for the passphrase until the key opens or there are no new answers. */
-  async #encryptedKey(auth: Way<'key'>, text: Buffer): Promise<AnyAuthMethod | null> {
+  async #encryptedKey(auth: AuthOf<'key'>, text: Buffer): Promise<AnyAuthMethod | null> {
     let last: string | null = null;
     const ask = auth.passphrase;
     if (ask === undefined) return this.#skipLocked(auth.path, false);
@@ -134,8 +134,8 @@ export class Login {
     return { type: 'publickey', username: this.#target.user, key, ...secret };
   }
 
-  async #agentMethod(auth: Way<'agent'>): Promise<AnyAuthMethod | null> {
-    const socket = auth.socket ?? usualSshAgent() ?? '';
+  async #agentMethod(auth: AuthOf<'agent'>): Promise<AnyAuthMethod | null> {
+    const socket = auth.socket ?? defaultSshAgent() ?? '';
     if (socket === '') return this.#skip('SSH agent: none is running (SSH_AUTH_SOCK is not set)');
     const named = await Promise.all((auth.first ?? []).map(publicKeyOf));
     const first = named.filter((key) => key !== null);
@@ -145,7 +145,7 @@ export class Login {
     return { type: 'agent', username: this.#target.user, agent: this.#agent };
   }
 
-  async #passwordMethod(auth: Way<'password'>, allowed: Accepted): Promise<AnyAuthMethod | null> {
+  async #passwordMethod(auth: AuthOf<'password'>, allowed: Accepted): Promise<AnyAuthMethod | null> {
     const byPrompt = !accepts(allowed, 'password');
     if (byPrompt && !accepts(allowed, 'keyboard-interactive')) return this.#skip('password: not accepted by the host');
     const password = await this.#fromOperator(() => auth.password(this.#lastPassword !== null));
@@ -168,7 +168,7 @@ export class Login {
     };
   }
 
-  #interactiveMethod(auth: Way<'interactive'>, allowed: Accepted): AnyAuthMethod | null {
+  #interactiveMethod(auth: AuthOf<'interactive'>, allowed: Accepted): AnyAuthMethod | null {
     if (!accepts(allowed, 'keyboard-interactive')) return this.#skip('keyboard-interactive: not offered by the host');
     this.tried.push('keyboard-interactive: the responses were not accepted');
     return {
@@ -182,7 +182,7 @@ export class Login {
     };
   }
 
-  async #answers(auth: Way<'interactive'>, questions: Questions): Promise<readonly string[]> {
+  async #answers(auth: AuthOf<'interactive'>, questions: LoginQuestions): Promise<readonly string[]> {
     // Hosts send a final request without questions, which needs no person.
     if (questions.prompts.length === 0) return [];
     return (await this.#fromOperator(() => auth.answer(questions))) ?? [];

@@ -3,9 +3,9 @@ import { createSecretKey } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import type { Client, ClientCallback, ClientChannel } from 'ssh2';
 import {
-  type Link,
+  type SshLink,
   LOGIN_SHELL,
-  notStarted,
+  notStartedError,
   type RunningCommand,
   TERMINAL_TYPE,
   type TerminalSize,
@@ -14,13 +14,13 @@ import { underPosixShell } from '../basics/shell-command.ts';
 import { SshError } from '../basics/ssh-error.ts';
 
 /** A dead host never closes the connection, and the open socket would keep this process running. */
-const LONGEST_GOODBYE_MS = 2000;
+const MAX_GOODBYE_MS = 2000;
 
 /**
  * Must be called immediately after the login. A host may end the connection in the same packet, and this adds the
  * listeners.
  */
-export function ssh2Link(client: Client, host: string): Link {
+export function ssh2Link(client: Client, host: string): SshLink {
   let ending: { cause: Error | undefined } | null = null;
   const ended = new Promise<void>((resolve) => client.on('close', () => resolve()));
   client.on('error', (error) => (ending = { cause: error }));
@@ -32,7 +32,7 @@ export function ssh2Link(client: Client, host: string): Link {
       openChannel(
         (answer) => client.exec(underPosixShell(command), answer),
         (channel) => watch(channel, client),
-      ).catch((cause: unknown) => Promise.reject(notStarted({ host, command }, cause))),
+      ).catch((cause: unknown) => Promise.reject(notStartedError({ host, command }, cause))),
     openShell: ({ columns, rows }) =>
       openChannel(
         (answer) => client.shell({ term: TERMINAL_TYPE, cols: columns, rows, width: 0, height: 0 }, answer),
@@ -40,17 +40,17 @@ export function ssh2Link(client: Client, host: string): Link {
           const resize = (size: TerminalSize) => channel.setWindow(size.rows, size.columns, 0, 0);
           return Object.assign(watch(channel, client), { resize });
         },
-      ).catch((cause: unknown) => Promise.reject(notStarted({ host, command: LOGIN_SHELL }, cause))),
+      ).catch((cause: unknown) => Promise.reject(notStartedError({ host, command: LOGIN_SHELL }, cause))),
     forward: (place) =>
       openChannel(
         (answer) => client.forwardOut('127.0.0.1', 0, place.address, place.port, answer),
         (channel) => channel,
-      ).catch((cause: Error) => Promise.reject(notForwarded(host, place, cause))),
+      ).catch((cause: Error) => Promise.reject(notForwardedError(host, place, cause))),
     ending: () => ending,
     onEnd: (listener) => void ended.then(listener),
     close: () => {
       client.end();
-      const timer = setTimeout(() => dropSocket(client), LONGEST_GOODBYE_MS).unref();
+      const timer = setTimeout(() => dropSocket(client), MAX_GOODBYE_MS).unref();
       void ended.then(() => clearTimeout(timer));
     },
     destroy: () => client.destroy(),
@@ -144,7 +144,7 @@ function stopOnHost(channel: ClientChannel): void {
   channel.close();
 }
 
-export function notForwarded(
+export function notForwardedError(
   host: string,
   place: { address: string; port: number },
   cause: Error & { reason?: number },

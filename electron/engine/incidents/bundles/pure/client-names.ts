@@ -3,13 +3,13 @@
  * so on. Explanations made afterwards cannot name them.
  */
 import type { RecordedEvent } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import { type Client, isConsole } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import type { Author } from '../../../../../cluster-node/shared/contract/clients/stamp.ts';
-import type { Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
-import type { Facts } from '../../../../contract/causes.ts';
+import { type Client, isConsoleClient } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import type { RevisionAuthor } from '../../../../../cluster-node/shared/contract/clients/stamp.ts';
+import type { ClientTraffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import type { IncidentFacts } from '../../../../contract/causes.ts';
 import type { Incident } from '../../../../contract/incidents.ts';
 
-export function withoutClientNames(facts: Facts): Facts {
+export function withoutClientNames(facts: IncidentFacts): IncidentFacts {
   const given = new Map<string, string>();
   const nameFor = (name: string | null) => {
     if (!name) return name;
@@ -19,9 +19,9 @@ export function withoutClientNames(facts: Facts): Facts {
   };
   // A certificate's name is also its user.
   const disguised = <One extends Client>(one: One): One =>
-    isConsole(one) ? one : { ...one, certificate: nameFor(one.certificate), user: nameFor(one.user) };
-  const ofRequest = (request: Traffic['slowest'][number]) => ({ ...request, client: disguised(request.client) });
-  const clean = (traffic: Traffic): Traffic => ({
+    isConsoleClient(one) ? one : { ...one, certificate: nameFor(one.certificate), user: nameFor(one.user) };
+  const ofRequest = (request: ClientTraffic['slowest'][number]) => ({ ...request, client: disguised(request.client) });
+  const clean = (traffic: ClientTraffic): ClientTraffic => ({
     ...traffic,
     clients: traffic.clients.map(disguised),
     ...(traffic.unlisted && { unlisted: traffic.unlisted.map(disguised) }),
@@ -32,7 +32,7 @@ export function withoutClientNames(facts: Facts): Facts {
     slowest: traffic.slowest.map(ofRequest),
     largest: traffic.largest.map(ofRequest),
   });
-  const ofAuthor = (author: Author): Author => {
+  const ofAuthor = (author: RevisionAuthor): RevisionAuthor => {
     if (author.kind === 'console') return { ...author, operator: nameFor(author.operator) };
     return author.kind === 'client' ? disguised(author) : author;
   };

@@ -1,9 +1,9 @@
 /** Replaces the prefixes of keys by "prefix-1/", "prefix-2/" and so on. Explanations made afterwards cannot name them. */
 import type { RecordedEvent } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import type { Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
-import type { Facts } from '../../../../contract/causes.ts';
+import type { ClientTraffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import type { IncidentFacts } from '../../../../contract/causes.ts';
 
-export function withoutKeyNames(facts: Facts): Facts {
+export function withoutKeyNames(facts: IncidentFacts): IncidentFacts {
   const given = new Map<string, string>();
   const disguised = <Row extends { readonly prefix?: string | null | undefined }>(row: Row): Row => {
     if (!row.prefix) return row;
@@ -11,7 +11,7 @@ export function withoutKeyNames(facts: Facts): Facts {
     given.set(row.prefix, prefix);
     return { ...row, prefix };
   };
-  const clean = (traffic: Traffic): Traffic => ({
+  const clean = (traffic: ClientTraffic): ClientTraffic => ({
     ...traffic,
     prefixes: traffic.prefixes.map(disguised),
     ...(traffic.conflicts && { conflicts: traffic.conflicts.map(disguised) }),

@@ -1,8 +1,8 @@
 /** Removes from a bundle what must not leave this computer. */
 import type { AuditEntry } from '../../../../contract/audit.ts';
-import type { Bundle } from '../../../../contract/bundle.ts';
+import type { IncidentBundle } from '../../../../contract/bundle.ts';
 import type { JournalEntry } from '../../../../contract/journal.ts';
-import { REMOVED, SECRET_NAME, withoutSecrets } from '../../../state/audit/pure/secrets.ts';
+import { REDACTED, SECRET_NAME_PATTERN, withoutSecrets } from '../../../state/audit/pure/secrets.ts';
 
 /** Any program can log a secret in any form: sudo logs whole command lines. So only these programs' lines are kept. */
 const HARMLESS_PROGRAMS =
@@ -12,14 +12,14 @@ const QUOTES_A_COMMAND =
   /\baudit\b|command line|\brun-[\w-]+\.(service|scope)|^Start(ed|ing) (\S+ - )?(\[systemd-run\] )?\//i;
 
 /** `replace` is applied to every text, after its secrets were removed. */
-export function scrubbed(bundle: Bundle, replace: (text: string) => string): Bundle {
+export function redactBundle(bundle: IncidentBundle, replace: (text: string) => string): IncidentBundle {
   const journal = bundle.journal.filter(isHarmless);
   const dropped = bundle.journal.length - journal.length;
   const notice = `Host logs: other programs may log secrets. Lines omitted: ${dropped}.`;
   const actions = bundle.actions.map((entry) => withoutData(entry, bundle.keyNames));
   const missing = dropped === 0 ? bundle.missing : [...bundle.missing, notice];
   const clean = (text: string) => replace(withoutSecrets(text));
-  return mapTexts({ ...bundle, journal, actions, missing }, clean, '') as Bundle;
+  return mapTexts({ ...bundle, journal, actions, missing }, clean, '') as IncidentBundle;
 }
 
 function isHarmless({ sourceId, identifier, line }: JournalEntry): boolean {
@@ -53,7 +53,7 @@ const FIXED_FIELD = /^(format|kind|level|state|result|verdict|foundIn|told|posit
 
 function mapTexts(value: unknown, clean: (text: string) => string, field: string): unknown {
   if (typeof value === 'string')
-    return FIXED_FIELD.test(field) ? value : SECRET_NAME.test(field) ? REMOVED : clean(value);
+    return FIXED_FIELD.test(field) ? value : SECRET_NAME_PATTERN.test(field) ? REDACTED : clean(value);
   if (typeof value !== 'object' || value === null) return value;
   // Most of a bundle is numbers, so lists and objects without text are not copied.
   if (field !== 'series' && !hasText(value)) return value;

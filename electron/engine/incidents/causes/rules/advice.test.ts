@@ -1,12 +1,12 @@
 import { beforeEach, expect, test } from 'vitest';
 import { findingsIn } from '../../../../shared/post-mortem.ts';
-import { explain } from '../explain.ts';
+import { explainIncident } from '../explain.ts';
 import { at, calmDown, facts, node, suffer } from '../records-under-test.ts';
 
 beforeEach(calmDown);
 
 const steps = () =>
-  findingsIn(explain(facts))
+  findingsIn(explainIncident(facts))
     .todo.map(({ nextStep }) => nextStep)
     .join('\n');
 
@@ -22,7 +22,7 @@ test.each([0, 1])('two clients that leak each get a step, at %i refusals per sec
   const lists = { clients: [], methods: [], prefixes: [], slowest: [], largest: [], holdings };
   node(2).traffic = [{ atUnixMs: at(30), spanMs: 10_000, ...lists }];
   expect(steps()).toMatch(/block leaks-watches.*\n.*raise the quota.*block leaks-leases/);
-  expect(explain(facts).effect !== null).toBe(overloadedCalls > 0);
+  expect(explainIncident(facts).effect !== null).toBe(overloadedCalls > 0);
 });
 
 test('two kinds of refusal each get a step', () => {
@@ -49,7 +49,7 @@ test.each([
   [2000, ['showHost', 'moveNode']],
 ])('a disk that has recovered from a sync of %i ms gets the remedies %j', (longestSyncMs, kinds) => {
   suffer([2], { longestSyncMs, commitP99Ms: 2000 });
-  expect(explain(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(kinds);
+  expect(explainIncident(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(kinds);
 });
 
 test('nodes that are starved of CPU together share one step', () => {

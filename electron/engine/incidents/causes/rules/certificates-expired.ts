@@ -1,21 +1,21 @@
 /** Certificates of the cluster or of a client had expired. Connections that are already open go on. */
 import { isRefusalByPeer } from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
-import { adviceOn } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
-import { wayToRenew } from '../../../../contract/certificates.ts';
+import { adviceOnDiagnosis } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import { renewalRemedy } from '../../../../contract/certificates.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { episodesOf, periodOf } from '../../../../shared/periods.ts';
+import { episodesOf, toPeriod } from '../../../../shared/periods.ts';
 import { advice } from '../../../state/failures/pure/advice.ts';
-import { type Cause, type Found, inJournal } from '../cause.ts';
-import { type IndexedFacts, ifCounted, type NodeFacts } from '../facts.ts';
-import { flawsOf, signOfFlaw } from '../links.ts';
-import { cannotConnect, probesOf, signOfRefusals, sinceFirstFailure, turnedAway } from '../refusals.ts';
+import { type CauseRule, type DetectedCause, journalEvidence } from '../cause.ts';
+import { type IndexedFacts, ifCallsCounted, type NodeFacts } from '../facts.ts';
+import { linkProblemsOf, signOfLinkProblem } from '../links.ts';
+import { cannotConnectHarm, probesOf, signOfRefusals, sinceFirstFailure, findRefusedClients } from '../refusals.ts';
 
-export const certificatesExpired: Cause = {
+export const certificatesExpiredRule: CauseRule = {
   explainsNothing: true,
-  find: (facts, name) => [...ofCluster(facts), ...turnedAway(facts, name)],
+  find: (facts, name) => [...ofCluster(facts), ...findRefusedClients(facts, name)],
   sign: (facts, name) =>
-    signOfRefusals(facts, name, 'an out-of-date certificate') ?? signOfFlaw(facts, (flaw) => flaw === 'expired'),
-  against: (facts) => ifCounted(facts, 'No handshake or probe failed because of an expired certificate.'),
+    signOfRefusals(facts, name, 'an out-of-date certificate') ?? signOfLinkProblem(facts, (flaw) => flaw === 'expired'),
+  against: (facts) => ifCallsCounted(facts, 'No handshake or probe failed because of an expired certificate.'),
 };
 
 /** When the node's certificates expire. A node of an earlier release does not say, but the console has copies. */
@@ -25,10 +25,10 @@ const endOf = (facts: IndexedFacts, { present }: NodeFacts) =>
 /** Whether the nodes disagreed on the validity of certificates, although these had not expired. */
 export function hadWrongClock(facts: IndexedFacts): boolean {
   if (facts.nodes.some((node) => endOf(facts, node) < facts.toUnixMs)) return false;
-  return flawsOf(facts).some(({ flaw }) => flaw === 'notYetValid' || isRefusalByPeer(flaw));
+  return linkProblemsOf(facts).some(({ flaw }) => flaw === 'notYetValid' || isRefusalByPeer(flaw));
 }
 
-function ofCluster(facts: IndexedFacts): Found[] {
+function ofCluster(facts: IndexedFacts): DetectedCause[] {
   const proofs = facts.nodes.flatMap((node) => {
     const proof = (period: Period, text: string) => ({ ...period, text, node });
     const since = { fromUnixMs: endOf(facts, node), toUnixMs: node.readAtUnixMs };
@@ -42,21 +42,21 @@ function ofCluster(facts: IndexedFacts): Found[] {
       ),
     ];
   });
-  const step = adviceOn({ name: 'certificatesExpired', nodes: [] });
+  const step = adviceOnDiagnosis({ name: 'certificatesExpired', nodes: [] });
   return episodesOf(proofs).map((episode) => {
     const isAll = facts.nodes.every(
       (node) => node.problem !== null || episode.parts.some((part) => part.node === node),
     );
     return {
-      ...periodOf(episode),
+      ...toPeriod(episode),
       nodes: [],
       text: `${isAll ? "the cluster's" : 'some'} certificates were out of date`,
       remark: 'they had expired, or a clock was wrong',
-      harm: cannotConnect(isAll),
+      harm: cannotConnectHarm(isAll),
       // A host whose clock is wrong finds valid certificates out of date.
       symptomOf: hadWrongClock(facts) ? ['peerRefused'] : [],
-      evidence: episode.parts.map((part) => inJournal(part, part.node, part.text)),
-      advice: advice(step.text, wayToRenew(facts.clusterName, facts.keys), ...step.remedies),
+      evidence: episode.parts.map((part) => journalEvidence(part, part.node, part.text)),
+      advice: advice(step.text, renewalRemedy(facts.clusterName, facts.keys), ...step.remedies),
     };
   });
 }

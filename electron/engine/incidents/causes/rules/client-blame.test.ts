@@ -1,15 +1,15 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { Usage } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import type { Holding } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
-import { mergeTraffic, RECORDED_ROWS } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import type { ApiUsage } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import type { ClientResourceUse } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { mergeTraffic, RECORDED_TRAFFIC_ROWS } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { withoutClientNames } from '../../bundles/pure/client-names.ts';
-import { explain } from '../explain.ts';
+import { explainIncident } from '../explain.ts';
 import { at, calmDown, facts, named, node, slots, suffer } from '../records-under-test.ts';
 
 beforeEach(calmDown);
 
 const client = (certificate: string) => ({ address: '10.0.0.7', certificate, user: null });
-const holds = (held: Partial<Holding>): Holding => ({
+const holds = (held: Partial<ClientResourceUse>): ClientResourceUse => ({
   ...client('leaky'),
   connections: 3,
   watches: 0,
@@ -17,7 +17,7 @@ const holds = (held: Partial<Holding>): Holding => ({
   bufferedBytes: 0,
   ...held,
 });
-const sent = (name: string, method: string, usage: Partial<Usage> & { address?: string }) => ({
+const sent = (name: string, method: string, usage: Partial<ApiUsage> & { address?: string }) => ({
   ...client(name),
   method,
   calls: { ok: 10 },
@@ -29,14 +29,14 @@ const sent = (name: string, method: string, usage: Partial<Usage> & { address?: 
 });
 
 /** The lists of node-2 for the ten seconds up to this one. */
-function record(second: number, rows: ReturnType<typeof sent>[], ...holdings: Holding[]): void {
+function record(second: number, rows: ReturnType<typeof sent>[], ...holdings: ClientResourceUse[]): void {
   const lists = { clients: rows, methods: rows, prefixes: [], slowest: [], largest: [], holdings };
   (node(2).traffic ??= []).push({ atUnixMs: at(second), spanMs: 10_000, ...lists });
 }
 
-const sentence = () => explain(facts).sentence;
+const sentence = () => explainIncident(facts).sentence;
 const advised = () =>
-  explain(facts).causes.flatMap(({ remedies = [] }) =>
+  explainIncident(facts).causes.flatMap(({ remedies = [] }) =>
     remedies.flatMap(({ kind, client: name, rate = '' }) => (name ? `${kind} ${name} ${rate}`.trim() : [])),
   );
 
@@ -156,7 +156,7 @@ test('the busiest listed client is not blamed for the load of many unlisted clie
   record(30, [sent('shop', 'KV/Put', { calls: { ok: 600 } }), sent('agent', 'KV/Put', { calls: { ok: 100 } })]);
   node(2).traffic![0]!.methods = [sent('', 'KV/Put', { calls: { ok: 50_000 } })];
   expect(advised()).toEqual([]);
-  expect(explain(facts).causes[0]?.nextStep).toContain('client is unknown');
+  expect(explainIncident(facts).causes[0]?.nextStep).toContain('client is unknown');
 });
 
 test.each([
@@ -252,7 +252,7 @@ test('an application that floods from more addresses than are recorded is named,
     sent('crawler', 'KV/Put', { address: `10.1.0.${pod}`, calls: { ok: 500 } }),
   );
   record(30, [sent('shop', 'KV/Put', { calls: { ok: 600 } }), ...pods]);
-  node(2).traffic = [mergeTraffic(node(2).traffic!, RECORDED_ROWS)];
+  node(2).traffic = [mergeTraffic(node(2).traffic!, RECORDED_TRAFFIC_ROWS)];
   expect(advised()).toEqual(['limitClient crawler 100']);
   expect(JSON.stringify(withoutClientNames(facts))).not.toContain('crawler');
 });
@@ -271,7 +271,7 @@ test('an application that fills the quota from many addresses is named', () => {
     20,
     Array.from({ length: 100 }, (_, pod) => sent('logs', 'KV/Put', { address: `10.1.0.${pod}`, receivedBytes: 15e4 })),
   );
-  node(2).traffic = [mergeTraffic(node(2).traffic!, RECORDED_ROWS)];
+  node(2).traffic = [mergeTraffic(node(2).traffic!, RECORDED_TRAFFIC_ROWS)];
   expect(advised()).toEqual(['limitClient logs 0']);
 });
 
@@ -307,7 +307,7 @@ test.each([
   suffer(among, figures);
   record(30, [], holds({ bufferedBytes: 9e7, excessive: ['bufferedBytes'] }));
   expect(advised()).toEqual(isBlamed ? ['limitClient leaky at 10.0.0.7 0'] : []);
-  expect(explain(facts).ruledOut.map(({ cause }) => cause)).not.toContain('clientHoarding');
+  expect(explainIncident(facts).ruledOut.map(({ cause }) => cause)).not.toContain('clientHoarding');
 });
 
 test.each([
@@ -347,13 +347,13 @@ test.each([
   const burst = [sent(sender, 'Watch/Watch', { calls: { ok: 40_000 } })];
   for (const second of seconds)
     record(second, second === 30 ? burst : [], holds({ bufferedBytes: 9e7, excessive: ['bufferedBytes'] }));
-  expect(explain(facts).causes.filter(({ explains }) => explains)).toMatchObject([{ cause }]);
+  expect(explainIncident(facts).causes.filter(({ explains }) => explains)).toMatchObject([{ cause }]);
 });
 
 test.each(['ok', 'unauthenticated'])('a flood of logins that end as %s', (outcome) => {
   suffer([2], { overloadedCalls: 90 });
   record(30, [sent('api', 'Auth/Authenticate', { calls: { overloaded: 900, [outcome]: 100 } })]);
-  const step = explain(facts).causes[0]?.nextStep;
+  const step = explainIncident(facts).causes[0]?.nextStep;
   expect(step).toContain('reuse its token');
   expect(step?.includes('password')).toBe(outcome !== 'ok');
 });
@@ -361,7 +361,7 @@ test.each(['ok', 'unauthenticated'])('a flood of logins that end as %s', (outcom
 test('a Kubernetes API server is sent to its own priority and fairness, and is not limited', () => {
   suffer([2], { overloadedCalls: 90 });
   record(30, [sent('leaky', 'KV/Txn', { calls: { overloaded: 900 } })], holds({ isKubernetes: true }));
-  expect(explain(facts).causes[0]?.nextStep).toContain('API Priority and Fairness');
+  expect(explainIncident(facts).causes[0]?.nextStep).toContain('API Priority and Fairness');
   expect(advised()).toEqual([]);
 });
 
@@ -375,7 +375,9 @@ test.each([
   [{ delayedCalls: 2 }, { kind: 'showStatus' }],
 ])('the first remedy for %o is %o', (figures, remedy) => {
   suffer([2], figures);
-  expect(explain({ ...facts, settings: {} }).causes.map(({ remedies }) => remedies?.[0])).toMatchObject([remedy]);
+  expect(explainIncident({ ...facts, settings: {} }).causes.map(({ remedies }) => remedies?.[0])).toMatchObject([
+    remedy,
+  ]);
 });
 
 test.each([
@@ -389,6 +391,6 @@ test.each([
   const act = { kind: 'clientLimit', title: `Block ${name}`, nodeId: null, who: 'ops@desk', why: null };
   facts.acts = [{ ...act, fromUnixMs: at(30), toUnixMs: at(31) }];
   expect(advised()).toEqual(expected);
-  expect(explain(facts).report?.timeline.map(({ text }) => text)).toContain(`ops@desk ran "Block ${name}".`);
+  expect(explainIncident(facts).report?.timeline.map(({ text }) => text)).toContain(`ops@desk ran "Block ${name}".`);
   expect(JSON.stringify(withoutClientNames(facts).acts)).not.toContain(name);
 });

@@ -1,17 +1,17 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { CallCounts, HandshakeCounts } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
-  BROKEN_AFTER_MS,
-  type PathState,
-  pathStates,
+  PATH_BROKEN_AFTER_MS,
+  type ProbePathState,
+  probePathStates,
 } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
-import { explain } from '../explain.ts';
+import { explainIncident } from '../explain.ts';
 import { at, calmDown, facts, hear, named, node, nothing, present, slots, suffer } from '../records-under-test.ts';
 
 beforeEach(calmDown);
 
-const sentence = () => explain(facts, 'UTC').sentence;
-const probed = (state: PathState) => () => ({ probe: pathStates.indexOf(state) });
+const sentence = () => explainIncident(facts, 'UTC').sentence;
+const probed = (state: ProbePathState) => () => ({ probe: probePathStates.indexOf(state) });
 
 /** What one client did at node-2 in the troubled seconds. */
 function called(calls: CallCounts, more: { sentBytes?: number; refusedHandshakes?: HandshakeCounts } = {}): void {
@@ -149,7 +149,7 @@ test('a stalled disk explains refused probes, but not dropped connections', () =
 });
 
 test('ports that only the console could not reach blame no host, and are not told twice', () => {
-  const isRuledOut = () => explain(facts).ruledOut.some(({ cause }) => cause === 'clientPortBlocked');
+  const isRuledOut = () => explainIncident(facts).ruledOut.some(({ cause }) => cause === 'clientPortBlocked');
   const broken = (from: number, to: number) =>
     [1, 2].map((memberSlot) => ({ memberSlot, state: 'dropped' as const, fromUnixMs: at(from), toUnixMs: at(to) }));
   expect(isRuledOut()).toBe(true);
@@ -168,7 +168,7 @@ test('a blocked port points to the fault that began with it, and to no older one
   hear(2, probed('rejected'));
   const adviceWith = (second: number) => {
     facts.faults = [{ faultId: 'f-00000001', title: 'all clients', fromUnixMs: at(second), toUnixMs: at(30) }];
-    return explain(facts).causes.find(({ cause }) => cause === 'clientPortBlocked')?.nextStep;
+    return explainIncident(facts).causes.find(({ cause }) => cause === 'clientPortBlocked')?.nextStep;
   };
   expect(adviceWith(18)).toContain('The fault "all clients" was injected');
   expect(adviceWith(2)).toContain('firewall');
@@ -192,14 +192,15 @@ test('expired certificates are one cause, whatever they break', () => {
 test('expired certificates are the cause although the probes found them later than a client did', () => {
   suffer(slots, { abortedHandshakes: 2, servedClients: 0 });
   called({}, { refusedHandshakes: { aborted: 60 } });
-  for (const slot of slots) hear(slot, (second) => (second >= 3 + BROKEN_AFTER_MS / 1000 ? probed('expired')() : {}));
+  for (const slot of slots)
+    hear(slot, (second) => (second >= 3 + PATH_BROKEN_AFTER_MS / 1000 ? probed('expired')() : {}));
   expect(named()).toEqual(['certificatesExpired']);
 });
 
 test('the spare connections of a client that is served harm nobody', () => {
   suffer(slots, { abortedHandshakes: 2 });
   called({ ok: 30 }, { refusedHandshakes: { aborted: 60 } });
-  expect(explain(facts)).toMatchObject({ effect: null, report: { cause: 'Handshakes aborted' } });
+  expect(explainIncident(facts)).toMatchObject({ effect: null, report: { cause: 'Handshakes aborted' } });
 });
 
 test('the expired certificate of one client names that client', () => {

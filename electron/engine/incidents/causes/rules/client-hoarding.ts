@@ -1,45 +1,49 @@
 /** One application held a large part of the room for watches, leases, connections or buffers. */
-import { excessesIn, formatHeld, type Resource } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
-import { during, episodesOf, overlap, periodOf } from '../../../../shared/periods.ts';
+import {
+  findExcessiveUse,
+  formatResourceUse,
+  type ClientResource,
+} from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { itemsDuring, episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
 import { backlogTestFor } from '../backlog.ts';
-import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
-import { trafficIn } from '../culprits.ts';
-import { type IndexedFacts, type NodeFacts, prolonged, type Sample, WINDOW_MS } from '../facts.ts';
-import { times } from '../words.ts';
+import { type CauseRule, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
+import { trafficInPeriod } from '../culprits.ts';
+import { type IndexedFacts, type NodeFacts, extendPeriod, type TimedSample, TRAFFIC_WINDOW_MS } from '../facts.ts';
+import { timesText } from '../words.ts';
 
 const charts = {
   watches: 'watchers',
   leases: 'leases',
   connections: 'connections',
   bufferedBytes: 'residentBytes',
-} as const satisfies Record<Resource, string>;
+} as const satisfies Record<ClientResource, string>;
 
-export const clientHoarding: Cause = {
+export const clientHoardingRule: CauseRule = {
   explainsNothing: true,
   find: (facts) => {
     const windows = facts.nodes.flatMap((node) => hoardingWindows(facts, node));
     return [...Map.groupBy(windows, ({ resource }) => resource)].flatMap(([resource, same]) =>
-      episodesOf(same, WINDOW_MS).flatMap((episode) => {
-        const period = prolonged(facts, episode);
+      episodesOf(same, TRAFFIC_WINDOW_MS).flatMap((episode) => {
+        const period = extendPeriod(facts, episode);
         const what = resource === 'connections' ? 'connections' : 'requests';
-        const refusals = (sample: Sample) =>
+        const refusals = (sample: TimedSample) =>
           what === 'requests' ? sample.overloadedCalls : sample.overLimitHandshakes;
-        const refused = total(facts.nodes, ({ samples }) => total(during(samples, period), refusals));
-        return excessesIn(trafficIn(facts.nodes, episode).holdings ?? [])
+        const refused = total(facts.nodes, ({ samples }) => total(itemsDuring(samples, period), refusals));
+        return findExcessiveUse(trafficInPeriod(facts.nodes, episode).holdings ?? [])
           .filter((excess) => excess.resource === resource)
           .map((excess) => ({
             ...period,
             nodes: [],
-            text: `the client ${excess.client} held ${formatHeld(excess)}`,
+            text: `the client ${excess.client} held ${formatResourceUse(excess)}`,
             ...(resource === 'bufferedBytes' && { briefs: ['a client kept the buffers full'] }),
-            remark: refused > 0 ? `${what} were refused ${times(refused)} because of resource limits` : undefined,
-            ...(refused > 0 && { harm: { text: `Some ${what} failed`, weight: weights.oneClient } }),
+            remark: refused > 0 ? `${what} were refused ${timesText(refused)} because of resource limits` : undefined,
+            ...(refused > 0 && { harm: { text: `Some ${what} failed`, weight: effectWeights.oneClient } }),
             evidence: [
-              inChart(
+              chartEvidence(
                 period,
                 nodeSeries(facts.nodes, charts[resource]),
-                `${formatHeld(excess)} used a large part of ${resource === 'leases' ? 'the quota' : "a node's capacity"}.`,
+                `${formatResourceUse(excess)} used a large part of ${resource === 'leases' ? 'the quota' : "a node's capacity"}.`,
               ),
             ],
             details: { demand: excess },
@@ -48,16 +52,17 @@ export const clientHoarding: Cause = {
     );
   },
   sign: (facts) =>
-    facts.nodes.flatMap(excessWindows).some((window) => overlap(window, facts))
+    facts.nodes.flatMap(excessWindows).some((window) => periodsOverlap(window, facts))
       ? 'requests accumulated while writes were delayed'
       : null,
   against: (facts) => {
     // The lists are not kept as long as the samples, and earlier releases record no holdings.
     const isRecorded = facts.nodes.every(({ traffic, samples }) => {
-      const own = during(samples, facts);
+      const own = itemsDuring(samples, facts);
       if (own.length === 0 || own.some(({ limitedCalls }) => limitedCalls === null)) return false;
       return (
-        during(traffic, facts).length > 0 || own.every(({ watchers, overloadedCalls }) => !watchers && !overloadedCalls)
+        itemsDuring(traffic, facts).length > 0 ||
+        own.every(({ watchers, overloadedCalls }) => !watchers && !overloadedCalls)
       );
     });
     return isRecorded
@@ -68,7 +73,7 @@ export const clientHoarding: Cause = {
 
 function excessWindows({ traffic }: NodeFacts) {
   return traffic.flatMap((window) =>
-    excessesIn(window.holdings ?? []).map(({ resource }) => ({ ...periodOf(window), resource })),
+    findExcessiveUse(window.holdings ?? []).map(({ resource }) => ({ ...toPeriod(window), resource })),
   );
 }
 

@@ -1,19 +1,27 @@
 /** A node ran and its peers heard it, but they or this console could not connect to its client port as they had before. */
-import { isBroken, type PathState } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
+import { isProbeFailure, type ProbePathState } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
 import { LONG_SYNC_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { refusals } from '../../../../../cluster-node/shared/judgement/causes/refusals.ts';
+import { refusalDescriptions } from '../../../../../cluster-node/shared/judgement/causes/refusals.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { during, endingAt, episodesOf, lengthOf, overlap, periodOf, widened } from '../../../../shared/periods.ts';
-import { type Cause, type Found, inChart, inJournal } from '../cause.ts';
-import { risesIn } from '../experience.ts';
-import { type IndexedFacts, type NodeFacts, wasAway } from '../facts.ts';
-import { cannotConnect, type Probe, probesOf, sinceFirstFailure } from '../refusals.ts';
-import { namesOf } from '../words.ts';
+import {
+  itemsDuring,
+  periodEndingAt,
+  episodesOf,
+  periodMs,
+  periodsOverlap,
+  toPeriod,
+  widenPeriod,
+} from '../../../../shared/periods.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, journalEvidence } from '../cause.ts';
+import { risingEpisodes } from '../experience.ts';
+import { type IndexedFacts, type NodeFacts, wasNodeDown } from '../facts.ts';
+import { cannotConnectHarm, type ProbePeriod, probesOf, sinceFirstFailure } from '../refusals.ts';
+import { nodeNamesOf } from '../words.ts';
 
 /** A probe's result is this old at most. */
 const STALE_MS = 4000;
 
-const failures: Readonly<Partial<Record<PathState, string>>> = {
+const failures: Readonly<Partial<Record<ProbePathState, string>>> = {
   dropped: 'got no reply, which suggests a firewall',
   rejected: 'were rejected, which suggests a firewall',
   unresolved: 'failed, because the host name did not resolve',
@@ -22,42 +30,45 @@ const failures: Readonly<Partial<Record<PathState, string>>> = {
   untrusted: 'received a certificate from another CA or for another address',
 };
 
-function detailsOf({ faults }: IndexedFacts, period: Period, probe: PathState): Found['details'] {
+function detailsOf({ faults }: IndexedFacts, period: Period, probe: ProbePathState): DetectedCause['details'] {
   const fault = faults.find(({ fromUnixMs }) => Math.abs(fromUnixMs - period.fromUnixMs) <= STALE_MS)?.title;
-  return { probe, fault, demand: probe === 'closed' ? refusals.overLimit?.demand : undefined };
+  return { probe, fault, demand: probe === 'closed' ? refusalDescriptions.overLimit?.demand : undefined };
 }
 
-export const clientPortBlocked: Cause = {
+export const clientPortBlockedRule: CauseRule = {
   explainsNothing: true,
   needsFineSamples: true,
   find: (facts) => {
     const blocked = facts.nodes.flatMap((node) => blockages(facts, node));
     const byPeers = blocked.map((one) => {
       const isAll = facts.nodes.every((node) =>
-        blocked.some((other) => other.nodes[0] === node && overlap(other, one)),
+        blocked.some((other) => other.nodes[0] === node && periodsOverlap(other, one)),
       );
-      return { ...one, harm: cannotConnect(isAll) };
+      return { ...one, harm: cannotConnectHarm(isAll) };
     });
     return [...byPeers, ...seenOnlyByConsole(facts)];
   },
   sign: (facts) => {
     const failing = facts.nodes.filter((node) =>
       probesOf(facts, node).some(
-        (probe) => failures[probe.state] && overlap(probe, facts) && !wasAway(node, endingAt(probe.toUnixMs, STALE_MS)),
+        (probe) =>
+          failures[probe.state] &&
+          periodsOverlap(probe, facts) &&
+          !wasNodeDown(node, periodEndingAt(probe.toUnixMs, STALE_MS)),
       ),
     );
-    return failing.length > 0 ? `probes of ${namesOf(failing)} failed` : null;
+    return failing.length > 0 ? `probes of ${nodeNamesOf(failing)} failed` : null;
   },
   against: (facts) =>
     !facts.brokenPaths?.some(({ state }) => failures[state]) &&
     facts.nodes.every((node) =>
-      probesOf(facts, node).some((one) => one.state === 'ok' && one.by !== node && overlap(one, facts)),
+      probesOf(facts, node).some((one) => one.state === 'ok' && one.by !== node && periodsOverlap(one, facts)),
     )
       ? 'Each client port responded to probes from its peers. The paths from other networks are not monitored.'
       : null,
 };
 
-function blockages(facts: IndexedFacts, node: NodeFacts): Found[] {
+function blockages(facts: IndexedFacts, node: NodeFacts): DetectedCause[] {
   const probes = probesOf(facts, node);
   const broken = probes.filter((probe) => failures[probe.state] && hadNoOtherReason(facts, node, probe));
   const open = episodesOf(
@@ -69,7 +80,7 @@ function blockages(facts: IndexedFacts, node: NodeFacts): Found[] {
     const how = failures[first];
     const probers = [...new Set(episode.parts.map(({ by }) => by))];
     // If another node got through all the time, the fault may be at the prober's end.
-    const isShut = episode.parts.some((part) => during(open, part).length === 0);
+    const isShut = episode.parts.some((part) => itemsDuring(open, part).length === 0);
     const period = sinceFirstFailure(episode);
     const text = 'was cut off from new clients';
     return {
@@ -78,10 +89,10 @@ function blockages(facts: IndexedFacts, node: NodeFacts): Found[] {
       strength: { isRejected: episode.parts.every(({ state }) => state !== 'dropped' && state !== 'unanswered') },
       ...(isShut
         ? { text, subject: { name: `${node.name} on ${node.hostName}`, plural: 'were cut off from new clients' } }
-        : { text: `${namesOf(probers)} could not reach ${node.name} as a client, although others could` }),
+        : { text: `${nodeNamesOf(probers)} could not reach ${node.name} as a client, although others could` }),
       remark: `connections to the client port ${how}`,
       evidence: probers.map((by) =>
-        inJournal(period, by, `Probes from ${by.name} to ${node.name} ${how}. They had worked before.`),
+        journalEvidence(period, by, `Probes from ${by.name} to ${node.name} ${how}. They had worked before.`),
       ),
       details: detailsOf(facts, period, first),
       adviceFor: [node],
@@ -90,13 +101,15 @@ function blockages(facts: IndexedFacts, node: NodeFacts): Found[] {
 }
 
 /** No host is to blame: the peers get through, so the fault is on the way from the console's network. */
-function seenOnlyByConsole(facts: IndexedFacts): Found[] {
+function seenOnlyByConsole(facts: IndexedFacts): DetectedCause[] {
   const broken = (facts.brokenPaths ?? []).flatMap((path) => {
     const node = facts.nodes.find(({ memberSlot }) => memberSlot === path.memberSlot);
     if (node === undefined || !failures[path.state] || !hadNoOtherReason(facts, node, { ...path, by: node })) return [];
-    const near = widened(path, STALE_MS);
-    const isSeenByPeers = probesOf(facts, node).some((probe) => isBroken(probe.state) && overlap(probe, near));
-    return isSeenByPeers ? [] : { ...sinceFirstFailure(periodOf(path)), state: path.state, node };
+    const near = widenPeriod(path, STALE_MS);
+    const isSeenByPeers = probesOf(facts, node).some(
+      (probe) => isProbeFailure(probe.state) && periodsOverlap(probe, near),
+    );
+    return isSeenByPeers ? [] : { ...sinceFirstFailure(toPeriod(path)), state: path.state, node };
   });
   return episodesOf(broken).map(({ parts, ...period }) => {
     const first = parts[0]?.state ?? 'ok';
@@ -104,18 +117,18 @@ function seenOnlyByConsole(facts: IndexedFacts): Found[] {
     // A lossy path also drops a few probes, but the loss lasts much longer than they fail.
     const isLossy =
       (first === 'dropped' || first === 'unanswered') &&
-      risesIn(facts, ({ tcpOutOfOrder }) => tcpOutOfOrder).some(
-        (loss) => overlap(loss, period) && lengthOf(loss) > 2 * lengthOf(period) + STALE_MS,
+      risingEpisodes(facts, ({ tcpOutOfOrder }) => tcpOutOfOrder).some(
+        (loss) => periodsOverlap(loss, period) && periodMs(loss) > 2 * periodMs(period) + STALE_MS,
       );
-    const names = namesOf(parts.map(({ node }) => node));
+    const names = nodeNamesOf(parts.map(({ node }) => node));
     const proof = `Probes from this console to ${names} ${how}. They had worked before, and no node's probes failed.`;
     return {
       ...period,
       nodes: [],
       text: `this console could not reach ${names} as a client`,
       remark: `connections to the client port ${how}`,
-      harm: cannotConnect(false),
-      evidence: [inChart(period, [`${facts.clusterId}/clientService`], proof)],
+      harm: cannotConnectHarm(false),
+      evidence: [chartEvidence(period, [`${facts.clusterId}/clientService`], proof)],
       details: detailsOf(facts, period, first),
       adviceFor: parts.map(({ node }) => node),
       symptomOf: ['linkCut', 'linkSlow', 'paused', ...(isLossy ? (['clientNetwork'] as const) : [])],
@@ -124,21 +137,21 @@ function seenOnlyByConsole(facts: IndexedFacts): Found[] {
 }
 
 /** A probe also fails if its node was away, or if the link between the two hosts was bad. */
-function hadNoOtherReason({ electionTimeoutMs }: IndexedFacts, node: NodeFacts, probe: Probe): boolean {
-  const lately = endingAt(probe.toUnixMs, STALE_MS);
+function hadNoOtherReason({ electionTimeoutMs }: IndexedFacts, node: NodeFacts, probe: ProbePeriod): boolean {
+  const lately = periodEndingAt(probe.toUnixMs, STALE_MS);
   const links = [
-    ...during(probe.by.samples, lately).map(({ peers }) =>
+    ...itemsDuring(probe.by.samples, lately).map(({ peers }) =>
       peers.find(({ memberSlot }) => memberSlot === node.memberSlot),
     ),
-    ...during(node.samples, lately).map(({ peers }) =>
+    ...itemsDuring(node.samples, lately).map(({ peers }) =>
       peers.find(({ memberSlot }) => memberSlot === probe.by.memberSlot),
     ),
   ];
   // A call that has arrived and waits is a matter of the quorum or the disk.
-  const own = during(node.samples, lately);
+  const own = itemsDuring(node.samples, lately);
   const isIdle = own.every(({ hasQuorum }) => hasQuorum) && own.some(({ pendingRequests }) => pendingRequests === 0);
   // A node whose disk is far behind refuses the call at once, so nothing waits.
   const isDiskSlow = own.some(({ longestSyncMs }) => (longestSyncMs ?? 0) >= LONG_SYNC_MS);
   if (probe.state === 'unanswered' && (!isIdle || isDiskSlow)) return false;
-  return !wasAway(node, lately) && links.every((link) => (link?.silentMs ?? 0) < 2 * electionTimeoutMs);
+  return !wasNodeDown(node, lately) && links.every((link) => (link?.silentMs ?? 0) < 2 * electionTimeoutMs);
 }

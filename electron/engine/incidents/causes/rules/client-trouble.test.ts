@@ -3,7 +3,7 @@ import type { RecordedSample } from '../../../../../cluster-node/shared/contract
 import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
 import { withoutClientNames } from '../../bundles/pure/client-names.ts';
 import { withoutKeyNames } from '../../bundles/pure/key-names.ts';
-import { explain } from '../explain.ts';
+import { explainIncident } from '../explain.ts';
 import { at, calmDown, facts, named, node, slots, suffer } from '../records-under-test.ts';
 
 beforeEach(calmDown);
@@ -31,7 +31,7 @@ test.each([
 ] as const)('a rise in %s is %s, unless it is usual or the disk is slow', (kind, cause) => {
   count(kind, 'shop', 5);
   expect(named()).toEqual([cause]);
-  expect(explain(facts).sentence).toContain('shop at 10.0.0.7');
+  expect(explainIncident(facts).sentence).toContain('shop at 10.0.0.7');
   set({ fsyncP50Ms: 400 });
   expect(named()).toEqual(['slowDisk 2']);
   set({ [kind]: 5, fsyncP50Ms: 1 }, 0, 61);
@@ -54,7 +54,7 @@ test('a hiccup does not hide a stuck lock, whose names a bundle hides', () => {
     { ...client('jobs'), kind: 'heldLock', count: 20, revision: 7, prefix: 'billing/' },
   ];
   set({ hasQuorum: 0, commitP99Ms: 1800 }, 30, 34);
-  const { report, causes } = explain(facts);
+  const { report, causes } = explainIncident(facts);
   expect(report?.cause).toBe('A client kept a lock');
   expect(causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(['showClients', 'revokeLeases']);
   expect(report?.clients).toMatchObject([{ client: 'shop at 10.0.0.7', lockWaitSeconds: 20 }]);
@@ -63,20 +63,20 @@ test('a hiccup does not hide a stuck lock, whose names a bundle hides', () => {
 
 test('retransmissions outweigh a briefly slow disk, but are the cause only if clients suffer', () => {
   set({ fsyncP50Ms: 70, commitP99Ms: 1200 }, 25, 29);
-  expect(explain(facts).report?.cause).toBe('Slow disk on node-2');
+  expect(explainIncident(facts).report?.cause).toBe('Slow disk on node-2');
   set({ tcpRetransmits: 20 });
-  const { verdict, report } = explain(facts);
+  const { verdict, report } = explainIncident(facts);
   expect([verdict, report?.cause]).toEqual(['unknown', 'Not known']);
   expect(report?.changes?.[0]).toMatchObject({ signal: 'tcpRetransmits', node: 'node-2', before: 0, others: 0 });
   set({ abandonedCalls: 1 });
-  expect(explain(facts).report?.cause).toBe('Faulty network to clients');
+  expect(explainIncident(facts).report?.cause).toBe('Faulty network to clients');
 });
 
 test('a busy host with a hiccup and new clients shows nothing unusual', () => {
   set({ lateMs: 500, cpuWaitMs: 500, commitP99Ms: 60, connections: 5 }, 0, 61);
   set({ commitP99Ms: 400 }, 25, 27);
   suffer(slots, { connections: 200 });
-  expect(explain(facts)).toMatchObject({
+  expect(explainIncident(facts)).toMatchObject({
     verdict: 'quiet',
     effect: null,
     report: { figures: [], changes: [{ signal: 'connections' }] },
@@ -85,7 +85,7 @@ test('a busy host with a hiccup and new clients shows nothing unusual', () => {
 
 test('clients are affected only if a request is, and a rejected request has failed', () => {
   const figures = () =>
-    explain(facts)
+    explainIncident(facts)
       .report?.figures.slice(0, 2)
       .map(({ label, value }) => `${label} ${value}`);
   set({ commitP99Ms: 900 });
@@ -98,14 +98,14 @@ test('a host that was already busy is not blamed for a new problem', () => {
   set({ lateMs: 500, cpuWaitMs: 500, callP99Ms: 150, tcpRetransmits: 1 }, 0, 61);
   count('abandonedCalls', 'shop', 4);
   set({ failedWrites: 4 });
-  expect(explain(facts).report?.cause).toBe('A client gave up early');
+  expect(explainIncident(facts).report?.cause).toBe('A client gave up early');
   count('brokenConnections', 'shop', 2);
-  expect(explain(facts).sentence).toContain('connections of shop at 10.0.0.7 were reset 40 times');
+  expect(explainIncident(facts).sentence).toContain('connections of shop at 10.0.0.7 were reset 40 times');
 });
 
 test('a lock is not ruled out by a node that does not count waits', () => {
   set({ abandonedLockWaits: null });
-  expect(explain(facts).ruledOut.map(({ cause }) => cause)).not.toContain('lockHeld');
+  expect(explainIncident(facts).ruledOut.map(({ cause }) => cause)).not.toContain('lockHeld');
 });
 
 function waitFromSecond10() {
@@ -118,7 +118,7 @@ function waitFromSecond10() {
 
 test('a standby is nothing unusual, but a stuck lock is not ruled out', () => {
   waitFromSecond10();
-  const { sentence, notKnown } = explain(facts);
+  const { sentence, notKnown } = explainIncident(facts);
   expect(sentence).toContain('nothing unusual');
   expect(notKnown.join()).toMatch(/jobs.*shop.*standby/);
 });
@@ -142,13 +142,13 @@ test.each([
 ])('beside heavy retransmissions, a disk that is slightly slow from second %i on gives "%s"', (from, cause) => {
   set({ fsyncP50Ms: 55 }, from, 45);
   set({ tcpRetransmits: 200, commitP99Ms: 1200 });
-  expect(explain(facts).report?.cause).toBe(cause);
+  expect(explainIncident(facts).report?.cause).toBe(cause);
 });
 
 test('a rise in empty reads does not outweigh a short freeze', () => {
   set({ longestPauseMs: 1500, lateMs: 1500, commitP99Ms: 1500 }, 25, 26);
   set({ emptyReads: 200 });
-  expect(explain(facts).causes).toMatchObject([{ cause: 'paused', explains: true }]);
+  expect(explainIncident(facts).causes).toMatchObject([{ cause: 'paused', explains: true }]);
 });
 
 test('stray retransmissions do not prolong an earlier packet loss', () => {
@@ -163,7 +163,7 @@ test('a short incident does not hide a lasting problem of a client', () => {
   set({ commitP99Ms: 600 }, 16, 18);
   facts.incidents = [{ clusterId: facts.clusterId, beganAtUnixMs: at(15), endedAtUnixMs: at(17) }];
   count('failedComparisons', 'shop', 5);
-  expect(explain(facts).report?.cause).toBe('Conflicting updates of a key');
+  expect(explainIncident(facts).report?.cause).toBe('Conflicting updates of a key');
 });
 
 test('retransmissions do not explain why refused clients complete fewer requests', () => {
@@ -175,14 +175,14 @@ test('retransmissions do not explain why refused clients complete fewer requests
 
 test('a few timeouts are reported without a cause, unless they also happened before', () => {
   set({ timedOutCalls: 1 }, 25, 27);
-  expect(explain(facts)).toMatchObject({ verdict: 'unknown', sentence: expect.stringContaining('timed out') });
+  expect(explainIncident(facts)).toMatchObject({ verdict: 'unknown', sentence: expect.stringContaining('timed out') });
   set({ timedOutCalls: 1 }, 5, 6);
-  expect(explain(facts).verdict).toBe('quiet');
+  expect(explainIncident(facts).verdict).toBe('quiet');
 });
 
 test('loss of incoming packets shows first, and is the cause if requests arrive in bursts', () => {
   set({ tcpOutOfOrder: 2 });
-  expect(explain(facts)).toMatchObject({ causes: [], report: { changes: [{ signal: 'tcpOutOfOrder' }] } });
+  expect(explainIncident(facts)).toMatchObject({ causes: [], report: { changes: [{ signal: 'tcpOutOfOrder' }] } });
   for (const { samples } of facts.nodes) for (const sample of samples.slice(25, 27)) sample.okCalls = 0;
   expect(named()).toEqual(['clientNetwork']);
 });

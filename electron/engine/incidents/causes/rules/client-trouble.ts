@@ -1,16 +1,24 @@
 /** Problems that only clients feel, while every node is healthy. Each is a lasting rise in what the nodes count for clients. */
-import { identityOf } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { clientIdentityOf } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { during, endingAt, lengthOf, periodOf, sharedMs, widened } from '../../../../shared/periods.ts';
-import { type Figure, highest, median, total } from '../../../../shared/statistics.ts';
-import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
-import { conflictsIn } from '../conflicts.ts';
-import { trafficIn } from '../culprits.ts';
-import { deletionInWords, deletionsIn } from '../deletions.ts';
-import { clientEventsIn, countOf, ifNone, justBefore, mainParty, rateIn, risesIn } from '../experience.ts';
-import type { IndexedFacts, Sample } from '../facts.ts';
-import { duration, times } from '../words.ts';
+import { itemsDuring, periodEndingAt, periodMs, toPeriod, overlapMs, widenPeriod } from '../../../../shared/periods.ts';
+import { type ValueGetter, highest, median, total } from '../../../../shared/statistics.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
+import { clientConflictsIn } from '../conflicts.ts';
+import { trafficInPeriod } from '../culprits.ts';
+import { describeDeletion, massDeletionsIn } from '../deletions.ts';
+import {
+  clientEventsIn,
+  eventCountOf,
+  ifNoClientEvents,
+  periodJustBefore,
+  dominantClient,
+  totalRateIn,
+  risingEpisodes,
+} from '../experience.ts';
+import type { IndexedFacts, TimedSample } from '../facts.ts';
+import { durationText, timesText } from '../words.ts';
 
 const NOISE_MS = 100;
 /** Waiting for this long is not giving up early. */
@@ -23,7 +31,7 @@ const MIN_LOSS_RATE = 1;
 const MIN_ABANDONED = 2;
 const SLOWED_RATIO = 0.75;
 
-type Rise = ReturnType<typeof risesIn>[number] & ReturnType<typeof mainParty>;
+type Rise = ReturnType<typeof risingEpisodes>[number] & ReturnType<typeof dominantClient>;
 
 interface Trouble {
   /** A rise in any of them counts. */
@@ -33,7 +41,7 @@ interface Trouble {
   readonly effect: string;
   /** Says what happened. null: the rise is harmless, or has another cause. */
   readonly describe: (facts: IndexedFacts, rise: Rise) => string | null;
-  readonly symptomOf?: Found['symptomOf'];
+  readonly symptomOf?: DetectedCause['symptomOf'];
 }
 
 /** A slow cluster also makes clients collide, give up and lose leases. */
@@ -50,58 +58,62 @@ const SLOW_CLUSTER = [
   'clientNetwork',
 ] as const;
 
-function ruleFor({ kinds, counted, effect, describe, symptomOf = [] }: Trouble): Cause {
-  const countIn = (sample: Sample) => total(kinds, (kind) => sample[kind]);
+function ruleFor({ kinds, counted, effect, describe, symptomOf = [] }: Trouble): CauseRule {
+  const countIn = (sample: TimedSample) => total(kinds, (kind) => sample[kind]);
   return {
     explainsNothing: true,
     find: (facts) =>
       kinds
-        .flatMap((kind) => risesIn(facts, (sample) => sample[kind]))
+        .flatMap((kind) => risingEpisodes(facts, (sample) => sample[kind]))
         .sort((a, b) => b.count - a.count)
         .flatMap((rise) => {
           const events = clientEventsIn(facts, rise).filter((row) => kinds.some((kind) => kind === row.kind));
-          const text = describe(facts, { ...rise, ...mainParty(events) });
+          const text = describe(facts, { ...rise, ...dominantClient(events) });
           if (text === null) return [];
           return {
-            ...periodOf(rise),
+            ...toPeriod(rise),
             nodes: [],
             text,
-            harm: { text: effect, weight: weights.someClients },
+            harm: { text: effect, weight: effectWeights.someClients },
             evidence: [
-              inChart(rise, nodeSeries(facts.nodes, 'callsPerSecond'), `The nodes counted ${rise.count} ${counted}.`),
+              chartEvidence(
+                rise,
+                nodeSeries(facts.nodes, 'callsPerSecond'),
+                `The nodes counted ${rise.count} ${counted}.`,
+              ),
             ],
             symptomOf: [...SLOW_CLUSTER, ...symptomOf, ...(hasSlowed(facts, rise) ? (['cpuStarved'] as const) : [])],
           };
         })
         // Signals that rise together show one problem.
-        .filter((one, at, all) => !all.slice(0, at).some((stronger) => sharedMs(one, stronger) > lengthOf(one) / 2)),
+        .filter((one, at, all) => !all.slice(0, at).some((stronger) => overlapMs(one, stronger) > periodMs(one) / 2)),
     sign: ({ samples }) => (samples.some(countIn) ? `the nodes counted ${total(samples, countIn)} ${counted}` : null),
-    against: (facts) => ifNone(facts, kinds, `The nodes counted no ${counted}.`),
+    against: (facts) => ifNoClientEvents(facts, kinds, `The nodes counted no ${counted}.`),
   };
 }
 
-const typicalIn = ({ nodes }: IndexedFacts, period: Period, figure: Figure<Sample>) =>
-  nodes.map(({ samples }) => median(during(samples, period), figure) ?? 0);
+const typicalIn = ({ nodes }: IndexedFacts, period: Period, figure: ValueGetter<TimedSample>) =>
+  nodes.map(({ samples }) => median(itemsDuring(samples, period), figure) ?? 0);
 
 /** Whether a time grew on some node. A busy host is always somewhat slow, and that explains no new problem. */
-function hasGrown(facts: IndexedFacts, rise: Period, ms: Figure<Sample>): boolean {
+function hasGrown(facts: IndexedFacts, rise: Period, ms: ValueGetter<TimedSample>): boolean {
   const worst = (period: Period) => Math.max(...typicalIn(facts, period, ms));
-  return worst(rise) > 2 * worst(justBefore(rise)) + NOISE_MS;
+  return worst(rise) > 2 * worst(periodJustBefore(rise)) + NOISE_MS;
 }
 
 const hasSlowed = (facts: IndexedFacts, rise: Period) => hasGrown(facts, rise, ({ callP99Ms }) => callP99Ms);
 
-const signsOfLoss = (one: Sample) => (one.tcpRetransmits ?? 0) + (one.tcpOutOfOrder ?? 0);
+const signsOfLoss = (one: TimedSample) => (one.tcpRetransmits ?? 0) + (one.tcpOutOfOrder ?? 0);
 
 /** The mean of the slowest quarter. Retransmitted requests arrive in bursts, so the overall mean hides a loss. */
-function servedWhenSlow(samples: readonly Sample[]): number {
+function servedWhenSlow(samples: readonly TimedSample[]): number {
   const sorted = samples.flatMap(({ okCalls }) => okCalls ?? []).sort((a, b) => a - b);
   const slowest = sorted.slice(0, Math.ceil(sorted.length / 4));
   return total(slowest, (calls) => calls / slowest.length);
 }
 
 /** Packet loss causes none of these. */
-const refusedCalls = (one: Sample) =>
+const refusedCalls = (one: TimedSample) =>
   total([one.unauthenticatedCalls, one.deniedCalls, one.tooLargeCalls, one.limitedCalls], (count) => count);
 
 export const clientRules = {
@@ -111,7 +123,7 @@ export const clientRules = {
     counted: 'abandoned waits for a lock',
     effect: 'Some clients could not acquire a lock',
     symptomOf: ['lockHeld'],
-    describe: (_, { who, under, count }) => `${who} gave up ${times(count)} in the queue of a lock${under}`,
+    describe: (_, { who, under, count }) => `${who} gave up ${timesText(count)} in the queue of a lock${under}`,
   }),
   /** The kernel counts retransmissions for the whole host, so the peers must be well, and the clients must have suffered. */
   clientNetwork: {
@@ -121,18 +133,22 @@ export const clientRules = {
       effect: 'Some requests were delayed or lost',
       symptomOf: ['clientsLoad', 'clientHoarding', 'packetsCorrupted', 'largePacketsLost'],
       describe: (facts, rise) => {
-        const silentMs = ({ peers }: Sample) => highest(peers, (peer) => peer.silentMs);
+        const silentMs = ({ peers }: TimedSample) => highest(peers, (peer) => peer.silentMs);
         if (hasGrown(facts, rise, silentMs) || Math.max(...typicalIn(facts, rise, silentMs)) > PATIENT_MS) return null;
         const abandoned =
-          rateIn(facts, rise, (one) => one.abandonedCalls ?? one.timedOutCalls) * (lengthOf(rise) / 1000);
-        const served = (period: Period) => total(facts.nodes, ({ samples }) => servedWhenSlow(during(samples, period)));
-        if (abandoned < MIN_ABANDONED && served(rise) >= SLOWED_RATIO * served(justBefore(rise))) return null;
+          totalRateIn(facts, rise, (one) => one.abandonedCalls ?? one.timedOutCalls) * (periodMs(rise) / 1000);
+        const served = (period: Period) =>
+          total(facts.nodes, ({ samples }) => servedWhenSlow(itemsDuring(samples, period)));
+        if (abandoned < MIN_ABANDONED && served(rise) >= SLOWED_RATIO * served(periodJustBefore(rise))) return null;
         const broken = total(rise.parts, (one) => one.brokenConnections);
-        if (broken > rise.count / 2) return `connections of ${rise.who} were reset ${times(broken)}`;
+        if (broken > rise.count / 2) return `connections of ${rise.who} were reset ${timesText(broken)}`;
         // A busy host also retransmits a little. New refusals are direct evidence of why clients suffered.
-        const newRefusalRate = rateIn(facts, rise, refusedCalls) - rateIn(facts, justBefore(rise), refusedCalls);
-        if ((newRefusalRate * lengthOf(rise)) / 1000 > Math.max(MIN_ABANDONED, abandoned)) return null;
-        return rateIn(facts, rise, signsOfLoss) < MIN_LOSS_RATE ? null : 'packets were lost between clients and nodes';
+        const newRefusalRate =
+          totalRateIn(facts, rise, refusedCalls) - totalRateIn(facts, periodJustBefore(rise), refusedCalls);
+        if ((newRefusalRate * periodMs(rise)) / 1000 > Math.max(MIN_ABANDONED, abandoned)) return null;
+        return totalRateIn(facts, rise, signsOfLoss) < MIN_LOSS_RATE
+          ? null
+          : 'packets were lost between clients and nodes';
       },
     }),
     losesRequests: true,
@@ -143,15 +159,15 @@ export const clientRules = {
     effect: 'Conditional writes kept failing',
     describe: (facts, rise) => {
       const isSame = ({ prefix }: { prefix: string | null }) => rise.prefix === undefined || prefix === rise.prefix;
-      const { prefixes, methods } = trafficIn(facts.nodes, rise);
+      const { prefixes, methods } = trafficInPeriod(facts.nodes, rise);
       // An attempt is a read and a transaction. Either list may lack the row.
       const transactions = methods.find(({ method }) => method === 'KV/Txn')?.calls.ok ?? Infinity;
       const attempts = Math.min(
         transactions,
         total(prefixes.filter(isSame), ({ calls }) => (calls.ok ?? 0) / 2),
       );
-      if (rise.count < Math.max(attempts / 3, (MIN_CONFLICT_RATE * lengthOf(rise)) / 1000)) return null;
-      return `compare-and-swap transactions of ${rise.who}${rise.under} failed ${times(rise.count)}`;
+      if (rise.count < Math.max(attempts / 3, (MIN_CONFLICT_RATE * periodMs(rise)) / 1000)) return null;
+      return `compare-and-swap transactions of ${rise.who}${rise.under} failed ${timesText(rise.count)}`;
     },
   }),
   /** Many leases are meant to expire, so their owner must have tried to use them afterwards. */
@@ -161,10 +177,10 @@ export const clientRules = {
     effect: 'Some clients lost their leases',
     symptomOf: ['clientsLoad'],
     describe: (facts, rise) => {
-      const owners = new Set(clientEventsIn(facts, rise, 'expiredLeases').map(identityOf));
+      const owners = new Set(clientEventsIn(facts, rise, 'expiredLeases').map(clientIdentityOf));
       const late = total(
-        conflictsIn(facts, 'lostLease', rise).filter((row) => owners.has(identityOf(row))),
-        countOf,
+        clientConflictsIn(facts, 'lostLease', rise).filter((row) => owners.has(clientIdentityOf(row))),
+        eventCountOf,
       );
       return late < 2 ? null : `${rise.count} leases of ${rise.who}${rise.under} expired before they were renewed`;
     },
@@ -174,23 +190,25 @@ export const clientRules = {
     counted: 'reads that found no key',
     effect: 'Reads found no key',
     describe: (facts, rise) => {
-      const onset = widened(endingAt(rise.fromUnixMs, 0), NOTICE_MS);
+      const onset = widenPeriod(periodEndingAt(rise.fromUnixMs, 0), NOTICE_MS);
       const isRead = ({ prefix }: { prefix: string | null }) =>
         prefix !== null &&
         (rise.prefix === prefix ||
           (!!prefix && !!rise.prefix && (rise.prefix.startsWith(prefix) || prefix.startsWith(rise.prefix))));
-      const missed = `${rise.who} found no key ${times(rise.count)}`;
+      const missed = `${rise.who} found no key ${timesText(rise.count)}`;
       const expired = clientEventsIn(facts, onset, 'expiredLeases').filter(isRead);
       if (expired.length > 0)
-        return `a lease of ${mainParty(expired).who} expired with its keys${rise.under}, and ${missed}`;
+        return `a lease of ${dominantClient(expired).who} expired with its keys${rise.under}, and ${missed}`;
       // A consumer that empties its own queue misses nothing.
-      const readers = new Set(clientEventsIn(facts, rise, 'emptyReads').filter(isRead).map(identityOf));
+      const readers = new Set(clientEventsIn(facts, rise, 'emptyReads').filter(isRead).map(clientIdentityOf));
       const deleted = clientEventsIn(facts, onset, 'deletedKeys').filter(
-        (row) => isRead(row) && !readers.has(identityOf(row)),
+        (row) => isRead(row) && !readers.has(clientIdentityOf(row)),
       );
-      const mass = deletionsIn({ ...facts, ...onset }).find((one) => !rise.prefix || one.prefix === '' || isRead(one));
-      if (mass) return `${deletionInWords(mass).slice(0, -1)}, and ${missed}`;
-      return deleted.length > 0 ? `${mainParty(deleted).who} deleted keys${rise.under}, and ${missed}` : null;
+      const mass = massDeletionsIn({ ...facts, ...onset }).find(
+        (one) => !rise.prefix || one.prefix === '' || isRead(one),
+      );
+      if (mass) return `${describeDeletion(mass).slice(0, -1)}, and ${missed}`;
+      return deleted.length > 0 ? `${dominantClient(deleted).who} deleted keys${rise.under}, and ${missed}` : null;
     },
     symptomOf: ['leasesRevoked', 'leasesExpired'],
   }),
@@ -212,8 +230,8 @@ export const clientRules = {
       const isNetworkQuiet =
         total(rise.parts, (one) => signsOfLoss(one) + (one.brokenConnections ?? 0)) < rise.count / 2;
       return isPrompt && isNetworkQuiet
-        ? `${rise.who} gave up on ${rise.count} requests${rise.under} after at most about ${duration(waitedMs)}`
+        ? `${rise.who} gave up on ${rise.count} requests${rise.under} after at most about ${durationText(waitedMs)}`
         : null;
     },
   }),
-} satisfies Record<string, Cause>;
+} satisfies Record<string, CauseRule>;

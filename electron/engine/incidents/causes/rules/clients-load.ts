@@ -1,45 +1,65 @@
 /** Clients asked for far more than usual, or for costly reads, and commits slowed down meanwhile. */
-import { callsIn } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { callCountsIn } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import {
   clientKey,
   clientName,
-  identityOf,
+  clientIdentityOf,
   totalOf,
 } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { formatHeld } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
-import { bytesOf, rankings, type Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
-import { counted, formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Period } from '../../../../contract/period.ts';
-import { during, type Episode, endingAt, episodesOf, lengthOf, periodOf, widened } from '../../../../shared/periods.ts';
-import { type Figure, highest, limitOver, lowest, median, total, usual } from '../../../../shared/statistics.ts';
-import { backlogTestFor, isBacklog } from '../backlog.ts';
-import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
-import { mostly, trafficIn } from '../culprits.ts';
-import { commitMs, usualIn } from '../effect.ts';
+import { formatResourceUse } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
 import {
-  atWorst,
+  totalBytes,
+  trafficRankings,
+  type ClientTraffic,
+} from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { pluralize, formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { Period } from '../../../../contract/period.ts';
+import {
+  itemsDuring,
+  type Episode,
+  periodEndingAt,
+  episodesOf,
+  periodMs,
+  toPeriod,
+  widenPeriod,
+} from '../../../../shared/periods.ts';
+import {
+  type ValueGetter,
+  highest,
+  anomalyThreshold,
+  lowest,
+  median,
+  total,
+  lowerQuartile,
+} from '../../../../shared/statistics.ts';
+import { backlogTestFor, isBacklog } from '../backlog.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries } from '../cause.ts';
+import { describeMainClient, trafficInPeriod } from '../culprits.ts';
+import { commitMs, typicalValueIn } from '../effect.ts';
+import {
+  describeWorstValue,
   eventsOf,
   type IndexedFacts,
-  isCurrent,
+  hasCurrentMetrics,
   longestPauseMs,
   type NodeFacts,
-  type Sample,
+  type TimedSample,
   samplesIn,
-  wasAway,
+  wasNodeDown,
 } from '../facts.ts';
 import {
   admittedCalls,
   clientBytes,
-  demandOf,
+  clientDemandOf,
   fixForMethod,
   HEAVY_BYTES_PER_SECOND,
-  mainSource,
-  received,
-  type Source,
+  mainLoadSource,
+  bytesReceived,
+  type LoadSource,
   sourceOfClient,
   sourceOfRise,
 } from '../load-source.ts';
-import { duration } from '../words.ts';
+import { durationText } from '../words.ts';
 
 const REQUESTS_PER_SECOND = { atLeast: 100, atMost: 20_000 };
 const BYTES_PER_SECOND = { atLeast: HEAVY_BYTES_PER_SECOND, atMost: 50e6 };
@@ -63,28 +83,31 @@ const NEW_WRITES_RATIO = 0.5;
 const CALLS_PER_WATCH = 2;
 
 /** All requests, except those that a limit refuses. Older nodes count only reads and writes of keys. */
-function requests(sample: Sample): number {
-  const calls = totalOf(callsIn(sample) ?? {}) - (sample.limitedCalls ?? 0);
+function requests(sample: TimedSample): number {
+  const calls = totalOf(callCountsIn(sample) ?? {}) - (sample.limitedCalls ?? 0);
   return (Math.max(calls, (sample.writes ?? 0) + (sample.reads ?? 0)) * 1000) / sample.spanMs;
 }
 
 /** Many requests wait, and neither for the disk nor for the network. */
-function isFlooded(sample: Sample): boolean {
+function isFlooded(sample: TimedSample): boolean {
   const tookMs = sample.callP50Ms ?? 0;
   const ioMs = Math.max(sample.fsyncP50Ms ?? 0, ...sample.peers.map(({ roundTripMs }) => roundTripMs ?? 0));
   const rate = requests(sample);
   return rate >= FLOOD.perSecond && (rate * tookMs) / 1000 >= FLOOD.concurrent && tookMs > 5 * ioMs;
 }
 
-export const clientsLoad: Cause = {
+export const clientsLoadRule: CauseRule = {
   needsFineSamples: true,
   find: (facts) => {
     // Summed over the cluster: clients that move from one node to another do not add load.
-    const usually = (figure: Figure<Sample>) => total(facts.nodes, ({ samples }) => usual(samples, figure));
-    const mostRequests = limitOver(usually(requests), REQUESTS_PER_SECOND);
-    const mostBytes = limitOver(usually(clientBytes), BYTES_PER_SECOND);
-    const slowMs = (usualIn(facts, commitMs) ?? 0) * SLOWER_RATIO;
-    const usualCallMs = highest(facts.nodes, ({ samples }) => usual(samples, ({ callP99Ms }) => callP99Ms ?? 0));
+    const usually = (figure: ValueGetter<TimedSample>) =>
+      total(facts.nodes, ({ samples }) => lowerQuartile(samples, figure));
+    const mostRequests = anomalyThreshold(usually(requests), REQUESTS_PER_SECOND);
+    const mostBytes = anomalyThreshold(usually(clientBytes), BYTES_PER_SECOND);
+    const slowMs = (typicalValueIn(facts, commitMs) ?? 0) * SLOWER_RATIO;
+    const usualCallMs = highest(facts.nodes, ({ samples }) =>
+      lowerQuartile(samples, ({ callP99Ms }) => callP99Ms ?? 0),
+    );
     const slowCallMs = Math.max(SLOW_CALL_MS, (usualCallMs ?? 0) * SLOWER_RATIO);
     const busy = facts.nodes.flatMap((node) => {
       const isCostly = costlyReads(node);
@@ -94,7 +117,7 @@ export const clientsLoad: Cause = {
       );
     });
     // Those who read much may write nothing, and the writers may call another node.
-    const isSlower = (sample: Sample) =>
+    const isSlower = (sample: TimedSample) =>
       (sample.longestPauseMs ?? 0) >= COSTLY_MS ||
       (sample.callP99Ms ?? 0) > slowCallMs ||
       isFlooded(sample) ||
@@ -102,7 +125,7 @@ export const clientsLoad: Cause = {
     const waves = episodesOf(busy, REST_MS)
       .filter(
         ({ parts }) =>
-          total(parts, lengthOf) >= LASTING_MS || parts.some((one) => clientBytes(one) >= BYTES_PER_SECOND.atMost),
+          total(parts, periodMs) >= LASTING_MS || parts.some((one) => clientBytes(one) >= BYTES_PER_SECOND.atMost),
       )
       .filter(({ parts }) => parts.filter(isSlower).length > parts.length / 2)
       .filter((episode) => !isBacklog(facts, episode))
@@ -116,8 +139,9 @@ export const clientsLoad: Cause = {
   },
   against: (facts) =>
     // Under steady heavy load, the records cannot show how fast the cluster would be without it.
-    isCurrent(facts) && facts.nodes.every(({ samples }) => (usual(samples, requests) ?? 0) < 2 * FLOOD.perSecond)
-      ? atWorst(facts, requests, (rate) => {
+    hasCurrentMetrics(facts) &&
+    facts.nodes.every(({ samples }) => (lowerQuartile(samples, requests) ?? 0) < 2 * FLOOD.perSecond)
+      ? describeWorstValue(facts, requests, (rate) => {
           const most = `${Math.round(rate)} requests of all kinds and ${formatBytes(highest(facts.samples, clientBytes) ?? 0)} per second`;
           return `Commits did not slow down after a rise in load; a node handled at most ${most}.`;
         })
@@ -128,37 +152,37 @@ export const clientsLoad: Cause = {
  * Requests are counted when they finish. If a client's requests were queued behind its own responses, its load began
  * when they arrived, which can be many seconds earlier.
  */
-function arrivalOf(facts: IndexedFacts, episode: Episode<Sample>): number {
+function arrivalOf(facts: IndexedFacts, episode: Episode<TimedSample>): number {
   const arrivals = episode.parts.map(({ fromUnixMs, callP99Ms }) => fromUnixMs - (callP99Ms ?? 0));
   const queued = { fromUnixMs: lowest(arrivals, (at) => at) ?? episode.fromUnixMs, toUnixMs: episode.fromUnixMs };
-  if (lengthOf(queued) < LASTING_MS) return episode.fromUnixMs;
-  const source = mainSource(trafficIn(facts.nodes, episode).clients, rankings.bytes);
-  const filledBuffers = trafficIn(facts.nodes, queued).holdings?.some(
+  if (periodMs(queued) < LASTING_MS) return episode.fromUnixMs;
+  const source = mainLoadSource(trafficInPeriod(facts.nodes, episode).clients, trafficRankings.bytes);
+  const filledBuffers = trafficInPeriod(facts.nodes, queued).holdings?.some(
     (held) =>
       held.excessive?.includes('bufferedBytes') && source?.rows.some((row) => clientKey(row) === clientKey(held)),
   );
   const wasStalled = (node: NodeFacts) =>
-    longestPauseMs(node, queued) > lengthOf(queued) / 2 || backlogTestFor(facts, node)(queued);
+    longestPauseMs(node, queued) > periodMs(queued) / 2 || backlogTestFor(facts, node)(queued);
   return filledBuffers && !facts.nodes.some(wasStalled) ? queued.fromUnixMs : episode.fromUnixMs;
 }
 
 /** Finds the samples in which the slowest call was a read, and took as long as the node was busy with one task. */
-function costlyReads(node: NodeFacts): (sample: Sample) => boolean {
+function costlyReads(node: NodeFacts): (sample: TimedSample) => boolean {
   const ownWork = episodesOf([...eventsOf(node, 'snapshotTaken'), ...eventsOf(node, 'snapshotFetched')]);
   return (sample) => {
     const pauseMs = sample.longestPauseMs ?? 0;
     const wasBusy = pauseMs >= COSTLY_MS && (sample.cpuRunMs ?? 0) >= pauseMs * 0.8;
-    if (!wasBusy || !sample.reads || wasAway(node, sample) || during(ownWork, sample).length > 0) return false;
-    const [slowest] = trafficIn([node], sample).slowest;
+    if (!wasBusy || !sample.reads || wasNodeDown(node, sample) || itemsDuring(ownWork, sample).length > 0) return false;
+    const [slowest] = trafficInPeriod([node], sample).slowest;
     return slowest?.method === 'KV/Range' && slowest.tookMs >= pauseMs / 2;
   };
 }
 
 /** A request that waits behind a costly read is just as slow, so similar reads of two applications identify neither. */
-function costliestRead({ slowest }: Traffic): Traffic['slowest'][number] | undefined {
+function costliestRead({ slowest }: ClientTraffic): ClientTraffic['slowest'][number] | undefined {
   const reads = slowest.filter(({ method }) => method === 'KV/Range' || method === 'KV/Txn');
   const similar = reads.filter(({ tookMs }) => tookMs >= (reads[0]?.tookMs ?? 0) / 2);
-  const applications = new Set(similar.map(({ client }) => identityOf(client)));
+  const applications = new Set(similar.map(({ client }) => clientIdentityOf(client)));
   // A transaction may be a costly read, or a write that only waited.
   return applications.size === 1 ? similar.find(({ method }) => method === 'KV/Range') : undefined;
 }
@@ -173,90 +197,94 @@ interface Shape {
   readonly usualRequests: number;
 }
 
-function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usualRequests }: Shape): Found {
-  const samples = samplesIn(facts, widened(period, -1));
-  const rate = (figure: Figure<Sample>) =>
-    total(samples, (sample) => (figure(sample) ?? 0) * sample.spanMs) / lengthOf(period);
+function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usualRequests }: Shape): DetectedCause {
+  const samples = samplesIn(facts, widenPeriod(period, -1));
+  const rate = (figure: ValueGetter<TimedSample>) =>
+    total(samples, (sample) => (figure(sample) ?? 0) * sample.spanMs) / periodMs(period);
   const sent = rate(({ sentBytes, spanMs }) => ((sentBytes ?? 0) * 1000) / spanMs);
   const isRead = !isByCount && (!isByBytes || sent > rate(clientBytes) / 2);
-  const traffic = trafficIn(facts.nodes, period);
+  const traffic = trafficInPeriod(facts.nodes, period);
   const worst = isByBytes ? traffic.largest[0] : costliestRead(traffic);
   const caller =
     worst && `${clientName(worst.client)} with ${worst.method}${worst.prefix ? ` under "${worst.prefix}"` : ''}`;
   const reader = worst ? sourceOfClient(worst.client, traffic) : null;
   const did = isByBytes ? `read ${formatBytes(sent)} per second` : 'sent costly reads';
   const example = worst && {
-    ...endingAt(traffic.atUnixMs - worst.agoMs, worst.tookMs),
-    text: `One request from ${caller} transferred ${formatBytes(bytesOf(worst))} and took ${duration(worst.tookMs)}.`,
+    ...periodEndingAt(traffic.atUnixMs - worst.agoMs, worst.tookMs),
+    text: `One request from ${caller} transferred ${formatBytes(totalBytes(worst))} and took ${durationText(worst.tookMs)}.`,
   };
-  const fix = fixForMethod(traffic, isByCount ? admittedCalls : rankings.bytes) ?? (isRead ? PAGINATE : SEND_LESS);
+  const fix =
+    fixForMethod(traffic, isByCount ? admittedCalls : trafficRankings.bytes) ?? (isRead ? PAGINATE : SEND_LESS);
   const waiting = highest(samples, ({ pendingRequests }) => pendingRequests) ?? 0;
   return {
-    ...periodOf(period),
+    ...toPeriod(period),
     nodes: [],
     text: `clients ${isRead ? did : `sent ${Math.round(rate(requests))} requests and ${formatBytes(rate(clientBytes) - sent)} per second`}`,
     ...(isByCount || isByBytes
       ? blame(facts, period, { traffic, isByCount, fix })
       : {
           remark: caller && `mainly ${caller}`,
-          details: { demand: demandOf(reader, period, PAGINATE) },
+          details: { demand: clientDemandOf(reader, period, PAGINATE) },
         }),
     evidence: [
       ...(example && !isByCount && !isMostlyEvents(traffic)
-        ? [inChart(example, nodeSeries(facts.nodes, 'callP99Ms'), example.text)]
+        ? [chartEvidence(example, nodeSeries(facts.nodes, 'callP99Ms'), example.text)]
         : []),
-      inChart(
+      chartEvidence(
         period,
-        nodeSeries(facts.nodes, isCurrent(facts) ? 'callsPerSecond' : 'writesPerSecond'),
+        nodeSeries(facts.nodes, hasCurrentMetrics(facts) ? 'callsPerSecond' : 'writesPerSecond'),
         `Clients usually send ${Math.round(usualRequests)} requests per second.`,
       ),
-      inChart(
+      chartEvidence(
         period,
         nodeSeries(facts.nodes, 'pendingRequests'),
-        `Up to ${counted(waiting, 'request')} waited at one node.`,
+        `Up to ${pluralize(waiting, 'request')} waited at one node.`,
       ),
     ],
   };
 }
 
-const isWatch = ({ method }: Traffic['methods'][number]) => method === 'Watch/Watch';
+const isWatch = ({ method }: ClientTraffic['methods'][number]) => method === 'Watch/Watch';
 
-function isMostlyEvents({ methods }: Traffic): boolean {
-  return (methods.find(isWatch)?.sentBytes ?? 0) > total(methods, bytesOf) / 2;
+function isMostlyEvents({ methods }: ClientTraffic): boolean {
+  return (methods.find(isWatch)?.sentBytes ?? 0) > total(methods, totalBytes) / 2;
 }
 
 /** Events are attributed to the writer, unless a client multiplies them with its watches or replays the history. */
 function blame(
   facts: IndexedFacts,
   period: Period,
-  { traffic, isByCount, fix }: { readonly traffic: Traffic; readonly isByCount: boolean; readonly fix: string },
-): Pick<Found, 'remark' | 'details'> {
+  { traffic, isByCount, fix }: { readonly traffic: ClientTraffic; readonly isByCount: boolean; readonly fix: string },
+): Pick<DetectedCause, 'remark' | 'details'> {
   const { nodes } = facts;
-  const ranking = isByCount ? admittedCalls : rankings.bytes;
-  const naming = (source: Source | null, step: string, by = ranking) => ({
-    remark: mostly(source?.name ?? null, traffic, by),
-    details: { demand: demandOf(source, period, step) },
+  const ranking = isByCount ? admittedCalls : trafficRankings.bytes;
+  const naming = (source: LoadSource | null, step: string, by = ranking) => ({
+    remark: describeMainClient(source?.name ?? null, traffic, by),
+    details: { demand: clientDemandOf(source, period, step) },
   });
   const main = sourceOfRise(nodes, period, ranking);
   if (!isMostlyEvents(traffic)) return naming(main, fix);
   const held = traffic.holdings?.filter((one) => main?.rows.some((row) => clientKey(row) === clientKey(one)));
   const amount = total(held ?? [], ({ watches }) => watches);
-  const maxBytesPerWatch = total(traffic.clients, received) * EVENT_TO_WRITE_RATIO;
+  const maxBytesPerWatch = total(traffic.clients, bytesReceived) * EVENT_TO_WRITE_RATIO;
   const copies = total(main?.rows ?? [], ({ sentBytes }) => sentBytes) / maxBytesPerWatch;
   if (main && amount >= MANY_WATCHES && (isByCount || copies > 1)) {
     const excess = { client: main.name, resource: 'watches', amount } as const;
-    return { remark: `mostly ${main.name}, which held ${formatHeld(excess)}`, details: { demand: excess } };
+    return { remark: `mostly ${main.name}, which held ${formatResourceUse(excess)}`, details: { demand: excess } };
   }
   if (isByCount) return naming(main, SEND_LESS);
   if (main && copies > Math.max(1, amount)) {
     // A watch that stays open also receives this much after a range delete, through no fault of its own.
     const reopensWatches =
-      Math.min(total(main.rows, rankings.calls), total(traffic.methods.filter(isWatch), rankings.calls)) >
+      Math.min(total(main.rows, trafficRankings.calls), total(traffic.methods.filter(isWatch), trafficRankings.calls)) >
       Math.max(1, amount) * CALLS_PER_WATCH;
     return reopensWatches ? naming(main, RESUME_WATCHES) : naming(null, SEND_LESS);
   }
-  const allWatches = total(nodes, ({ samples }) => highest(during(samples, period), ({ watchers }) => watchers) ?? 0);
+  const allWatches = total(
+    nodes,
+    ({ samples }) => highest(itemsDuring(samples, period), ({ watchers }) => watchers) ?? 0,
+  );
   const areLive = (traffic.methods.find(isWatch)?.sentBytes ?? 0) <= maxBytesPerWatch * Math.max(1, amount, allWatches);
-  const writer = areLive ? sourceOfRise(nodes, period, received, NEW_WRITES_RATIO) : null;
-  return naming(writer, SEND_LESS, writer ? received : ranking);
+  const writer = areLive ? sourceOfRise(nodes, period, bytesReceived, NEW_WRITES_RATIO) : null;
+  return naming(writer, SEND_LESS, writer ? bytesReceived : ranking);
 }

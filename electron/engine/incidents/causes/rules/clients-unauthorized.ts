@@ -1,11 +1,11 @@
 /** Clients were refused again and again for who they are: their user, its permissions, or their certificate. */
-import type { Cause } from '../cause.ts';
-import { ifCounted } from '../facts.ts';
-import { signOfRefusals, turnedAway } from '../refusals.ts';
+import type { CauseRule } from '../cause.ts';
+import { ifCallsCounted } from '../facts.ts';
+import { signOfRefusals, findRefusedClients } from '../refusals.ts';
 
-export const clientsUnauthorized: Cause = {
+export const clientsUnauthorizedRule: CauseRule = {
   explainsNothing: true,
-  find: turnedAway,
+  find: findRefusedClients,
   sign: (facts, name) => signOfRefusals(facts, name, "a client's credentials"),
-  against: (facts) => ifCounted(facts, 'No client was repeatedly refused because of its user or certificate.'),
+  against: (facts) => ifCallsCounted(facts, 'No client was repeatedly refused because of its user or certificate.'),
 };

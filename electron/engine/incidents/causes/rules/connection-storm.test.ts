@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { explain } from '../explain.ts';
+import { explainIncident } from '../explain.ts';
 import { calmDown, facts, named, node, slots, suffer } from '../records-under-test.ts';
 
 beforeEach(calmDown);
@@ -20,7 +20,7 @@ test.for([
   connect(before);
   suffer(slots, { ...STARVED, expiredLeases: 40 });
   expect(named()).toEqual(['connectionStorm']);
-  expect(explain(facts).sentence).toContain(text);
+  expect(explainIncident(facts).sentence).toContain(text);
 });
 
 test('connections that slow no node down are no cause', () => {

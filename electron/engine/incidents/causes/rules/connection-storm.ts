@@ -1,9 +1,16 @@
 /** Many clients connected at the same time, and their handshakes kept the nodes busy. */
-import { during, type Episode, endingAt, episodesOf, lengthOf, periodOf } from '../../../../shared/periods.ts';
-import { highest, total, usual } from '../../../../shared/statistics.ts';
-import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
-import { clientEventsIn, mainParty } from '../experience.ts';
-import { atWorst, eventsOf, type IndexedFacts, type NodeFacts, type Sample } from '../facts.ts';
+import {
+  itemsDuring,
+  type Episode,
+  periodEndingAt,
+  episodesOf,
+  periodMs,
+  toPeriod,
+} from '../../../../shared/periods.ts';
+import { highest, total, lowerQuartile } from '../../../../shared/statistics.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
+import { clientEventsIn, dominantClient } from '../experience.ts';
+import { describeWorstValue, eventsOf, type IndexedFacts, type NodeFacts, type TimedSample } from '../facts.ts';
 
 const MIN_CONNECTIONS = 300;
 /** At one node. An overloaded node admits few clients. */
@@ -14,17 +21,17 @@ const LATE_RATIO = 0.25;
 /** Clients back off between attempts. */
 const BACK_OFF_MS = 5000;
 
-type Arrivals = Sample & { readonly added: number };
+type Arrivals = TimedSample & { readonly added: number };
 
-export const connectionStorm: Cause = {
+export const connectionStormRule: CauseRule = {
   needsFineSamples: true,
   find: (facts) =>
     episodesOf(facts.nodes.flatMap(arrivalsAt), BACK_OFF_MS)
       .filter(({ parts }) => total(parts, ({ added }) => added) >= MIN_CONNECTIONS)
-      .filter(({ parts }) => total(parts, ({ lateMs }) => lateMs) >= LATE_RATIO * total(parts, lengthOf))
+      .filter(({ parts }) => total(parts, ({ lateMs }) => lateMs) >= LATE_RATIO * total(parts, periodMs))
       .map((episode) => storm(facts, episode)),
   against: (facts) =>
-    atWorst(
+    describeWorstValue(
       facts,
       ({ connections }) => connections,
       (count) => `No burst of new connections slowed the nodes down; a node had at most ${count}.`,
@@ -45,26 +52,30 @@ function arrivalsAt(node: NodeFacts): Arrivals[] {
   });
   const rate = ({ added, openedConnections, spanMs }: Arrivals) =>
     (Math.max(added, openedConnections ?? 0) * 1000) / spanMs;
-  const limit = Math.max(MIN_PER_SECOND, RISE_RATIO * (usual(all, rate) ?? 0));
+  const limit = Math.max(MIN_PER_SECOND, RISE_RATIO * (lowerQuartile(all, rate) ?? 0));
   return all.filter((sample) => rate(sample) >= limit);
 }
 
-function storm(facts: IndexedFacts, episode: Episode<Arrivals>): Found {
+function storm(facts: IndexedFacts, episode: Episode<Arrivals>): DetectedCause {
   const count = total(episode.parts, ({ added }) => added);
-  const { who } = mainParty(clientEventsIn(facts, episode, 'openedConnections'));
-  const earlier = endingAt(episode.fromUnixMs - 1, 60_000);
-  const held = total(facts.nodes, ({ samples }) => highest(during(samples, earlier), ({ connections }) => connections));
-  const peak = total(facts.nodes, ({ samples }) => highest(during(samples, episode), ({ connections }) => connections));
+  const { who } = dominantClient(clientEventsIn(facts, episode, 'openedConnections'));
+  const earlier = periodEndingAt(episode.fromUnixMs - 1, 60_000);
+  const held = total(facts.nodes, ({ samples }) =>
+    highest(itemsDuring(samples, earlier), ({ connections }) => connections),
+  );
+  const peak = total(facts.nodes, ({ samples }) =>
+    highest(itemsDuring(samples, episode), ({ connections }) => connections),
+  );
   const verb = peak - held < count / 2 ? 'reconnected' : 'connected';
   return {
-    ...periodOf(episode),
+    ...toPeriod(episode),
     nodes: [],
     text: `${who} ${verb} all at once`,
     remark: `${count} new connections`,
-    harm: { text: `Clients waited as many ${verb} at once`, weight: weights.someClients },
+    harm: { text: `Clients waited as many ${verb} at once`, weight: effectWeights.someClients },
     evidence: [
-      inChart(episode, nodeSeries(facts.nodes, 'connections'), `The nodes accepted ${count} connections.`),
-      inChart(episode, nodeSeries(facts.nodes, 'eventLoopLagMs'), 'Their event loops were late meanwhile.'),
+      chartEvidence(episode, nodeSeries(facts.nodes, 'connections'), `The nodes accepted ${count} connections.`),
+      chartEvidence(episode, nodeSeries(facts.nodes, 'eventLoopLagMs'), 'Their event loops were late meanwhile.'),
     ],
   };
 }

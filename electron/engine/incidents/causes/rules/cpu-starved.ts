@@ -1,22 +1,22 @@
 /** The event loop was repeatedly late although the process did little work: it was not getting CPU time. */
 import { BUSY_CPU_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { STARVED_RATIO, waitsForCpu } from '../../../../../cluster-node/shared/judgement/stalls.ts';
-import { type Episode, episodesOf, lengthOf, periodOf } from '../../../../shared/periods.ts';
-import { type Figure, median, total } from '../../../../shared/statistics.ts';
-import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
-import { neighbourOf, remarks } from '../culprits.ts';
+import { CPU_STARVED_RATIO, waitsForCpu } from '../../../../../cluster-node/shared/judgement/stalls.ts';
+import { type Episode, episodesOf, periodMs, toPeriod } from '../../../../shared/periods.ts';
+import { type ValueGetter, median, total } from '../../../../shared/statistics.ts';
+import { type CauseRule, type DetectedCause, hostSeries, chartEvidence, nodeSeries } from '../cause.ts';
+import { describeBusyNeighbour, joinRemarks } from '../culprits.ts';
 import {
-  atWorst,
+  describeWorstValue,
   type IndexedFacts,
   longestPauseMs,
   type NodeFacts,
-  type Sample,
-  standsOut,
-  wasAway,
+  type TimedSample,
+  isOutlier,
+  wasNodeDown,
 } from '../facts.ts';
 import { clientBytes, HEAVY_BYTES_PER_SECOND } from '../load-source.ts';
-import { signAbove } from '../signs.ts';
-import { duration, percent } from '../words.ts';
+import { signAboveThreshold } from '../signs.ts';
+import { durationText, percentText } from '../words.ts';
 
 const STOLEN_RATIO = 0.2;
 /** A sample of ten seconds counts if half of it was bad. */
@@ -27,42 +27,46 @@ const LEAST_DENIED_MS = 1200;
  * The kernel does not count every wait, such as for a hypervisor. So any delay that is not explained by work or by a
  * single pause counts too.
  */
-function deniedMs({ lateMs, cpuWaitMs, cpuRunMs, longestPauseMs: pauseMs }: Sample): number | null {
+function deniedMs({ lateMs, cpuWaitMs, cpuRunMs, longestPauseMs: pauseMs }: TimedSample): number | null {
   if (lateMs === null || cpuRunMs === null) return null;
   return Math.max(Math.min(cpuWaitMs ?? 0, lateMs), lateMs - cpuRunMs - (pauseMs ?? 0));
 }
 
-const isStarved = (sample: Sample) => (deniedMs(sample) ?? 0) >= Math.min(sample.spanMs, JUDGED_MS) * STARVED_RATIO;
+const isStarved = (sample: TimedSample) =>
+  (deniedMs(sample) ?? 0) >= Math.min(sample.spanMs, JUDGED_MS) * CPU_STARVED_RATIO;
 
-export const cpuStarved: Cause = {
+export const cpuStarvedRule: CauseRule = {
   needsFineSamples: true,
   find: (facts) =>
     facts.nodes.flatMap((node) =>
-      episodesOf(node.samples.filter((sample) => isStarved(sample) && !wasAway(node, sample)))
+      episodesOf(node.samples.filter((sample) => isStarved(sample) && !wasNodeDown(node, sample)))
         .filter(({ parts }) => total(parts, deniedMs) >= LEAST_DENIED_MS)
         .map((episode) => starvation(facts, node, episode))
         .concat(lastingStarvation(facts, node)),
     ),
   sign: (facts) =>
-    signAbove(facts, (sample) => Number(waitsForCpu(sample)), { limit: 1, say: () => 'had to wait for a CPU' }) ??
-    signAbove(facts, ({ stolenRatio }) => stolenRatio, {
-      limit: STOLEN_RATIO,
-      say: (ratio) => `lost ${percent(ratio)} of its CPUs to the hypervisor`,
+    signAboveThreshold(facts, (sample) => Number(waitsForCpu(sample)), {
+      limit: 1,
+      say: () => 'had to wait for a CPU',
     }) ??
-    signAbove(facts, ({ cpuRatio }) => cpuRatio, {
+    signAboveThreshold(facts, ({ stolenRatio }) => stolenRatio, {
+      limit: STOLEN_RATIO,
+      say: (ratio) => `lost ${percentText(ratio)} of its CPUs to the hypervisor`,
+    }) ??
+    signAboveThreshold(facts, ({ cpuRatio }) => cpuRatio, {
       limit: BUSY_CPU_RATIO,
-      say: (ratio) => `ran on a host that was ${percent(ratio)} busy`,
+      say: (ratio) => `ran on a host that was ${percentText(ratio)} busy`,
     }),
   against: (facts) =>
-    atWorst(
+    describeWorstValue(
       facts,
       deniedMs,
-      (ms) => `No node lacked CPU for several seconds. The longest wait within a sample was ${duration(ms)}.`,
+      (ms) => `No node lacked CPU for several seconds. The longest wait within a sample was ${durationText(ms)}.`,
     ),
 };
 
 /** The node gets too little CPU time to record anything, but its host reports why. */
-function lastingStarvation(facts: IndexedFacts, node: NodeFacts): Found[] {
+function lastingStarvation(facts: IndexedFacts, node: NodeFacts): DetectedCause[] {
   const { standstill, present, name, hostName } = node;
   if (standstill === null || present?.shortage !== 'cpu') return [];
   const proof = `${name} records nothing, and its control group is waiting for a CPU.`;
@@ -71,47 +75,48 @@ function lastingStarvation(facts: IndexedFacts, node: NodeFacts): Found[] {
       ...standstill,
       nodes: [node],
       text: `${name} on ${hostName} was starved of CPU`,
-      evidence: [inChart(standstill, nodeSeries(facts.nodes, 'decidedUpTo'), proof)],
+      evidence: [chartEvidence(standstill, nodeSeries(facts.nodes, 'decidedUpTo'), proof)],
     },
   ];
 }
 
-function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>): Found {
-  const share = (figure: Figure<Sample>) => percent(Math.min(1, total(episode.parts, figure) / lengthOf(episode)));
+function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<TimedSample>): DetectedCause {
+  const share = (figure: ValueGetter<TimedSample>) =>
+    percentText(Math.min(1, total(episode.parts, figure) / periodMs(episode)));
   const stolen = median(episode.parts, ({ stolenRatio }) => stolenRatio);
   const busy = median(episode.parts, ({ cpuRatio }) => cpuRatio);
   // A node under heavy load needs more CPU than the others, so it also waits more.
   const ownLoad = (median(episode.parts, clientBytes) ?? 0) >= HEAVY_BYTES_PER_SECOND ? (['clientsLoad'] as const) : [];
   const isStolen = (stolen ?? 0) >= STOLEN_RATIO;
   return {
-    ...periodOf(episode),
+    ...toPeriod(episode),
     nodes: [node],
     text: `${node.name} on ${node.hostName} was starved of CPU`,
     strength: {
-      cpuRatio: 1 - total(episode.parts, ({ lateMs }) => lateMs) / lengthOf(episode),
+      cpuRatio: 1 - total(episode.parts, ({ lateMs }) => lateMs) / periodMs(episode),
       stalledMs: longestPauseMs(node, episode),
     },
-    remark: remarks(
+    remark: joinRemarks(
       `it waited for a CPU ${share(deniedMs)} of the time`,
-      isStolen ? `the hypervisor took ${percent(stolen)} of the CPUs` : neighbourOf(node, episode, 'cpu'),
+      isStolen ? `the hypervisor took ${percentText(stolen)} of the CPUs` : describeBusyNeighbour(node, episode, 'cpu'),
     ),
     evidence: [
-      inChart(
+      chartEvidence(
         episode,
         nodeSeries(facts.nodes, 'eventLoopLagMs'),
         `The event loop of ${node.name} was late for ${share(({ lateMs }) => lateMs)} of the time and ran for ${share(({ cpuRunMs }) => cpuRunMs)}.`,
       ),
-      inChart(
+      chartEvidence(
         episode,
         hostSeries(node, 'cpuRatio'),
-        `The CPUs of ${node.hostName} were ${percent(busy)} busy and ${percent(stolen)} stolen.`,
+        `The CPUs of ${node.hostName} were ${percentText(busy)} busy and ${percentText(stolen)} stolen.`,
       ),
     ],
     details: { isHostShort: isStolen },
     hasJointAdvice: !isStolen,
     symptomOf: [
       ...(isStolen ? [] : (['connectionStorm'] as const)),
-      ...(standsOut(facts, episode, deniedMs) ? ownLoad : (['snapshot', 'clientsLoad'] as const)),
+      ...(isOutlier(facts, episode, deniedMs) ? ownLoad : (['snapshot', 'clientsLoad'] as const)),
     ],
   };
 }

@@ -1,19 +1,19 @@
 /** An operator moved the leadership. */
-import { periodOf } from '../../../../shared/periods.ts';
-import { type Cause, inAudit } from '../cause.ts';
+import { toPeriod } from '../../../../shared/periods.ts';
+import { type CauseRule, auditEvidence } from '../cause.ts';
 import { leadersIn } from '../effect.ts';
 
-export const failover: Cause = {
+export const failoverRule: CauseRule = {
   needsFineSamples: true,
   find: (facts) =>
     facts.acts
       .filter(({ kind }) => kind === 'failover')
       .map((act) => ({
-        ...periodOf(act),
+        ...toPeriod(act),
         nodes: [],
         text: `${act.who} requested a leadership transfer`,
         time: facts.at(act.fromUnixMs),
-        evidence: [inAudit(act)],
+        evidence: [auditEvidence(act)],
       })),
   against: (facts) =>
     // Another console or a client can also move the leadership.

@@ -1,16 +1,23 @@
 /** Somebody injected a fault. The other rules ignore this and detect the fault's effects. */
 import { LONG_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { faultName } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
-import { endingAt, episodesOf, overlap, periodOf, widened } from '../../../../shared/periods.ts';
+import { periodEndingAt, episodesOf, periodsOverlap, toPeriod, widenPeriod } from '../../../../shared/periods.ts';
 import { highest, lowest } from '../../../../shared/statistics.ts';
-import { type Cause, type Found, inAudit, inChart, inJournal, nodeSeries } from '../cause.ts';
+import {
+  type CauseRule,
+  type DetectedCause,
+  auditEvidence,
+  chartEvidence,
+  journalEvidence,
+  nodeSeries,
+} from '../cause.ts';
 import { eventsOf, type IndexedFacts } from '../facts.ts';
 import { signOfInterruption } from '../links.ts';
-import { namesOf } from '../words.ts';
+import { nodeNamesOf } from '../words.ts';
 
 const CLOCK_DOUBT_MS = 250;
 
-export const faultInjected: Cause = {
+export const faultInjectedRule: CauseRule = {
   find: (facts) => [...ofThisConsole(facts), ...ofOtherConsoles(facts)],
   against: (facts) => {
     // A host holds pauses and packet faults, so the node does not record those of another console.
@@ -26,59 +33,59 @@ export const faultInjected: Cause = {
 function recorded(facts: IndexedFacts) {
   const held = facts.nodes.flatMap((node) =>
     eventsOf(node, 'faultInjected').map(({ faultId, text, atUnixMs }) => {
-      const told = eventsOf(node, 'faultEnded').filter((event) => event.faultId === faultId);
-      const ends = [...told, ...node.absences].filter(({ toUnixMs }) => toUnixMs >= atUnixMs);
+      const reported = eventsOf(node, 'faultEnded').filter((event) => event.faultId === faultId);
+      const ends = [...reported, ...node.absences].filter(({ toUnixMs }) => toUnixMs >= atUnixMs);
       const toUnixMs = Math.max(atUnixMs, lowest(ends, ({ fromUnixMs }) => fromUnixMs) ?? facts.nowUnixMs);
-      return { fromUnixMs: atUnixMs, toUnixMs, faultId, text, node, isEndTold: told.length > 0 };
+      return { fromUnixMs: atUnixMs, toUnixMs, faultId, text, node, isEndTold: reported.length > 0 };
     }),
   );
   return Map.groupBy(held, ({ faultId }) => faultId);
 }
 
-function ofThisConsole(facts: IndexedFacts): Found[] {
+function ofThisConsole(facts: IndexedFacts): DetectedCause[] {
   const byId = recorded(facts);
   return facts.faults.map(({ faultId, kind, nodeIds, title, toUnixMs, ...known }) => {
     const held = byId.get(faultId) ?? [];
     const fromUnixMs = lowest(held, (one) => one.fromUnixMs) ?? known.fromUnixMs;
     const brief = `injected ${kind ? faultName(kind) : 'fault'}`;
     // A console that was closed does not know that another one has healed the fault.
-    const toldEnd = held.every(({ isEndTold }) => isEndTold) ? highest(held, (one) => one.toUnixMs) : null;
-    const period = { fromUnixMs, toUnixMs: Math.max(fromUnixMs, toldEnd ?? toUnixMs ?? facts.nowUnixMs) };
+    const reportedEnd = held.every(({ isEndTold }) => isEndTold) ? highest(held, (one) => one.toUnixMs) : null;
+    const period = { fromUnixMs, toUnixMs: Math.max(fromUnixMs, reportedEnd ?? toUnixMs ?? facts.nowUnixMs) };
     // One order can place a fault on each of several nodes.
     const alike = facts.faults.filter(
-      (one) => one.kind === kind && overlap(period, { ...one, toUnixMs: one.toUnixMs ?? facts.nowUnixMs }),
+      (one) => one.kind === kind && periodsOverlap(period, { ...one, toUnixMs: one.toUnixMs ?? facts.nowUnixMs }),
     );
     const holders = facts.nodes.filter(({ nodeId }) => alike.some((one) => one.nodeIds?.includes(nodeId)));
     const act = facts.acts.find(
       (one) =>
         ['faultInject', 'drillRun'].includes(one.kind) &&
-        overlap(one, widened(endingAt(fromUnixMs, 0), CLOCK_DOUBT_MS)),
+        periodsOverlap(one, widenPeriod(periodEndingAt(fromUnixMs, 0), CLOCK_DOUBT_MS)),
     );
     return {
       ...period,
       nodes: [],
       fault: { kind, nodeIds },
-      briefs: holders.length === 1 ? [`${brief} on ${namesOf(holders)}`, brief] : [brief],
+      briefs: holders.length === 1 ? [`${brief} on ${nodeNamesOf(holders)}`, brief] : [brief],
       text: `${act?.who ?? 'an operator'} injected the fault "${title}"`,
       evidence: [
-        inChart(period, nodeSeries(facts.nodes, 'commitP99Ms'), `The fault ID is ${faultId}.`),
-        ...(act ? [inAudit(act)] : []),
+        chartEvidence(period, nodeSeries(facts.nodes, 'commitP99Ms'), `The fault ID is ${faultId}.`),
+        ...(act ? [auditEvidence(act)] : []),
       ],
       details: { isOver: period.toUnixMs < facts.nowUnixMs },
     };
   });
 }
 
-function ofOtherConsoles(facts: IndexedFacts): Found[] {
+function ofOtherConsoles(facts: IndexedFacts): DetectedCause[] {
   return [...recorded(facts)]
     .filter(([faultId]) => !facts.faults.some((fault) => fault.faultId === faultId))
     .flatMap(([, held]) => episodesOf(held, 0))
     .map((episode) => ({
-      ...periodOf(episode),
+      ...toPeriod(episode),
       nodes: [],
       fault: { nodeIds: episode.parts.map(({ node }) => node.nodeId) },
-      text: `${namesOf(episode.parts.map(({ node }) => node))} had a fault injected by another console`,
-      evidence: episode.parts.map((one) => inJournal(one, one.node, `${one.node.name} recorded: ${one.text}.`)),
+      text: `${nodeNamesOf(episode.parts.map(({ node }) => node))} had a fault injected by another console`,
+      evidence: episode.parts.map((one) => journalEvidence(one, one.node, `${one.node.name} recorded: ${one.text}.`)),
       details: { isOver: episode.toUnixMs < facts.nowUnixMs },
     }));
 }

@@ -1,15 +1,15 @@
 /** A client repeatedly compacted recent history, so watches could not resume and reads of a revision failed. */
-import { isConsole } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { isConsoleClient } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { mergeCompactions } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { during, episodesOf, widened } from '../../../../shared/periods.ts';
+import { itemsDuring, episodesOf, widenPeriod } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
-import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
+import { type CauseRule, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
 import { MAX_GAP_MS } from '../conflicts.ts';
-import { countOf } from '../experience.ts';
-import { type IndexedFacts, prolonged, WINDOW_MS } from '../facts.ts';
-import { mainSource } from '../load-source.ts';
-import { duration, times } from '../words.ts';
+import { eventCountOf } from '../experience.ts';
+import { type IndexedFacts, extendPeriod, TRAFFIC_WINDOW_MS } from '../facts.ts';
+import { mainLoadSource } from '../load-source.ts';
+import { durationText, timesText } from '../words.ts';
 
 /** If this much history remains, the fault lies with the client that asks for older revisions. Kubernetes keeps 5 min. */
 const RECENT_MS = 30_000;
@@ -23,44 +23,44 @@ const failuresIn = ({ nodes }: IndexedFacts) =>
 /** Compactions at a revision that did not exist `RECENT_MS` earlier. */
 function earlyCompactions({ nodes }: IndexedFacts, period: Period) {
   return nodes.flatMap(({ traffic, samples }) =>
-    during(traffic, period).flatMap(({ compactions = [], toUnixMs }) => {
-      const [earlier] = during(samples, { fromUnixMs: toUnixMs - RECENT_MS, toUnixMs });
-      return compactions.filter((one) => !isConsole(one) && one.revision > (earlier?.revision ?? Infinity));
+    itemsDuring(traffic, period).flatMap(({ compactions = [], toUnixMs }) => {
+      const [earlier] = itemsDuring(samples, { fromUnixMs: toUnixMs - RECENT_MS, toUnixMs });
+      return compactions.filter((one) => !isConsoleClient(one) && one.revision > (earlier?.revision ?? Infinity));
     }),
   );
 }
 
-export const historyCompacted: Cause = {
+export const historyCompactedRule: CauseRule = {
   explainsNothing: true,
   find: (facts) =>
     episodesOf(failuresIn(facts), MAX_GAP_MS).flatMap((episode) => {
       const failures = total(episode.parts, ({ compactedCalls = 0 }) => compactedCalls);
-      const compactions = earlyCompactions(facts, widened(episode, WINDOW_MS));
-      const count = total(compactions, countOf);
+      const compactions = earlyCompactions(facts, widenPeriod(episode, TRAFFIC_WINDOW_MS));
+      const count = total(compactions, eventCountOf);
       if (failures < MIN_FAILURES || count < MIN_COMPACTIONS) return [];
-      const client = mainSource(mergeCompactions(compactions), countOf)?.name;
-      const period = prolonged(facts, episode);
-      const failed = `reads asked for a compacted revision ${times(failures)}`;
+      const client = mainLoadSource(mergeCompactions(compactions), eventCountOf)?.name;
+      const period = extendPeriod(facts, episode);
+      const failed = `reads asked for a compacted revision ${timesText(failures)}`;
       return {
         ...period,
         nodes: [],
-        text: `${client ? `the client ${client}` : 'several clients'} compacted the history ${times(count)}`,
-        remark: `less than ${duration(RECENT_MS)} of history remained, and watches or ${failed}`,
-        harm: { text: 'Some watches or reads were rejected', weight: weights.slow },
-        evidence: [inChart(period, nodeSeries(facts.nodes, 'watchers'), `Watches or ${failed}.`)],
+        text: `${client ? `the client ${client}` : 'several clients'} compacted the history ${timesText(count)}`,
+        remark: `less than ${durationText(RECENT_MS)} of history remained, and watches or ${failed}`,
+        harm: { text: 'Some watches or reads were rejected', weight: effectWeights.slow },
+        evidence: [chartEvidence(period, nodeSeries(facts.nodes, 'watchers'), `Watches or ${failed}.`)],
         details: { demand: { resource: 'history', client } },
       };
     }),
   sign: (facts) => {
-    const windows = facts.nodes.flatMap(({ traffic }) => during(traffic, facts));
+    const windows = facts.nodes.flatMap(({ traffic }) => itemsDuring(traffic, facts));
     const count = total(windows, ({ compactedCalls = 0 }) => compactedCalls);
-    return count > 0 ? `clients asked for a compacted revision ${times(count)}` : null;
+    return count > 0 ? `clients asked for a compacted revision ${timesText(count)}` : null;
   },
   against: (facts) =>
     // Earlier releases count neither limited calls nor cancelled watches. The lists expire before the samples do.
     facts.nodes.every(({ samples, traffic }) =>
-      during(samples, facts).every(
-        (sample) => sample.limitedCalls !== null && (!sample.rejectedCalls || during(traffic, sample).length > 0),
+      itemsDuring(samples, facts).every(
+        (sample) => sample.limitedCalls !== null && (!sample.rejectedCalls || itemsDuring(traffic, sample).length > 0),
       ),
     )
       ? 'No watch or read asked for a compacted revision.'

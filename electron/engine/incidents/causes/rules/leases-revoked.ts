@@ -1,47 +1,49 @@
 /** A client revoked leases that other applications were still renewing. */
-import { identityOf } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { clientIdentityOf } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { mergeConflicts } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { episodesOf } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
-import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
-import { areConflictsRecorded, conflictsIn, MAX_GAP_MS } from '../conflicts.ts';
-import { countOf } from '../experience.ts';
-import { prolonged } from '../facts.ts';
-import { mainSource } from '../load-source.ts';
-import { times } from '../words.ts';
+import { type CauseRule, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
+import { areConflictsRecorded, clientConflictsIn, MAX_GAP_MS } from '../conflicts.ts';
+import { eventCountOf } from '../experience.ts';
+import { extendPeriod } from '../facts.ts';
+import { mainLoadSource } from '../load-source.ts';
+import { timesText } from '../words.ts';
 
 /** An operator may revoke a lease or two to release a lock. */
 const MIN_REVOCATIONS = 3;
 /** An owner notices at its next renewal. etcd's sessions renew every 20 s by default. */
 const RENEWAL_MS = 20_000;
 
-export const leasesRevoked: Cause = {
+export const leasesRevokedRule: CauseRule = {
   explainsNothing: true,
   find: (facts) =>
-    episodesOf(conflictsIn(facts, 'revokedLease'), MAX_GAP_MS).flatMap((episode) => {
-      const period = prolonged(facts, episode, RENEWAL_MS);
-      const revoked = total(episode.parts, countOf);
-      const revokers = new Set(episode.parts.map(identityOf));
+    episodesOf(clientConflictsIn(facts, 'revokedLease'), MAX_GAP_MS).flatMap((episode) => {
+      const period = extendPeriod(facts, episode, RENEWAL_MS);
+      const revoked = total(episode.parts, eventCountOf);
+      const revokers = new Set(episode.parts.map(clientIdentityOf));
       // A client that revokes a lease and then renews it harms only itself.
-      const losses = conflictsIn(facts, 'lostLease', period).filter(
-        (row) => revokers.size > 1 || !revokers.has(identityOf(row)),
+      const losses = clientConflictsIn(facts, 'lostLease', period).filter(
+        (row) => revokers.size > 1 || !revokers.has(clientIdentityOf(row)),
       );
-      const lost = total(losses, countOf);
+      const lost = total(losses, eventCountOf);
       if (revoked < MIN_REVOCATIONS || lost === 0) return [];
-      const client = mainSource(mergeConflicts(episode.parts), countOf)?.name;
-      const failed = `tried ${times(lost)} to renew a lease that had ended`;
+      const client = mainLoadSource(mergeConflicts(episode.parts), eventCountOf)?.name;
+      const failed = `tried ${timesText(lost)} to renew a lease that had ended`;
       return {
         ...period,
         nodes: [],
         text: `${client ? `the client ${client}` : 'several clients'} revoked ${revoked} leases of other applications`,
         remark: `clients ${failed}`,
-        harm: { text: 'Some clients lost their leases', weight: weights.slow },
-        evidence: [inChart(period, nodeSeries(facts.nodes, 'leases'), `Clients ${failed}.`)],
+        harm: { text: 'Some clients lost their leases', weight: effectWeights.slow },
+        evidence: [chartEvidence(period, nodeSeries(facts.nodes, 'leases'), `Clients ${failed}.`)],
         details: { demand: { resource: 'requests', client } },
       };
     }),
   sign: (facts) =>
-    conflictsIn(facts, 'revokedLease', facts).length > 0 ? 'a client revoked a lease of another application' : null,
+    clientConflictsIn(facts, 'revokedLease', facts).length > 0
+      ? 'a client revoked a lease of another application'
+      : null,
   against: (facts) =>
     areConflictsRecorded(facts) ? 'No client revoked a lease that was known to belong to another application.' : null,
 };

@@ -1,20 +1,20 @@
 /** Both nodes were running, and one of them heard nothing from the other. */
 import { LONG_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { during, endingAt, lengthOf, periodOf } from '../../../../shared/periods.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { itemsDuring, periodEndingAt, periodMs, toPeriod } from '../../../../shared/periods.ts';
 import { median } from '../../../../shared/statistics.ts';
-import { type Cause, inJournal, type Silence } from '../cause.ts';
+import { type CauseRule, journalEvidence, type LinkSilence } from '../cause.ts';
 import {
-  hasFlaws,
-  interruptions,
+  hasLinkProblems,
+  linkInterruptions,
   type LinkEpisode,
   longestSilenceMs,
-  placeOf,
-  reportsIn,
-  SLOW_TRIP_MS,
+  locateLinkEpisodes,
+  peerReportsIn,
+  SLOW_ROUND_TRIP_MS,
   signOfInterruption,
 } from '../links.ts';
-import { duration } from '../words.ts';
+import { durationText } from '../words.ts';
 
 /** A starved node can leave one of its connections unread for this long. */
 const UNREAD_MS = 4000;
@@ -25,53 +25,57 @@ const SURROUNDING_MS = 10_000;
 /** The link was so slow before and after the silence that a few round trips account for it. */
 function isOnlyDelayed(link: LinkEpisode): boolean {
   const reports = link.sender.reports.filter(({ by }) => by === link.receiver.nodeId);
-  const limitMs = Math.max(SLOW_TRIP_MS, longestSilenceMs(link) / DELAY_TRIPS);
+  const limitMs = Math.max(SLOW_ROUND_TRIP_MS, longestSilenceMs(link) / DELAY_TRIPS);
   return [link.fromUnixMs, link.toUnixMs + SURROUNDING_MS].every(
-    (end) => (median(during(reports, endingAt(end, SURROUNDING_MS)), ({ roundTripMs }) => roundTripMs) ?? 0) >= limitMs,
+    (end) =>
+      (median(itemsDuring(reports, periodEndingAt(end, SURROUNDING_MS)), ({ roundTripMs }) => roundTripMs) ?? 0) >=
+      limitMs,
   );
 }
 
 /** A node that keeps pausing can lose its connections and be too slow to establish new ones. */
 const hasStallingEnd = (link: LinkEpisode) =>
   [link.sender, link.receiver].some(
-    ({ samples }) => (median(during(samples, link), ({ longestPauseMs }) => longestPauseMs) ?? 0) >= LONG_PAUSE_MS,
+    ({ samples }) => (median(itemsDuring(samples, link), ({ longestPauseMs }) => longestPauseMs) ?? 0) >= LONG_PAUSE_MS,
   );
 
 /** The link was still silent at the end of the episode's first sample, so that one tells when the silence began. */
-function silenceOf(link: LinkEpisode): Silence {
+function silenceOf(link: LinkEpisode): LinkSilence {
   const [first] = link.parts;
   const fromUnixMs = first ? first.toUnixMs - (first.silentMs ?? 0) : link.fromUnixMs;
   const toUnixMs = Math.min(link.toUnixMs, fromUnixMs + longestSilenceMs(link));
   return { from: link.sender.memberSlot, to: link.receiver.memberSlot, fromUnixMs, toUnixMs };
 }
 
-export const linkCut: Cause = {
+export const linkCutRule: CauseRule = {
   find: (facts) =>
-    interruptions(facts)
+    linkInterruptions(facts)
       .filter(({ cut, stuck }) => stuck.length === 0 && cut.some((link) => !isOnlyDelayed(link)))
       .map(({ cut, ...period }) => {
-        const { nodes, words } = placeOf(cut);
-        const isOneWay = !cut.some((a) => cut.some((b) => a.sender === b.receiver && a.receiver === b.sender));
-        const ways = listed([...new Set(cut.map(({ sender, receiver }) => `from ${sender.name} to ${receiver.name}`))]);
-        const mayBeStarvation = lengthOf(period) <= UNREAD_MS || cut.every(hasStallingEnd);
+        const { nodes, words } = locateLinkEpisodes(cut);
+        const isOneDirection = !cut.some((a) => cut.some((b) => a.sender === b.receiver && a.receiver === b.sender));
+        const directions = formatList([
+          ...new Set(cut.map(({ sender, receiver }) => `from ${sender.name} to ${receiver.name}`)),
+        ]);
+        const mayBeStarvation = periodMs(period) <= UNREAD_MS || cut.every(hasStallingEnd);
         return {
-          ...periodOf(period),
+          ...toPeriod(period),
           nodes,
           strength: { silences: cut.map(silenceOf) },
-          text: `${words} ${isOneWay ? 'worked only one way' : 'carried no messages'}`,
-          remark: isOneWay ? `nothing arrived ${ways}` : undefined,
+          text: `${words} ${isOneDirection ? 'worked only one way' : 'carried no messages'}`,
+          remark: isOneDirection ? `nothing arrived ${directions}` : undefined,
           evidence: cut.map((link) =>
-            inJournal(
+            journalEvidence(
               link,
               link.receiver,
-              `${link.receiver.name} received nothing from ${link.sender.name} for ${duration(longestSilenceMs(link))} while both were running.`,
+              `${link.receiver.name} received nothing from ${link.sender.name} for ${durationText(longestSilenceMs(link))} while both were running.`,
             ),
           ),
           symptomOf: mayBeStarvation ? ['cpuStarved'] : [],
         };
       }),
-  isFoundAsAnother: hasFlaws,
+  isFoundAsAnother: hasLinkProblems,
   sign: signOfInterruption,
   against: (facts) =>
-    reportsIn(facts).length === 0 ? null : 'No link stayed silent while both of its ends were running.',
+    peerReportsIn(facts).length === 0 ? null : 'No link stayed silent while both of its ends were running.',
 };

@@ -1,24 +1,24 @@
 /** Heartbeats were lost, or repeatedly delayed as by TCP retransmissions. */
 import { MAX_SILENCE_MS } from '../../../../../cluster-node/shared/judgement/evidence.ts';
-import { during, episodesOf, lengthOf, periodOf } from '../../../../shared/periods.ts';
-import { median, total, usual } from '../../../../shared/statistics.ts';
-import { type Cause, inChart, nodeSeries } from '../cause.ts';
-import { type IndexedFacts, isUnread, longestPauseMs, type Sample, wasAway } from '../facts.ts';
+import { itemsDuring, episodesOf, periodMs, toPeriod } from '../../../../shared/periods.ts';
+import { median, total, lowerQuartile } from '../../../../shared/statistics.ts';
+import { type CauseRule, chartEvidence, nodeSeries } from '../cause.ts';
+import { type IndexedFacts, isRecordUnread, longestPauseMs, type TimedSample, wasNodeDown } from '../facts.ts';
 import {
-  hasCuts,
-  hasFlaws,
-  interruptions,
+  hasLinkCuts,
+  hasLinkProblems,
+  linkInterruptions,
   type LinkEpisode,
-  lateAfterMs,
-  linksOf,
+  heartbeatLateAfterMs,
+  directedLinksOf,
   longestSilenceMs,
-  placeOf,
-  reportsIn,
-  SLOW_TRIP_MS,
+  locateLinkEpisodes,
+  peerReportsIn,
+  SLOW_ROUND_TRIP_MS,
   signOfInterruption,
 } from '../links.ts';
 import { signOnHost } from '../signs.ts';
-import { duration, namesOf } from '../words.ts';
+import { durationText, nodeNamesOf } from '../words.ts';
 
 const LASTING_MS = 2500;
 const LEAST_LOST = 3;
@@ -26,11 +26,11 @@ const LEAST_LOST = 3;
 const FAST_TRIPS_RATIO = 0.25;
 
 const lostOn = ({ parts }: LinkEpisode) => total(parts, ({ lostHeartbeats }) => lostHeartbeats);
-const retransmits = ({ tcpRetransmits }: Sample) => tcpRetransmits;
-const recordedEnd = ({ sender, receiver }: LinkEpisode) => (isUnread(sender) ? receiver : sender);
-const resentOn = (link: LinkEpisode) => total(during(recordedEnd(link).samples, link), retransmits);
+const retransmits = ({ tcpRetransmits }: TimedSample) => tcpRetransmits;
+const recordedEnd = ({ sender, receiver }: LinkEpisode) => (isRecordUnread(sender) ? receiver : sender);
+const resentOn = (link: LinkEpisode) => total(itemsDuring(recordedEnd(link).samples, link), retransmits);
 const isLossy = (link: LinkEpisode) =>
-  lostOn(link) >= LEAST_LOST || (lengthOf(link) >= LASTING_MS && resentOn(link) >= LEAST_LOST);
+  lostOn(link) >= LEAST_LOST || (periodMs(link) >= LASTING_MS && resentOn(link) >= LEAST_LOST);
 
 /** TCP sends lost packets again, so their share is unknown unless heartbeats were lost for good. */
 function lossOn(links: readonly LinkEpisode[]): { lossRatio?: number } {
@@ -44,19 +44,19 @@ function lossOn(links: readonly LinkEpisode[]): { lossRatio?: number } {
  * heartbeats arrive. A stalled process does not cause that, because its kernel still acknowledges segments.
  */
 function seenFromOneEnd(facts: IndexedFacts): LinkEpisode[] {
-  return linksOf(facts).flatMap(({ sender, receiver, reports }) => {
-    if (!isUnread(sender) || sender.present?.shortage) return [];
-    const usualRetransmits = usual(receiver.samples, retransmits) ?? 0;
+  return directedLinksOf(facts).flatMap(({ sender, receiver, reports }) => {
+    if (!isRecordUnread(sender) || sender.present?.shortage) return [];
+    const usualRetransmits = lowerQuartile(receiver.samples, retransmits) ?? 0;
     const late = reports
-      .filter((report) => (report.silentMs ?? 0) <= MAX_SILENCE_MS && !wasAway(receiver, report))
+      .filter((report) => (report.silentMs ?? 0) <= MAX_SILENCE_MS && !wasNodeDown(receiver, report))
       .map((report) => ({ ...report, pauseMs: longestPauseMs(receiver, report) }))
-      .filter(({ silentMs, pauseMs }) => (silentMs ?? 0) - pauseMs >= lateAfterMs(facts));
+      .filter(({ silentMs, pauseMs }) => (silentMs ?? 0) - pauseMs >= heartbeatLateAfterMs(facts));
     return episodesOf(late, LASTING_MS).flatMap((episode) => {
       const heard = episode.parts.filter(({ heartbeats }) => heartbeats);
-      const fast = heard.filter(({ roundTripMs }) => roundTripMs !== null && roundTripMs < SLOW_TRIP_MS);
+      const fast = heard.filter(({ roundTripMs }) => roundTripMs !== null && roundTripMs < SLOW_ROUND_TRIP_MS);
       const resent =
         median(
-          heard.flatMap((report) => during(receiver.samples, report)),
+          heard.flatMap((report) => itemsDuring(receiver.samples, report)),
           retransmits,
         ) ?? 0;
       const isLoss =
@@ -68,28 +68,30 @@ function seenFromOneEnd(facts: IndexedFacts): LinkEpisode[] {
 
 function lossyGroups(facts: IndexedFacts) {
   return [
-    ...interruptions(facts).filter(({ cut, stuck, parts }) => cut.length + stuck.length === 0 && parts.some(isLossy)),
+    ...linkInterruptions(facts).filter(
+      ({ cut, stuck, parts }) => cut.length + stuck.length === 0 && parts.some(isLossy),
+    ),
     ...episodesOf(seenFromOneEnd(facts), 0),
   ];
 }
 
-export const linkLossy: Cause = {
+export const linkLossyRule: CauseRule = {
   losesRequests: true,
   find: (facts) =>
     lossyGroups(facts).map((group) => {
-      const { nodes, words } = placeOf(group.parts);
-      const unread = namesOf(nodes.filter(isUnread));
+      const { nodes, words } = locateLinkEpisodes(group.parts);
+      const unread = nodeNamesOf(nodes.filter(isRecordUnread));
       const evidence = group.parts.map((link) => {
         const { sender, receiver } = link;
-        const missed = `${receiver.name} waited up to ${duration(longestSilenceMs(link))} for heartbeats from ${sender.name} and missed ${lostOn(link)}`;
-        return inChart(
+        const missed = `${receiver.name} waited up to ${durationText(longestSilenceMs(link))} for heartbeats from ${sender.name} and missed ${lostOn(link)}`;
+        return chartEvidence(
           link,
           nodeSeries([sender, receiver], 'slowestPeerMs'),
           `${missed}; ${recordedEnd(link).hostName} retransmitted ${resentOn(link)} TCP segments.`,
         );
       });
       return {
-        ...periodOf(group),
+        ...toPeriod(group),
         nodes,
         strength: lossOn(group.parts),
         text: `${words} lost packets`,
@@ -97,7 +99,8 @@ export const linkLossy: Cause = {
         evidence,
       };
     }),
-  isFoundAsAnother: (facts) => hasFlaws(facts) || hasCuts(facts),
+  isFoundAsAnother: (facts) => hasLinkProblems(facts) || hasLinkCuts(facts),
   sign: (facts) => signOfInterruption(facts) ?? signOnHost(facts, ['network']),
-  against: (facts) => (reportsIn(facts).length === 0 ? null : 'No working link repeatedly lost or delayed heartbeats.'),
+  against: (facts) =>
+    peerReportsIn(facts).length === 0 ? null : 'No working link repeatedly lost or delayed heartbeats.',
 };

@@ -1,19 +1,19 @@
 /** Too few nodes could vote together. Other causes say why each one could not. */
-import { during } from '../../../../shared/periods.ts';
-import { type Cause, inChart, nodeSeries } from '../cause.ts';
-import { withoutMajority } from '../effect.ts';
-import { wasAway } from '../facts.ts';
-import { namesOf } from '../words.ts';
+import { itemsDuring } from '../../../../shared/periods.ts';
+import { type CauseRule, chartEvidence, nodeSeries } from '../cause.ts';
+import { periodsWithoutMajority } from '../effect.ts';
+import { wasNodeDown } from '../facts.ts';
+import { nodeNamesOf } from '../words.ts';
 
-export const majorityGone: Cause = {
+export const majorityGoneRule: CauseRule = {
   explainsNothing: true,
   find: (facts) =>
-    withoutMajority(facts).map((period) => ({
+    periodsWithoutMajority(facts).map((period) => ({
       ...period,
       nodes: [],
       text: 'the cluster had no majority',
       evidence: [
-        inChart(
+        chartEvidence(
           period,
           nodeSeries(facts.nodes, 'believedLeader'),
           `At least half of the ${facts.nodes.length} nodes were down, paused, without a working disk or cut off.`,
@@ -22,9 +22,10 @@ export const majorityGone: Cause = {
     })),
   sign: (facts) => {
     const affected = facts.nodes.filter(
-      (node) => wasAway(node, facts) || during(node.samples, facts).some(({ hasQuorum }) => (hasQuorum ?? 1) < 1),
+      (node) =>
+        wasNodeDown(node, facts) || itemsDuring(node.samples, facts).some(({ hasQuorum }) => (hasQuorum ?? 1) < 1),
     );
-    return 2 * affected.length >= facts.nodes.length ? `${namesOf(affected)} had no quorum at some point` : null;
+    return 2 * affected.length >= facts.nodes.length ? `${nodeNamesOf(affected)} had no quorum at some point` : null;
   },
   against: (facts) =>
     facts.samples.some(({ hasQuorum }) => hasQuorum)

@@ -4,16 +4,16 @@ import {
   FULL_MEMORY_RATIO,
   LONG_PAUSE_MS,
 } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { isGroupFull, isMemoryFull, STARVED_RATIO } from '../../../../../cluster-node/shared/judgement/stalls.ts';
+import { isCgroupFull, isMemoryFull, CPU_STARVED_RATIO } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { episodesOf, overlap, periodOf } from '../../../../shared/periods.ts';
+import { episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { highest, total } from '../../../../shared/statistics.ts';
-import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
-import { neighbourOf, remarks } from '../culprits.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries } from '../cause.ts';
+import { describeBusyNeighbour, joinRemarks } from '../culprits.ts';
 import { ifExitsAreKnown } from '../endings.ts';
-import { atWorst, type IndexedFacts, type NodeFacts, type Sample, wasAway } from '../facts.ts';
-import { signAbove } from '../signs.ts';
-import { duration, percent } from '../words.ts';
+import { describeWorstValue, type IndexedFacts, type NodeFacts, type TimedSample, wasNodeDown } from '../facts.ts';
+import { signAboveThreshold } from '../signs.ts';
+import { durationText, percentText } from '../words.ts';
 
 const FULL_HEAP_RATIO = 0.9;
 const BLIND_MS = 2000;
@@ -21,10 +21,10 @@ const BLIND_MS = 2000;
 const WAITING_RATIO = 0.2;
 const BETWEEN_STALLS_MS = 5000;
 
-const isStalled = ({ longestPauseMs, lateMs, spanMs }: Sample) =>
-  (longestPauseMs ?? 0) >= LONG_PAUSE_MS || (lateMs ?? 0) >= spanMs * STARVED_RATIO;
+const isStalled = ({ longestPauseMs, lateMs, spanMs }: TimedSample) =>
+  (longestPauseMs ?? 0) >= LONG_PAUSE_MS || (lateMs ?? 0) >= spanMs * CPU_STARVED_RATIO;
 
-export const memoryPressure: Cause = {
+export const memoryPressureRule: CauseRule = {
   find: (facts) => facts.nodes.flatMap(stallsOf),
   sign: signOfFullMemory,
   against: memoryInUse,
@@ -33,12 +33,12 @@ export const memoryPressure: Cause = {
 export function signOfFullMemory(facts: IndexedFacts): string | null {
   const used = (limit: number, what: string) => ({
     limit,
-    say: (ratio: number) => `saw ${percent(ratio)} of ${what} in use`,
+    say: (ratio: number) => `saw ${percentText(ratio)} of ${what} in use`,
   });
   return (
-    signAbove(facts, (one) => one.cgroupMemoryRatio, used(FULL_CGROUP_RATIO, "its control group's memory")) ??
-    signAbove(facts, (one) => one.memoryUsedRatio, used(FULL_MEMORY_RATIO, "its host's memory")) ??
-    signAbove(facts, (one) => one.heapUsedRatio, used(FULL_HEAP_RATIO, 'its heap')) ??
+    signAboveThreshold(facts, (one) => one.cgroupMemoryRatio, used(FULL_CGROUP_RATIO, "its control group's memory")) ??
+    signAboveThreshold(facts, (one) => one.memoryUsedRatio, used(FULL_MEMORY_RATIO, "its host's memory")) ??
+    signAboveThreshold(facts, (one) => one.heapUsedRatio, used(FULL_HEAP_RATIO, 'its heap')) ??
     signOfLimit(facts)
   );
 }
@@ -47,7 +47,7 @@ const watchdogExits = ({ absences }: NodeFacts) => absences.filter(({ exitReason
 
 /** A frozen node measures nothing, and its memory is free again after a restart. */
 const wasFrozen = (node: NodeFacts, period: Period) =>
-  [node.standstill ?? [], watchdogExits(node)].flat().some((freeze) => overlap(freeze, period));
+  [node.standstill ?? [], watchdogExits(node)].flat().some((freeze) => periodsOverlap(freeze, period));
 
 function signOfLimit(facts: IndexedFacts): string | null {
   const node = facts.nodes.find(
@@ -61,11 +61,11 @@ export function memoryInUse(facts: IndexedFacts): string | null {
   const isBlind =
     facts.nodes.some((node) => wasFrozen(node, facts)) ||
     facts.samples.some(({ longestPauseMs }) => (longestPauseMs ?? 0) >= BLIND_MS);
-  const host = atWorst(facts, (one) => one.memoryUsedRatio, percent);
-  const group = atWorst(
+  const host = describeWorstValue(facts, (one) => one.memoryUsedRatio, percentText);
+  const group = describeWorstValue(
     facts,
     (one) => one.cgroupMemoryRatio,
-    (ratio) => (ratio === 0 ? 'no control group had a limit' : `the fullest control group used ${percent(ratio)}`),
+    (ratio) => (ratio === 0 ? 'no control group had a limit' : `the fullest control group used ${percentText(ratio)}`),
   );
   return isBlind || !host || !group
     ? null
@@ -73,29 +73,30 @@ export function memoryInUse(facts: IndexedFacts): string | null {
 }
 
 /** A stall, with the samples around it that show full memory, and how long tasks waited for memory during it. */
-type Stall = Period & { readonly full: readonly Sample[]; readonly waitedMs: number };
+type Stall = Period & { readonly full: readonly TimedSample[]; readonly waitedMs: number };
 
 /** 0: unknown, or too short to account for a stall between the two samples. */
-function waitedBetween(before: Sample | undefined, after: Sample | undefined): number {
+function waitedBetween(before: TimedSample | undefined, after: TimedSample | undefined): number {
   if (!before || !after || before.memoryWaitTotalMs === null || after.memoryWaitTotalMs === null) return 0;
   const waitedMs = after.memoryWaitTotalMs - before.memoryWaitTotalMs;
   return waitedMs >= (after.toUnixMs - before.toUnixMs) * WAITING_RATIO ? waitedMs : 0;
 }
 
-const fullOf = (...samples: (Sample | undefined)[]) => samples.flatMap((one) => (one && isMemoryFull(one) ? one : []));
+const fullOf = (...samples: (TimedSample | undefined)[]) =>
+  samples.flatMap((one) => (one && isMemoryFull(one) ? one : []));
 
 function memoryStalls(node: NodeFacts): Stall[] {
   const { samples, standstill, present } = node;
   // A sample is taken after its stall, when the memory may be free again.
   const sampled = samples.flatMap((sample, at) =>
-    isStalled(sample) && !wasAway(node, sample)
-      ? { ...periodOf(sample), full: fullOf(sample, samples[at - 1]), waitedMs: waitedBetween(samples[at - 1], sample) }
+    isStalled(sample) && !wasNodeDown(node, sample)
+      ? { ...toPeriod(sample), full: fullOf(sample, samples[at - 1]), waitedMs: waitedBetween(samples[at - 1], sample) }
       : [],
   );
   const fatal = watchdogExits(node).map((exit) => {
     const before = samples.findLast(({ fromUnixMs }) => fromUnixMs < exit.fromUnixMs);
     const after = samples.find(({ toUnixMs }) => toUnixMs > exit.toUnixMs);
-    return { ...periodOf(exit), full: fullOf(before), waitedMs: waitedBetween(before, after) };
+    return { ...toPeriod(exit), full: fullOf(before), waitedMs: waitedBetween(before, after) };
   });
   const past = [...sampled, ...fatal].filter(({ full, waitedMs }) => full.length > 0 || waitedMs > 0);
   const full = fullOf(samples.at(-1));
@@ -104,16 +105,16 @@ function memoryStalls(node: NodeFacts): Stall[] {
     : past;
 }
 
-function describe(full: readonly Sample[], waitedMs: number): string {
-  if (full.some(isGroupFull))
-    return `its control group used ${percent(highest(full, (one) => one.cgroupMemoryRatio))} of its limit`;
-  if (full.length > 0) return `its host used ${percent(highest(full, (one) => one.memoryUsedRatio))} of its memory`;
+function describe(full: readonly TimedSample[], waitedMs: number): string {
+  if (full.some(isCgroupFull))
+    return `its control group used ${percentText(highest(full, (one) => one.cgroupMemoryRatio))} of its limit`;
+  if (full.length > 0) return `its host used ${percentText(highest(full, (one) => one.memoryUsedRatio))} of its memory`;
   return waitedMs > 0
-    ? `processes in its slice waited ${duration(waitedMs)} for memory`
+    ? `processes in its slice waited ${durationText(waitedMs)} for memory`
     : 'its control group was waiting for memory';
 }
 
-function stallsOf(node: NodeFacts): Found[] {
+function stallsOf(node: NodeFacts): DetectedCause[] {
   const { name, hostName } = node;
   return episodesOf(memoryStalls(node), BETWEEN_STALLS_MS).map(({ parts, ...period }) => {
     const full = parts.flatMap((stall) => stall.full);
@@ -123,9 +124,9 @@ function stallsOf(node: NodeFacts): Found[] {
       ...period,
       nodes: [node],
       text: `${name} on ${hostName} was short of memory`,
-      details: { isHostShort: full.length > 0 && !full.some(isGroupFull) },
-      remark: remarks(use, neighbourOf(node, period, 'memory')),
-      evidence: [inChart(period, nodeSeries([node], 'eventLoopLagMs'), `${name} stalled while ${use}.`)],
+      details: { isHostShort: full.length > 0 && !full.some(isCgroupFull) },
+      remark: joinRemarks(use, describeBusyNeighbour(node, period, 'memory')),
+      evidence: [chartEvidence(period, nodeSeries([node], 'eventLoopLagMs'), `${name} stalled while ${use}.`)],
     };
   });
 }

@@ -1,14 +1,14 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { AlarmKind } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
-import { pathStates } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
-import type { LinkFlaw } from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
-import { explain } from '../explain.ts';
+import { probePathStates } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
+import type { LinkProblem } from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+import { explainIncident } from '../explain.ts';
 import { at, calmDown, end, facts, hear, named, node, nothing, present, suffer } from '../records-under-test.ts';
 
 beforeEach(calmDown);
 
-const sentence = () => explain(facts, 'UTC').sentence;
-const flawed = (slot: number, memberSlot: number, flaw: LinkFlaw) =>
+const sentence = () => explainIncident(facts, 'UTC').sentence;
+const flawed = (slot: number, memberSlot: number, flaw: LinkProblem) =>
   node(slot).events.push({ atUnixMs: at(24), kind: 'linkFlawed', text: 'cannot connect', memberSlot, flaw });
 const alarm = (kind: AlarmKind, second: number, isOver = false) => ({
   atUnixMs: at(second),
@@ -30,12 +30,12 @@ test.for([
 ] as const)('the exit %s is the cause %s, and an error is not ruled out beside it', ([exitReason, cause]) => {
   end(2, 'failed', { exitReason });
   expect(named()).toEqual([`${cause} 2`]);
-  expect(explain(facts).ruledOut.map((one) => one.cause)).not.toContain('failed');
+  expect(explainIncident(facts).ruledOut.map((one) => one.cause)).not.toContain('failed');
 });
 
 test('a node that the watchdog ended late was frozen from its last sample on', () => {
   end(2, 'failed', { exitReason: 'watchdog', agoMs: 500 });
-  expect(explain(facts).causes).toMatchObject([{ cause: 'paused', fromUnixMs: at(20) }]);
+  expect(explainIncident(facts).causes).toMatchObject([{ cause: 'paused', fromUnixMs: at(20) }]);
 });
 
 test('a node that was stopped and then cannot start has both causes, and needs its files back', () => {
@@ -49,14 +49,14 @@ test('a node that was stopped and then cannot start has both causes, and needs i
   expect(sentence()).toContain(
     'could not read its key or certificate file at 14:02:30 and has not started again; node-2 on db2 was stopped;',
   );
-  expect(explain(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(['applyPlan']);
+  expect(explainIncident(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(['applyPlan']);
 });
 
 test('an alarm lasts until it is over, or until its run ends', () => {
   node(2).events.push(alarm('outOfDescriptors', 18), alarm('outOfDescriptors', 25, true));
   node(3).events.push(alarm('filesLost', 16));
   end(3, 'stopped');
-  expect(explain(facts).causes).toMatchObject([
+  expect(explainIncident(facts).causes).toMatchObject([
     { cause: 'outOfDescriptors', fromUnixMs: at(18), toUnixMs: at(25) },
     { cause: 'dataLost', fromUnixMs: at(16), toUnixMs: at(20) },
     { cause: 'stopped' },
@@ -101,7 +101,7 @@ test('a link that loses only large packets is no cut, and the probes tell which 
   hear(1, nothing, [3]);
   flawed(1, 3, 'largePackets');
   expect(named()).toEqual(['largePacketsLost 1 3']);
-  hear(3, () => ({ probe: pathStates.indexOf('unanswered') }));
+  hear(3, () => ({ probe: probePathStates.indexOf('unanswered') }));
   expect(named()).toEqual(['largePacketsLost 3']);
 });
 
@@ -166,7 +166,7 @@ test('a name that does not resolve is no cut link', () => {
   const about = { memberSlot: 1, systemError: { code: 'ENOTFOUND', address: 'db1.lan' } };
   node(2).events.push({ ...alarm('nameUnresolved', 22), ...about }, { ...alarm('nameUnresolved', 30, true), ...about });
   expect(named()).toEqual(['nameUnresolved 2']);
-  expect(explain(facts).causes[0]?.nextStep).toContain('db1.lan resolve on db2');
+  expect(explainIncident(facts).causes[0]?.nextStep).toContain('db1.lan resolve on db2');
 });
 
 test('files that a running node may not see are not lost', () => {
@@ -177,11 +177,11 @@ test('files that a running node may not see are not lost', () => {
 test.for([false, true])('power is to be checked only if the host does not answer: %s', (isHostReachable) => {
   Object.assign(node(2), { samples: [], problem: 'It timed out.', isHostReachable });
   hear(2, nothing);
-  expect(explain(facts).causes[0]?.nextStep?.includes('power')).toBe(!isHostReachable);
+  expect(explainIncident(facts).causes[0]?.nextStep?.includes('power')).toBe(!isHostReachable);
 });
 
 test('disks that are slow together get one next step', () => {
-  const steps = () => [...new Set(explain(facts).causes.map(({ nextStep }) => nextStep))];
+  const steps = () => [...new Set(explainIncident(facts).causes.map(({ nextStep }) => nextStep))];
   suffer([1], { fsyncP50Ms: 600, commitP99Ms: 900 });
   expect(steps()).toEqual([expect.stringContaining('the disk of db1')]);
   suffer([2, 3], { fsyncP50Ms: 600 });
@@ -193,7 +193,7 @@ test('a disk that fills up accounts for its slow syncs, unlike a disk that was a
   node(1).samples.length = 33;
   for (const sample of node(1).samples.slice(31)) sample.diskUsedRatio = 1;
   expect(named()).toEqual(['diskFull 1']);
-  expect(explain(facts).causes[0]?.text).toContain('until now');
+  expect(explainIncident(facts).causes[0]?.text).toContain('until now');
   for (const sample of node(1).samples) sample.diskUsedRatio = 1;
   expect(named()).toEqual(['slowDisk 1']);
 });
@@ -202,16 +202,18 @@ test('a one-way cut has not ended just because the records end at different mome
   hear(1, nothing, [2]);
   for (const one of facts.nodes) Object.assign(one, { samples: one.samples.slice(0, 31), readAtUnixMs: at(31) });
   for (const sample of node(2).samples) sample.atUnixMs += 400;
-  expect(explain(facts).causes).toMatchObject([{ cause: 'linkCut', text: expect.stringContaining('until now') }]);
+  expect(explainIncident(facts).causes).toMatchObject([
+    { cause: 'linkCut', text: expect.stringContaining('until now') },
+  ]);
 });
 
 test('requests that keep timing out are an effect, although no commit was slow', () => {
   suffer([2], { timedOutCalls: 5, lateMs: 900, cpuWaitMs: 900 });
-  expect(explain(facts).report?.title).toBe('Some requests timed out: node-2 starved of CPU');
+  expect(explainIncident(facts).report?.title).toBe('Some requests timed out: node-2 starved of CPU');
 });
 
 test('the effect on clients has not ended while their requests still time out', () => {
-  const timeline = () => JSON.stringify(explain({ ...facts, toUnixMs: at(60) }).report?.timeline);
+  const timeline = () => JSON.stringify(explainIncident({ ...facts, toUnixMs: at(60) }).report?.timeline);
   suffer([2], { hasQuorum: 0 });
   expect(timeline()).toContain('effect on clients ended');
   for (const sample of node(2).samples.slice(21)) sample.timedOutCalls = 3;
@@ -228,7 +230,7 @@ test.each([
   for (const { samples } of facts.nodes)
     for (const [second, { peers }] of samples.slice(21).entries()) Object.assign(peers[0]!, nothing(second));
   node(2).samples[21]!.commitP99Ms = 259;
-  const { report, causes } = explain(facts);
+  const { report, causes } = explainIncident(facts);
   expect(report?.title === 'Writes through node-1 stopped: db1 is down or unreachable').toBe(isCause);
   expect(causes).toMatchObject([{ cause: 'unheard', explains: isCause }]);
 });
@@ -236,5 +238,5 @@ test.each([
 test.each([true, false])('a hanging disk is to be replaced only if the status sees commits: %s', (isCommitting) => {
   node(2).samples.splice(21);
   node(2).present = { ...present, writePendingMs: 40_000, isCommitting };
-  expect(explain(facts).causes[0]?.remedies?.some(({ kind }) => kind === 'replaceNode')).toBe(isCommitting);
+  expect(explainIncident(facts).causes[0]?.remedies?.some(({ kind }) => kind === 'replaceNode')).toBe(isCommitting);
 });

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { explain } from '../explain.ts';
+import { explainIncident } from '../explain.ts';
 import { at, calmDown, facts, node, suffer } from '../records-under-test.ts';
 
 beforeEach(calmDown);
@@ -20,7 +20,7 @@ function queue(method: string, holder: string): void {
   });
 }
 
-const load = () => explain(facts).causes.find(({ cause }) => cause === 'clientsLoad');
+const load = () => explainIncident(facts).causes.find(({ cause }) => cause === 'clientsLoad');
 
 test.each([
   ['KV/Range', 'paginate its reads'],

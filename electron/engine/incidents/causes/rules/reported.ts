@@ -1,11 +1,11 @@
 /** The causes that a node reports itself, by an exit or an alarm. The catalog says which ones belong to each cause. */
-import { endingAt } from '../../../../shared/periods.ts';
-import { type Cause, type Found, inJournal } from '../cause.ts';
-import { neighbourOf } from '../culprits.ts';
-import { alarmed, endings, exitsAndAlarms, hasFailed, ifExitsAreKnown } from '../endings.ts';
-import { ifCounted, isCurrent, type NodeFacts } from '../facts.ts';
+import { periodEndingAt } from '../../../../shared/periods.ts';
+import { type CauseRule, type DetectedCause, journalEvidence } from '../cause.ts';
+import { describeBusyNeighbour } from '../culprits.ts';
+import { findAlarmCauses, findExitCauses, exitsAndAlarms, hasFailedRun, ifExitsAreKnown } from '../endings.ts';
+import { ifCallsCounted, hasCurrentMetrics, type NodeFacts } from '../facts.ts';
 import { ifLinksAreKnown } from '../links.ts';
-import { cannotConnect } from '../refusals.ts';
+import { cannotConnectHarm } from '../refusals.ts';
 import { signOnHost } from '../signs.ts';
 import { memoryInUse, signOfFullMemory } from './memory-pressure.ts';
 
@@ -22,21 +22,23 @@ const STOPPING = [
 const NEIGHBOUR_CHECK_MS = 60_000;
 
 /** The rule of a cause that has no other evidence. `text` rules it out, if `ifKnown` allows that. */
-function reported(ifKnown: typeof ifExitsAreKnown, text: string): Cause {
+function reported(ifKnown: typeof ifExitsAreKnown, text: string): CauseRule {
   return { find: exitsAndAlarms, against: (facts) => ifKnown(facts, text) };
 }
 
 export const exitRules = {
   hostRestarted: {
-    find: (facts) => endings(facts, 'hostRestarted'),
+    find: (facts) => findExitCauses(facts, 'hostRestarted'),
     // After an exit with an error, the record does not say whether the host also restarted.
-    against: (facts) => (hasFailed(facts) ? null : 'No host changed its boot ID.'),
+    against: (facts) => (hasFailedRun(facts) ? null : 'No host changed its boot ID.'),
   },
   outOfMemory: {
     find: (facts) =>
-      endings(facts, 'outOfMemory').map((one) => ({
+      findExitCauses(facts, 'outOfMemory').map((one) => ({
         ...one,
-        remark: one.nodes[0] && neighbourOf(one.nodes[0], endingAt(one.fromUnixMs, NEIGHBOUR_CHECK_MS), 'memory'),
+        remark:
+          one.nodes[0] &&
+          describeBusyNeighbour(one.nodes[0], periodEndingAt(one.fromUnixMs, NEIGHBOUR_CHECK_MS), 'memory'),
       })),
     sign: signOfFullMemory,
     against: memoryInUse,
@@ -49,8 +51,8 @@ export const exitRules = {
   },
   outOfDescriptors: {
     find: (facts) => [
-      ...endings(facts, 'outOfDescriptors'),
-      ...alarmed(facts, 'outOfDescriptors').map((one) => ({ ...one, harm: cannotConnect(false) })),
+      ...findExitCauses(facts, 'outOfDescriptors'),
+      ...findAlarmCauses(facts, 'outOfDescriptors').map((one) => ({ ...one, harm: cannotConnectHarm(false) })),
     ],
     against: (facts) => ifExitsAreKnown(facts, 'No node exited or raised an alarm for lack of file descriptors.'),
   },
@@ -58,40 +60,42 @@ export const exitRules = {
   dataLost: {
     find: (facts) => exitsAndAlarms(facts, 'dataLost'),
     against: (facts) =>
-      isCurrent(facts) ? ifExitsAreKnown(facts, 'No node reported a missing file or refused its data.') : null,
+      hasCurrentMetrics(facts) ? ifExitsAreKnown(facts, 'No node reported a missing file or refused its data.') : null,
   },
   killed: {
-    find: (facts) => endings(facts, 'killed', ['nodeKill']),
+    find: (facts) => findExitCauses(facts, 'killed', ['nodeKill']),
     against: () => 'No flight record ends abruptly without another explanation.',
   },
   failed: {
-    find: (facts) => endings(facts, 'failed'),
-    isFoundAsAnother: hasFailed,
+    find: (facts) => findExitCauses(facts, 'failed'),
+    isFoundAsAnother: hasFailedRun,
     against: (facts) => ifExitsAreKnown(facts, 'No node exited with an error.'),
   },
   stopped: {
-    find: (facts) => endings(facts, 'stopped', STOPPING),
-    isFoundAsAnother: hasFailed,
+    find: (facts) => findExitCauses(facts, 'stopped', STOPPING),
+    isFoundAsAnother: hasFailedRun,
     against: () => 'No node recorded a clean shutdown.',
   },
-} satisfies Record<string, Cause>;
+} satisfies Record<string, CauseRule>;
 
 export const addressRules = {
   addressChanged: reported(ifLinksAreKnown, 'No node reported that its host lost its address.'),
   nameUnresolved: reported(ifLinksAreKnown, "No node reported that a peer's name does not resolve."),
 };
 
-export const alarmRaised: Cause = {
-  ...reported(ifCounted, 'No node reported any other alarm.'),
+export const alarmRaisedRule: CauseRule = {
+  ...reported(ifCallsCounted, 'No node reported any other alarm.'),
   explainsNothing: true,
 };
 
 /** A node that has nothing to write runs on. Only its record has ended. */
-function readOnlyDisk(node: NodeFacts): Found[] {
+function readOnlyDisk(node: NodeFacts): DetectedCause[] {
   const { present, samples, lastRun, readAtUnixMs, name, hostName } = node;
   if (!present?.isDiskReadOnly || lastRun !== null) return [];
   const period = { fromUnixMs: samples.at(-1)?.toUnixMs ?? readAtUnixMs - 1000, toUnixMs: readAtUnixMs };
-  const evidence = [inJournal(period, node, `${hostName} reports that the disk of ${name} does not accept writes.`)];
+  const evidence = [
+    journalEvidence(period, node, `${hostName} reports that the disk of ${name} does not accept writes.`),
+  ];
   const text = `the file system of ${name} on ${hostName} was read-only`;
   return [{ ...period, nodes: [node], text, evidence }];
 }

@@ -1,33 +1,36 @@
 /** Requests or connections were refused again and again, because they exceed a limit of the node or cannot be met. */
-import { periodOf } from '../../../../shared/periods.ts';
+import { toPeriod } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
-import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
-import { type IndexedFacts, ifCounted } from '../facts.ts';
-import { limitingIn } from '../load-source.ts';
-import { signOfRefusals, turnedAway } from '../refusals.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
+import { type IndexedFacts, ifCallsCounted } from '../facts.ts';
+import { rateLimitedPeriods } from '../load-source.ts';
+import { signOfRefusals, findRefusedClients } from '../refusals.ts';
 
-export const requestRefused: Cause = {
+export const requestRefusedRule: CauseRule = {
   explainsNothing: true,
-  find: (facts, name) => [...turnedAway(facts, name), ...limitEffects(facts)],
+  find: (facts, name) => [...findRefusedClients(facts, name), ...limitEffects(facts)],
   sign: (facts, name) =>
     signOfRefusals(facts, name, 'a request or connection') ??
     (facts.samples.some((one) => one.limitedCalls) ? 'a limit refused a request' : null),
   against: (facts) =>
-    ifCounted(facts, 'No request or connection was repeatedly refused as too large, too many or invalid.'),
+    ifCallsCounted(facts, 'No request or connection was repeatedly refused as too large, too many or invalid.'),
 };
 
 /** A limit is intended, so it weighs less than the problem that it was set against. */
-function limitEffects(facts: IndexedFacts): Found[] {
-  return limitingIn(facts).map(({ count, source, ...episode }) => {
+function limitEffects(facts: IndexedFacts): DetectedCause[] {
+  return rateLimitedPeriods(facts).map(({ count, source, ...episode }) => {
     const refused = total(episode.parts, (one) => one.limitedCalls);
     const effect = `delayed ${count - refused} and refused ${refused} requests`;
     return {
-      ...periodOf(episode),
+      ...toPeriod(episode),
       nodes: [],
       text: `an operator's limit ${effect} of ${source?.name ?? 'several clients'}`,
       briefs: ['a limit on a client'],
-      harm: { text: refused > 0 ? 'Some requests failed' : 'Some requests were delayed', weight: weights.oneClient },
-      evidence: [inChart(episode, nodeSeries(facts.nodes, 'callsPerSecond'), `The nodes ${effect}.`)],
+      harm: {
+        text: refused > 0 ? 'Some requests failed' : 'Some requests were delayed',
+        weight: effectWeights.oneClient,
+      },
+      evidence: [chartEvidence(episode, nodeSeries(facts.nodes, 'callsPerSecond'), `The nodes ${effect}.`)],
       details: { limit: null },
     };
   });

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { explain } from '../explain.ts';
+import { explainIncident } from '../explain.ts';
 import { at, calmDown, end, facts, hear, named, node, nothing, present, slots, suffer } from '../records-under-test.ts';
 
 beforeEach(calmDown);
@@ -33,7 +33,7 @@ test.for(['cpu', undefined] as const)('starvation at the end of a late record, w
   node(2).readAtUnixMs = at(45);
   node(2).present = { ...present, shortage };
   expect(named()).toEqual(['cpuStarved 2']);
-  expect(explain(facts).causes[0]?.text.includes('until now')).toBe(shortage !== undefined);
+  expect(explainIncident(facts).causes[0]?.text.includes('until now')).toBe(shortage !== undefined);
 });
 
 test('another program is named for a full quota only if it lowered the quota, and only once', () => {
@@ -42,7 +42,7 @@ test('another program is named for a full quota only if it lowered the quota, an
     events.push({ atUnixMs: at(23), kind: 'busyNeighbour', text: '', neighbour });
     for (const sample of samples) sample.quotaBytes = 2 ** 30;
   }
-  const mentions = () => explain(facts).causes[0]?.text.match(/postgres/g);
+  const mentions = () => explainIncident(facts).causes[0]?.text.match(/postgres/g);
   suffer(slots, { isMemoryShort: 1, memoryUsedRatio: 0.85 });
   expect(mentions()).toBeNull();
   suffer(slots, { quotaBytes: 2 ** 28 });

@@ -4,7 +4,7 @@ import {
   recordedSampleSchema,
 } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { indexFacts } from '../facts.ts';
-import { slowDisk } from './slow-disk.ts';
+import { slowDiskRule } from './slow-disk.ts';
 
 type Figures = Partial<RecordedSample>;
 
@@ -25,7 +25,7 @@ function factsWith(trouble: readonly Figures[], usually: Figures = {}) {
 }
 
 const found = (trouble: readonly Figures[], usually?: Figures) =>
-  slowDisk.find(factsWith(trouble, usually), 'slowDisk');
+  slowDiskRule.find(factsWith(trouble, usually), 'slowDisk');
 
 test('slow syncs are found with their period, if they last', () => {
   expect(found(seconds(2, { fsyncP50Ms: 200 }))).toMatchObject([
@@ -64,10 +64,10 @@ test('syncs that take only a few pauses may be a symptom of a starved process', 
 });
 
 test('syncs that the status calls slow do not rule the cause out, even during pauses', () => {
-  expect(slowDisk.sign?.(factsWith(seconds(3, { fsyncP50Ms: 200, longestPauseMs: 190 })), 'slowDisk')).toContain(
+  expect(slowDiskRule.sign?.(factsWith(seconds(3, { fsyncP50Ms: 200, longestPauseMs: 190 })), 'slowDisk')).toContain(
     '200 ms per sync',
   );
-  expect(slowDisk.against(factsWith([], { fsyncP50Ms: 3, longestPauseMs: 9 }))).toContain('most 3 ms');
+  expect(slowDiskRule.against(factsWith([], { fsyncP50Ms: 3, longestPauseMs: 9 }))).toContain('most 3 ms');
 });
 
 test('a full disk is not called slow', () => {

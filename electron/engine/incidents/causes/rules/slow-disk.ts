@@ -1,5 +1,5 @@
 /** Log syncs were slow. The device's own counters show whether the device was the reason. */
-import { isCoarse } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { isCoarseSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import {
   DISK_HANGS_AFTER_MS,
   LONG_SYNC_MS,
@@ -8,22 +8,22 @@ import {
 } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { isSyncStalled, pausesExplainSyncs } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { type Episode, episodesOf, lengthOf, periodOf, widened } from '../../../../shared/periods.ts';
-import { highest, limitOver, lowest, median, total, usual } from '../../../../shared/statistics.ts';
-import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
-import { neighbourOf, remarks } from '../culprits.ts';
+import { type Episode, episodesOf, periodMs, toPeriod, widenPeriod } from '../../../../shared/periods.ts';
+import { highest, anomalyThreshold, lowest, median, total, lowerQuartile } from '../../../../shared/statistics.ts';
+import { type CauseRule, type DetectedCause, hostSeries, chartEvidence, nodeSeries } from '../cause.ts';
+import { describeBusyNeighbour, joinRemarks } from '../culprits.ts';
 import {
-  atWorst,
-  hangOf,
-  hearsay,
+  describeWorstValue,
+  diskHangOf,
+  peerReportsAbout,
   type IndexedFacts,
   longestPauseMs,
   type NodeFacts,
-  type Sample,
-  standsOut,
+  type TimedSample,
+  isOutlier,
 } from '../facts.ts';
-import { signAbove } from '../signs.ts';
-import { duration, percent } from '../words.ts';
+import { signAboveThreshold } from '../signs.ts';
+import { durationText, percentText } from '../words.ts';
 
 const SLOW_MS = { atLeast: SLOW_SYNC_MS, atMost: 2 * SLOW_SYNC_MS };
 /** Syncs that are shorter than `STALLED_SYNC_MS` must stay slow for this long. */
@@ -34,113 +34,115 @@ const SATURATED_RATIO = 0.9;
 /** If one sync takes this share of an episode, the disk hung. */
 const STALLED_RATIO = 0.6;
 
-const typicalMs = (sample: Sample) => sample.fsyncP50Ms;
+const typicalMs = (sample: TimedSample) => sample.fsyncP50Ms;
 /** If the process was frozen during a sync, the measured time includes that pause. */
-const withoutPause = (ms: number | null, sample: Sample) => Math.max(0, (ms ?? 0) - (sample.longestPauseMs ?? 0));
+const withoutPause = (ms: number | null, sample: TimedSample) => Math.max(0, (ms ?? 0) - (sample.longestPauseMs ?? 0));
 
-const atLongest = (ms: number) => (ms >= DISK_HANGS_AFTER_MS ? 'hung' : `took up to ${duration(ms)} per sync`);
+const atLongest = (ms: number) => (ms >= DISK_HANGS_AFTER_MS ? 'hung' : `took up to ${durationText(ms)} per sync`);
 
-export const slowDisk: Cause = {
+export const slowDiskRule: CauseRule = {
   find: (facts) => {
-    const usualMs = lowest(facts.nodes, ({ samples }) => usual(samples, typicalMs));
+    const usualMs = lowest(facts.nodes, ({ samples }) => lowerQuartile(samples, typicalMs));
     return facts.nodes.flatMap((node) => [
-      ...slowEpisodes(node, limitOver(usualMs, SLOW_MS)).map((episode) => measured(facts, node, episode)),
+      ...slowEpisodes(node, anomalyThreshold(usualMs, SLOW_MS)).map((episode) => measured(facts, node, episode)),
       ...unrecorded(node),
     ]);
   },
   sign: (facts) =>
-    signAbove(facts, ({ longestSyncMs }) => longestSyncMs, {
+    signAboveThreshold(facts, ({ longestSyncMs }) => longestSyncMs, {
       limit: LONG_SYNC_MS,
-      say: (ms) => `waited ${duration(ms)} for a sync`,
+      say: (ms) => `waited ${durationText(ms)} for a sync`,
     }) ??
-    signAbove(facts, (sample) => (isCoarse(sample) ? sample.longestSyncMs : typicalMs(sample)), {
+    signAboveThreshold(facts, (sample) => (isCoarseSample(sample) ? sample.longestSyncMs : typicalMs(sample)), {
       limit: SLOW_SYNC_MS,
-      say: (ms) => `needed ${duration(ms)} per sync`,
+      say: (ms) => `needed ${durationText(ms)} per sync`,
     }),
   against: (facts) =>
-    atWorst(
+    describeWorstValue(
       facts,
       typicalMs,
       (ms) =>
-        `The median sync in any sample took at most ${duration(ms)}. The longest sync took ${duration(highest(facts.samples, ({ longestSyncMs }) => longestSyncMs))}.`,
+        `The median sync in any sample took at most ${durationText(ms)}. The longest sync took ${durationText(highest(facts.samples, ({ longestSyncMs }) => longestSyncMs))}.`,
     ),
 };
 
-function slowEpisodes(node: NodeFacts, limitMs: number): Episode<Sample>[] {
+function slowEpisodes(node: NodeFacts, limitMs: number): Episode<TimedSample>[] {
   // A sync that was interrupted by a pause may end in the next sample.
-  const isStalled = (sample: Sample) =>
-    isSyncStalled(sample.longestSyncMs ?? 0, longestPauseMs(node, widened(sample, 100)));
+  const isStalled = (sample: TimedSample) =>
+    isSyncStalled(sample.longestSyncMs ?? 0, longestPauseMs(node, widenPeriod(sample, 100)));
   const slow = node.samples.filter(
     (sample) => !sample.isDiskFull && (withoutPause(typicalMs(sample), sample) >= limitMs || isStalled(sample)),
   );
-  return episodesOf(slow).filter(({ parts }) => total(parts, lengthOf) >= LASTING_MS || parts.some(isStalled));
+  return episodesOf(slow).filter(({ parts }) => total(parts, periodMs) >= LASTING_MS || parts.some(isStalled));
 }
 
-function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>): Found {
+function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<TimedSample>): DetectedCause {
   const longestMs = highest(episode.parts, ({ longestSyncMs }) => longestSyncMs) ?? 0;
   const medianMs = median(episode.parts, typicalMs) ?? 0;
   // The median knows only the syncs that ended.
   const isSteady = medianMs >= SLOW_MS.atLeast && longestMs < Math.max(DISK_HANGS_AFTER_MS, medianMs * 2);
-  const did = isSteady ? `took ${duration(medianMs)} per sync` : atLongest(longestMs);
+  const did = isSteady ? `took ${durationText(medianMs)} per sync` : atLongest(longestMs);
   const device = deviceVerdict(episode.parts, isSteady ? medianMs : longestMs);
   const mayBeStarved = pausesExplainSyncs(medianMs, longestPauseMs(node, episode));
-  const usually = duration(usual(node.samples, typicalMs));
+  const usually = durationText(lowerQuartile(node.samples, typicalMs));
   return {
-    ...periodOf(episode),
+    ...toPeriod(episode),
     nodes: [node],
     text: `${node.name}'s disk on ${node.hostName} ${did}`,
     strength:
-      isSteady && longestMs < lengthOf(episode) * STALLED_RATIO ? { delayMs: medianMs } : { stalledMs: longestMs },
+      isSteady && longestMs < periodMs(episode) * STALLED_RATIO ? { delayMs: medianMs } : { stalledMs: longestMs },
     details: hangDetails(node, isSteady ? medianMs : longestMs),
-    remark: remarks(device.remark, neighbourOf(node, episode, 'disk')),
+    remark: joinRemarks(device.remark, describeBusyNeighbour(node, episode, 'disk')),
     evidence: [
-      inChart(
+      chartEvidence(
         episode,
         nodeSeries(facts.nodes, 'fsyncP99Ms'),
-        `Syncs on ${node.name} took up to ${duration(longestMs)}, and usually ${usually}.`,
+        `Syncs on ${node.name} took up to ${durationText(longestMs)}, and usually ${usually}.`,
       ),
-      inChart(episode, hostSeries(node, 'ioPressureRatio'), device.proof),
+      chartEvidence(episode, hostSeries(node, 'ioPressureRatio'), device.proof),
     ],
     symptomOf: [
       ...(mayBeStarved ? (['memoryPressure', 'cpuStarved'] as const) : []),
-      ...(isSteady && standsOut(facts, episode, typicalMs) ? [] : (['snapshot', 'clientsLoad'] as const)),
+      ...(isSteady && isOutlier(facts, episode, typicalMs) ? [] : (['snapshot', 'clientsLoad'] as const)),
     ],
   };
 }
 
-function hangDetails(node: NodeFacts, syncMs: number): Found['details'] {
-  if (hangOf(node)) return { hangs: node.present?.isCommitting ? 'alone' : 'inOutage' };
+function hangDetails(node: NodeFacts, syncMs: number): DetectedCause['details'] {
+  if (diskHangOf(node)) return { hangs: node.present?.isCommitting ? 'alone' : 'inOutage' };
   return syncMs >= DISK_HANGS_AFTER_MS ? { hangs: 'earlier' } : {};
 }
 
-function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark?: string; proof: string } {
+function deviceVerdict(samples: readonly TimedSample[], syncMs: number): { remark?: string; proof: string } {
   const busy = median(samples, ({ deviceBusyRatio }) => deviceBusyRatio);
   if (busy === null) return { proof: 'It is unknown whether the device was slow: the kernel has no counters for it.' };
   const requestMs = highest(samples, (sample) => Math.max(sample.deviceWriteMs ?? 0, sample.deviceFlushMs ?? 0)) ?? 0;
   const isDevice = requestMs * REQUESTS_PER_SYNC >= syncMs || busy >= SATURATED_RATIO;
   return {
     remark: isDevice ? 'the device was slow' : 'only the sync was slow, not the device',
-    proof: `The device took up to ${duration(requestMs)} per write or flush and was ${percent(busy)} busy.`,
+    proof: `The device took up to ${durationText(requestMs)} per write or flush and was ${percentText(busy)} busy.`,
   };
 }
 
 /** A hung disk also blocks the node's own flight record, so this uses what the node told its peers and the console. */
-function unrecorded(node: NodeFacts): Found[] {
-  const hang = hangOf(node);
+function unrecorded(node: NodeFacts): DetectedCause[] {
+  const hang = diskHangOf(node);
   const pending =
     hang && !node.samples.some(({ fromUnixMs }) => fromUnixMs > hang.fromUnixMs + STALLED_SYNC_MS)
-      ? [{ ...hang, syncMs: lengthOf(hang) }]
+      ? [{ ...hang, syncMs: periodMs(hang) }]
       : [];
-  const reports = hearsay(node).filter(({ syncMs, isDiskFull }) => (syncMs ?? 0) >= STALLED_SYNC_MS && !isDiskFull);
+  const reports = peerReportsAbout(node).filter(
+    ({ syncMs, isDiskFull }) => (syncMs ?? 0) >= STALLED_SYNC_MS && !isDiskFull,
+  );
   const longestOf = (parts: readonly { syncMs: number | null }[]) => highest(parts, ({ syncMs }) => syncMs) ?? 0;
   return episodesOf<Period & { syncMs: number | null }>([...reports, ...pending]).map((episode) => ({
-    ...periodOf(episode),
+    ...toPeriod(episode),
     nodes: [node],
     text: `${node.name}'s disk on ${node.hostName} ${atLongest(longestOf(episode.parts))}`,
-    strength: { stalledMs: lengthOf(episode) },
+    strength: { stalledMs: periodMs(episode) },
     details: hangDetails(node, longestOf(episode.parts)),
     evidence: [
-      inChart(
+      chartEvidence(
         episode,
         nodeSeries([node], 'fsyncP99Ms'),
         `${node.name} reported this at the time. Its flight record for that time is missing.`,

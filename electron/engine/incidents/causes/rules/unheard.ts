@@ -1,31 +1,31 @@
 /** No peer heard the node, and its own record cannot be read. Its host may be off, frozen or cut off. */
 import type { Period } from '../../../../contract/period.ts';
-import { contains, episodesOf, periodOf } from '../../../../shared/periods.ts';
-import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
-import { isMajorityRead } from '../effect.ts';
-import { hearsay, type IndexedFacts, type NodeFacts } from '../facts.ts';
+import { periodContains, episodesOf, toPeriod } from '../../../../shared/periods.ts';
+import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
+import { hasMajorityRecords } from '../effect.ts';
+import { peerReportsAbout, type IndexedFacts, type NodeFacts } from '../facts.ts';
 
-export const unheard: Cause = {
+export const unheardNodeRule: CauseRule = {
   explainsNothing: true,
   find: (facts) =>
     facts.nodes
       .filter(({ problem, samples }) => problem !== null || samples.length === 0)
       .flatMap((node) =>
         episodesOf(
-          hearsay(node).filter(
+          peerReportsAbout(node).filter(
             ({ heartbeats, silentMs }) => heartbeats === 0 && (silentMs ?? 0) > facts.electionTimeoutMs,
           ),
         )
-          .filter((episode) => !node.reports.some((report) => report.heartbeats && contains(episode, report)))
+          .filter((episode) => !node.reports.some((report) => report.heartbeats && periodContains(episode, report)))
           .map((episode) => ({
-            ...periodOf(episode),
+            ...toPeriod(episode),
             nodes: [node],
             text: `no node with a flight record heard from ${node.name} on ${node.hostName}`,
             ...asLostHost(facts, node, episode),
             details: { isHostUnknown: node.problem !== null && !node.isHostReachable, isRemoved: node.isRemoved },
             symptomOf: ['faultInjected', 'linkSlow', 'linkLossy'],
             evidence: [
-              inChart(
+              chartEvidence(
                 episode,
                 nodeSeries(facts.nodes, 'decidedUpTo'),
                 `No heartbeat came from ${node.name}, and it provided no flight record for that time.`,
@@ -40,11 +40,15 @@ export const unheard: Cause = {
  * A node that the majority cannot hear commits no writes. If the console cannot reach its host either, the host is the
  * cause. A host that was lost before the period must not hide a new problem.
  */
-function asLostHost(facts: IndexedFacts, node: NodeFacts, silence: Period): Pick<Found, 'harm' | 'briefs' | 'remark'> {
+function asLostHost(
+  facts: IndexedFacts,
+  node: NodeFacts,
+  silence: Period,
+): Pick<DetectedCause, 'harm' | 'briefs' | 'remark'> {
   const isCurrent = !node.isRemoved && silence.fromUnixMs >= facts.fromUnixMs && facts.goesOn(silence);
-  if (node.problem === null || node.isHostReachable !== false || !isCurrent || !isMajorityRead(facts)) return {};
+  if (node.problem === null || node.isHostReachable !== false || !isCurrent || !hasMajorityRecords(facts)) return {};
   return {
-    harm: { text: `Writes through ${node.name} stopped`, weight: weights.oneClient },
+    harm: { text: `Writes through ${node.name} stopped`, weight: effectWeights.oneClient },
     briefs: [`${node.hostName} is down or unreachable`],
     remark: `the console cannot reach ${node.hostName} either`,
   };

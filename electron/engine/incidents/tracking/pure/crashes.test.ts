@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { RunEnd } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { NodeRunEnd } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { at, calmDown, facts, node, suffer } from '../../causes/records-under-test.ts';
 import { crashesIn } from './crashes.ts';
 import { IncidentLog } from './incident-log.ts';
@@ -11,7 +11,7 @@ beforeEach(() => {
 });
 
 /** Reads a record with these exits of 200 ms, and returns the titles of all incidents. */
-function read(seconds: readonly number[], end: Partial<RunEnd> = {}): string[] {
+function read(seconds: readonly number[], end: Partial<NodeRunEnd> = {}): string[] {
   const lastRun = { way: 'killed', text: 'was killed', agoMs: 200, ...end } as const;
   node(2).events = seconds.map((second) => ({ atUnixMs: at(second), kind: 'runBegan', text: '', lastRun }));
   const found = crashesIn({ ...facts, toUnixMs: at(9000) }, { ...facts, name: 'orders' });
@@ -19,7 +19,7 @@ function read(seconds: readonly number[], end: Partial<RunEnd> = {}): string[] {
   return log.incidents.map(({ title }) => title);
 }
 
-test.each<[Partial<RunEnd>, number]>([
+test.each<[Partial<NodeRunEnd>, number]>([
   [{ way: 'killed' }, 1],
   [{ way: 'outOfMemory' }, 1],
   [{ way: 'failed', exitReason: 'crashed' }, 1],

@@ -1,12 +1,12 @@
 /** Every unplanned exit is a symptom, however short it was. A node's crashes that follow each other are one symptom. */
 import { isCrash } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import { incidentOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
-import type { Facts, NodeRecording } from '../../../../contract/causes.ts';
-import { episodesOf, overlap, periodOf } from '../../../../shared/periods.ts';
-import { type Absence, absencesOf } from '../../causes/absences.ts';
-import { actAt } from '../../causes/facts.ts';
-import { times } from '../../causes/words.ts';
-import type { KeptSymptom } from './kept-symptom.ts';
+import { incidentKindOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import type { IncidentFacts, NodeRecording } from '../../../../contract/causes.ts';
+import { episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
+import { type NodeAbsence, nodeAbsencesOf } from '../../causes/absences.ts';
+import { operatorActionAt } from '../../causes/facts.ts';
+import { timesText } from '../../causes/words.ts';
+import type { TrackedSymptom } from './kept-symptom.ts';
 
 const SAME_SERIES_MS = 600_000;
 /** Two readings of a record may date a crash this differently. */
@@ -18,16 +18,17 @@ const MAINTENANCE_DOUBT_MS = 10_000;
 
 /** One symptom for each crash in the period, for `SymptomLog.merge`. */
 export function crashesIn(
-  { nodes, acts, ...period }: Pick<Facts, 'nodes' | 'acts' | 'fromUnixMs' | 'toUnixMs'>,
+  { nodes, acts, ...period }: Pick<IncidentFacts, 'nodes' | 'acts' | 'fromUnixMs' | 'toUnixMs'>,
   cluster: { readonly clusterId: string; readonly name: string },
-): KeptSymptom[] {
+): TrackedSymptom[] {
   return nodes.flatMap((node) =>
-    absencesOf(node)
-      .filter((absence) => isCrash(absence) && overlap(absence, period) && !mayBePlannedReboot(node, absence))
-      .map(({ fromUnixMs, toUnixMs, isOver, way, text }): KeptSymptom => {
+    nodeAbsencesOf(node)
+      .filter((absence) => isCrash(absence) && periodsOverlap(absence, period) && !mayBePlannedReboot(node, absence))
+      .map(({ fromUnixMs, toUnixMs, isOver, way, text }): TrackedSymptom => {
         const endUnixMs = isOver ? toUnixMs : Math.min(toUnixMs, fromUnixMs + STILL_DOWN_MS);
         const isKill =
-          way === 'killed' && actAt({ acts }, { kinds: ['nodeKill'], node, atUnixMs: fromUnixMs }) !== undefined;
+          way === 'killed' &&
+          operatorActionAt({ acts }, { kinds: ['nodeKill'], node, atUnixMs: fromUnixMs }) !== undefined;
         const words = {
           title: `${node.name} of ${cluster.name} ${isKill ? 'was killed' : 'crashed'}`,
           text: `${node.name} ${isKill ? 'was killed by an operator' : text}.`,
@@ -35,7 +36,7 @@ export function crashesIn(
         return {
           incidentId: 0,
           key: `nodeDown/${node.nodeId}/crash`,
-          ...incidentOf('nodeCrashing'),
+          ...incidentKindOf('nodeCrashing'),
           condition: 'nodeCrashing',
           clusterId: cluster.clusterId,
           hostId: node.hostId,
@@ -55,7 +56,7 @@ export function crashesIn(
 }
 
 /** Until the node is back, its host may still be shutting down. */
-function mayBePlannedReboot({ samples, memberSlot }: NodeRecording, { fromUnixMs, way, isOver }: Absence): boolean {
+function mayBePlannedReboot({ samples, memberSlot }: NodeRecording, { fromUnixMs, way, isOver }: NodeAbsence): boolean {
   if (isOver && way !== 'hostRestarted') return false;
   return samples.some(
     ({ inMaintenance, atUnixMs }) =>
@@ -63,16 +64,16 @@ function mayBePlannedReboot({ samples, memberSlot }: NodeRecording, { fromUnixMs
   );
 }
 
-export function isSameSeries(a: KeptSymptom, b: KeptSymptom): boolean {
+export function isSameSeries(a: TrackedSymptom, b: TrackedSymptom): boolean {
   return (
     a.key === b.key && Math.max(a.beganAtUnixMs - b.seenAtUnixMs, b.beganAtUnixMs - a.seenAtUnixMs) <= SAME_SERIES_MS
   );
 }
 
 /** A crash that `known` has already is not counted again. */
-export function joinSeries(known: KeptSymptom, found: KeptSymptom): KeptSymptom {
+export function joinSeries(known: TrackedSymptom, found: TrackedSymptom): TrackedSymptom {
   const crashes = episodesOf([...(known.crashes ?? []), ...(found.crashes ?? [])], SAME_CRASH_MS)
-    .map((same) => ({ ...periodOf(same), ...(same.parts.some(({ isKill }) => isKill) && { isKill: true }) }))
+    .map((same) => ({ ...toPeriod(same), ...(same.parts.some(({ isKill }) => isKill) && { isKill: true }) }))
     .slice(-MAX_CRASHES);
   const {
     seenAtUnixMs,
@@ -87,8 +88,8 @@ export function joinSeries(known: KeptSymptom, found: KeptSymptom): KeptSymptom 
   const [title, text] = [named.title, hasOnlyKills ? named.text : latest];
   const counts =
     kills === 0 || hasOnlyKills
-      ? times(crashes.length)
-      : `${times(crashes.length - kills)} and was killed ${times(kills)}`;
+      ? timesText(crashes.length)
+      : `${timesText(crashes.length - kills)} and was killed ${timesText(kills)}`;
   const count = `${crashes.length === MAX_CRASHES ? 'at least ' : ''}${counts}`;
   return {
     ...known,

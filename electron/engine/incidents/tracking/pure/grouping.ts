@@ -4,41 +4,42 @@
  */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { conditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
-import { type Incident, MOST_SYMPTOMS } from '../../../../contract/incidents.ts';
+import { type Incident, MAX_SYMPTOMS } from '../../../../contract/incidents.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { contains, lengthOf, overlap, widened } from '../../../../shared/periods.ts';
-import type { KeptSymptom } from './kept-symptom.ts';
+import { periodContains, periodMs, periodsOverlap, widenPeriod } from '../../../../shared/periods.ts';
+import type { TrackedSymptom } from './kept-symptom.ts';
 
 /** The worst comes first. */
-export type Group = readonly [KeptSymptom, ...KeptSymptom[]];
+export type SymptomGroup = readonly [TrackedSymptom, ...TrackedSymptom[]];
 
 /** Symptoms of one cause are noticed up to this long after each other. */
 const APART_MS = 5000;
-const LONGEST_LEAD_MS = 60_000;
-const LONGEST_TAIL_MS = 15_000;
+const MAX_LEAD_MS = 60_000;
+const MAX_TAIL_MS = 15_000;
 /** Outages that are further apart are separate, even if the cluster was impaired between them. */
 const MAX_PAUSE_MS = 20_000;
-const MOST_REPEATS = 20;
+const MAX_REPEATS = 20;
 
-const rankOf = ({ condition }: KeptSymptom) => (condition ? conditionNames.indexOf(condition) : conditionNames.length);
-const endOf = ({ endedAtUnixMs }: KeptSymptom) => endedAtUnixMs ?? Number.POSITIVE_INFINITY;
+const rankOf = ({ condition }: TrackedSymptom) =>
+  condition ? conditionNames.indexOf(condition) : conditionNames.length;
+const endOf = ({ endedAtUnixMs }: TrackedSymptom) => endedAtUnixMs ?? Number.POSITIVE_INFINITY;
 /** What an earlier release has kept stays as it was. Troubles of certificates, backups and growth last whatever else happens. */
-const standsAlone = ({ condition, kind }: KeptSymptom) =>
+const standsAlone = ({ condition, kind }: TrackedSymptom) =>
   condition === undefined || kind === 'certificates' || kind === 'backup' || kind === 'growth';
 
 /** A standing warning, however old, becomes part of the outage that it warned of. */
-const hasComeTrueIn = (warning: KeptSymptom, outage: KeptSymptom) =>
+const hasComeTrueIn = (warning: TrackedSymptom, outage: TrackedSymptom) =>
   warning.condition === 'certificatesExpired' &&
   isOutage(outage) &&
-  warning.seenAtUnixMs <= endOf(outage) + LONGEST_TAIL_MS;
+  warning.seenAtUnixMs <= endOf(outage) + MAX_TAIL_MS;
 
 /** The worst groups come first. */
-export function groupsOf(symptoms: readonly KeptSymptom[]): Group[] {
+export function groupSymptoms(symptoms: readonly TrackedSymptom[]): SymptomGroup[] {
   const free = new Set(symptoms.toSorted((a, b) => rankOf(a) - rankOf(b) || a.beganAtUnixMs - b.beganAtUnixMs));
-  const groups: Group[] = [];
+  const groups: SymptomGroup[] = [];
   for (const worst of free) {
     free.delete(worst);
-    const group: [KeptSymptom, ...KeptSymptom[]] = [worst];
+    const group: [TrackedSymptom, ...TrackedSymptom[]] = [worst];
     // An outage takes in what is near any of its parts.
     const core = [worst];
     let [fromUnixMs, toUnixMs] = [worst.beganAtUnixMs, endOf(worst)];
@@ -57,24 +58,25 @@ export function groupsOf(symptoms: readonly KeptSymptom[]): Group[] {
   return withPhasesJoined(groups, symptoms).map(withFewRepeats);
 }
 
-const isFeltByClients = (one: KeptSymptom) =>
+const isFeltByClients = (one: TrackedSymptom) =>
   isOutage(one) || one.kind === 'clientsImpaired' || one.kind === 'slowCommits';
 
-const spanOf = (symptoms: readonly KeptSymptom[]): Period => ({
+const spanOf = (symptoms: readonly TrackedSymptom[]): Period => ({
   fromUnixMs: Math.min(...symptoms.map(({ beganAtUnixMs }) => beganAtUnixMs)),
   toUnixMs: Math.max(...symptoms.map(endOf)),
 });
 
 /** With two causes, one outage changes its symptoms as the leader moves, and lets a few writes through in between. */
-function withPhasesJoined(groups: readonly Group[], all: readonly KeptSymptom[]): Group[] {
+function withPhasesJoined(groups: readonly SymptomGroup[], all: readonly TrackedSymptom[]): SymptomGroup[] {
   const spans = new Map(groups.map((group) => [group, spanOf(group)]));
-  const joined: Group[] = [];
+  const joined: SymptomGroup[] = [];
   for (const worst of spans.keys()) {
     spans.delete(worst);
     let group = worst;
     while (group.some(isFeltByClients) && !standsAlone(worst[0])) {
-      const [known, reach] = [group, widened(spanOf(group), MAX_PAUSE_MS)];
-      const [next] = [...spans].find(([other, span]) => overlap(span, reach) && isPhaseOf(known, other, all)) ?? [];
+      const [known, reach] = [group, widenPeriod(spanOf(group), MAX_PAUSE_MS)];
+      const [next] =
+        [...spans].find(([other, span]) => periodsOverlap(span, reach) && isPhaseOf(known, other, all)) ?? [];
       if (next === undefined) break;
       spans.delete(next);
       group = [...group, ...next];
@@ -84,8 +86,8 @@ function withPhasesJoined(groups: readonly Group[], all: readonly KeptSymptom[])
   return joined;
 }
 
-function isPhaseOf(group: Group, other: Group, all: readonly KeptSymptom[]): boolean {
-  const isRelated = (one: KeptSymptom) => !standsAlone(one) && one.clusterId === group[0].clusterId;
+function isPhaseOf(group: SymptomGroup, other: SymptomGroup, all: readonly TrackedSymptom[]): boolean {
+  const isRelated = (one: TrackedSymptom) => !standsAlone(one) && one.clusterId === group[0].clusterId;
   if (!isRelated(other[0])) return false;
   const felt = spanOf(group.filter(isOutage(group[0]) ? isOutage : isFeltByClients));
   if (!isOutage(other[0])) {
@@ -93,8 +95,8 @@ function isPhaseOf(group: Group, other: Group, all: readonly KeptSymptom[]): boo
     const span = spanOf(other);
     return (
       span.toUnixMs < Infinity &&
-      overlap(widened(spanOf(group), APART_MS / 2), span) &&
-      contains(widened(felt, LONGEST_LEAD_MS), span)
+      periodsOverlap(widenPeriod(spanOf(group), APART_MS / 2), span) &&
+      periodContains(widenPeriod(felt, MAX_LEAD_MS), span)
     );
   }
   const next = spanOf(other.filter(isOutage));
@@ -104,18 +106,18 @@ function isPhaseOf(group: Group, other: Group, all: readonly KeptSymptom[]): boo
   };
   // The cluster has not recovered if another symptom lasts through the pause.
   return (
-    lengthOf(pause) <= MAX_PAUSE_MS &&
-    all.some((one) => isRelated(one) && contains(widened(spanOf([one]), APART_MS / 2), pause))
+    periodMs(pause) <= MAX_PAUSE_MS &&
+    all.some((one) => isRelated(one) && periodContains(widenPeriod(spanOf([one]), APART_MS / 2), pause))
   );
 }
 
 /** Keeps the first and the last times of a symptom that comes and goes. The first outage takes over those left out. */
-function withFewRepeats(group: Group): Group {
-  if (group.length <= MOST_REPEATS) return group;
-  const leftOut = new Set<KeptSymptom>();
-  const longer = new Map<KeptSymptom, KeptSymptom>();
+function withFewRepeats(group: SymptomGroup): SymptomGroup {
+  if (group.length <= MAX_REPEATS) return group;
+  const leftOut = new Set<TrackedSymptom>();
+  const longer = new Map<TrackedSymptom, TrackedSymptom>();
   for (const [first, ...rest] of Map.groupBy(group, ({ key, condition }) => `${key} ${condition}`).values()) {
-    const middle = rest.slice(0, 1 - MOST_REPEATS).filter(({ endedAtUnixMs }) => endedAtUnixMs !== null);
+    const middle = rest.slice(0, 1 - MAX_REPEATS).filter(({ endedAtUnixMs }) => endedAtUnixMs !== null);
     for (const one of middle) leftOut.add(one);
     const last = middle.at(-1);
     if (first === undefined || last === undefined || !isOutage(first) || endOf(first) >= endOf(last)) continue;
@@ -123,35 +125,35 @@ function withFewRepeats(group: Group): Group {
     longer.set(first, { ...first, seenAtUnixMs, endedAtUnixMs, isEndKnown });
   }
   const [worst, ...others] = group;
-  const kept = (one: KeptSymptom) => longer.get(one) ?? one;
+  const kept = (one: TrackedSymptom) => longer.get(one) ?? one;
   return [kept(worst), ...others.filter((one) => !leftOut.has(one)).map(kept)];
 }
 
 /** A host's symptom names no cluster, so it goes with the symptoms of that host's nodes. */
-function isAtSamePlace({ clusterId, hostId }: KeptSymptom, group: Group): boolean {
+function isAtSamePlace({ clusterId, hostId }: TrackedSymptom, group: SymptomGroup): boolean {
   return clusterId === null ? group.some((one) => one.hostId === hostId) : group[0].clusterId === clusterId;
 }
 
-function isNear(other: KeptSymptom, core: readonly KeptSymptom[]): boolean {
+function isNear(other: TrackedSymptom, core: readonly TrackedSymptom[]): boolean {
   return core.some((one) => {
     if (other.beganAtUnixMs > endOf(one) + APART_MS || one.beganAtUnixMs > endOf(other) + APART_MS) return false;
     if (isOutage(other))
       return other.beganAtUnixMs <= endOf(one) + APART_MS / 2 && one.beganAtUnixMs <= endOf(other) + APART_MS / 2;
     const leadMs = one.beganAtUnixMs - other.beganAtUnixMs;
     // While a node is down for days, another trouble is news.
-    const isLate = !isOutage(one) && -leadMs > LONGEST_LEAD_MS;
-    return leadMs <= LONGEST_LEAD_MS && !isLate && other.seenAtUnixMs <= endOf(one) + LONGEST_TAIL_MS;
+    const isLate = !isOutage(one) && -leadMs > MAX_LEAD_MS;
+    return leadMs <= MAX_LEAD_MS && !isLate && other.seenAtUnixMs <= endOf(one) + MAX_TAIL_MS;
   });
 }
 
 /** An outage has the times in which no client could write. Another incident has those of all its symptoms. */
-export function incidentOf(group: Group): Incident {
+export function incidentOfGroup(group: SymptomGroup): Incident {
   const [worst] = group;
   const timed = isOutage(worst) ? group.filter(isOutage) : group;
   const shown =
     timed.find(({ endedAtUnixMs }) => endedAtUnixMs === null) ?? (isOutage(worst) ? longestOf(timed) : worst);
   const last = timed.reduce((latest, one) => (endOf(one) > endOf(latest) ? one : latest));
-  const others = group.filter((one) => one !== shown).slice(0, MOST_SYMPTOMS);
+  const others = group.filter((one) => one !== shown).slice(0, MAX_SYMPTOMS);
   return {
     incidentId: worst.partOf ?? worst.incidentId,
     ...symptomOf(shown),
@@ -168,12 +170,12 @@ export function incidentOf(group: Group): Incident {
 }
 
 /** An outage is remembered for what caused most of it, not for the restart that ended it. */
-function longestOf(symptoms: readonly KeptSymptom[]): KeptSymptom {
-  const lengthOf = (one: KeptSymptom) => one.seenAtUnixMs - one.beganAtUnixMs;
+function longestOf(symptoms: readonly TrackedSymptom[]): TrackedSymptom {
+  const lengthOf = (one: TrackedSymptom) => one.seenAtUnixMs - one.beganAtUnixMs;
   return symptoms.reduce((longest, one) => (lengthOf(one) > lengthOf(longest) ? one : longest));
 }
 
-function symptomOf(kept: KeptSymptom) {
+function symptomOf(kept: TrackedSymptom) {
   const { key, kind, level, clusterId, hostId, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs, isEndKnown } = kept;
   const { title, text } = endedAtUnixMs === null ? kept : (kept.past ?? kept);
   return {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { ConditionName } from '../../../../../cluster-node/shared/judgement/judge.ts';
-import { type Subject, troubleOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import { type ProblemSubject, healthProblemOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import { IncidentLog } from './incident-log.ts';
-import { keptSymptomSchema } from './kept-symptom.ts';
+import { trackedSymptomSchema } from './kept-symptom.ts';
 
 const cluster = { clusterId: 'c-aaaaaaaa', name: 'orders' };
 const orders = { ...cluster, id: cluster.clusterId, hostId: null };
@@ -11,15 +11,15 @@ const [first, second] = [1, 2].map((number) => ({
   id: `n-${number}`,
   name: `node-${number} of orders`,
   hostId: `h-0000000${number}`,
-})) as [Subject, Subject];
+})) as [ProblemSubject, ProblemSubject];
 
-type Spell = readonly [ConditionName, Subject, fromSecond: number, toSecond: number];
+type Spell = readonly [ConditionName, ProblemSubject, fromSecond: number, toSecond: number];
 
 function watch(log: IncidentLog, spells: readonly Spell[], [from, to]: readonly [number, number]): IncidentLog {
   for (let at = from; at <= to; at += 1) {
     const troubles = spells
       .filter((spell) => spell[2] <= at && at <= spell[3])
-      .map(([condition, subject]) => troubleOf(condition, subject, { text: ['is', 'was'] }));
+      .map(([condition, subject]) => healthProblemOf(condition, subject, { text: ['is', 'was'] }));
     log.change((symptoms) =>
       symptoms.take({ atUnixMs: at * 1000, troubles, isUnknown: () => false, isPlanned: () => false }, 5000),
     );
@@ -27,13 +27,13 @@ function watch(log: IncidentLog, spells: readonly Spell[], [from, to]: readonly 
   return log;
 }
 
-const told = ({ incidents }: IncidentLog) =>
+const reported = ({ incidents }: IncidentLog) =>
   incidents.map(({ incidentId, title, beganAtUnixMs, endedAtUnixMs, symptoms = [] }) =>
     [`${incidentId} ${title} ${beganAtUnixMs / 1000}-${endedAtUnixMs === null ? '' : endedAtUnixMs / 1000}`]
       .concat(symptoms.map((one) => one.title))
       .join('; '),
   );
-const after = (...spells: Spell[]) => told(watch(new IncidentLog(), spells, [0, 400]));
+const after = (...spells: Spell[]) => reported(watch(new IncidentLog(), spells, [0, 400]));
 
 describe('an incident', () => {
   const outage: Spell[] = [
@@ -46,15 +46,17 @@ describe('an incident', () => {
 
   it('is one outage with its symptoms, has the times of the outage, and is told in the past tense afterwards', () => {
     const log = watch(new IncidentLog(), outage, [0, 20]);
-    expect(told(log)).toEqual(['1 node-1 of orders is down 10-; orders tolerates no further failure']);
-    expect(told(watch(log, outage, [21, 40]))).toEqual([
+    expect(reported(log)).toEqual(['1 node-1 of orders is down 10-; orders tolerates no further failure']);
+    expect(reported(watch(log, outage, [21, 40]))).toEqual([
       '1 orders has no quorum 31-; node-1 of orders is down; orders tolerated no further failure; node-2 of orders is frozen',
     ]);
-    expect(told(watch(log, outage, [41, 70]))).toEqual([
+    expect(reported(watch(log, outage, [41, 70]))).toEqual([
       '1 orders had no quorum 31-50; node-1 of orders was down; orders tolerated no further failure; node-2 of orders was frozen',
     ]);
     expect(log.incidents[0]?.text).toBe('was');
-    expect(new IncidentLog(log.symptoms.map((one) => keptSymptomSchema.parse(one))).incidents).toEqual(log.incidents);
+    expect(new IncidentLog(log.symptoms.map((one) => trackedSymptomSchema.parse(one))).incidents).toEqual(
+      log.incidents,
+    );
   });
 
   it('is news again when it becomes an outage, but not for each symptom', () => {
@@ -83,11 +85,11 @@ describe('an incident', () => {
   });
 
   it('keeps its times, but only so many repeats of a symptom', () => {
-    const repeated = (condition: ConditionName, subject: Subject, from: number) =>
+    const repeated = (condition: ConditionName, subject: ProblemSubject, from: number) =>
       Array.from({ length: 50 }, (_, at): Spell => [condition, subject, from + 20 * at, from + 20 * at + 9]);
     const spells: Spell[] = [['noQuorum', orders, 0, 1000], ...repeated('alarm', first, 0)];
     const log = watch(new IncidentLog(), spells, [0, 1010]);
-    expect(told(log)).toEqual([`1 orders had no quorum 0-1000${'; node-1 of orders raised an alarm'.repeat(20)}`]);
+    expect(reported(log)).toEqual([`1 orders had no quorum 0-1000${'; node-1 of orders raised an alarm'.repeat(20)}`]);
     expect(log.symptoms).toHaveLength(21);
     const outages = repeated('noQuorum', orders, 0).map(
       ([condition, , from], at): Spell => [condition, { ...orders, id: String(at % 2) }, from, from + 19],
@@ -132,8 +134,8 @@ describe('an incident', () => {
   });
 
   it('takes in the troubles of its hosts, but not those of other hosts and clusters, nor certificates', () => {
-    const host = ({ hostId }: Subject) => ({ id: `${hostId}/disk`, name: 'db', clusterId: null, hostId });
-    const beside = (condition: ConditionName, subject: Subject) =>
+    const host = ({ hostId }: ProblemSubject) => ({ id: `${hostId}/disk`, name: 'db', clusterId: null, hostId });
+    const beside = (condition: ConditionName, subject: ProblemSubject) =>
       after(['nodeDown', first, 10, 30], [condition, subject, 10, 30]).length;
     expect(beside('hostBad', host(first))).toBe(1);
     expect(beside('hostBad', host(second))).toBe(2);
@@ -153,11 +155,11 @@ describe('an incident', () => {
 
   it('continues if its trouble was only out of sight', () => {
     const log = watch(new IncidentLog(), [['certificatesExpired', orders, 0, 20]], [0, 40]);
-    const troubles = [troubleOf('certificatesExpired', orders, { text: ['is', 'was'], hasLastedMs: 41_000 })];
+    const troubles = [healthProblemOf('certificatesExpired', orders, { text: ['is', 'was'], hasLastedMs: 41_000 })];
     log.change((symptoms) =>
       symptoms.take({ atUnixMs: 41_000, troubles, isUnknown: () => false, isPlanned: () => false }, 5000),
     );
-    expect(told(log)).toEqual(['1 orders has expired certificates 0-']);
+    expect(reported(log)).toEqual(['1 orders has expired certificates 0-']);
   });
 
   it('of an earlier release keeps its number and its words', () => {
@@ -166,7 +168,7 @@ describe('an incident', () => {
     );
     const log = new IncidentLog(kept);
     expect(log.incidents).toEqual(kept);
-    expect(told(watch(log, [['noMargin', orders, 100, 200]], [100, 110]))[0]).toBe(
+    expect(reported(watch(log, [['noMargin', orders, 100, 200]], [100, 110]))[0]).toBe(
       '5 orders tolerates no further failure 100-',
     );
   });
@@ -185,7 +187,7 @@ it('does not stretch a closed incident up to the short spells that the recording
   const spells: Spell[] = [['nodeDown', first, 10, 36], ...short];
   const log = watch(new IncidentLog(), spells, [0, 100]);
   log.change((kept) => kept.merge(watch(new IncidentLog(), spells, [0, 500]).symptoms, 500_000));
-  expect(told(log)).toEqual([
+  expect(reported(log)).toEqual([
     '2 node-1 of orders lost contact with the leader on several occasions 149-172',
     '1 node-1 of orders was down 10-36',
   ]);
@@ -200,9 +202,9 @@ it('keeps an outage however often a minor problem recurs', () => {
   const repeats = Array.from({ length: 510 }, (_, at) => {
     const time = (at + 3) * 100_000;
     const times = { beganAtUnixMs: time, seenAtUnixMs: time, endedAtUnixMs: time };
-    return keptSymptomSchema.parse({ ...symptoms[0], ...times, incidentId: at + 3, partOf: at + 3 });
+    return trackedSymptomSchema.parse({ ...symptoms[0], ...times, incidentId: at + 3, partOf: at + 3 });
   });
-  const kept = told(new IncidentLog([...symptoms, ...repeats]));
+  const kept = reported(new IncidentLog([...symptoms, ...repeats]));
   expect(kept).toHaveLength(501);
   expect(kept.at(-1)).toBe('1 orders had no quorum 10-20');
 });

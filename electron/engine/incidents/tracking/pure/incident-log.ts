@@ -1,8 +1,8 @@
 /** The incidents that a log of symptoms makes. An incident keeps its number when symptoms join or leave it. */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Incident } from '../../../../contract/incidents.ts';
-import { type Group, groupsOf, incidentOf } from './grouping.ts';
-import { type KeptSymptom, numberOf } from './kept-symptom.ts';
+import { type SymptomGroup, groupSymptoms, incidentOfGroup } from './grouping.ts';
+import { type TrackedSymptom, incidentNumberOf } from './kept-symptom.ts';
 import { newestFirst, SymptomLog } from './symptom-log.ts';
 
 /** Outages and other incidents are counted separately, so that a recurring minor problem cannot evict an outage. */
@@ -13,16 +13,16 @@ export class IncidentLog {
   incidents: readonly Incident[] = [];
   readonly #log: SymptomLog;
   /** The worst symptom of each incident, by the incident's number. */
-  #worst = new Map<number, KeptSymptom>();
+  #worst = new Map<number, TrackedSymptom>();
   #lastNumber = 0;
 
-  constructor(symptoms: readonly KeptSymptom[] = []) {
+  constructor(symptoms: readonly TrackedSymptom[] = []) {
     this.#log = new SymptomLog(symptoms);
     this.#regroup();
   }
 
   /** A change replaces the list and the changed symptom. */
-  get symptoms(): readonly KeptSymptom[] {
+  get symptoms(): readonly TrackedSymptom[] {
     return this.#log.symptoms;
   }
 
@@ -47,9 +47,9 @@ export class IncidentLog {
 
   #regroup(): void {
     const counts = { outages: 0, others: 0 };
-    const fits = (group: Group) => ++counts[group.some(isOutage) ? 'outages' : 'others'] <= KEPT;
-    const groups = this.#numbered(groupsOf(this.symptoms))
-      .map((group) => ({ group, incident: incidentOf(group) }))
+    const fits = (group: SymptomGroup) => ++counts[group.some(isOutage) ? 'outages' : 'others'] <= KEPT;
+    const groups = this.#numbered(groupSymptoms(this.symptoms))
+      .map((group) => ({ group, incident: incidentOfGroup(group) }))
       .sort((a, b) => newestFirst(a.incident, b.incident))
       .filter(({ group }) => fits(group) || group.some(({ endedAtUnixMs }) => endedAtUnixMs === null));
     this.#log.symptoms = groups.flatMap(({ group }) => group).sort(newestFirst);
@@ -58,14 +58,14 @@ export class IncidentLog {
   }
 
   /** If a group splits, the part that named the incident keeps the number, or else the worse part. New numbers follow the order of time. */
-  #numbered(groups: readonly Group[]): Group[] {
-    const numbers = new Map<Group, number>();
+  #numbered(groups: readonly SymptomGroup[]): SymptomGroup[] {
+    const numbers = new Map<SymptomGroup, number>();
     const taken = new Set<number>();
     const byWorst = new Map(groups.map((group) => [group[0].incidentId, group]));
     const owners = new Map([...this.#worst].map(([number, { incidentId }]) => [number, byWorst.get(incidentId)]));
     for (const group of groups) {
       const free = group
-        .flatMap((one) => numberOf(one) ?? [])
+        .flatMap((one) => incidentNumberOf(one) ?? [])
         .filter((number) => !taken.has(number) && (owners.get(number) ?? group) === group);
       if (free.length === 0) continue;
       numbers.set(group, Math.min(...free));
@@ -76,7 +76,7 @@ export class IncidentLog {
       .toSorted((a, b) => newestFirst(b[0], a[0]))
       .map((group) => {
         const partOf = numbers.get(group) ?? ++this.#lastNumber;
-        const joined = (one: KeptSymptom) => (numberOf(one) === partOf ? one : { ...one, partOf });
+        const joined = (one: TrackedSymptom) => (incidentNumberOf(one) === partOf ? one : { ...one, partOf });
         return [joined(group[0]), ...group.slice(1).map(joined)];
       });
   }

@@ -4,25 +4,25 @@ import { conditionNames } from '../../../../../cluster-node/shared/judgement/jud
 import { incidentSchema } from '../../../../contract/incidents.ts';
 
 /** `incidentId` numbers the symptoms here. */
-export const keptSymptomSchema = incidentSchema.omit({ symptoms: true }).extend({
+export const trackedSymptomSchema = incidentSchema.omit({ symptoms: true }).extend({
   /** The number of its incident. */
   partOf: z.number().int().optional(),
   /** The worst that it has been. `past` tells of that. */
   condition: z.enum(conditionNames).optional().catch(undefined),
   past: incidentSchema.pick({ title: true, text: true }).optional(),
 });
-export type KeptSymptom = z.infer<typeof keptSymptomSchema>;
+export type TrackedSymptom = z.infer<typeof trackedSymptomSchema>;
 
 /** 0.4.0 reports the whole fleet file as corrupt if it meets the kind `growth`, so that kind is stored as a flag. */
-export function toStored(symptom: KeptSymptom): z.input<typeof storedSymptomSchema> {
+export function toStoredSymptom(symptom: TrackedSymptom): z.input<typeof storedSymptomSchema> {
   return symptom.kind === 'growth' ? { ...symptom, kind: 'alarm', isGrowth: true } : symptom;
 }
 
-export const storedSymptomSchema = keptSymptomSchema
+export const storedSymptomSchema = trackedSymptomSchema
   .extend({ isGrowth: z.boolean().optional() })
-  .transform(({ isGrowth, ...symptom }): KeptSymptom => (isGrowth ? { ...symptom, kind: 'growth' } : symptom));
+  .transform(({ isGrowth, ...symptom }): TrackedSymptom => (isGrowth ? { ...symptom, kind: 'growth' } : symptom));
 
 /** The number of its incident. null: it has none yet. */
-export function numberOf({ partOf, condition, incidentId }: KeptSymptom): number | null {
+export function incidentNumberOf({ partOf, condition, incidentId }: TrackedSymptom): number | null {
   return partOf ?? (condition === undefined ? incidentId : null);
 }

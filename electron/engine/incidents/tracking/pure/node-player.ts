@@ -2,36 +2,36 @@
 import type {
   RecordedEvent,
   RecordedSample,
-  RunEnd,
+  NodeRunEnd,
 } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import {
   isRefusal,
-  LINK_FLAW_AGAIN_MS,
-  type PathFlaw,
+  LINK_PROBLEM_REPEAT_MS,
+  type PathProblem,
   type PeerRefusal,
-  RecentPathFlaws,
+  RecentPathProblems,
 } from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
 import type { Alarm } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
-import { FINDING_AGAIN_MS, type HostFinding } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
+import { FINDING_REPEAT_MS, type HostFinding } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
 import type { NodeRecording } from '../../../../contract/causes.ts';
 
-export const STEP_MS = 1000;
+export const REPLAY_STEP_MS = 1000;
 
 /** A node at one moment. Without `sample` and `absence`, nothing is known of it. */
-export interface NodeMoment {
+export interface ReplayedNodeState {
   readonly node: NodeRecording;
   readonly sample: RecordedSample | null;
   /** Its decided slot has not changed since the sample before. */
   readonly isStill: boolean;
   /** Why it did not run. */
-  readonly absence: { readonly way: RunEnd['way'] | 'paused'; readonly text: string } | null;
+  readonly absence: { readonly way: NodeRunEnd['way'] | 'paused'; readonly text: string } | null;
   readonly alarms: readonly Alarm[];
-  readonly pathFlaws?: readonly PathFlaw[] | undefined;
+  readonly pathFlaws?: readonly PathProblem[] | undefined;
   readonly refusals?: readonly PeerRefusal[] | undefined;
 }
 
 /** The returned function takes moments in ascending order. */
-export function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment {
+export function createNodeReplayer(node: NodeRecording): (atUnixMs: number) => ReplayedNodeState {
   const ends = [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }].flatMap(
     ({ atUnixMs, lastRun }) => (lastRun ? [{ ...lastRun, upToUnixMs: atUnixMs }] : []),
   );
@@ -42,11 +42,11 @@ export function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment 
     while ((node.samples[next]?.atUnixMs ?? atUnixMs) < atUnixMs) next += 1;
     const sample = node.samples[next];
     const without = { node, sample: null, isStill: false, alarms: [] };
-    if (sample === undefined || sample.atUnixMs - sample.spanMs - STEP_MS / 2 > atUnixMs) {
+    if (sample === undefined || sample.atUnixMs - sample.spanMs - REPLAY_STEP_MS / 2 > atUnixMs) {
       const end = ends.find(({ upToUnixMs, agoMs }) => atUnixMs <= upToUnixMs && atUnixMs >= upToUnixMs - agoMs);
       return { ...without, absence: end ?? null };
     }
-    if (sample.atUnixMs - (sample.longestPauseMs ?? 0) + STEP_MS < atUnixMs)
+    if (sample.atUnixMs - (sample.longestPauseMs ?? 0) + REPLAY_STEP_MS < atUnixMs)
       return { ...without, absence: { way: 'paused', text: 'was frozen' } };
     const isStill = node.samples[next - 1]?.decidedUpTo === sample.decidedUpTo;
     return {
@@ -61,7 +61,7 @@ export function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment 
 }
 
 /** What the node found on its host. Takes moments in ascending order. */
-export function findingPlayerOf({ events }: NodeRecording): (atUnixMs: number) => HostFinding[] {
+export function createFindingReplayer({ events }: NodeRecording): (atUnixMs: number) => HostFinding[] {
   const standing = new Map<string, HostFinding & { untilUnixMs: number }>();
   let next = 0;
   return (atUnixMs) => {
@@ -70,7 +70,7 @@ export function findingPlayerOf({ events }: NodeRecording): (atUnixMs: number) =
       // A new run repeats what still stands, and says nothing of what was mended while the node was down.
       if (kind === 'runBegan')
         for (const one of standing.values())
-          one.untilUnixMs = Math.min(one.untilUnixMs, event.atUnixMs + FINDING_AGAIN_MS.bad);
+          one.untilUnixMs = Math.min(one.untilUnixMs, event.atUnixMs + FINDING_REPEAT_MS.bad);
       if (finding === undefined) continue;
       if (kind === 'hostMended') standing.delete(finding.subject);
       else standing.set(finding.subject, { ...finding, untilUnixMs: Infinity });
@@ -82,8 +82,8 @@ export function findingPlayerOf({ events }: NodeRecording): (atUnixMs: number) =
 /** A refusal that is not recorded again has ended. */
 function flawPlayerOf(
   events: readonly RecordedEvent[],
-): (atUnixMs: number, sample: RecordedSample) => Pick<NodeMoment, 'refusals' | 'pathFlaws'> {
-  const paths = new RecentPathFlaws();
+): (atUnixMs: number, sample: RecordedSample) => Pick<ReplayedNodeState, 'refusals' | 'pathFlaws'> {
+  const paths = new RecentPathProblems();
   const latest = new Map<number, PeerRefusal & { atUnixMs: number }>();
   let next = 0;
   return (atUnixMs, { peers }) => {
@@ -93,7 +93,9 @@ function flawPlayerOf(
       if (flaw && memberSlot) paths.record(memberSlot, flaw, event.atUnixMs);
       if (flaw && memberSlot && isRefusal(flaw)) latest.set(memberSlot, { memberSlot, flaw, atUnixMs: event.atUnixMs });
     }
-    const refusals = [...latest.values()].filter((one) => atUnixMs - one.atUnixMs <= LINK_FLAW_AGAIN_MS + 2 * STEP_MS);
+    const refusals = [...latest.values()].filter(
+      (one) => atUnixMs - one.atUnixMs <= LINK_PROBLEM_REPEAT_MS + 2 * REPLAY_STEP_MS,
+    );
     return { refusals, pathFlaws: paths.at(atUnixMs) };
   };
 }

@@ -1,6 +1,6 @@
 /** What an operator has planned opens no incident, unless clients suffer. */
-import { conditions } from '../../../../../cluster-node/shared/judgement/judge.ts';
-import type { Trouble } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import { healthConditions } from '../../../../../cluster-node/shared/judgement/judge.ts';
+import type { HealthProblem } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import type { Operation } from '../../../../contract/model.ts';
 import type { Period } from '../../../../contract/period.ts';
 
@@ -28,13 +28,13 @@ const MAINTENANCE_MS = 10 * 60_000;
 const IDLE_AFTER_MS = 60_000;
 
 /** The times at which an operation stops excusing problems. */
-export function deadlinesOf(kind: string, endedAtUnixMs: number | null): number[] {
+export function graceDeadlinesOf(kind: string, endedAtUnixMs: number | null): number[] {
   if (endedAtUnixMs === null || !plannedKinds.has(kind)) return [];
   return kind === 'nodeStop' ? [endedAtUnixMs, endedAtUnixMs + MAINTENANCE_MS] : [endedAtUnixMs];
 }
 
 /** A cluster at one moment. */
-export interface Circumstances {
+export interface PlannedWorkContext {
   readonly atUnixMs: number;
   /** Its operations. `nodeId` null: on all nodes. */
   readonly acts: readonly (Period & { readonly kind: string; readonly nodeId: string | null })[];
@@ -47,12 +47,15 @@ export interface Circumstances {
  * Maintenance covers the troubles of its host, and the margin that is lost with that host alone. It never covers what
  * clients suffer. `missing`: the hosts of the voters that do not work.
  */
-export function isOfMaintenance(trouble: Trouble, hostId: string, missing: readonly string[]): boolean {
+export function isDueToMaintenance(trouble: HealthProblem, hostId: string, missing: readonly string[]): boolean {
   return trouble.hostId === hostId || (trouble.kind === 'noMargin' && missing.every((one) => one === hostId));
 }
 
-export function isPlanned(trouble: Trouble, { atUnixMs, acts, nodes, clientAtUnixMs }: Circumstances): boolean {
-  const { ifPlanned } = conditions[trouble.condition];
+export function isPlanned(
+  trouble: HealthProblem,
+  { atUnixMs, acts, nodes, clientAtUnixMs }: PlannedWorkContext,
+): boolean {
+  const { ifPlanned } = healthConditions[trouble.condition];
   if (ifPlanned === undefined) return false;
   return acts.some(({ kind, nodeId, fromUnixMs, toUnixMs }) => {
     if (!plannedKinds.has(kind) || atUnixMs < fromUnixMs) return false;

@@ -1,19 +1,19 @@
 /** Makes the judge's evidence from what the nodes have recorded at one moment. */
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import { servingIn } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
-import { stops } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
+import { servingReportIn } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
+import { isStoppedByAlarm } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
 import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { earlierReport, STALLED_MS } from '../../../../../cluster-node/shared/judgement/client-service.ts';
+import { legacyServingReport, STALLED_MS } from '../../../../../cluster-node/shared/judgement/client-service.ts';
 import {
-  type Absence,
-  type Evidence,
+  type AbsenceReason,
+  type HealthEvidence,
   type NodeEvidence,
   type NodeReport,
   silenceLimitMs,
 } from '../../../../../cluster-node/shared/judgement/evidence.ts';
 import { isMemoryFull, waitsForCpu } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import type { ClusterView } from '../../../../contract/model.ts';
-import type { NodeMoment } from './node-player.ts';
+import type { ReplayedNodeState } from './node-player.ts';
 
 interface Setting {
   readonly facts: { readonly electionTimeoutMs: number };
@@ -21,32 +21,35 @@ interface Setting {
 }
 
 export function recordedEvidence(
-  moments: readonly NodeMoment[],
+  states: readonly ReplayedNodeState[],
   { facts, cluster }: Setting,
-): Pick<Evidence, 'voters' | 'nodes'> {
+): Pick<HealthEvidence, 'voters' | 'nodes'> {
   // A leader that was replaced may not know it yet.
-  const [leader] = moments.filter(leads).sort((a, b) => (b.sample?.leaderBallot ?? 0) - (a.sample?.leaderBallot ?? 0));
-  const told = leader?.sample?.peers ?? [];
-  const nodes = moments.map((moment): NodeEvidence => {
+  const [leader] = states.filter(leads).sort((a, b) => (b.sample?.leaderBallot ?? 0) - (a.sample?.leaderBallot ?? 0));
+  const reported = leader?.sample?.peers ?? [];
+  const nodes = states.map((state): NodeEvidence => {
     const {
       node: { memberSlot, nodeId, name, hostId },
       sample,
       absence,
       alarms,
-    } = moment;
+    } = state;
     // A node whose disk hangs or is full may have lost its record of that.
-    const hearsay = told.find((peer) => peer.memberSlot === memberSlot);
+    const hearsay = reported.find((peer) => peer.memberSlot === memberSlot);
     const pendingMs = sample?.longestSyncMs ?? (hearsay?.heartbeats ? (hearsay.syncMs ?? 0) : 0);
     return {
       memberSlot,
       nodeId,
       name,
       hostId,
-      report: sample && reportOf(moment, sample, facts.electionTimeoutMs),
+      report: sample && reportOf(state, sample, facts.electionTimeoutMs),
       absence: sample ? null : absenceOf(absence),
       absenceText: absence ? `${name} ${absence.text}.` : undefined,
       isDiskHanging:
-        absence === null && pendingMs >= DISK_HANGS_AFTER_MS && !hearsay?.isDiskFull && !stops(alarms, 'votes'),
+        absence === null &&
+        pendingMs >= DISK_HANGS_AFTER_MS &&
+        !hearsay?.isDiskFull &&
+        !isStoppedByAlarm(alarms, 'votes'),
       slowSyncMs: sample?.fsyncP50Ms && sample.fsyncP50Ms >= SLOW_SYNC_MS ? sample.fsyncP50Ms : undefined,
       isHostBusy: sample !== null && waitsForCpu(sample),
       shortage: sample ? shortageIn(sample) : undefined,
@@ -57,7 +60,7 @@ export function recordedEvidence(
   // If the leader is one of them, its followers know.
   const hasLeft = (slot: number | null) => Boolean(slot) && !nodes.some(({ memberSlot }) => memberSlot === slot);
   const witness =
-    leader ?? moments.find(({ sample }) => sample && reachesQuorum(sample) && hasLeft(sample.believedLeader));
+    leader ?? states.find(({ sample }) => sample && reachesQuorum(sample) && hasLeft(sample.believedLeader));
   const slots = (witness?.sample ? [witness.node, ...witness.sample.peers] : nodes).map(({ memberSlot }) => memberSlot);
   for (const memberSlot of slots)
     if (!nodes.some((node) => node.memberSlot === memberSlot))
@@ -84,18 +87,19 @@ function reachesQuorum(sample: RecordedSample): boolean {
   return (sample.hasQuorum ?? 0) >= 0.5;
 }
 
-function leads({ node, sample }: NodeMoment): boolean {
+function leads({ node, sample }: ReplayedNodeState): boolean {
   return sample?.believedLeader === node.memberSlot && reachesQuorum(sample);
 }
 
-function reportOf(moment: NodeMoment, sample: RecordedSample, electionTimeoutMs: number): NodeReport {
-  const { node, alarms, isStill } = moment;
+function reportOf(state: ReplayedNodeState, sample: RecordedSample, electionTimeoutMs: number): NodeReport {
+  const { node, alarms, isStill } = state;
   const patienceMs = Math.max(silenceLimitMs(electionTimeoutMs), sample.spanMs / 2);
-  const serving = servingIn(sample, node.memberSlot) ?? earlierReport(sample.isMemoryShort === 1, sample.writes);
+  const serving =
+    servingReportIn(sample, node.memberSlot) ?? legacyServingReport(sample.isMemoryShort === 1, sample.writes);
   // Nodes of earlier releases do not record a stall.
-  const isStalled = sample.stalledMs === null && leads(moment) && isStill && (sample.undecidedSlots ?? 0) > 0;
+  const isStalled = sample.stalledMs === null && leads(state) && isStill && (sample.undecidedSlots ?? 0) > 0;
   return {
-    believedLeader: sample.believedLeader === node.memberSlot && !leads(moment) ? 0 : (sample.believedLeader ?? 0),
+    believedLeader: sample.believedLeader === node.memberSlot && !leads(state) ? 0 : (sample.believedLeader ?? 0),
     // The nodes' samples end at different moments, so their ballots cannot be compared.
     leaderBallot: 0,
     reachesQuorum: reachesQuorum(sample),
@@ -103,15 +107,15 @@ function reportOf(moment: NodeMoment, sample: RecordedSample, electionTimeoutMs:
       .filter(({ silentMs }) => (silentMs ?? Infinity) <= patienceMs)
       .map(({ memberSlot }) => memberSlot),
     doubts: sample.peers.filter(({ isDiskFull }) => isDiskFull === 1).map(({ memberSlot }) => memberSlot),
-    votes: !stops(alarms, 'votes'),
+    votes: !isStoppedByAlarm(alarms, 'votes'),
     alarms,
-    refusals: moment.refusals,
-    pathFlaws: moment.pathFlaws,
+    refusals: state.refusals,
+    pathFlaws: state.pathFlaws,
     serving: isStalled ? { ...serving, stalledMs: STALLED_MS } : serving,
   };
 }
 
-function absenceOf(absence: NodeMoment['absence']): Absence {
+function absenceOf(absence: ReplayedNodeState['absence']): AbsenceReason {
   if (absence === null) return 'unrecorded';
   return absence.way === 'paused' ? 'frozen' : absence.way === 'stopped' ? 'stopped' : 'exited';
 }

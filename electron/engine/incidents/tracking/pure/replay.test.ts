@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { pathStates } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
+import { probePathStates } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
 import {
   type RecordedSample,
   recordedSampleSchema,
 } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { ClusterTrend } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
-import type { Facts, NodeRecording } from '../../../../contract/causes.ts';
-import { thresholdsSchema } from '../../../../contract/incidents.ts';
+import type { IncidentFacts, NodeRecording } from '../../../../contract/causes.ts';
+import { incidentThresholdsSchema } from '../../../../contract/incidents.ts';
 import type { NodeView } from '../../../../contract/model.ts';
-import { replay } from './replay.ts';
+import { replaySymptoms } from './replay.ts';
 
-const thresholds = thresholdsSchema.parse({});
+const thresholds = incidentThresholdsSchema.parse({});
 const cluster = { clusterId: 'c-1', name: 'orders', createdAtUnixMs: 0, nodes: [] };
 const seconds = (from: number, upTo: number, step = 1) =>
   Array.from({ length: (upTo - from) / step + 1 }, (_, at) => from + at * step);
@@ -45,9 +45,9 @@ describe('recordings', () => {
       ),
   });
   const found = (...nodes: NodeRecording[]) => foundBeside([], nodes);
-  const foundBeside = (acts: Facts['acts'], nodes: NodeRecording[]) => {
+  const foundBeside = (acts: IncidentFacts['acts'], nodes: NodeRecording[]) => {
     const facts = { nodes, acts, fromUnixMs: 1000, toUnixMs: 100_000, electionTimeoutMs: 300 };
-    const symptoms = replay({ facts, cluster, trend: new ClusterTrend(4), thresholds });
+    const symptoms = replaySymptoms({ facts, cluster, trend: new ClusterTrend(4), thresholds });
     return symptoms.map(
       ({ title, beganAtUnixMs, seenAtUnixMs }) => `${title} ${beganAtUnixMs / 1000}-${seenAtUnixMs / 1000}`,
     );
@@ -113,7 +113,11 @@ describe('recordings', () => {
   });
 
   it('show client ports that stop answering, and alarms by their events', () => {
-    const peers = [1, 2, 3].map((memberSlot) => ({ memberSlot, silentMs: 50, probe: pathStates.indexOf('dropped') }));
+    const peers = [1, 2, 3].map((memberSlot) => ({
+      memberSlot,
+      silentMs: 50,
+      probe: probePathStates.indexOf('dropped'),
+    }));
     const shut = [1, 2, 3].map((slot) =>
       recording(
         slot,
@@ -134,7 +138,7 @@ describe('recordings', () => {
     const nodes = [...[1, 2, 3].map((slot) => recording(slot, meanwhile({ isMemoryShort: 1 }))), recording(4)];
     const facts = { nodes, acts: [], fromUnixMs: 1000, toUnixMs: 100_000, electionTimeoutMs: 300 };
     const growing = { ...cluster, nodes: [{ memberSlot: 4, standing: 'learner' } as NodeView] };
-    const symptoms = replay({ facts, cluster: growing, trend: new ClusterTrend(4), thresholds });
+    const symptoms = replaySymptoms({ facts, cluster: growing, trend: new ClusterTrend(4), thresholds });
     expect(symptoms.map(({ title }) => title)).toContain('orders refuses puts');
   });
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { troubleOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import { healthProblemOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import { SymptomLog } from './symptom-log.ts';
 
 describe('symptoms', () => {
-  const trouble = troubleOf(
+  const trouble = healthProblemOf(
     'noMargin',
     { id: 'c-1', clusterId: 'c-1', name: 'orders', hostId: null },
     { text: ['', ''] },

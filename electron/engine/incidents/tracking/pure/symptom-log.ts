@@ -1,23 +1,23 @@
 /** Turns troubles into symptoms with a beginning and an end. Troubles that last only a moment are ignored. */
 import { conditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
-import { type Recurrence, Recurrences } from '../../../../../cluster-node/shared/judgement/recurrence.ts';
-import type { Trouble } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import { type ProblemRecurrence, RecurrenceTracker } from '../../../../../cluster-node/shared/judgement/recurrence.ts';
+import type { HealthProblem } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import type { Symptom } from '../../../../contract/incidents.ts';
 import { isSameSeries, joinSeries } from './crashes.ts';
-import { type KeptSymptom, numberOf } from './kept-symptom.ts';
+import { type TrackedSymptom, incidentNumberOf } from './kept-symptom.ts';
 
 /** What is wrong at one moment. */
-export interface Look {
+export interface ProblemSnapshot {
   readonly atUnixMs: number;
-  readonly troubles: readonly Trouble[];
+  readonly troubles: readonly HealthProblem[];
   /** Whether the state of this trouble is currently unknown. Its symptom then stays open. */
   readonly isUnknown: (symptom: Pick<Symptom, 'kind' | 'clusterId' | 'hostId'>) => boolean;
   /** Whether an operator's plan accounts for this trouble. It then opens no symptom, but keeps one open. */
-  readonly isPlanned: (trouble: Trouble) => boolean;
+  readonly isPlanned: (trouble: HealthProblem) => boolean;
   /** Whether a fault is active. The short faults of a drill do not add up. */
-  readonly isInjected?: (trouble: Trouble) => boolean;
+  readonly isInjected?: (trouble: HealthProblem) => boolean;
   /** Whether only samples are late. That is no trouble of the cluster, so it does not add up either. */
-  readonly isLate?: (trouble: Trouble) => boolean;
+  readonly isLate?: (trouble: HealthProblem) => boolean;
 }
 
 /** A trouble that was seen lately. */
@@ -36,18 +36,18 @@ const RENEW_MS = 10_000;
 const GAP_MS = 15_000;
 /** An alert waits this many times as long as an incident. Spells add up for both at the same moment. */
 const ALERT_FACTOR = 2;
-const UNTOLD = { isRead: false, told: 'nothing' } as const;
+const UNREPORTED = { isRead: false, told: 'nothing' } as const;
 
 export class SymptomLog {
   /** Newest first. A change replaces the list and the changed symptom. */
-  symptoms: readonly KeptSymptom[];
+  symptoms: readonly TrackedSymptom[];
   /** The troubles that keep coming back, also between their spells. */
-  recurring: readonly Trouble[] = [];
+  recurring: readonly HealthProblem[] = [];
   readonly #tracked = new Map<string, Tracked>();
-  readonly #recurrences = new Recurrences<Trouble>();
+  readonly #recurrences = new RecurrenceTracker<HealthProblem>();
   #lastId: number;
 
-  constructor(symptoms: readonly KeptSymptom[] = []) {
+  constructor(symptoms: readonly TrackedSymptom[] = []) {
     this.symptoms = symptoms.toSorted(newestFirst);
     this.#lastId = Math.max(0, ...symptoms.map(({ incidentId }) => incidentId));
     for (const { key, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs } of symptoms)
@@ -55,9 +55,11 @@ export class SymptomLog {
         this.#tracked.set(key, { sinceUnixMs: beganAtUnixMs, seenAtUnixMs, goneAtUnixMs: null, lead: 0 });
   }
 
-  take({ atUnixMs, isUnknown, isPlanned, isInjected, ...look }: Look, lastsMs: number): void {
-    const troubles = look.troubles.filter((trouble) => this.#open(trouble.key) !== undefined || !isPlanned(trouble));
-    const real = troubles.filter((trouble) => !isInjected?.(trouble) && !look.isLate?.(trouble));
+  take({ atUnixMs, isUnknown, isPlanned, isInjected, ...problems }: ProblemSnapshot, lastsMs: number): void {
+    const troubles = problems.troubles.filter(
+      (trouble) => this.#open(trouble.key) !== undefined || !isPlanned(trouble),
+    );
+    const real = troubles.filter((trouble) => !isInjected?.(trouble) && !problems.isLate?.(trouble));
     const recurrences = this.#recurrences.take(real, atUnixMs, ALERT_FACTOR * lastsMs);
     this.recurring = recurrences.map(({ trouble }) => trouble);
     for (const trouble of troubles) {
@@ -82,14 +84,14 @@ export class SymptomLog {
   }
 
   /** It opens a symptom at once, from its first spell that no other symptom has. */
-  #seeRecurring({ trouble, spells }: Recurrence<Trouble>, atUnixMs: number): void {
+  #seeRecurring({ trouble, spells }: ProblemRecurrence<HealthProblem>, atUnixMs: number): void {
     if (this.#open(trouble.key) === undefined) this.#tracked.delete(trouble.key);
     const freeFromUnixMs = this.#beginning(trouble, -Infinity);
     const { fromMs = atUnixMs } = spells.find(({ toMs }) => toMs > freeFromUnixMs) ?? {};
     this.#see({ ...trouble, hasLastedMs: atUnixMs - fromMs }, atUnixMs, 0);
   }
 
-  #see({ hasLastedMs = 0, ...trouble }: Trouble, atUnixMs: number, lastsMs: number): void {
+  #see({ hasLastedMs = 0, ...trouble }: HealthProblem, atUnixMs: number, lastsMs: number): void {
     const open = this.#open(trouble.key) ?? this.#reopen(trouble.key, atUnixMs - hasLastedMs);
     const known = this.#tracked.get(trouble.key);
     const goesOn = known !== undefined && atUnixMs - known.seenAtUnixMs <= Math.max(GAP_MS, lastsMs);
@@ -103,22 +105,22 @@ export class SymptomLog {
         this.#add({ ...seen, beganAtUnixMs: sinceUnixMs, endedAtUnixMs: null, isEndKnown: false, foundIn: 'live' });
     } else if (open.title !== trouble.title || open.text !== trouble.text || atUnixMs - open.seenAtUnixMs >= RENEW_MS) {
       // A warning that has come true is news again.
-      const marks = open.level === 'warn' && trouble.level === 'bad' ? UNTOLD : {};
-      this.put({ ...open, ...seen, ...worstOf(open, trouble), ...marks, partOf: numberOf(open) ?? undefined });
+      const marks = open.level === 'warn' && trouble.level === 'bad' ? UNREPORTED : {};
+      this.put({ ...open, ...seen, ...worstOf(open, trouble), ...marks, partOf: incidentNumberOf(open) ?? undefined });
     }
   }
 
   /** A trouble that has lasted since its last symptom began was only out of sight, so that symptom continues. */
-  #reopen(key: string, sinceUnixMs: number): KeptSymptom | undefined {
+  #reopen(key: string, sinceUnixMs: number): TrackedSymptom | undefined {
     const last = this.symptoms.find((one) => one.key === key);
     if (last === undefined || sinceUnixMs >= Math.min(last.beganAtUnixMs + SKEW_MS, last.seenAtUnixMs))
       return undefined;
-    this.put({ ...last, endedAtUnixMs: null, isEndKnown: false, ...UNTOLD });
+    this.put({ ...last, endedAtUnixMs: null, isEndKnown: false, ...UNREPORTED });
     return this.#open(key);
   }
 
   /** Never before the end of the last symptom of its kind. */
-  #beginning({ key }: Trouble, earliestUnixMs: number): number {
+  #beginning({ key }: HealthProblem, earliestUnixMs: number): number {
     return Math.max(earliestUnixMs, this.symptoms.find((one) => one.key === key)?.endedAtUnixMs ?? earliestUnixMs);
   }
 
@@ -126,7 +128,7 @@ export class SymptomLog {
    * Adds the symptoms that recordings show for a time that this log did not see, which ended at `blindUpToUnixMs`.
    * One that touches a known symptom corrects its times. Adding the same ones again changes nothing.
    */
-  merge(recorded: readonly KeptSymptom[], blindUpToUnixMs: number): void {
+  merge(recorded: readonly TrackedSymptom[], blindUpToUnixMs: number): void {
     for (const found of recorded.toSorted(newestFirst).reverse()) {
       const touched = this.symptoms.filter((one) => one.key === found.key && touch(one, found));
       const [later, known] = [touched[0], touched.at(-1)];
@@ -144,7 +146,7 @@ export class SymptomLog {
   }
 
   /** Crashes that are found later may connect two series. */
-  #addCrashes(found: KeptSymptom): void {
+  #addCrashes(found: TrackedSymptom): void {
     const same = this.symptoms.filter((one) => isSameSeries(one, found));
     if (same.length === 0) return this.#add(found);
     this.symptoms = this.symptoms.filter((one) => !same.includes(one));
@@ -152,13 +154,13 @@ export class SymptomLog {
   }
 
   /** Recordings are searched newest first, so the end of a long symptom may be found before its connection to the start. */
-  #join(earlier: KeptSymptom, later: KeptSymptom): void {
+  #join(earlier: TrackedSymptom, later: TrackedSymptom): void {
     const { seenAtUnixMs, endedAtUnixMs, isEndKnown } = later;
     this.symptoms = this.symptoms.filter((one) => one !== later);
     this.put({ ...earlier, seenAtUnixMs, endedAtUnixMs, isEndKnown });
   }
 
-  #correct(before: KeptSymptom, found: KeptSymptom, blindUpToUnixMs: number): void {
+  #correct(before: TrackedSymptom, found: TrackedSymptom, blindUpToUnixMs: number): void {
     // Coarse samples do not improve times that are already known.
     if (found.isApproximate && found.isEndKnown && before.isEndKnown) return;
     const known = found.isApproximate ? { ...before, isApproximate: true } : before;
@@ -179,29 +181,29 @@ export class SymptomLog {
     }
   }
 
-  put(symptom: KeptSymptom): void {
+  put(symptom: TrackedSymptom): void {
     this.symptoms = [symptom, ...this.symptoms.filter(({ incidentId }) => incidentId !== symptom.incidentId)].sort(
       newestFirst,
     );
   }
 
-  #add(symptom: Omit<KeptSymptom, 'incidentId' | 'isRead' | 'told'>): void {
+  #add(symptom: Omit<TrackedSymptom, 'incidentId' | 'isRead' | 'told'>): void {
     this.#lastId += 1;
-    this.put({ ...symptom, incidentId: this.#lastId, ...UNTOLD });
+    this.put({ ...symptom, incidentId: this.#lastId, ...UNREPORTED });
   }
 
-  #open(key: string): KeptSymptom | undefined {
+  #open(key: string): TrackedSymptom | undefined {
     return this.symptoms.find((symptom) => symptom.key === key && symptom.endedAtUnixMs === null);
   }
 }
 
 /** An outage that ends with an election is remembered for its lost quorum. */
-function worstOf({ condition, past }: KeptSymptom, now: Trouble): Pick<KeptSymptom, 'condition' | 'past'> {
+function worstOf({ condition, past }: TrackedSymptom, now: HealthProblem): Pick<TrackedSymptom, 'condition' | 'past'> {
   const wasWorse = condition !== undefined && conditionNames.indexOf(condition) < conditionNames.indexOf(now.condition);
   return wasWorse ? { condition, past } : { condition: now.condition, past: now.past };
 }
 
-type Dated = Pick<KeptSymptom, 'beganAtUnixMs' | 'incidentId'>;
+type Dated = Pick<TrackedSymptom, 'beganAtUnixMs' | 'incidentId'>;
 
 export function newestFirst(a: Dated, b: Dated): number {
   return b.beganAtUnixMs - a.beganAtUnixMs || b.incidentId - a.incidentId;
@@ -210,7 +212,8 @@ export function newestFirst(a: Dated, b: Dated): number {
 /** The engine's and a recording's times for the same event may differ by this much. */
 const SKEW_MS = 2000;
 
-function touch(a: KeptSymptom, b: KeptSymptom): boolean {
-  const endOf = ({ endedAtUnixMs, seenAtUnixMs }: KeptSymptom) => (endedAtUnixMs ?? seenAtUnixMs + RENEW_MS) + SKEW_MS;
+function touch(a: TrackedSymptom, b: TrackedSymptom): boolean {
+  const endOf = ({ endedAtUnixMs, seenAtUnixMs }: TrackedSymptom) =>
+    (endedAtUnixMs ?? seenAtUnixMs + RENEW_MS) + SKEW_MS;
   return a.beganAtUnixMs <= endOf(b) && b.beganAtUnixMs <= endOf(a);
 }

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { ClusterTrend } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import type { HostHealthSummary } from '../../../../contract/host-health.ts';
-import { thresholdsSchema } from '../../../../contract/incidents.ts';
+import { incidentThresholdsSchema } from '../../../../contract/incidents.ts';
 import type { HostView, Operation } from '../../../../contract/model.ts';
 import type { ObservedCluster } from '../../../monitoring/status/observed-cluster.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { clusterView } from '../../../monitoring/status/views.ts';
 import type { LoggedOperation } from '../../../state/audit/pure/cluster-log.ts';
 import { SymptomLog } from './symptom-log.ts';
-import { lookAt } from './troubles.ts';
+import { currentProblems } from './troubles.ts';
 
 const DAY_MS = 86_400_000;
 const host = { hostId: 'h-00000003', name: 'db3', reachability: { failure: null } } as HostView;
@@ -28,18 +28,18 @@ interface Also extends Partial<ObservedCluster> {
   readonly health?: Partial<HostHealthSummary>;
 }
 
-function look(change: Record<number, Change>, { health, ...also }: Also = {}) {
+function problems(change: Record<number, Change>, { health, ...also }: Also = {}) {
   const observed = { ...observedExample({ voters: 3, change }), ...also };
   const trend = new ClusterTrend(null);
-  return lookAt(
+  return currentProblems(
     { clusters: [clusterView(observed)], hosts: [host], atUnixMs: NOW },
     [{ hostId: host.hostId, reasons: [], ...health } as HostHealthSummary],
-    { observedOf: () => observed, trendOf: () => trend, thresholds: thresholdsSchema.parse({}) },
+    { observedOf: () => observed, trendOf: () => trend, thresholds: incidentThresholdsSchema.parse({}) },
   );
 }
 
-function titles(...given: Parameters<typeof look>): string[] {
-  const { troubles, isPlanned } = look(...given);
+function titles(...given: Parameters<typeof problems>): string[] {
+  const { troubles, isPlanned } = problems(...given);
   return troubles.filter((one) => !isPlanned(one)).map(({ level, title }) => `${level} ${title}`);
 }
 
@@ -49,7 +49,7 @@ it.each([
 ])('%s', (_title, change, wanted) => {
   const log = new SymptomLog([]);
   for (let second = 0; second < 80; second++)
-    log.take({ ...look(second % 10 < 3 ? change : {}), atUnixMs: NOW + 1000 * second }, 5000);
+    log.take({ ...problems(second % 10 < 3 ? change : {}), atUnixMs: NOW + 1000 * second }, 5000);
   expect(log.recurring.map(({ title }) => title)).toEqual(wanted);
 });
 
@@ -92,7 +92,7 @@ it('reports certificates from 30 days before their end, at the first look', () =
   const cluster = { ...observedExample({ voters: 3 }).cluster, createdAtUnixMs: 0 };
   const found = (days: number) => {
     const log = new SymptomLog();
-    log.take(look({}, { cluster, certificatesExpireAtUnixMs: NOW + days * DAY_MS }), 5000);
+    log.take(problems({}, { cluster, certificatesExpireAtUnixMs: NOW + days * DAY_MS }), 5000);
     return log.symptoms.map(({ level, beganAtUnixMs }) => `${level} for ${(NOW - beganAtUnixMs) / DAY_MS} days`).join();
   };
   expect([31, 29, -1].map(found)).toEqual(['', 'warn for 1 days', 'bad for 31 days']);
@@ -127,7 +127,7 @@ describe('so many seconds after the start of an operation of 20 s', () => {
 });
 
 it('cannot tell the end of a trouble while its host or node does not answer', () => {
-  const { troubles } = look({ 3: alarmed }, { health: { reasons } });
-  expect(troubles.map(look({ 3: lost }, { health: { sampledAtUnixMs: null } }).isUnknown)).toEqual([true, true]);
-  expect(troubles.map(look({}, { health: { sampledAtUnixMs: 2 } }).isUnknown)).toEqual([false, false]);
+  const { troubles } = problems({ 3: alarmed }, { health: { reasons } });
+  expect(troubles.map(problems({ 3: lost }, { health: { sampledAtUnixMs: null } }).isUnknown)).toEqual([true, true]);
+  expect(troubles.map(problems({}, { health: { sampledAtUnixMs: 2 } }).isUnknown)).toEqual([false, false]);
 });

@@ -1,23 +1,23 @@
 /** Finds what is wrong with the fleet now. */
 
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { ClusterTrend, Pace } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { ClusterTrend, CommitLatencySample } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import type { SlowCommits } from '../../../../../cluster-node/shared/judgement/evidence.ts';
-import { hostTroubles } from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
-import { type Trouble, troublesOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import { hostHealthProblems } from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
+import { type HealthProblem, healthProblemsOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../contract/certificates.ts';
 import type { FleetSnapshot } from '../../../../contract/fleet.ts';
 import type { HostHealthSummary } from '../../../../contract/host-health.ts';
-import type { Thresholds } from '../../../../contract/incidents.ts';
+import type { IncidentThresholds } from '../../../../contract/incidents.ts';
 import type { ClusterView, HostView, NodeView } from '../../../../contract/model.ts';
-import { type ToldReasons, tellOnce } from '../../../../shared/one-computer.ts';
+import { type DeduplicatedReasons, deduplicateHostReasons } from '../../../../shared/one-computer.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { isSilentPeer } from '../../../monitoring/status/member-status.ts';
-import { holdingFaults, type ObservedCluster } from '../../../monitoring/status/observed-cluster.ts';
-import { verdictOf } from '../../../monitoring/status/verdict.ts';
-import { endOf } from '../../../state/audit/pure/cluster-log.ts';
-import { type Circumstances, isOfMaintenance, isPlanned } from './planned.ts';
-import type { Look } from './symptom-log.ts';
+import { possiblyActiveFaults, type ObservedCluster } from '../../../monitoring/status/observed-cluster.ts';
+import { healthVerdictOf } from '../../../monitoring/status/verdict.ts';
+import { operationEndTime } from '../../../state/audit/pure/cluster-log.ts';
+import { type PlannedWorkContext, isDueToMaintenance, isPlanned } from './planned.ts';
+import type { ProblemSnapshot } from './symptom-log.ts';
 
 type Fleet = Pick<FleetSnapshot, 'clusters' | 'hosts' | 'atUnixMs'>;
 
@@ -25,15 +25,15 @@ interface Sources {
   readonly observedOf: (cluster: ClusterView) => ObservedCluster;
   /** The same one for a cluster at each moment. */
   readonly trendOf: (cluster: ClusterView) => ClusterTrend;
-  readonly thresholds: Thresholds;
+  readonly thresholds: IncidentThresholds;
 }
 
-export function lookAt(fleet: Fleet, health: readonly HostHealthSummary[], sources: Sources): Look {
+export function currentProblems(fleet: Fleet, health: readonly HostHealthSummary[], sources: Sources): ProblemSnapshot {
   const { observedOf, trendOf, thresholds } = sources;
   const { clusters, hosts, atUnixMs } = fleet;
   const judged = judgedClusters(fleet);
-  const told = tellOnce(hosts, health);
-  const isUnknown: Look['isUnknown'] = ({ kind, clusterId, hostId }) => {
+  const reported = deduplicateHostReasons(hosts, health);
+  const isUnknown: ProblemSnapshot['isUnknown'] = ({ kind, clusterId, hostId }) => {
     if (kind === 'host') {
       // A host without nodes is not sampled any more, so its incident would never close.
       const isWatched = clusters.some(({ nodes }) => nodes.some((node) => node.hostId === hostId));
@@ -56,21 +56,21 @@ export function lookAt(fleet: Fleet, health: readonly HostHealthSummary[], sourc
     ...judged.flatMap((cluster) =>
       troublesOfCluster(observedOf(cluster), trendOf(cluster).take(paceOf(cluster, atUnixMs), thresholds)),
     ),
-    ...hosts.flatMap((host) => troublesOfHost(host, told.get(host.hostId))),
+    ...hosts.flatMap((host) => troublesOfHost(host, reported.get(host.hostId))),
   ];
-  const isAccountedFor = (trouble: Trouble) => {
+  const isAccountedFor = (trouble: HealthProblem) => {
     if (clusters.some((one) => isInMaintenance(trouble, one))) return true;
     const cluster = judged.find(({ clusterId }) => clusterId === trouble.clusterId);
     return cluster !== undefined && isPlanned(trouble, circumstancesOf(cluster, atUnixMs, sources));
   };
-  const isInjected = ({ clusterId }: Trouble) =>
-    clusters.some((one) => one.clusterId === clusterId && holdingFaults(one.faults).length > 0);
-  const isLate = (trouble: Trouble) => clusters.some((one) => isOnlyLate(trouble, one));
+  const isInjected = ({ clusterId }: HealthProblem) =>
+    clusters.some((one) => one.clusterId === clusterId && possiblyActiveFaults(one.faults).length > 0);
+  const isLate = (trouble: HealthProblem) => clusters.some((one) => isOnlyLate(trouble, one));
   return { atUnixMs, troubles, isUnknown, isPlanned: isAccountedFor, isInjected, isLate };
 }
 
 /** The console lacks a node's sample, and no peer that reports misses the node. */
-function isOnlyLate({ condition, clusterId, hostId }: Trouble, cluster: ClusterView): boolean {
+function isOnlyLate({ condition, clusterId, hostId }: HealthProblem, cluster: ClusterView): boolean {
   if (clusterId !== cluster.clusterId || (condition !== 'nodeSilent' && condition !== 'nodeUnreported')) return false;
   const slot = cluster.nodes.find((node) => node.hostId === hostId)?.memberSlot;
   return !cluster.nodes.some(({ sample }) =>
@@ -87,20 +87,20 @@ export function judgedClusters({ clusters, hosts }: Pick<Fleet, 'clusters' | 'ho
   return clusters.filter(({ lifecycle, nodes }) => lifecycle !== 'destroying' && !nodes.some(isAwaited));
 }
 
-function isInMaintenance(trouble: Trouble, { clusterId, maintenance, nodes }: ClusterView): boolean {
+function isInMaintenance(trouble: HealthProblem, { clusterId, maintenance, nodes }: ClusterView): boolean {
   if (maintenance === undefined || (trouble.clusterId ?? clusterId) !== clusterId) return false;
   const works = ({ condition, sample, isVouchedFor }: NodeView) =>
     isVouchedFor || (sample?.votes && (condition === 'leader' || condition === 'follower'));
   const missing = nodes.filter((node) => node.standing === 'voter' && !works(node)).map(({ hostId }) => hostId);
-  return isOfMaintenance(trouble, maintenance.hostId, missing);
+  return isDueToMaintenance(trouble, maintenance.hostId, missing);
 }
 
-function circumstancesOf(cluster: ClusterView, atUnixMs: number, { observedOf, trendOf }: Sources): Circumstances {
+function circumstancesOf(cluster: ClusterView, atUnixMs: number, { observedOf, trendOf }: Sources): PlannedWorkContext {
   const acts = (observedOf(cluster).operations ?? []).map((operation) => ({
     kind: operation.kind,
     nodeId: operation.nodeId,
     fromUnixMs: operation.startedAtUnixMs,
-    toUnixMs: endOf(operation, atUnixMs) ?? atUnixMs,
+    toUnixMs: operationEndTime(operation, atUnixMs) ?? atUnixMs,
   }));
   // The operation that creates a cluster may be a larger one, which does not name it.
   if (cluster.lifecycle === 'provisioning')
@@ -113,7 +113,7 @@ function circumstancesOf(cluster: ClusterView, atUnixMs: number, { observedOf, t
   return { atUnixMs, acts, nodes, clientAtUnixMs: trendOf(cluster).clientAtUnixMs };
 }
 
-function paceOf({ commitP99Ms, leader, nodes }: ClusterView, atUnixMs: number): Pace {
+function paceOf({ commitP99Ms, leader, nodes }: ClusterView, atUnixMs: number): CommitLatencySample {
   const leading = nodes.find(({ nodeId }) => nodeId === leader?.nodeId)?.sample;
   // Nodes of earlier releases count only writes.
   const served = nodes.flatMap(({ sample, writesPerSecond }) =>
@@ -124,11 +124,11 @@ function paceOf({ commitP99Ms, leader, nodes }: ClusterView, atUnixMs: number): 
 }
 
 /** Without those of hosts, of which the console knows more than their nodes do. Crashes come from crash-watch.ts. */
-function troublesOfCluster(observed: ObservedCluster, slowCommits: SlowCommits | null): Trouble[] {
+function troublesOfCluster(observed: ObservedCluster, slowCommits: SlowCommits | null): HealthProblem[] {
   const status = clusterStatusOf({ ...observed, trends: { slowCommits, recurring: [] } });
   const dueAtUnixMs = (status.certificatesExpireAtUnixMs ?? Infinity) - RENEW_CERTIFICATES_BEFORE_MS;
   const hasLastedMs = Math.max(0, status.nowUnixMs - Math.max(status.cluster.createdAtUnixMs, dueAtUnixMs));
-  return troublesOf(verdictOf(status))
+  return healthProblemsOf(healthVerdictOf(status))
     .filter(({ kind, condition }) => kind !== 'host' && condition !== 'nodeCrashing')
     .map((trouble) =>
       trouble.kind === 'certificates' && trouble.condition !== 'clientCertificateExpiring'
@@ -137,7 +137,7 @@ function troublesOfCluster(observed: ObservedCluster, slowCommits: SlowCommits |
     );
 }
 
-function troublesOfHost({ hostId, name }: HostView, told: ToldReasons | undefined): Trouble[] {
-  const { reasons = [], alsoOf = [] } = told ?? {};
-  return hostTroubles({ id: hostId, name: listed([name, ...alsoOf]), clusterId: null, hostId }, reasons);
+function troublesOfHost({ hostId, name }: HostView, reported: DeduplicatedReasons | undefined): HealthProblem[] {
+  const { reasons = [], alsoOf = [] } = reported ?? {};
+  return hostHealthProblems({ id: hostId, name: formatList([name, ...alsoOf]), clusterId: null, hostId }, reasons);
 }

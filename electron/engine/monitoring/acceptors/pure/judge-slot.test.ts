@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ballotOf } from '../../../../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { AcceptorFrontiers, HeldSlot } from '../../../../../cluster-node/shared/contract/cluster/held-slots.ts';
-import type { Judgement } from '../../../../contract/slots.ts';
+import type { AcceptorFrontiers, StoredSlot } from '../../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import type { SlotVerdict } from '../../../../contract/slots.ts';
 import { type AcceptorAnswer, slotRows } from './slot-rows.ts';
 
 const SLOT = 10;
@@ -15,7 +15,7 @@ const threeVoters: Configuration = { configId: 1, fromSlot: 1, voters: [1, 2, 3]
 function member(
   memberSlot: number,
   has: readonly [number, number] | 'nothing' | 'faulty' | 'silent',
-  told: Partial<AcceptorFrontiers> = {},
+  reported: Partial<AcceptorFrontiers> = {},
 ): AcceptorAnswer {
   const frontiers: AcceptorFrontiers = {
     promised: second,
@@ -25,7 +25,7 @@ function member(
     firstSlot: 1,
     firstHole: null,
     configuration: threeVoters,
-    ...told,
+    ...reported,
   };
   const isSilent = has === 'silent';
   return {
@@ -41,16 +41,16 @@ function member(
   };
 }
 
-function heldBy(has: Parameters<typeof member>[1]): HeldSlot[] {
+function heldBy(has: Parameters<typeof member>[1]): StoredSlot[] {
   if (has === 'faulty') return [{ slot: SLOT, state: 'faulty', ballot: first }];
   if (typeof has === 'string') return [];
   const [ballot, digest] = has;
   return [{ slot: SLOT, state: 'value', ballot, digest, kind: 'command', valueBytes: 5 }];
 }
 
-function judge(...answers: AcceptorAnswer[]): Judgement {
+function judge(...answers: AcceptorAnswer[]): SlotVerdict {
   const [row] = slotRows({ fromSlot: SLOT, upToSlot: SLOT }, answers);
-  return (row as { judgement: Judgement }).judgement;
+  return (row as { judgement: SlotVerdict }).judgement;
 }
 
 test('a quorum under one ballot has chosen, whether anybody knows it or not', () => {
@@ -127,8 +127,8 @@ test('a slot of an earlier configuration is judged by that one, where a node sti
 });
 
 test('what holds no value says why: a hole, not written yet, above everything, trimmed, or no answer', () => {
-  const cellOf = (told: Partial<AcceptorFrontiers>) =>
-    slotRows({ fromSlot: SLOT, upToSlot: SLOT }, [member(1, 'nothing', told)])[0]?.cells[0]?.state;
+  const cellOf = (reported: Partial<AcceptorFrontiers>) =>
+    slotRows({ fromSlot: SLOT, upToSlot: SLOT }, [member(1, 'nothing', reported)])[0]?.cells[0]?.state;
   expect(cellOf({ acceptedUpTo: 20 })).toBe('hole');
   expect(cellOf({ decidedUpTo: 20 })).toBe('unwritten');
   expect(cellOf({ acceptedUpTo: 9 })).toBe('none');

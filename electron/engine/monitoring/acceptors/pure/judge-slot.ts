@@ -10,8 +10,8 @@
 import { type Ballot, formatBallot } from '../../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { majorityOf } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { AcceptorFrontiers } from '../../../../../cluster-node/shared/contract/cluster/held-slots.ts';
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { AcceptorView, Judgement, SlotCell } from '../../../../contract/slots.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { AcceptorView, SlotVerdict, SlotCell } from '../../../../contract/slots.ts';
 
 type Value = Extract<SlotCell, { state: 'value' }>;
 type Configuration = AcceptorFrontiers['configuration'];
@@ -21,7 +21,7 @@ export interface SlotCopy {
   readonly cell: SlotCell;
 }
 
-export function judgeSlot(slot: number, copies: readonly SlotCopy[]): Judgement {
+export function judgeSlot(slot: number, copies: readonly SlotCopy[]): SlotVerdict {
   const configuration = governing(slot, copies);
   const isVoter = ({ acceptor }: SlotCopy) => configuration?.voters.includes(acceptor.memberSlot) ?? false;
   const voters = copies.filter(isVoter);
@@ -54,7 +54,7 @@ function undecided(among: {
   readonly voters: readonly SlotCopy[];
   readonly configuration: Configuration;
   readonly size: number;
-}): Pick<Judgement, 'state' | 'reason'> {
+}): Pick<SlotVerdict, 'state' | 'reason'> {
   const { voters, configuration, size } = among;
   const answered = new Set(voters.map(({ acceptor }) => acceptor.memberSlot));
   const strangers = configuration.voters.filter((member) => !answered.has(member)).length;
@@ -133,5 +133,5 @@ function holding(copies: readonly SlotCopy[]): string {
 
 /** "node-1, node-2 and node-3". */
 function names(copies: readonly SlotCopy[]): string {
-  return listed(copies.map(({ acceptor }) => acceptor.name)) || 'nobody';
+  return formatList(copies.map(({ acceptor }) => acceptor.name)) || 'nobody';
 }

@@ -1,12 +1,12 @@
 /** Combines the answers of several acceptors into one row per slot. */
-import type { AcceptorFrontiers, HeldSlot } from '../../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import type { AcceptorFrontiers, StoredSlot } from '../../../../../cluster-node/shared/contract/cluster/held-slots.ts';
 import type { AcceptorView, SlotCell, SlotRow } from '../../../../contract/slots.ts';
 import { judgeSlot } from './judge-slot.ts';
 
 export interface AcceptorAnswer {
   readonly acceptor: AcceptorView;
   /** What it holds in the requested slots. Missing slots are empty. Without an answer, the list is empty. */
-  readonly held: readonly HeldSlot[];
+  readonly held: readonly StoredSlot[];
 }
 
 /** Rows from `fromSlot` to `upToSlot`, inclusive. */

@@ -28,11 +28,11 @@ export interface KnownFault {
 }
 
 /** The kind of a fault and what it does. */
-export type FaultNature = Readonly<
+export type FaultTraits = Readonly<
   Pick<FaultView, 'kind' | 'title' | 'links' | 'pausesNodes' | 'disables' | 'impairs' | 'actsIn' | 'shutsOutClients'>
 >;
 
-export interface NewFault extends FaultNature {
+export interface NewFault extends FaultTraits {
   readonly faultId: string;
   readonly clusterId: string;
   readonly nowUnixMs: number;
@@ -66,7 +66,7 @@ export function newFault(fault: NewFault): KnownFault {
 }
 
 /** A fault from the store. Unless it has ended, the state of its nodes is unknown until they report. */
-export function recalledFault(view: FaultView, nowUnixMs: number): KnownFault {
+export function restoredFault(view: FaultView, nowUnixMs: number): KnownFault {
   const nodes = view.nodes.map((node) => (node.state === 'active' ? { ...node, state: 'unknown' as const } : node));
   return {
     view: isOver(view.state)
@@ -79,7 +79,7 @@ export function recalledFault(view: FaultView, nowUnixMs: number): KnownFault {
   };
 }
 
-export interface NodeNews {
+export interface NodeFaultReport {
   readonly nodeId: string;
   readonly state: NodeFault['state'];
   readonly atUnixMs: number;
@@ -93,7 +93,7 @@ export interface NodeNews {
 }
 
 /** Records a node's report, or that it could not be asked. */
-export function withNode(fault: KnownFault, news: NodeNews): KnownFault {
+export function withNodeReport(fault: KnownFault, news: NodeFaultReport): KnownFault {
   const known = fault.view.nodes.find((node) => node.nodeId === news.nodeId);
   const node: NodeFault = {
     nodeId: news.nodeId,
@@ -122,7 +122,7 @@ export function withNode(fault: KnownFault, news: NodeNews): KnownFault {
 }
 
 /** A node's event about a fault, on the engine's clock. */
-export interface NodeTime {
+export interface NodeFaultEvent {
   readonly nodeId: string;
   readonly kind: 'faultInjected' | 'faultEnded';
   readonly atUnixMs: number;
@@ -134,17 +134,18 @@ export interface NodeTime {
  */
 export function withNodeTimes(
   { view, heldSinceUnixMs = Number.POSITIVE_INFINITY }: KnownFault,
-  times: readonly NodeTime[],
+  times: readonly NodeFaultEvent[],
 ): FaultView {
   const { faultInjected: begins = [], faultEnded: ends = [] } = Object.groupBy(times, ({ kind }) => kind);
   if (begins.length === 0) return view;
   const injectedAtUnixMs = Math.round(Math.min(heldSinceUnixMs, ...begins.map(({ atUnixMs }) => atUnixMs)));
   if (view.endedAtUnixMs === null) return { ...view, injectedAtUnixMs };
-  const isEndTold = view.nodes.every(
+  const isEndReported = view.nodes.every(
     ({ nodeId, state }) => state === 'failed' || ends.some((end) => end.nodeId === nodeId),
   );
   // A fault that ends the node's process goes on at its host.
-  const endsAt = isEndTold && view.disables !== 'process' ? ends.map(({ atUnixMs }) => atUnixMs) : [view.endedAtUnixMs];
+  const endsAt =
+    isEndReported && view.disables !== 'process' ? ends.map(({ atUnixMs }) => atUnixMs) : [view.endedAtUnixMs];
   return {
     ...view,
     injectedAtUnixMs,
@@ -153,7 +154,11 @@ export function withNodeTimes(
 }
 
 /** Ends what has expired, and derives the state of the whole fault. `busy`: an operation is injecting or healing it. */
-export function settled(fault: KnownFault, nowUnixMs: number, busy: 'injecting' | 'healing' | null): KnownFault {
+export function refreshFaultState(
+  fault: KnownFault,
+  nowUnixMs: number,
+  busy: 'injecting' | 'healing' | null,
+): KnownFault {
   // Only its host can say that a command is undone.
   if (fault.view.endedAtUnixMs !== null || fault.view.command) return fault;
   const nodes = fault.view.nodes.map((node) =>
@@ -185,7 +190,7 @@ function stateOf(fault: KnownFault, nodes: readonly NodeFault[], nowUnixMs: numb
 }
 
 /** The fault was never active, or was removed before it was reported as injected. */
-export function notInjected(fault: KnownFault, nowUnixMs: number): KnownFault {
+export function markNotInjected(fault: KnownFault, nowUnixMs: number): KnownFault {
   const held = fault.view.nodes.some((node) => node.state === 'unknown' || node.state === 'active');
   if (held) return { ...fault, healAsked: true };
   return { ...fault, view: { ...fault.view, state: 'notInjected', endedAtUnixMs: nowUnixMs } };
@@ -195,7 +200,7 @@ export function notInjected(fault: KnownFault, nowUnixMs: number): KnownFault {
  * Nodes that must drop messages if the fault is active. The sender drops messages before sending. So a receiver only
  * drops them if the sender does not hold the fault.
  */
-export function mustBite(
+export function nodesExpectedToDrop(
   links: readonly Link[],
   at: { holders: readonly number[]; alive: readonly number[] },
 ): number[] {

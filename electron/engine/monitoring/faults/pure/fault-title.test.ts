@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { between, bridge, halves, isolate, leaderInMinority, mute } from '../../../../shared/partitions.ts';
+import {
+  linksBetween,
+  bridgePartition,
+  splitInHalves,
+  isolateMember,
+  leaderInMinority,
+  cutOutgoingLinks,
+} from '../../../../shared/partitions.ts';
 import { partitionTitle } from './fault-title.ts';
 
 const five = [1, 2, 3, 4, 5];
@@ -7,18 +14,18 @@ const members = five.map((memberSlot) => ({ memberSlot, name: `node-${memberSlot
 
 describe('a partition', () => {
   it.each([
-    ['isolate one', isolate(4, five), 'node-4 cut off from node-1, node-2, node-3 and node-5'],
-    ['halves', halves(five), 'node-4 and node-5 cut off from node-1, node-2 and node-3'],
+    ['isolate one', isolateMember(4, five), 'node-4 cut off from node-1, node-2, node-3 and node-5'],
+    ['halves', splitInHalves(five), 'node-4 and node-5 cut off from node-1, node-2 and node-3'],
     ['leader in the minority', leaderInMinority(4, five), 'node-1 and node-4 cut off from node-2, node-3 and node-5'],
     [
       'three groups',
-      between([[1, 2], [3, 4], [5]]),
+      linksBetween([[1, 2], [3, 4], [5]]),
       '3 groups cut off from each other (node-1 and node-2; node-3 and node-4; node-5)',
     ],
-    ['one-way', mute(1, [1, 2, 3]), 'node-1 → node-2, node-1 → node-3'],
+    ['one-way', cutOutgoingLinks(1, [1, 2, 3]), 'node-1 → node-2, node-1 → node-3'],
     [
       'bridge over 3',
-      bridge(3, five),
+      bridgePartition(3, five),
       'node-1 → node-4, node-1 → node-5, node-2 → node-4, node-2 → node-5, node-4 → node-1, node-4 → node-2 and 2 more',
     ],
   ])('%s has a title', (_, links, title) => {

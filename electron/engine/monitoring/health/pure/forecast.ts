@@ -4,28 +4,28 @@
  * interval, and the slopes of the two halves of the time, because disk usage is not independent from minute to minute.
  * There is no forecast if the usage may also be constant, or for more than ten times the observed time.
  */
-import type { Forecast } from '../../../../contract/host-health.ts';
+import type { DiskForecast } from '../../../../contract/host-health.ts';
 
 /** One of several points at equal intervals. `value` is the used share, from 0 to 1. null: unknown. */
-export interface UsePoint {
+export interface UsagePoint {
   readonly atUnixMs: number;
   readonly value: number | null;
 }
 
-const FEWEST_POINTS = 24;
+const MIN_POINTS = 24;
 /** More points than this are averaged, because the number of pairs grows with the square. */
-const MOST_POINTS = 72;
-const SHORTEST_MS = 30 * 60_000;
+const MAX_POINTS = 72;
+const MIN_MS = 30 * 60_000;
 const HORIZON = 10;
 /** Quantile of the normal distribution for 95 % confidence. */
 const Z = 1.96;
 
-export function forecastFull(points: readonly UsePoint[]): Forecast {
+export function forecastFull(points: readonly UsagePoint[]): DiskForecast {
   const known = points.flatMap(({ atUnixMs, value }) => (value === null ? [] : [{ atUnixMs, value }]));
   const [first, last] = [known[0], known.at(-1)];
-  if (!first || !last || known.length < FEWEST_POINTS) return none('this console has not monitored it for long enough');
+  if (!first || !last || known.length < MIN_POINTS) return none('this console has not monitored it for long enough');
   const observedMs = last.atUnixMs - first.atUnixMs;
-  if (observedMs < SHORTEST_MS) return none('this console has not monitored it for long enough');
+  if (observedMs < MIN_MS) return none('this console has not monitored it for long enough');
   if (last.value >= 1) return none('it is full');
   const thinned = thin(known);
   const slope = slopeOf(thinned);
@@ -47,7 +47,7 @@ export function forecastFull(points: readonly UsePoint[]): Forecast {
   };
 }
 
-function none(why: string): Forecast {
+function none(why: string): DiskForecast {
   return { kind: 'none', why };
 }
 
@@ -57,7 +57,7 @@ interface Known {
 }
 
 function thin(points: readonly Known[]): Known[] {
-  const groups = Math.min(points.length, MOST_POINTS);
+  const groups = Math.min(points.length, MAX_POINTS);
   return Array.from({ length: groups }, (_, group) => {
     const part = points.slice(
       Math.floor((group * points.length) / groups),

@@ -3,29 +3,32 @@
  */
 import type { DiskSample, HostSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { FULL_MEMORY_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { describeFilling, type Filling } from '../../../../../cluster-node/shared/contract/common/growth.ts';
+import {
+  describeGrowthForecast,
+  type GrowthForecast,
+} from '../../../../../cluster-node/shared/contract/common/growth.ts';
 import {
   formatDuration,
   formatPercent,
-  roughly,
+  roundDuration,
   upperFirst,
 } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Devices, layerName } from '../../../../../cluster-node/shared/contract/host/devices.ts';
 import type { Drives, Hardware } from '../../../../../cluster-node/shared/contract/host/hardware.ts';
 import type { HostFinding } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
-import { networkReasons, storageReasons } from '../../../../../cluster-node/shared/judgement/device-troubles.ts';
+import { networkProblems, storageProblems } from '../../../../../cluster-node/shared/judgement/device-troubles.ts';
 import type { DriveVerdict } from '../../../../../cluster-node/shared/judgement/drive-verdict.ts';
 import {
-  cpuReasons,
-  FREE_SPACE,
-  heatReasons,
-  memoryErrorReasons,
-  raidReasons,
-  SEE_BUSIEST,
-  share,
-  spaceReasons,
+  cpuProblems,
+  FREE_SPACE_ADVICE,
+  temperatureProblems,
+  memoryErrorProblems,
+  raidProblems,
+  BUSIEST_PROGRAMS_ADVICE,
+  usedShare,
+  diskSpaceProblems,
 } from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
-import type { Forecast, HealthReason, HostHealthSummary } from '../../../../contract/host-health.ts';
+import type { DiskForecast, HealthReason, HostHealthSummary } from '../../../../contract/host-health.ts';
 import { DAY_MS } from '../../../../contract/period.ts';
 import type { SyncVerdict } from './sync-verdict.ts';
 
@@ -43,9 +46,9 @@ export interface HostFindings {
   readonly verdicts: readonly DriveVerdict[];
   readonly foundByNodes?: readonly HostFinding[];
   /** The nodes that expect their data disk to fill up. */
-  readonly filling?: readonly { readonly node: string; readonly disk: Filling }[];
+  readonly filling?: readonly { readonly node: string; readonly disk: GrowthForecast }[];
   /** Keyed by mount point. Empty if forecasts were not computed. */
-  readonly forecasts: ReadonlyMap<string, Forecast>;
+  readonly forecasts: ReadonlyMap<string, DiskForecast>;
   readonly syncs: readonly { readonly node: string; readonly verdict: SyncVerdict }[];
 }
 
@@ -54,7 +57,12 @@ const CLOCK_WARN_MS = 500;
 
 export function judgeHost(findings: HostFindings): HostHealthSummary {
   const { hostId, sample, sampledAtUnixMs, hardware } = findings;
-  const common = { hostId, sampledAtUnixMs, hottestCelsius: hottest(hardware), driveLevel: driveLevelOf(findings) };
+  const common = {
+    hostId,
+    sampledAtUnixMs,
+    hottestCelsius: maxTemperature(hardware),
+    driveLevel: driveLevelOf(findings),
+  };
   if (sample === null) {
     const unknowns = [{ subject: 'host', why: 'it has not reported in the last few seconds' }];
     return { ...common, level: 'unknown', headline: 'The host is not reporting.', reasons: [], unknowns };
@@ -65,8 +73,8 @@ export function judgeHost(findings: HostFindings): HostHealthSummary {
     ...driveReasons(findings),
     ...deviceReasons(findings),
     ...memoryReasons(sample, hardware),
-    ...heatReasons(hardware),
-    ...cpuReasons(sample).map((reason) => ({ ...reason, figure: 'cpu' as const })),
+    ...temperatureProblems(hardware),
+    ...cpuProblems(sample).map((reason) => ({ ...reason, figure: 'cpu' as const })),
     ...pressureReasons(sample),
     ...clockReasons(findings),
     ...findings.syncs.flatMap(({ node, verdict }) => syncReason(node, verdict)),
@@ -93,9 +101,9 @@ function driveReasons({ verdicts, foundByNodes = [] }: HostFindings): HealthReas
 /** The nodes' findings come with the first sample, and the agent's reading also while they are down. */
 function deviceReasons({ hardware, devices = [], foundByNodes = [] }: HostFindings): HealthReason[] {
   const sources = [
-    ...devices.map(({ layers, cards }) => [...storageReasons(layers), ...networkReasons(cards)]),
+    ...devices.map(({ layers, cards }) => [...storageProblems(layers), ...networkProblems(cards)]),
     ...foundByNodes.map(({ part, ...found }) => (part === 'array' || part === 'network' ? [found] : [])),
-    raidReasons(hardware),
+    raidProblems(hardware),
   ];
   return sources.reduce((all, more) => [
     ...all,
@@ -107,8 +115,8 @@ function growthReasons({ filling = [] }: HostFindings): HealthReason[] {
   return filling.map(({ node, disk }) => ({
     level: 'warn',
     subject: `data disk of ${node}`,
-    text: describeFilling('disk', disk),
-    nextStep: FREE_SPACE,
+    text: describeGrowthForecast('disk', disk),
+    nextStep: FREE_SPACE_ADVICE,
     figure: 'diskSpace',
   }));
 }
@@ -119,11 +127,13 @@ function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): 
   const say = (level: 'warn' | 'bad', text: string, nextStep: string) => found.push({ level, subject, text, nextStep });
   if (disk.readOnly === true && disk.holdsData)
     say('bad', 'It is read-only.', 'See the kernel log (`dmesg`), repair the file system and mount it again.');
-  for (const reason of spaceReasons(disk)) found.push(disk.holdsData ? { ...reason, figure: 'diskSpace' } : reason);
+  for (const reason of diskSpaceProblems(disk))
+    found.push(disk.holdsData ? { ...reason, figure: 'diskSpace' } : reason);
   const forecast = forecasts.get(disk.mountPoint);
   if (forecast?.kind === 'fills') {
     const inMs = forecast.earliestUnixMs - nowUnixMs;
-    if (inMs < 7 * DAY_MS) say(inMs < DAY_MS ? 'bad' : 'warn', `${sayForecast(forecast, nowUnixMs)}.`, FREE_SPACE);
+    if (inMs < 7 * DAY_MS)
+      say(inMs < DAY_MS ? 'bad' : 'warn', `${describeForecast(forecast, nowUnixMs)}.`, FREE_SPACE_ADVICE);
   }
   const waits = Math.max(disk.flushLatencyMs ?? 0, disk.writeLatencyMs ?? 0);
   if (waits >= 100)
@@ -136,22 +146,22 @@ function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): 
 }
 
 /** "At the current rate it will be full in about 3 d (between 2 d and 5 d)". */
-export function sayForecast(forecast: Extract<Forecast, { kind: 'fills' }>, nowUnixMs: number): string {
-  const period = (atUnixMs: number) => formatDuration(roughly(Math.max(3_600_000, atUnixMs - nowUnixMs)));
+export function describeForecast(forecast: Extract<DiskForecast, { kind: 'fills' }>, nowUnixMs: number): string {
+  const period = (atUnixMs: number) => formatDuration(roundDuration(Math.max(3_600_000, atUnixMs - nowUnixMs)));
   const { fullAtUnixMs, earliestUnixMs, latestUnixMs } = forecast;
   return `At the current rate it will be full in about ${period(fullAtUnixMs)} (between ${period(earliestUnixMs)} and ${period(latestUnixMs)})`;
 }
 
 function memoryReasons(sample: HostSample, hardware: Hardware | null): HealthReason[] {
-  const found: HealthReason[] = memoryErrorReasons(hardware);
-  const used = share(sample.memoryTotalBytes, sample.memoryAvailableBytes);
+  const found: HealthReason[] = memoryErrorProblems(hardware);
+  const used = usedShare(sample.memoryTotalBytes, sample.memoryAvailableBytes);
   if (used !== null && used > FULL_MEMORY_RATIO)
     found.push({
       level: 'warn',
       subject: 'memory',
       figure: 'memory',
       text: `${formatPercent(1 - used)} is available.`,
-      nextStep: SEE_BUSIEST,
+      nextStep: BUSIEST_PROGRAMS_ADVICE,
     });
   return found;
 }
@@ -165,10 +175,14 @@ function pressureReasons({ pressure }: HostSample): HealthReason[] {
     say(
       'memory',
       `All tasks wait for memory ${Math.round(pressure.memory?.fullAvg10 ?? 0)} % of the time.`,
-      SEE_BUSIEST,
+      BUSIEST_PROGRAMS_ADVICE,
     );
   if ((pressure.io?.fullAvg10 ?? 0) >= 40)
-    say('disks', `All tasks wait for disks ${Math.round(pressure.io?.fullAvg10 ?? 0)} % of the time.`, SEE_BUSIEST);
+    say(
+      'disks',
+      `All tasks wait for disks ${Math.round(pressure.io?.fullAvg10 ?? 0)} % of the time.`,
+      BUSIEST_PROGRAMS_ADVICE,
+    );
   return found;
 }
 
@@ -236,7 +250,7 @@ function unknownLayers(devices: readonly Devices[]) {
   }));
 }
 
-export function hottest(hardware: Hardware | null): number | null {
+export function maxTemperature(hardware: Hardware | null): number | null {
   const all = (hardware?.temperatures.found ?? []).map(({ celsius }) => celsius);
   return all.length === 0 ? null : Math.max(...all);
 }

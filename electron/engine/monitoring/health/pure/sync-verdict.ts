@@ -5,7 +5,7 @@ import { formatDuration } from '../../../../../cluster-node/shared/contract/comm
 
 const SLOW_DEVICE_MS = 10;
 
-export interface SyncFigures {
+export interface SyncLatencies {
   /** 99th percentile of the node's group commits. null: it made none. */
   readonly nodeP99Ms: number | null;
   readonly nodeP50Ms: number | null;
@@ -17,9 +17,9 @@ export interface SyncVerdict {
   readonly level: 'ok' | 'warn' | 'unknown';
 }
 
-export const notHeard: SyncVerdict = { level: 'unknown', text: 'the node is not reporting' };
+export const unknownSyncVerdict: SyncVerdict = { level: 'unknown', text: 'the node is not reporting' };
 
-export function judgeSync({ nodeP99Ms, nodeP50Ms, disk }: SyncFigures): SyncVerdict {
+export function judgeSync({ nodeP99Ms, nodeP50Ms, disk }: SyncLatencies): SyncVerdict {
   if (nodeP99Ms === null) return { level: 'unknown', text: 'the node did not sync during this second' };
   const isSlow = (nodeP50Ms ?? 0) >= SLOW_SYNC_MS;
   const device = Math.max(disk?.flushLatencyMs ?? -1, disk?.writeLatencyMs ?? -1);

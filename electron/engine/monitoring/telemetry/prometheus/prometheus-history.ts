@@ -1,19 +1,19 @@
 /**
  * Reads history from a Prometheus server, in the format of our own. A notice names the metrics that it does not have.
  */
-import type { HistoryBatch, HistoryQuestion } from '../../../../contract/history.ts';
+import type { HistoryBatch, HistoryQuery } from '../../../../contract/history.ts';
 import { splitSeriesKey, subjectKindOf } from '../../../../contract/metrics.ts';
-import { diskSources, hostSources, nodeSources } from '../rings/sources.ts';
+import { diskMetricSources, hostMetricSources, nodeMetricSources } from '../rings/sources.ts';
 import type { PrometheusServer } from './server.ts';
 
 const AT_ONCE = 8;
 /** Rates need several scrapes. By default, Prometheus scrapes once a minute. */
-const SHORTEST_WINDOW_SECONDS = 120;
+const MIN_WINDOW_SECONDS = 120;
 
 /** Throws FailureError `prometheusFailed`. */
 export async function prometheusHistory(
   server: Pick<PrometheusServer, 'range'>,
-  question: HistoryQuestion,
+  question: HistoryQuery,
   addressOf: (hostId: string) => string | null,
 ): Promise<HistoryBatch> {
   const first = Math.floor(question.fromUnixMs / 1000);
@@ -22,14 +22,14 @@ export async function prometheusHistory(
   // The last row is the end of the period. Otherwise a year would lack up to its last 15 hours.
   const from = first + ((to - first) % stepSeconds);
   const rows = Array.from({ length: Math.floor((to - from) / stepSeconds) + 1 }, (_, row) => from + row * stepSeconds);
-  const windowSeconds = Math.max(4 * stepSeconds, SHORTEST_WINDOW_SECONDS);
-  const peakSeconds = stepSeconds >= SHORTEST_WINDOW_SECONDS ? stepSeconds : undefined;
+  const windowSeconds = Math.max(4 * stepSeconds, MIN_WINDOW_SECONDS);
+  const peakSeconds = stepSeconds >= MIN_WINDOW_SECONDS ? stepSeconds : undefined;
   const series: HistoryBatch['series'] = {};
   const missing: string[] = [];
   const queue = [...question.keys];
   const worker = async () => {
     for (let key = queue.shift(); key !== undefined; key = queue.shift()) {
-      const expression = expressionOf(key, { windowSeconds, peakSeconds, addressOf });
+      const expression = promQlOf(key, { windowSeconds, peakSeconds, addressOf });
       if (expression === null) missing.push(key);
       const values =
         expression === null ? new Map<number, number>() : await server.range({ expression, from, to, stepSeconds });
@@ -64,24 +64,24 @@ interface ExpressionContext {
  * disk metrics come from node_exporter, which is identified by its address. null: Prometheus has no such metric.
  * Pure.
  */
-export function expressionOf(key: string, { windowSeconds, peakSeconds, addressOf }: ExpressionContext): string | null {
+export function promQlOf(key: string, { windowSeconds, peakSeconds, addressOf }: ExpressionContext): string | null {
   const { subject, metric } = splitSeriesKey(key);
   const window = `${windowSeconds}s`;
   switch (subjectKindOf(subject)) {
     case 'node': {
       const node = `and on (job, instance) synod_node_info{node_id=${quoted(subject)}}`;
       const peakOf = (gauge: string) => (peakSeconds ? `max_over_time(${gauge}[${peakSeconds}s])` : gauge);
-      return own(nodeSources, metric)?.prometheus?.({ node, window, peakOf }) ?? null;
+      return own(nodeMetricSources, metric)?.prometheus?.({ node, window, peakOf }) ?? null;
     }
     case 'host': {
       const labels = instance(addressOf(subject));
-      return labels === null ? null : (own(hostSources, metric)?.prometheus?.({ labels, window }) ?? null);
+      return labels === null ? null : (own(hostMetricSources, metric)?.prometheus?.({ labels, window }) ?? null);
     }
     case 'disk': {
       const [hostId = '', ...mount] = subject.split(':');
       const labels = instance(addressOf(hostId));
       const place = `${labels},mountpoint=${quoted(mount.join(':'))}`;
-      return labels === null ? null : (own(diskSources, metric)?.prometheus?.({ labels: place, window }) ?? null);
+      return labels === null ? null : (own(diskMetricSources, metric)?.prometheus?.({ labels: place, window }) ?? null);
     }
     default:
       return null;

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { expressionOf, prometheusHistory } from './prometheus-history.ts';
+import { promQlOf, prometheusHistory } from './prometheus-history.ts';
 import { PrometheusServer } from './server.ts';
 
 /** Tests wrong answers. test/system/node/metrics.test.ts asks a real Prometheus server. */
@@ -22,21 +22,21 @@ const context = { windowSeconds: 60, addressOf };
 
 describe('expressions', () => {
   it('name the node by its id and the host by its address, whatever the port', () => {
-    expect(expressionOf('n-aaaaaaaa/decidedUpTo', context)).toBe(
+    expect(promQlOf('n-aaaaaaaa/decidedUpTo', context)).toBe(
       'max(etcd_server_proposals_committed_total and on (job, instance) synod_node_info{node_id="n-aaaaaaaa"})',
     );
-    expect(expressionOf('h-aaaaaaaa/load1', context)).toBe(
+    expect(promQlOf('h-aaaaaaaa/load1', context)).toBe(
       'max(node_load1{instance=~"\\\\[?192\\\\.0\\\\.2\\\\.11\\\\]?(:\\\\d+)?"})',
     );
     // Same as in the console: waiting for a disk does not count as busy.
-    expect(expressionOf('h-aaaaaaaa/cpuRatio', context)).toContain('mode=~"idle|iowait"');
-    expect(expressionOf('h-aaaaaaaa:/srv/data/usedRatio', context)).toContain('mountpoint="/srv/data"');
+    expect(promQlOf('h-aaaaaaaa/cpuRatio', context)).toContain('mode=~"idle|iowait"');
+    expect(promQlOf('h-aaaaaaaa:/srv/data/usedRatio', context)).toContain('mountpoint="/srv/data"');
   });
 
   it('are none for what Prometheus does not know, or a host that is gone', () => {
-    expect(expressionOf('h-aaaaaaaa/clockOffsetMs', context)).toBeNull();
-    expect(expressionOf('h-bbbbbbbb/load1', context)).toBeNull();
-    expect(expressionOf('c-aaaaaaaa/leader', context)).toBeNull();
+    expect(promQlOf('h-aaaaaaaa/clockOffsetMs', context)).toBeNull();
+    expect(promQlOf('h-bbbbbbbb/load1', context)).toBeNull();
+    expect(promQlOf('c-aaaaaaaa/leader', context)).toBeNull();
   });
 });
 

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { FailureError } from '../../../state/failures/failure.ts';
 
 const TIMEOUT_MS = 10_000;
-const MOST_BYTES = 16 << 20;
+const MAX_BYTES = 16 << 20;
 
 const buildSchema = z.object({ status: z.literal('success'), data: z.object({ version: z.string() }) });
 /** Unix seconds and a value. The value is a text, because JSON has no NaN. */
@@ -21,7 +21,7 @@ const instantSchema = z.object({
 });
 const errorSchema = z.object({ status: z.literal('error'), error: z.string() });
 
-export interface RangeQuestion {
+export interface RangeQuery {
   readonly expression: string;
   /** Unix seconds. Both ends are inclusive. */
   readonly from: number;
@@ -48,7 +48,7 @@ export class PrometheusServer {
    * Values of the first series in the answer, by Unix seconds. Empty: no data. Throws FailureError
    * `prometheusFailed`.
    */
-  async range({ expression, from, to, stepSeconds }: RangeQuestion): Promise<Map<number, number>> {
+  async range({ expression, from, to, stepSeconds }: RangeQuery): Promise<Map<number, number>> {
     const words = { query: expression, start: String(from), end: String(to), step: String(stepSeconds) };
     const { data } = await this.#get('/api/v1/query_range', words, rangeSchema);
     return new Map((data.result[0]?.values ?? []).map(([at, text]) => [at, Number(text)]));
@@ -104,7 +104,7 @@ async function textOf(response: Response): Promise<string> {
   for await (const part of response.body ?? []) {
     parts.push(part);
     bytes += part.length;
-    if (bytes > MOST_BYTES) throw new Error(`its response is larger than ${MOST_BYTES} bytes`);
+    if (bytes > MAX_BYTES) throw new Error(`its response is larger than ${MAX_BYTES} bytes`);
   }
   return Buffer.concat(parts).toString('utf8');
 }

@@ -1,15 +1,15 @@
 /** All figures of one second: a row of values for each observed host, disk, node and cluster. */
-import { type SubjectKind, subjectKindOf } from '../../../../contract/metrics.ts';
-import { layoutOf } from './row-layout.ts';
+import { type MetricSubjectKind, subjectKindOf } from '../../../../contract/metrics.ts';
+import { rowLayoutOf } from './row-layout.ts';
 
 export interface FrameRow {
   readonly subject: string;
-  readonly kind: SubjectKind;
+  readonly kind: MetricSubjectKind;
   /** One value per metric, in the contract's order. NaN: unknown. */
   readonly values: Float64Array;
 }
 
-export class Frame {
+export class MetricFrame {
   /** Milliseconds since 1970, a whole second on the engine's clock. */
   readonly atUnixMs: number;
   readonly rows: FrameRow[] = [];
@@ -25,7 +25,7 @@ export class Frame {
   put(subject: string, figures: Readonly<Record<string, number | null | undefined>>): void {
     const kind = subjectKindOf(subject);
     if (kind === null) throw new Error(`there are no series of "${subject}"`);
-    const layout = layoutOf(kind);
+    const layout = rowLayoutOf(kind);
     const values = new Float64Array(layout.fields.length).fill(Number.NaN);
     for (const [metric, value] of Object.entries(figures)) {
       const index = layout.indexOf(metric);

@@ -2,23 +2,23 @@ import { describe, expect, it } from 'vitest';
 import { Random } from '../../../../../cluster-node/shared/basics/random.ts';
 import { downsample, type RawColumns } from '../../../../contract/downsample.ts';
 import { ratePerSecond } from '../observations.ts';
-import { Frame } from './frame.ts';
-import { Rings } from './rings.ts';
+import { MetricFrame } from './frame.ts';
+import { MetricRings } from './rings.ts';
 
 const T = 1_700_000_000_000;
 const node = 'n-aaaaaaaa';
 const host = 'h-bbbbbbbb';
 const decided = `${node}/decidedUpTo`;
 
-function frame(atUnixMs: number, decidedUpTo: number | null): Frame {
-  const made = new Frame(atUnixMs);
+function frame(atUnixMs: number, decidedUpTo: number | null): MetricFrame {
+  const made = new MetricFrame(atUnixMs);
   made.put(node, { decidedUpTo });
   return made;
 }
 
 describe('rings', () => {
   it('keeps one value a second and forgets beyond its capacity', () => {
-    const rings = new Rings(4);
+    const rings = new MetricRings(4);
     for (let second = 0; second < 6; second++) rings.append(frame(T + second * 1000, second));
     expect(rings.columns([decided], 10)).toEqual({
       atUnixMs: [2, 3, 4, 5].map((second) => T + second * 1000),
@@ -27,7 +27,7 @@ describe('rings', () => {
   });
 
   it('leaves gaps as null: skipped seconds, unknown values, series not written', () => {
-    const rings = new Rings(5);
+    const rings = new MetricRings(5);
     for (let second = 0; second < 5; second++) rings.append(frame(T + second * 1000, 1));
     const later = frame(T + 7300, null);
     later.put(host, { load1: 9 });
@@ -41,7 +41,7 @@ describe('rings', () => {
   });
 
   it('ignores a second that is not after the newest one', () => {
-    const rings = new Rings(5);
+    const rings = new MetricRings(5);
     expect(rings.append(frame(T, 1))).toBe(true);
     expect(rings.append(frame(T + 500, 2))).toBe(false);
     expect(rings.append(frame(T - 9000, 3))).toBe(false);
@@ -49,7 +49,7 @@ describe('rings', () => {
   });
 
   it('begins anew when the clock is set far back', () => {
-    const rings = new Rings(5);
+    const rings = new MetricRings(5);
     rings.append(frame(T, 1));
     expect(rings.append(frame(T - 60_000, 2))).toBe(true);
     expect(rings.columns([decided], 2)).toEqual({
@@ -60,24 +60,24 @@ describe('rings', () => {
   });
 
   it('survives a sleep that is longer than its capacity', () => {
-    const rings = new Rings(3);
+    const rings = new MetricRings(3);
     rings.append(frame(T, 1));
     rings.append(frame(T + 3_600_000, 2));
     expect(rings.columns([decided], 3).series[decided]).toEqual([null, null, 2]);
   });
 
   it('takes the same memory for ever, and gives back that of what is gone', () => {
-    const rings = new Rings(10);
+    const rings = new MetricRings(10);
     for (let second = 0; second < 30; second++) rings.append(frame(T + second * 1000, second));
     const before = rings.bytes;
     for (let second = 30; second < 60; second++) rings.append(frame(T + second * 1000, second));
     expect(rings.bytes).toBe(before);
-    for (let second = 60; second < 75; second++) rings.append(new Frame(T + second * 1000));
+    for (let second = 60; second < 75; second++) rings.append(new MetricFrame(T + second * 1000));
     expect([rings.bytes, rings.subjects()]).toEqual([0, []]);
   });
 
   it('keeps positions and ballots to the last digit, and others without digits that they do not have', () => {
-    const rings = new Rings(2);
+    const rings = new MetricRings(2);
     const exact = frame(T, 2 ** 53 - 1);
     exact.put(host, { cpuRatio: 0.1 });
     rings.append(exact);

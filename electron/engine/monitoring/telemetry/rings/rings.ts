@@ -5,10 +5,10 @@
  * time.
  */
 import { splitSeriesKey } from '../../../../contract/metrics.ts';
-import type { Frame } from './frame.ts';
-import { layoutOf, type RowLayout } from './row-layout.ts';
+import type { MetricFrame } from './frame.ts';
+import { rowLayoutOf, type RowLayout } from './row-layout.ts';
 
-export interface Columns {
+export interface SeriesColumns {
   readonly atUnixMs: number[];
   readonly series: Record<string, (number | null)[]>;
 }
@@ -23,7 +23,7 @@ interface Ring {
   lastHeard: number;
 }
 
-export class Rings {
+export class MetricRings {
   readonly capacity: number;
   readonly #rings = new Map<string, Ring>();
   /** The newest and the oldest second, as Unix seconds. null: none. */
@@ -63,7 +63,7 @@ export class Rings {
    * the last one. If the clock was set back by more than `SET_BACK_SECONDS`, drops all data, because its place on the
    * new time axis is unknown.
    */
-  append(frame: Frame): boolean {
+  append(frame: MetricFrame): boolean {
     const second = Math.floor(frame.atUnixMs / 1000);
     if (this.#head !== null && second <= this.#head - SET_BACK_SECONDS) {
       this.#rings.clear();
@@ -76,7 +76,7 @@ export class Rings {
       if (second - ring.lastHeard >= this.capacity) this.#rings.delete(subject);
     }
     for (const { subject, kind, values } of frame.rows) {
-      const ring = this.#ringOf(subject, layoutOf(kind));
+      const ring = this.#ringOf(subject, rowLayoutOf(kind));
       ring.lastHeard = second;
       ring.layout.write(values, ring.view, this.#index(second) * ring.layout.rowBytes);
     }
@@ -86,12 +86,12 @@ export class Rings {
   }
 
   /** Adds a past second where nothing is known of a subject. Returns whether there was such a gap. */
-  fill(frame: Frame): boolean {
+  fill(frame: MetricFrame): boolean {
     const second = frame.atUnixMs / 1000;
     if (this.#head === null || second > this.#head || second <= this.#head - this.capacity) return false;
     let isFilled = false;
     for (const { subject, kind, values } of frame.rows) {
-      const ring = this.#ringOf(subject, layoutOf(kind));
+      const ring = this.#ringOf(subject, rowLayoutOf(kind));
       const { rowBytes } = ring.layout;
       const at = this.#index(second) * rowBytes;
       const filled = ring.layout.filled(ring.view, { at, rowBytes }, values);
@@ -126,7 +126,7 @@ export class Rings {
    * The newest `seconds` of these series, oldest first, but at most the capacity. Seconds before the first one are
    * unknown. A series without data is all null.
    */
-  columns(keys: readonly string[], seconds: number): Columns {
+  columns(keys: readonly string[], seconds: number): SeriesColumns {
     const length = this.#head === null ? 0 : Math.min(seconds, this.capacity);
     const first = (this.#head ?? 0) - length + 1;
     const atUnixMs = Array.from({ length }, (_, at) => (first + at) * 1000);

@@ -7,7 +7,7 @@ import {
   type MergeRule,
   mergeRuleOf,
   metricsOf,
-  type SubjectKind,
+  type MetricSubjectKind,
   subjectKinds,
 } from '../../../../contract/metrics.ts';
 
@@ -21,10 +21,10 @@ interface Field {
 export class RowLayout {
   readonly fields: readonly Field[];
   readonly rowBytes: number;
-  readonly #kind: SubjectKind;
+  readonly #kind: MetricSubjectKind;
   readonly #byName: ReadonlyMap<string, number>;
 
-  constructor(kind: SubjectKind) {
+  constructor(kind: MetricSubjectKind) {
     this.#kind = kind;
     let offset = 0;
     this.fields = metricsOf(kind).map(([name, metric]) => {
@@ -103,10 +103,10 @@ function shortened(value: number): number {
 }
 
 const layouts = Object.fromEntries(subjectKinds.map((kind) => [kind, new RowLayout(kind)])) as Record<
-  SubjectKind,
+  MetricSubjectKind,
   RowLayout
 >;
 
-export function layoutOf(kind: SubjectKind): RowLayout {
+export function rowLayoutOf(kind: MetricSubjectKind): RowLayout {
   return layouts[kind];
 }

@@ -2,7 +2,7 @@
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { DiskSample, HostSample, NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { callOutcomes, outcomeNames } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { share } from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
+import { usedShare } from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
 import type { MetricName } from '../../../../contract/metrics.ts';
 
 type Value = number | null | undefined;
@@ -54,7 +54,7 @@ const perSecond =
 const failures = outcomeNames.filter((name) => callOutcomes[name].isFailure).join('|');
 
 /** Rates need two samples, so client-rates.ts and rates.ts compute them. */
-export const nodeSources: Record<MetricName<'node'>, Source<NodeSample, NodeQuery>> = {
+export const nodeMetricSources: Record<MetricName<'node'>, Source<NodeSample, NodeQuery>> = {
   decidedUpTo: {
     live: 'decidedUpTo',
     recorded: 'decidedUpTo',
@@ -157,7 +157,7 @@ export const nodeSources: Record<MetricName<'node'>, Source<NodeSample, NodeQuer
 };
 
 /** The clock, the sensors and the memory errors come from the host's health checks. */
-export const hostSources: Record<MetricName<'host'>, Source<HostSample, HostQuery>> = {
+export const hostMetricSources: Record<MetricName<'host'>, Source<HostSample, HostQuery>> = {
   // A CPU that waits for a disk is idle, because it could do other work.
   cpuRatio: {
     live: 'cpuRatio',
@@ -166,7 +166,7 @@ export const hostSources: Record<MetricName<'host'>, Source<HostSample, HostQuer
       `1 - avg(sum without (mode) (rate(node_cpu_seconds_total{mode=~"idle|iowait",${labels}}[${window}])))`,
   },
   memoryUsedRatio: {
-    live: (sample) => share(sample.memoryTotalBytes, sample.memoryAvailableBytes),
+    live: (sample) => usedShare(sample.memoryTotalBytes, sample.memoryAvailableBytes),
     recorded: 'memoryUsedRatio',
     prometheus: ({ labels }) =>
       `1 - max(node_memory_MemAvailable_bytes{${labels}}) / max(node_memory_MemTotal_bytes{${labels}})`,
@@ -203,14 +203,14 @@ export const hostSources: Record<MetricName<'host'>, Source<HostSample, HostQuer
 };
 
 /** Flight records have no figures of single disks. */
-export const diskSources: Record<MetricName<'disk'>, Source<DiskSample, HostQuery>> = {
+export const diskMetricSources: Record<MetricName<'disk'>, Source<DiskSample, HostQuery>> = {
   usedRatio: {
-    live: (disk) => share(disk.totalBytes, disk.freeBytes),
+    live: (disk) => usedShare(disk.totalBytes, disk.freeBytes),
     prometheus: ({ labels }) =>
       `1 - max(node_filesystem_avail_bytes{${labels}}) / max(node_filesystem_size_bytes{${labels}})`,
   },
   inodesUsedRatio: {
-    live: (disk) => share(disk.inodesTotal, disk.inodesFree),
+    live: (disk) => usedShare(disk.inodesTotal, disk.inodesFree),
     prometheus: ({ labels }) =>
       `1 - max(node_filesystem_files_free{${labels}}) / max(node_filesystem_files{${labels}})`,
   },
@@ -230,7 +230,7 @@ function slowestOf(peers: readonly { readonly roundTripMs: Value }[]): Value {
 
 function dataDiskRatio({ disks }: HostSample): Value {
   const data = disks.find((disk) => disk.holdsData) ?? disks[0];
-  return data && share(data.totalBytes, data.freeBytes);
+  return data && usedShare(data.totalBytes, data.freeBytes);
 }
 
 /** The kernel reports percent. */

@@ -2,18 +2,18 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { Frame } from '../rings/frame.ts';
-import { Rings } from '../rings/rings.ts';
+import { MetricFrame } from '../rings/frame.ts';
+import { MetricRings } from '../rings/rings.ts';
 import { HistoryFile } from './history-file.ts';
 import { packFrame } from './packed-second.ts';
-import { ROLLED_UP } from './tiers.ts';
+import { ROLLUP_TIERS } from './tiers.ts';
 
 const NOW = 1_800_000_000;
 const HOST = 'h-00000001';
 const KEY = `${HOST}/load1`;
 
 function second(at: number, load1: number | null) {
-  const frame = new Frame(at * 1000);
+  const frame = new MetricFrame(at * 1000);
   frame.put(HOST, { load1 });
   return { frame, at, atUnixMs: frame.atUnixMs, rows: packFrame(frame, () => 1), news: [{ id: 1, key: HOST }] };
 }
@@ -31,14 +31,14 @@ test('the file takes past seconds only where it knows nothing, in every tier', (
   for (const one of seen) file.append(one);
   file.addPast({ seconds: recorded, news: [] });
   expect(file.reader.seconds([KEY], { from: NOW, to: NOW + 3 }).get(KEY)).toEqual(Float64Array.of(1, 9, 9, 1));
-  for (const tier of ROLLED_UP) {
+  for (const tier of ROLLUP_TIERS) {
     const question = { from: NOW - 7200, to: NOW - 7200, tier, mean: false, open: () => null };
     expect(file.reader.steps([KEY], question).get(KEY)).toEqual(Float64Array.of(9, 9));
   }
 });
 
 test('so does the memory', () => {
-  const rings = new Rings(3600);
+  const rings = new MetricRings(3600);
   for (const { frame } of seen) rings.append(frame);
   expect(recorded.map(({ frame }) => rings.fill(frame))).toEqual([false, false, true, true, false]);
   expect(rings.columns([KEY], 4).series[KEY]).toEqual([1, 9, 9, 1]);

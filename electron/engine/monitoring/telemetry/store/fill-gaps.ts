@@ -1,12 +1,19 @@
 /** Adds past seconds to the history file. Known values stay, but an interval gains the outage of a missed second. */
 import type { DatabaseSync } from 'node:sqlite';
-import type { SubjectKind } from '../../../../contract/metrics.ts';
-import { layoutOf, type RowLayout } from '../rings/row-layout.ts';
-import { type PackedRow, packRows, rowsIn } from './packed-second.ts';
+import type { MetricSubjectKind } from '../../../../contract/metrics.ts';
+import { rowLayoutOf, type RowLayout } from '../rings/row-layout.ts';
+import { type PackedRow, packRows, unpackRows } from './packed-second.ts';
 import { Rollup } from './rollup.ts';
-import { firstMinute, HOURS, MINUTES, SECONDS, TENS, type Tier } from './tiers.ts';
+import {
+  oldestRetainedMinute,
+  HOURS_TIER,
+  MINUTES_TIER,
+  SECONDS_TIER,
+  TEN_SECONDS_TIER,
+  type HistoryTier,
+} from './tiers.ts';
 
-export interface PastSecond {
+export interface BackfillSecond {
   /** Unix seconds. */
   readonly at: number;
   readonly rows: Uint8Array;
@@ -14,42 +21,48 @@ export interface PastSecond {
 
 interface File {
   readonly database: DatabaseSync;
-  readonly kinds: ReadonlyMap<number, SubjectKind>;
+  readonly kinds: ReadonlyMap<number, MetricSubjectKind>;
 }
 
 /** Call it in a transaction, with all seconds of a minute at once. */
-export function fillGaps(file: File, seconds: readonly PastSecond[]): void {
+export function fillGaps(file: File, seconds: readonly BackfillSecond[]): void {
   const newest = Number(file.database.prepare('SELECT max(at) AS at FROM seconds').get()?.['at'] ?? 0);
   fillSeconds(
     file,
-    seconds.filter(({ at }) => at >= newest - SECONDS.keptSeconds),
+    seconds.filter(({ at }) => at >= newest - SECONDS_TIER.keptSeconds),
   );
-  const inTens = seconds.filter(({ at }) => at >= newest - TENS.keptSeconds);
-  fillTier(file, TENS, inTens);
-  for (const [tier, within] of Map.groupBy(seconds, ({ at }) => (at < firstMinute(newest) ? HOURS : MINUTES)))
+  const inTens = seconds.filter(({ at }) => at >= newest - TEN_SECONDS_TIER.keptSeconds);
+  fillTier(file, TEN_SECONDS_TIER, inTens);
+  for (const [tier, within] of Map.groupBy(seconds, ({ at }) =>
+    at < oldestRetainedMinute(newest) ? HOURS_TIER : MINUTES_TIER,
+  ))
     fillTier(file, tier, within);
 }
 
-function fillSeconds({ database, kinds }: File, seconds: readonly PastSecond[]): void {
+function fillSeconds({ database, kinds }: File, seconds: readonly BackfillSecond[]): void {
   const get = database.prepare('SELECT rows FROM seconds WHERE at = ?');
   const put = database.prepare('INSERT OR REPLACE INTO seconds (at, rows) VALUES (?, ?)');
   for (const { at, rows } of seconds) {
     const stored = get.get(at)?.['rows'] as Uint8Array | undefined;
-    const merged = new Map([...(stored ? rowsIn(stored) : [])].map((row) => [row.subjectId, bytesOf(row)]));
-    for (const row of rowsIn(rows)) {
+    const merged = new Map([...(stored ? unpackRows(stored) : [])].map((row) => [row.subjectId, bytesOf(row)]));
+    for (const row of unpackRows(rows)) {
       const kind = kinds.get(row.subjectId);
-      if (kind) merged.set(row.subjectId, filledRow(layoutOf(kind), merged.get(row.subjectId), row));
+      if (kind) merged.set(row.subjectId, filledRow(rowLayoutOf(kind), merged.get(row.subjectId), row));
     }
     put.run(at, packRows(merged));
   }
 }
 
-function fillTier({ database, kinds }: File, { name, stepSeconds }: Tier, seconds: readonly PastSecond[]): void {
+function fillTier(
+  { database, kinds }: File,
+  { name, stepSeconds }: HistoryTier,
+  seconds: readonly BackfillSecond[],
+): void {
   const get = database.prepare(`SELECT row FROM ${name} WHERE subject_id = ? AND at = ?`);
   const put = database.prepare(`INSERT OR REPLACE INTO ${name} (subject_id, at, row) VALUES (?, ?, ?)`);
   for (const [begin, within] of Map.groupBy(seconds, ({ at }) => at - (at % stepSeconds)))
     for (const [subjectId, rows] of Map.groupBy(
-      within.flatMap((second) => [...rowsIn(second.rows)]),
+      within.flatMap((second) => [...unpackRows(second.rows)]),
       (row) => row.subjectId,
     )) {
       const kind = kinds.get(subjectId);
@@ -57,7 +70,7 @@ function fillTier({ database, kinds }: File, { name, stepSeconds }: Tier, second
       // A console may have seen only a moment of an hour, so an hour takes the peaks of both.
       const isKept = known !== undefined && name !== 'hours';
       if (!kind || (isKept && kind !== 'cluster')) continue;
-      const rollup = new Rollup(layoutOf(kind));
+      const rollup = new Rollup(rowLayoutOf(kind));
       if (known) rollup.addCombined(known);
       for (const row of rows) {
         if (isKept) rollup.addOutage(row.view, row);

@@ -3,15 +3,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Frame } from '../rings/frame.ts';
+import { MetricFrame } from '../rings/frame.ts';
 import { HistoryFile } from './history-file.ts';
 import { packFrame } from './packed-second.ts';
-import { ROLLED_UP, tierFor } from './tiers.ts';
+import { ROLLUP_TIERS, tierFor } from './tiers.ts';
 
 /** The beginning of a minute. */
 const T = 1_699_999_980_000;
 const node = 'n-aaaaaaaa';
-const [tens, minutes] = [ROLLED_UP[0]!, ROLLED_UP[1]!];
+const [tens, minutes] = [ROLLUP_TIERS[0]!, ROLLUP_TIERS[1]!];
 
 let folder: string;
 let path: string;
@@ -28,13 +28,13 @@ afterEach(() => {
 });
 
 function put(second: number, figures: { fsyncP99Ms?: number | null; believedLeader?: number }, isNew = second === 0) {
-  const frame = new Frame(T + second * 1000);
+  const frame = new MetricFrame(T + second * 1000);
   frame.put(node, figures);
   const rows = packFrame(frame, () => 1);
   file.append({ atUnixMs: frame.atUnixMs, rows, news: isNew ? [{ id: 1, key: node }] : [] });
 }
 
-const steps = (tier: (typeof ROLLED_UP)[number], metric: string, to: number, mean = false) => [
+const steps = (tier: (typeof ROLLUP_TIERS)[number], metric: string, to: number, mean = false) => [
   ...(file.reader
     .steps([`${node}/${metric}`], {
       from: T / 1000,
@@ -72,7 +72,7 @@ describe('the history file', () => {
   it.each([20, 70])('adds an outage that is read at second %i to a minute that was partly observed', (readAt) => {
     const key = 'c-aaaaaaaa';
     const second = (at: number, leader: number) => {
-      const frame = new Frame(T + at * 1000);
+      const frame = new MetricFrame(T + at * 1000);
       frame.put(key, { leader });
       return { atUnixMs: frame.atUnixMs, at: T / 1000 + at, rows: packFrame(frame, () => 1), news: [{ id: 1, key }] };
     };

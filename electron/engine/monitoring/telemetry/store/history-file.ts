@@ -4,22 +4,30 @@
  * killed, the next one combines the remaining seconds. They are kept longer than any unfinished interval.
  */
 import type { DatabaseSync } from 'node:sqlite';
-import { type SubjectKind, subjectKindOf } from '../../../../contract/metrics.ts';
-import { layoutOf } from '../rings/row-layout.ts';
-import { fillGaps, type PastSecond } from './fill-gaps.ts';
+import { type MetricSubjectKind, subjectKindOf } from '../../../../contract/metrics.ts';
+import { rowLayoutOf } from '../rings/row-layout.ts';
+import { fillGaps, type BackfillSecond } from './fill-gaps.ts';
 import { HistoryReader } from './history-reader.ts';
-import { openHistory, setAside } from './history-schema.ts';
-import { ageMinutes } from './hours.ts';
-import { type Subject, type ThreadOptions } from './messages.ts';
-import { rowsIn } from './packed-second.ts';
+import { openHistory, setAsideHistoryFile } from './history-schema.ts';
+import { rollUpOldMinutes } from './hours.ts';
+import { type MetricSubject, type ThreadOptions } from './messages.ts';
+import { unpackRows } from './packed-second.ts';
 import { Rollup } from './rollup.ts';
-import { beginOf, HOURS, MINUTES, ROLLED_UP, SECONDS, TENS, type Tier } from './tiers.ts';
+import {
+  intervalStart,
+  HOURS_TIER,
+  MINUTES_TIER,
+  ROLLUP_TIERS,
+  SECONDS_TIER,
+  TEN_SECONDS_TIER,
+  type HistoryTier,
+} from './tiers.ts';
 
 /** Deletes old rows of only a few subjects at a time, so that each second is quick. */
 const PRUNED_AT_ONCE = 8;
 
 interface OpenInterval {
-  readonly tier: Tier;
+  readonly tier: HistoryTier;
   /** Start of the interval in Unix seconds. null: no data yet. */
   begin: number | null;
   readonly rollups: Map<number, Rollup>;
@@ -30,11 +38,15 @@ export class HistoryFile {
   #database: DatabaseSync;
   /** A message for the operator about the file. null: none. */
   notice: string | null;
-  readonly #kinds = new Map<number, SubjectKind>();
+  readonly #kinds = new Map<number, MetricSubjectKind>();
   /** Subjects that are not in the file yet, including those of seconds that could not be written. */
-  #news: Subject[] = [];
+  #news: MetricSubject[] = [];
   readonly #keys = new Map<number, string>();
-  readonly #intervals: readonly OpenInterval[] = ROLLED_UP.map((tier) => ({ tier, begin: null, rollups: new Map() }));
+  readonly #intervals: readonly OpenInterval[] = ROLLUP_TIERS.map((tier) => ({
+    tier,
+    begin: null,
+    rollups: new Map(),
+  }));
   #pruneFrom = 0;
 
   /** Throws if `openHistory` does. */
@@ -57,7 +69,7 @@ export class HistoryFile {
   }
 
   /** The unfinished interval of a subject, for queries that include the present. For hours, it is the minute. */
-  readonly open = (tierName: Tier['name'], subjectId: number): { begin: number; bytes: Uint8Array } | null => {
+  readonly open = (tierName: HistoryTier['name'], subjectId: number): { begin: number; bytes: Uint8Array } | null => {
     const interval = this.#intervals.find(({ tier }) => tier.name === (tierName === 'hours' ? 'minutes' : tierName));
     const rollup = interval?.rollups.get(subjectId);
     return interval?.begin == null || !rollup || rollup.isEmpty
@@ -66,11 +78,11 @@ export class HistoryFile {
   };
 
   /** Writes one second in a transaction. `news`: subjects that appear for the first time. Throws SQLite's error. */
-  append(second: { atUnixMs: number; rows: Uint8Array; news: readonly Subject[] }): void {
+  append(second: { atUnixMs: number; rows: Uint8Array; news: readonly MetricSubject[] }): void {
     const at = Math.floor(second.atUnixMs / 1000);
     this.#writeWith(second.news, () => {
       this.#database.prepare('INSERT OR REPLACE INTO seconds (at, rows) VALUES (?, ?)').run(at, second.rows);
-      this.#database.prepare('DELETE FROM seconds WHERE at < ?').run(at - SECONDS.keptSeconds);
+      this.#database.prepare('DELETE FROM seconds WHERE at < ?').run(at - SECONDS_TIER.keptSeconds);
       for (const interval of this.#intervals) this.#writeIfOver(interval, at);
       this.#prune(at);
     });
@@ -78,16 +90,16 @@ export class HistoryFile {
   }
 
   /** Adds past seconds where nothing is known. Throws SQLite's error. */
-  addPast({ seconds, news }: { seconds: readonly PastSecond[]; news: readonly Subject[] }): void {
+  addPast({ seconds, news }: { seconds: readonly BackfillSecond[]; news: readonly MetricSubject[] }): void {
     this.#writeWith(news, () => fillGaps({ database: this.#database, kinds: this.#kinds }, seconds));
     // An unfinished interval replaces its row in the file when it ends.
     for (const { tier, begin, rollups } of this.#intervals)
-      for (const { rows } of seconds.filter(({ at }) => beginOf(tier, at) === begin))
-        for (const row of rowsIn(rows)) rollups.get(row.subjectId)?.addOutage(row.view, row);
+      for (const { rows } of seconds.filter(({ at }) => intervalStart(tier, at) === begin))
+        for (const row of unpackRows(rows)) rollups.get(row.subjectId)?.addOutage(row.view, row);
   }
 
   /** One transaction for the new subjects and the work. */
-  #writeWith(news: readonly Subject[], work: () => void): void {
+  #writeWith(news: readonly MetricSubject[], work: () => void): void {
     for (const subject of news) this.#learn(subject);
     this.#news.push(...news);
     this.#transaction(() => {
@@ -105,7 +117,7 @@ export class HistoryFile {
     } catch {
       // The file is being replaced anyway.
     }
-    const aside = setAside(this.#path, nowUnixMs);
+    const aside = setAsideHistoryFile(this.#path, nowUnixMs);
     this.#database = openHistory(this.#path, nowUnixMs).database;
     this.notice = `The history file was damaged (${why instanceof Error ? why.message : String(why)}); it is kept as ${aside}.`;
     this.#news = [...this.#keys].map(([id, key]) => ({ id, key }));
@@ -124,7 +136,7 @@ export class HistoryFile {
     for (const [key, id] of this.subjects) this.#learn({ id, key });
     const last = this.#database.prepare('SELECT max(at) AS at FROM seconds').get()?.['at'];
     if (last === null || last === undefined) return;
-    const from = beginOf(MINUTES, Number(last));
+    const from = intervalStart(MINUTES_TIER, Number(last));
     const rows = this.#database.prepare('SELECT at, rows FROM seconds WHERE at >= ? ORDER BY at').all(from);
     this.#transaction(() => {
       for (const row of rows)
@@ -135,7 +147,7 @@ export class HistoryFile {
     });
   }
 
-  #learn({ id, key }: Subject): void {
+  #learn({ id, key }: MetricSubject): void {
     const kind = subjectKindOf(key);
     if (kind === null) return;
     this.#kinds.set(id, kind);
@@ -145,13 +157,13 @@ export class HistoryFile {
   /** Writes the interval if `at` is after its end. */
   #writeIfOver(interval: OpenInterval, at: number): void {
     const { tier, begin, rollups } = interval;
-    if (begin === null || beginOf(tier, at) === begin) return;
+    if (begin === null || intervalStart(tier, at) === begin) return;
     const put = this.#database.prepare(`INSERT OR REPLACE INTO ${tier.name} (subject_id, at, row) VALUES (?, ?, ?)`);
     for (const [subjectId, rollup] of rollups) if (!rollup.isEmpty) put.run(subjectId, begin, rollup.toBytes());
   }
 
   #take(interval: OpenInterval, at: number, rows: Uint8Array): void {
-    const begin = beginOf(interval.tier, at);
+    const begin = intervalStart(interval.tier, at);
     if (interval.begin !== begin) {
       for (const [id, rollup] of interval.rollups) {
         // The subject had no data in the last interval. If it returns, it is added again.
@@ -160,10 +172,10 @@ export class HistoryFile {
       }
       interval.begin = begin;
     }
-    for (const row of rowsIn(rows)) {
+    for (const row of unpackRows(rows)) {
       const kind = this.#kinds.get(row.subjectId);
       if (!kind) continue;
-      const rollup = interval.rollups.get(row.subjectId) ?? new Rollup(layoutOf(kind));
+      const rollup = interval.rollups.get(row.subjectId) ?? new Rollup(rowLayoutOf(kind));
       interval.rollups.set(row.subjectId, rollup);
       rollup.add(row.view, row);
     }
@@ -174,8 +186,8 @@ export class HistoryFile {
     if (this.#pruneFrom >= subjects.length) this.#pruneFrom = 0;
     const due = subjects.slice(this.#pruneFrom, this.#pruneFrom + PRUNED_AT_ONCE);
     this.#pruneFrom += PRUNED_AT_ONCE;
-    for (const [subjectId, kind] of due) ageMinutes(this.#database, { subjectId, layout: layoutOf(kind) }, at);
-    for (const { name, keptSeconds } of [TENS, HOURS]) {
+    for (const [subjectId, kind] of due) rollUpOldMinutes(this.#database, { subjectId, layout: rowLayoutOf(kind) }, at);
+    for (const { name, keptSeconds } of [TEN_SECONDS_TIER, HOURS_TIER]) {
       const drop = this.#database.prepare(`DELETE FROM ${name} WHERE subject_id = ? AND at < ?`);
       for (const [subjectId] of due) drop.run(subjectId, at - keptSeconds);
     }

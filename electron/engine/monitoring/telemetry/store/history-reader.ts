@@ -1,11 +1,11 @@
 /** Reads columns from the history file. */
 import type { DatabaseSync } from 'node:sqlite';
 import { splitSeriesKey, subjectKindOf } from '../../../../contract/metrics.ts';
-import { layoutOf, type RowLayout } from '../rings/row-layout.ts';
-import { hoursOf, storedRows } from './hours.ts';
-import { rowOf } from './packed-second.ts';
-import { aspectsOf } from './rollup.ts';
-import { HOURS, MINUTES, type Tier } from './tiers.ts';
+import { rowLayoutOf, type RowLayout } from '../rings/row-layout.ts';
+import { rollUpHours, storedRows } from './hours.ts';
+import { findPackedRow } from './packed-second.ts';
+import { rollupStatsOf } from './rollup.ts';
+import { HOURS_TIER, MINUTES_TIER, type HistoryTier } from './tiers.ts';
 
 export interface PeriodInSeconds {
   /** Unix seconds. Both ends are inclusive. */
@@ -34,7 +34,7 @@ export class HistoryReader {
     const rows = this.#database.prepare('SELECT at, rows FROM seconds WHERE at BETWEEN ? AND ?').iterate(from, to);
     for (const row of rows)
       for (const { key, subjectId, layout, index } of located) {
-        const packed = rowOf(row['rows'] as Uint8Array, subjectId);
+        const packed = findPackedRow(row['rows'] as Uint8Array, subjectId);
         const column = columns.get(key);
         if (packed && column) column[Number(row['at']) - from] = layout.read(packed.view, packed, index);
       }
@@ -48,7 +48,7 @@ export class HistoryReader {
   steps(
     keys: readonly string[],
     question: PeriodInSeconds & {
-      readonly tier: Tier;
+      readonly tier: HistoryTier;
       readonly mean: boolean;
       readonly open: (subjectId: number) => { begin: number; bytes: Uint8Array } | null;
     },
@@ -61,7 +61,7 @@ export class HistoryReader {
     for (const [subjectId, wanted] of bySubject) {
       const put = (at: number, bytes: Uint8Array) => {
         const place = 2 * Math.floor((at - first) / tier.stepSeconds);
-        const aspects = aspectsOf(bytes);
+        const aspects = rollupStatsOf(bytes);
         for (const { key, layout, index } of wanted) {
           const column = columns.get(key);
           if (!column || place < 0 || place >= column.length) continue;
@@ -71,13 +71,13 @@ export class HistoryReader {
         }
       };
       const period = { subjectId, from: first, to: first + length * tier.stepSeconds - 1 };
-      const stored = (tier.name === 'hours' ? [HOURS, MINUTES] : [tier]).flatMap((one) =>
+      const stored = (tier.name === 'hours' ? [HOURS_TIER, MINUTES_TIER] : [tier]).flatMap((one) =>
         storedRows(this.#database, one, period),
       );
       const all = stored.concat(open(subjectId) ?? []);
       const rows =
         tier.name === 'hours' && wanted[0]
-          ? hoursOf(
+          ? rollUpHours(
               all,
               wanted[0].layout,
               wanted.map(({ index }) => index),
@@ -115,7 +115,7 @@ export class HistoryReader {
     return keys.flatMap((key) => {
       const { subject, metric } = splitSeriesKey(key);
       const id = find.get(subject)?.['subject_id'];
-      const layout = layoutOf(subjectKindOf(subject) ?? 'host');
+      const layout = rowLayoutOf(subjectKindOf(subject) ?? 'host');
       const index = layout.indexOf(metric);
       return id === undefined || index === -1 ? [] : [{ key, subjectId: Number(id), layout, index }];
     });

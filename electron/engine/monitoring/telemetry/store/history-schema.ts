@@ -9,7 +9,7 @@ import { makePrivateFile } from '../../../state/computer/private-files.ts';
 
 const VERSION = 2;
 /** Maximum size of the file: 8 GiB in pages of 4 KiB. Further data is dropped and counted. */
-const MOST_PAGES = 2 * 1024 * 1024;
+const MAX_PAGES = 2 * 1024 * 1024;
 /** SQLITE_BUSY, SQLITE_FULL and SQLITE_IOERR_SHMSIZE: the file is intact, but it is locked or its disk is full. */
 const TRANSIENT_ERRORS: ReadonlySet<unknown> = new Set([5, 13, 4874]);
 
@@ -39,7 +39,7 @@ export function openHistory(path: string, nowUnixMs: number): OpenedHistory {
   } catch (error) {
     if (TRANSIENT_ERRORS.has((error as { errcode?: unknown }).errcode)) throw error;
     const why = error instanceof Error ? error.message : String(error);
-    const aside = setAside(path, nowUnixMs);
+    const aside = setAsideHistoryFile(path, nowUnixMs);
     return {
       database: openFile(path),
       setAside: `The history file could not be used (${why}); it is kept as ${aside}.`,
@@ -48,7 +48,7 @@ export function openHistory(path: string, nowUnixMs: number): OpenedHistory {
 }
 
 /** Renames the file and those that belong to it. Returns the new path. */
-export function setAside(path: string, nowUnixMs: number): string {
+export function setAsideHistoryFile(path: string, nowUnixMs: number): string {
   const aside = `${path}.aside-${nowUnixMs}`;
   for (const suffix of ['', '-wal', '-shm']) if (existsSync(path + suffix)) renameSync(path + suffix, aside + suffix);
   return aside;
@@ -59,7 +59,7 @@ function openFile(path: string): DatabaseSync {
   const database = new DatabaseSync(path, { timeout: 2000 });
   try {
     database.exec(
-      `PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA max_page_count = ${MOST_PAGES};
+      `PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA max_page_count = ${MAX_PAGES};
        PRAGMA journal_size_limit = 16777216`,
     );
     prepareSchema(database);

@@ -4,27 +4,27 @@
  */
 import { Worker } from 'node:worker_threads';
 import { Listeners } from '../../../state/basics/listeners.ts';
-import type { Frame } from '../rings/frame.ts';
-import type { Columns } from '../rings/rings.ts';
+import type { MetricFrame } from '../rings/frame.ts';
+import type { SeriesColumns } from '../rings/rings.ts';
 import {
-  type FileFacts,
-  type FromThread,
-  type Question,
+  type HistoryFileFacts,
+  type FromHistoryThread,
+  type HistoryThreadQuery,
   type SeriesSelection,
-  type StepsQuestion,
-  type Subject,
+  type TierQuery,
+  type MetricSubject,
   type ThreadOptions,
-  type ToThread,
+  type ToHistoryThread,
 } from './messages.ts';
 import { packFrame } from './packed-second.ts';
 
 /** Maximum number of seconds that wait for the disk. */
-const MOST_WAITING = 30;
+const MAX_WAITING = 30;
 /** Maximum number of waiting queries. Normal use never has more. */
-const MOST_ASKED = 64;
+const MAX_ASKED = 64;
 const CLOSE_MS = 5000;
 
-export interface StoreState {
+export interface HistoryStoreState {
   readonly state: 'opening' | 'ready' | 'unusable' | 'closed';
   /** A message for the operator about the file. null: none. */
   readonly notice: string | null;
@@ -56,11 +56,11 @@ export class HistoryStore {
   readonly onReplaced = this.#replacements.add;
   readonly #ids = new Map<string, number>();
   #lastId = 0;
-  #news: Subject[] = [];
-  #early: Frame[] = [];
+  #news: MetricSubject[] = [];
+  #early: MetricFrame[] = [];
   readonly #asked = new Map<number, PromiseWithResolvers<unknown>>();
   #lastAsked = 0;
-  #state: StoreState['state'] = 'opening';
+  #state: HistoryStoreState['state'] = 'opening';
   #notice: string | null = null;
   #waiting = 0;
   #dropped = 0;
@@ -71,7 +71,7 @@ export class HistoryStore {
     this.#onNotice = onNotice;
     const workerData: ThreadOptions = { path, nowUnixMs };
     this.#worker = new Worker(program, { workerData, name: 'synod-history' });
-    this.#worker.on('message', (message: FromThread) => this.#hear(message));
+    this.#worker.on('message', (message: FromHistoryThread) => this.#hear(message));
     this.#worker.on('error', (error) => this.#give(error.message));
     this.#worker.on('exit', () => {
       this.#give('its thread has exited');
@@ -80,7 +80,7 @@ export class HistoryStore {
     });
   }
 
-  get status(): StoreState {
+  get status(): HistoryStoreState {
     return {
       state: this.#state,
       notice: this.#notice,
@@ -91,10 +91,10 @@ export class HistoryStore {
   }
 
   /** Queues a second for writing, or drops it. */
-  put(frame: Frame): void {
-    if (this.#state === 'opening' && this.#early.length < MOST_WAITING) return void this.#early.push(frame);
+  put(frame: MetricFrame): void {
+    if (this.#state === 'opening' && this.#early.length < MAX_WAITING) return void this.#early.push(frame);
     if (this.#state !== 'ready') return this.#drop(this.#lastFailure ?? 'there is no history file');
-    if (this.#waiting >= MOST_WAITING) return this.#drop('the disk of the history file is too slow');
+    if (this.#waiting >= MAX_WAITING) return this.#drop('the disk of the history file is too slow');
     const rows = packFrame(frame, ({ subject }) => this.#idOf(subject));
     const news = this.#news;
     this.#news = [];
@@ -108,12 +108,12 @@ export class HistoryStore {
   }
 
   /** At most `maxPoints` rows with longer intervals. Rejects with HistoryUnavailableError. */
-  steps(question: StepsQuestion): Promise<Columns> {
-    return this.#ask({ about: 'steps', ...question }) as Promise<Columns>;
+  steps(question: TierQuery): Promise<SeriesColumns> {
+    return this.#ask({ about: 'steps', ...question }) as Promise<SeriesColumns>;
   }
 
   /** Adds past seconds where the file has a gap. Rejects with HistoryUnavailableError. */
-  async fill(frames: readonly Frame[]): Promise<void> {
+  async fill(frames: readonly MetricFrame[]): Promise<void> {
     // The thread sends the subjects' numbers before its first answer, so wait for one.
     if (this.#state === 'opening') await this.facts();
     if (this.#state !== 'ready') return;
@@ -125,8 +125,8 @@ export class HistoryStore {
     await this.#ask({ about: 'gaps', seconds, news: this.#news });
   }
 
-  facts(): Promise<FileFacts> {
-    return this.#ask({ about: 'file' }) as Promise<FileFacts>;
+  facts(): Promise<HistoryFileFacts> {
+    return this.#ask({ about: 'file' }) as Promise<HistoryFileFacts>;
   }
 
   async close(): Promise<void> {
@@ -150,14 +150,14 @@ export class HistoryStore {
     this.#lastFailure = why;
   }
 
-  #send(message: ToThread, transfer: readonly ArrayBuffer[] = []): void {
+  #send(message: ToHistoryThread, transfer: readonly ArrayBuffer[] = []): void {
     this.#worker.postMessage(message, transfer);
   }
 
-  async #ask(question: Question): Promise<unknown> {
+  async #ask(question: HistoryThreadQuery): Promise<unknown> {
     if (this.#state === 'unusable' || this.#state === 'closed')
       throw new HistoryUnavailableError(this.#notice ?? 'there is no history file');
-    if (this.#asked.size >= MOST_ASKED)
+    if (this.#asked.size >= MAX_ASKED)
       throw new HistoryUnavailableError('too many queries are waiting for the history file');
     const id = ++this.#lastAsked;
     const answer = Promise.withResolvers<unknown>();
@@ -166,7 +166,7 @@ export class HistoryStore {
     return await answer.promise;
   }
 
-  #hear(message: FromThread): void {
+  #hear(message: FromHistoryThread): void {
     switch (message.kind) {
       case 'ready':
         for (const [key, id] of message.subjects) {

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { Frame } from '../rings/frame.ts';
+import { MetricFrame } from '../rings/frame.ts';
 import { HistoryFile } from './history-file.ts';
 import { packFrame } from './packed-second.ts';
-import { HOURS, MINUTES, TENS } from './tiers.ts';
+import { HOURS_TIER, MINUTES_TIER, TEN_SECONDS_TIER } from './tiers.ts';
 
 /** The beginning of an hour. */
 const START = 1_800_000_000;
@@ -29,7 +29,7 @@ afterEach(() => {
 });
 
 function second(offset: number, watchers: number, clientService = 2) {
-  const frame = new Frame((START + offset) * 1000);
+  const frame = new MetricFrame((START + offset) * 1000);
   frame.put(NODE, { watchers, keys: watchers });
   frame.put(CLUSTER, { clientService });
   const rows = packFrame(frame, ({ subject }) => (subject === NODE ? 1 : 2));
@@ -37,7 +37,7 @@ function second(offset: number, watchers: number, clientService = 2) {
 }
 
 /** The lowest and highest value of the tier's first interval. */
-function first({ key = `${NODE}/watchers`, tier = HOURS, mean = false } = {}) {
+function first({ key = `${NODE}/watchers`, tier = HOURS_TIER, mean = false } = {}) {
   const open = (id: number) => file.open(tier.name, id);
   return [...(file.reader.steps([key], { from: START, to: START, tier, mean, open }).get(key) ?? [])];
 }
@@ -47,7 +47,7 @@ it('gives the same hour, with its peak and its outage, before and after its minu
   const hour = () => [first(), first({ mean: true }), first({ key: `${CLUSTER}/clientService` })].flat();
   expect(hour()).toEqual([2, 9, 5, 5, 0, 2]);
   file.append(second(399 * DAY, 1));
-  expect(first({ tier: MINUTES })).toEqual(UNKNOWN);
+  expect(first({ tier: MINUTES_TIER })).toEqual(UNKNOWN);
   expect(hour()).toEqual([2, 9, 5, 5, 0, 2]);
   expect(file.reader.oldestUnixMs()).toBe(START * 1000);
   file.append(second(401 * DAY, 1));
@@ -57,7 +57,11 @@ it('gives the same hour, with its peak and its outage, before and after its minu
 it('completes an old hour from a flight record, and writes no finer tier', () => {
   for (const one of [second(0, 2), second(90 * DAY, 1)]) file.append(one);
   file.addPast({ seconds: [second(0, 3), second(1800, 7)], news });
-  expect([first(), first({ tier: MINUTES }), first({ tier: TENS })]).toEqual([[2, 7], UNKNOWN, UNKNOWN]);
+  expect([first(), first({ tier: MINUTES_TIER }), first({ tier: TEN_SECONDS_TIER })]).toEqual([
+    [2, 7],
+    UNKNOWN,
+    UNKNOWN,
+  ]);
 });
 
 it('keeps the minutes of a file of 0.4.0, whose rows are shorter, as hours', () => {
@@ -73,7 +77,7 @@ it('keeps the minutes of a file of 0.4.0, whose rows are shorter, as hours', () 
   );
   released.close();
   file = openFile();
-  expect([file.notice, first({ tier: MINUTES })]).toEqual([null, [2, 9]]);
+  expect([file.notice, first({ tier: MINUTES_TIER })]).toEqual([null, [2, 9]]);
   file.append(second(30 * DAY, 1));
   expect([first(), first({ key: `${NODE}/keys` })]).toEqual([[2, 9], UNKNOWN]);
 });

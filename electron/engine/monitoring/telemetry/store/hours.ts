@@ -2,13 +2,13 @@
 import type { DatabaseSync } from 'node:sqlite';
 import type { RowLayout } from '../rings/row-layout.ts';
 import { Rollup } from './rollup.ts';
-import { beginOf, firstMinute, HOURS, MINUTES, type Tier } from './tiers.ts';
+import { intervalStart, oldestRetainedMinute, HOURS_TIER, MINUTES_TIER, type HistoryTier } from './tiers.ts';
 
 /** After a long absence, the minutes of a subject are combined in parts, so that each transaction is quick. */
 const MAX_AGED_SECONDS = 24 * 3600;
 
 /** A row of a tier. `begin` is in Unix seconds. */
-export interface CombinedRow {
+export interface RollupRow {
   readonly begin: number;
   readonly bytes: Uint8Array;
 }
@@ -19,9 +19,9 @@ interface StoredSubject {
 }
 
 /** `indexes`: only these metrics are needed. */
-export function hoursOf(rows: Iterable<CombinedRow>, layout: RowLayout, indexes?: readonly number[]): CombinedRow[] {
+export function rollUpHours(rows: Iterable<RollupRow>, layout: RowLayout, indexes?: readonly number[]): RollupRow[] {
   return Array.from(
-    Map.groupBy(rows, ({ begin }) => beginOf(HOURS, begin)),
+    Map.groupBy(rows, ({ begin }) => intervalStart(HOURS_TIER, begin)),
     ([begin, parts]) => {
       if (parts[0] && parts.length === 1) return { begin, bytes: parts[0].bytes };
       const rollup = new Rollup(layout);
@@ -34,9 +34,9 @@ export function hoursOf(rows: Iterable<CombinedRow>, layout: RowLayout, indexes?
 /** Oldest first. `from` and `to` are inclusive. */
 export function storedRows(
   database: DatabaseSync,
-  { name }: Tier,
+  { name }: HistoryTier,
   { subjectId, from, to }: { readonly subjectId: number; readonly from: number; readonly to: number },
-): CombinedRow[] {
+): RollupRow[] {
   return database
     .prepare(`SELECT at, row FROM ${name} WHERE subject_id = ? AND at BETWEEN ? AND ? ORDER BY at`)
     .all(subjectId, from, to)
@@ -44,13 +44,13 @@ export function storedRows(
 }
 
 /** Replaces a subject's oldest minutes with hours, if they are due. Call it in a transaction. */
-export function ageMinutes(database: DatabaseSync, { subjectId, layout }: StoredSubject, now: number): void {
+export function rollUpOldMinutes(database: DatabaseSync, { subjectId, layout }: StoredSubject, now: number): void {
   const oldest = database.prepare('SELECT min(at) AS at FROM minutes WHERE subject_id = ?').get(subjectId)?.['at'];
-  if (typeof oldest !== 'number' || oldest >= firstMinute(now)) return;
-  const from = beginOf(HOURS, oldest);
-  const due = { subjectId, from, to: Math.min(from + MAX_AGED_SECONDS, firstMinute(now)) - 1 };
-  const rows = [...storedRows(database, HOURS, due), ...storedRows(database, MINUTES, due)];
+  if (typeof oldest !== 'number' || oldest >= oldestRetainedMinute(now)) return;
+  const from = intervalStart(HOURS_TIER, oldest);
+  const due = { subjectId, from, to: Math.min(from + MAX_AGED_SECONDS, oldestRetainedMinute(now)) - 1 };
+  const rows = [...storedRows(database, HOURS_TIER, due), ...storedRows(database, MINUTES_TIER, due)];
   const put = database.prepare('INSERT OR REPLACE INTO hours (subject_id, at, row) VALUES (?, ?, ?)');
-  for (const { begin, bytes } of hoursOf(rows, layout)) put.run(subjectId, begin, bytes);
+  for (const { begin, bytes } of rollUpHours(rows, layout)) put.run(subjectId, begin, bytes);
   database.prepare('DELETE FROM minutes WHERE subject_id = ? AND at <= ?').run(subjectId, due.to);
 }

@@ -2,8 +2,8 @@
  * Messages between the engine and the thread of the history file. They are not parsed, because no one else can send
  * them.
  */
-import type { PastSecond } from './fill-gaps.ts';
-import type { Tier } from './tiers.ts';
+import type { BackfillSecond } from './fill-gaps.ts';
+import type { HistoryTier } from './tiers.ts';
 
 export interface ThreadOptions {
   readonly path: string;
@@ -11,14 +11,19 @@ export interface ThreadOptions {
 }
 
 /** `id`: the subject's number in the file. */
-export interface Subject {
+export interface MetricSubject {
   readonly id: number;
   readonly key: string;
 }
 
-export type ToThread =
-  | { readonly kind: 'second'; readonly atUnixMs: number; readonly rows: Uint8Array; readonly news: readonly Subject[] }
-  | { readonly kind: 'ask'; readonly id: number; readonly question: Question }
+export type ToHistoryThread =
+  | {
+      readonly kind: 'second';
+      readonly atUnixMs: number;
+      readonly rows: Uint8Array;
+      readonly news: readonly MetricSubject[];
+    }
+  | { readonly kind: 'ask'; readonly id: number; readonly question: HistoryThreadQuery }
   | { readonly kind: 'close' };
 
 export interface SeriesSelection {
@@ -28,26 +33,26 @@ export interface SeriesSelection {
   readonly to: number;
 }
 
-export interface StepsQuestion extends SeriesSelection {
-  readonly tier: Tier;
+export interface TierQuery extends SeriesSelection {
+  readonly tier: HistoryTier;
   /** Return the mean instead of the lowest and highest value. */
   readonly mean: boolean;
   readonly maxPoints: number;
 }
 
-export type Question =
+export type HistoryThreadQuery =
   | ({ readonly about: 'seconds' } & SeriesSelection)
-  | ({ readonly about: 'steps' } & StepsQuestion)
-  | { readonly about: 'gaps'; readonly seconds: readonly PastSecond[]; readonly news: readonly Subject[] }
+  | ({ readonly about: 'steps' } & TierQuery)
+  | { readonly about: 'gaps'; readonly seconds: readonly BackfillSecond[]; readonly news: readonly MetricSubject[] }
   | { readonly about: 'file' };
 
-export interface FileFacts {
+export interface HistoryFileFacts {
   readonly bytes: number;
   readonly oldestUnixMs: number | null;
   readonly subjects: readonly string[];
 }
 
-export type FromThread =
+export type FromHistoryThread =
   | { readonly kind: 'ready'; readonly subjects: ReadonlyMap<string, number>; readonly notice: string | null }
   /** There is no usable file. History is kept in memory only. */
   | { readonly kind: 'unusable'; readonly why: string }

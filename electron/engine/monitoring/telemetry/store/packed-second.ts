@@ -3,8 +3,8 @@
  * length (2 bytes) and the row. So a second is appended in one place of the file. Separate rows would change one page
  * per subject.
  */
-import type { Frame } from '../rings/frame.ts';
-import { layoutOf } from '../rings/row-layout.ts';
+import type { MetricFrame } from '../rings/frame.ts';
+import { rowLayoutOf } from '../rings/row-layout.ts';
 
 const COUNT_BYTES = 4;
 const HEAD_BYTES = 6;
@@ -18,14 +18,14 @@ export interface PackedRow {
 }
 
 /** `idOf` returns the number of a subject. */
-export function packFrame(frame: Frame, idOf: (row: Frame['rows'][number]) => number): Uint8Array {
-  const sizes = frame.rows.map(({ kind }) => HEAD_BYTES + layoutOf(kind).rowBytes);
+export function packFrame(frame: MetricFrame, idOf: (row: MetricFrame['rows'][number]) => number): Uint8Array {
+  const sizes = frame.rows.map(({ kind }) => HEAD_BYTES + rowLayoutOf(kind).rowBytes);
   const bytes = new Uint8Array(COUNT_BYTES + sizes.reduce((sum, size) => sum + size, 0));
   const view = new DataView(bytes.buffer);
   view.setUint32(0, frame.rows.length, true);
   let at = COUNT_BYTES;
   for (const row of frame.rows) {
-    const layout = layoutOf(row.kind);
+    const layout = rowLayoutOf(row.kind);
     view.setUint32(at, idOf(row), true);
     view.setUint16(at + 4, layout.rowBytes, true);
     layout.write(row.values, view, at + HEAD_BYTES);
@@ -49,7 +49,7 @@ export function packRows(rows: ReadonlyMap<number, Uint8Array>): Uint8Array {
   return bytes;
 }
 
-export function* rowsIn(bytes: Uint8Array): Generator<PackedRow, void, void> {
+export function* unpackRows(bytes: Uint8Array): Generator<PackedRow, void, void> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const count = view.getUint32(0, true);
   let at = COUNT_BYTES;
@@ -61,7 +61,7 @@ export function* rowsIn(bytes: Uint8Array): Generator<PackedRow, void, void> {
 }
 
 /** The row of one subject. null: it has no data in this second. */
-export function rowOf(bytes: Uint8Array, subjectId: number): PackedRow | null {
-  for (const row of rowsIn(bytes)) if (row.subjectId === subjectId) return row;
+export function findPackedRow(bytes: Uint8Array, subjectId: number): PackedRow | null {
+  for (const row of unpackRows(bytes)) if (row.subjectId === subjectId) return row;
   return null;
 }

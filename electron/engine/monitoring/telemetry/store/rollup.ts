@@ -5,7 +5,7 @@
 import type { RowLayout } from '../rings/row-layout.ts';
 
 /** Lowest, highest and mean, in this order. Each has a row. */
-export const ASPECTS = 3;
+export const ROLLUP_STAT_COUNT = 3;
 
 export class Rollup {
   readonly #layout: RowLayout;
@@ -33,7 +33,7 @@ export class Rollup {
 
   /** Adds a combined row. `indexes`: only these metrics. */
   addCombined(bytes: Uint8Array, indexes: Iterable<number> = this.#count.keys()): void {
-    const { view, lowest, highest, mean } = aspectsOf(bytes);
+    const { view, lowest, highest, mean } = rollupStatsOf(bytes);
     const layout = this.#layout;
     for (const index of indexes)
       this.#take(index, {
@@ -70,7 +70,7 @@ export class Rollup {
 
   toBytes(): Uint8Array {
     const { rowBytes } = this.#layout;
-    const bytes = new Uint8Array(rowBytes * ASPECTS);
+    const bytes = new Uint8Array(rowBytes * ROLLUP_STAT_COUNT);
     const view = new DataView(bytes.buffer);
     const mean = this.#sum.map((sum, index) => sum / (this.#count[index] || Number.NaN));
     for (const [place, values] of [this.#lowest, this.#highest, mean].entries())
@@ -87,8 +87,8 @@ export class Rollup {
 }
 
 /** The three rows within a combined row, which an earlier version may have written. */
-export function aspectsOf(bytes: Uint8Array) {
-  const rowBytes = bytes.length / ASPECTS;
+export function rollupStatsOf(bytes: Uint8Array) {
+  const rowBytes = bytes.length / ROLLUP_STAT_COUNT;
   return {
     view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length),
     lowest: { at: 0, rowBytes },

@@ -2,13 +2,19 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { downsample } from '../../../../contract/downsample.ts';
 import { HistoryFile } from './history-file.ts';
-import type { FileFacts, FromThread, Question, ThreadOptions, ToThread } from './messages.ts';
+import type {
+  HistoryFileFacts,
+  FromHistoryThread,
+  HistoryThreadQuery,
+  ThreadOptions,
+  ToHistoryThread,
+} from './messages.ts';
 
 /** SQLITE_CORRUPT and SQLITE_NOTADB, the primary codes for a damaged file. */
 const DAMAGED = new Set([11, 26]);
 
 const options = workerData as ThreadOptions;
-const tell = (message: FromThread) => parentPort?.postMessage(message);
+const tell = (message: FromHistoryThread) => parentPort?.postMessage(message);
 let file = openOrGiveUp();
 
 function openOrGiveUp(): HistoryFile | null {
@@ -22,7 +28,7 @@ function openOrGiveUp(): HistoryFile | null {
   }
 }
 
-parentPort?.on('message', (message: ToThread) => {
+parentPort?.on('message', (message: ToHistoryThread) => {
   switch (message.kind) {
     case 'second':
       return take(message);
@@ -35,7 +41,7 @@ parentPort?.on('message', (message: ToThread) => {
   }
 });
 
-function take(second: Extract<ToThread, { kind: 'second' }>): void {
+function take(second: Extract<ToHistoryThread, { kind: 'second' }>): void {
   if (!file) return tell({ kind: 'taken', failure: 'there is no history file', notice: null });
   try {
     file.append(second);
@@ -57,7 +63,7 @@ function replaceFile(why: unknown, nowUnixMs: number): void {
   }
 }
 
-function answer(id: number, question: Question): void {
+function answer(id: number, question: HistoryThreadQuery): void {
   try {
     if (!file) throw new Error('there is no history file');
     tell({ kind: 'answer', id, answer: find(file, question) });
@@ -66,7 +72,7 @@ function answer(id: number, question: Question): void {
   }
 }
 
-function find(opened: HistoryFile, question: Question): unknown {
+function find(opened: HistoryFile, question: HistoryThreadQuery): unknown {
   const { reader, open } = opened;
   switch (question.about) {
     case 'seconds':
@@ -86,7 +92,7 @@ function find(opened: HistoryFile, question: Question): unknown {
         bytes: reader.bytes(),
         oldestUnixMs: reader.oldestUnixMs(),
         subjects: [...opened.subjects.keys()].sort(),
-      } satisfies FileFacts;
+      } satisfies HistoryFileFacts;
   }
 }
 

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import { endOf, MAX_LOG_BYTES, operationsIn, retainedOf, supersedes } from './cluster-log.ts';
-import { ACTIVE_FOR_MS, type KeptEntry } from './shared-entry.ts';
+import { operationEndTime, MAX_LOG_BYTES, operationsIn, retainedAuditEntries, entrySupersedes } from './cluster-log.ts';
+import { OPERATION_ACTIVE_FOR_MS, type LocalAuditEntry } from './shared-entry.ts';
 
-type Signature = NonNullable<KeptEntry['sealed']>['signature'];
+type Signature = NonNullable<LocalAuditEntry['sealed']>['signature'];
 const line = 'x'.repeat(1023);
 
 const kept = (signature: Signature, entry: object, receivedAtUnixMs: number | null = 0) =>
-  ({ entry, sealed: { line, signature }, receivedAtUnixMs }) as KeptEntry;
+  ({ entry, sealed: { line, signature }, receivedAtUnixMs }) as LocalAuditEntry;
 const many = (signature: Signature, fromUnixMs: number) =>
   Array.from({ length: 2000 }, (_, at) => kept(signature, { startedAtUnixMs: fromUnixMs + at }));
 
@@ -14,13 +14,13 @@ it('retains the newest entries within the bound, and the stop of a member howeve
   const stop = (nodeId: string) =>
     kept('signed', { startedAtUnixMs: 0, operation: { nodes: [{ nodeId, isStopped: true, atUnixMs: 0 }] } });
   const [ofMember, newer] = [stop('member'), many('signed', 1)];
-  const retained = retainedOf([ofMember, stop('removed'), ...newer], ['member']);
+  const retained = retainedAuditEntries([ofMember, stop('removed'), ...newer], ['member']);
   expect(retained).toEqual([ofMember, ...newer.slice(-767)]);
   expect(retained.length * 1024).toBeLessThan(MAX_LOG_BYTES);
 });
 
 it('keeps half of the space for signed entries', () => {
-  const retained = retainedOf([...many('signed', 0), ...many('unsigned', 1e6)], []);
+  const retained = retainedAuditEntries([...many('signed', 0), ...many('unsigned', 1e6)], []);
   expect(retained.filter(({ sealed }) => sealed?.signature === 'signed')).toHaveLength(384);
   expect(retained).toHaveLength(768);
 });
@@ -34,11 +34,11 @@ it.each<[Signature, number, Signature, boolean]>([
   ['unsigned', 3, 'unsigned', true],
   ['unsigned', 2, 'unsigned', false],
 ])('%s version %i replaces %s version 2: %s', (found, version, known, replaces) => {
-  expect(supersedes(kept(found, { version }), kept(known, { version: 2 }))).toBe(replaces);
+  expect(entrySupersedes(kept(found, { version }), kept(known, { version: 2 }))).toBe(replaces);
 });
 
 it("lets no unsigned line replace this console's own entry", () => {
-  expect(supersedes(kept('unsigned', { version: 3 }), kept('unsigned', { version: 2 }, null))).toBe(false);
+  expect(entrySupersedes(kept('unsigned', { version: 3 }), kept('unsigned', { version: 2 }, null))).toBe(false);
 });
 
 it('lets no entry excuse the future', () => {
@@ -46,5 +46,5 @@ it('lets no entry excuse the future', () => {
   const log = [null, 1e13].map((endedAtUnixMs) =>
     kept('unsigned', { startedAtUnixMs: 0, endedAtUnixMs, operation }, 50),
   );
-  expect(operationsIn(log).map((one) => endOf(one, 1e6))).toEqual([50 + ACTIVE_FOR_MS, 50]);
+  expect(operationsIn(log).map((one) => operationEndTime(one, 1e6))).toEqual([50 + OPERATION_ACTIVE_FOR_MS, 50]);
 });

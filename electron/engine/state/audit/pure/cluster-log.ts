@@ -1,6 +1,11 @@
 /** What follows from the entries of a cluster's audit log: its operations, its stopped nodes, and what the hosts keep. */
 import type { NodeStop } from '../../../../contract/authors.ts';
-import { ACTIVE_FOR_MS, type KeptEntry, type SharedEntry, type SharedOperation } from './shared-entry.ts';
+import {
+  OPERATION_ACTIVE_FOR_MS,
+  type LocalAuditEntry,
+  type SharedAuditEntry,
+  type SharedOperation,
+} from './shared-entry.ts';
 
 /** The largest log on a host. */
 export const MAX_LOG_BYTES = 1024 * 1024;
@@ -10,13 +15,13 @@ const RETAINED_BYTES = (MAX_LOG_BYTES * 3) / 4;
 /** An operation of any console. */
 export interface LoggedOperation
   extends Omit<SharedOperation, 'nodes'>,
-    Pick<SharedEntry, 'operationId' | 'who' | 'why' | 'result' | 'startedAtUnixMs' | 'endedAtUnixMs'> {
+    Pick<SharedAuditEntry, 'operationId' | 'who' | 'why' | 'result' | 'startedAtUnixMs' | 'endedAtUnixMs'> {
   readonly isOfOtherConsole: boolean;
   readonly signature: NodeStop['signature'];
 }
 
 /** Oldest first. Nothing is later than its arrival, whatever the clock of another console, or a host, says. */
-export function operationsIn(log: readonly KeptEntry[]): LoggedOperation[] {
+export function operationsIn(log: readonly LocalAuditEntry[]): LoggedOperation[] {
   const operations = log.flatMap(({ entry, sealed, receivedAtUnixMs }) => {
     const { operation, operationId, who, why, result, startedAtUnixMs, endedAtUnixMs } = entry;
     if (operation === undefined) return [];
@@ -29,7 +34,7 @@ export function operationsIn(log: readonly KeptEntry[]): LoggedOperation[] {
       result,
       startedAtUnixMs: Math.min(startedAtUnixMs, latestUnixMs),
       endedAtUnixMs: endedAtUnixMs === null ? null : Math.min(endedAtUnixMs, latestUnixMs),
-      activeUntilUnixMs: Math.min(operation.activeUntilUnixMs, latestUnixMs + ACTIVE_FOR_MS),
+      activeUntilUnixMs: Math.min(operation.activeUntilUnixMs, latestUnixMs + OPERATION_ACTIVE_FOR_MS),
       isOfOtherConsole: receivedAtUnixMs !== null,
       signature: sealed?.signature,
     };
@@ -38,25 +43,25 @@ export function operationsIn(log: readonly KeptEntry[]): LoggedOperation[] {
 }
 
 /** null: it still runs. One whose console was killed ends when that console last vouched for it. */
-export function endOf(
+export function operationEndTime(
   { endedAtUnixMs, activeUntilUnixMs }: Pick<LoggedOperation, 'endedAtUnixMs' | 'activeUntilUnixMs'>,
   nowUnixMs: number,
 ): number | null {
   return endedAtUnixMs ?? (nowUnixMs < activeUntilUnixMs ? null : activeUntilUnixMs);
 }
 
-type Order = SharedOperation['nodes'][number] & { readonly kept: KeptEntry };
+type Order = SharedOperation['nodes'][number] & { readonly kept: LocalAuditEntry };
 
 /** The last stop or start of each node, by node id. A start wins over a stop of the same moment. */
-export function lastOrders(log: readonly KeptEntry[]): Map<string, Order> {
+export function lastStopOrStartByNode(log: readonly LocalAuditEntry[]): Map<string, Order> {
   const orders = log.flatMap((kept) => kept.entry.operation?.nodes.map((order) => ({ ...order, kept })) ?? []);
   orders.sort((a, b) => a.atUnixMs - b.atUnixMs || Number(b.isStopped) - Number(a.isStopped));
   return new Map(orders.map((order) => [order.nodeId, order]));
 }
 
 /** The nodes that an operator has stopped and nobody has started since, by node id. */
-export function stopsIn(log: readonly KeptEntry[]): Map<string, NodeStop> {
-  const stops = [...lastOrders(log).values()].filter(({ isStopped }) => isStopped);
+export function operatorStopsIn(log: readonly LocalAuditEntry[]): Map<string, NodeStop> {
+  const stops = [...lastStopOrStartByNode(log).values()].filter(({ isStopped }) => isStopped);
   return new Map(
     stops.map(({ nodeId, kept: { entry, sealed } }) => {
       const { who, why, startedAtUnixMs: atUnixMs } = entry;
@@ -69,11 +74,11 @@ export function stopsIn(log: readonly KeptEntry[]): Map<string, NodeStop> {
  * The entries that belong on the hosts, oldest first: the last stop or start of each of these nodes, and then the newest.
  * Signed entries have a right to half of the space, so that a host cannot push them out with entries of its own.
  */
-export function retainedOf(log: readonly KeptEntry[], nodeIds: readonly string[]): KeptEntry[] {
+export function retainedAuditEntries(log: readonly LocalAuditEntry[], nodeIds: readonly string[]): LocalAuditEntry[] {
   const newestFirst = log.toSorted((a, b) => b.entry.startedAtUnixMs - a.entry.startedAtUnixMs);
-  const retained = new Set<KeptEntry>();
+  const retained = new Set<LocalAuditEntry>();
   let freeBytes = RETAINED_BYTES;
-  const take = (candidates: readonly KeptEntry[], shareBytes: number) => {
+  const take = (candidates: readonly LocalAuditEntry[], shareBytes: number) => {
     const leftBytes = Math.max(0, freeBytes - shareBytes);
     for (const kept of candidates) {
       if (kept.sealed === null || retained.has(kept)) continue;
@@ -83,8 +88,8 @@ export function retainedOf(log: readonly KeptEntry[], nodeIds: readonly string[]
       retained.add(kept);
     }
   };
-  const orders = lastOrders(log);
-  const isSigned = ({ sealed }: KeptEntry) => sealed?.signature === 'signed';
+  const orders = lastStopOrStartByNode(log);
+  const isSigned = ({ sealed }: LocalAuditEntry) => sealed?.signature === 'signed';
   take(
     nodeIds.flatMap((nodeId) => orders.get(nodeId)?.kept ?? []),
     RETAINED_BYTES,
@@ -95,7 +100,7 @@ export function retainedOf(log: readonly KeptEntry[], nodeIds: readonly string[]
 }
 
 /** Whether `found`, from a host, replaces what is known of its entry. Only a signed version replaces a signed one. */
-export function supersedes(found: KeptEntry, known: KeptEntry): boolean {
+export function entrySupersedes(found: LocalAuditEntry, known: LocalAuditEntry): boolean {
   const isNewer = found.entry.version > known.entry.version;
   const isSigned = found.sealed?.signature === 'signed';
   if (known.receivedAtUnixMs === null || known.sealed?.signature === 'signed') return isSigned && isNewer;

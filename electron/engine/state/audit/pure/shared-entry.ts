@@ -3,15 +3,15 @@
  * they are large and may quote what an operator has typed. Any host can write such an entry, so every field is bounded.
  */
 import * as z from 'zod';
-import { verbIn } from '../../../../../cluster-node/shared/contract/calls/earlier-releases.ts';
+import { parseStepVerb } from '../../../../../cluster-node/shared/contract/calls/earlier-releases.ts';
 import { type AuditEntry, auditEntrySchema } from '../../../../contract/audit.ts';
 import { auditSignatureSchema } from '../../../../contract/authors.ts';
-import { momentSchema } from '../../../../contract/incidents.ts';
+import { unixMsSchema } from '../../../../contract/incidents.ts';
 import { clusterIdSchema, nodeIdSchema, type Operation, type OperationStep } from '../../../../contract/model.ts';
 import { withoutSecrets } from './secrets.ts';
 
 /** An operation whose console says nothing for this long no longer counts as running. */
-export const ACTIVE_FOR_MS = 150_000;
+export const OPERATION_ACTIVE_FOR_MS = 150_000;
 
 const MAX_NAME = 300;
 const MAX_TEXT = 1000;
@@ -32,23 +32,23 @@ const sharedOperationSchema = z.object({
   /** false: it touched nothing, because its goal was already reached or it was refused. */
   hasEffect: z.boolean(),
   /** The nodes that it has stopped on purpose, or started. */
-  nodes: z.array(z.object({ nodeId: nodeIdSchema, isStopped: z.boolean(), atUnixMs: momentSchema })).max(MAX_LISTED),
+  nodes: z.array(z.object({ nodeId: nodeIdSchema, isStopped: z.boolean(), atUnixMs: unixMsSchema })).max(MAX_LISTED),
   /** The steps of a drill that have begun to restart a node or to move the leader. */
   moves: z
     .array(
       z.object({
         verb: z.enum(['failover', 'restart']),
-        startedAtUnixMs: momentSchema,
-        endedAtUnixMs: momentSchema.nullable(),
+        startedAtUnixMs: unixMsSchema,
+        endedAtUnixMs: unixMsSchema.nullable(),
       }),
     )
     .max(MAX_LISTED),
   /** Its console extends this while it runs. Only counts for an entry without an end. */
-  activeUntilUnixMs: momentSchema,
+  activeUntilUnixMs: unixMsSchema,
 });
 export type SharedOperation = z.infer<typeof sharedOperationSchema>;
 
-export const sharedEntrySchema = z.object({
+export const sharedAuditEntrySchema = z.object({
   clusterId: clusterIdSchema,
   operationId: z.string().regex(/^[a-z]-[a-z0-9]{8}$/),
   /** Increases each time that its console changes the entry. */
@@ -61,29 +61,29 @@ export const sharedEntrySchema = z.object({
   who: nameSchema,
   why: textSchema.nullable(),
   plan: nameSchema.nullable(),
-  startedAtUnixMs: momentSchema,
-  endedAtUnixMs: momentSchema.nullable(),
+  startedAtUnixMs: unixMsSchema,
+  endedAtUnixMs: unixMsSchema.nullable(),
   result: auditEntrySchema.shape.result,
   outcome: textSchema.nullable(),
   /** Missing: the change was made without an operation. */
   operation: sharedOperationSchema.optional(),
 });
-export type SharedEntry = z.infer<typeof sharedEntrySchema>;
+export type SharedAuditEntry = z.infer<typeof sharedAuditEntrySchema>;
 
 /** An entry in this console's copy of the log. */
-export const keptEntrySchema = z.object({
-  entry: sharedEntrySchema,
+export const localAuditEntrySchema = z.object({
+  entry: sharedAuditEntrySchema,
   /** Its text on the hosts. null: this console has written it, and has not tried to send it yet. */
   sealed: z.object({ line: z.string(), signature: auditSignatureSchema }).nullable(),
   /** null: this console has written it. */
   receivedAtUnixMs: z.number().nullable(),
 });
-export type KeptEntry = z.infer<typeof keptEntrySchema>;
+export type LocalAuditEntry = z.infer<typeof localAuditEntrySchema>;
 
 /** Their outcome has the digest of the value, from which a short value can be guessed. */
 const WRITES_VALUE = new Set(['keyPut', 'keyRestore']);
 
-export function sharedPartOf(entry: AuditEntry): Omit<SharedEntry, 'clusterId' | 'version' | 'operation'> {
+export function sharedPartOf(entry: AuditEntry): Omit<SharedAuditEntry, 'clusterId' | 'version' | 'operation'> {
   const { operationId, kind, title, cluster, host, who, why, plan, startedAtUnixMs, endedAtUnixMs, outcome } = entry;
   return {
     operationId,
@@ -106,7 +106,7 @@ function cleaned(text: string, maxLength: number): string {
   return clean.length <= maxLength ? clean : `${clean.slice(0, maxLength - 1)}…`;
 }
 
-export interface Progress {
+export interface AuditProgress {
   readonly operation: Operation;
   /** It is about to change a host, or has done so. */
   readonly hasBegun: boolean;
@@ -116,7 +116,7 @@ export interface Progress {
 type Member = { readonly nodeId: string; readonly hostId: string };
 
 /** `members`: those of the cluster whose log gets the entry. */
-export function sharedOperationOf(progress: Progress, members: readonly Member[]): SharedOperation {
+export function sharedOperationOf(progress: AuditProgress, members: readonly Member[]): SharedOperation {
   const { operation, hasBegun, activeUntilUnixMs } = progress;
   const { kind, title, nodeId, clusterId, steps, state } = operation;
   // Its console may be killed before it can tell that the first step has run.
@@ -140,14 +140,14 @@ function orderFor({ nodeId, hostId }: Member, operation: Operation): SharedOpera
   if (operation.nodeId === nodeId && ['nodeStop', 'nodeStart', 'nodeRestart', 'nodeKill'].includes(kind))
     return [{ nodeId, isStopped: kind === 'nodeStop', atUnixMs: startedAtUnixMs }];
   const start = operation.steps.findLast(
-    ({ step, verb = verbIn(step), state, ...on }) =>
+    ({ step, verb = parseStepVerb(step), state, ...on }) =>
       on.hostId === hostId && (verb === 'start' || verb === 'restart') && ['succeeded', 'unchanged'].includes(state),
   );
   return start ? [{ nodeId, isStopped: false, atUnixMs: start.endedAtUnixMs ?? 0 }] : [];
 }
 
 function moveOf(row: OperationStep): SharedOperation['moves'] {
-  const { step, verb = verbIn(step), startedAtUnixMs, endedAtUnixMs } = row;
+  const { step, verb = parseStepVerb(step), startedAtUnixMs, endedAtUnixMs } = row;
   const isMove = (verb === 'failover' || verb === 'restart') && startedAtUnixMs !== null;
   return isMove ? [{ verb, startedAtUnixMs, endedAtUnixMs }] : [];
 }

@@ -1,11 +1,11 @@
 /** What is unfinished about a cluster's certificates, with the way to finish it. Pure. */
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { type ClusterKeysView, wayToRenew } from '../../../../contract/certificates.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { type ClusterKeysView, renewalRemedy } from '../../../../contract/certificates.ts';
 import { type Advice, advice } from '../../failures/pure/advice.ts';
 
 /** The authority that the cluster has after a replacement is abandoned. */
-export type Abandoned = 'sameAuthority' | 'oldAuthority' | 'newAuthority';
+export type AuthorityAfterAbandon = 'sameAuthority' | 'oldAuthority' | 'newAuthority';
 
 export interface KeysState extends ClusterKeysView {
   /** Ids of the nodes that the last replacement had to leave out. */
@@ -13,7 +13,7 @@ export interface KeysState extends ClusterKeysView {
   /** When the newest authority that this console knows became valid. */
   readonly newestSinceUnixMs?: number;
   /** Missing: this console is in no replacement that it could abandon. */
-  readonly ifAbandoned?: Abandoned;
+  readonly ifAbandoned?: AuthorityAfterAbandon;
   /** The unfinished replacement is that of the authority, and only that order continues it. */
   readonly isAuthorityOrdered?: true;
   /** Paths of certificates on this computer that cannot be read. */
@@ -35,7 +35,7 @@ const sentences = {
 } as const;
 
 /** Finishing here would drop the newer authority, and with it every client that has moved. */
-export function whenSuperseded(cluster: string): Advice {
+export function supersededCaAdvice(cluster: string): Advice {
   return advice(
     "Another console started to replace the cluster's CA, and the new key is not on this computer. Finish the replacement there. If that console is lost, install a new CA: clients keep working.",
     { kind: 'replaceLostAuthority', cluster },
@@ -46,7 +46,7 @@ export function whenSuperseded(cluster: string): Advice {
  * A member that trusts only authorities that are newer than all of this console's. Then another console has replaced
  * the authority, and the nodes refuse this one's files. During its own replacement, a console has the newest elsewhere.
  */
-export function underLaterAuthority<Member extends { readonly sample: Pick<NodeSample, 'certificates'> | null }>(
+export function memberWithNewerCa<Member extends { readonly sample: Pick<NodeSample, 'certificates'> | null }>(
   members: readonly Member[],
   keys: KeysState | null | undefined,
 ): Member | undefined {
@@ -54,17 +54,17 @@ export function underLaterAuthority<Member extends { readonly sample: Pick<NodeS
   return members.find(({ sample }) => known !== undefined && (sample?.certificates?.trustsSinceUnixMs ?? 0) > known);
 }
 
-export function sayLaterAuthority(cluster: string, host: string | undefined): Advice {
+export function describeLaterAuthority(cluster: string, host: string | undefined): Advice {
   return advice(
     `Another console has replaced the CA of ${cluster}. The nodes refuse the key and the clients' files on this computer. Adopt the cluster again.`,
     { kind: 'adoptCluster', host },
   );
 }
 
-export function unfinishedKeys({ cluster: { name: cluster }, keys, members }: Observed): Advice[] {
+export function unfinishedRotationAdvice({ cluster: { name: cluster }, keys, members }: Observed): Advice[] {
   if (!keys) return [];
   const { replacement } = keys;
-  if (replacement === 'superseded') return [whenSuperseded(cluster)];
+  if (replacement === 'superseded') return [supersededCaAdvice(cluster)];
   const missing = members.filter(({ nodeId }) => keys.leftOut.includes(nodeId));
   const silent = missing.filter(({ fresh }) => !fresh);
   const orElse = silent.length === 0 ? '' : ' If a host is permanently lost, remove or replace its node.';
@@ -72,8 +72,8 @@ export function unfinishedKeys({ cluster: { name: cluster }, keys, members }: Ob
   if (missing.length > 0 && replacement !== 'interrupted')
     unfinished.push(
       advice(
-        `The last certificate replacement skipped ${listed(missing.map(({ name }) => name))}. Replace the certificates again once every host responds.${orElse}`,
-        wayToRenew(cluster, keys),
+        `The last certificate replacement skipped ${formatList(missing.map(({ name }) => name))}. Replace the certificates again once every host responds.${orElse}`,
+        renewalRemedy(cluster, keys),
         ...silent.map(({ name: node }) => ({ kind: 'removeNode', cluster, node }) as const),
       ),
     );
@@ -84,8 +84,8 @@ export function unfinishedKeys({ cluster: { name: cluster }, keys, members }: Ob
   return [...unfinished, advice(sentences[replacement], { kind, cluster }, ...giveUp)];
 }
 
-export function sayDamagedKeys({ cluster, keys }: Observed): Advice[] {
+export function describeDamagedKeys({ cluster, keys }: Observed): Advice[] {
   if (!keys?.damaged) return [];
-  const text = `Damaged files on this computer: ${listed(keys.damaged)}. Replace the certificates to create new files.`;
-  return [advice(text, wayToRenew(cluster.name, keys))];
+  const text = `Damaged files on this computer: ${formatList(keys.damaged)}. Replace the certificates to create new files.`;
+  return [advice(text, renewalRemedy(cluster.name, keys))];
 }

@@ -15,11 +15,11 @@ export function advice(text: string, ...remedies: readonly Remedy[]): Advice {
 }
 
 /** `then` continues the sentence. */
-export function seeLog(names: { readonly cluster: string; readonly node: string }, then = ''): Advice {
+export function seeLogAdvice(names: { readonly cluster: string; readonly node: string }, then = ''): Advice {
   return advice(`See the log of ${names.node}${then}.`, { kind: 'showLog', ...names });
 }
 
-export function textOf(one: Advice): string {
+export function adviceText(one: Advice): string {
   return typeof one === 'string' ? one : one.text;
 }
 
@@ -29,15 +29,15 @@ export function remediesOf(sources: readonly (Advice | WithRemedies | null | und
   return remedies.length === 0 ? {} : { remedies };
 }
 
-export function joined(parts: readonly Advice[], separator = ' '): Advice {
-  return { text: parts.map(textOf).join(separator), ...remediesOf(parts) };
+export function joinAdvice(parts: readonly Advice[], separator = ' '): Advice {
+  return { text: parts.map(adviceText).join(separator), ...remediesOf(parts) };
 }
 
 type NextStep = Pick<Failure, 'nextStep' | 'remedies'>;
 
 /** The fields `nextStep` and `remedies` of a failure, with one line for each part. */
 export function asNextStep(...lines: readonly Advice[]): NextStep {
-  return { nextStep: lines.map(textOf).join('\n'), remedies: remediesOf(lines).remedies };
+  return { nextStep: lines.map(adviceText).join('\n'), remedies: remediesOf(lines).remedies };
 }
 
 export function nextStepOf({ nextStep, remedies }: NextStep): Advice {
@@ -47,19 +47,19 @@ export function nextStepOf({ nextStep, remedies }: NextStep): Advice {
 /** A failure's message and next step as one line. */
 export function failureAsAdvice(failure: NextStep & Pick<Failure, 'message'>): Advice {
   const nextStep = failure.nextStep.replaceAll('\n', ' ');
-  return joined([asSentence(failure.message), nextStepOf({ ...failure, nextStep })]);
+  return joinAdvice([asSentence(failure.message), nextStepOf({ ...failure, nextStep })]);
 }
 
 /** The fields `refusals`, `warnings`, `losses` and `remedies` of a plan or preview. */
-export function objections(refusals: readonly Advice[], warnings: readonly Advice[]) {
-  const losses = warnings.filter((one) => typeof one !== 'string' && one.isLoss).map(textOf);
+export function objectionFields(refusals: readonly Advice[], warnings: readonly Advice[]) {
+  const losses = warnings.filter((one) => typeof one !== 'string' && one.isLoss).map(adviceText);
   const texts = {
-    refusals: refusals.map(textOf),
-    warnings: warnings.map(textOf),
+    refusals: refusals.map(adviceText),
+    warnings: warnings.map(adviceText),
     ...(losses.length > 0 && { losses }),
   };
   return { ...texts, ...remediesOf([...warnings, ...refusals]) };
 }
 
 /** A warning that the operator must accept. */
-export const asLoss = (text: string): Advice => ({ text, isLoss: true });
+export const asLossWarning = (text: string): Advice => ({ text, isLoss: true });

@@ -1,13 +1,18 @@
 /** A cluster's timeouts and settings between `configure` and the apply that sends them to the nodes. Pure. */
 import { clusterSettingsSchema } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import { type Configured, changedNames, sayConfigured, valuesOf } from '../../../../contract/settings.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  type ConfiguredSettings,
+  changedSettingNames,
+  describeSetting,
+  settingValuesOf,
+} from '../../../../contract/settings.ts';
 import type { StoredCluster } from '../records.ts';
 
 type Applied = NonNullable<StoredCluster['lastApplied']>;
-type WithSettings = Configured & Pick<StoredCluster, 'lastApplied' | 'pendingSettings'>;
+type WithSettings = ConfiguredSettings & Pick<StoredCluster, 'lastApplied' | 'pendingSettings'>;
 
-function configuredOf({ heartbeatMs, electionTimeoutMs, settings = {} }: Configured): Applied {
+function configuredOf({ heartbeatMs, electionTimeoutMs, settings = {} }: ConfiguredSettings): Applied {
   return { heartbeatMs, electionTimeoutMs, settings };
 }
 
@@ -17,11 +22,11 @@ function notesOf({ lastApplied, pendingSettings }: WithSettings) {
 }
 
 /** A change that was taken back is not pending. A value that the operator saves again is no conflict any more. */
-export function reconfigured(cluster: StoredCluster, wanted: Applied): StoredCluster {
+export function withPendingSettings(cluster: StoredCluster, wanted: Applied): StoredCluster {
   const { lastApplied = configuredOf(cluster) } = cluster;
-  if (changedNames(lastApplied, wanted).length === 0)
+  if (changedSettingNames(lastApplied, wanted).length === 0)
     return { ...cluster, ...wanted, lastApplied: undefined, pendingSettings: undefined };
-  const changed: readonly string[] = changedNames(cluster, wanted);
+  const changed: readonly string[] = changedSettingNames(cluster, wanted);
   const { shared, conflicts } = notesOf(cluster);
   const isKept = (name: string) => !changed.includes(name);
   const pendingSettings = { shared: shared.filter(isKept), conflicts: conflicts.filter(isKept) };
@@ -38,32 +43,32 @@ export function withOwnSettings(recorded: WithSettings, here: WithSettings | nul
   const applied = recorded.lastApplied ?? configuredOf(recorded);
   const before = here?.lastApplied ?? here ?? recorded;
   const notes = notesOf(here ?? recorded);
-  const differing = changedNames(here ?? recorded, recorded);
-  const own = changedNames(before, here ?? recorded).filter((name) => !notes.shared.includes(name));
+  const differing = changedSettingNames(here ?? recorded, recorded);
+  const own = changedSettingNames(before, here ?? recorded).filter((name) => !notes.shared.includes(name));
   const kept = own.filter((name) => differing.includes(name));
-  const values = Object.fromEntries(kept.map((name) => [name, valuesOf(here ?? recorded)[name]]));
-  const wanted = kept.length === 0 ? recorded : configuredFrom({ ...valuesOf(recorded), ...values });
+  const values = Object.fromEntries(kept.map((name) => [name, settingValuesOf(here ?? recorded)[name]]));
+  const wanted = kept.length === 0 ? recorded : configuredFrom({ ...settingValuesOf(recorded), ...values });
   const { heartbeatMs, electionTimeoutMs, settings } = wanted;
-  if (changedNames(applied, wanted).length === 0)
+  if (changedSettingNames(applied, wanted).length === 0)
     return { heartbeatMs, electionTimeoutMs, settings, lastApplied: undefined, pendingSettings: undefined };
-  const changedThere = changedNames(before, recorded);
+  const changedThere = changedSettingNames(before, recorded);
   const pendingSettings = {
-    shared: changedNames(applied, recorded).filter((name) => !own.includes(name)),
+    shared: changedSettingNames(applied, recorded).filter((name) => !own.includes(name)),
     conflicts: kept.filter((name) => changedThere.includes(name) || notes.conflicts.includes(name)),
   };
   return { heartbeatMs, electionTimeoutMs, settings, lastApplied: applied, pendingSettings };
 }
 
-function configuredFrom({ heartbeatMs, electionTimeoutMs, ...settings }: ReturnType<typeof valuesOf>): Applied {
+function configuredFrom({ heartbeatMs, electionTimeoutMs, ...settings }: ReturnType<typeof settingValuesOf>): Applied {
   const given = Object.entries(settings).filter(([, value]) => value !== undefined);
   return { heartbeatMs, electionTimeoutMs, settings: clusterSettingsSchema.parse(Object.fromEntries(given)) };
 }
 
 /** null: no setting that waits for an apply was changed by another console after it was saved here. */
-export function saySettingsConflict(cluster: WithSettings): string | null {
+export function describeSettingsConflict(cluster: WithSettings): string | null {
   const { lastApplied = cluster } = cluster;
-  const names = changedNames(lastApplied, cluster).filter((name) => notesOf(cluster).conflicts.includes(name));
+  const names = changedSettingNames(lastApplied, cluster).filter((name) => notesOf(cluster).conflicts.includes(name));
   if (names.length === 0) return null;
-  const say = (configured: Configured) => listed(names.map((name) => sayConfigured(name, configured)));
+  const say = (configured: ConfiguredSettings) => formatList(names.map((name) => describeSetting(name, configured)));
   return `Settings conflict: this console saved ${say(cluster)}, but another console has changed that since, and the last applied value is ${say(lastApplied)}. Apply the plan to use this console's value, or abandon the change to discard it.`;
 }

@@ -2,7 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '../../../../../electron/engine/hosts/etcd/client.ts';
-import { createAuthority, issue, userLeaf } from '../../../../../electron/engine/state/certificates/certificates.ts';
+import {
+  createAuthority,
+  issueCertificate,
+  userLeafRequest,
+} from '../../../../../electron/engine/state/certificates/certificates.ts';
 import { run } from '../../../../lab/command.ts';
 import { QUOTA_BYTES } from '../testbed.ts';
 import { approachSnapshot, logs } from './log.ts';
@@ -122,9 +126,9 @@ export const clientTroubles = {
     cause: null,
     isEverywhere: true,
     make: async ({ node, testbed }) => {
-      const { certificate, key } = await issue(
+      const { certificate, key } = await issueCertificate(
         await createAuthority('c-foreign0', Date.now()),
-        userLeaf('stray'),
+        userLeafRequest('stray'),
         Date.now(),
       );
       const tls = { ca: readFileSync(testbed.access.ca, 'utf8'), cert: certificate, key };

@@ -1,13 +1,13 @@
 /** Troubles of a node's certificates, keys and data. A node reads them when it starts. */
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
-  clientApiLeaf,
+  clientApiLeafRequest,
   createAuthority,
-  issue,
+  issueCertificate,
   type KeyPair,
-  peerLeaf,
+  peerLeafRequest,
 } from '../../../../../electron/engine/state/certificates/certificates.ts';
 import { CLOCK_FILE, type TestbedNode } from '../testbed.ts';
 import { dataDirOf, type Heal, LEAD_MS, type Trouble } from './trouble.ts';
@@ -16,7 +16,7 @@ const LEAF_MS = 1826 * 86_400_000;
 /** Time for the nodes to start, and to serve for a while. */
 const EXPIRES_AFTER_MS = 20_000;
 
-const placeOf = ({ nodeId }: TestbedNode) => hostPlace('system').node(nodeId);
+const placeOf = ({ nodeId }: TestbedNode) => hostPaths('system').node(nodeId);
 
 /** Runs the command while the node is stopped. The node need not start afterwards. */
 export function restartedWith({ host, unit }: TestbedNode, command: string): Promise<string> {
@@ -50,7 +50,11 @@ export const fileTroubles = {
     failsClient: true,
     make: async ({ node }) => {
       const foreign = await createAuthority('c-foreign0', Date.now());
-      await install(node, 'peer', await issue(foreign, peerLeaf(node.nodeId, node.host.address), Date.now()));
+      await install(
+        node,
+        'peer',
+        await issueCertificate(foreign, peerLeafRequest(node.nodeId, node.host.address), Date.now()),
+      );
       return reinstall(node);
     },
   },
@@ -62,7 +66,7 @@ export const fileTroubles = {
       await install(
         node,
         'peer',
-        await issue(testbed.authority, peerLeaf('n-stranger', node.host.address), Date.now()),
+        await issueCertificate(testbed.authority, peerLeafRequest('n-stranger', node.host.address), Date.now()),
       );
       return reinstall(node);
     },
@@ -92,10 +96,10 @@ export const fileTroubles = {
     prepare: async ({ testbed }) => {
       const endUnixMs = Date.now() + EXPIRES_AFTER_MS;
       const renew = async (node: TestbedNode) => {
-        const leaf = clientApiLeaf(node.nodeId, node.host.address);
+        const leaf = clientApiLeafRequest(node.nodeId, node.host.address);
         // The trouble `clockStep` may have left the node's clock ahead.
         await node.host.root(`echo +0 > ${CLOCK_FILE}`);
-        await install(node, 'client', await issue(testbed.authority, leaf, endUnixMs - LEAF_MS));
+        await install(node, 'client', await issueCertificate(testbed.authority, leaf, endUnixMs - LEAF_MS));
       };
       await Promise.all(testbed.nodes.map(renew));
       await testbed.witness.served();

@@ -1,12 +1,12 @@
 /** Mishaps of daily operations: rollouts, clean-ups, hypervisors and switches. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { PEER_PORT, type TestbedNode } from '../testbed.ts';
 import { restartedWith } from './files.ts';
 import { filter } from './network.ts';
 import { dataDirOf, type Heal, pidOf, repeating, type Setting, signal, systemctl, type Trouble } from './trouble.ts';
 
-const placeOf = ({ nodeId }: TestbedNode) => hostPlace('system').node(nodeId);
+const placeOf = ({ nodeId }: TestbedNode) => hostPaths('system').node(nodeId);
 
 async function restartedWithout(node: TestbedNode, path: string): Promise<Heal> {
   await restartedWith(node, `mv ${path} ${path}.kept`);

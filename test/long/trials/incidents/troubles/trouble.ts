@@ -1,7 +1,7 @@
 /** What the benchmark does to a cluster. It is done from outside of Synod, so no record carries a label of it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../../../cluster-node/shared/basics/random.ts';
-import { Writer } from '../../../../../electron/cli/demo/writer.ts';
+import { DemoWriter } from '../../../../../electron/cli/demo/writer.ts';
 import type { Testbed, TestbedNode } from '../testbed.ts';
 
 export const MIB = 2 ** 20;
@@ -60,7 +60,7 @@ export function startLoad(
 ): Heal {
   const client = node.connect();
   const value = 'v'.repeat(valueBytes);
-  const writer = new Writer([client], { pauseMs: restMs, entryOf: (worker) => [`load/${worker}`, value] });
+  const writer = new DemoWriter([client], { pauseMs: restMs, entryOf: (worker) => [`load/${worker}`, value] });
   writer.start(writers);
   return async () => {
     const stopped = writer.stop();

@@ -6,7 +6,10 @@ import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import type { SnapshotResponse } from '../../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { Generation } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
-import { STOP_TURN_MS, TURN_CALL_MS } from '../../../../../cluster-node/shared/contract/services/maintenance.ts';
+import {
+  STOP_LOCK_TTL_MS,
+  LOCK_CALL_TIMEOUT_MS,
+} from '../../../../../cluster-node/shared/contract/services/maintenance.ts';
 import { diskSurveySchema } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { snapshotRevisionIn } from '../../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
 import { Scheduler } from '../../../../../cluster-node/programs/simulator/scheduler.ts';
@@ -119,7 +122,12 @@ test('a leader hands over on request and when it stops, and a second stop is an 
 
 test('the nodes grant one turn at a time', async () => {
   const { fleet } = await threeNodes();
-  const wish = { timeoutMs: TURN_CALL_MS, forMs: STOP_TURN_MS, allowsDegraded: true, isStop: true } as const;
+  const wish = {
+    timeoutMs: LOCK_CALL_TIMEOUT_MS,
+    forMs: STOP_LOCK_TTL_MS,
+    allowsDegraded: true,
+    isStop: true,
+  } as const;
   expect(await fleet.call(1, 'takeTurn', { ...wish, forNodeId: nodeIdOf(1) })).toMatchObject({ kind: 'done' });
   expect(await fleet.call(2, 'takeTurn', { ...wish, forNodeId: nodeIdOf(2) })).toMatchObject({ kind: 'held' });
 });

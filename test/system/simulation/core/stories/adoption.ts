@@ -7,7 +7,7 @@ import {
   signRecord,
   verifyRecord,
 } from '../../../../../electron/engine/changes/record/cluster-record.ts';
-import { LOCK_SECONDS } from '../../../../../electron/engine/changes/record/lock-file.ts';
+import { LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/record/lock-file.ts';
 import { printed } from '../../../../fixtures/engine/printed.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
@@ -232,7 +232,7 @@ describe('the operation lock of a killed console', () => {
       steps: [],
       failure: { kind: 'lockedByOther' },
     });
-    await new Promise<void>((resolve) => stage.scheduler.after((LOCK_SECONDS + 1) * 1000, resolve));
+    await new Promise<void>((resolve) => stage.scheduler.after((LOCK_TTL_SECONDS + 1) * 1000, resolve));
     expect(lockOf(await bob.done(bob.restart()))).toMatch(
       /taken over on b-\d from .* \("Restart main"\), whose lock had expired/,
     );

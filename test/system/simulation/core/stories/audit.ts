@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
 import { ClusterTrend } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
-import { auditLogOf } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { thresholdsSchema } from '../../../../../electron/contract/incidents.ts';
-import { lookAt } from '../../../../../electron/engine/incidents/tracking/pure/troubles.ts';
+import { auditLogPathOf } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { incidentThresholdsSchema } from '../../../../../electron/contract/incidents.ts';
+import { currentProblems } from '../../../../../electron/engine/incidents/tracking/pure/troubles.ts';
 import { MAX_LOG_BYTES } from '../../../../../electron/engine/state/audit/pure/cluster-log.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
@@ -25,7 +25,7 @@ async function othersAt({ calls }: Desk): Promise<string[]> {
 }
 
 async function logOn(number: number, desk: Desk, stage: Stage) {
-  const path = auditLogOf(stage.place.node((await desk.nodeOn(number)).nodeId));
+  const path = auditLogPathOf(stage.place.node((await desk.nodeOn(number)).nodeId));
   const { files } = stage.host(number);
   return { read: () => files.text(path) ?? '', write: (text: string) => files.write(path, text) };
 }
@@ -65,8 +65,11 @@ describe('the audit log of a cluster', () => {
     const trend = new ClusterTrend(null);
     const unplannedAt = () => {
       const { fleet } = bob;
-      const sources = { trendOf: () => trend, thresholds: thresholdsSchema.parse({}) };
-      const look = lookAt(fleet.snapshot(), [], { ...sources, observedOf: (one) => fleet.observed(one.clusterId) });
+      const sources = { trendOf: () => trend, thresholds: incidentThresholdsSchema.parse({}) };
+      const look = currentProblems(fleet.snapshot(), [], {
+        ...sources,
+        observedOf: (one) => fleet.observed(one.clusterId),
+      });
       return look.troubles.map((trouble) => !look.isPlanned(trouble));
     };
     await ann.reaches('Lock', ann.restart());

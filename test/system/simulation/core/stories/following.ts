@@ -6,7 +6,7 @@ import { describe, expect } from 'vitest';
 import type { AlertChange } from '../../../../../electron/contract/alerts.ts';
 import type { SettingsChange } from '../../../../../electron/contract/settings.ts';
 import { type ClusterRecord, signRecord } from '../../../../../electron/engine/changes/record/cluster-record.ts';
-import { LOCK_SECONDS } from '../../../../../electron/engine/changes/record/lock-file.ts';
+import { LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/record/lock-file.ts';
 import { printed } from '../../../../fixtures/engine/printed.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
@@ -80,7 +80,7 @@ describe('a console follows', () => {
       ann.close();
       const running = await bob.view(({ change }) => change?.state === 'running');
       expect(running.unfinished).toEqual([]);
-      await sleep(LOCK_SECONDS * 1000);
+      await sleep(LOCK_TTL_SECONDS * 1000);
       const { remedies } = await bob.view(({ unfinished }) => unfinished.length > 0);
       expect(remedies?.[0]).toMatchObject({ kind: 'replaceNode', node: 'node-3', host: 'b-4' });
       await bob.done(replace(bob, 3, 4));

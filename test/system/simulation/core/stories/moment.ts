@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { describe, expect } from 'vitest';
-import { type ReplayRequest, replayedIn } from '../../../../../electron/contract/restore.ts';
+import { type ReplayRequest, awaitReplayResult } from '../../../../../electron/contract/restore.ts';
 import { RecordedLog } from '../../../../fixtures/recorded-log.ts';
 import { LogStore } from '../../../../simulation/fleet/log-store.ts';
 import { CLUSTER } from '../../../../simulation/fleet/world.ts';
@@ -29,7 +29,7 @@ async function record(stage: Stage) {
     store.send({ withBackup: value === '3' });
   }
   const replay = (desk: Desk, request: ReplayRequest) =>
-    desk.use((calls) => replayedIn(calls.restores.replay({ from: store.location, into: CLUSTER, ...request })));
+    desk.use((calls) => awaitReplayResult(calls.restores.replay({ from: store.location, into: CLUSTER, ...request })));
   const restore = async (desk: Desk, request: ReplayRequest) => {
     const { path, name } = await replay(desk, request);
     return desk.restore({ kind: 'backup', path, name });
@@ -212,7 +212,7 @@ describe('a restore to a moment', () => {
 describe('a restore rehearsal', () => {
   story('fails on damaged files and on old data, and never leaves data behind', async (ann, stage) => {
     const { store, revisionOf } = await record(stage);
-    const rehearse = () => ann.use((calls) => replayedIn(calls.restores.rehearse({ from: store.location })));
+    const rehearse = () => ann.use((calls) => awaitReplayResult(calls.restores.rehearse({ from: store.location })));
     expect(await rehearse()).toMatchObject({ revision: revisionOf(4), segments: 1, problems: [] });
     const [backup = '', segment = ''] = [store.backups.at(-1), store.pieces.at(-1)];
     store.replace(backup, flipped(store.read(backup)));
@@ -220,7 +220,9 @@ describe('a restore rehearsal', () => {
     store.replace(segment, Buffer.of());
     await expect(rehearse()).rejects.toMatchObject({ data: { kind: 'badPiece' } });
     store.send({ withBackup: true });
-    const { path } = await ann.use((calls) => replayedIn(calls.restores.replay({ from: store.location, ...latest })));
+    const { path } = await ann.use((calls) =>
+      awaitReplayResult(calls.restores.replay({ from: store.location, ...latest })),
+    );
     await ann.done(ann.restore({ kind: 'backup', path }));
     expect(await rehearse()).toMatchObject({ problems: [{ kind: 'otherGeneration' }] });
     expect(readdirSync(join(ann.stateDir, 'fetched'))).toEqual([basename(dirname(path))]);
@@ -238,7 +240,7 @@ describe('a restore rehearsal', () => {
     for (const host of [1, 2, 3])
       for (const name of names) stage.host(host).files.write(`${path}/${name}`, store.read(name));
     await ann.done(ann.calls.backups.configure({ clusterId, store: { kind: 'folder', path }, why: null }));
-    const rehearse = () => ann.use((calls) => replayedIn(calls.restores.rehearse({ cluster: CLUSTER })));
+    const rehearse = () => ann.use((calls) => awaitReplayResult(calls.restores.rehearse({ cluster: CLUSTER })));
     const last = () => ann.calls.restores.lastRehearsals({ clusterId });
     const succeeded = await rehearse();
     expect(succeeded).toMatchObject({ revision: revisionOf(4), problems: [] });

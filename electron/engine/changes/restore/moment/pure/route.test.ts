@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { withSharedFiles } from '../../../../../../cluster-node/shared/contract/services/histories.ts';
-import type { Piece } from '../../../../../../cluster-node/shared/contract/services/pieces.ts';
+import type { ArchivedSegment } from '../../../../../../cluster-node/shared/contract/services/pieces.ts';
 import type { RestoreTarget } from '../../../../../../cluster-node/shared/contract/services/replay.ts';
-import { type Holdings, routeTo } from './route.ts';
+import { type ArchiveContents, planReplayTo } from './route.ts';
 
 const [FIRST, SECOND] = ['c-abcd1234', 'c-abcd1234/2/500'];
 const RAISED = 1000;
@@ -16,7 +16,7 @@ const backup = (minute: number, slot: number, generationId = FIRST) => ({
   revision: revisionOf(slot, generationId),
   generationId,
 });
-const piece = (minute: number, [firstSlot, lastSlot]: [number, number], generationId = FIRST): Piece => ({
+const segment = (minute: number, [firstSlot, lastSlot]: [number, number], generationId = FIRST): ArchivedSegment => ({
   generationId,
   firstSlot,
   lastSlot,
@@ -31,17 +31,17 @@ const latest = { kind: 'latest' } as const;
 const store = {
   backups: [backup(1, 10), backup(2.5, 25), backup(6, 60), backup(10, 30, SECOND)],
   pieces: [
-    piece(2, [5, 20]),
-    piece(3, [21, 30]),
-    piece(4, [31, 40]),
-    piece(7, [55, 70]),
-    piece(8, [71, 70]),
-    piece(11, [31, 40], SECOND),
+    segment(2, [5, 20]),
+    segment(3, [21, 30]),
+    segment(4, [31, 40]),
+    segment(7, [55, 70]),
+    segment(8, [71, 70]),
+    segment(11, [31, 40], SECOND),
   ],
 };
 
-function way(target: RestoreTarget, all: Holdings = store, usable = all) {
-  const found = routeTo(target, { all, usable });
+function route(target: RestoreTarget, all: ArchiveContents = store, usable = all) {
+  const found = planReplayTo(target, { all, usable });
   return found.kind === 'route'
     ? [found.backup.name, ...found.pieces.map(({ lastSlot }) => lastSlot)]
     : [found.kind, found.before?.revision, found.after?.revision];
@@ -70,11 +70,11 @@ test.for<[RestoreTarget, unknown[]]>([
   [revision(1041), ['afterLast', 1040, undefined]],
   [time(12), ['afterLast', 1040, undefined]],
 ])('%j leads to %j', ([target, expected]) => {
-  expect(way(target)).toEqual(expected);
+  expect(route(target)).toEqual(expected);
 });
 
 /** After minute 4, the nodes returned to slot 20 of `store`. Their backup at minute 6 began a new history. */
-function forkedStore({ isShared }: { isShared: boolean }): Holdings {
+function forkedStore({ isShared }: { isShared: boolean }): ArchiveContents {
   const generationId = `${FIRST}/1/360000`;
   const point = (minute: number, slot: number) => ({
     slot,
@@ -85,7 +85,7 @@ function forkedStore({ isShared }: { isShared: boolean }): Holdings {
   const fork = { generationId: FIRST, shared: isShared ? point(2, 20) : null, discarded: point(4, 40) };
   return withSharedFiles({
     backups: [backup(1, 10), backup(2.5, 25), { ...backup(6, 28), generationId, fork }],
-    pieces: [...store.pieces.slice(0, 3), { ...piece(7, [21, 33]), generationId }],
+    pieces: [...store.pieces.slice(0, 3), { ...segment(7, [21, 33]), generationId }],
   });
 }
 
@@ -98,39 +98,43 @@ test.for<[RestoreTarget, unknown[]]>([
   [time(3.5), ['backup at 2.5', 30, 40]],
   [time(5), ['backup at 1', 20, 33]],
 ])('after a fork, %j leads to %j', ([target, expected]) => {
-  expect(way(target, forkedStore({ isShared: true }))).toEqual(expected);
+  expect(route(target, forkedStore({ isShared: true }))).toEqual(expected);
 });
 
 test('a revision that the current history has not archived is not taken from a discarded one', () => {
-  expect(way(revision(26), forkedStore({ isShared: false }))).toEqual(['discarded', undefined, 28]);
+  expect(route(revision(26), forkedStore({ isShared: false }))).toEqual(['discarded', undefined, 28]);
 });
 
 test('an older backup stands in for a bad one, as far as the pieces reach', () => {
   const usable = { ...store, backups: store.backups.slice(0, 1) };
-  expect(way(revision(35), store, usable)).toEqual(['backup at 1', 20, 30, 40]);
-  expect(way(revision(65), store, usable)).toEqual(['logMissing', 40, undefined]);
+  expect(route(revision(35), store, usable)).toEqual(['backup at 1', 20, 30, 40]);
+  expect(route(revision(65), store, usable)).toEqual(['logMissing', 40, undefined]);
 });
 
 test('the latest moment is refused if its piece is bad, and does not become an earlier one', () => {
-  expect(way(latest, store, { ...store, pieces: store.pieces.slice(0, -1) })).toEqual(['logMissing', 1030, undefined]);
+  expect(route(latest, store, { ...store, pieces: store.pieces.slice(0, -1) })).toEqual([
+    'logMissing',
+    1030,
+    undefined,
+  ]);
 });
 
 test('a recovery counts before the lost majority that went on beside it', () => {
-  const both = { ...store, pieces: [...store.pieces, piece(12, [71, 80])] };
-  expect([way(time(10.5), both), way(latest, both)]).toEqual([
+  const both = { ...store, pieces: [...store.pieces, segment(12, [71, 80])] };
+  expect([route(time(10.5), both), route(latest, both)]).toEqual([
     ['backup at 10', 40],
     ['backup at 10', 40],
   ]);
 });
 
 test('a generation that was abandoned is not the latest', () => {
-  const abandoned = { ...store, pieces: [...store.pieces.slice(0, -1), piece(12, [71, 80])] };
-  expect(way(latest, abandoned)).toEqual(['backup at 6', 70, 80]);
+  const abandoned = { ...store, pieces: [...store.pieces.slice(0, -1), segment(12, [71, 80])] };
+  expect(route(latest, abandoned)).toEqual(['backup at 6', 70, 80]);
 });
 
 test('the backup of an earlier release gives only its own revision', () => {
   const old = { backups: [{ name: 'old', createdAtUnixMs: 0, revision: 7 }], pieces: [] };
-  expect([way(revision(7), old), way(latest, old), way(time(1), old)]).toEqual([
+  expect([route(revision(7), old), route(latest, old), route(time(1), old)]).toEqual([
     ['old'],
     ['old'],
     ['noLog', 7, undefined],
@@ -139,7 +143,7 @@ test('the backup of an earlier release gives only its own revision', () => {
 
 test('a backup that is dated in the future neither ends the way to a time nor hides a gap', () => {
   const backups = [backup(1, 10), backup(70, 15)];
-  const pieces = [piece(2, [11, 20]), piece(20, [21, 30]), piece(50, [31, 40])];
-  expect(way(time(45), { backups, pieces })).toEqual(['backup at 1', 20, 30, 40]);
-  expect(way(time(45), { backups, pieces: [...pieces.slice(0, 2), piece(50, [36, 40])] })[0]).toBe('logMissing');
+  const pieces = [segment(2, [11, 20]), segment(20, [21, 30]), segment(50, [31, 40])];
+  expect(route(time(45), { backups, pieces })).toEqual(['backup at 1', 20, 30, 40]);
+  expect(route(time(45), { backups, pieces: [...pieces.slice(0, 2), segment(50, [36, 40])] })[0]).toBe('logMissing');
 });

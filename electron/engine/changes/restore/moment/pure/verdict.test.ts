@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { type ClusterFacts, type Evidence, verdictOf } from './verdict.ts';
+import { type ClusterFacts, type RehearsalEvidence, rehearsalVerdictOf } from './verdict.ts';
 
 const HOUR_MS = 3_600_000;
 const cluster = { generationId: 'c-1', revision: 12, archived: [], intervalMs: 0, hasTrouble: false };
 const host = { backups: ['b'], segments: ['s'] };
-const usual: Evidence = {
+const usual: RehearsalEvidence = {
   destination: '/mnt',
   isDirectory: true,
   point: { generationId: 'c-1', revision: 10, slot: 10, atUnixMs: 0 },
@@ -17,7 +17,7 @@ const usual: Evidence = {
 const old = { nowUnixMs: HOUR_MS };
 const archived = [{ destination: '/mnt', revision: 11 }];
 
-it.each<[string, Partial<Evidence>, Partial<ClusterFacts>, string[]]>([
+it.each<[string, Partial<RehearsalEvidence>, Partial<ClusterFacts>, string[]]>([
   ['writes of the last seconds', {}, {}, []],
   ['writes that the nodes fail to archive', {}, { hasTrouble: true }, ['behind']],
   ['an old recovery point', old, {}, ['behind']],
@@ -33,12 +33,12 @@ it.each<[string, Partial<Evidence>, Partial<ClusterFacts>, string[]]>([
   ['different backups on each host', { seen: [host, { ...host, backups: ['c'] }] }, {}, ['notShared']],
   ['a segment that has just arrived', { seen: [host, { ...host, segments: ['s', 't'] }] }, {}, []],
 ])('judges %s', (_, evidence, facts, kinds) => {
-  const { problems } = verdictOf({ ...usual, ...evidence, cluster: { ...cluster, ...facts } });
+  const { problems } = rehearsalVerdictOf({ ...usual, ...evidence, cluster: { ...cluster, ...facts } });
   expect(problems.map(({ kind }) => kind)).toEqual(kinds);
 });
 
 it('says that an unknown cluster was not compared', () => {
-  expect(verdictOf({ ...usual, ...old, cluster: null })).toEqual({
+  expect(rehearsalVerdictOf({ ...usual, ...old, cluster: null })).toEqual({
     problems: [],
     notes: [expect.stringContaining('not compared')],
   });

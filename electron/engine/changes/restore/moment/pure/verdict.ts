@@ -1,7 +1,7 @@
 /** Decides whether a rehearsal that has restored some data counts as a success. */
-import { formatDuration, roughly } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { Rehearsal } from '../../../../../contract/rehearsal.ts';
-import type { Mark } from './route.ts';
+import { formatDuration, roundDuration } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { RestoreRehearsal } from '../../../../../contract/rehearsal.ts';
+import type { ArchivePosition } from './route.ts';
 
 /** An idle cluster archives a segment every ten minutes. The rest allows for transfers and clock skew. */
 const MAX_LAG_MS = 900_000;
@@ -23,11 +23,11 @@ export interface ClusterFacts {
   readonly hasTrouble: boolean;
 }
 
-export interface Evidence {
+export interface RehearsalEvidence {
   readonly destination: string;
   readonly isDirectory: boolean;
   /** What was restored. */
-  readonly point: Mark;
+  readonly point: ArchivePosition;
   readonly nowUnixMs: number;
   /** Sentences on files and hosts that could not be read. */
   readonly doubts: readonly string[];
@@ -38,9 +38,9 @@ export interface Evidence {
   readonly cluster: ClusterFacts | null;
 }
 
-type Problem = Rehearsal['problems'][number];
+type Problem = RestoreRehearsal['problems'][number];
 
-export function verdictOf(evidence: Evidence): Pick<Rehearsal, 'problems' | 'notes'> {
+export function rehearsalVerdictOf(evidence: RehearsalEvidence): Pick<RestoreRehearsal, 'problems' | 'notes'> {
   const { destination, doubts, seen, hasOtherKey } = evidence;
   const problems = doubts.map(
     (message): Problem => ({
@@ -71,7 +71,7 @@ function overlap(lists: readonly (readonly string[])[]): boolean {
   return sets.every(({ size }) => size === 0) || (lists[0] ?? []).some((name) => sets.every((set) => set.has(name)));
 }
 
-function lagOf({ cluster, point, destination, nowUnixMs }: Evidence): Problem | null {
+function lagOf({ cluster, point, destination, nowUnixMs }: RehearsalEvidence): Problem | null {
   if (cluster === null) return null;
   if (cluster.generationId !== point.generationId) {
     const message = 'The recovery point is from another generation: the cluster has been restored or recovered.';
@@ -88,12 +88,12 @@ function lagOf({ cluster, point, destination, nowUnixMs }: Evidence): Problem | 
       : `the cluster has reached revision ${cluster.revision}`;
   return {
     kind: 'behind',
-    message: `The recovery point is ${formatDuration(Math.max(1000, roughly(ageMs)))} old, and ${since}.`,
+    message: `The recovery point is ${formatDuration(Math.max(1000, roundDuration(ageMs)))} old, and ${since}.`,
     nextStep: `Check the cluster's status. ${BACK_UP}`,
   };
 }
 
-function notesOf({ cluster, point, isDirectory, seen }: Evidence): string[] {
+function notesOf({ cluster, point, isDirectory, seen }: RehearsalEvidence): string[] {
   const notes: string[] = [];
   if (cluster === null || cluster.revision === null)
     notes.push('The result was not compared with a running cluster, so later writes may be missing.');
@@ -109,7 +109,7 @@ function notesOf({ cluster, point, isDirectory, seen }: Evidence): string[] {
 /** null: the destination has all that the nodes have reported as archived there. */
 export function missingFiles(
   cluster: ClusterFacts,
-  { destination, point }: Pick<Evidence, 'destination' | 'point'>,
+  { destination, point }: Pick<RehearsalEvidence, 'destination' | 'point'>,
 ): Problem | null {
   const claims = cluster.archived.filter(
     (one) => destination === one.destination || destination.endsWith(`:${one.destination}`),
